@@ -38,8 +38,9 @@ export interface Fleet {
   readonly statusToken: string;
   /** The user asserts that the deployed function has this version. Used only where the function cannot be asked. */
   readonly isDeployed: boolean;
+  /** Returns a client for the cluster behind a kubectl context. */
   cluster(context: string): ClusterClient;
-  /** True if the kubeconfig surely has no such context. It starts kubectl once for all clusters. */
+  /** True if the kubeconfig surely has no such context. The contexts are listed once, not for each cluster. */
   lacksContext(context: string): Promise<boolean>;
   /** Calls a path of the function from this machine. Rejects when it does not answer. */
   call(path: string, options?: Pick<RequestOptions, 'headers' | 'body'>): Promise<Reply>;
@@ -50,17 +51,20 @@ export interface Fleet {
    * replaced.
    */
   hasPresentSignature(key: string): Promise<boolean>;
+  /** Returns the author and the Git commit that a new revision, a lease or a suspension records. */
   origin(): Promise<Origin>;
-  /** `undefined` for a project without Git. Rejects with `InputError` when Git fails. */
+  /**
+   * Reads the project's Git checkout. `undefined` for a project without Git. Rejects with `InputError` when Git fails.
+   */
   checkout(): Promise<Checkout | undefined>;
-  /** Inside `withLease`, rejects once the lease is lost. */
+  /** Inside `withLease`, rejects once the lease is lost. Outside, it does nothing. */
   requireLease(): Promise<unknown>;
   /** Reads a file of an export. Returns `undefined` if it cannot be read. */
   readFile(path: string): Promise<string | undefined>;
   /** Empty for a folder that does not exist. Throws `InputError` for one that cannot be read. */
   listFolder(path: string): Promise<readonly { readonly name: string; readonly isFolder: boolean }[]>;
   writeFile(path: string, text: string, options: { readonly mode?: number }): Promise<void>;
-  /** Also removes its folder, if that is then empty. */
+  /** Removes a file, and also its folder if that is then empty. */
   removeFile(path: string): Promise<void>;
   /** Milliseconds since the epoch. */
   now(): number;
@@ -75,6 +79,7 @@ export interface Fleet {
 }
 
 export interface FleetOptions {
+  /** The flag `--deployed`: the user asserts that the deployed function has this version. */
   readonly isDeployed?: boolean;
   /** Accepts a signing key that the function trusts for the facts of one cluster only. */
   readonly anyKey?: boolean;

@@ -15,7 +15,7 @@ type ClusterEntries = Iterable<readonly [name: string, cluster: Cluster]>;
 export const NO_ACCESS_FIX =
   'Check its `context` in postern.yaml, or set `sender: true` if this machine is not meant to reach it';
 
-/** For a cluster that is connected, and that postern.yaml lacks. */
+/** The fix for a cluster that the store has, and that postern.yaml does not declare. */
 export const ADOPT_FIX = 'run `postern sync --adopt`';
 
 /** For a cluster whose sender does not do its job. */
@@ -31,7 +31,7 @@ export function silentSenderFix(name: string, { keys }: Cluster): string {
   return keys ? `${SENDER_LOGS}. If that namespace was deleted, run \`postern join ${name}\`, and sync` : SENDER_LOGS;
 }
 
-/** A sentence, for a cluster that has another uid than the store knows. */
+/** Returns the fix, as a whole sentence, for a cluster whose `uid` is not the one that the store has for it. */
 export function rebuiltFix(name: string, uid: string): string {
   return `If ${name} was rebuilt, declare \`uid: ${uid}\` for it, and sync`;
 }
@@ -51,7 +51,10 @@ export function deliveryFor(project: Project, clusters: ClusterEntries): SyncDel
   return recorded.find(({ kind }) => kind === 'export') ?? declared;
 }
 
-/** The command for such a sync, in backticks. */
+/**
+ * Formats the `postern sync` command for a delivery, in backticks. It has `--out` only for a folder that postern.yaml
+ * does not name.
+ */
 export function syncCommand(project: Project, delivery: SyncDelivery, ...flags: readonly string[]): string {
   const folder = delivery.kind === 'export' && delivery.folder !== project.out ? ['--out', delivery.folder] : [];
   return `\`${shellCommand(['postern', 'sync', ...folder, ...flags])}\``;
@@ -61,12 +64,16 @@ export function syncCommand(project: Project, delivery: SyncDelivery, ...flags: 
 const AFTER_SYNC: Readonly<Record<SyncDelivery['kind'], string>> = { apply: '', export: ', and commit its files' };
 
 interface FixOptions {
+  /** The channel was rolled back, so the sync must not publish the checkout, which may still have the bad change. */
   readonly isRolledBack?: boolean;
   /** The channel of the clusters, if the caller has read it. */
   readonly followed?: Channel | undefined;
 }
 
-/** Like "run `postern sync`", for a sync that gives these clusters what is published. Never rejects. */
+/**
+ * Returns the fix that gives these clusters what is published, such as "run `postern sync`". During a canary or a
+ * shadow, or with `isRolledBack`, the command has `--no-publish`. Never rejects.
+ */
 export async function syncFix(
   { project, store }: Fleet,
   clusters: ClusterEntries,
@@ -76,7 +83,7 @@ export async function syncFix(
   const channel = isOwn ? followed : (await readChannel(store, project.channel).catch(() => undefined))?.channel;
   const delivery = deliveryFor(project, clusters);
   const keepsChannel = channel?.candidate !== undefined || isRolledBack;
-  // Only the workflow has the signing key, and may write that branch.
+  // With `branch` in postern.yaml, only the CI workflow has the signing key and may write that branch.
   if (project.branch !== undefined && !keepsChannel) return 'start the workflow with the action `sync`';
   const command = syncCommand(project, delivery, ...(keepsChannel ? ['--no-publish'] : []));
   return `run ${command}${AFTER_SYNC[delivery.kind]}`;
@@ -97,7 +104,7 @@ export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, optio
   }
 }
 
-/** For a cluster that got its manifests through Git, and is no longer declared. */
+/** Says how to finish removing a cluster that got its manifests through Git, and is no longer declared. */
 export function leavingFix(name: string): string {
   return `end its token with \`postern disconnect ${name} --force\` once you have deleted its webhooks (docs/operate/teardown.md)`;
 }

@@ -1,4 +1,4 @@
-/** The two ways in which operations try something again. */
+/** The two ways in which operations try again: `retry` after an error, and `poll` until a result is good enough. */
 
 interface Retrying {
   readonly attempts: number;

@@ -10,11 +10,12 @@ export function newToken(): string {
   return randomBytes(24).toString('hex');
 }
 
-/** A token as a cluster's document has it. */
+/** Returns `sha256-<hex>`, the form in which a cluster's document stores a token. */
 export function tokenDigest(token: string): string {
   return `sha256-${createHash('sha256').update(token).digest('hex')}`;
 }
 
+/** Derives the token in the URLs of a cluster's webhooks. A rotation gets a new token by choosing a new `salt`. */
 export async function derivedToken(signer: Signer | undefined, cluster: string, salt: string): Promise<string> {
   return (await derive(signer, `token ${cluster} ${salt}`)).subarray(0, 24).toString('hex');
 }
@@ -24,7 +25,9 @@ export async function derivedProbeToken(signer: Signer | undefined, cluster: str
   return (await derive(signer, `probe ${cluster} ${salt}`)).toString('hex');
 }
 
-/** The token with which the command probes the function for a cluster that has made its own. */
+/**
+ * Derives the token with which the command probes the function for a joined cluster, whose own token it may not know.
+ */
 export async function derivedCallerToken(signer: Signer | undefined, cluster: string, salt: string): Promise<string> {
   return (await derive(signer, `caller ${cluster} ${salt}`)).subarray(0, 24).toString('hex');
 }

@@ -97,7 +97,10 @@ function contentsOf(view: CompiledPolicies): ReadonlyMap<string, string> {
   return contents;
 }
 
-/** The first of `EFFECTS` that holds; `undefined` when the workload notices nothing. */
+/**
+ * Returns what the next policies change for a workload, with the reasons: the first of `EFFECTS` that holds, such as
+ * `denies`. `undefined` if the workload notices nothing.
+ */
 export function noticedEffect(
   { present, next, patched }: Verdicts,
   { policies, mutating }: Difference,

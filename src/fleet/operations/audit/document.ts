@@ -8,7 +8,7 @@ import { reportSigners, signedReport, unusable } from '../documents/reports.ts';
 
 export type { Audit };
 
-/** A sender audits its cluster so often, and after each revision. */
+/** The time between a sender's audits. It also audits after each new revision. */
 export const AUDIT_INTERVAL_MS = 3_600_000;
 
 /**
@@ -31,7 +31,7 @@ export async function storeAudit(store: BundleStore, name: string, audit: Audit,
   if (put.kind === 'conflict') throw new InputError(`somebody else audited the cluster \`${name}\` at the same time`);
 }
 
-/** All numbers are small integers, so the parser of the platform is exact. */
+/** Parses an audit with `JSON.parse`, which loses no precision here because all its numbers are small integers. */
 function parseAudit(bytes: Buffer): JsonObject {
   try {
     return { ...JSON.parse(bytes.toString()) };

@@ -13,7 +13,10 @@ export interface Objection {
   readonly check: string;
   readonly result: (typeof RESULTS)[number];
   readonly message: string;
-  /** The check could pass for the real writer. The result is `undecided`, which older commands can read. */
+  /**
+   * The check's result depends on who writes the object, which an audit does not know. `result` is then `undecided`,
+   * which older commands can read.
+   */
   readonly dependsOnWriter?: true;
 }
 

@@ -8,7 +8,7 @@ import type { AuditGap } from './findings.ts';
 export interface AuditReader extends ClusterLister, Pick<ClusterClient, 'list' | 'pages'> {
   /** The most bytes of JSON that its facts may have. */
   readonly maxFactsBytes?: number | undefined;
-  /** It has the cluster's inventory, which leaves out values. */
+  /** Set if it reads the cluster's inventory, whose objects lack private values, and not the cluster itself. */
   readonly isInventory?: true;
 }
 
@@ -17,6 +17,7 @@ const REQUEST_INTERVAL_MS = 200;
 
 class UnreadSecrets extends InputError {}
 
+/** Creates the reader for the cluster behind a context. It queues its requests, at most five a second. */
 export function auditReader({ cluster, now, sleep }: Fleet, context: string, maxFactsBytes?: number): AuditReader {
   const client = cluster(context);
   let turn: Promise<unknown> = Promise.resolve();

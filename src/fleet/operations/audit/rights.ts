@@ -75,13 +75,16 @@ function matchedBy(view: CompiledPolicies): readonly Resource[] {
   });
 }
 
-/** Without subresources, which are not stored. */
+/** Returns the resources that a rule names, without subresources, which are not stored. */
 function namedBy({ apiGroups = [], resources = [] }: NamedRule): readonly Resource[] {
   const names = resources.filter((entry) => resourceCovers(entry, splitResource(entry).resource, ''));
   return apiGroups.flatMap((group) => names.map((entry) => ({ group, resource: splitResource(entry).resource })));
 }
 
-/** RBAC cannot take a resource out of a wildcard. Such a rule gets the resources that postern knows instead. */
+/**
+ * Whether the right to list a resource, which may be a wildcard, would include Secrets. RBAC cannot take a resource out
+ * of a wildcard, so the role gets the single resources that postern knows instead.
+ */
 function includesSecrets({ group, resource }: Resource): boolean {
   return ['', '*'].includes(group) && ['secrets', '*'].includes(resource);
 }

@@ -137,6 +137,7 @@ function joinFindings(known: ScanFindings, more: ScanFindings): ScanFindings {
   };
 }
 
+/** Creates the function that judges one stored object by the `present` policies and, if given, by the `next` ones. */
 function verdictsBy(
   present: CompiledPolicies,
   next: CompiledPolicies | undefined,
@@ -147,6 +148,7 @@ function verdictsBy(
   const judgeUnpatched = unpatchedJudge({ ...setup, compiled: present });
   if (!next) {
     const judge = judgeFor({ ...setup, compiled: present }, () => undefined);
+    // Drops the findings about a workload's simulated Pod that none of its real Pods has.
     const believe = believingRealPods();
     return async (subject) => {
       const verdict = believe(subject, await judge(subject));

@@ -73,6 +73,10 @@ export async function readAudits(
   ];
 }
 
+/**
+ * Gives a cluster's audit its `AuditState`. The audit keeps its comparison with a shadow only if it was made for the
+ * views that the channel has now. Gaps that only the shadow has are dropped, and show as `lacksShadow`.
+ */
 function judgeAudit(
   name: string,
   cluster: Cluster,

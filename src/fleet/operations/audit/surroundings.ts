@@ -14,9 +14,10 @@ import { type AuditReader, gapOf } from './reader.ts';
 
 export interface AuditSurroundings {
   readonly facts: FactSource;
+  /** What the API server's admission plugins read, such as LimitRanges. */
   readonly objects: readonly JsonObject[];
   readonly namespaces: ReadonlyMap<string, JsonObject>;
-  /** By namespace. It lacks those without the label. */
+  /** The value of the owner label, by namespace. It lacks the namespaces without that label. */
   readonly owners: ReadonlyMap<string, string>;
   readonly gaps: readonly AuditGap[];
 }
@@ -56,8 +57,8 @@ export async function readSurroundings(
 export function withShadowGaps(all: AuditSurroundings, enforced: AuditSurroundings): AuditSurroundings {
   const isOfBoth = (gap: AuditGap): boolean =>
     enforced.gaps.some(({ what, reason }) => what === gap.what && reason === gap.reason);
-  // Only missing rights are blamed on the shadow. The scan uses the facts of `all`, so a passing failure may have cost
-  // the enforced policies a fact too.
+  // Only missing rights are blamed on the shadow. The scan uses the facts of `all`, so a transient failure may have
+  // cost the enforced policies a fact too.
   const isOfShadow = (gap: AuditGap): boolean => gap.what === 'facts' && gap.code === 'forbidden' && !isOfBoth(gap);
   return { ...all, gaps: all.gaps.map((gap) => (isOfShadow(gap) ? { ...gap, isOfShadow: true } : gap)) };
 }

@@ -6,12 +6,19 @@ import { isSkipped, judgeFor, type ObjectResult, type ObjectToJudge } from '#aut
 import { once } from '#engine/values';
 import { type Objection, objectionsOf } from './findings.ts';
 
-/** It begins the message. The result is `audited`: the next request for such an object is neither denied nor warned. */
+/**
+ * Begins the message of such a violation. Its result is `audited`, because the next request for the object gets the
+ * patch, and is neither denied nor warned.
+ */
 export const NEVER_PATCHED = 'it complies only through a patch that it never got, so recreate it: ';
 
 const VIOLATIONS: readonly Objection['result'][] = ['denied', 'warned', 'audited'];
 
-/** The function gets a stored object and its usual verdict. It can repeat the checks that fail in that verdict too. */
+/**
+ * Creates a function that judges a stored object again without the mutating policies, and returns its violations. It
+ * takes the object and its `usual` verdict, the one with patches. The result can repeat checks that fail in that
+ * verdict too.
+ */
 export function unpatchedJudge(
   setup: Parameters<typeof judgeFor>[0],
 ): (subject: ObjectToJudge, usual: ObjectResult) => Promise<readonly Objection[]> {

@@ -51,15 +51,23 @@ export type MakeRouting = (
 ) => MadeRouting & { readonly recipe: Recipe };
 
 export interface Archive {
-  /** Rejects with `StoreError` or `BundleError`, as `routing` does. */
+  /** Reads the policies of a bundle. Rejects with `StoreError` or `BundleError`, as `routing` does. */
   policies(digest: string): Promise<CompiledPolicies>;
+  /** Makes a bundle readable through `policies` before it is stored, so that a plan can use it. */
   addPolicies(digest: string, compiled: CompiledPolicies): void;
   routing(id: string): Promise<FleetRouting>;
   readonly makeRouting: MakeRouting;
-  /** Stores those of the routings that were made here. */
+  /** Stores the routings among `ids` that `makeRouting` has made in this command, and skips the others. */
   storeRoutings(ids: readonly string[]): Promise<void>;
-  /** False too when the routing or the bundle is lost. */
+  /**
+   * Whether the routing `id` sends every request that a view needs, with its facts. False too if the routing or the
+   * bundle is lost.
+   */
   covers(id: string, view: View): Promise<boolean>;
+  /**
+   * Whether a change of view affects two or more entries of one phase of the routing `id`. False if the routing or a
+   * bundle is lost.
+   */
   changesSeveralEntries(id: string, before: View, after: View): Promise<boolean>;
 }
 
@@ -144,7 +152,10 @@ function createRoutingMaker(): MakeRouting {
   };
 }
 
-/** Turns the error for a missing or damaged object into `undefined`. A store that does not answer still rejects. */
+/**
+ * Turns the error for a "lost" object, one that is missing or damaged in the store, into `undefined`. A store that does
+ * not answer still rejects.
+ */
 export function unlessLost<T>(reading: Promise<T>): Promise<T | undefined> {
   return reading.catch((error: unknown) => {
     if (error instanceof BundleError) return undefined;

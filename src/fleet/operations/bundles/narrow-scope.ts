@@ -10,7 +10,10 @@ type Narrowing = NonNullable<FactsScope['narrowing']>;
 
 const scopes = memoFor<FactsScope>();
 
-/** Like `scopeOf`, but the result also has a `narrowing`. */
+/**
+ * Returns the facts that a view's policies read. Unlike the result of `scopeOf`, it has a `narrowing`: the annotations,
+ * fields and look-up selectors that a snapshot must keep.
+ */
 export function narrowScopeOf(view: CompiledPolicies): FactsScope {
   return scopes(view, '', () => joinScopes(policyScopesOf(view).map(({ scope }) => scope)));
 }
@@ -69,6 +72,7 @@ function narrowingOf(read: FactsRead): Narrowing {
   return narrowing;
 }
 
+/** Returns those of the `VOLATILE_FIELDS`, such as `metadata.generation`, that one of the paths reads. */
 function volatileFieldsIn(paths: FactsRead['paramPaths']): readonly string[] {
   return VOLATILE_FIELDS.filter((field) => paths.some((path) => reaches(path, field.split('.'))));
 }

@@ -72,7 +72,10 @@ export function makeRouting(
   return withLabels({ routing: { ...planned, labels, facts }, diagnostics }, labels);
 }
 
-/** Gives a routing other labels, and computes its id. They must select the same bindings and params as its own. */
+/**
+ * Gives a routing other labels, and computes its id. The new labels must select the same bindings and params as the old
+ * ones, because the entries are not made again.
+ */
 export function withLabels(made: Omit<MadeRouting, 'id'>, labels: Labels): MadeRouting {
   const routing = { ...made.routing, labels: Object.fromEntries(Object.entries(labels).sort()) };
   return { id: idOf(encode(routing)), routing, diagnostics: made.diagnostics };
@@ -111,6 +114,7 @@ export function changesSeveralEntries(
   const phases = entries
     .filter((entry) => contentOf(before, entry) !== contentOf(after, entry))
     .map(({ phase }) => phase);
+  // True if some phase occurs twice among the changed entries.
   return new Set(phases).size < phases.length;
 }
 

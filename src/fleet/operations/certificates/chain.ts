@@ -22,6 +22,7 @@ export function hostsOf({ subjectAltName = '' }: X509Certificate): readonly stri
   return [...subjectAltName.matchAll(/(?:DNS|IP Address):([^,]+)/g)].map(([, host = '']) => host);
 }
 
+/** Returns a URL's host name, without the brackets of an IPv6 address. */
 export function hostOf(url: URL): string {
   return url.hostname.replace(/^\[|\]$/g, '');
 }

@@ -164,6 +164,7 @@ async function presented({ project }: Fleet, trusted: Files['trusted']): Promise
   return (await chain.catch(() => []))[0];
 }
 
+/** Whether some cluster calls the function through a Service, which this machine may be unable to reach. */
 async function hasService({ store }: Fleet): Promise<boolean> {
   return [...(await readClusters(store)).clusters].some(([name, cluster]) => connectionOf(name, cluster).service);
 }
@@ -192,6 +193,7 @@ export function isKeyOf(certificate: X509Certificate, key: string): boolean {
   }
 }
 
+/** Returns the path of a file in the project's folder of secrets, `.postern/`. */
 export function secretFilePath({ folder }: Project, file: string): string {
   return join(folder, SECRETS, file);
 }

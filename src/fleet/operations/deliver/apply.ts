@@ -55,6 +55,8 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
   const explain = async (cluster: Cluster, failure: ProbeFailure): Promise<string> =>
     failure.isFacts ? failure.reason : explainFailure(fleet, name, cluster, failure, caller);
 
+  // Step 2 has failed. In an outage of the function, changes that are safe are applied all the same. Otherwise do only
+  // what needs no probe.
   if (prepared.failure) {
     const reason = await explain(prepared.cluster, prepared.failure);
     const { isPossible, advice } = outageDelivery(plan);
@@ -71,6 +73,7 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
     return { plan, actions: loosened, failure: `${reason}${restored}; ${left}${isOutage ? advice : ''}` };
   }
 
+  // Steps 3 and 4. A source that fails but keeps its last state is only a warning.
   const checked = await withRenewal(fleet, plan, await applyObjects(fleet, plan, prepared.cluster), () =>
     awaitServing(fleet, () => probeCluster(client, 'installed'), served),
   );

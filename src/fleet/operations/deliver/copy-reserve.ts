@@ -13,8 +13,8 @@ import { MAX_RESERVE_BYTES, stampOf } from '../pods/copy-reserve.ts';
 const sharedObjects = new WeakMap<Channel, Map<string, string>>();
 
 /**
- * The same plan if it needs no new reserve. Call it once the store has the cluster's document. Rejects with
- * `StoreError`.
+ * Makes a new reserve for the cluster's local copy if one is due, and renders the plan again with it. Otherwise it
+ * returns the same plan. Call it once the store has the cluster's document. Rejects with `StoreError`.
  */
 export async function withFreshReserve({ store, now }: Fleet, plan: Plan): Promise<Plan> {
   const { request, published, served } = plan;

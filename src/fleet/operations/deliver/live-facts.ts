@@ -68,6 +68,7 @@ export async function withRenewal(
   };
 }
 
+/** Fetches new credentials for live facts. After a 401, it first recreates the account's Secret to get a new token. */
 async function freshFacts(
   fleet: Fleet,
   { request, connection, facts }: Plan,

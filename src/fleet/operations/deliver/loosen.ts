@@ -19,13 +19,17 @@ import type { ProbeCause, ProbeResult } from '../observe/probe.ts';
 import type { Plan } from '../plan/plan.ts';
 import { applyNative, pruneNative } from './native-order.ts';
 
-/** Returns what it did. */
+/**
+ * Makes the changes that are safe after a failed probe, and returns a line for each. It switches the webhooks to fail
+ * open if that is declared, and deletes the native copies that `unneededNative` names. It applies native copies only in
+ * a rollback, or if one of them denies the probe.
+ */
 export async function loosen(fleet: Fleet, plan: Plan, { deniedBy }: ProbeCause): Promise<readonly string[]> {
   const client = fleet.cluster(plan.connection.context);
   const { native } = plan.changes;
   const opened = failingOpen(plan.connection, plan.present.installed?.configurations ?? [], plan.present.routing);
   await client.apply(opened);
-  // The copy of an older postern can deny the probe.
+  // A native copy that an older postern made can deny the probe, which would then never pass.
   const isInTheWay = native.apply.some((object) => referenceOf(object).name === deniedBy);
   const apply = isInTheWay || plan.published.channel.restored ? native.apply : [];
   const prune = unneededNative(plan, native.prune);
@@ -35,8 +39,9 @@ export async function loosen(fleet: Fleet, plan: Plan, { deniedBy }: ProbeCause)
 }
 
 /**
- * The native copies in `prune` that can go during an outage, because the function does not have to take their policy
- * over.
+ * Returns the native copies in `prune` that can be deleted although no probe has passed: after a rollback all, and
+ * otherwise those whose policy or binding the cluster no longer gets. Any other copy must stay until the function has
+ * proved that it enforces the policy.
  */
 export function unneededNative({ published }: Plan, prune: readonly ObjectReference[]): readonly ObjectReference[] {
   if (published.channel.restored) return prune;
@@ -68,7 +73,7 @@ export function outageDelivery(plan: Plan): OutageDelivery {
   // A local copy keeps deciding in an outage, but cannot learn of new webhooks.
   if (!before || !present.installed || !present.routing || plan.callsCopy) return { isPossible: false, advice: '' };
 
-  // Otherwise any merge would take back the last resort while the function is still down.
+  // New webhooks would end `postern suspend`. Any merge would then do that while the function is still down.
   if (isSuspended(present.installed))
     return { isPossible: false, advice: '. It stays suspended until a sync reaches the function' };
 

@@ -1,6 +1,7 @@
 /**
- * A native binding denies everything while the API server does not see its param. So the watch of params comes well
- * before it, and the params of an older postern go well after it.
+ * Applies and deletes native copies in a safe order. A native binding denies everything while the API server does not
+ * see its param. So param watches, which make the API server watch a kind of param, are applied well before the
+ * bindings. And the params that an older postern has applied are deleted well after them.
  */
 import { type ClusterClient, type ObjectReference, referenceOf } from '#cluster-client';
 import { isParamWatch } from '#compiler/native';
@@ -15,11 +16,12 @@ const SETTLE_MS = 5_000;
 const isForParams = (reference: ObjectReference): boolean =>
   isParamWatch(reference) || !reference.kind.startsWith('ValidatingAdmissionPolicy');
 
+/** Applies native objects: first the param watches and params, and after `SETTLE_MS` the policies and bindings. */
 export function applyNative(fleet: Fleet, client: ClusterClient, objects: readonly JsonObject[]): Promise<void> {
   return inTwoSteps(fleet, objects, (object) => isForParams(referenceOf(object)), client.apply);
 }
 
-/** Resolves when the API server has had the time to load them. */
+/** Applies native objects, and then waits until the API server has had the time to load them. */
 export async function applyNativeAndWait(
   fleet: Fleet,
   client: ClusterClient,
@@ -29,6 +31,7 @@ export async function applyNativeAndWait(
   await fleet.sleep(SETTLE_MS);
 }
 
+/** Deletes native objects: first the policies and bindings, and after `SETTLE_MS` their params. */
 export function pruneNative(
   fleet: Fleet,
   client: ClusterClient,

@@ -75,6 +75,7 @@ export async function prepareFunction(fleet: Fleet, plan: Plan, verify: Verify =
   if (isUnreachable && request.facts.kind === 'detected')
     return prepareFunction(fleet, await withSnapshots(fleet, plan, failure), verify);
 
+  // Delete the objects for facts that are no longer needed, and record those that remain.
   let { cluster } = verified;
   if (hasAccess(request.delivery)) {
     await client.delete(changes.rights.prune);
@@ -139,6 +140,7 @@ async function saveWithFacts(fleet: Fleet, plan: Plan): Promise<Cluster> {
   return cluster;
 }
 
+/** Stores the plan's routings, then the pins of its retired ones, and last the cluster's document. */
 async function save(fleet: Fleet, plan: Plan, document: Cluster): Promise<Cluster> {
   await fleet.archive.storeRoutings((document.routings ?? []).map(({ routing }) => routing));
   await retireRoutings(fleet, plan);
@@ -182,7 +184,10 @@ function withWarning(plan: Plan, warning: Diagnostic): Plan {
   return { ...plan, advice: [...plan.advice, warning], diagnostics: [...plan.diagnostics, warning] };
 }
 
-/** A function behind a Service cannot be reached from this machine. The one behind a local copy can. */
+/**
+ * Probes the function from this machine. It skips a cluster that calls a Service, which this machine cannot reach. For
+ * a cluster with a local copy, it probes the central function.
+ */
 const verifyFromHere: Verify = async (fleet, plan) =>
   plan.connection.service === undefined || plan.request.settings.localCopy
     ? awaitServing(fleet, () => probeFromHere(fleet, plan, plan.served.routing), plan.served)

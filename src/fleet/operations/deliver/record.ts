@@ -25,7 +25,7 @@ export async function isSaved(fleet: Fleet, name: string, before: Cluster, next:
   return isSame && fleet.hasPresentSignature(clusterKey(name));
 }
 
-/** Writes nothing when the store has this content already. */
+/** Replaces a cluster's document, unless the store has this content already, and returns the stored one. */
 export async function saveCluster(
   fleet: Fleet,
   name: string,

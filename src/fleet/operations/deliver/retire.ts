@@ -1,6 +1,6 @@
 /**
- * Writes the routings that leave a cluster's document (`bundle/retired.ts`). That comes first, so no routing is ever
- * unknown.
+ * Stores the pins of the routings that leave a cluster's document (`runtime/bundle/retired.ts`). They are written
+ * before that document, so the function can answer each routing at all times.
  */
 import pMap from 'p-map';
 import {
@@ -32,7 +32,10 @@ export async function retireRoutings(
     await replaceObject(store, retiredKey(name, pin.routing), encodeRetired({ pin }));
 }
 
-/** A pin that no trusted key has signed is dropped. */
+/**
+ * Writes a retired routing back, which signs it with the present key. If no trusted key has signed it, its pin is
+ * dropped.
+ */
 async function signAgain(store: BundleStore, key: string): Promise<void> {
   const got = await store.get(key).catch((error: unknown) => {
     if (!(error instanceof StoreError && error.code === 'untrusted')) throw error;

@@ -8,6 +8,7 @@ import { changeCluster } from '../documents/clusters.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Plan } from '../plan/plan.ts';
 
+/** Whether a plan sets or changes source ranges. Removing them does not count, since that locks nobody out. */
 export function hasNewRanges({ before, document }: Plan): boolean {
   return document.sources !== undefined && rangesText(before) !== rangesText(document);
 }

@@ -41,7 +41,8 @@ export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported)
       await withFreshReserve(fleet, renderAgain(plan, { given: { ...plan.input.given, facts: stale(plan) } })),
       cluster,
     );
-    // Webhooks that were never written wait for their facts. Others had them, so something has broken.
+    // Webhooks that were never written just wait for their facts. Those that were written had facts before, so for them
+    // it is a failure.
     return plan.connection.record.unwritten === undefined ? { ...written, failure: failure.reason } : written;
   }
 
@@ -70,9 +71,14 @@ function stale({ input: { given } }: Plan): Preconditions['facts'] {
   return typeof given.facts === 'object' ? { ...given.facts, isStale: true } : undefined;
 }
 
+/**
+ * Writes the plan's files and, for derived credentials, the file with the Secrets. It notes that in the cluster's
+ * record.
+ */
 async function writeAll(fleet: Fleet, plan: Plan, saved: Cluster): Promise<Delivery> {
   const { request, changes, nativeCopies, keepsWebhooks } = plan;
-  // Before the files: a routing that is wrongly taken for unwritten would lose its facts.
+  // Clear `unwritten` before writing the files. If the run were killed in between with the opposite order, a later sync
+  // would take a routing that is in use for unwritten, and drop it together with its facts.
   const cluster = keepsWebhooks ? saved : await noteWritten(fleet, request.name, saved);
   await writeFiles(fleet, plan, changes.files);
   const ofSecrets = request.credentials.kind === 'derived' ? await writeSecrets(fleet, plan) : [];
@@ -97,7 +103,10 @@ function looseningFiles(plan: Plan, exported: Exported): readonly FileChange[] {
   ];
 }
 
-/** A policy leaves the API server only once the function can take it over. */
+/**
+ * Returns the exported native copies that are no longer wanted, but must stay during an outage because the function
+ * cannot take their policies over yet.
+ */
 function stillNeededNative(plan: Plan, { native }: Exported): readonly JsonObject[] {
   const wanted = indexObjects(plan.nativeCopies.objects);
   const gone = new Map(
@@ -116,8 +125,8 @@ function noteWritten(fleet: Fleet, name: string, cluster: Cluster): Promise<Clus
 }
 
 /**
- * The file with the derived token and key, which the user delivers. A fresh checkout never has it, so it counts as a
- * change only when one of the two is new. Returns that change.
+ * Writes the file with the derived token and key, which the user delivers to the cluster. Returns a line for the report
+ * only if the token or the key is new: a fresh checkout never has the file, so writing it is no change in itself.
  */
 async function writeSecrets(fleet: Fleet, plan: Plan): Promise<readonly string[]> {
   const {
@@ -130,7 +139,8 @@ async function writeSecrets(fleet: Fleet, plan: Plan): Promise<readonly string[]
   } = plan;
   const path = secretsPath(fleet.project, name);
 
-  // A key that can no longer be derived is still in use.
+  // The sender's key may be one that can no longer be derived. Then keep its Secret from the present file, where it
+  // follows the token's.
   const keepsKey = facts.secrets.length === 0 && senderKeyOf(name, document) !== undefined;
   const { apiVersion, kind, ...metadata } = tokenSecretIn(FLUX_NAMESPACE);
   const ofToken = {

@@ -58,11 +58,12 @@ export function changeLines(request: ClusterRequest, changes: Changes): readonly
   ];
 }
 
-/** A configuration without entries is deleted, not applied. */
+/** Returns the configurations to apply: those that have webhooks. One without any is deleted instead. */
 export function wantedWebhooks({ configurations }: Pick<Wanted, 'configurations'>): readonly JsonObject[] {
   return configurations.filter(({ object }) => object.webhooks?.length).map(({ object }) => asObject(object));
 }
 
+/** Names the configurations that a sync deletes unless they are wanted: all rendered ones, and the preflight. */
 export function ownedWebhooks({ configurations }: Pick<Wanted, 'configurations'>): readonly ObjectReference[] {
   return [...configurations.map(({ object }) => referenceOf(asObject(object))), PREFLIGHT_REFERENCE];
 }
@@ -81,17 +82,19 @@ export function rightsChanges(
         present.document,
         objectChanges(present.objects, wanted.filter(isPublic), owned.filter(isPublic)),
       );
+  // The user applies these objects, so a sync only removes those that are no longer needed.
   if (!facts.areDelivered) return { ...NO_CHANGES, prune: changes.prune };
   return hasUnmarkedRights(request.name, present.document) ? { ...changes, foreign: [] } : changes;
 }
 
+/** Whether an object is not a Secret, so that a dry run may read it. */
 export function isPublic(object: JsonObject | ObjectReference): boolean {
   return !isSecret(object);
 }
 
 /**
- * The store says which Secrets the cluster has: they come and go with the source of its facts, and with the key of its
- * sender.
+ * Adds the changes of Secrets to a plan that may not read them. It infers them from the cluster's document: they are
+ * applied if the source of facts or the sender's key changes, and the recorded ones are pruned unless facts are live.
  */
 function withAssumedSecrets(
   { request: { name }, document, connection, facts }: ClusterTarget,

@@ -71,7 +71,10 @@ export function fileChanges(
   return Object.entries(texts).flatMap(([file, text]) => (exported.files[file] === text ? [] : [{ file, text }]));
 }
 
-/** The text of the present webhooks. Failing open needs neither facts nor a probe, so it is done in place. */
+/**
+ * Returns the text of webhooks.yaml when the last export's webhooks must stay. If the cluster should now fail open,
+ * they are switched to that, because failing open needs neither facts nor a probe.
+ */
 export function keptWebhooks({ connection }: Wanted, exported: Exported, routing: FleetRouting | undefined): string {
   const opened = failingOpen(connection, exported.webhooks, routing);
   return opened.length > 0 ? withHeader(yamlOf(opened)) : (exported.files[WEBHOOKS] ?? '');
@@ -83,8 +86,10 @@ export function exportedPath({ name, delivery }: ClusterRequest, file: string): 
   return join(delivery.folder, name, file);
 }
 
+/** Returns the text of webhooks.yaml for the rendered webhooks, with a placeholder for the token. */
 function newWebhooks({ request, connection, configurations, secrets }: ClusterTarget): string {
-  // Without mutations, it does not matter when the vacated configuration is pruned.
+  // A configuration without webhooks is left out of the file. The exception is the one that a change of `mutateFirst`
+  // has vacated, while there are mutations: it must not be pruned before its successor is applied.
   const mutates = configurations.some(({ object }) => isMutating(object) && object.webhooks?.length);
   const written = configurations.filter(
     ({ object }) =>
@@ -112,6 +117,7 @@ function tokenGuard({ request, document, connection }: ClusterTarget): string {
 `;
 }
 
+/** Marks an object so that Flux leaves each `${…}` in it as it is. */
 function withoutSubstitution(object: JsonObject): JsonObject {
   const annotations = {
     ...objectAt(object, 'metadata', 'annotations'),

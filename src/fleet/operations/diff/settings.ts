@@ -30,7 +30,9 @@ export interface SettingChange {
   readonly needsProbe?: boolean;
 }
 
-/** One side of the comparison. The webhooks count before the document, if they are known. */
+/**
+ * One side of the comparison. If `routing` is known, it wins over `connection`: it shows what the webhooks really do.
+ */
 interface Side {
   readonly document: Pick<Cluster, 'channel' | 'kubernetes'>;
   readonly connection: Connection;
@@ -41,7 +43,7 @@ interface Side {
 
 interface Setting {
   readonly read: (side: Side) => string | undefined;
-  /** By default "its <name> is still <old value>". */
+  /** Words `SettingChange.pending` from the old value. By default "its <name> is still <old value>". */
   readonly pending?: (old: string) => string | undefined;
   readonly needsProbe?: (next: Side) => boolean;
 }
@@ -104,7 +106,7 @@ const SETTINGS = {
 
 type SettingName = keyof typeof SETTINGS;
 
-/** The line of a plan. */
+/** The line in a plan or a sync's report for fetching new credentials from the cluster. */
 export const RENEW_CREDENTIALS = 'renew the credentials for live facts';
 
 /** Describes, for the plan, each setting that changes. For a new cluster, it says how that is connected. */
@@ -140,6 +142,7 @@ export function declaredChanges(old: Side, next: Side): readonly SettingChange[]
   return [...tableChanges(old, next), ...namespaceChanges(old, next)];
 }
 
+/** Formats the source ranges from which the function accepts a cluster's calls, or `any` if it has none. */
 export function rangesText(cluster: Cluster | undefined): string {
   return cluster?.sources?.ranges.join(',') ?? 'any';
 }
@@ -217,7 +220,10 @@ function credentialChanges(
   return rows.filter(([isChanged]) => isChanged).map(([, change]) => change);
 }
 
-/** The sender of a snapshot also lists what a policy gets by name. */
+/**
+ * Describes the rights that a cluster's look-ups need, each once. With snapshots the verb is always "list and watch",
+ * because a sender also lists what a policy gets by name.
+ */
 function lookupRights(cluster: Cluster | undefined): readonly string[] {
   const texts = (cluster?.routings ?? []).flatMap(({ facts }) => facts?.lookups ?? []).map(lookupText);
   const isSent = cluster?.facts?.source === 'snapshot';

@@ -102,7 +102,10 @@ async function revisionBefore(store: BundleStore, name: string, channel: Channel
   return revisionOf(store, name, number);
 }
 
-/** The last revision before the present bundle or labels came. */
+/**
+ * Walks back to the newest revision that has another bundle than `channel`, or other labels for a cluster. Revisions
+ * that only changed the candidate are skipped. Throws `InputError` if the history has none.
+ */
 export async function previousRevision(store: BundleStore, name: string, channel: Channel): Promise<Channel> {
   let found = channel;
   while (found.digest === channel.digest) {
@@ -142,7 +145,10 @@ export function revisionIfKept(store: BundleStore, name: string, revision: numbe
   });
 }
 
-/** The revision that a rollback goes back to, after a canary is dropped. */
+/**
+ * Returns the revision that a rollback would restore once the channel has no candidate: `previousRevision`, or
+ * `undefined` if the history has none.
+ */
 export async function rollbackTarget({ store }: Fleet, name: string, channel: Channel): Promise<Channel | undefined> {
   try {
     return await previousRevision(store, name, channel);

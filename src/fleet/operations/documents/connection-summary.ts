@@ -6,7 +6,7 @@ import type { Connection } from './connection.ts';
 import { connectionOf } from './connection.ts';
 
 export interface ConnectionSummary extends Omit<Connection, 'facts' | 'record'> {
-  /** Where the function gets them now, which can differ from the setting. */
+  /** Where the function gets the cluster's facts now, which can differ from the setting `facts`. */
   readonly facts: 'none' | 'live' | 'snapshot';
 }
 

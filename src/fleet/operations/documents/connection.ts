@@ -39,7 +39,10 @@ const RECORD = v.object({
   callerDigest: v.exactOptional(v.string()),
   /** The key of the facts sender is derived from this and the signing key. */
   factsSalt: v.exactOptional(v.string()),
-  /** Its labels in revisions that do not name it. Absent before format 3. */
+  /**
+   * The labels with which the cluster joined its channel. They apply in revisions that list no labels for it. Absent
+   * before format 3.
+   */
   firstLabels: v.exactOptional(v.record(v.string(), v.string())),
   /** The facts sender runs in the cluster. No policy applies in its namespace, so that it can start without facts. */
   hasSender: v.exactOptional(v.boolean()),
@@ -48,33 +51,37 @@ const RECORD = v.object({
   /** `ownerLabel` of the project, for the sender, which has no copy of postern.yaml. */
   ownerLabel: v.exactOptional(v.string()),
   /**
-   * The folder of the last `sync --out`, from that of the project. Absent after a sync that applied the objects itself.
+   * The folder of the last `sync --out`, relative to the project's folder. Absent after a sync that applied the objects
+   * itself.
    */
   out: v.exactOptional(v.string()),
   /**
-   * A routing that an export has stored but not written to a file, because its facts were missing. So no cluster can
-   * have it.
+   * The id of a routing that an export has stored, but has not written to webhooks.yaml yet because the function lacked
+   * its facts. So the cluster cannot have it.
    */
   unwritten: v.exactOptional(v.string()),
-  /** The routing that the cluster had when a command last looked. */
+  /** The id of the routing that the cluster's webhooks had when a command last saw them. */
   applied: v.exactOptional(v.string()),
   /** What its newest routing was made from, if that has a prefilter (`Archive.makeRouting`). */
   recipe: v.exactOptional(v.object({ routing: v.string(), inputs: v.string() })),
   /**
-   * The cluster has had the late mutating configuration. Exported files then always have it, without entries if need
-   * be, so that applying them empties the old one.
+   * The cluster has had the late mutating configuration (`LATE`), which runs after other tools' webhooks. It then stays
+   * among the rendered ones, without entries if need be, so that a delivery removes its old webhooks.
    */
   hasLate: v.exactOptional(v.boolean()),
   /**
-   * Its `mutateFirst` has changed. Exported files then keep the other mutating configuration, as for `hasLate`. Store
-   * format 9.
+   * Its `mutateFirst` has changed, which renames the mutating configuration. The one with the former name is then
+   * rendered too, without webhooks, so that a delivery removes its old ones. Store format 9.
    */
   hasSwitchedOrder: v.exactOptional(v.boolean()),
   /** It has had `reports`, so its sender removes those that it finds once that is off. Store format 8. */
   hadReports: v.exactOptional(v.boolean()),
   /** A probe through the API server has passed, or the user asked for fail-closed by hand. */
   mayFailClosed: v.exactOptional(v.boolean()),
-  /** The digest of a previous bundle that routings need not cover. */
+  /**
+   * The digest of the previous bundle, if `--forget-previous` has given up the rollback to it. Routings need not cover
+   * it.
+   */
   forgotten: v.exactOptional(v.string()),
   /**
    * References to what postern made in the cluster, so that it can delete what is no longer needed. `rights` has the
@@ -139,7 +146,10 @@ export function storedConnection(connection: Connection): NonNullable<Cluster['c
 /** The label of a namespace that names its owner, unless postern.yaml has `ownerLabel`. */
 export const DEFAULT_OWNER_LABEL = 'team';
 
-/** Whether `postern facts` audits a cluster. */
+/**
+ * Whether a cluster's sender audits it. `audit` is on by default with `sender`, and `inventory` and `reports` need an
+ * audit.
+ */
 export function isAudited({
   sender = false,
   audit = sender,
@@ -158,7 +168,7 @@ export function senderKeyOf(
   return ofSnapshots ?? connectionOf(name, cluster).record.senderKey;
 }
 
-/** What `postern.yaml` says of a cluster. */
+/** Returns a cluster's settings in `postern.yaml`, or `undefined` if it is not declared there. */
 export function declaredIn({ clusters }: Project, name: string): DeclaredCluster | undefined {
   return Object.hasOwn(clusters, name) ? clusters[name] : undefined;
 }

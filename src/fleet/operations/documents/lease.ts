@@ -70,7 +70,10 @@ interface OwnLease {
   take(note: Note<Lease>): Promise<boolean>;
   /** Rejects with `Overtaken` unless this command holds the lease. */
   require(): Promise<unknown>;
-  /** `renew`, `keepUp` and `release` never reject: the next renewal repeats a failed write, or the lease expires. */
+  /**
+   * Extends the lease. It never rejects, nor do `keepUp` and `release`: the next renewal repeats a failed write, or the
+   * lease expires.
+   */
   renew(): Promise<unknown>;
   /** Renews the lease if that is due, and waits for a renewal that is under way. */
   keepUp(): Promise<unknown>;

@@ -58,8 +58,9 @@ export function readReport(store: BundleStore, name: string, cluster: Cluster): 
 }
 
 /**
- * Reads the notice of a cluster's local copy. Returns `undefined` if it is missing or unusable. Rejects with
- * `StoreError` if the store does not answer.
+ * Reads the notice that another cluster, such as one restored from a backup, uses this cluster's Secrets. It has
+ * nothing to do with a local copy. Returns `undefined` if the notice is missing or unusable. Rejects with `StoreError`
+ * if the store does not answer.
  */
 export function readCopyNotice(store: BundleStore, name: string, cluster: Cluster): Promise<CopyNotice | undefined> {
   return signedReport(store, copyNoticeKey(name), reportSigners(name, cluster), (bytes) => parseObject(bytes, 'copy'))

@@ -26,6 +26,7 @@ export function exceedsLastState(
   });
 }
 
+/** Cuts a scope down to the namespaces, params and look-ups that one source provides. */
 function partOf(scope: FactsScope, source: string): FactsScope {
   return {
     ...scope,

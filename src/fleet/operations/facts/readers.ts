@@ -16,7 +16,9 @@ export async function askFunction(fleet: Fleet, name: string, cluster: Cluster):
   return formatsOf(fleet);
 }
 
-/** The answer of `/formats`. */
+/**
+ * Asks `/formats` which form and size of snapshot the function reads. `undefined` if it does not say. Never rejects.
+ */
 export async function formatsOf(fleet: Fleet): Promise<Readers | undefined> {
   try {
     const body = parseJson((await fleet.call('/formats')).text);

@@ -94,6 +94,7 @@ export function boundRole(
   ];
 }
 
+/** Builds one rule of a Role or a ClusterRole. */
 export function rule(
   apiGroup: string,
   resources: readonly string[],

@@ -44,19 +44,20 @@ export const GRACE_MS = 4_000;
 
 /** The options in which a sender's snapshot differs from a command's. */
 export interface SendOptions {
-  /** Rejects to stop the send. */
+  /** Runs before the cluster's objects are read, and rejects to stop the send. */
   readonly check?: (cluster: Cluster, client: ClusterClient) => Promise<unknown>;
-  /** By default each snapshot lists everything. */
+  /** The copies in memory that a sender's watches keep current. Without them, each snapshot lists everything. */
   readonly mirrors?: Mirrors | undefined;
   /**
    * Set once lists have failed for `GRACE_MS`: their sources are then stored as old. Without it, a failed list fails
    * the send, and the stored snapshot stays.
    */
   readonly isPastGrace?: boolean;
-  /** As in `SenderNote`. */
+  /** Set by a sender that watches the cluster: a change reaches the store within this time. The snapshot notes it. */
   readonly delayMs?: number | undefined;
   /** Tells which form of snapshot the function can read. By default the function is asked. */
   readonly readers?: (cluster: Cluster) => Promise<Readers | undefined>;
+  /** Stores the snapshot. It remembers what it has stored, so a sender passes the same one each time. */
   readonly send?: SendSnapshot;
 }
 
@@ -88,7 +89,8 @@ export async function sendFacts(
     const client = fleet.cluster(context);
     await check?.(cluster, client);
 
-    // An export cannot see for itself where Roles can be applied (render/namespace-roles.ts).
+    // For an exported cluster, the snapshot also says which of the named namespaces exist. An export cannot see for
+    // itself where Roles can be applied (render/namespace-roles.ts).
     const { provider, secretParams, service } = connectionOf(name, cluster);
     const isExported = lastDeliveryOf(fleet.project, name, cluster).kind === 'export';
     const named = await findNamespaces(client, isExported ? namedNamespaces(scope) : [], isPastGrace);
@@ -112,7 +114,8 @@ export async function sendFacts(
       head,
       now: fleet.now(),
       limits: { held: reader.maxBytes, packed: cluster.keys ? MAX_ROUTED_DOCUMENT_BYTES : MAX_PACKED_FACTS_BYTES },
-      // The older form drops last states, so a function that does not answer keeps the form that it has.
+      // If the function does not say which form it reads, keep that of the stored snapshot: the form before format 8
+      // would drop the last states of failing sources. A cluster that calls a Service gets the older form all the same.
       readers: async () =>
         (await readers(cluster)) ?? {
           knowFormat8: head.version === FIRST_FORMAT.sourceStates && service === undefined,

@@ -64,6 +64,7 @@ export async function readExport(disk: Disk, folder: string, secrets: string): P
   };
 }
 
+/** Puts the comment before a file's text by which `isOwnFile` recognises it as postern's. */
 export function withHeader(text: string): string {
   return `${MARK}. Do not edit.\n${text}`;
 }
@@ -119,6 +120,7 @@ export function sharedObjectsIn(text = ''): readonly JsonObject[] {
 const documents = memo<string>(500);
 const deploymentAsYaml = sharedByClusters(SENDER_PARTS);
 
+/** Formats objects as one YAML text for an export, with a cache for those that clusters have in common. */
 export function yamlOf(objects: readonly JsonObject[]): string {
   return objects.map(objectAsYaml).join('---\n');
 }

@@ -65,7 +65,10 @@ async function foreignManifestBelow(disk: Disk, folder: string): Promise<string 
   return found;
 }
 
-/** A manifest has a `kind`. A kustomization may do without. */
+/**
+ * Returns the path of the first manifest directly in a folder that postern did not write. A YAML or JSON file counts if
+ * it has a `kind`, and a kustomization always does.
+ */
 async function foreignManifestIn(disk: Disk, folder: string): Promise<string | undefined> {
   for (const { name, isFolder } of await disk.listFolder(folder)) {
     const isKustomization = KUSTOMIZATIONS.includes(name);
@@ -78,7 +81,10 @@ async function foreignManifestIn(disk: Disk, folder: string): Promise<string | u
   return undefined;
 }
 
-/** A kustomization on the way up names what Flux applies, so the search ends there. */
+/**
+ * Returns the nearest parent folder in which Flux applies everything, if there is one. The search ends at a
+ * kustomization, because Flux then applies only what that names.
+ */
 async function fluxRootAbove(disk: Disk, folder: string): Promise<string | undefined> {
   const parent = dirname(resolve(folder));
   if (parent === resolve(folder) || (await hasKustomization(disk, parent))) return undefined;

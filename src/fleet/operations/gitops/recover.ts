@@ -26,7 +26,10 @@ const CHART = v.object({
     salt: v.string(),
     factsSalt: v.exactOptional(v.string()),
     factsKey: v.exactOptional(v.string()),
-    /** Absent in older files, which failed closed only after a probe. Today a prefilter does without one. */
+    /**
+     * Absent in older files. Those failed closed only after a probe, so their webhooks tell. Newer webhooks do not,
+     * because a prefilter fails closed without a probe.
+     */
     mayFailClosed: v.exactOptional(v.string()),
   }),
 });

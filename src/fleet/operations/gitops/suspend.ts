@@ -1,4 +1,4 @@
-/** The way out for a cluster that gets its manifests through Git. */
+/** `postern suspend --out`: the emergency switch for a cluster that gets its manifests through Git. */
 
 import { join, relative } from 'node:path';
 import { InputError } from '#engine/diagnostics';
@@ -12,7 +12,10 @@ import { isSuspended, SUSPENDED } from '../objects/suspend.ts';
 import { NATIVE, TEMPLATE, templateText, WEBHOOKS, withHeader, yamlOf } from './folder.ts';
 import { webhooksIn } from './webhooks-file.ts';
 
-/** `postern suspend --out`. It needs only the files of the last export: no cluster, function, store or key. */
+/**
+ * Rewrites the exported files of the named clusters so that they admit everything. It needs only the files of the last
+ * export: no cluster, function, store or key. A failure does not stop the others.
+ */
 export async function suspendExports(
   names: readonly string[],
   out: string,

@@ -28,7 +28,9 @@ export interface Health extends OutageRisks {
   readonly failClosed?: boolean;
   /** What an outage would do. Present if the cluster's routing has a prefilter. */
   readonly outage?: ClusterOutage;
-  /** For a cluster that is enforcing: what brings an `outdated` outage up to date. */
+  /**
+   * For a cluster that is enforcing, but whose prefilter was made for other rules or exceptions: how to update that.
+   */
   readonly fix?: string;
   /** After `postern suspend`. The state is `failing`. */
   readonly suspended?: true;
@@ -40,7 +42,7 @@ export interface Health extends OutageRisks {
   readonly sender?: NonNullable<Observation['reported']>;
 }
 
-/** Never rejects. */
+/** Sums up a cluster's state for `status`, `doctor` and the console. Never rejects. */
 export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Health> {
   const { name, cluster, channel, outage } = state;
   const { installed, probed, reported, copy } = state.observed;

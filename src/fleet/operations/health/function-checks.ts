@@ -42,6 +42,8 @@ export async function functionChecks(fleet: Fleet, isReachedByCluster: boolean):
     return [['address', () => Promise.reject(skip)], ...trustChecks(fleet)];
   }
 
+  // Runs a check with the certificate that clusters trust, and adds a fix to its error. The check is skipped if this
+  // machine cannot read that certificate.
   const trusting = (check: (certificate: string | undefined) => Promise<string>) => (): Promise<string> =>
     fleet.certificate().then(
       (certificate) => check(certificate).catch((error: unknown) => withFix(fleet, certificate, error)),
@@ -89,7 +91,10 @@ const DAY_MS = 86_400_000;
 /** Time enough for a renewal that must reach all clusters through Git. */
 const LEAST_DAYS = 14;
 
-/** A chain ends when its first certificate does, and that can be an authority. */
+/**
+ * Says in how many days a chain expires. That is when the earliest of its certificates does, which can be an authority.
+ * Throws if fewer than `LEAST_DAYS` are left.
+ */
 async function lifetime(fleet: Fleet, chain: readonly X509Certificate[], trusted: string | undefined): Promise<string> {
   const [first] = byEnd(chain);
   if (!first) throw new ExplainedError(`the file has no certificate: ${TRUST_FIX}`);

@@ -24,7 +24,7 @@ export interface MatrixCell {
   readonly pending: boolean;
   /** The API server runs it too. */
   readonly native: boolean;
-  /** Those that turn some of its denials into warnings now. */
+  /** The exceptions that now turn some of the policy's denials into warnings, or skip its mutation. */
   readonly exceptions: readonly { readonly name: string; readonly owner: string; readonly expires: string }[];
 }
 
@@ -37,7 +37,7 @@ export interface MatrixRow extends ClusterStatus {
 
 export interface FleetMatrix extends FleetStatus {
   readonly clusters: readonly MatrixRow[];
-  /** As `postern status` prints them. */
+  /** What somebody has to do soon, in the lines that `postern status` prints. */
   readonly reminders: readonly string[];
 }
 
@@ -98,7 +98,10 @@ async function servedDigest(fleet: Fleet, row: ClusterStatus, cluster: Cluster, 
 /** `content` changes with the policy, its bindings, its exceptions and the params of its kind. */
 type BoundCell = Omit<MatrixCell, 'native' | 'pending'> & { readonly content: string };
 
-/** By phase and name: a validating and a mutating policy can share a name. */
+/**
+ * Returns a cell for each policy that has a binding. The key has the phase too, because a validating and a mutating
+ * policy can share a name.
+ */
 function boundPolicies({
   validating,
   mutating,

@@ -10,7 +10,10 @@ import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 
-/** One sentence for each binding. It is not a failure: a param may be meant only for other clusters. */
+/**
+ * Returns a sentence for each binding that finds no param, with what the binding then does. That is no failure: a param
+ * may be meant only for other clusters.
+ */
 export async function missingParams(
   { archive }: Fleet,
   { cluster, observed: { snapshot }, wanted, now }: ClusterState,
@@ -57,7 +60,7 @@ export async function missingParams(
   );
 }
 
-/** What this account may not list is not reported. */
+/** Asks the cluster which params of a view it lacks. Secrets, and what this account may not list, are not reported. */
 async function missingInCluster(client: ClusterClient, view: CompiledPolicies): Promise<readonly MissingParam[]> {
   const params = scopeOf(view).params.filter((param) => !isSecret(param));
   const { document } = await readFacts(client, { namespaces: false, access: false, params }, 'self-managed');

@@ -14,7 +14,10 @@ export interface Running {
   readonly failure?: string;
 }
 
-/** Asks `/status`. Returns why not when the function cannot be asked. */
+/**
+ * Asks the function's `/status` what it runs for each cluster, by name. A string is the reason why it could not be
+ * asked.
+ */
 export async function askFunction({
   project,
   statusToken: token,

@@ -5,9 +5,13 @@ import { type HealthCheck, warningCheck } from './checks.ts';
 
 /** The manual promises that a change counts within three seconds, of which the function takes one. */
 const LONGEST_DELAY_MS = 2_000;
-/** As `init` writes it. docs/maintainers/benchmarks.md says how to measure the sender's CPU time for a change. */
+/**
+ * The sender's CPU request that `postern init` writes. docs/maintainers/benchmarks.md says how to measure the sender's
+ * CPU time for a change.
+ */
 const CPU_REQUEST = '100m';
 
+/** Warns if the stored snapshot is near a size limit, or if its sender takes too long to store a change. */
 export function snapshotChecks({ snapshot }: Observation): readonly HealthCheck[] {
   if (snapshot?.kind !== 'stored') return [];
   const { usage, delayMs = 0 } = snapshot;

@@ -28,7 +28,7 @@ import { askFunction, functionOutage, type Running } from './running.ts';
 export interface FleetStatus {
   readonly channels: Readonly<Record<string, Channel | { readonly problem: string }>>;
   readonly clusters: readonly ClusterStatus[];
-  /** Those that end within two weeks, or have ended. */
+  /** The exceptions that end within two weeks, or have ended. */
   readonly exceptions: readonly EndingException[];
   readonly warnings: readonly string[];
   /** How to give the declared clusters what is published, like "run `postern sync`". */
@@ -47,7 +47,7 @@ export interface FleetStatus {
 export interface ClusterStatus extends Health {
   readonly name: string;
   readonly channel: string;
-  /** Two while the token is being changed. */
+  /** How many tokens the function accepts for it: more than one during a rotation, and 0 without a usable document. */
   readonly tokens: number;
   readonly kubernetes?: string | undefined;
   /** Whether it should run the candidate of its channel. */

@@ -20,9 +20,9 @@ export interface FoundSecrets {
 }
 
 export interface OwnSecrets {
-  /** By their generation. */
+  /** The tokens by their generation, which is 1 at first and grows by one with each rotation. */
   readonly tokens: ReadonlyMap<number, string>;
-  /** PEM. */
+  /** The sender's newest private key, in PEM. */
   readonly key: string;
   readonly previousKey: string | undefined;
   /** The public halves for the cluster's file, the newest last. */
@@ -66,6 +66,7 @@ export async function ownSecrets(
   rotates: boolean,
 ): Promise<OwnSecrets> {
   const tokens = tokensIn(found.token);
+  // If no Secret has a token, take over the one that the webhooks use.
   const [adopted] = found.inUse;
   const newest = declared.at(-1);
   if (tokens.size === 0 && adopted !== undefined) tokens.set(newest?.generation ?? 1, adopted);

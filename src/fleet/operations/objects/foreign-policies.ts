@@ -11,6 +11,7 @@ import { isOwn } from './objects.ts';
 
 export type PolicyPhase = 'validating' | 'mutating';
 
+/** Names the resources of a phase's native policies and of their bindings. */
 export function nativeResources(phase: PolicyPhase): readonly string[] {
   return [`${phase}admissionpolicies`, `${phase}admissionpolicybindings`];
 }

@@ -72,12 +72,13 @@ export const NATIVE_RESOURCES: readonly string[] = ['validatingadmissionpolicies
 export interface Installed {
   /** The webhook configurations that call postern in the name of this cluster. */
   readonly configurations: readonly WebhookConfiguration[];
+  /** The tokens in the webhooks' URLs, each once. */
   readonly tokens: readonly string[];
   /** The digests of `tokens`. A sender's report has only digests, in place of the tokens. */
   readonly tokenDigests: readonly string[];
-  /** `undefined` stands for URLs that name no routing. */
+  /** The ids of the routings in the webhooks' URLs, each once. `undefined` stands for URLs that name no routing. */
   readonly routings: readonly (string | undefined)[];
-  /** Set if the configuration `postern` calls the function in the name of another cluster. It is that name. */
+  /** The other cluster's name, if the configuration `postern` calls the function in the name of another cluster. */
   readonly otherName: string | undefined;
   /** The address that the configuration `postern-preflight` calls, while that exists. */
   readonly preflightAddress?: string | undefined;
@@ -142,7 +143,7 @@ export function installedAmong(all: readonly WebhookConfiguration[], name: strin
   };
 }
 
-/** A configuration is plain JSON; its interface only lacks the index signature. */
+/** Casts a configuration to `JsonObject`. It is plain JSON, and its interface only lacks the index signature. */
 export function asObject(configuration: WebhookConfiguration): JsonObject {
   return configuration as unknown as JsonObject;
 }
@@ -177,7 +178,8 @@ export async function nativeIn(client: ClusterReader): Promise<readonly ObjectRe
 }
 
 /**
- * Returns references to the native objects, except the policies that watch params. Those stay in a cluster for good.
+ * Returns references to the native objects, except the param watches. Those are policies that match nothing, and stay
+ * in a cluster for good so that its API server goes on watching a kind of param (`compiler/native/param-watch.ts`).
  */
 export function removableNatives(natives: readonly JsonObject[]): readonly ObjectReference[] {
   return natives.map(referenceOf).filter((reference) => !isParamWatch(reference));

@@ -17,7 +17,7 @@ import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, declaredIn, routingOptionsOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 
-/** Its `digest` is empty when it has no objects. */
+/** The native copies of a cluster, with a digest of their objects. The digest is empty if there are none. */
 export type WantedNativeCopies = NativeCopies & { readonly digest: string };
 
 type NativeCopySettings = Pick<Cluster, 'connection' | 'kubernetes'>;

@@ -51,6 +51,10 @@ export async function findGap(native: PolicyTerms, own: OwnPolicy, params: Param
   return undefined;
 }
 
+/**
+ * Describes the first way in which `ownBinding` enforces less than the native `binding`: it matches fewer requests, has
+ * a further restriction, or names other params. `undefined` if there is none.
+ */
 function bindingGap(
   native: PolicyTerms,
   binding: NativeBinding,
@@ -72,7 +76,10 @@ function bindingGap(
   return terms?.params === binding.params ? undefined : `it has other params than the native binding ${binding.name}`;
 }
 
-/** A param in the project's files hides the one in the cluster, which the native policy reads. */
+/**
+ * Describes a param that differs between the project's files and the cluster, or that cannot be compared. postern's
+ * policy reads the one in the files, and the native policy the one in the cluster.
+ */
 async function paramGap(
   { paramKind }: OwnPolicy,
   paramRef: ParamRef | undefined,
@@ -112,7 +119,9 @@ function refersTo({ name, namespace, selector = {} }: ParamRef, object: JsonObje
   return !('error' in parsed) && selectorMatches(parsed, labelsOf(object));
 }
 
-/** Without what the API server and tools add. */
+/**
+ * Returns a param's namespace and content as JSON, without the metadata and status that the API server and tools add.
+ */
 function contentOfParam({ metadata, status: _, ...content }: JsonObject): string {
   return canonicalJson([stringAt(metadata, 'namespace'), content]);
 }

@@ -61,8 +61,11 @@ const SPARING_PLACEHOLDERS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Warns of copies of shipped mutations that do not skip the image `auto`. Use it for a cluster with `mutateFirst`. It
- * searches the expressions, because in a rollback there are no files that tell which release a copy is from.
+ * Warns of the project's copies of shipped mutations that do not skip the image `auto`. Use it for a cluster with
+ * `mutateFirst`: mutations then run before Istio's webhook has replaced its placeholder container, which has that
+ * image.
+ *
+ * It searches the expressions, because in a rollback there are no files that tell which release a copy is from.
  */
 export function placeholderWarnings({ mutating }: CompiledPolicies): readonly Diagnostic[] {
   return mutating
@@ -78,7 +81,10 @@ export function placeholderWarnings({ mutating }: CompiledPolicies): readonly Di
 
 const NEW_PODS: NamedRule = { ...EVERYTHING, operations: ['CREATE'], apiGroups: [''], resources: ['pods'] };
 
-/** Whether another webhook can add a container that postern sees before the API server's plugins do. */
+/**
+ * Whether another webhook mutates new Pods before one of postern's does. postern can then see an injected sidecar
+ * before the API server's plugins, such as LimitRanger, have given it their defaults.
+ */
 export function seesFreshSidecars(neighbours: readonly Neighbour[], own: Own): boolean {
   const last = own.configurations.find(isLate) ?? earlyConfigurations(own)[0];
   if (!last || sharedResources(neighbourRules(last), [NEW_PODS]).length === 0) return false;

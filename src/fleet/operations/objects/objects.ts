@@ -35,6 +35,7 @@ export interface ObjectChanges {
   readonly apply: readonly JsonObject[];
   /** Objects among `apply` that exist, and that postern did not make. */
   readonly foreign: readonly ObjectReference[];
+  /** The objects that postern made and no longer wants, in the order in which to delete them. */
   readonly prune: readonly ObjectReference[];
 }
 
@@ -176,7 +177,7 @@ function isOwnConfiguration(object: JsonObject | undefined): boolean {
   );
 }
 
-/** Throws `InputError` unless the list is empty. */
+/** Throws `InputError` for the first of some `foreign` objects: postern must not replace what it did not make. */
 export function refuseForeign([foreign]: readonly ObjectReference[]): void {
   if (foreign)
     throw new InputError(

@@ -5,7 +5,7 @@ import { joinScopes } from '#runtime/facts';
 import { connectionOf } from '../documents/connection.ts';
 import { liveRights } from '../facts/rights.ts';
 
-/** Whether a cluster got its objects for facts in that format. */
+/** Whether a cluster got its objects for facts in store format 1, so that they lack postern's mark. */
 export function hasUnmarkedRights(name: string, cluster: Cluster | undefined): boolean {
   return cluster?.facts !== undefined && connectionOf(name, cluster).record.rights === undefined;
 }

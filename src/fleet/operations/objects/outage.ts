@@ -1,4 +1,7 @@
-/** Predicts what an outage of the function does to a cluster with a prefilter. Without one, `failClosed` alone says. */
+/**
+ * Predicts what an outage of the function does to a cluster with a prefilter. A cluster without a prefilter needs no
+ * prediction: its setting `failClosed` decides whether requests are refused or admitted.
+ */
 
 import { someOf } from '#authoring/output';
 import { type Outage, outageOf, WIDENED } from '#compiler/webhook';
@@ -32,6 +35,7 @@ export async function outageIn(
   const { policies } = await wantedNativeCopies(fleet, name, cluster, served);
   const view = viewOf(compiled, { ...served, cluster: name, now: fleet.now() });
   const outage = outages(view, JSON.stringify([served.routing, policies]), () => outageOf(routing, view, policies));
+  // A prefilter of store format 3 lacks `exact`. It also refuses in doubt, so the usual summary would be wrong.
   const isOld = routing.entries.some(({ prefilter }) => prefilter && !prefilter.exact);
   return { outage: { ...outage, summary: isOld ? OLD_FILTER : summarizeOutage(outage) } };
 }

@@ -36,6 +36,7 @@ export const SUSPENDED: Partial<Webhook> = {
 const RELOAD_MS = 1_500;
 const MOST_ATTEMPTS = 4;
 
+/** What `postern suspend` did in one cluster: a line for each change, or why it failed. */
 export interface Suspension {
   readonly name: string;
   readonly actions: readonly string[];
@@ -94,6 +95,7 @@ export async function suspendCluster(
   ];
 }
 
+/** Whether `postern suspend` has switched off any of these webhooks. */
 export function isSuspended({ configurations }: Pick<Installed, 'configurations'>): boolean {
   return admissionWebhooks(configurations).some(isSuspendedEntry);
 }

@@ -11,7 +11,7 @@ export function tokenSecretIn(namespace: string): ObjectReference & { readonly n
   return { apiVersion: 'v1', kind: 'Secret', namespace, name: 'postern-token' };
 }
 
-/** A cluster without Flux has it in postern's own namespace. */
+/** The two places where the Secret can be: Flux's namespace or, in a cluster without Flux, postern's own. */
 export const TOKEN_SECRETS: readonly ObjectReference[] = [FLUX_NAMESPACE, OWN_NAMESPACE].map(tokenSecretIn);
 
 /** The decoded value of a Secret's field. Empty when it is absent. */

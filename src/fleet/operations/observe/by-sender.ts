@@ -50,12 +50,18 @@ export function observeBySender(
   };
 }
 
-/** Whether a time of a sender, RFC 3339, says something about `now`, in milliseconds since the epoch. */
+/**
+ * Whether a `time` that a sender has written, in RFC 3339, is within `MAX_REPORT_AGE_MS` of `now`, in milliseconds
+ * since the epoch.
+ */
 export function isRecent(time: string, now: number): boolean {
   return Math.abs(now - Date.parse(time)) <= MAX_REPORT_AGE_MS;
 }
 
-/** The copy that has made a report, if that is recent, of an older sender, and not of the cluster with this `uid`. */
+/**
+ * Returns a notice if a recent report comes from a copy of the cluster: one with the same Secrets, but not with this
+ * `uid`. Only senders before store format 6 count. A newer one stores no report in a copy, but a notice of its own.
+ */
 export function olderCopyIn({ proof, sender }: SenderReport, uid: string, now: number): CopyNotice | undefined {
   if (!proof?.uid || !uid || proof.uid === uid || !isRecent(proof.time, now)) return undefined;
   if ((sender?.format ?? 0) >= FIRST_FORMAT.senderIdentity) return undefined;

@@ -45,8 +45,8 @@ export async function observe(client: ClusterClient, name: string): Promise<Obse
 }
 
 /**
- * Contexts get renamed and reused. The wrong cluster must never get another one's token and policies. Throws
- * `InputError`.
+ * Throws `InputError` if the observed cluster has another uid than the record, or is connected under another name.
+ * Contexts get renamed and reused, and the wrong cluster must never get another one's token and policies.
  */
 export function refuseOtherCluster(
   name: string,

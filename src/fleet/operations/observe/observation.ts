@@ -53,10 +53,13 @@ export type SnapshotState =
       readonly time: number;
       /** Absent in format 1. */
       readonly scope: FactsScope | undefined;
-      /** These four are as in `SenderNote`. */
+      /** Why all sources count as old. Only a sender that cannot write `sources` sets it. */
       readonly failure: string | undefined;
+      /** The sources that are old or incomplete. */
       readonly sources: readonly SourceState[];
+      /** Set if the snapshot is near one of its size limits. */
       readonly usage: SnapshotUsage | undefined;
+      /** Set if the sender watches the cluster: a change reaches the store within this time. */
       readonly delayMs: number | undefined;
       readonly missingParams: readonly MissingParam[];
       /** Namespaces that the cluster is known to have. */

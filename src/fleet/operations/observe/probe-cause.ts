@@ -26,7 +26,8 @@ export async function explainFailure(
   if (advice !== undefined) return `${reason}; ${advice}`;
 
   if (code !== 'unavailable') return reason;
-  // A function that cannot read the store knows no tokens, and says why to anybody.
+  // Probe from this machine, which sees the function's own message. If the token or the routing is unknown, any value
+  // will do: a function that cannot read the store knows no tokens, and says why to anybody.
   const { token = 'doctor', routing = '0' } = caller;
   const probeToken = await derivedProbeToken(fleet.signer, name, connectionOf(name, cluster).record.salt ?? '');
   const probed = await probeFunction(fleet, reviewPath(name, token), routing, probeToken);

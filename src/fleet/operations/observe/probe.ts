@@ -33,7 +33,8 @@ export type ProbeResult =
   | ({ readonly kind: 'failed' | 'uncalled' | 'unknown' } & ProbeCause);
 
 /**
- * Probes the function with a dry run through a cluster's API server. `question` is as for `probeObject`. Never rejects.
+ * Probes the function with a dry run through a cluster's API server. `question` is the key of an annotation that asks
+ * the function for more than its usual report, such as `PROBE_FORMAT`. Never rejects.
  */
 export async function probeCluster(client: ClusterClient, kind: ProbeKind, question?: string): Promise<ProbeResult> {
   const { isAdmitted, text } = await client.dryRun(probeObject(kind, question));
@@ -127,8 +128,9 @@ export async function probeFunction(
   }
 }
 
+/** Why the function does not serve a revision as it should: the probe got no report, or the wrong one. */
 export interface ProbeFailure extends ProbeCause {
-  /** As in `Probed`. Absent when the function answered. */
+  /** The `kind` of the probe's `ProbeResult`. Absent when the function answered. */
   readonly kind?: 'failed' | 'uncalled' | 'unknown';
   /** The function serves what it should, and only lacks facts. */
   readonly isFacts: boolean;

@@ -38,11 +38,16 @@ export async function observeSnapshot(
   }
 }
 
+/**
+ * Returns the namespaces that a snapshot shows to exist: all that it lists, or else those that the sender has looked
+ * for and seen.
+ */
 function knownNamespaces({ created, params, scope }: Snapshot): readonly string[] {
   const listed = [...(created?.keys() ?? [])];
   if (listed.length > 0) return listed;
 
-  // A sender of store format 6 does not look for them. What it can read, it has usually got a Role for.
+  // A sender of store format 6 does not look for namespaces. Assume that those in its scope exist: it could read them,
+  // so their Roles have usually been applied.
   return fromNameList(params.get(SEEN_NAMESPACES)) ?? (scope ? namedNamespaces(scope) : []);
 }
 

@@ -33,6 +33,7 @@ export async function formatFor(
     !restored && (await reasonToDeploy({ ...fleet, isDeployed: false }, FIRST_FORMAT.labels)) === undefined;
   if (readsLabels) return FIRST_FORMAT.labels;
 
+  // A cluster's document with routings shows that the function reads format 2, which also brought pins.
   const readsPins =
     [...clusters.values()].some(({ routings }) => routings) ||
     (await reasonToDeploy(fleet, FIRST_FORMAT.routings)) === undefined;

@@ -18,7 +18,11 @@ export async function rollbacksOf(
   return channel.restored ? [...earlier, channel.revision] : earlier;
 }
 
-/** Returns the published commit. Such a store knows only its id, so the time is 0, and the lists are empty. */
+/**
+ * Returns the commit from which a channel's present revision was published, for a store without a note of that commit.
+ * A revision has only the id, so the time is 0 and the lists are empty. `undefined` if the revision is not a
+ * publication, or names no commit.
+ */
 export async function commitOfRevision(store: BundleStore, name: string): Promise<Commit | undefined> {
   const { reason, commit = '' } = (await readChannel(store, name))?.channel ?? {};
   const [id] = /^[0-9a-f]{40,64}/.exec(commit) ?? [];

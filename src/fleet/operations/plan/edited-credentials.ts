@@ -7,8 +7,9 @@ import { usesOnly } from '../render/credentials.ts';
 import type { RenderInput } from '../render/input.ts';
 
 /**
- * Refuses what would give the webhooks a token that the function does not accept. A sync with access reads the token
- * from the cluster, and so needs no such guard. Throws `InputError`.
+ * Throws `InputError` for an edit of `credentials` that would give exported webhooks a token which the function does
+ * not accept: the field is gone, or its newest entry has lost its `generation`. A sync with access reads the token from
+ * the cluster, and so needs no such guard.
  */
 export function refuseEditedCredentials({ request, published: { before }, observed, given }: RenderInput): void {
   const { name, credentials } = request;
@@ -33,13 +34,14 @@ export function refuseEditedCredentials({ request, published: { before }, observ
   }
 }
 
-/** A rotation that is reverted in Git brings back a token which may have leaked. */
+/** Warns if a rotation was reverted in Git, which brings back a token that may have leaked. */
 export function revertWarnings({ request: { name, credentials }, given }: RenderInput): readonly Diagnostic[] {
   if (credentials.kind !== 'joined' || (credentials.newest.generation ?? 1) >= generationInFiles(given)) return [];
   const message = `its \`credentials\` undo a rotation, so the older token and key are valid again. If they have leaked, run \`postern join ${name} --rotate\``;
   return [{ severity: 'warning', code: 'reverted-rotation', message }];
 }
 
+/** Returns the generation of the token in the last export, from its placeholder: 2 for `${POSTERN_TOKEN_2}`. */
 function generationInFiles({ lastRendered }: RenderInput['given']): number {
   return generationIn(lastRendered?.installed.tokens[0] ?? '');
 }

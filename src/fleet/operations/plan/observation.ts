@@ -134,7 +134,11 @@ async function webhooksIfReached(client: ClusterClient, name: string): Promise<I
   return installed?.configurations.length ? installed : undefined;
 }
 
-/** What the stored snapshot holds. For live facts, what the files of earlier exports gave the rights for. */
+/**
+ * Returns the facts that the function can get now. With snapshots, that is the scope of the stored one. With live
+ * facts, it is the scope of the routings that earlier exports have written, together with their rights. `undefined` if
+ * there are none.
+ */
 function providedFacts(
   { now }: Fleet,
   name: string,

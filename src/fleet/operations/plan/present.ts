@@ -49,8 +49,8 @@ export async function readPresent(
 }
 
 /**
- * Lists the cluster's native copies. Without the right to do so it returns none, and the record must do. Throws
- * `InputError`.
+ * Lists the cluster's native copies. Without the right to list them it returns none, and only those in the cluster's
+ * record are known. Throws `InputError`.
  */
 export function nativesIfListed(client: ClusterReader): Promise<readonly ObjectReference[]> {
   return nativeIn(client).catch((error: unknown) => (hasCode(error, 'forbidden') ? [] : Promise.reject(error)));

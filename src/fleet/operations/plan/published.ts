@@ -113,7 +113,8 @@ async function readPins(
 }
 
 /**
- * Retired routings that the cluster uses again, and that still get their own revision. They need its facts until they
+ * Returns the pins of the retired routings that the cluster uses again, as after a restore from a backup, and that
+ * still get their own revision. They go back into the cluster's document, so that their facts are provided until they
  * are replaced.
  */
 async function restoredPins(

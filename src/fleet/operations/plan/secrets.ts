@@ -88,7 +88,8 @@ async function joinedToken(
 }
 
 /**
- * Which token goes into the webhooks. Only the end of a rotation takes one away: somebody may still apply an older
+ * Chooses the token for the webhooks of a cluster with derived credentials: one that the function still accepts, or
+ * else a new one. Older tokens stay accepted until a rotation ends them, because somebody may still apply an older
  * file. `inUse` are the tokens in the cluster's webhooks; `undefined` when nobody has looked.
  */
 async function derivedTokenFor(
@@ -112,7 +113,7 @@ async function derivedTokenFor(
   const token = known ?? (!signer && project.publicKeys.length > 0 ? usable.at(-1) : undefined);
   if (token !== undefined) return { token, callerToken: token, tokens: accepted, salt };
 
-  // Otherwise make a new one.
+  // Otherwise make a new one. A rotation that sees the webhooks keeps only the old tokens that they use.
   const kept = rotates && used ? accepted.filter((digest) => used.includes(digest)) : accepted;
   // With a new salt: the token of the old one may have been ended on purpose.
   const fresh = newToken();
@@ -121,8 +122,9 @@ async function derivedTokenFor(
 }
 
 /**
- * Chooses the sender's public key, and returns the private one too if it is derived here. A sender that runs keeps its
- * key. Only a rotation ends one that an earlier signing key can derive.
+ * Chooses the sender's public key, and returns the private one too if it is derived here. An existing sender keeps its
+ * key, even one that was derived from an earlier signing key. Only a rotation replaces such a key with one from the
+ * present signing key.
  */
 async function senderKeyFor(
   { signer }: Fleet,

@@ -25,6 +25,7 @@ export function stampOf(source: string, text: string): string {
   return tokenDigest(`${source}\n${text}`);
 }
 
+/** Reads the reserve and its stamp from a local copy's ConfigMap. Each is empty if it is absent. */
 export function reserveIn(configMap: JsonObject): CopyReserve {
   return {
     text: stringAt(configMap, 'data', RESERVE_FILE),

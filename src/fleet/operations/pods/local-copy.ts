@@ -18,7 +18,7 @@ import { SENDER_KEY_FILE, SENDER_KEY_SECRET } from './sender.ts';
 /** The name of each object of a local copy: its Deployment, Service, ConfigMap and so on. */
 export const COPY_NAME = 'postern';
 const PORT = 8443;
-/** As the setting `service` has it. */
+/** The copy's Service, in the form of the setting `service`: `<namespace>/<name>`. */
 export const LOCAL_SERVICE = `${OWN_NAMESPACE}/${COPY_NAME}`;
 /** The name that its certificate is for. */
 export const LOCAL_HOST = `${COPY_NAME}.${OWN_NAMESPACE}.svc`;
@@ -39,7 +39,10 @@ export interface LocalCopy {
   readonly pod?: PodSettings | undefined;
 }
 
-/** Throws `InputError` for a project without `url`. */
+/**
+ * Builds a local copy's account, ConfigMap, Service, NetworkPolicy, disruption budget and Deployment. Throws
+ * `InputError` for a project without `url`.
+ */
 export function localCopyManifests(copy: LocalCopy): readonly JsonObject[] {
   const { certificate, kubernetes, reserve, pod } = copy;
   const labels = { 'app.kubernetes.io/name': COPY_NAME };
@@ -114,7 +117,8 @@ function copyPodTemplate(
   };
 
   const container = containerOf(project, cluster, certificate !== undefined);
-  // The server reads the function's certificate only at its start.
+  // The server reads the function's certificate only at its start. With this digest, a new certificate replaces the
+  // Pods.
   const annotations = certificate === undefined ? {} : { 'postern/certificate': tokenDigest(certificate) };
   return podTemplate({ labels, annotations, spec, container }, pod);
 }

@@ -43,8 +43,8 @@ const CERTIFICATE_FILE = 'function.crt';
 const LABELS = { 'app.kubernetes.io/name': NAME };
 
 /**
- * Blocks all ingress, since the sender listens on no port. A sender with a derived key does not get this policy: its
- * sync may still have the roles of store format 4.
+ * Blocks all ingress, since the sender listens on no port. A sender that reaches the bucket directly does not get this
+ * policy: the account that syncs it may still have the roles of store format 4, and so lack the right to apply it.
  */
 const NO_INGRESS = {
   apiVersion: 'networking.k8s.io/v1',
@@ -66,11 +66,12 @@ export interface Sender {
   readonly project: Pick<Project, 'store' | 'url' | 'publicKeys' | 'sealingKey' | 'image'>;
   readonly cluster: string;
   readonly credentials: SenderCredentials;
-  /** From `senderAccount`. */
+  /** The name of its service account, from `senderAccount`. */
   readonly account: string;
   readonly pod?: PodSettings | undefined;
   /** What its snapshots hold. Absent for a cluster without snapshots. */
   readonly scope?: FactsScope | undefined;
+  /** Whether it probes the function, and so needs the role `postern-probe`. */
   readonly probes: boolean;
   /** The views that it must be able to audit, if it audits. */
   readonly audited?: readonly CompiledPolicies[] | undefined;

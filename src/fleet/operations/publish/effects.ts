@@ -22,7 +22,10 @@ export interface Effects {
   readonly needsPins: boolean;
   /** Clusters that keep an older revision, or do not compare the shadow, until they get new webhooks. */
   readonly pending: readonly string[];
-  /** The same unless somebody has applied the webhooks that were last written for them. */
+  /**
+   * Clusters that may be pending: their newest webhooks get the revision, but they may still have older ones that do
+   * not.
+   */
   readonly unconfirmed: readonly string[];
   /** Clusters whose native policies stay as they are until a sync. */
   readonly nativeCopiesDue: readonly string[];

@@ -19,17 +19,26 @@ import type { Fleet } from '../fleet.ts';
 import { without } from '../without.ts';
 import { type ChannelMember, labelsAfter } from './members.ts';
 
+/**
+ * What to do to a channel. `allowDeletion` (`--allow-deletion`) lets policies and bindings be removed. `allowRemoval`
+ * (`--allow-any-loss`) does so too, and also lets a cluster lose a Deny binding through a label or a selector.
+ */
 export type Intent = { readonly channel: string; readonly allowRemoval?: boolean; readonly allowDeletion?: boolean } & (
   | {
       readonly kind: 'publish';
       readonly bundle: EncodedBundle;
       /** Makes it a canary or a shadow. */
       readonly candidate?: Omit<Candidate, 'digest'> | undefined;
-      /** RFC 3339, or `never`. By default a channel that expires goes on to expire, after the same time. */
+      /**
+       * When the revision expires: RFC 3339, or `never`. By default it gets the same lifetime as the current revision.
+       */
       readonly expires?: string | undefined;
       /** The clusters that get their declared labels; by default all. */
       readonly relabelled?: readonly string[] | undefined;
-      /** The caller has dealt with what rollbacks took back (`rolledBackIn`). */
+      /**
+       * Clears the channel's list of rollbacks. Set it once `rolledBackIn` has found that the bundle undoes none of
+       * them, or the user has allowed that.
+       */
       readonly settlesRollbacks?: boolean;
       /** The channel's present candidate stays. */
       readonly keepsCandidate?: boolean;
@@ -41,6 +50,7 @@ export type Intent = { readonly channel: string; readonly allowRemoval?: boolean
   | { readonly kind: 'rollback'; readonly to?: number | undefined }
 );
 
+/** What a move, that is a publish, promotion, rollback or change of labels, starts from and leads to. */
 export interface MoveTarget {
   /** The channel as it is stored now, if it exists. */
   readonly found: StoredChannel | undefined;

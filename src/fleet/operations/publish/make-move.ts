@@ -68,9 +68,9 @@ async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions):
 }
 
 /**
- * Rolls a channel back. If another write comes in between, it tries again with the same target revision. So it does if
- * the lease was lost during its own write: a sync may then have given clusters routings that the rollback has no pins
- * for.
+ * Rolls a channel back. If another write comes in between, it tries again with the same target revision. It also tries
+ * again if it lost the lease during its own write: a sync may then have given clusters routings that the rollback has
+ * no pins for.
  */
 async function rollBack(fleet: Fleet, intent: Rollback): Promise<MovePlan> {
   // Taking the lease stops a running sync. A rollback that cannot work, such as one with a mistyped channel, must fail

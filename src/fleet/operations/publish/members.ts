@@ -7,9 +7,9 @@ import { firstLabels, isSameLabels, labelsText, type Side, sideView } from '../r
 
 export interface ChannelMember {
   readonly name: string;
-  /** For revisions that do not name it. */
+  /** Its labels in revisions that list none for it: those with which it joined the channel, or will join it. */
   readonly first: Labels;
-  /** Absent unless postern.yaml declares it for this channel. */
+  /** Its labels in postern.yaml. Absent unless that declares the cluster for this channel. */
   readonly declared: Labels | undefined;
 }
 
@@ -28,7 +28,10 @@ export function channelMembers(
   });
 }
 
-/** The labels of a side, with the declared ones for the members in `relabelled`. */
+/**
+ * Returns each member's labels for the next revision. Those in `relabelled` get their declared labels, and the others
+ * keep what they have in `side`.
+ */
 export function labelsAfter(
   side: Side | undefined,
   members: readonly ChannelMember[],

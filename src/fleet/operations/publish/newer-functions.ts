@@ -8,8 +8,9 @@ import { olderFunctionText } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
 
 /**
- * Throws `InputError` if `next` is the first bundle of a channel to call `isMask`, and the function is older than that
- * or, without `--deployed`, cannot be asked. It could not decide the requests that need such a policy.
+ * Throws `InputError` if `next` calls `isMask` while `current` does not, and the deployed function lacks `isMask`. It
+ * also throws if the function cannot be asked, unless `--deployed` is given. A function without `isMask` could not
+ * decide the requests that need such a policy.
  */
 export async function requireCelFunctions(
   fleet: Fleet,

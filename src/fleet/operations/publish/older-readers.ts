@@ -20,10 +20,12 @@ import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { without } from '../without.ts';
 import type { MoveTarget } from './intent.ts';
 
+/** A cluster's sender, its local copy or server, or both, that cannot read a store format. */
 export interface OlderReader {
   readonly cluster: string;
   /** Like "the local copy of prod". */
   readonly text: string;
+  /** The sender's last report is not recent, so the cluster may have been upgraded since, or be gone. */
   readonly isSilent: boolean;
 }
 
@@ -120,6 +122,7 @@ export async function holdClusters(
   }
 }
 
+/** Tells the user that a cluster does not follow `channel` until its Pods are upgraded. */
 export function heldText({ cluster, text }: OlderReader, channel: string): string {
   return `${cluster} keeps its policies, in another channel: by its last report, ${text} cannot read the format of ${channel}. Once it has reported a newer version, a sync moves it to ${channel}`;
 }

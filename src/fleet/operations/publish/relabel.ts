@@ -12,10 +12,11 @@ import { rolledBackIn } from './rolled-back.ts';
 
 export interface RelabelOptions {
   readonly allowRemoval?: boolean;
+  /** `--republish`: gives clusters their declared labels even if a rollback took those back. */
   readonly republishes?: boolean;
   /** For the command that a message names. */
   readonly delivery: SyncDelivery;
-  /** The bundle of the repository, which a promotion will bring. */
+  /** The bundle of the checkout, which this channel gets only with a later promotion. */
   readonly bundle?: { readonly digest: string };
 }
 
@@ -42,7 +43,9 @@ export async function planRelabel(
     const present = wantedView(channel, cluster, first);
     if (!labels || isSameLabels(present.labels, labels)) continue;
 
-    // One commit can rename a label and the selectors of it. The new label must not meet the old selectors.
+    // One commit can rename a label together with the selectors that use it. This channel still has the old selectors,
+    // so the new label would cost the cluster its Deny bindings. It gets the label only if it would lose the same
+    // bindings with the checkout's bundle too, which shows that the loss is meant.
     const lost = await lostDenials(fleet, present, { ...present, labels });
     const meant = bundle ? await lostDenials(fleet, present, { digest: bundle.digest, labels }, true) : lost;
     if (lost.every((binding) => meant.includes(binding))) clusters.push(cluster);

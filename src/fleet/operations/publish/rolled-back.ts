@@ -13,9 +13,14 @@ import { labelsText, type Side, sideView } from '../rollout/views.ts';
 import type { Intent, MoveTarget } from './intent.ts';
 import { type ChannelMember, channelMembers } from './members.ts';
 
+/** How many rollbacks, and how many withdrawn bundles, a revision remembers. */
 const MOST_KEPT = 16;
 
-/** The objects and labels that rollbacks of a channel took back, and that `next` has as they were then. */
+/**
+ * Names the objects and labels with which `next` would undo a rollback of the channel. For example, if a rollback took
+ * back a change of the policy `a`, and `next` still has that change, the result has `ValidatingAdmissionPolicy a`. A
+ * corrected `a` does not count.
+ */
 export async function rolledBackIn(
   { store, archive }: Fleet,
   name: string,
@@ -50,7 +55,7 @@ export async function rolledBackIn(
       revision === channel.revision ? present : await contentOf(await revisionIfKept(store, name, revision));
     for (const side of before?.candidate ? [before, before.candidate] : [before]) {
       const withdrawn = await contentOf(side);
-      // What can no longer be read may have been any of the changes.
+      // If the withdrawn revision or its bundle is lost, any change may bring it back, so all count.
       for (const key of changed)
         if (!withdrawn || (withdrawn.get(key) === wanted?.get(key) && restored?.get(key) !== wanted?.get(key)))
           found.add(key);
@@ -74,7 +79,10 @@ export async function republishedBy(
   return rolledBackIn(fleet, name, found.channel, content.candidate ?? content, members);
 }
 
-/** What the next revision remembers of rollbacks. */
+/**
+ * Returns what the next revision remembers of rollbacks: their revision numbers, for `rolledBackIn`, and the digests of
+ * the bundles that they took back, which no retired routing may serve.
+ */
 export async function rollbackFields(
   store: BundleStore,
   intent: Intent,

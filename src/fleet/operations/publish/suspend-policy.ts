@@ -27,7 +27,10 @@ export interface SuspensionResult {
   readonly policy: string;
   /** RFC 3339. Absent after `resumePolicy`. */
   readonly until?: string;
-  /** A cluster with a `failure` may be as it was. After `resumePolicy`, only those in which it was suspended. */
+  /**
+   * The clusters that were written. After `resumePolicy`, those are only the ones in which the policy was suspended. A
+   * cluster with a `failure` may be unchanged.
+   */
   readonly clusters: readonly { readonly name: string; readonly failure?: string }[];
   /** What else the suspension opens, and what can still block requests. */
   readonly warnings: readonly string[];

@@ -14,7 +14,10 @@ import { nativePolicies } from '../objects/native-copies.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { describeSuspension, suspensionsIn } from '../rollout/suspensions.ts';
 
-/** One line for each gap, with its clusters. The suspension is stored already, so a `StoreError` becomes a line too. */
+/**
+ * Describes each way in which a suspended policy can still block requests, with the clusters concerned: a native copy,
+ * an old server, or an outage. The suspension is stored already, so a `StoreError` becomes a line too.
+ */
 export async function suspensionGaps(
   fleet: Fleet,
   clusters: ReadonlyMap<string, Cluster>,
@@ -60,7 +63,10 @@ export function localCopyWarnings(
   ];
 }
 
-/** What a sync does to each suspension that is in effect. Rejects with `StoreError`. */
+/**
+ * Returns a sync's warning for each suspension that is in effect: the sync does not end it, and keeps any native copy
+ * of its policy. Rejects with `StoreError`.
+ */
 export function suspensionWarnings(
   { store, now }: Fleet,
   clusters: ReadonlyMap<string, Cluster>,
@@ -92,7 +98,7 @@ async function nativeCopyGap(
 
   const view = viewOf(compiled, pin);
   const validating = view.validating.filter((candidate) => candidate.name === policy);
-  // With several params, a policy has several copies, named `<policy>.<param>`.
+  // With several params, a policy has several copies, named `<policy>.<namespace>.<param>`.
   const bindings = nativeCopiesOf({ ...view, validating }, cluster.kubernetes, [])
     .objects.filter((object) => `${stringAt(object, 'spec', 'policyName')}.`.startsWith(`${policy}.`))
     .map((binding) => stringAt(binding, 'metadata', 'name'));
@@ -103,7 +109,10 @@ async function nativeCopyGap(
   return `its native copy still denies. \`${command}\` stops that, until a sync, Flux or Argo CD restores it`;
 }
 
-/** The webhooks can call a server in the cluster, whose version only its sender tells. */
+/**
+ * Warns if the webhooks call a server in the cluster that is too old for suspensions, or whose version is unknown. Only
+ * the sender's report tells that version.
+ */
 async function ownServerGap({ store }: Fleet, name: string, cluster: Cluster): Promise<string | undefined> {
   const { service } = connectionOf(name, cluster);
   if (service === undefined) return undefined;

@@ -11,8 +11,9 @@ import type { Fleet } from '../fleet.ts';
 import { canonicalObjects } from '../rollout/changes.ts';
 
 /**
- * Whether a sync of the bundle `digest` leaves the channel's candidate alone. It does not if the bundle changes one of
- * the objects that the candidate changes: that is its own merge, or one that supersedes it.
+ * Whether the bundle `digest` has nothing to do with the channel's candidate, so that its sync can keep the candidate.
+ * False if the bundle changes an object that the candidate changes too: it is then the merge of the candidate's change,
+ * or supersedes that.
  */
 export async function isUnrelatedToCandidate(
   { archive, store }: Fleet,

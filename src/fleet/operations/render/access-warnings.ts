@@ -5,7 +5,11 @@ import type { CompiledPolicies } from '#engine/policy';
 import { carriesAllChecks, policiesOfEntry } from '#engine/webhook';
 import { scopeOf } from '#runtime/facts';
 
-/** Returns a warning for each policy with an `authorizer` check that its webhook does not carry. */
+/**
+ * Returns a warning for each policy with an `authorizer` check that its webhook does not carry. A carried check is one
+ * that the API server answers itself, with all its authorizers. Any other is answered from the RBAC objects in the
+ * snapshot.
+ */
 export function accessWarnings({ entries, lacks }: Routing, view: CompiledPolicies): readonly Diagnostic[] {
   if (!scopeOf(view).access) return [];
 

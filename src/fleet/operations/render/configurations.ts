@@ -53,6 +53,8 @@ export function orderedConfigurations(
   const { wanted, running } = input.published;
   const view = viewOf(wanted.compiled, connection);
   const configurations = clusterConfigurations(routing, address, view, connection.record.hasLate);
+  // The usual order is mutating, validating, late. Reversed, the validating one comes before the main mutating one, and
+  // the late one, if there is one, before both.
   const ordered = running && validatesFirst(running, view) ? configurations.toReversed() : configurations;
 
   // `mutateFirst` renames the mutating configuration. The one with the former name is emptied last.

@@ -29,7 +29,9 @@ export function nextConnection(input: RenderInput, { isRotating }: AcceptedCrede
   const declared = declaredConnection(project, name, settings, known, published.wanted.labels);
 
   const failsClosed = declared.failClosed === true && mayFailClosed(input);
-  // Whoever applies a file by hand has asked for it. A sync that applies the objects itself notes it after its probe.
+  // Decide whether to record `mayFailClosed` now. With `connect`, the user has asked for webhooks that can refuse
+  // requests. An export records it once it fails closed. A sync that applies the objects records it later, after its
+  // probe.
   const isAllowedToClose =
     delivery.kind === 'by-hand' ? declared.failClosed || declared.prefilter : failsClosed && given.mayLag;
   const ordered = waitsForNativeCopies(input) ? without(declared, 'mutateFirst') : declared;
@@ -45,7 +47,10 @@ export function nextConnection(input: RenderInput, { isRotating }: AcceptedCrede
   };
 }
 
-/** The connection that a declaration asks for. What it leaves open, and the record, are as in `known`. */
+/**
+ * Builds the connection that a cluster's `settings` ask for, with the project's defaults. The record comes from
+ * `known`, and so do `provider` and `facts` unless the settings have them.
+ */
 export function declaredConnection(
   project: Project,
   name: string,
@@ -100,6 +105,7 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
   const { request, project, published, observed, secrets } = input;
   const uid = nextUid(input, known);
   const { settings, delivery, credentials, forgets } = request;
+  // The routing counts as applied only if all webhooks have the same one.
   const [applied, second] = observed.installed?.routings ?? [];
   const [callerDigest] = credentials.kind === 'joined' ? secrets.tokens : [];
   return {
@@ -117,9 +123,11 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
 }
 
 /**
- * The uid that a cluster must have. Any copy of the cluster can report, so a report never changes one that is known.
- * Without a declared uid, a new key may belong to a cluster that was rebuilt, and the first report with that key
- * counts.
+ * Chooses the uid to record for a cluster: the declared one, or else the one that this command has read from the
+ * cluster, or else the known one.
+ *
+ * A sender's report only fills in a missing uid, because any copy of the cluster can report. A joined cluster with a
+ * new key may have been rebuilt, so its known uid is dropped, and the first report with the new key gives the next.
  */
 function nextUid(
   { request: { settings, credentials }, published, observed }: RenderInput,

@@ -16,7 +16,10 @@ export interface AcceptedCredentials {
   readonly senderKey: string;
   /** The sender's private key, if postern derives and delivers it. */
   readonly derivedKey?: Secrets['derivedKey'];
-  /** Present when the function is the sender's store. */
+  /**
+   * The public keys with which the sender may sign its requests to the function. Absent if it writes to the bucket
+   * directly.
+   */
   readonly keys?: readonly string[] | undefined;
   /** What a later sync needs in order to finish the change. It completes "it waits for …". */
   readonly waitsFor?: string | undefined;
@@ -64,7 +67,8 @@ function ownCredentials(
   const isRotating = olderTokens.length > 0 || olderKeys.length > 0;
   const credentials = { tokens: [...secrets.tokens, ...olderTokens, newest.token], isRotating, senderKey: newest.key };
 
-  // `join` has adopted the key of a sender that runs. One of an older release would stop at a document with `keys`.
+  // `join` may have taken over the derived key of a sender that is running. If that sender is of an older release, it
+  // would stop at a document with `keys`, so they wait until it is upgraded.
   const isAdopted = !last?.keys && senderKeyOf(request.name, last) === newest.key;
   if (isAdopted && (observed.sender?.format ?? 0) < FIRST_FORMAT.clusterKeys)
     return {
@@ -108,8 +112,9 @@ function derivedCredentials(input: RenderInput, isExplicit: boolean): AcceptedCr
 }
 
 /**
- * Whether the sender writes through the function, and not to the bucket. A sender keeps the store that it has. One that
- * `sync` deploys itself needs no `join` to do without the bucket.
+ * Whether the sender of a cluster with derived credentials writes through the function, and not to the bucket. An
+ * existing sender keeps the store that it has. A new one uses the function if `sync` deploys it and the function has
+ * the store routes, so it needs no access to the bucket although the cluster has not joined.
  */
 function usesFunctionAsStore({ request, published: { last } }: RenderInput): boolean {
   return last?.keys !== undefined || (request.hasStoreRoutes === true && senderKeyOf(request.name, last) === undefined);

@@ -28,7 +28,7 @@ import type { RenderInput } from './input.ts';
 
 export type FactsSource = 'none' | 'live' | 'snapshot';
 
-/** What decides about the objects, besides the scope of the facts. */
+/** All that determines which objects postern installs in a cluster, except the scope of the facts. */
 export interface Installation {
   readonly project: Project;
   readonly name: string;
@@ -46,9 +46,13 @@ export interface Installation {
   readonly hasPriority: boolean;
   /** The cluster's minor version. */
   readonly kubernetes: string;
+  /** Whether the cluster gets a local copy, or keeps one that its webhooks may still call. */
   readonly hasCopy: boolean;
   readonly reserve?: CopyReserve | undefined;
-  /** As in `Preconditions`. */
+  /**
+   * The command's role, from an older release, does not allow the Pods' ResourceQuota or the local copy's
+   * NetworkPolicy. Both are then left out, and the Pods get no default priority class.
+   */
   readonly lacksPodRights?: boolean | undefined;
 }
 
@@ -64,8 +68,9 @@ export function factsSource(
 }
 
 /**
- * Whether facts, if any are needed, come in snapshots. Live ones need the token of a service account, which no file can
- * provide.
+ * Whether facts, if any are needed, come in snapshots. Live facts need the token of a service account, which only a
+ * command with access to the cluster can fetch. So an export keeps live facts if the cluster has them, but cannot start
+ * them.
  */
 export function usesSnapshots({ request, published: { last }, given }: RenderInput, connection: Connection): boolean {
   const hasToken = given.facts === 'any' || last?.facts?.source === 'live';
@@ -80,7 +85,10 @@ export function usesSnapshots({ request, published: { last }, given }: RenderInp
   }
 }
 
-/** The field `facts` of the cluster's document. Live facts have none while their credentials must be fetched. */
+/**
+ * Returns the field `facts` of the cluster's next document. It is `undefined` without facts, and for live facts whose
+ * credentials the delivery must first fetch from the cluster.
+ */
 export function factsField(
   { published: { last }, given }: RenderInput,
   { source, credentials }: Installation,
@@ -106,7 +114,7 @@ export function installedObjects(installation: Installation, scope: FactsScope):
   return unmarkedObjects(installation, scope).map(marked);
 }
 
-/** The names of those objects. */
+/** Returns references to the objects of `installedObjects`, without computing their marks. */
 export function installedReferences(installation: Installation, scope: FactsScope): readonly ObjectReference[] {
   return unmarkedObjects(installation, scope).map(referenceOf);
 }

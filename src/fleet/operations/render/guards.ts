@@ -74,6 +74,7 @@ export function lacksSecretParams({ request, project }: RenderInput, { facts }: 
   return true;
 }
 
+/** Collects the warnings about a rendered cluster. `made` is its newest routing. */
 export function renderingWarnings(
   input: RenderInput,
   wanted: Omit<Wanted, 'diagnostics'>,

@@ -18,16 +18,16 @@ export interface RenderInput {
   readonly certificate: string | undefined;
   readonly published: Published;
   readonly observed: Observation;
-  /** Present when the cluster has a local copy, or for an export when its files do. */
+  /** The reserve in the cluster's local copy, or for an export in its files. Absent if there is no local copy yet. */
   readonly presentCopy?: CopyReserve | undefined;
-  /** What a delivery has made in place of that reserve. */
+  /** The new reserve that a delivery has made to replace `presentCopy`. */
   readonly freshReserve?: CopyReserve;
   readonly given: Preconditions;
   readonly secrets: Secrets;
   /** Milliseconds since the epoch. */
   readonly now: number;
   readonly makeRouting: MakeRouting;
-  /** Set for a trial that only asks which facts the routing needs. */
+  /** Leaves the prefilter uncompiled, for a pass that only asks which facts the routing needs (`withoutFilters`). */
   readonly skipsFilters?: true;
 }
 
@@ -39,9 +39,12 @@ export interface ClusterRequest extends ClusterMode {
   readonly rotates?: boolean;
   /** Replaces the webhooks of another project. */
   readonly takesOver?: boolean;
-  /** The webhooks need not cover the previous revision. */
+  /** `--forget-previous`: the webhooks need not cover the previous revision. */
   readonly forgets?: boolean;
-  /** The function is known to have the store routes, so a new sender needs no access to the bucket. */
+  /**
+   * The function is known to have the store routes, through which a sender reads and writes the store. So a new sender
+   * needs no access to the bucket.
+   */
   readonly hasStoreRoutes?: boolean;
   /**
    * Why `settings` lacks the `credentials` that Git has. The other changes are delivered, and then the sync fails with
@@ -61,7 +64,9 @@ export interface Published {
   readonly last: RestorableFields | undefined;
   readonly channelName: string;
   readonly channel: Channel;
-  /** The cluster's labels in revisions that do not name it. */
+  /**
+   * The cluster's labels in revisions that list none for it: those with which it joined the channel, or joins it now.
+   */
   readonly first: Labels;
   /** What the cluster should run. */
   readonly wanted: LoadedView;
@@ -102,13 +107,15 @@ export interface Preconditions {
   readonly exportedRoles?: readonly string[];
   /** With `mayLag`: the native copies of the last render. */
   readonly exportedNatives?: Observation['natives'];
-  /** Without it: those that need a Role, and that the cluster does not have. */
+  /** Without `mayLag`: the namespaces that need a Role, and that the cluster does not have. */
   readonly absentNamespaces?: readonly string[];
-  /** The cluster has another certificate authority than the credentials for live facts. */
+  /**
+   * The kubeconfig has another certificate authority for the cluster than the stored credentials for live facts have.
+   */
   readonly hasNewAuthority?: boolean;
   /** No FlowSchema for facts can be applied, because the user's role is of an older release. */
   readonly lacksFlowControl?: boolean;
-  /** The same for the ResourceQuota of postern's Pods, and the NetworkPolicy of a local copy. */
+  /** The user's role is too old for the ResourceQuota of postern's Pods, and for the NetworkPolicy of a local copy. */
   readonly lacksPodRights?: boolean;
 }
 
@@ -120,14 +127,15 @@ export interface Secrets {
   readonly callerToken: string;
   /** Digests of the derived tokens that the function should accept, the newest last. */
   readonly tokens: readonly string[];
+  /** The random text from which, with the signing key, the tokens are derived. The cluster's record keeps it. */
   readonly salt: string;
   /** The bearer token that lets a probe come from outside `sourceRanges`. */
   readonly probeToken: string;
   /** The public key of the sender. */
   readonly senderKey: string;
   /**
-   * Absent when only the cluster has the private key, because it has made that itself or an earlier signing key derived
-   * it.
+   * The sender's private key, and its salt. Absent when only the cluster has that key: a joined cluster makes its own,
+   * and a key that was derived from an earlier signing key cannot be derived again.
    */
   readonly derivedKey?: { readonly salt: string; readonly pem: string } | undefined;
 }

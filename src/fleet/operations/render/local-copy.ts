@@ -19,11 +19,11 @@ const COPY_ADDRESS = serviceAddress(serviceReference(LOCAL_SERVICE));
 export interface CopyStage {
   /** Whether the cluster's objects have a copy. */
   readonly hasCopy: boolean;
-  /** Whether its webhooks call that. */
+  /** Whether its webhooks call the local copy. */
   readonly callsCopy: boolean;
   /** Where its webhooks stay until the declared address has answered a probe. */
   readonly heldEndpoint?: Endpoint;
-  /** It completes "it waits for …". */
+  /** What a later sync needs in order to finish the move. It completes "it waits for …". */
   readonly waitsFor?: string;
 }
 
@@ -39,7 +39,7 @@ export function copyStageOf(input: RenderInput): CopyStage {
   if (!localCopy && (wanted === COPY_ADDRESS || project.image === undefined))
     return { hasCopy: false, callsCopy: false };
 
-  // A command with access has no files. It probes the new address itself, before it applies the webhooks.
+  // Only an export holds webhooks back. A command with access probes the new address itself, before it applies them.
   const inFiles = given.lastRendered?.installed;
   const heldEndpoint =
     inFiles && !isSuspended(inFiles) && callsCopy(inFiles) !== localCopy && endpointOf(inFiles.configurations);
@@ -47,7 +47,8 @@ export function copyStageOf(input: RenderInput): CopyStage {
   if (heldEndpoint && waitsFor) return { hasCopy: true, callsCopy: !localCopy, heldEndpoint, waitsFor };
   if (localCopy) return { hasCopy: true, callsCopy: true };
 
-  // Nothing is known while a sender is silent. Without a sender, the files must stand for the cluster.
+  // The copy is no longer wanted, but stays while it may be called. If the cluster's sender is silent, assume that it
+  // is. Without a sender, only the files can tell.
   const mayBeCalled = callsCopy(inFiles) || (observed.installed ? callsCopy(observed.installed) : sender);
   if (!mayBeCalled) return { hasCopy: false, callsCopy: false };
   return {
@@ -63,7 +64,10 @@ function callsCopy(installed: Installed | undefined): boolean {
   );
 }
 
-/** What must happen before the webhooks of an export may call `address`. */
+/**
+ * Says what must happen before the webhooks of an export may call `address`, to complete "it waits for …". `undefined`
+ * if they may call it now.
+ */
 function missingProof(
   { request: { settings }, observed, presentCopy }: RenderInput,
   address: string,
@@ -102,20 +106,23 @@ export function heldAddress(
 
 export interface WantedReserve extends CopyReserve {
   /**
-   * Present while it is out of date: the `source` for `stampOf`. A new one holds the signed document, so only a
-   * delivery can make it.
+   * Set if the reserve is out of date: the `source` that `stampOf` needs for the new one. A reserve holds the cluster's
+   * signed document, so only a delivery can make it, after it has stored that.
    */
   readonly dueFor?: string;
 }
 
-/** A reserve belongs to the webhooks, so it stays with `keepsWebhooks`. */
+/**
+ * Returns the local copy's reserve, with `dueFor` if it was made for another document, routing, bundle or public key.
+ * With `keepsWebhooks` it is never due, because it must match the webhooks that stay.
+ */
 export function reserveOf(
   { project, published, secrets, presentCopy, freshReserve }: RenderInput,
   document: Cluster,
   keepsWebhooks: boolean,
 ): WantedReserve {
   const { text = '', stamp = '' } = freshReserve ?? presentCopy ?? {};
-  // The record changes without any effect on a verdict, and so do the older routings.
+  // The connection and the older routings are left out of `source`: they can change without any effect on a verdict.
   const { connection: _, routings = [], tokens, ...deciding } = document;
   // A plan without the signing key does not know the token of the command's own probes.
   const ownTokens = tokens.filter((token) => !secrets.tokens.includes(token));

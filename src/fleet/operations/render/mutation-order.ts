@@ -44,7 +44,8 @@ export function waitsForNativeCopies({ request, project, published, observed, gi
 
 /**
  * Whether the cluster's webhooks may have ranges of policy names. False if it calls a server in the cluster, and that
- * server or the sender is known to be too old. The sync that upgrades them must not wait for that.
+ * server or the sender is known to be too old. The sync that upgrades those Pods then makes webhooks without ranges, so
+ * that it need not wait for them.
  */
 export function readsNameRanges({ observed: { sender, probed } }: RenderInput, { service }: Connection): boolean {
   // Before format 8, the answer to a probe does not state one.
@@ -55,8 +56,8 @@ export function readsNameRanges({ observed: { sender, probed } }: RenderInput, {
 }
 
 /**
- * The configuration that a cluster has left, without webhooks. Files cannot just drop it: `kubectl apply` would keep
- * it for ever, and Argo CD would prune it before it creates the new one.
+ * Builds the mutating configuration with the name from before a change of `mutateFirst`, without webhooks. Files cannot
+ * just drop it: `kubectl apply` would keep it for ever, and Argo CD would prune it before it creates the new one.
  */
 export function vacatedConfiguration(input: RenderInput, connection: Connection): CommentedDocument {
   const annotations = {

@@ -34,7 +34,9 @@ export function unseenNamespaces(
   return named.filter((name) => !given.exportedRoles?.includes(name));
 }
 
-/** An export has no access to the cluster. */
+/**
+ * Whether only the sender's snapshot can tell which namespaces exist, because an export has no access to the cluster.
+ */
 export function isReportedBySender({ given }: RenderInput, source: FactsSource): boolean {
   return given.mayLag && source === 'snapshot';
 }
@@ -59,7 +61,7 @@ export function withApplicableRoles(
     ...inapplicable
       .filter((object) => referenceOf(object).name === name)
       .flatMap((role) => objectsAt(role, 'rules'))
-      // The Secrets of other namespaces are too high a price. Those of this one wait for the next sync.
+      // In a ClusterRole, such a rule would open Secrets in all namespaces. So it waits until its namespace is seen.
       .filter(({ resources }) => !(isList(resources) && resources.includes('secrets'))),
   ];
 

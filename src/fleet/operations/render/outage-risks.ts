@@ -50,8 +50,10 @@ export async function outageRisksIn(
 }
 
 /**
- * One warning for all validations that depend on the same mutations. `native` names the policies that the API server
- * runs too. A cluster with a local copy gets none, because that copy goes on patching while the function is down.
+ * Warns of validations that an object may satisfy only through a mutation's patch, which an outage skips. Validations
+ * that depend on the same mutations share a warning. `native` names the policies that the API server runs too.
+ *
+ * A cluster with a local copy gets none, because that copy goes on patching while the function is down.
  */
 export function patchWarnings(
   routing: Routing,

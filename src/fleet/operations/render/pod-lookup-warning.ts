@@ -1,4 +1,4 @@
-/** Pods change all the time, and each change of a snapshot uploads all of it. */
+/** Warns of a snapshot that holds all Pods. Pods change all the time, and each change causes an upload. */
 
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';

@@ -156,6 +156,7 @@ function recordOf({ request, published: { before }, observed, given }: RenderInp
   const hasLate =
     made.routing.entries.some(({ parts }) => parts?.some((part) => part.isLate)) ||
     observed.installed?.configurations.some(isLate);
+  // The newest routing is in no exported file if it is new, or if the last export held it back.
   const isInNoFile =
     connectionOf(request.name, before).record.unwritten === made.id ||
     !before?.routings?.some(({ routing }) => routing === made.id);
@@ -210,8 +211,8 @@ function wantedFacts(
 ): WantedFacts {
   const { request, project, published, given } = input;
   const { source } = installation;
-  // The store keeps older routings for a cluster that lags, which then has their old rights too. Files need only their
-  // own.
+  // An export grants rights only for the routings in its files: a cluster that still has older webhooks also has the
+  // older files' rights. A sync with access grants them for all routings of the document.
   const inFiles = [made.id, ...(stage.keepsWebhooks ? (given.lastRendered?.installed.routings ?? []) : [])];
   const served = given.mayLag ? routings.filter(({ routing }) => inFiles.includes(routing)) : routings;
   const needed = providedScope(served, connection.secretParams);
@@ -223,6 +224,7 @@ function wantedFacts(
     withApplicableRoles(all, unseen, isReportedBySender(input, source));
   const objects = applicable(ideal);
 
+  // With live facts, a right that is no longer needed must last until the new document is stored: see `interim`.
   const narrowsRights =
     source === 'live' && published.before?.facts?.source === 'live' && !holdsScope(needed, promised);
   const kept = indexObjects(objects);

@@ -61,8 +61,9 @@ export function withoutFilters(input: RenderInput): RenderInput {
 }
 
 /**
- * The previous revision, unless the function never got the facts that only it needs. Otherwise the sync that withdraws
- * a look-up would wait for the very facts whose lack was the reason to withdraw it.
+ * Returns the previous revision for the routing to cover, unless it alone needs facts that the function never got.
+ * Suppose that revision 4 added a look-up whose facts never arrived, and revision 5 withdraws it. If the routing
+ * covered revision 4, the sync of revision 5 would wait for those very facts.
  */
 function previousWithFacts(input: RenderInput, connection: Connection, kubernetes: string): LoadedView | undefined {
   const { published, given } = input;
@@ -117,7 +118,10 @@ function routingCovering(
   return makeRouting(wanted, others, request, recipe);
 }
 
-/** While webhooks move to or from a local copy, they must fit both addresses. */
+/**
+ * Describes the address that the routing's webhooks must leave room for. While they move to or from a local copy, the
+ * longer of the two certificates counts.
+ */
 function addressLimitsOf(input: RenderInput): Pick<RoutingOptions, 'callsService' | 'caBundleLength'> {
   const { localCopy, localCertificate } = input.request.settings;
   const { callsCopy, heldEndpoint } = copyStageOf(input);

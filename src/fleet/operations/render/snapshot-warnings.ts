@@ -8,6 +8,7 @@ import { isEmptyScope, scopeOf } from '#runtime/facts';
 import type { Observation } from '../observe/observation.ts';
 import { usageText } from '../observe/snapshot.ts';
 
+/** Warns if the stored snapshot is near one of its size limits. */
 export function usageWarning({ snapshot }: Observation): readonly Diagnostic[] {
   const usage = snapshot?.kind === 'stored' ? snapshot.usage : undefined;
   return usage ? [{ severity: 'warning', code: 'snapshot-size', message: usageText(usage) }] : [];

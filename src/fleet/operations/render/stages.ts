@@ -23,7 +23,7 @@ export interface Stage {
   readonly waitsFor: readonly string[];
   /** The function does not have the facts of the new webhooks yet. */
   readonly lacksFacts: boolean;
-  /** The webhooks of the last export stay until then. */
+  /** The files keep the webhooks of the last export until the function has those facts. */
   readonly keepsWebhooks: boolean;
   /** Why no later sync can finish the change. The rest is delivered. */
   readonly obstacle?: string | undefined;
@@ -61,7 +61,7 @@ export function stageOf(
   };
 }
 
-/** Like "waits for its sender". */
+/** Joins the texts of `Stage.waitsFor` into "waits for a, and for b". */
 export function waitingText(waitsFor: readonly string[]): string {
   return `waits for ${waitsFor.join(', and for ')}`;
 }
@@ -76,7 +76,8 @@ function isProvided(
   if (!facts || facts.isStale) return false;
   if (snapshot?.kind === 'stored' && exceedsLastState(snapshot.sources, wanted)) return false;
 
-  // Only the function can tell whether the rights for live facts have arrived. So each sync after the first asks it.
+  // With live facts, the last export wrote the rights for this routing and held its webhooks back. Only the function
+  // can tell whether those rights have arrived. So assume that they have: the delivery's probe then checks it.
   const hasWrittenRights =
     before?.facts?.source === 'live' && connectionOf(request.name, before).record.unwritten === routing;
   return hasWrittenRights || holdsScope(facts.scope, needed);

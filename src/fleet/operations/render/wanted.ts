@@ -47,7 +47,10 @@ export interface WantedFacts {
   readonly secrets: readonly JsonObject[];
   /** Whether the objects have a sender. */
   readonly hasSender: boolean;
-  /** False when the user must apply them: a sender without an `image`, or one for `connect`. */
+  /**
+   * Whether `sync` applies or exports `objects`. False if the user must apply them: for a sender without an `image`, or
+   * with `connect`.
+   */
   readonly areDelivered: boolean;
   /**
    * Present when read rights are taken away: the same objects with the old rights too. Those must hold until the

@@ -73,7 +73,10 @@ export async function syncRoles(
   );
 }
 
-/** The revision of a cluster's channel, its candidate, and the one before it. */
+/**
+ * Returns a cluster's views of its channel's bundle, of the candidate, and of the bundle that a rollback would restore.
+ * Each comes twice: with the published labels, and with the declared ones.
+ */
 async function publishedViews(
   fleet: Fleet,
   name: string,
@@ -91,7 +94,7 @@ async function publishedViews(
   return views;
 }
 
-/** Which sources a cluster can come to have. */
+/** The sources of facts that a sync may give a cluster, by its mode. */
 const POSSIBLE_SOURCES: Readonly<Record<FactsMode['kind'], readonly FactsSource[]>> = {
   live: ['live'],
   detected: ['live', 'snapshot'],
@@ -118,6 +121,7 @@ function installationGrants(
   const { record } = connectionOf(name, cluster);
   const { rights: made = [] } = record;
   const isJoined = credentialsModeOf(settings).kind === 'joined';
+  // The values of `keys` to try. Without keys the sender's store is the bucket, and with any key it is the function.
   const stores = project.image === undefined || project.url === undefined ? [undefined] : [undefined, ['']];
   const audited = isAudited(settings) ? views : undefined;
 
@@ -155,7 +159,10 @@ function grantsIn(role: JsonObject): readonly Grant[] {
   return objectsAt(role, 'rules').map((rule) => ({ namespace: referenceOf(role).namespace, rule: rule }));
 }
 
-/** k8s: whoever writes a policy with a `paramKind` must be allowed to get all objects of that kind. */
+/**
+ * Returns the rights to read the params of a view's native copies.
+ * k8s: whoever writes a policy with a `paramKind` must be allowed to get all objects of that kind.
+ */
 function nativeGrants(view: CompiledPolicies): readonly Grant[] {
   const { objects } = nativeCopiesOf(view, DEFAULT_VERSION, []);
   return view.validating.flatMap(({ paramKind }) => {

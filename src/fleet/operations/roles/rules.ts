@@ -26,7 +26,7 @@ const WRITE = ['create', 'patch', 'delete'];
 export const PLAN_RULES: readonly JsonObject[] = [
   rule('', ['namespaces'], ['get', 'list']),
   rule(POLICY_GROUP, [...WEBHOOK_RESOURCES, ...NATIVE_RESOURCES], ['get', 'list']),
-  // To name one that overrules a policy of postern.
+  // To find a native mutating policy that overrules one of postern's (`findOriginals`).
   rule(POLICY_GROUP, ['mutatingadmissionpolicies', 'mutatingadmissionpolicybindings'], ['list']),
   rule('', ['configmaps', 'serviceaccounts'], ['get'], [FACTS_ACCOUNT.name, COPY_NAME]),
   rule('', ['serviceaccounts'], ['get'], [SENDER_ACCOUNT.name]),
@@ -48,7 +48,10 @@ export const SYNC_RULES: readonly JsonObject[] = [
   rule(POLICY_GROUP, NATIVE_RESOURCES, WRITE),
 ];
 
-/** For a cluster that does not fill in the Secret of the account. */
+/**
+ * The right to request a token for live facts. It is needed in a cluster that does not fill in the account's token
+ * Secret.
+ */
 export const TOKEN_GRANT: Grant = {
   namespace: FACTS_ACCOUNT.namespace,
   rule: rule('', ['serviceaccounts/token'], ['create'], [FACTS_ACCOUNT.name]),

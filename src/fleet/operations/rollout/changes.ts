@@ -11,7 +11,7 @@ export interface BundleChange {
   readonly sign: '+' | '~' | '-';
   /** Its kind and name: `ValidatingAdmissionPolicy a`. */
   readonly object: string;
-  /** Whether it is a policy or a binding. */
+  /** Whether the object is a policy or a binding, and not a param, an exception or the like. */
   readonly decides: boolean;
 }
 
@@ -87,7 +87,8 @@ function canonicalTexts(policies: CompiledPolicies): ReadonlyMap<string, string>
     const selector = clusterSelectorOf(param);
     objects.set(`${stringAt(param, 'kind')} ${place}${selector ? ` for ${selector}` : ''}`, canonicalJson(param));
   }
-  // Apart from its policy, or a new `help` of the project would make a policy that was rolled back look corrected.
+  // `help` is compared apart from its policy. Otherwise a new `help` of the project would change the policy's text, and
+  // a policy that was rolled back would look corrected.
   for (const { name, help } of policies.validating) if (help) objects.set(`Help ${name}`, canonicalJson(help));
   for (const policy of policies.validating)
     if (policy.class) objects.set(`Severity and category of ${policy.name}`, canonicalJson(policy.class));
@@ -107,7 +108,10 @@ export function shortened(lines: readonly string[], length: number): readonly st
   return lines.length <= length ? lines : [...lines.slice(0, length), `and ${lines.length - length} more`];
 }
 
-/** Policies must not vanish by accident, with a wrong path or an empty file. Throws `InputError`. */
+/**
+ * Throws `InputError` if the new policies have no binding at all or, without `allowDeletion`, if `changes` remove a
+ * policy or a binding. Policies must not vanish by accident, through a wrong path or an empty file.
+ */
 export function refuseLoss(
   changes: readonly BundleChange[],
   { validating, mutating }: CompiledPolicies,

@@ -16,7 +16,7 @@ import { isSameView, labelsText } from './views.ts';
 export interface Gains {
   readonly gains: readonly string[];
   readonly loses: readonly string[];
-  /** Policies, bindings and params that it has before and after, with other content. */
+  /** The policies, bindings, params and other objects that both views have, but with different content. */
   readonly updates: readonly string[];
   /** How many bindings begin to deny, and how many stop. */
   readonly denials: { readonly gained: number; readonly lost: number };
@@ -123,7 +123,7 @@ export async function lostDenials(
     .map(({ name }) => name);
 }
 
-/** Throws `InputError` unless `lost` is empty. */
+/** Throws `InputError` if a cluster would lose Deny bindings. `lost` is the result of `lostDenials`. */
 export function refuseLostDenials(cluster: string, { labels }: View, lost: readonly string[]): void {
   if (lost.length > 0)
     throw new InputError(

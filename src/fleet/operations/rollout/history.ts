@@ -76,8 +76,8 @@ function isReadable(revision: Channel | UnreadableRevision | undefined): revisio
 }
 
 /**
- * Returns the revision during which a suspension began. If that is not listed, it is the oldest one that it lasted
- * into.
+ * Returns the revision during which a suspension began. If that revision is not in `newestFirst`, it returns the oldest
+ * one that the suspension lasted into.
  */
 function revisionDuring(
   { since, until, endedAt = until }: FleetSuspension,

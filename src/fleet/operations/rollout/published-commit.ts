@@ -26,10 +26,13 @@ const TRIAL = v.object({
 });
 type Trial = Read<typeof TRIAL>;
 
-/** Records the commit of this checkout. Call one of them before the first change. */
+/** Records the commit of this checkout in the store. Call `published` or `tried` before the first change. */
 export interface CommitRecorder {
-  /** With `keepsTrial`, the candidate stays in the channel, and so does its note. */
+  /** Notes the commit as published. With `keepsTrial`, the candidate stays in the channel, and so does its note. */
   published(keepsTrial?: boolean): Promise<void>;
+  /**
+   * Notes the commit as that of a trial. `candidate` is the digest of the tried bundle, unless only settings are tried.
+   */
   tried(candidate: string | undefined): Promise<void>;
   /**
    * Whether this candidate was tried from work that the checkout does not have: from another branch, or from
@@ -44,7 +47,10 @@ const NO_COMMIT: CommitRecorder = {
   isOtherWork: async () => false,
 };
 
-/** Throws `InputError` for a stale checkout, and when Git cannot tell. */
+/**
+ * Checks that this checkout has the commit from which the channel was last published, and returns the means to record
+ * its own. Throws `InputError` if it lacks that commit or Git cannot tell, unless `allowStale` is set.
+ */
 export async function requirePublishedCommit(
   fleet: Fleet,
   channel: string,
@@ -86,12 +92,20 @@ export async function requirePublishedCommit(
   };
 }
 
-/** Call it before a candidate is promoted: from then on, all clusters run the work of its commit. */
+/**
+ * Notes the commit of a candidate's trial as the published one. Call it before the candidate is promoted: from then on,
+ * all clusters run the work of that commit.
+ */
 export async function recordPromotion(fleet: Fleet, channel: string, candidate: string): Promise<void> {
   const [note, { value: trial }] = await readNotes(fleet, channel);
   if (trial?.candidate === candidate) await replaceNote(channel, note, trial.commit);
 }
 
+/**
+ * Returns the commit that a sync from this checkout would undo, if any. That is the published commit if the checkout
+ * lacks it. It is the trial's commit if the checkout is an ancestor of that on the same branch, unless the trial's
+ * candidate has been dropped since.
+ */
 async function missingCommit(
   fleet: Fleet,
   channel: string,

@@ -67,7 +67,8 @@ function recorded(store: BundleStore, objects: Map<string, string>): BundleStore
 const RESERVE_NOTE = v.object({ time: v.string(), known: v.array(v.string()) });
 
 /**
- * Writes a note that tells later commands which tokens and routings a reserve of now holds. Rejects with `StoreError`.
+ * Notes the present tokens and routings of all clusters as those that the reserve made at `time` knows.
+ * `reserveWarnings` compares later ones with them. Rejects with `StoreError`.
  */
 export async function noteReserve(store: BundleStore, time: string): Promise<void> {
   const known = [...(await readClusters(store)).clusters].flatMap(([name, { tokens, routings = [] }]) =>

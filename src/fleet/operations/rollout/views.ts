@@ -8,21 +8,28 @@ import { type Channel, type Cluster, canonicalJson, isCanary } from '#runtime/bu
 import type { View } from '../bundles/archive.ts';
 import { connectionOf } from '../documents/connection.ts';
 
-/** The stable part of a revision, or its candidate. */
+/** A bundle and the clusters' labels for it. A revision has its own side, and a second one if it has a candidate. */
 export type Side = Pick<Channel, 'digest' | 'labels'>;
 
-/** What a cluster should run. `first` are its labels in a revision that does not name it (`firstLabels`). */
+/**
+ * Returns the view that a cluster should run: the candidate's if it is in the canary, and otherwise the channel's own.
+ * `first` is from `firstLabels`, and applies if the revision lists no labels for the cluster.
+ */
 export function wantedView(channel: Side & Pick<Channel, 'candidate'>, name: string, first: Labels): Required<View> {
   const { labels } = sideView(channel, name, first);
   const { candidate } = channel;
   return candidate && isCanary(channel, name) ? sideView(candidate, name, labels) : { digest: channel.digest, labels };
 }
 
+/** Returns a cluster's view of one side. `first` applies if the side lists no labels for the cluster. */
 export function sideView({ digest, labels }: Side, name: string, first: Labels): Required<View> {
   return { digest, labels: labels?.find(({ cluster }) => cluster === name)?.labels ?? first };
 }
 
-/** The labels with which a cluster joined its channel. Joining makes no revision. */
+/**
+ * Returns the labels with which a cluster joined its channel. Joining makes no revision, so they apply until a revision
+ * lists the cluster.
+ */
 export function firstLabels(name: string, cluster: Cluster): Labels {
   const { record, labels = {} } = connectionOf(name, cluster);
   return record.firstLabels ?? labels;

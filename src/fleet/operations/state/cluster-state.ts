@@ -24,7 +24,7 @@ export interface ObservedCluster {
   readonly fix: string;
   /** Why this machine or the function itself says that the function does not work. */
   readonly functionProblem?: string | undefined;
-  /** Present while a source of facts has a fault. */
+  /** The policies that read each source of facts. Present only while the facts have a problem. */
   readonly sourceReaders?: SourceReaders | undefined;
 }
 
@@ -41,7 +41,7 @@ export interface ClusterState extends ObservedCluster {
   readonly areNativeCopiesDue?: boolean;
   /** Present when its webhooks were read, and still follow the channel. */
   readonly drift?: Drift | undefined;
-  /** By the routing in the cluster, if that has a prefilter. */
+  /** What an outage of the function would do with the cluster's present routing, if that has a prefilter. */
   readonly outage?: ClusterOutage | undefined;
   readonly risks?: OutageRisks;
   /** What goes wrong because the function is too old for its webhooks or suspensions, with the fix. */

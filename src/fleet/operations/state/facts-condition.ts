@@ -116,8 +116,9 @@ function gapProblem({
 }
 
 /**
- * Whether a cluster needs facts at all. An export keeps old routings, and with them a source of facts. So only the
- * newest routing, those in use and legacy ones count. A document without routings is assumed to need facts.
+ * Whether a cluster needs facts at all. An export keeps old routings, and with them a source of facts. So only three
+ * kinds of routing count: the newest, those in use, and a `legacy` one, for URLs of store format 1 that name no
+ * routing. `seen` are the cluster's webhooks, if they were read. A document without routings is assumed to need facts.
  */
 export function needsFacts(name: string, cluster: Cluster, seen?: Installed): boolean {
   const used = [cluster.routings?.at(-1)?.routing, ...(seen?.routings ?? [connectionOf(name, cluster).record.applied])];

@@ -5,6 +5,10 @@ import { MAX_REPORT_AGE_MS } from '../observe/by-sender.ts';
 import type { ObservedCluster } from './cluster-state.ts';
 import { failing, type Problem, unverified } from './condition.ts';
 
+/**
+ * Returns a problem if the context leads to another cluster, or if a copy may have taken this cluster's place. A copy
+ * is no problem while the cluster itself is heard from too, unless the copy's sender overwrites its facts.
+ */
 export function identityProblem(state: ObservedCluster): Problem | undefined {
   const { name, cluster, observed, now } = state;
   const { probed, reported, uid, copy } = observed;
@@ -26,7 +30,7 @@ export function identityProblem(state: ObservedCluster): Problem | undefined {
   return now - heardAt > MAX_REPORT_AGE_MS ? failing(reason) : unverified(reason);
 }
 
-/** For a cluster that is well, although it has a copy. */
+/** Words the reminder that another cluster, with this `uid`, uses the Secrets of a cluster that itself is well. */
 export function copyReminder(name: string, uid: string): string {
   return `${name}: ${copyText(uid)}. Its sender stores nothing, and its requests are judged by the facts of ${name} (docs/operate/troubleshooting.md#a-recovery-drill)`;
 }
@@ -35,7 +39,10 @@ function copyText(uid: string): string {
   return `another cluster, with the uid ${uid}, has a copy of its Secrets`;
 }
 
-/** In milliseconds since the epoch. */
+/**
+ * Returns when the cluster itself last gave a sign of life, in milliseconds since the epoch: `now` if this command has
+ * reached it, and 0 if it never did.
+ */
 function lastHeardAt({ observed: { reported, uid, sender }, now }: ObservedCluster): number {
   if (!reported && uid) return now;
   return Date.parse(sender?.time ?? reported?.time ?? '') || 0;

@@ -3,11 +3,12 @@ import type { Project } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { admissionWebhooks, type Installed } from '../objects/installed.ts';
 
+/** Whether a cluster has webhooks, and all are of store format 1: their URLs name no routing. */
 export function hasOldWebhooks({ configurations, routings }: Installed): boolean {
   return configurations.length > 0 && routings.every((routing) => routing === undefined);
 }
 
-/** What is wrong with them, as far as that shows without a probe. */
+/** Describes what is wrong with webhooks of store format 1, as far as that shows without a probe. */
 export function oldWebhooksProblem({ url }: Project, cluster: Cluster, installed: Installed): string | undefined {
   if (!installed.tokenDigests.every((digest) => cluster.tokens.includes(digest)))
     return 'the function does not accept the token of its webhooks';

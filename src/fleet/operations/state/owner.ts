@@ -12,7 +12,7 @@ import type { Fleet } from '../fleet.ts';
 import { endpointOf, type Installed, installedIn, serviceAddress } from '../objects/installed.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 
-/** `join` has no store. */
+/** The project that claims a cluster as its own. `store` is optional, because `join` has none. */
 type Claimant = Pick<Fleet, 'project' | 'certificate'> & Partial<Pick<Fleet, 'store'>>;
 
 const SENDER_SETTINGS = { apiVersion: 'v1', kind: 'ConfigMap', namespace: OWN_NAMESPACE, name: 'postern-facts' };

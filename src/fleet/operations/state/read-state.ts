@@ -78,6 +78,7 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
   try {
     const drift = await readDrift(fleet, state);
     const newest = (await presentPins(fleet.archive, channel, name, cluster)).at(-1);
+    // If the native copies were read and compared, `drift` has the result. Otherwise go by the cluster's record.
     const areCopiesDue = !(drift && observed.natives) && (await areNativeCopiesDue(fleet, name, cluster, state.wanted));
 
     const isBehind = (newest && !isSameView(newest, state.wanted)) || areCopiesDue || drift?.native !== undefined;

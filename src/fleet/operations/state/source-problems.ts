@@ -37,7 +37,7 @@ export interface SourceContext {
   readonly fix: string;
 }
 
-/** The error of a list, and the next step. */
+/** Appends to the error of a failed list what the user should do about it. `syncFix` is like "run `postern sync`". */
 export function withNextStep(failure: string, syncFix: string): string {
   // The words are those of the API server, of kubectl and of `#cluster-client`. The first row that matches counts.
   const steps = [

@@ -55,7 +55,11 @@ export function editOf(
   return { kind, name: actual.metadata.name, fields, additions };
 }
 
-/** An apply replaces rules and selectors as a whole, but merges `matchConditions` by their names. */
+/**
+ * Returns the paths in one field of a webhook that were added and that an apply would keep: the whole field if it is
+ * not wanted, or the unknown match conditions. An apply replaces rules and selectors as a whole, but merges
+ * `matchConditions` by their names.
+ */
 function additionsTo(field: string, wanted: JsonObject, actual: JsonObject): readonly string[] {
   if (wanted[field] === undefined) return [field];
   if (field !== 'matchConditions') return [];
@@ -69,7 +73,10 @@ function namesake(item: JsonObject, others: readonly JsonObject[]): JsonObject |
   return others.find(({ name }) => name === item['name']);
 }
 
-/** A default is known by the name of its field, so the value alone cannot be compared. */
+/**
+ * Returns an object with just one field of a webhook. `isEquivalent` knows a default by the name of its field, so it
+ * cannot compare the value alone.
+ */
 function only(field: string, entry: JsonObject): JsonObject {
   const value = entry[field];
   return value === undefined ? {} : { [field]: value };

@@ -51,7 +51,10 @@ function isExempting({ name, cluster }: ClusterState, { configurations }: Instal
   );
 }
 
-/** The store alone can show that a cluster is behind, and never that it is not. */
+/**
+ * Returns a problem if the store shows that a cluster needs new webhooks or native copies. `undefined` proves nothing:
+ * the store cannot show that a cluster is up to date.
+ */
 function byStoreAlone({ channel, wanted, newest, areNativeCopiesDue, fix }: ClusterState): Problem | undefined {
   if (newest && !isSameView(newest, wanted)) return pending(`revision ${channel.revision} needs new webhooks: ${fix}`);
   return areNativeCopiesDue ? pending(`its native policies are out of date: ${fix}`) : undefined;
@@ -120,7 +123,10 @@ function restoreFix(state: ClusterState): string {
     : state.fix;
 }
 
-/** Webhooks move to or from a local copy only once the new address answers. Until then, another sync does not help. */
+/**
+ * Says how to make a declared setting take effect. Webhooks move to or from a local copy only once the new address
+ * answers, so after a failed probe of that address another sync alone does not help.
+ */
 function settingFix({ observed: { preflight }, fix }: ClusterState): string {
   if (preflight?.failure === undefined) return fix;
   return `the last probe of ${preflight.address} failed (${oneLine(preflight.failure)}); once that answers, ${fix}`;

@@ -21,7 +21,11 @@ import { requirePublishedCommit } from '../rollout/published-commit.ts';
 import { withReadableChannel } from './held-clusters.ts';
 import { requireSourceAddress } from './source-address.ts';
 
-/** What `changes` does not say is as in postern.yaml, or else as it was. Throws `InputError`. */
+/**
+ * Runs `postern connect` under the lease: stores the cluster's document, and returns the plan with the webhooks for the
+ * user to apply. A setting that `changes` lacks comes from postern.yaml or, for an undeclared cluster, from the store.
+ * Throws `InputError`.
+ */
 export function connectCluster(
   fleet: Fleet,
   name: string,
@@ -69,8 +73,9 @@ async function relabel(fleet: Fleet, name: string, cluster: Cluster, channelName
 }
 
 /**
- * The next step of a rotation. It begins with new webhooks, is `waiting` until the cluster has them, and has `ended`
- * when the old token no longer counts. With `again` it begins anew. Throws `InputError`.
+ * Does the next step of a token's rotation. The first call returns the plan with new webhooks for the user to apply.
+ * Later calls return `waiting` until the cluster has only those, and then end the old token and return `ended`. With
+ * `again`, the rotation begins anew. Throws `InputError`.
  */
 export function rotateToken(
   opened: Fleet,

@@ -32,11 +32,17 @@ import { otherOwnerError, otherOwnerOf } from '../state/owner.ts';
 export interface Disconnection {
   readonly isDone: boolean;
   readonly context: string;
-  /** Before it is done: the webhook configurations to delete first. After: what postern made in the cluster. */
+  /**
+   * Without `isDone`, the webhook configurations that the user must delete first. With it, the other objects that
+   * postern made in the cluster.
+   */
   readonly left: readonly ObjectReference[];
 }
 
-/** Ends the tokens of a cluster, but not while it sends requests: it could refuse them all. Throws `InputError`. */
+/**
+ * Ends a cluster's tokens, unless it still has postern's webhooks: their calls would fail, and could refuse all
+ * requests. With `isGone` (`--force`), it ends them without looking at the cluster. Throws `InputError`.
+ */
 export function disconnectCluster(
   opened: Fleet,
   name: string,
@@ -116,8 +122,9 @@ export function uninstallCluster(
 }
 
 /**
- * A cluster that gets its files through Git may be out of reach, and its sender is deleted together with its webhooks.
- * Throws `InputError`.
+ * Observes a cluster that is to be disconnected. If an exported cluster is out of reach, the error says how to remove
+ * it by hand. Its sender cannot confirm that the webhooks are gone, because it is deleted together with them. Throws
+ * `InputError`.
  */
 async function lookBeforeLeaving(fleet: Fleet, name: string, cluster: Cluster, context: string): Promise<Observed> {
   try {
@@ -164,7 +171,10 @@ async function refuseOtherOwner(fleet: Fleet, name: string, context: string, ins
     );
 }
 
-/** Files keep a mutating configuration that has lost its webhooks. */
+/**
+ * Finds postern's configurations that have no webhooks, such as a mutating one that a file has emptied. They call
+ * nothing, so `observe` does not count them as installed.
+ */
 async function emptyConfigurations(client: ClusterReader): Promise<readonly ObjectReference[]> {
   return (await allWebhooks(client))
     .filter(({ metadata, webhooks = [] }) => webhooks.length === 0 && [FIRST, 'postern', LATE].includes(metadata.name))

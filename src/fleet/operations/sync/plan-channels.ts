@@ -37,6 +37,7 @@ export interface SyncRequest {
    * decides that.
    */
   readonly keepsCandidate?: boolean;
+  /** `--allow-any-loss`: policies may be removed, and a cluster may lose Deny bindings by its labels or channel. */
   readonly allowRemoval?: boolean;
   /** Allows only a part of what `allowRemoval` does: policies and bindings that are no longer in the files. */
   readonly allowDeletion?: boolean;
@@ -44,9 +45,11 @@ export interface SyncRequest {
   readonly allowStale?: boolean;
   /** Publishes what a rollback took back. */
   readonly republishes?: boolean;
+  /** Gives each cluster with derived credentials a new token. */
   readonly rotates?: boolean;
   /** Replaces the webhooks of another project. */
   readonly takesOver?: boolean;
+  /** `--forget-previous`: the webhooks need not cover the previous revision, so a rollback may need another sync. */
   readonly forgets?: boolean;
   /** A folder for manifests. The clusters are then not touched. */
   readonly out?: string | undefined;

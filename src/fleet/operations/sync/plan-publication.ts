@@ -17,7 +17,10 @@ export interface Publication extends PlannedChannels {
   recordCommit(): Promise<void>;
 }
 
-/** Writes nothing. Throws `InputError`. */
+/**
+ * Plans the revisions of a sync, and decides whether a running candidate stays. It writes nothing. Throws `InputError`
+ * if a guard refuses.
+ */
 export async function planPublication(
   fleet: Fleet,
   request: SyncJob,
@@ -32,7 +35,8 @@ export async function planPublication(
   const before = active && (await unlessLost(archive.policies(active.digest)));
   if (before && isEnforced && !request.allowRemoval) refuseIdleBindings(before, request.compiled, all);
 
-  // As decoded, because the digest of a filter depends on the order of a param's keys, which the bundle sorts.
+  // Plan with the decoded bundle, as later commands will, and not with `request.compiled`. The digest of a prefilter
+  // depends on the order of a param's keys, and the bundle sorts them.
   const { bytes, digest } = request.bundle;
   archive.addPolicies(digest, (await decodeBundle(bytes, digest)).compiled);
 

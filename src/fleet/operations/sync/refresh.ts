@@ -75,6 +75,7 @@ async function readWebhooks(
   }
 }
 
+/** Whether the prefilter of a routing, or the cluster's native copies, may still have an exception that has ended. */
 async function hasExpiredException(fleet: Fleet, name: string, cluster: Cluster, routing: string): Promise<boolean> {
   const { channel } = await existingChannel(fleet.store, cluster.channel);
   const served = pinFor(channel, name, cluster, routing);

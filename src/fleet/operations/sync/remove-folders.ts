@@ -17,7 +17,8 @@ interface Removals {
   /** A warning for each cluster that keeps its folder, because it still applies it. */
   readonly kept: readonly ClusterResult[];
   /**
-   * What the files of those clusters were renamed to. These are not connected, so that a revert leaves nothing behind.
+   * The declared clusters that are those kept ones under a new name, as their credentials show. The sync does not
+   * connect them, so that a revert of the rename leaves nothing behind.
    */
   readonly newNames: readonly string[];
 }
@@ -36,7 +37,11 @@ export async function undeclaredFolders(fleet: Fleet, out: string): Promise<read
   return names;
 }
 
-/** A sync of selected clusters removes nothing. `stored` has the connected clusters. Rejects with `StoreError`. */
+/**
+ * Decides which exported folders of undeclared clusters a sync removes, and which stay because their clusters may still
+ * apply them. A sync of selected clusters removes nothing. `stored` has the connected clusters. Rejects with
+ * `StoreError`.
+ */
 export async function planRemovals(
   fleet: Fleet,
   { delivery, selector, only, allowRemoval }: SyncJob,
@@ -68,7 +73,11 @@ export async function removeFolders(fleet: Fleet, out: string, names: readonly s
   for (const name of names) await removeExport(fleet, join(out, name), false);
 }
 
-/** A renamed file counts also while the sender is silent, as it is in each outage of the function. */
+/**
+ * Says why an undeclared cluster may still apply its folder: its sender has reported lately, its report cannot be read,
+ * or another name in postern.yaml has its credentials. Such a rename counts even while the sender is silent, as it is
+ * in each outage of the function.
+ */
 async function reasonToKeep(
   fleet: Fleet,
   name: string,

@@ -55,15 +55,18 @@ export async function selectClusters(
 /** A failure for each file with an error. Throws `InputError` if no other cluster can be synced without that file. */
 function brokenResults(project: Project, stored: ReadonlyMap<string, Cluster>): readonly ClusterResult[] {
   return [...(project.broken ?? [])].map(([name, failure]) => {
-    // The image of the release counts only while a cluster asks for a Pod. Without it, the others would lose their
-    // senders.
+    // The project gets the release's image only while some cluster asks for a Pod. If the broken file was the only one
+    // that did, the other clusters would lose their senders.
     const losesImage = project.image === undefined && connectionOf(name, stored.get(name)).record.hasSender;
     if (losesImage || Object.keys(project.clusters).length === 0) throw new InputError(failure);
     return { name, actions: [], diagnostics: [], failure };
   });
 }
 
-/** A project that loses several clusters at once, and has none left, has more likely lost its folder of clusters. */
+/**
+ * Whether a project without clusters has just removed its last exported one, so that the sync may go on and remove its
+ * folder. A project that loses several clusters at once has more likely lost its folder of clusters.
+ */
 async function hasLastClusterLeft(
   fleet: Fleet,
   stored: ReadonlyMap<string, Cluster>,

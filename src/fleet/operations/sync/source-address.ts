@@ -5,9 +5,9 @@ import type { DeclaredCluster } from '#fleet/project';
 import type { Fleet } from '../fleet.ts';
 
 /**
- * A function that is not told the caller's address refuses every review of a cluster with ranges. Throws `InputError`
- * if it says so. A function that does not answer stops nothing here: an exception must reach the clusters during an
- * outage.
+ * Throws `InputError` if a cluster has `sourceRanges`, and the function says that it is not told its callers'
+ * addresses. It would refuse every review of that cluster. A function that does not answer stops nothing here: an
+ * exception must reach the clusters during an outage.
  */
 export async function requireSourceAddress(
   fleet: Fleet,

@@ -29,7 +29,7 @@ export interface ClusterResult {
   readonly diagnostics: readonly Diagnostic[];
   /** The revision that a probe has proved. */
   readonly enforcing?: number;
-  /** Once the cluster has its webhooks. */
+  /** What an outage of the function would do once the cluster has the planned webhooks. Absent without a prefilter. */
   readonly outage?: ClusterOutage;
   /** What a later sync needs in order to finish the change, like "waits for its sender". It is no failure. */
   readonly waiting?: string;

@@ -36,7 +36,7 @@ export interface SyncResult {
   /** Clusters of the store that postern.yaml lacks. They follow their channel, and are not touched. */
   readonly undeclared: readonly string[];
   readonly warnings: readonly string[];
-  /** Those that end within two weeks, or have ended. */
+  /** The exceptions that end within two weeks, or have ended. */
   readonly exceptions: readonly EndingException[];
   /** The command that declares the undeclared clusters, in backticks. */
   readonly adopt: string;
@@ -44,7 +44,7 @@ export interface SyncResult {
   readonly out?: string;
   /** Clusters that are no longer declared, and whose folders this export has removed. */
   readonly removed?: readonly string[];
-  /** For `fleetImpact`. */
+  /** Each cluster's views before and after the sync, from which `fleetImpact` finds the effect on stored objects. */
   readonly transitions: readonly Transition[];
 }
 

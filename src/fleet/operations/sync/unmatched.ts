@@ -53,7 +53,9 @@ export function misspeltFields(clusters: DeclaredClusters): readonly string[] {
   });
 }
 
-/** A binding that loses its last cluster is as good as removed. Throws `InputError`. */
+/**
+ * Throws `InputError` if a binding that applied to some cluster would apply to none, which is as good as removing it.
+ */
 export function refuseIdleBindings(
   before: CompiledPolicies,
   after: CompiledPolicies,
@@ -81,7 +83,10 @@ function bindingsOf({ validating, mutating }: CompiledPolicies): readonly Compil
   return [...validating, ...mutating].flatMap(({ bindings }) => bindings);
 }
 
-/** A copied file would let one cluster ask and report in the name of another. Throws `InputError`. */
+/**
+ * Throws `InputError` if two clusters declare the same token or key, as after copying a cluster's file. One could then
+ * call the function and report in the name of the other.
+ */
 export function refuseSharedCredentials(clusters: DeclaredClusters): void {
   const owners = new Map<string, string>();
   for (const [name, { credentials = [] }] of Object.entries(clusters))
