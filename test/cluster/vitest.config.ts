@@ -58,7 +58,11 @@ export default defineConfig({
       'test/cluster/harness/pool.ts',
       'test/support/short-lived-node.ts',
     ],
-    setupFiles: ['test/support/time-each-file.ts', 'test/support/remove-folders.ts'],
+    setupFiles: [
+      'test/support/time-each-file.ts',
+      'test/support/remove-folders.ts',
+      'test/cluster/harness/priority.ts',
+    ],
     execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
     env: { ...GO_SETTINGS, ...NO_METADATA_SERVICE, CI: '' },
     // Each file waits for its API servers about half of the time. It also needs its own process: some change the environment.

@@ -54,6 +54,12 @@ const STALE = { time: NOW - 9_000, replacedAt: NOW - 4_000 };
 const THROTTLED = { cluster: { wasThrottled: () => true } };
 const ALWAYS_DENIES = { cluster: { nativeUnder: async () => DENIED } };
 
+it('a denial that no fact of the story explains is replayed if it warns of the store, and else is a fault', async () => {
+  const rowWith = (warnings) => rowOf(ADMITTED, { ...DENIED, warnings }, STALE);
+
+  expect([await rowWith([SLOW_STORE]), await rowWith([])]).toEqual(['unconfirmed', 'none']);
+});
+
 /** By row: evidence that proves it for "native denies, we admit", and what takes the proof away, by another cause. */
 const EXCUSES = [
   [

@@ -83,12 +83,9 @@ export async function differenceOf(native, joined, fault, cluster) {
   if (native.denial && denyingPolicy(joined) && (await isNativeUnder(factsAt(joined), joined, cluster)))
     return undefined;
 
-  const excuse = await excuseFor({ native, joined, fault, remarks }, cluster);
+  const excuse = (await excuseFor({ native, joined, fault, remarks }, cluster)) ?? rowOfLateDenial(joined);
   const hasRow = BOUNDS.has(excuse?.row) || excuse?.row === UNCONFIRMED;
-  if (!hasRow) return { native, joined, snapshots: await cluster.snapshotsOf(joined) };
-
-  // A burst beyond Lambda's quota holds up the sender too, and does so in each replay.
-  return { native, joined, ...excuse, ...(cluster.wasThrottled(joined) && { isLoad: false }) };
+  return { native, joined, ...(hasRow ? excuse : { snapshots: await cluster.snapshotsOf(joined) }) };
 }
 
 async function isAdmittedByOldSource(joined, fault, cluster) {
@@ -159,6 +156,14 @@ function isByFailedCall({ native, joined, remarks }) {
 
   const isByValidation = /ValidatingAdmissionPolicy/.test(native.denial);
   return isByValidation ? joined.failedOpen.includes('validating') : joined.failedOpen.length > 0;
+}
+
+/**
+ * An instance that could not read the store can have a snapshot from before the story, which lacks even what all stories
+ * share. No replay can prove its denial, so that counts as load. An admission gets no such excuse.
+ */
+function rowOfLateDenial(joined) {
+  return joined.denial && lateRowOf(joined)?.row === 'slow store' ? { row: UNCONFIRMED, isLoad: true } : undefined;
 }
 
 /** The row for a response that warns of late facts. No story makes the store or a watch slow, so only load can. */

@@ -54,7 +54,12 @@ export function createJudge(native, joined) {
     if (!story.fault) agreed.push(...expected.flatMap((result, at) => (explained[at] ? [] : [[result, actual[at]]])));
 
     const differences = explained.filter(Boolean);
-    return { story, expected, differences, suspects: differences.filter(({ row, isLoad }) => !row || isLoad) };
+
+    // A burst beyond Lambda's quota delays the sender's uploads too. That hits any request of the story, in each replay.
+    const hasBurst = actual.some(joined.wasThrottled);
+    const isByBurst = ({ row, joined: result }) => joined.wasThrottled(result) || (hasBurst && row === 'slow sender');
+    const isSuspect = (difference) => !difference.row || (difference.isLoad && !isByBurst(difference));
+    return { story, expected, differences, suspects: differences.filter(isSuspect) };
   }
 
   /** Judges agreed results again, after `plant` has changed them. Resolves to the share that gets a difference without a row. */
