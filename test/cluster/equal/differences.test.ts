@@ -54,8 +54,11 @@ const STALE = { time: NOW - 9_000, replacedAt: NOW - 4_000 };
 const THROTTLED = { cluster: { wasThrottled: () => true } };
 const ALWAYS_DENIES = { cluster: { nativeUnder: async () => DENIED } };
 
-it('a denial that no fact of the story explains is replayed if it warns of the store, and else is a fault', async () => {
-  const rowWith = (warnings) => rowOf(ADMITTED, { ...DENIED, warnings }, STALE);
+it.each([
+  ['a denial', DENIED],
+  ['another patch', { ...ADMITTED, stored: { annotations: { a: 'b' } } }],
+])('%s that no fact explains is replayed if it warns of the store, and else is a fault', async (_, joined) => {
+  const rowWith = (warnings) => rowOf(ADMITTED, { ...joined, warnings }, STALE);
 
   expect([await rowWith([SLOW_STORE]), await rowWith([])]).toEqual(['unconfirmed', 'none']);
 });

@@ -83,7 +83,7 @@ export async function differenceOf(native, joined, fault, cluster) {
   if (native.denial && denyingPolicy(joined) && (await isNativeUnder(factsAt(joined), joined, cluster)))
     return undefined;
 
-  const excuse = (await excuseFor({ native, joined, fault, remarks }, cluster)) ?? rowOfLateDenial(joined);
+  const excuse = (await excuseFor({ native, joined, fault, remarks }, cluster)) ?? rowOfLateRead(native, joined);
   const hasRow = BOUNDS.has(excuse?.row) || excuse?.row === UNCONFIRMED;
   return { native, joined, ...(hasRow ? excuse : { snapshots: await cluster.snapshotsOf(joined) }) };
 }
@@ -106,7 +106,7 @@ export function isLate({ tookMs }) {
   return tookMs >= boundMs('late answer') - MARGIN_MS;
 }
 
-/** A denial is right for an old snapshot, but the store had a newer one. That is no row, and must be rare and pass. */
+/** A result fits an old snapshot, but the store had a newer one. That is no row, and must be rare and pass. */
 export const UNCONFIRMED = 'unconfirmed';
 
 async function excuseFor(difference, cluster) {
@@ -160,10 +160,12 @@ function isByFailedCall({ native, joined, remarks }) {
 
 /**
  * An instance that could not read the store can have a snapshot from before the story, which lacks even what all stories
- * share. No replay can prove its denial, so that counts as load. An admission gets no such excuse.
+ * share. No native play can prove its denial or its missing patch, so that counts as load. The admission of what native
+ * policies deny gets no such excuse.
  */
-function rowOfLateDenial(joined) {
-  return joined.denial && lateRowOf(joined)?.row === 'slow store' ? { row: UNCONFIRMED, isLoad: true } : undefined;
+function rowOfLateRead(native, joined) {
+  if (native.denial && joined.stored) return undefined;
+  return lateRowOf(joined)?.row === 'slow store' ? { row: UNCONFIRMED, isLoad: true } : undefined;
 }
 
 /** The row for a response that warns of late facts. No story makes the store or a watch slow, so only load can. */
