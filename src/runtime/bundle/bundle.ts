@@ -5,7 +5,7 @@
  * policies always give the same bytes. Signatures cover the channel, which names the digest.
  */
 
-import { type ExactVersion, exactVersion, minorOf } from '#engine/kubernetes';
+import { EXACT_VERSIONS, type ExactVersion, exactVersion } from '#engine/kubernetes';
 import { type CompiledPolicies, hasGroups, hasNarrowExceptions, looksUpByValue, namesValues } from '#engine/policy';
 import { isObject, type Json, type JsonObject, own, parseJson } from '#engine/values';
 import { canonicalJson } from './canonical.ts';
@@ -65,7 +65,7 @@ const COMMON_VERSION: ExactVersion = '1.37';
 /** Encodes a bundle. The same policies give the same bytes on every machine. */
 export async function encodeBundle(bundle: Bundle): Promise<EncodedBundle> {
   const { kubernetes } = bundle.compiled;
-  const isNewer = minorOf(kubernetes) > minorOf(COMMON_VERSION);
+  const isNewer = EXACT_VERSIONS.indexOf(kubernetes) > EXACT_VERSIONS.indexOf(COMMON_VERSION);
   const compiled = isNewer ? { ...bundle.compiled, kubernetes: COMMON_VERSION } : bundle.compiled;
 
   const document: JsonObject = {
