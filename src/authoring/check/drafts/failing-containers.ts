@@ -73,7 +73,7 @@ export function failingContainers(
  */
 export function hasPassed(trial: Outcome | undefined, { policy, check }: Failure): boolean {
   const { decisions = [], records = [] } = trial ?? {};
-  // Removing containers can make the policy's match conditions skip it. That is no pass: under a real exception, the
+  // Removing containers can make the policy's match conditions skip it. That is not a pass: under a real exception, the
   // match conditions would still see all containers.
   const wasEvaluated = records.some(
     (record) => record.policy === policy && record.field?.startsWith('spec.validations'),

@@ -41,7 +41,7 @@ export async function readInput(
   const [delivery] = deliveries;
 
   try {
-    // A template, a patch or a values file is no manifest by itself.
+    // A template, a patch or a values file is not a manifest by itself.
     if (owner && !present.includes(owner)) return unrendered(owner, file, `${PART[owner.kind]}: run`);
     if (owner) return harmless(PART[owner.kind], file);
     if (valuesFiles.has(resolve(file))) return harmless(PART.chart, file);

@@ -154,7 +154,7 @@ export function compileExceptions(
   return { exceptions, diagnostics };
 }
 
-/** The advice for `expires: 14d`. It is empty for a value that is no duration. */
+/** The advice for `expires: 14d`. It is empty for a value that is not a duration. */
 function durationAdvice({ object }: PolicyDocument): Pick<Diagnostic, 'help' | 'expiresInMs'> {
   const [, count, unit = ''] =
     /^(\d{1,4}) ?([hdw])(?:ours?|ays?|eeks?)?$/.exec(stringAt(object, 'spec', 'expires')) ?? [];

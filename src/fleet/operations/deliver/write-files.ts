@@ -126,7 +126,7 @@ function noteWritten(fleet: Fleet, name: string, cluster: Cluster): Promise<Clus
 
 /**
  * Writes the file with the derived token and key, which the user delivers to the cluster. Returns a line for the report
- * only if the token or the key is new: a fresh checkout never has the file, so writing it is no change in itself.
+ * only if the token or the key is new: a fresh checkout never has the file, so writing it alone is not a change.
  */
 async function writeSecrets(fleet: Fleet, plan: Plan): Promise<readonly string[]> {
   const {

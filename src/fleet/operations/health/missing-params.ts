@@ -11,7 +11,7 @@ import type { Fleet } from '../fleet.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 
 /**
- * Returns a sentence for each binding that finds no param, with what the binding then does. That is no failure: a param
+ * Returns a sentence for each binding that finds no param, with what it then does. That is not an error: a param
  * may be meant only for other clusters.
  */
 export async function missingParams(
