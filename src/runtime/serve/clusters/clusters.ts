@@ -15,30 +15,20 @@
  */
 
 import { timeSince } from '#engine/values';
-import { abortable, type BundleStore, type Channel } from '#runtime/bundle';
+import { abortable, type BundleStore } from '#runtime/bundle';
 import { after, withDeadline } from '../deadline.ts';
 import type { Decider } from '../decide/decider.ts';
-import { refusalText } from '../decide/old-facts.ts';
 import { createCache } from './cache.ts';
-import { createHeadWatch, followsHead } from './head-watch.ts';
-import { createLookups } from './lookups.ts';
-import { newerFacts } from './newer-facts.ts';
+import { type Checks, createChecks } from './checks.ts';
+import { createHeadWatch, followsHead, type HeadWatch } from './head-watch.ts';
+import { createHeldStates, type HeldStates } from './held-states.ts';
+import { createLookups, type Lookups } from './lookups.ts';
 import { patienceFor } from './patience.ts';
-import { type ReadContext, readClusterState } from './read-cluster.ts';
 import { createRefresh, type Refresh } from './refresh.ts';
-import { LONGEST_WAIT_MS, reserveWaitMs } from './reserve-wait.ts';
-import { createRoutingUse } from './routing-use.ts';
+import { createRoutingUse, type RoutingUse } from './routing-use.ts';
 import { CHECK_TIMEOUT_MS, type LoadInTurn, polledLoads, sharedLoads } from './shared-load.ts';
-import {
-  type ClusterState,
-  clusterOf,
-  freshAt,
-  heldBy,
-  isFailing,
-  mainServing,
-  type RoutingId,
-  type Stored,
-} from './state.ts';
+import { type ClusterState, clusterOf, isFailing, mainServing, type RoutingId } from './state.ts';
+import { ageOf, isPausing, stalenessOf } from './state-age.ts';
 
 export interface ClustersOptions {
   readonly store: BundleStore;
@@ -86,19 +76,17 @@ export interface Clusters extends Pick<Refresh, 'recentFacts'> {
   known(): readonly (readonly [string, ClusterState])[];
 }
 
-interface RunningCheck {
-  readonly since: number;
-  readonly deadline: number | undefined;
-  /** A review has begun it, and has limited its reads. */
-  readonly hasLimits: boolean;
-  /** Only where requests may share it. */
-  readonly done?: Promise<ClusterState>;
-}
-
-/** What ends a check early, besides its signal. */
-interface CheckLimits extends Partial<Pick<ReadContext, 'deadline' | 'documentsSignal' | 'snapshotSignal'>> {
-  /** Whether the head has confirmed the state meanwhile. Nobody waits for the check then, so its failure is ignored. */
-  readonly isSuperseded?: () => boolean;
+/** What the methods of `Clusters` work with. All requests of an instance share it. */
+interface ClustersParts extends Pick<ClustersOptions, 'now' | 'refreshSeconds' | 'shareReads' | 'expected'> {
+  /** `refreshSeconds` in milliseconds. */
+  readonly refreshMs: number;
+  readonly states: HeldStates;
+  readonly checks: Checks;
+  readonly head: HeadWatch;
+  readonly confirm: Refresh['confirm'];
+  readonly lookups: Lookups;
+  readonly routingUse: RoutingUse;
+  readonly loadInTurn: LoadInTurn;
 }
 
 /** If the head of the store has not come within this time, the documents are read in parallel with it. */
@@ -106,254 +94,215 @@ const HEDGE_MS = 100;
 /** A check whose last read is cut off still has a result, such as a new bundle. It needs a moment to return that. */
 const WIND_UP_MS = 20;
 
-/** The most names without a document that are remembered. The oldest is forgotten first. */
-const MAX_UNKNOWN = 10_000;
 /** If more than this many recent routings of a cluster are not loaded, a new unlisted one waits for the next check. */
 const MAX_MISSES = 4;
 /** An unknown token or routing makes the function look at the store again, but not more often than this. */
 export const RECHECK_SECONDS = 1;
 
-/** The clusters of a store. */
+/**
+ * Creates an instance's view of the clusters in a store. It begins empty and has no timer: it reads the store only when
+ * one of its methods is called.
+ *
+ * It must be the only one to call `decider.retain`, because it remembers which bundles the decider has loaded.
+ */
 export function createClusters(options: ClustersOptions): Clusters {
   const { store, decider, now, refreshSeconds, shareReads, expected, onCheck } = options;
-  const states = new Map<string, ClusterState>();
-  const unknown = new Map<string, ClusterState>();
-  const checking = new Map<string, RunningCheck>();
   const refreshMs = refreshSeconds * 1000;
+
+  // How concurrent requests avoid reading the same object: they share a promise, or they poll where they must not.
   const loadOnce = sharedLoads(shareReads);
   const loadInTurn: LoadInTurn = shareReads ? async (_, __, load) => void (await load()) : polledLoads(options.sleep);
+
+  // What the instance remembers between requests.
   const lookups = createLookups(store, now, refreshMs, loadOnce);
   const cache = createCache(store, decider, now, loadOnce);
-  const use = createRoutingUse(now);
-  const channels = new Map<string, Stored<Channel>>();
+  const routingUse = createRoutingUse(now);
   const head = createHeadWatch(store, now, loadOnce);
+  const states = createHeldStates(cache, options);
 
-  const peek = (name: string): ClusterState | undefined => states.get(name) ?? unknown.get(name);
-
-  /** Milliseconds since the last complete check began; infinite if there was none. */
-  const ageOf = (state: ClusterState | undefined): number =>
-    timeSince(state?.checkedAt ?? Number.NEGATIVE_INFINITY, now());
-
-  /** Milliseconds since the state was last known to be current. Unlike `ageOf`, a confirmation by the head counts. */
-  const stalenessOf = (state: ClusterState): number => timeSince(freshAt(state) ?? Number.NEGATIVE_INFINITY, now());
-
-  /** Whether a failing state is in its backoff: 1, 2, 4, … seconds after each failure, `refreshSeconds` at most. */
-  const isPausing = (state: ClusterState): boolean =>
-    isFailing(state) &&
-    timeSince(state.failure.at, now()) < 1000 * Math.min(refreshSeconds, 2 ** (state.failure.count - 1));
-
-  /**
-   * Whether `held` has another document than `state`, and has read it later. `ageOf` cannot tell: a failed check has no
-   * `checkedAt` of its own, but it can have read a document with other tokens.
-   */
-  const isBehind = (state: ClusterState, held: ClusterState): boolean =>
-    state.document?.etag !== held.document?.etag &&
-    timeSince(held.documentReadAt ?? 0, now()) < timeSince(state.documentReadAt ?? 0, now());
-
-  /**
-   * Takes a state that was read into use, unless the held one is newer, and returns the one now in use. The facts never
-   * go back (see `newerFacts`), except with `isEvicted`, when the held snapshot is no longer in memory.
-   */
-  const keep = (name: string, read: ClusterState, isEvicted = false): ClusterState => {
-    const held = peek(name);
-    // INVARIANT: checks of one cluster may overlap; the one that began last has the newest state.
-    if (held && (ageOf(held) < ageOf(read) || isBehind(read, held))) return held;
-
-    const facts = read.facts && newerFacts(isEvicted ? undefined : held?.facts, read.facts, now());
-    const state = facts && facts !== read.facts ? { ...read, facts } : read;
-    if (facts?.refused && facts.refused.etag !== held?.facts?.refused?.etag)
-      options.onRefusal?.(name, refusalText(facts.refused.time));
-
-    if (state.document) {
-      unknown.delete(name);
-      states.set(name, state);
-    } else {
-      unknown.delete(name);
-      unknown.set(name, state);
-      for (const oldest of unknown.keys()) if (unknown.size > MAX_UNKNOWN) unknown.delete(oldest);
-    }
-
-    // Free the bundles and snapshots that no cluster holds any more.
-    for (const id of heldBy(held)) if (!heldBy(state).includes(id)) cache.touch(id);
-    cache.evict(() => [...states.values()].flatMap(heldBy));
-    return state;
-  };
-
-  const onConfirmed = (cluster: string): void => onCheck({ cluster, result: 'unchanged' });
+  // The cheap way to renew a state: by the head, without reading its documents.
   const { confirm, recentFacts } = createRefresh({
     store,
     cache,
     head,
     now,
     refreshMs,
-    states,
+    states: states.known,
     loadOnce,
     loadInTurn,
-    peek,
-    keep,
-    onConfirmed,
+    peek: states.peek,
+    keep: states.keep,
+    onConfirmed: (cluster) => onCheck({ cluster, result: 'unchanged' }),
     maxReads: options.maxSnapshotReads,
   });
 
-  /** Runs one check, keeps its result, and reports it to `onCheck`. */
-  const run = async (name: string, signal: AbortSignal, limits: CheckLimits): Promise<ClusterState> => {
-    const { isSuperseded, deadline, ...signals } = limits;
-    const before = peek(name);
-    // A local copy may read only its own channel, so it does not guess one.
-    const isFirst = states.size + unknown.size === 0 && store.cluster === undefined;
-    const reading = {
-      store,
-      cache,
-      now,
-      refreshMs,
-      channels,
-      routings: use.recent(name),
-      isFirst,
-      deadline,
-      ...signals,
-    };
-    const watching = followsHead(before) && head.refresh(refreshMs / 2, signals.documentsSignal ?? signal);
-    const read = await readClusterState(reading, name, before, signal);
-    if (isSuperseded?.() && isFailing(read)) return peek(name) ?? read;
-
-    const after = keep(name, read);
-    await watching;
-    if (after.document && !before?.document) lookups.refund();
-    // Report only clusters that exist or are expected: anybody can make up names.
-    if (after.document || before?.document || expected.includes(name)) onCheck(eventOf(name, before, after));
-    return after;
-  };
-
-  /**
-   * Whether a check is under way. One that is older than `CHECK_TIMEOUT_MS` does not count, because it will never end:
-   * on Workers it is gone with the request that began it.
-   */
-  const isChecking = (name: string): boolean =>
-    timeSince(checking.get(name)?.since ?? Number.NEGATIVE_INFINITY, now()) < CHECK_TIMEOUT_MS;
-
-  /**
-   * Whether the running check began without a review, as at an instance's start, and would use the reserve too late.
-   */
-  const isTooPatient = (name: string, deadline: number | undefined): boolean => {
-    const running = checking.get(name);
-    if (!running || running.deadline !== undefined || deadline === undefined || mainServing(peek(name))) return false;
-    return running.since + LONGEST_WAIT_MS > now() + reserveWaitMs(deadline - now());
-  };
-
-  /**
-   * Starts a check, or joins the running one where reads are shared. `limits.deadline` is that of a request which
-   * cannot be answered without this check.
-   */
-  const begin = (name: string, signal: AbortSignal, limits: CheckLimits = {}): Promise<ClusterState> => {
-    const { deadline } = limits;
-    const running = checking.get(name)?.done;
-    if (running && isChecking(name) && !isTooPatient(name, deadline)) return running;
-    const done = run(name, signal, limits).finally(() => checking.delete(name));
-    const hasLimits = limits.documentsSignal !== undefined;
-    checking.set(name, { since: now(), deadline, hasLimits, ...(shareReads ? { done } : {}) });
-    return done;
-  };
-
-  /** Renews a state that can still answer. Resolves to the last good one if the store does not answer in time. */
-  const renew = async (
-    name: string,
-    held: ClusterState,
-    budgetMs: number,
-    mayConfirm: boolean,
-  ): Promise<ClusterState> => {
-    const { documentsMs, snapshotMs } = patienceFor(held, budgetMs, refreshMs, now());
-    const startedAt = now();
-    const until = (totalMs: number): AbortSignal => after(totalMs - Math.max(0, now() - startedAt));
-    let isConfirmed = false;
-
-    const check = (): Promise<ClusterState> => {
-      const signals = { documentsSignal: until(documentsMs), snapshotSignal: until(snapshotMs) };
-      // A check that began after a response has its own, longer timeout.
-      const isInBackground = shareReads && isChecking(name) && !checking.get(name)?.hasLimits;
-      const overdue = isInBackground ? signals.documentsSignal : until(budgetMs + WIND_UP_MS);
-
-      const done = begin(name, until(budgetMs), { ...signals, isSuperseded: () => isConfirmed });
-      return abortable(done, overdue).catch(() => peek(name) ?? held);
-    };
-    if (!mayConfirm) return check();
-
-    // Try the head first, which is cheaper. If it is slow or confirms nothing, race it against a full check.
-    const confirming = confirm(name, refreshMs, budgetMs / 4, snapshotMs);
-    await abortable(confirming, after(HEDGE_MS)).catch(() => undefined);
-    if (timeSince(head.confirmedAt(held) ?? 0, now()) <= refreshMs) return (await confirming) ?? check();
-
-    const checked = check();
-    const confirmed = confirming.then((state) => {
-      isConfirmed = state !== undefined;
-      return state ?? checked;
-    });
-    return Promise.race([confirmed, checked]);
-  };
-
-  const current: Clusters['current'] = async (name, budgetMs, ageSeconds) => {
-    const held = peek(name);
-    const isFresh =
-      held && (ageSeconds === undefined ? stalenessOf(held) <= refreshMs : ageOf(held) <= ageSeconds * 1000);
-    if (held && (isFresh || isPausing(held))) return held;
-
-    if (held && mainServing(held)) {
-      // While the store fails, one request looks after it and the others go on.
-      if (isFailing(held) && isChecking(name)) return held;
-      return renew(name, held, budgetMs, ageSeconds === undefined && followsHead(held));
-    }
-
-    // Without a state to fall back on, the request waits for the store.
-    const signal = after(budgetMs);
-    const deadline = now() + budgetMs;
-    if (!held?.document && !expected.includes(name)) await lookups.take(name, signal);
-
-    const check = () =>
-      withDeadline(begin(name, shareReads ? AbortSignal.timeout(CHECK_TIMEOUT_MS) : signal, { deadline }), signal);
-    let checked: ClusterState | undefined;
-    await loadInTurn(`cluster ${name}`, budgetMs / 4, async () => {
-      checked = await check();
-    });
-
-    // The other request's check can have failed for its own deadline.
-    const latest = peek(name);
-    return checked ?? (latest && mainServing(latest) ? latest : check());
-  };
-
-  const through: Clusters['through'] = async (name, routing, budgetMs) => {
-    const state = peek(name) ?? {};
-    const isNew = use.add(name, routing);
-    if (state.serving?.has(routing) || (!isNew && isPausing(state))) return state;
-
-    // A routing that is not listed can be retired, or newer than the state. But it can also be made up, so it must not
-    // cost a read each time.
-    const isListed = routing === undefined || clusterOf(state)?.routings?.some((pin) => pin.routing === routing);
-    const isRecent = !isChecking(name) && ageOf(state) <= RECHECK_SECONDS * 1000;
-    const misses = use.recent(name).filter((called) => !state.serving?.has(called)).length;
-    if (!isListed && isRecent && (!isNew || misses > MAX_MISSES)) return state;
-
-    const signal = after(budgetMs / 2);
-    const deadline = now() + budgetMs / 2;
-    // `begin` may join a check that began before this routing was known. Then a second check is needed.
-    const checked = await withDeadline(begin(name, signal, { deadline }), signal);
-    return checked.serving?.has(routing) || isFailing(checked)
-      ? checked
-      : withDeadline(begin(name, signal, { deadline }), signal);
-  };
-
-  return {
-    through,
-    recentFacts,
-    peek,
-    current,
-    isDueSoon: (name) => {
-      const state = states.get(name);
-      return state !== undefined && stalenessOf(state) > refreshMs / 2 && !isPausing(state) && !isChecking(name);
+  // The full way: a check.
+  const checks = createChecks({
+    store,
+    cache,
+    head,
+    states,
+    lookups,
+    routingUse,
+    now,
+    refreshMs,
+    shareReads,
+    onChecked(name, before, checked) {
+      // Report only clusters that exist or are expected: anybody can make up names.
+      if (checked.document || before?.document || expected.includes(name)) onCheck(eventOf(name, before, checked));
     },
-    check: async (name) =>
-      (followsHead(peek(name)) && (await confirm(name, refreshMs / 2, CHECK_TIMEOUT_MS))) ||
-      begin(name, AbortSignal.timeout(CHECK_TIMEOUT_MS)),
-    known: () => [...states],
+  });
+
+  const settings = { now, refreshSeconds, refreshMs, shareReads, expected };
+  const parts: ClustersParts = { ...settings, states, checks, head, confirm, lookups, routingUse, loadInTurn };
+  return {
+    through: (name, routing, budgetMs) => stateWithRouting(parts, name, routing, budgetMs),
+    recentFacts,
+    peek: states.peek,
+    current: (name, budgetMs, ageSeconds) => currentState(parts, name, budgetMs, ageSeconds),
+    isDueSoon: (name) => isDueSoon(parts, name),
+    check: (name) => confirmOrCheck(parts, name),
+    known: () => [...states.known],
   };
+}
+
+/**
+ * Returns the state to answer from (`Clusters.current`): the held one if it is fresh, a renewed one if it is old, and
+ * the result of a check if nothing can answer yet.
+ *
+ * Only the last case rejects: with `DeadlineError` after `budgetMs`, or with `TooManyLookups` for an unknown name.
+ */
+async function currentState(
+  parts: ClustersParts,
+  name: string,
+  budgetMs: number,
+  ageSeconds: number | undefined,
+): Promise<ClusterState> {
+  const { states, checks, lookups, loadInTurn, now, refreshSeconds, refreshMs, shareReads, expected } = parts;
+  const held = states.peek(name);
+  const isFresh =
+    held && (ageSeconds === undefined ? stalenessOf(held, now) <= refreshMs : ageOf(held, now) <= ageSeconds * 1000);
+  if (held && (isFresh || isPausing(held, refreshSeconds, now))) return held;
+
+  if (held && mainServing(held)) {
+    // While the store fails, one request looks after it and the others go on.
+    if (isFailing(held) && checks.isChecking(name)) return held;
+    return renewState(parts, name, held, budgetMs, ageSeconds === undefined && followsHead(held));
+  }
+
+  // Without a state to fall back on, the request waits for the store.
+  const signal = after(budgetMs);
+  const deadline = now() + budgetMs;
+  if (!held?.document && !expected.includes(name)) await lookups.take(name, signal);
+
+  const check = (): Promise<ClusterState> => {
+    // Other requests can join a shared check, so it must not end with this one.
+    const checkSignal = shareReads ? AbortSignal.timeout(CHECK_TIMEOUT_MS) : signal;
+    return withDeadline(checks.begin(name, checkSignal, { deadline }), signal);
+  };
+  let checked: ClusterState | undefined;
+  await loadInTurn(`cluster ${name}`, budgetMs / 4, async () => {
+    checked = await check();
+  });
+
+  // If this request has only waited for another one's check, that can have failed for its own deadline.
+  const latest = states.peek(name);
+  return checked ?? (latest && mainServing(latest) ? latest : check());
+}
+
+/**
+ * Renews `held`, a state that is old but can still answer. Resolves to the last good state if the store does not answer
+ * in time. `patienceFor` says how much of `budgetMs` each read gets.
+ *
+ * With `mayConfirm`, a confirmation by the head of the store will do in place of a check.
+ */
+async function renewState(
+  { states, checks, head, confirm, now, refreshMs, shareReads }: ClustersParts,
+  name: string,
+  held: ClusterState,
+  budgetMs: number,
+  mayConfirm: boolean,
+): Promise<ClusterState> {
+  const { documentsMs, snapshotMs } = patienceFor(held, budgetMs, refreshMs, now());
+  const startedAt = now();
+  const until = (totalMs: number): AbortSignal => after(totalMs - Math.max(0, now() - startedAt));
+  let isConfirmed = false;
+
+  const check = (): Promise<ClusterState> => {
+    const signals = { documentsSignal: until(documentsMs), snapshotSignal: until(snapshotMs) };
+    // A check that began after a response has its own, longer timeout.
+    const isInBackground = shareReads && checks.isChecking(name) && !checks.hasLimits(name);
+    const overdue = isInBackground ? signals.documentsSignal : until(budgetMs + WIND_UP_MS);
+
+    const done = checks.begin(name, until(budgetMs), { ...signals, isSuperseded: () => isConfirmed });
+    return abortable(done, overdue).catch(() => states.peek(name) ?? held);
+  };
+  if (!mayConfirm) return check();
+
+  // Try the head first, which is cheaper. If it is slow or confirms nothing, race it against a full check.
+  const confirming = confirm(name, refreshMs, budgetMs / 4, snapshotMs);
+  await abortable(confirming, after(HEDGE_MS)).catch(() => undefined);
+  if (timeSince(head.confirmedAt(held) ?? 0, now()) <= refreshMs) return (await confirming) ?? check();
+
+  const checked = check();
+  const confirmed = confirming.then((state) => {
+    isConfirmed = state !== undefined;
+    return state ?? checked;
+  });
+  return Promise.race([confirmed, checked]);
+}
+
+/**
+ * Records that `routing` has called, and returns the state with its bundle loaded (`Clusters.through`). The state lacks
+ * the routing if that is unknown or cannot be loaded.
+ *
+ * It waits for the store for half of `budgetMs` at most, and then rejects with `DeadlineError`.
+ */
+async function stateWithRouting(
+  { states, checks, routingUse, now, refreshSeconds }: ClustersParts,
+  name: string,
+  routing: RoutingId,
+  budgetMs: number,
+): Promise<ClusterState> {
+  const state = states.peek(name) ?? {};
+  const isNew = routingUse.add(name, routing);
+  if (state.serving?.has(routing) || (!isNew && isPausing(state, refreshSeconds, now))) return state;
+
+  // A routing that is not listed can be retired, or newer than the state. But it can also be made up, so it must not
+  // cost a read each time.
+  const isListed = routing === undefined || clusterOf(state)?.routings?.some((pin) => pin.routing === routing);
+  const isRecent = !checks.isChecking(name) && ageOf(state, now) <= RECHECK_SECONDS * 1000;
+  const misses = routingUse.recent(name).filter((called) => !state.serving?.has(called)).length;
+  if (!isListed && isRecent && (!isNew || misses > MAX_MISSES)) return state;
+
+  const signal = after(budgetMs / 2);
+  const deadline = now() + budgetMs / 2;
+  // `begin` may join a check that began before this routing was known. Then a second check is needed.
+  const checked = await withDeadline(checks.begin(name, signal, { deadline }), signal);
+  return checked.serving?.has(routing) || isFailing(checked)
+    ? checked
+    : withDeadline(checks.begin(name, signal, { deadline }), signal);
+}
+
+/** Whether a cluster's state is older than half of `refreshMs`, is not in its backoff, and is not being checked. */
+function isDueSoon({ states, checks, now, refreshSeconds, refreshMs }: ClustersParts, name: string): boolean {
+  const state = states.known.get(name);
+  return (
+    state !== undefined &&
+    stalenessOf(state, now) > refreshMs / 2 &&
+    !isPausing(state, refreshSeconds, now) &&
+    !checks.isChecking(name)
+  );
+}
+
+/**
+ * Renews a state without a review's deadline (`Clusters.check`): by the head if that can vouch for it, and otherwise by
+ * a check. Each of the two may take `CHECK_TIMEOUT_MS`. It ignores the backoff, and the rate limit for unknown names.
+ */
+async function confirmOrCheck(parts: ClustersParts, name: string): Promise<ClusterState> {
+  const { states, checks, confirm, refreshMs } = parts;
+  const confirmed = followsHead(states.peek(name)) && (await confirm(name, refreshMs / 2, CHECK_TIMEOUT_MS));
+  return confirmed || checks.begin(name, AbortSignal.timeout(CHECK_TIMEOUT_MS));
 }
 
 /** Describes the outcome of a check, by comparing the states before and after it. */

@@ -1,0 +1,85 @@
+/** Holds the state in use of each cluster, and decides whether one that was just read replaces it. */
+import { timeSince } from '#engine/values';
+import { refusalText } from '../decide/old-facts.ts';
+import type { Cache } from './cache.ts';
+import { newerFacts } from './newer-facts.ts';
+import { type ClusterState, heldBy } from './state.ts';
+import { ageOf } from './state-age.ts';
+
+interface HeldStatesOptions {
+  /** Milliseconds since the epoch. */
+  readonly now: () => number;
+  /** Called once for each snapshot of the store that this instance does not take. */
+  readonly onRefusal?: (cluster: string, message: string) => void;
+}
+
+export interface HeldStates {
+  /** The states of the clusters that have a document, by name. It is no copy, so it shows each later `keep`. */
+  readonly known: ReadonlyMap<string, ClusterState>;
+  /** Returns the state in use, also for a name that turned out to have no document. */
+  peek(name: string): ClusterState | undefined;
+  /** Whether no state was kept yet, not even for a name without a document. */
+  isEmpty(): boolean;
+  /**
+   * Takes a state that was read into use, unless the held one is newer, and returns the one now in use. The facts never
+   * go back (see `newerFacts`), except with `isEvicted`, when the held snapshot is no longer in memory.
+   */
+  keep(name: string, read: ClusterState, isEvicted?: boolean): ClusterState;
+}
+
+/** The most names without a document that are remembered. The oldest is forgotten first. */
+const MAX_UNKNOWN = 10_000;
+
+/**
+ * Creates an empty set of states. Whenever it keeps one, it lets `cache` free the bundles and snapshots that no state
+ * names any more.
+ *
+ * It relies on `readClusterState` never taking the document from a state that has one: a name moves from `unknown` to
+ * `known`, and never back. A cluster that was removed still has a document, which says so.
+ */
+export function createHeldStates(cache: Cache, options: HeldStatesOptions): HeldStates {
+  const { now } = options;
+  const known = new Map<string, ClusterState>();
+  /** The names without a document, in the order in which they were last kept. */
+  const unknown = new Map<string, ClusterState>();
+
+  const peek: HeldStates['peek'] = (name) => known.get(name) ?? unknown.get(name);
+
+  const keep: HeldStates['keep'] = (name, read, isEvicted = false) => {
+    const held = peek(name);
+    // INVARIANT: checks of one cluster may overlap; the one that began last has the newest state.
+    if (held && (ageOf(held, now) < ageOf(read, now) || isBehind(read, held, now))) return held;
+
+    const facts = read.facts && newerFacts(isEvicted ? undefined : held?.facts, read.facts, now());
+    const state = facts && facts !== read.facts ? { ...read, facts } : read;
+    if (facts?.refused && facts.refused.etag !== held?.facts?.refused?.etag)
+      options.onRefusal?.(name, refusalText(facts.refused.time));
+
+    if (state.document) {
+      unknown.delete(name);
+      known.set(name, state);
+    } else {
+      unknown.delete(name);
+      unknown.set(name, state);
+      for (const oldest of unknown.keys()) if (unknown.size > MAX_UNKNOWN) unknown.delete(oldest);
+    }
+
+    // Free the bundles and snapshots that no cluster holds any more.
+    for (const id of heldBy(held)) if (!heldBy(state).includes(id)) cache.touch(id);
+    cache.evict(() => [...known.values()].flatMap(heldBy));
+    return state;
+  };
+
+  return { known, peek, keep, isEmpty: () => known.size + unknown.size === 0 };
+}
+
+/**
+ * Whether `held` has another document than `state`, and has read it later. `ageOf` cannot tell: a failed check has no
+ * `checkedAt` of its own, but it can have read a document with other tokens.
+ */
+function isBehind(state: ClusterState, held: ClusterState, now: () => number): boolean {
+  return (
+    state.document?.etag !== held.document?.etag &&
+    timeSince(held.documentReadAt ?? 0, now()) < timeSince(state.documentReadAt ?? 0, now())
+  );
+}

@@ -1,0 +1,27 @@
+/**
+ * How old a cluster's state is, and whether it waits after a failure. `now` gives milliseconds since the epoch. A time
+ * that lies in the future, because the clock was set back, counts as infinitely long ago.
+ */
+import { timeSince } from '#engine/values';
+import { type ClusterState, freshAt, isFailing } from './state.ts';
+
+/** Returns the milliseconds since the last complete check began; infinite if there was none. */
+export function ageOf(state: ClusterState | undefined, now: () => number): number {
+  return timeSince(state?.checkedAt ?? Number.NEGATIVE_INFINITY, now());
+}
+
+/**
+ * Returns the milliseconds since the state was last known to be current. Unlike in `ageOf`, a confirmation by the head
+ * counts.
+ */
+export function stalenessOf(state: ClusterState, now: () => number): number {
+  return timeSince(freshAt(state) ?? Number.NEGATIVE_INFINITY, now());
+}
+
+/** Whether a failing state is in its backoff: 1, 2, 4, … seconds after each failure, `refreshSeconds` at most. */
+export function isPausing(state: ClusterState, refreshSeconds: number, now: () => number): boolean {
+  return (
+    isFailing(state) &&
+    timeSince(state.failure.at, now()) < 1000 * Math.min(refreshSeconds, 2 ** (state.failure.count - 1))
+  );
+}
