@@ -6,7 +6,13 @@
 import { Work } from '#engine/values';
 import type { Pair } from '#engine/webhook';
 import { BundleError, unpackedSize } from '#runtime/bundle';
-import { type BaseReference, type Snapshot, snapshotWithChanges, sourcesBehind } from '#runtime/facts';
+import {
+  type BaseReference,
+  type Snapshot,
+  type SnapshotChanges,
+  snapshotWithChanges,
+  sourcesBehind,
+} from '#runtime/facts';
 import { type Credentials, createImageVerifier, type ImageVerifier } from '#runtime/images';
 import type { RegistryFetch } from '#runtime/images/http.ts';
 import { type LoadPolicies, loadEngine, MAX_STEPS, PROBE_REGISTRIES } from '#runtime/review';
@@ -14,9 +20,15 @@ import type { PlatformLimits } from '../platform.ts';
 import { answerReview, type ReviewAnswer, type ReviewQuestion } from './answer-review.ts';
 import { deferringAnswerer, FETCH_SHARE, type FetchedFacts } from './deferred-facts.ts';
 import type { EngineChoice, Engines } from './engines.ts';
-import { type ConnectApi, type FactsReference, type KeptSource, liveSources } from './fact-sources.ts';
+import {
+  type ConnectApi,
+  type FactsReference,
+  type KeptSource,
+  type LiveSources,
+  liveSources,
+} from './fact-sources.ts';
 import { sharesOf } from './memory.ts';
-import { createObjectCache, type ObjectCache } from './object-cache.ts';
+import { createObjectCache, type ObjectCache, type Section } from './object-cache.ts';
 import { bundleKind, snapshotKind } from './object-kinds.ts';
 import { answerProbe, type ProbeTask } from './probe.ts';
 import { decideBySnapshot } from './snapshot-decision.ts';
@@ -98,10 +110,31 @@ export interface DeciderOptions extends Pick<PlatformLimits, 'memoryBytes' | 'ma
   readonly registryFetch?: RegistryFetch;
 }
 
+/** The snapshots in the cache, by their ids. A document of changes names its base, which is an entry of its own. */
+type SnapshotSection = Section<Snapshot | SnapshotChanges>;
+
+/** What all reviews of one decider share. */
+interface DeciderParts {
+  /** By digest. */
+  readonly bundles: Section<Engines>;
+  readonly snapshots: SnapshotSection;
+  /** Absent where the decider cannot connect to the API of a cluster. */
+  readonly live: LiveSources | undefined;
+  readonly images: ImageVerifier;
+  readonly answerOrDefer: ReturnType<typeof deferringAnswerer>;
+  /** Milliseconds since the epoch. */
+  readonly now: () => number;
+}
+
 /** A probe with less time left than this leaves the preparation of the policies to the next one. */
 const PREPARE_MS = 2_000;
 
-/** A decider in this thread. */
+/**
+ * Creates a decider that works in the calling thread.
+ *
+ * It never reads the store. Its caller loads each bundle and snapshot before a task names it, and says with `retain`
+ * which are still needed. To stay within `memoryBytes` it can evict a snapshot even so, but never a bundle.
+ */
 export function createDecider({
   load = loadEngine,
   now = Date.now,
@@ -129,28 +162,7 @@ export function createDecider({
   });
   const answerOrDefer = deferringAnswerer();
 
-  const restoreBundle = async (digest: string): Promise<Engines> => {
-    const bundle = await bundles.restore(digest);
-    if (!bundle) throw new Error(`no bundle ${digest} was loaded`);
-    return bundle;
-  };
-
-  /** Returns a loaded snapshot, combined with its base if it has one. `undefined` if either was evicted. */
-  const restoreSnapshot = async (id: string, baseId: string | undefined): Promise<Snapshot | undefined> => {
-    const stored = snapshots.peek(id) ?? (await snapshots.restore(id));
-    if (!stored || !('base' in stored)) return stored;
-
-    const base = baseId === undefined ? undefined : (snapshots.peek(baseId) ?? (await snapshots.restore(baseId)));
-    return base && !('base' in base) ? snapshotWithChanges(base, stored) : undefined;
-  };
-
-  const restoreKept = async (sources: readonly KeptSource[]): Promise<ReadonlyMap<string, Snapshot | undefined>> => {
-    const restored = sources.map(
-      async ({ name, id = '', baseId }) => [name, await restoreSnapshot(id, baseId)] as const,
-    );
-    return new Map(await Promise.all(restored));
-  };
-
+  const parts: DeciderParts = { bundles, snapshots, live, images, answerOrDefer, now };
   return {
     memoryBytes,
     images,
@@ -158,74 +170,137 @@ export function createDecider({
     retain: cache.retain,
     onCacheMiss: cache.onMiss,
     loadBundle: async (digest, bytes) => void (await bundles.add(digest, bytes)),
-    checkBundle: async (digest) => (bundles.peek(digest) ?? (await restoreBundle(digest))).check(),
-
-    async loadFacts(id, bytes) {
-      if (unpackedSize(bytes) > maxFactsBytes)
-        throw new BundleError(
-          'too-large',
-          `the snapshot has more than the ${maxFactsBytes} bytes allowed: bind fewer params, and run \`postern sync --forget-previous\``,
-        );
-      const loaded = await snapshots.add(id, bytes);
-      const behind = sourcesBehind(loaded.sender);
-      return { time: loaded.time, ...(behind.size > 0 && { behind }), ...('base' in loaded && { base: loaded.base }) };
-    },
-
-    async decide(task, onWait) {
-      const { cluster, phase, text, digest, facts, budgetMs, listsMatches = false, failsOpen = false, probe } = task;
-      const deadline = now() + budgetMs;
-      const imageDeadline = now() + budgetMs * FETCH_SHARE;
-
-      const bundle = bundles.peek(digest) ?? (await restoreBundle(digest));
-      const kept = facts?.kept?.length ? await restoreKept(facts.kept) : undefined;
-      const snapshot = facts?.id === undefined ? undefined : await restoreSnapshot(facts.id, facts.baseId);
-      const liveSource = facts?.live && live?.(cluster, facts.live, deadline, { onWait });
-      const storedFacts = facts && !liveSource ? { reference: facts, snapshot, kept, now: now() } : undefined;
-
-      if (probe) {
-        // Warm up the policies. With the prefilter, probes can be all that an instance gets before its first denial.
-        if (budgetMs >= PREPARE_MS) bundle.prepare(task, now());
-
-        const registries =
-          bundle.attestors && text.includes(PROBE_REGISTRIES)
-            ? await images.probe(bundle.attestors, imageDeadline)
-            : [];
-        const stored = storedFacts && probeSource(storedFacts);
-        const [namespace] = snapshot?.created?.keys() ?? [];
-        const report = await answerProbe(
-          { ...probe, registries, refused: facts?.refused },
-          text,
-          liveSource ?? stored,
-          namespace,
-        );
-        return stored?.reads.isEvicted ? { ...report, snapshotUse: { isEvicted: true } } : report;
-      }
-
-      const engine = bundle.engineFor(task, now());
-      const work = new Work(task.maxSteps ?? MAX_STEPS, () => now() > deadline);
-      const question: ReviewQuestion = {
-        engine,
-        denialContext: engine.denialContext,
-        policyWords: engine.policyWords,
-        phase,
-        text,
-        work,
-        listsMatches,
-        failsOpen,
-        pair: task.pair,
-        fingerprint: engine.fingerprint,
-        images: bundle.attestors && images.source(imageDeadline),
-        carriedAccess: engine.carriedAccess,
-        bySnapshot:
-          storedFacts &&
-          ((decoded) => decideBySnapshot(decoded, storedFacts, { isStrict: engine.isStrict, failsOpen })),
-        ...(liveSource && { source: liveSource }),
-      };
-
-      const answer = await withTimedSources(question, now, (timed) =>
-        task.fetched ? answerOrDefer(timed, task.fetched) : answerReview(timed),
-      );
-      return task.maxSteps !== undefined && work.isExhausted ? { ...answer, isCutShort: true } : answer;
-    },
+    checkBundle: async (digest) => (bundles.peek(digest) ?? (await restoreBundle(bundles, digest))).check(),
+    loadFacts: (id, bytes) => addSnapshot(snapshots, id, bytes, maxFactsBytes),
+    decide: (task, onWait) => decideTask(parts, task, onWait),
   };
+}
+
+/**
+ * Decodes a snapshot or a document of changes into the cache, and returns its times and its base. Rejects with
+ * `BundleError` if it unpacks to more than `maxFactsBytes`, and otherwise as `Section.add` does.
+ */
+async function addSnapshot(
+  snapshots: SnapshotSection,
+  id: string,
+  bytes: Uint8Array<ArrayBuffer>,
+  maxFactsBytes: number,
+): Promise<LoadedFacts> {
+  if (unpackedSize(bytes) > maxFactsBytes)
+    throw new BundleError(
+      'too-large',
+      `the snapshot has more than the ${maxFactsBytes} bytes allowed: bind fewer params, and run \`postern sync --forget-previous\``,
+    );
+
+  const loaded = await snapshots.add(id, bytes);
+  const behind = sourcesBehind(loaded.sender);
+  return { time: loaded.time, ...(behind.size > 0 && { behind }), ...('base' in loaded && { base: loaded.base }) };
+}
+
+/**
+ * Answers one review or probe by the bundle and the facts that the task names. `task.budgetMs` counts from this call,
+ * so it includes the time to decode them again.
+ *
+ * Rejects if the bundle is not loaded. A snapshot that was evicted is no error: if the answer needed it, its
+ * `snapshotUse` says so, and the caller can load the snapshot and ask again.
+ */
+async function decideTask(
+  { bundles, snapshots, live, images, answerOrDefer, now }: DeciderParts,
+  task: ReviewTask,
+  onWait: (() => void) | undefined,
+): Promise<ReviewAnswer> {
+  const { cluster, phase, text, digest, facts, budgetMs, listsMatches = false, failsOpen = false, probe } = task;
+  const deadline = now() + budgetMs;
+  const imageDeadline = now() + budgetMs * FETCH_SHARE;
+
+  // Get the bundle and the snapshots from the cache, decoded.
+  const bundle = bundles.peek(digest) ?? (await restoreBundle(bundles, digest));
+  const kept = facts?.kept?.length ? await restoreKept(snapshots, facts.kept) : undefined;
+  const snapshot = facts?.id === undefined ? undefined : await restoreSnapshot(snapshots, facts.id, facts.baseId);
+
+  // Choose where facts come from: the API of the cluster if the decider can ask it, and otherwise the snapshots.
+  const liveSource = facts?.live && live?.(cluster, facts.live, deadline, { onWait });
+  const storedFacts = facts && !liveSource ? { reference: facts, snapshot, kept, now: now() } : undefined;
+
+  // A probe tries the registries and the facts, and no policy decides.
+  if (probe) {
+    // Warm up the policies. With the prefilter, probes can be all that an instance gets before its first denial.
+    if (budgetMs >= PREPARE_MS) bundle.prepare(task, now());
+
+    const registries =
+      bundle.attestors && text.includes(PROBE_REGISTRIES) ? await images.probe(bundle.attestors, imageDeadline) : [];
+    const stored = storedFacts && probeSource(storedFacts);
+    const [namespace] = snapshot?.created?.keys() ?? [];
+    const report = await answerProbe(
+      { ...probe, registries, refused: facts?.refused },
+      text,
+      liveSource ?? stored,
+      namespace,
+    );
+    return stored?.reads.isEvicted ? { ...report, snapshotUse: { isEvicted: true } } : report;
+  }
+
+  // Put the question together. Its work ends at the limit of steps, or at the deadline.
+  const engine = bundle.engineFor(task, now());
+  const work = new Work(task.maxSteps ?? MAX_STEPS, () => now() > deadline);
+  const question: ReviewQuestion = {
+    engine,
+    denialContext: engine.denialContext,
+    policyWords: engine.policyWords,
+    phase,
+    text,
+    work,
+    listsMatches,
+    failsOpen,
+    pair: task.pair,
+    fingerprint: engine.fingerprint,
+    images: bundle.attestors && images.source(imageDeadline),
+    carriedAccess: engine.carriedAccess,
+    bySnapshot:
+      storedFacts && ((decoded) => decideBySnapshot(decoded, storedFacts, { isStrict: engine.isStrict, failsOpen })),
+    ...(liveSource && { source: liveSource }),
+  };
+
+  // Answer it. If a first try has run out of steps, say so: the caller can repeat it with all of them.
+  const answer = await withTimedSources(question, now, (timed) =>
+    task.fetched ? answerOrDefer(timed, task.fetched) : answerReview(timed),
+  );
+  return task.maxSteps !== undefined && work.isExhausted ? { ...answer, isCutShort: true } : answer;
+}
+
+/** Decodes a bundle again that has lost its decoded form. Rejects if it was never loaded, or was not retained. */
+async function restoreBundle(bundles: Section<Engines>, digest: string): Promise<Engines> {
+  const bundle = await bundles.restore(digest);
+  if (!bundle) throw new Error(`no bundle ${digest} was loaded`);
+  return bundle;
+}
+
+/**
+ * Returns a loaded snapshot, and decodes it again if necessary. If `id` names a document of changes, it is combined
+ * with the snapshot `baseId`. Resolves to `undefined` if either was evicted.
+ */
+async function restoreSnapshot(
+  snapshots: SnapshotSection,
+  id: string,
+  baseId: string | undefined,
+): Promise<Snapshot | undefined> {
+  const stored = snapshots.peek(id) ?? (await snapshots.restore(id));
+  if (!stored || !('base' in stored)) return stored;
+
+  const base = baseId === undefined ? undefined : (snapshots.peek(baseId) ?? (await snapshots.restore(baseId)));
+  return base && !('base' in base) ? snapshotWithChanges(base, stored) : undefined;
+}
+
+/**
+ * Returns the earlier snapshot that is kept for each source, by the name of the source. The value is `undefined` where
+ * that snapshot was evicted.
+ */
+async function restoreKept(
+  snapshots: SnapshotSection,
+  sources: readonly KeptSource[],
+): Promise<ReadonlyMap<string, Snapshot | undefined>> {
+  const restored = sources.map(
+    async ({ name, id = '', baseId }) => [name, await restoreSnapshot(snapshots, id, baseId)] as const,
+  );
+  return new Map(await Promise.all(restored));
 }
