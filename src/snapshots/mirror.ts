@@ -17,6 +17,7 @@ import { ListAgain, watchConfirmed } from './confirmed-watch.ts';
 import { isLasting } from './contents.ts';
 import { type ListState, tablesOf } from './listing.ts';
 import type { FactList } from './lists.ts';
+import { createMirrorFailure } from './mirror-failure.ts';
 import type { ObjectTable } from './table.ts';
 
 export interface MirrorTimes {
@@ -90,15 +91,19 @@ interface Listing {
   readonly isNews: boolean;
 }
 
-/** Starts a mirror of `list`. It lists, watches and retries in the background until `options.signal` aborts. */
+/**
+ * Starts a mirror of `list`. It lists, watches and retries in the background until `options.signal` aborts, and then
+ * releases its tables from the budget. An error of the API server is never thrown: it shows in `state()`.
+ *
+ * The loop is `listAndWatch`, then `recover`, and again. Only one of them runs at a time, and each leaves the variables
+ * below for the other.
+ */
 export function startMirror(api: PodApi, list: FactList, options: MirrorOptions): Mirror {
   const { onChange, budget, signal, now, times = MIRROR_TIMES } = options;
+  /** The copy: one table for each part of the list. Absent until a listing has succeeded. */
   let tables: readonly ObjectTable[] | undefined;
-  /** The tables have every change before this moment, by the wall clock and by `performance.now()`. */
-  let confirmed = { time: now(), monotonicTime: performance.now() };
+  const confirmed = confirmedTime(now);
   let isWatching = false;
-  /** The latest error. `since` is when failing began, by `performance.now()`. `at` is the last failure, by `now()`. */
-  let failure: { readonly error: Error; readonly since: number; readonly at: number } | undefined;
   /** Counts listings for the backoff. A watch that runs until its timeout resets it to 1. */
   let listings = 0;
   /** Listings in a row that have not succeeded. */
@@ -114,47 +119,18 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
   let askNow = (): void => undefined;
   const confirmation = awaitedConfirmation(times.confirmMs, onChange);
 
-  let endStart = (): void => undefined;
-  const started = new Promise<void>((resolve) => {
-    endStart = resolve;
-    setTimeout(resolve, times.firstListingMs).unref();
+  const { started, endStart } = startWait(times.firstListingMs);
+  const failure = createMirrorFailure({
+    graceMs: times.graceMs,
+    now,
+    hasCopy: () => tables !== undefined,
+    // A failure is an answer too, so it releases whoever waits for the mirror.
+    onFailure(time) {
+      confirmation.onAnswer(time);
+      endStart();
+    },
+    onChange,
   });
-
-  /**
-   * Returns when the copy was last confirmed, in milliseconds since the epoch. After the clock was set back, the noted
-   * time can lie in the future, and would pass for a fresh confirmation. It is then recomputed from the monotonic
-   * clock.
-   */
-  const confirmedAt = (): number => {
-    const { time, monotonicTime } = confirmed;
-    if (time > now()) confirmed = { monotonicTime, time: now() - Math.ceil(performance.now() - monotonicTime) };
-    return confirmed.time;
-  };
-
-  /**
-   * Records a failure, and releases whoever waits for the mirror. The first failure of a series is announced at once if
-   * it is lasting or there is no copy yet, and otherwise only if the mirror still fails after `graceMs`.
-   */
-  const fail = (error: Error): void => {
-    const isNew = failure === undefined;
-    failure = { error, since: failure?.since ?? performance.now(), at: now() };
-    confirmation.onAnswer(failure.at);
-    endStart();
-    if (!isNew) return;
-
-    if (isLasting(error) || !tables) onChange();
-    else setTimeout(() => failure && onChange(), times.graceMs + 1).unref();
-  };
-
-  /**
-   * Clears the failure of a broken connection when a page arrives: a source that is listing again is not failing. An
-   * error that the server has sent stays, because it can come again with a later page.
-   */
-  const onPage = (): void => {
-    if (!failure || !isBrokenConnection(failure.error)) return;
-    failure = undefined;
-    onChange();
-  };
 
   /** Reads the whole list into the tables, and then watches it. It ends only by rejecting. */
   const listAndWatch = async (): Promise<void> => {
@@ -169,7 +145,7 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
       for await (const { objects, resourceVersion } of pagesOf(readerOf(api, signal), path)) {
         version = resourceVersion;
         // With more listings, the watches keep breaking, and a page does not show that this has stopped.
-        if (listings <= 1) onPage();
+        if (listings <= 1) failure.onPage();
         yield objects;
       }
     }
@@ -180,7 +156,7 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     // Update the existing tables in place. Their users know them by identity, so only the differences count as changes.
     const changed = listed.filter((table, index) => tables?.[index]?.replaceBy(table));
     tables ??= listed;
-    confirmed = { time: listedAt, monotonicTime: startedAt };
+    confirmed.set(listedAt, startedAt);
     budget.count(tables);
 
     const isQuickToList = performance.now() - startedAt < times.quickListingMs;
@@ -199,8 +175,11 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
       // The failure is cleared when the watch opens, not when the listing ends. Otherwise an account that may list but
       // not watch would have a copy that counts as working for a moment, again and again.
       onOpen(confirmNow) {
-        [isWatching, failure, askNow] = [true, undefined, confirmNow];
-        confirmation.onAnswer(confirmedAt());
+        isWatching = true;
+        failure.clear();
+        askNow = confirmNow;
+
+        confirmation.onAnswer(confirmed.get());
         if (confirmation.isAwaited()) confirmNow();
         endStart();
         if (listing.isNews) onChange();
@@ -214,8 +193,8 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
       },
 
       onConfirmed(time, agoMs) {
-        confirmed = { time, monotonicTime: performance.now() - agoMs };
-        confirmation.onAnswer(confirmedAt());
+        confirmed.set(time, performance.now() - agoMs);
+        confirmation.onAnswer(confirmed.get());
       },
 
       onEnd() {
@@ -236,18 +215,15 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     budget.release(list.parts);
     budget.count(tables ?? []);
 
-    // It is normal that an API server restarts, a connection is cut, or a version expires. If that ends a watch, list
-    // again at once. It counts as a failure only if it happens again before a watch has run its full time.
-    const isExpired = error instanceof StatusError && error.status === 410;
-    const isOrdinary = error instanceof WatchEnded || isExpired || isBrokenConnection(error);
+    // If an ordinary error ends a watch, list again at once. It counts as a failure only if it happens again before a
+    // watch has run its full time.
+    const isOrdinary = isOrdinaryEnd(error);
     isRelisting = error instanceof ListAgain;
     if (isRelisting || (isOrdinary && wasWatching && listings === 1)) return;
-    fail(error);
+    failure.record(error);
 
     // Back off. After a lasting error, a request for a confirmation ends the pause early.
-    const isCheap = failedListings > 0 && (isBrokenConnection(error) || isLasting(error));
-    const backoff = { firstMs: times.retryMs, longestMs: times.retryMs * (isCheap ? MAX_CHEAP_BACKOFF : MAX_BACKOFF) };
-    const pause = backoffMs(backoff, failedListings || listings, retryAfterOf(error));
+    const pause = pauseAfter(error, { listings, failedListings }, times.retryMs);
     const asked = new Promise<void>((resolve) => {
       if (isLasting(error)) askNow = resolve;
     });
@@ -266,15 +242,78 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     isWatching: () => isWatching,
 
     async confirm(since) {
+      const failing = failure.current();
       // A list that the server fails to give keeps its backoff, and reports by itself when it works again.
-      if (failure && !isLasting(failure.error)) return;
-      if ((failure?.at ?? confirmedAt()) < since) await confirmation.waitFor(since, askNow);
+      if (failing && !isLasting(failing.error)) return;
+      if ((failing?.at ?? confirmed.get()) < since) await confirmation.waitFor(since, askNow);
     },
 
     state() {
-      const isPastGrace = failure && performance.now() - failure.since >= times.graceMs;
-      const error = failure && (isPastGrace || isLasting(failure.error) || !tables) ? failure.error : undefined;
-      return { list, tables, confirmedAt: confirmedAt(), error, failedAt: failure?.at };
+      const error = failure.visibleError();
+      return { list, tables, confirmedAt: confirmed.get(), error, failedAt: failure.current()?.at };
     },
   };
+}
+
+/** The moment before which the tables have every change. */
+interface ConfirmedTime {
+  /** Returns the moment in milliseconds since the epoch. It never lies in the future. */
+  get(): number;
+  /** Notes the moment by both clocks: in milliseconds since the epoch, and by `performance.now()`. */
+  set(time: number, monotonicTime: number): void;
+}
+
+/**
+ * Keeps the time at which a copy was last confirmed, beginning with the present.
+ *
+ * After the clock was set back, the noted time can lie in the future, and would pass for a fresh confirmation. It is
+ * then recomputed from the monotonic clock.
+ */
+function confirmedTime(now: () => number): ConfirmedTime {
+  let confirmed = { time: now(), monotonicTime: performance.now() };
+
+  return {
+    get() {
+      const { time, monotonicTime } = confirmed;
+      if (time > now()) confirmed = { monotonicTime, time: now() - Math.ceil(performance.now() - monotonicTime) };
+      return confirmed.time;
+    },
+    set(time, monotonicTime) {
+      confirmed = { time, monotonicTime };
+    },
+  };
+}
+
+/**
+ * Begins the wait for a mirror's first listing. `started` resolves at the first call of `endStart`, or after
+ * `timeoutMs`. The timer does not keep a process alive.
+ */
+function startWait(timeoutMs: number): { readonly started: Promise<void>; readonly endStart: () => void } {
+  let endStart = (): void => undefined;
+  const started = new Promise<void>((resolve) => {
+    endStart = resolve;
+    setTimeout(resolve, timeoutMs).unref();
+  });
+  return { started, endStart };
+}
+
+/** Whether an error is one that a healthy cluster has too: a restart, a cut connection, or an expired version. */
+function isOrdinaryEnd(error: Error): boolean {
+  const isExpired = error instanceof StatusError && error.status === 410;
+  return error instanceof WatchEnded || isExpired || isBrokenConnection(error);
+}
+
+/**
+ * Returns the milliseconds to wait after `error` before the next listing. The pause begins at `retryMs`, and doubles
+ * with each of the `failedListings` in a row. If there is none, it was the watch that failed, and the pause doubles
+ * with each of the `listings` since a watch last ran its full time. A `Retry-After` of the server counts too.
+ */
+function pauseAfter(
+  error: Error,
+  { listings, failedListings }: { readonly listings: number; readonly failedListings: number },
+  retryMs: number,
+): number {
+  const isCheap = failedListings > 0 && (isBrokenConnection(error) || isLasting(error));
+  const backoff = { firstMs: retryMs, longestMs: retryMs * (isCheap ? MAX_CHEAP_BACKOFF : MAX_BACKOFF) };
+  return backoffMs(backoff, failedListings || listings, retryAfterOf(error));
 }
