@@ -1,6 +1,11 @@
 /**
- * Lets the API server answer a policy's access checks. A webhook is installed once for each combination of answers, and
- * its URL tells the function which combination holds.
+ * Lets the API server answer a policy's *access checks*, the calls of `authorizer.….check(…)` in its CEL. On a managed
+ * cluster only the API server knows what the provider's IAM allows.
+ *
+ * A webhook is installed once for each combination of answers. Each such *variant* has match conditions for its
+ * combination, and its URL *carries* the answers to the function (src/engine/webhook/carried-access.ts).
+ *
+ * layout.ts calls `planByAccess`, plain-entry.ts calls `carriedBy`, and generate.ts calls `accessVariants`.
  */
 import type { MatchCondition } from '#engine/kubernetes';
 import {
@@ -20,7 +25,13 @@ import type { Bound, EntryPlan } from './entries.ts';
  */
 const MOST_CHECKS = 4;
 
-/** Plans entries of their own for policies with access checks, after those of the other policies. */
+/**
+ * Groups bindings by the access checks of their policies, and lets `plan` divide each group into entries. The group
+ * without checks comes first.
+ *
+ * Each entry's scope gets its group's digest as `asks`, unless no policy has a check. `lacks` is what the cluster's
+ * version cannot evaluate in a webhook.
+ */
 export function planByAccess(
   bound: readonly Bound[],
   lacks: Lacking | undefined,
@@ -35,7 +46,12 @@ export function planByAccess(
   });
 }
 
-/** The checks whose answers the webhooks of an entry carry, as CEL. */
+/**
+ * Returns the CEL of the checks whose answers an entry's webhooks carry. All policies of the entry have the same
+ * checks, so the first one stands for all. Checks beyond `MOST_CHECKS` are left out.
+ *
+ * The order must stay that of `carriedChecksOf`, because the function reads the answers in the URL by position.
+ */
 export function carriedBy({ scope, checks, bound: [first] }: EntryPlan, lacks: Lacking | undefined): readonly string[] {
   if (scope.asks === undefined || !first) return [];
 
@@ -44,7 +60,9 @@ export function carriedBy({ scope, checks, bound: [first] }: EntryPlan, lacks: L
 }
 
 export interface AccessVariant {
-  /** For the URL, and for the name of the webhook. Empty for an entry without checks. */
+  /**
+   * One digit for each answer, as in `access-10`. It goes into the URL and the webhook's name. Empty without checks.
+   */
   readonly word: string;
   readonly conditions: readonly MatchCondition[];
 }

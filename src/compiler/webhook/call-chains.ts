@@ -1,6 +1,9 @@
 /**
- * Finds the webhooks that one request can meet. It follows rules and namespace selectors. Match conditions and object
- * selectors count as true, so the result is an upper bound.
+ * Finds the *chains* of calls: the sets of webhooks that one request can match together. The caller gives each webhook
+ * a weight, to count calls (layout.ts), timeouts (timeouts.ts) or compile time (stall-warning.ts).
+ *
+ * Only rules and namespace selectors are followed. Match conditions and object selectors count as true, so the weight
+ * is an upper bound, unless the search ends at `MAX_STEPS`.
  */
 import { singleRules } from '#compiler/prefilter';
 import { groupsOf, memo } from '#engine/values';
@@ -8,8 +11,10 @@ import { commonRule, coversRule, type Rule } from '#engine/webhook';
 import { isSatisfiable, type Requirements } from './label-sets.ts';
 import { mayMatchClusterScoped } from './scopes.ts';
 
+/** A webhook, reduced to what the search needs. */
 export interface PossibleCall {
   readonly rules: readonly Rule[];
+  /** The requirements of its namespace selector. */
   readonly namespaces: Requirements;
   /** What the call adds to a chain, such as its timeout. */
   readonly weight: number;
@@ -51,7 +56,10 @@ interface MatchedRequest {
 /** Most clusters of a fleet have webhooks with the same rules. */
 const knownRequests = memo<readonly MatchedRequest[]>(32);
 
-/** One request for each combination of webhooks that some request matches. */
+/**
+ * Returns one example request for each scope and each combination of webhooks that some request matches. `webhooks` has
+ * the rules of each webhook.
+ */
 function distinctRequests(webhooks: readonly (readonly Rule[])[]): readonly MatchedRequest[] {
   return knownRequests(JSON.stringify(webhooks), () => {
     const matched = kindsOfRequests(webhooks.flat()).map((request) => ({
@@ -94,7 +102,10 @@ function withoutAlternatives<Call extends PossibleCall>(calls: readonly Call[]):
   );
 }
 
-/** The heaviest calls whose selectors can all hold for one namespace, by branch and bound. */
+/**
+ * Finds the heaviest set of calls whose selectors can all hold for one namespace. It is a branch-and-bound search that
+ * takes or skips each group of calls with the same selector.
+ */
 function heaviestInOneNamespace<Call extends PossibleCall>(calls: readonly Call[]): readonly Call[] {
   let best: readonly Call[] = [];
   let steps = 0;

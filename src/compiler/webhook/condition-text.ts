@@ -1,8 +1,13 @@
 /**
- * Writes CEL for `matchConditions`, for what a webhook's rules and selectors cannot say.
+ * Writes CEL text for a webhook's `matchConditions`, for what its rules and selectors cannot say. terms.ts, filter.ts
+ * and subjects.ts put the pieces together.
  *
  * No such expression may fail: an error would refuse the request, or skip the webhook. All of them cost the same for
  * objects of any size.
+ *
+ * Keep the text stable, even its spacing. Stored routings have it in their terms and in the digests of their filters,
+ * and covers.ts compares those as text. After a change, a cluster with an affected binding needs a sync before its
+ * webhooks count as sufficient again.
  */
 import { singleQuoted } from '#compiler/cel-text';
 import { type LabelSelectorRequirement, type MatchCondition, type NamedRule, splitResource } from '#engine/kubernetes';
@@ -34,6 +39,10 @@ export function ruleText(rule: NamedRule, exactly: boolean): string {
 const IS_NAMESPACED =
   "has(request.namespace) && !(request.resource.group == '' && request.resource.resource == 'namespaces')";
 
+/**
+ * Writes the test for a rule's `resources`, with one alternative for each subresource. Returns one text, or an empty
+ * list if they match everything.
+ */
 function resourceTexts(resources: readonly string[]): readonly string[] {
   const bySubresource = new Map<string, string[]>();
   for (const entry of resources) {
@@ -46,6 +55,7 @@ function resourceTexts(resources: readonly string[]): readonly string[] {
   return texts.includes('true') ? [] : [anyOf(texts)];
 }
 
+/** Writes the operands of `&&` that test the subresource. `''` requires that there is none, and `*` needs no test. */
 function subresourceText(subresource: string): readonly string[] {
   if (subresource === '*') return [];
   const has = 'has(request.subResource)';
@@ -110,11 +120,19 @@ function equalsOneOf(name: string, values: readonly string[]): string {
     : `${name} in [${values.map(singleQuoted).join(', ')}]`;
 }
 
+/**
+ * Joins conditions with `&&`, and drops those that are `true`. `['a', 'true', 'b || c']` gives `a && (b || c)`, and no
+ * conditions give `true`.
+ */
 export function allOf(texts: readonly string[]): string {
   const [first = 'true', ...others] = texts.filter((text) => text !== 'true');
   return others.length === 0 ? first : [first, ...others].map(grouped).join(' && ');
 }
 
+/**
+ * Joins conditions with `||`. It gives `true` if one of them is `true`, and `false` if there are none. It adds no
+ * parentheses, so an operand must not be a bare `? :`.
+ */
 export function anyOf(texts: readonly string[]): string {
   if (texts.includes('true')) return 'true';
   const [first = 'false', ...others] = texts;

@@ -1,4 +1,13 @@
-/** Plans entries in which each policy gets objects in the API version and group that it would get in the API server. */
+/**
+ * Keeps policies that need an object in different API versions out of one entry (one call of the function, see
+ * entries.ts).
+ *
+ * The API server converts an object once for each webhook: not at all if a rule names the request's version, and
+ * otherwise to the version of the first rule that matches. So one policy's rule can change what another policy gets.
+ * The goal is that each gets the version and group that it would get as a native policy.
+ *
+ * layout.ts divides the bindings with `planByConversions`, and plain-entry.ts orders the rules with `inPolicyOrder`.
+ */
 import { BUILTIN_RESOURCES, hasGoTypes, PRERELEASES, splitResource } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupBy, groupsOf } from '#engine/values';
@@ -30,6 +39,7 @@ export function needOtherConversions(first: Rule, other: Rule, customResources: 
   );
 }
 
+/** Returns those of the two API groups of Events, core and `events.k8s.io`, that a rule's groups include. */
 function eventGroupsIn({ apiGroups }: Rule): readonly string[] {
   return EVENT_GROUPS.filter((group) => apiGroups.includes(group) || apiGroups.includes('*'));
 }
@@ -48,10 +58,11 @@ function onlyServerConverts(group: string, resource: string, customResources: Cu
 
 /**
  * Plans entries so that policies which need different conversions do not share one, as far as `words` can tell them
- * apart. Each word is a way to group policies by a digest, and they are tried in order.
+ * apart. A *word* is a part of an entry's name, such as `versions-<digest>`, with the function that computes that
+ * digest for a policy. The words are tried in order, from the coarsest grouping to the finest.
  *
  * A word is used only if it separates two such policies, so that a project without any keeps its webhooks. With
- * `mustDivide`, the first word is used anyway. `planEntries` divides each part further.
+ * `mustDivide`, the first word is used anyway. `planEntries` divides each group further.
  */
 export function planByConversions(
   bound: readonly Bound[],
@@ -82,6 +93,7 @@ export function planByConversions(
 /** The bindings with one rule, and those with another that needs other conversions. */
 type Overlap = readonly [readonly Bound[], readonly Bound[]];
 
+/** Finds each pair of rules among these bindings that need different conversions, and returns the bindings of both. */
 function overlapsIn(bound: readonly Bound[], customResources: CustomResources): readonly Overlap[] {
   const uses = bound.flatMap((member) => member.terms.map(({ rule }) => ({ rule, member })));
   const rules = groupsOf(uses, ({ rule }) => JSON.stringify(rule)).map((group) => ({
@@ -112,6 +124,8 @@ export function inPolicyOrder(
     merged.findIndex(
       (candidate) => String(candidate.apiVersions) === String(rule.apiVersions) && coversRule(candidate, rule),
     );
+
+  // Whether the merged rules lack this rule, or put a later rule of the same binding, with another conversion, first.
   const isOvertaken = ({ rule }: Term, index: number, terms: readonly Term[]): boolean =>
     terms
       .slice(index + 1)

@@ -1,4 +1,9 @@
-/** Checks whether policies can be served through a routing that was made for other policies. In doubt they cannot. */
+/**
+ * Checks whether a cluster's installed webhooks (a stored routing, see routing.ts) are sufficient for other policies
+ * than those they were made for, such as a new revision. If they are not, the cluster needs a sync first.
+ *
+ * In doubt a binding counts as not covered. A wrong "no" costs a sync, but a wrong "yes" lets requests bypass a policy.
+ */
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { coversRule, digestOf, mergeRules, policiesOfEntry } from '#engine/webhook';
 import { needOtherConversions } from './conversions.ts';
@@ -13,9 +18,9 @@ import { subjectsOf } from './subjects.ts';
 import type { Term } from './terms.ts';
 
 /**
- * The names of the bindings that a routing does not cover. It covers a binding if every request that the binding
- * matches reaches exactly one call that evaluates it, with the right failure policy and reinvocation policy, and with
- * `keepsOrder` at the right time.
+ * Returns the names of the bindings that a routing does not cover. It covers a binding if every request that the
+ * binding matches reaches exactly one call that evaluates it, with the right failure policy and reinvocation policy. If
+ * the routing has `keepsOrder`, a mutation must also run at the right time.
  */
 export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies): readonly string[] {
   const byBinding = entriesByBinding(routing, compiled);
@@ -23,6 +28,7 @@ export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies):
   const filteredOut = new Map(routing.entries.map((entry) => [entry, withoutFilter(entry, compiled, routing)]));
   const misplaced = new Set(routing.keepsOrder && misplacedIn(routing, compiled));
 
+  // Whether the entry's prefilter was made for the binding, and the entry sends the requests of each of its terms.
   const getsRequests = (entry: RoutingEntry, { binding, terms }: Bound): boolean =>
     !filteredOut.get(entry)?.has(binding.name) &&
     (entry.share ? termsOfShare(terms, entry.share) : terms).every(
@@ -81,8 +87,9 @@ function suitsBinding({ checks, webhook }: RoutingEntry, bound: Bound): boolean 
 }
 
 /**
- * Like `suitsBinding`, for the entries of a binding that share the requests of one call. Together they must get all of
- * them.
+ * Like `suitsBinding`, for entries that divide the requests of one mutating call among them (`Share`). They must belong
+ * to the same call, have the binding's failure policy, and together get all of its requests. Those with `IfNeeded` must
+ * get all requests too if the binding has `IfNeeded`, and otherwise there must be none.
  */
 function fitsShares(entries: readonly RoutingEntry[], bound: Bound): boolean {
   const call = entries[0]?.share?.call;
@@ -139,6 +146,7 @@ function sends({ terms }: RoutingEntry, { rule, namespaces, objects, conditions 
   return [...rules, ...mergeRules(rules)].some((candidate) => coversRule(candidate, rule));
 }
 
+/** Whether each item of `some` is in `all`, compared as JSON. */
 function isSubset(some: readonly unknown[], all: readonly unknown[]): boolean {
   return some.every((item) => all.some((other) => comparableJson(item) === comparableJson(other)));
 }

@@ -5,6 +5,10 @@
  * Each entry is a further call, and mutating ones run one after the other. So bindings share an entry unless they need
  * different values in one of the webhook's fields, or the function would have to ask the cluster for something that the
  * API server can check for a separate entry (`Checks`).
+ *
+ * layout.ts calls `planEntries`, and plain-entry.ts turns each plan into a webhook. The function never sees a plan: it
+ * selects the bindings again from the entry's name in the URL (`policiesOfEntry` in src/engine/webhook/entry.ts). So a
+ * plan's `scope` must describe the bindings in its `bound`, and no binding of another entry.
  */
 import type { CompiledBinding, CompiledPolicies, Phase } from '#engine/policy';
 import { groupBy, memoFor } from '#engine/values';
@@ -29,8 +33,9 @@ export interface EntryPlan {
   /** What the entry checks for all its policies. */
   readonly checks: Checks;
   readonly bound: readonly Bound[];
-  /** Set for a joined entry: the namespace selectors by which its requests are still to be split. */
+  /** Set for a joined entry (order/join-entries.ts): the namespace selectors by which to split its requests later. */
   readonly splitBy?: readonly Checks[];
+  /** Set for each of the entries that such a split produces. */
   readonly share?: Share;
 }
 
@@ -38,9 +43,10 @@ export interface EntryPlan {
 export interface Bound {
   readonly policy: BoundPolicy;
   readonly binding: CompiledBinding;
+  /** The requests that both match, apart from `checks`. Empty if there are none. */
   readonly terms: readonly Term[];
   readonly checks: Checks;
-  /** Those of the entry that it needs. */
+  /** The failure policy and the reinvocation policy that its entry must have. */
   readonly failurePolicy: EntryPlan['failurePolicy'];
   readonly reinvocationPolicy: EntryPlan['reinvocationPolicy'];
 }
@@ -51,20 +57,23 @@ export interface EntrySettings {
   readonly excluded: readonly string[];
   /** Without it, all entries ignore failures. */
   readonly failClosed: boolean;
+  /** What the cluster cannot evaluate in a webhook: any match `conditions`, or `selectors` in access checks. */
   readonly lacks?: Lacking;
 }
 
 /**
- * The most entries that different selectors get, unless they are preferred. The policies of further selectors need
- * facts about namespaces.
+ * The most entries into which checks divide the bindings of one failure policy and reinvocation policy. Only preferred
+ * checks (`planEntries`) can exceed it. For the remaining bindings the function makes the checks itself, and so needs
+ * facts such as the labels of namespaces.
  */
 export const MOST_CHECKED = 8;
 
+/** The checks of an entry for which the API server checks nothing. */
 export const UNCHECKED: Checks = { namespace: [], access: [] };
 
 /**
- * The values, in the order of their entries. What is reinvoked after other webhooks comes last, so that it runs less
- * often.
+ * These two lists give the order of the entries. `IfNeeded` comes last: fewer changes then follow its call, so it is
+ * reinvoked less often.
  */
 const FAILURE_POLICIES = ['Fail', 'Ignore'] as const;
 const REINVOCATION_POLICIES = ['Never', 'IfNeeded'] as const;
@@ -78,7 +87,7 @@ export function boundIn(compiled: CompiledPolicies, phase: Phase, settings: Entr
   return boundSets(policies, JSON.stringify([excluded, failClosed, lacks]), () => boundPolicies(policies, settings));
 }
 
-/** The policies of one kind with their bindings, for requests outside of the excluded namespaces. */
+/** Builds a `Bound` for each binding of these policies, for requests outside of the excluded namespaces. */
 function boundPolicies(
   policies: readonly BoundPolicy[],
   { excluded, failClosed, lacks }: EntrySettings,
@@ -98,6 +107,9 @@ function boundPolicies(
 /**
  * Groups the bindings of one phase into entries: first by failure policy and reinvocation policy, then by their checks.
  * The API server makes all checks whose digests are in `preferred`.
+ *
+ * Take two bindings without checks, and one with a namespace selector whose digest is `d`. If they have the same
+ * failure policy, that gives two entries, with the scopes `{ not: [d] }` and `{ only: d }`.
  */
 export function planEntries(bound: readonly Bound[], preferred: readonly string[] = []): readonly EntryPlan[] {
   const classes = REINVOCATION_POLICIES.flatMap((reinvocationPolicy) =>
@@ -181,6 +193,7 @@ function byDigest(a: CheckGroup, b: CheckGroup): number {
   return a.digest < b.digest ? -1 : 1;
 }
 
+/** Returns the checks of bindings that all have the same. */
 function sharedChecks([first]: readonly Bound[]): Checks {
   return first?.checks ?? UNCHECKED;
 }

@@ -3,6 +3,9 @@
  *
  * A webhook selects requests by the same rules as a policy. So the policy engine decides: each webhook becomes a policy
  * that denies whatever it matches.
+ *
+ * `postern webhooks explain` prints the result. The input is any webhook configuration, not only one that postern has
+ * generated. `lint` uses `mayBeCalled`, and `check` simulates an outage with `refusingPolicies`.
  */
 
 import { compileExpression } from '#compiler/compile';
@@ -33,6 +36,7 @@ import type { Webhook, WebhookConfiguration } from '#engine/webhook';
 import { requirementsOf } from '#engine/webhook';
 import { PREFILTER } from './parts.ts';
 
+/** What the API server does with one webhook for the request. In this file, an entry is an item of `webhooks`. */
 export interface EntryExplanation {
   readonly configuration: string;
   readonly webhook: string;
@@ -112,9 +116,11 @@ interface MatchContext {
   readonly equivalents: readonly (readonly ServedResource[])[];
 }
 
+/** Decides the outcome for one webhook. It tests the rules, then the selectors, and then the match conditions. */
 function explain(webhook: Selection, context: MatchContext): EntryOutcome {
   const { rules = [] } = webhook;
   if (rules.length === 0) return skippedBy('rules', 'a webhook without rules is never called');
+
   for (const { field, resources, message } of stepsOf(webhook, rules, context.request)) {
     const result = askEngine(resources, undefined, context);
     if (result === 'no') return skippedBy(field, message);
@@ -135,6 +141,7 @@ function stepsOf(webhook: Selection, rules: readonly NamedRule[], request: Admis
   const { matchPolicy = 'Equivalent', namespaceSelector = {}, objectSelector = {} } = webhook;
   const { resource, subResource, requestResource = resource, operation, namespace } = request;
   const name = `\`${requestResource.resource}${subResource ? `/${subResource}` : ''}\` of \`${apiVersionOf(requestResource)}\``;
+
   const all = { matchPolicy, namespaceSelector: {}, objectSelector: {}, resourceRules: rules };
   const anyScope = rules.map((rule) => ({ ...rule, scope: '*' }));
   const anyOperation = anyScope.map((rule) => ({ ...rule, operations: ['*'] }));
@@ -182,6 +189,7 @@ function explainConditions({ failurePolicy, matchConditions = [] }: Selection, c
   return { outcome: 'called' };
 }
 
+/** The reason to show if a condition of the prefilter is false, by the webhook's failure policy. */
 const FILTERED: Readonly<Record<FailurePolicy, string>> = {
   Fail: 'the prefilter finds that no policy which fails closed would deny or patch it',
   Ignore: 'the prefilter finds that no policy which fails open would object to it or patch it',
@@ -196,21 +204,24 @@ function askEngine(resources: MatchResources, condition: string | undefined, con
   const { request, equivalents } = context;
   const set = loadPolicies(denyAll(resources, condition), { equivalents });
   if ('error' in set) return { kind: 'error', message: set.error };
+
   const answer = admit(set, 'validate', request, factsFor(resources, context), unbounded());
   if (answer.kind === 'undecided') return { kind: 'unknown', message: answer.message };
   if (answer.kind === 'needs') {
     const what = answer.access.length > 0 ? 'who may do what' : `the labels of namespace \`${request.namespace}\``;
     return { kind: 'unknown', message: `it depends on ${what} in the cluster` };
   }
+
   const { status } = answer.verdict;
   if (!status) return 'no';
   const message = status.message?.split(' denied request: ').at(-1) ?? '';
   return message === MATCHED ? 'yes' : { kind: 'error', message };
 }
 
+/** The denial message of `denyAll`. Any other message comes from an error, such as that of a match condition. */
 const MATCHED = 'matched';
 
-/** A policy that denies what it matches. */
+/** Builds a policy that denies each request which matches the constraints and the condition, with `MATCHED`. */
 function denyAll(matchConstraints: MatchResources, condition: string | undefined): CompiledPolicies {
   return {
     version: 1,
@@ -262,6 +273,7 @@ export function refusingPolicies(
   );
 }
 
+/** Compiles a match condition. A compile error is returned inside the expression, and is not thrown. */
 function compile(source: string): CompiledExpression {
   const result = compileExpression(source, 'matchCondition', { params: false, variables: [] });
   return result.ok ? { source, code: result.code, type: result.typeText } : { source, error: result.error };

@@ -1,6 +1,10 @@
 /**
  * Builds the fields of a webhook that decide which requests it gets. A request must pass if it meets at least one of
  * the terms. What all terms have in common becomes a selector, and the rest becomes match conditions.
+ *
+ * A term (terms.ts) is one rule of a binding, with its selectors and conditions. plain-entry.ts calls this with the
+ * terms of all bindings of an entry. This is not the prefilter: it only selects requests, and does not look at what a
+ * policy would decide. It may let more requests pass than the terms do, but never fewer.
  */
 import type { LabelSelectorRequirement, MatchCondition } from '#engine/kubernetes';
 import { groupsOf, memo } from '#engine/values';
@@ -27,10 +31,10 @@ interface ConditionalRule {
   readonly conditions: readonly MatchCondition[];
 }
 
-/** Clusters that differ in their params or exceptions have the same terms. */
+/** Caches `filterOf`. Clusters that differ only in their params or exceptions have the same terms. */
 const filters = memo<Filter>(64);
 
-/** The rules, selectors and match conditions of a webhook that gets the requests of these terms. */
+/** Builds the rules, selectors and match conditions of a webhook that gets the requests of these terms. */
 export function filterOf(terms: readonly Term[]): Filter {
   return filters(JSON.stringify(terms), () => {
     const selectors = sharedSelectors(terms);

@@ -1,4 +1,10 @@
-/** Turns a routing and an address into the webhook configurations that a cluster gets. */
+/**
+ * Turns a routing (the planned webhooks, see routing.ts) and an address into the Kubernetes objects that a cluster
+ * gets. This is the last step: it adds each webhook's `clientConfig`, and distributes the webhooks among the
+ * configurations.
+ *
+ * The webhooks keep the order of the routing's entries, because the API server calls mutating ones in that order.
+ */
 import type { Diagnostic } from '#engine/diagnostics';
 import type { FieldPath } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';
@@ -23,7 +29,10 @@ export type WebhookAddress = WebhookTarget & {
   readonly caBundle?: string;
   /** The name of the configurations, without their prefixes; `postern` by default. */
   readonly name?: string;
-  /** The id of the routing. Without it the entries follow their channel, whether they cover its bundle or not. */
+  /**
+   * The id of the routing, for the URLs. Without it, the function answers with the channel's revision even if these
+   * webhooks do not send all requests that its policies match.
+   */
   readonly routing?: string;
 };
 
@@ -44,8 +53,8 @@ export interface CommentedDocument {
 const KINDS = { mutate: 'MutatingWebhookConfiguration', validate: 'ValidatingWebhookConfiguration' } as const;
 
 /**
- * Generates one configuration for each phase that has bindings, and the late one if a prefilter needs it. Their order
- * depends only on the policies.
+ * Plans a routing for one set of policies, and returns its configurations without the empty ones. The order of the
+ * webhooks depends only on the policies.
  */
 export function webhookConfigurations(compiled: CompiledPolicies, options: WebhookOptions): GeneratedWebhooks {
   const { routing, diagnostics } = planRouting([compiled], {
@@ -116,6 +125,7 @@ export function configurationsOf(
   ];
 }
 
+/** One item of a configuration's `webhooks`, still without its `clientConfig`. */
 interface InstalledWebhook {
   readonly entry: RoutingEntry;
   /** The name of the entry in the URL, with the answers of its access checks. */
@@ -142,11 +152,15 @@ const encoded = memo<string>(8);
 /**
  * Builds a webhook's `clientConfig`. The phase and the caller are appended to the address, as in
  * `<url>/validate/routing-<id>.open.<entry>`.
+ *
+ * The function reads the last segment with `parseCaller`. Without a routing id, that segment is only the entry's name,
+ * and is left out if the name is empty.
  */
 export function clientConfig(address: WebhookAddress, phase: Phase, caller: Caller): ClientConfig {
   const { caBundle, routing } = address;
   const last = callerText({ ...caller, ...(routing === undefined ? {} : { routing }) });
   const path = last === '' ? phase : `${phase}/${last}`;
+
   const trust = caBundle === undefined ? {} : { caBundle: encoded(caBundle, () => encodeBase64(encodeUtf8(caBundle))) };
   if ('url' in address) return { url: `${address.url.replace(/\/$/, '')}/${path}`, ...trust };
   const { service } = address;
@@ -155,6 +169,12 @@ export function clientConfig(address: WebhookAddress, phase: Phase, caller: Call
 
 const policiesByEntry = memoFor<CompiledPolicies>(CACHED_ENTRIES);
 
+/**
+ * Writes the YAML comment above a webhook, such as:
+ *
+ *   Policies: require-team.
+ *   While postern does not answer, requests are admitted.
+ */
 function commentOf({ phase, name, webhook, parts }: RoutingEntry, compiled: CompiledPolicies): string {
   const { validating, mutating } = policiesByEntry(compiled, `${phase} ${name}`, () =>
     policiesOfEntry(compiled, phase, name),

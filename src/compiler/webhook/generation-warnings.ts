@@ -1,4 +1,10 @@
-/** What policies ask for and webhooks cannot do, and what a provider refuses. */
+/**
+ * Builds the warnings about what policies ask for and webhooks cannot do, and about what a cloud provider refuses.
+ * `diagnosticsOf` in routing.ts collects them. Each function returns a list, which is empty if all is well.
+ *
+ * Two of them also decide something: layout.ts separates policies by version if `mixedVersions` warns, and
+ * replacement.ts keeps a native policy if `unreachable` does.
+ */
 import type { Diagnostic } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES, type NamedRule, POLICY_GROUP, splitResource } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
@@ -51,15 +57,18 @@ export function mixedVersions(bound: readonly Bound[], compiled: CompiledPolicie
     ),
   );
 
+  // Of the wildcards, only a rule for all groups and all resources is examined, and only against others of that kind.
   return [...named.values()].flatMap(({ group, resource }) => {
     const isWide = group === '*' && resource === '*';
     if (!isWide && (group === '*' || resource === '*' || isAlwaysReadable(group, resource, compiled))) return [];
+
     const own: NamedRule = { ...EVERYTHING, apiGroups: [group], resources: [resource] };
     const [first, ...others] = rules.filter(({ rule }) =>
       isWide ? rule.apiGroups.includes('*') && rule.resources.includes('*') : commonRule(rule, own),
     );
     const other = others.find(({ rule }) => String(rule.apiVersions) !== String(first?.rule.apiVersions));
     if (!first || !other) return [];
+
     const versions = ({ rule }: { readonly rule: Rule }): string => rule.apiVersions.join(', ');
     return warning(
       'mixed-versions',
@@ -81,6 +90,10 @@ function isAlwaysReadable(group: string, resource: string, { customResources }: 
 /** The first minor version in which match conditions of webhooks are stable. */
 export const PREFILTER_SINCE = 30;
 
+/**
+ * Builds the warning for a cluster that asks for a prefilter and is older than `PREFILTER_SINCE`. The caller tests the
+ * version.
+ */
 export function tooOldForPrefilter(kubernetes: string): readonly Diagnostic[] {
   return warning(
     'no-prefilter',
@@ -109,6 +122,10 @@ export function refusals(facts: ProviderFacts, isUrl: boolean, bound: readonly B
   ];
 }
 
+/**
+ * Warns of each pair of a group and a resource in a binding's rules that the provider refuses. Only GKE has such
+ * resources (providers.ts), so the messages name it.
+ */
 function refusedRules({ refusedResources }: ProviderFacts, { policy, terms }: Bound): readonly Diagnostic[] {
   const pairs = terms.flatMap(({ rule }) =>
     rule.apiGroups.flatMap((group) => rule.resources.map((entry) => [group, splitResource(entry).resource] as const)),

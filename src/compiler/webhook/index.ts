@@ -1,3 +1,21 @@
+/**
+ * Turns compiled policies into a cluster's webhook configurations, and answers questions about those configurations.
+ *
+ * The central value is a *routing*: the webhooks without address, token and CA. It consists of *entries*, each a set of
+ * bindings that the function (postern's server) evaluates in one call. A *view* is the compiled policies as one cluster
+ * sees them. docs/reference/glossary.md has the other terms.
+ *
+ * routing.ts plans a routing in the first four of these steps:
+ *
+ *   1. terms.ts: the requests that each binding matches.
+ *   2. layout.ts, entries.ts and order/: which bindings share an entry, and the order of mutating entries.
+ *   3. plain-entry.ts and filter.ts: one webhook for each entry.
+ *   4. prefilter.ts, room.ts and parts.ts: the filtered webhooks that replace it.
+ *   5. generate.ts: the Kubernetes objects, with the address.
+ *
+ * covers.ts and outage.ts compare a stored routing with the policies of a later time. explain.ts says which webhooks
+ * get one request.
+ */
 export type {
   ServiceReference,
   Webhook,

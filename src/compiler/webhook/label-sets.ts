@@ -1,6 +1,8 @@
 /**
- * Label selectors as sets of namespaces. A selector is a list of requirements that must all hold, so the empty list
- * selects everything.
+ * Set operations on label selectors: can two hold together, what is left of one without another, and do several cover
+ * one? They decide which webhooks one request can match, and split namespaces among webhooks (order/split-requests.ts).
+ *
+ * A selector is a list of requirements that must all hold, so the empty list selects everything. The results are exact.
  */
 import { type LabelSelectorRequirement, type Selector, selectorMatches } from '#engine/kubernetes';
 import { groupsOf } from '#engine/values';
@@ -18,7 +20,11 @@ const OPPOSITES: Readonly<Record<string, string>> = {
 /** Stands for any value that no requirement names. No label can have it. */
 const OTHER_VALUE = ' ';
 
-/** Whether some labels meet all requirements. `tier in (gold)` with `tier in (silver)` is not satisfiable. */
+/**
+ * Whether some labels meet all requirements. `tier in (gold)` with `tier in (silver)` is not satisfiable.
+ *
+ * Keys are independent of each other. For each key it tries no label, each value that is named, and one other value.
+ */
 export function isSatisfiable(requirements: Requirements): boolean {
   return groupsOf(requirements, ({ key }) => key).every((ofKey) => {
     const [{ key }] = ofKey;

@@ -1,6 +1,10 @@
 /**
  * Chooses which bindings of a phase share an entry. More entries can save calls, and keep more `Deny` bindings in
  * force during an outage, but a configuration has a size limit. So the best layout that fits is taken.
+ *
+ * An entry is a set of bindings that the function evaluates in one call (entries.ts). routing.ts calls `layoutOf` once
+ * for each phase, and adds the prefilters afterwards. The bindings are divided by access checks, then by API versions,
+ * and then by `planEntries`. With `mutateFirst`, the files in order/ also join and sort the mutating entries.
  */
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { groupsOf, order } from '#engine/values';
@@ -29,25 +33,32 @@ export interface LayoutOptions extends WebhookSettings, AddressLimits {
   readonly isFiltered: boolean;
 }
 
+/** The entries of one phase, in the order of their webhooks. */
 export interface Layout {
   readonly plans: readonly EntryPlan[];
   /** One for each plan. */
   readonly entries: readonly RoutingEntry[];
 }
 
-/** The first one decides in the cluster. The others are a previous revision, a canary or a shadow. */
+/**
+ * The sets of policies that the entries must serve. The first is enforced in the cluster. The others are a previous
+ * revision, a canary or a shadow.
+ */
 type Views = readonly [CompiledPolicies, ...CompiledPolicies[]];
 
 /** Divides bindings that need the same conversions and access checks. */
 type Grouping = (bound: readonly Bound[]) => readonly EntryPlan[];
 
-/** With a prefilter, how many namespace selectors of `Deny` bindings get a webhook. Each is tried in turn. */
+/**
+ * With a prefilter, how many namespace selectors of `Deny` bindings get a webhook. The first number that fits is taken,
+ * so the list must descend.
+ */
 const DENY_SELECTOR_LIMITS = [64, 56, 48, 40, 32, 24, 16, 14, 12, 10];
 
 /** Mutating entries are joined if a request could otherwise make more calls. A joined entry needs up to three. */
 const MOST_MUTATING_CALLS = 3;
 
-/** Into how many webhooks a joined entry may be split. Each is tried in turn. */
+/** Into how many webhooks a joined entry may be split. The first number that fits is taken. */
 const SPLIT_LIMITS = [16, 8, 4, 2];
 
 /**
@@ -71,8 +82,9 @@ export function layoutOf(phase: Phase, views: Views, options: LayoutOptions): La
 }
 
 /**
- * Gives a webhook to as many namespace selectors of `Deny` bindings as fit. Without a prefilter, only the first few are
- * preferred.
+ * Chooses the validating entries, so that as many namespace selectors of `Deny` bindings as fit get their own webhook.
+ * The prefilter is exact for a binding only if the API server matches its selector. Without a prefilter, only the first
+ * `MOST_CHECKED - 1` selectors are preferred.
  */
 function validatingLayout(
   layOut: (grouping: Grouping) => Layout,

@@ -4,6 +4,8 @@
  * A server-side apply of a custom resource leaves each null in place: `labels:` without a value, or `labels: {app: }`.
  * A condition that reads such a field would fail, which skips a webhook or refuses the request. So such an object is
  * sent, and the policy decides.
+ *
+ * filter.ts applies this to each condition of a plain webhook, that is, one without a prefilter.
  */
 
 import { singleQuoted } from '#compiler/cel-text';
@@ -17,6 +19,8 @@ import { anyOf } from './condition-text.ts';
  * condition that reads `object.metadata.name` gets this ending:
  *
  *   || [object, oldObject].exists(o, o.?metadata[?'name'].orValue(dyn(0)) == null)
+ *
+ * A condition that reads no field below `metadata`, or does not parse, is returned as it is.
  */
 export function sendingNulls({ name, expression }: MatchCondition): MatchCondition {
   const result = parse(expression);
@@ -27,6 +31,7 @@ export function sendingNulls({ name, expression }: MatchCondition): MatchConditi
       : [],
   );
   if (fields.length === 0) return { name, expression };
+
   const isNull = anyOf([...new Set(fields)].map((field) => `${field}.orValue(dyn(0)) == null`));
   return { name, expression: `${expression} || [object, oldObject].exists(o, ${isNull})` };
 }

@@ -1,4 +1,11 @@
-/** What a cluster admits and refuses while the function does not answer. */
+/**
+ * Predicts what a cluster admits and refuses in an *outage*, that is, while the function does not answer. It also
+ * builds the warnings about bindings and exceptions that the prefilter cannot express exactly.
+ *
+ * The API server then refuses each request that it sends to a *closed* webhook (`failurePolicy: Fail`), and admits the
+ * others. A routing records what its closed webhooks were made for (`Prefilter` in routing-entry.ts). This file
+ * compares that record with the present policies, by the digests of their bindings, and evaluates no CEL.
+ */
 import { type BindingSubject, NEEDS_PATCH, NO_ROOM, TOO_MANY_SELECTORS } from '#compiler/prefilter';
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CompiledPolicies, exceptionsInPhase, namesPolicy, type Phase } from '#engine/policy';
@@ -68,6 +75,7 @@ export function outageOf(
     refusesAll: [],
     skips: [],
   };
+
   const outdated: Outdated[] = [];
   for (const entry of entries) {
     const subjects = subjectsOf(entry, compiled, excluded);
@@ -81,6 +89,7 @@ export function outageOf(
     outdated.push(outdatedIn(entry, enforcing, compiled));
   }
 
+  // Merge the findings of all entries. A name can occur in several.
   const all = (key: keyof Outdated): string[] => [...new Set(outdated.flatMap((webhooks) => webhooks[key]))].sort();
   const joined = {
     stillRefused: all('stillRefused'),
@@ -140,6 +149,7 @@ export function denyBindingsIn(
   return { total: results.length, holding: results.filter(Boolean).length };
 }
 
+/** The levels of `Exactness.widened`. Reports name the widest one that any entry has. */
 const WIDEST_FIRST = ['policies', 'namespaces', 'containers'] as const;
 
 /** Whether the routing, as it is, sends the binding's requests to a webhook that fails closed. */
@@ -217,7 +227,7 @@ export function widenedWarnings({ entries }: OutageRouting): readonly Diagnostic
   ];
 }
 
-/** Completes "…, so". */
+/** For each level of widening, its effect in an outage. The text completes a message that ends in "…, so". */
 export const WIDENED: Readonly<Record<NonNullable<Exactness['widened']>, string>> = {
   containers: 'an outage also admits the other containers and values of excepted workloads',
   namespaces: 'an outage also admits the neighbours of excepted workloads in their namespaces',
@@ -248,6 +258,10 @@ export function unfilteredWarnings(
 
 const UNFILTERED_EFFECT = 'compliant requests can call the function too, and `failClosed` decides in an outage';
 
+/**
+ * Writes the help for `TOO_MANY_SELECTORS`. Its numbers repeat `DENY_SELECTOR_LIMITS` in layout.ts and `MOST_CHECKED`
+ * in entries.ts.
+ */
 function selectorLimitText(entries: readonly RoutingEntry[]): string {
   const unshared = entries.filter(({ share }) => !share);
   const selectors = new Set(unshared.flatMap(({ checks }) => digestOf(checks) || []));

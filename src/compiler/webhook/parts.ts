@@ -1,4 +1,10 @@
-/** Divides an entry into *parts*: webhooks that fail closed, and webhooks that fail open. */
+/**
+ * Builds the *parts* of an entry: the webhooks that are installed in place of its plain one (`RoutingEntry.parts`).
+ *
+ * With a prefilter, these are *closed* webhooks (`failurePolicy: Fail`) for the requests that an outage must refuse,
+ * and *open* ones (`Ignore`) for all else that needs the function. Each of the two can be split by resource into
+ * *shards*. prefilter.ts supplies their conditions, and this file adds the names and the fixed conditions.
+ */
 import { IS_API_SERVER, type ShardFilter } from '#compiler/prefilter';
 import type { MatchCondition } from '#engine/kubernetes';
 import { NOT_EXCLUDED } from '#engine/webhook';
@@ -7,7 +13,10 @@ import type { EntryShard, RoutingEntry } from './routing-entry.ts';
 /** How the names of a prefilter's match conditions begin. */
 export const PREFILTER = 'postern/prefilter';
 
-/** No outage may refuse the API server's own writes, or an upgraded one could not start. */
+/**
+ * The conditions that a request does, or does not, come from the API server itself. No outage may refuse its own
+ * writes, or an upgraded one could not start.
+ */
 const BY_API_SERVER: MatchCondition = { name: 'postern/by-the-api-server', expression: IS_API_SERVER.text };
 const BY_OTHERS: MatchCondition = { name: 'postern/not-by-the-api-server', expression: `!(${IS_API_SERVER.text})` };
 
@@ -49,6 +58,10 @@ export function filteredParts(
   return entry.phase === 'mutate' ? parts.toReversed() : parts;
 }
 
+/**
+ * Builds one webhook for each shard, with the conditions `first` before the shard's own. A shard named `pods` gets the
+ * word `for-pods` in its webhook's name.
+ */
 function shardParts(
   whole: Pick<EntryShard, 'name' | 'failurePolicy'>,
   first: readonly MatchCondition[],
@@ -73,6 +86,8 @@ export function nameWith(name: string, word: string): string {
 /**
  * Builds a webhook with the conditions `first`, followed by `expressions` under the names `postern/prefilter`,
  * `postern/prefilter-2` and so on. Returns an empty list if there are no expressions.
+ *
+ * The reader of routings in store format 3 builds their installed webhooks with this too, so these names must stay.
  */
 export function part(
   fields: Pick<EntryShard, 'name' | 'failurePolicy' | 'rules'>,

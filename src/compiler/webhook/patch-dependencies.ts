@@ -1,6 +1,9 @@
 /**
  * Finds denials that depend on a patch. With a mirror for images and a list of allowed registries, ordinary Pods comply
  * only after the mutation. An outage skips that, and the API server then refuses them as violators.
+ *
+ * An outage is a time in which the function does not answer (outage.ts). The result only feeds a warning, and changes
+ * no webhook.
  */
 import { repairableFields } from '#compiler/compile';
 import type { CompiledMutatingPolicy, CompiledPolicies, CompiledValidatingPolicy } from '#engine/policy';
@@ -43,18 +46,23 @@ export function patchDependencies(
     .map(([{ denial, mutation }]) => ({ validation: denial.policy.name, mutation: mutation.policy.name }));
 }
 
+/**
+ * Whether some namespace can match both bindings. All terms of a binding have the same requirements on the namespace's
+ * name, so the first stands for all.
+ */
 function shareNamespace(first: Bound, second: Bound): boolean {
   const requirementsOf = ({ checks, terms }: Bound) => [...checks.namespace, ...(terms[0]?.namespaces ?? [])];
   return isSatisfiable([...requirementsOf(first), ...requirementsOf(second)]);
 }
 
+/** Whether the mutation may write a field in a way that satisfies the validation. */
 function canRepair(mutation: Bound, denial: Bound): boolean {
   // INVARIANT: `boundIn` gives each phase the policies of its kind.
   const writer = asBound(mutation) as CompiledMutatingPolicy;
   return repairableFields(writer, asBound(denial) as CompiledValidatingPolicy).length > 0;
 }
 
-/** The policy with only the resources that its binding leaves it. */
+/** Returns the policy with its rules narrowed to those that its binding matches too. */
 function asBound({ policy, binding, terms }: Bound): BoundPolicy {
   if (!policy.matchConstraints || !binding.matchResources?.resourceRules?.length) return policy;
 

@@ -1,4 +1,11 @@
-/** Turns the plan of an entry into its webhook, without a prefilter. docs/reference/webhooks.md explains each field. */
+/**
+ * Turns the plan of an entry (entries.ts) into its *plain* webhook: one without a prefilter, which gets every request
+ * that its bindings match. layout.ts calls this, and prefilter.ts may later replace the webhook with filtered ones.
+ * docs/reference/webhooks.md explains each field.
+ *
+ * The result is stored as JSON, and the routing's id is a digest of that. So even another order of fields gives every
+ * cluster new webhook URLs at its next sync.
+ */
 import { lowestVersionOfExpression } from '#compiler/compile';
 import { type MatchCondition, minorOf } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';
@@ -139,6 +146,9 @@ function selectionOf(
 ): Pick<Webhook, 'rules' | 'matchPolicy' | 'namespaceSelector' | 'objectSelector' | 'matchConditions'> {
   const { rules, namespaces, object, conditions } = filterOf(terms);
   const access = bound[0]?.policy.matchConditions.filter(({ expression }) => checks.access.includes(expression.source));
+
+  // Excluded namespaces and access checks come first, so that the limit keeps them: the function does not test them
+  // again.
   const matchConditions = uniquelyNamed([
     ...outsideOfPatterns(excluded),
     ...(access ?? []).map(({ name, expression }) => ({ name, expression: expression.source })),
@@ -154,10 +164,12 @@ function selectionOf(
   };
 }
 
+/** Leaves out `scope: '*'`, which is the API's default. `scopedRules` puts it back. */
 function withoutDefaults({ scope, ...rule }: Rule): WebhookRule {
   return scope === '*' ? rule : { ...rule, scope };
 }
 
+/** Appends the index to each name that an earlier condition has too. The API server requires unique names. */
 function uniquelyNamed(conditions: readonly MatchCondition[]): readonly MatchCondition[] {
   const names = conditions.map(({ name }) => name);
   return conditions.map(({ name, expression }, index) => ({

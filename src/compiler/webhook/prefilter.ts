@@ -1,4 +1,11 @@
-/** Gives the entries of a routing their prefilters. */
+/**
+ * Gives the entries of a routing their *prefilters*: match conditions, compiled from the policies, with which the API
+ * server calls the function only for requests that need it.
+ *
+ * routing.ts calls this after the entries have their plain webhooks. Each entry gets a *closed* webhook
+ * (`failurePolicy: Fail`) for what an outage must refuse, and an *open* one for the rest. src/compiler/prefilter
+ * compiles the CEL, room.ts fits it into the configuration, and parts.ts builds the webhooks.
+ */
 import { closedEffects, type EntryFilter, type EntryMember, readsObject } from '#compiler/prefilter';
 import {
   type CompiledException,
@@ -37,6 +44,7 @@ export function withPrefilters(entries: readonly RoutingEntry[], input: Prefilte
   const wanted = entries.map((entry) => ({ entry, members: entryMembers(entry, input), exceptions }));
   const filters = fittedFilters(wanted, input);
 
+  // The late webhooks (`lateMembers`) are in a configuration of their own, so they are fitted separately.
   const wantedLate = [...filters]
     .filter(([{ webhook }]) => webhook.reinvocationPolicy === 'IfNeeded')
     .map(([entry, { members }]) => ({ entry, members: lateMembers(entry, members, input), exceptions }));
@@ -88,6 +96,7 @@ function entryMembers(
   return members.sort((a, b) => order(keyOf(a), keyOf(b)));
 }
 
+/** Whether a binding's denials or patches go to the closed webhook. */
 const isClosing = (member: EntryMember): boolean => closedEffects(member).includes('actions');
 
 /** Records what a filter was made for. covers.ts and outage.ts compare that with the policies of a later time. */
@@ -97,6 +106,7 @@ function recordOf({ members, widened }: EntryFilter<EntryMember>, exceptions: re
   const reasons = members.flatMap(({ subject, filter }) =>
     filter.obstacle ? [[subject.digest, filter.obstacle.name]] : [],
   );
+
   const closing = members.filter(isClosing).map(({ subject }) => subject);
   const policies = new Set(closing.map(({ policy }) => policy.name));
   return {
@@ -114,6 +124,9 @@ function recordOf({ members, widened }: EntryFilter<EntryMember>, exceptions: re
 /**
  * Returns the exceptions that name one of `policies`, each under the key `<name>/<digest>`. The digest covers what the
  * exception lets pass in those policies, but not its date or its reason.
+ *
+ * Stored routings have these keys, and outage.ts computes them again to compare. If the format changes, it reports each
+ * exception as both new and ended until the next sync.
  */
 export function exceptionDigests(
   exceptions: readonly CompiledException[],

@@ -4,6 +4,10 @@
  *
  * The object is an IngressClass that only the probe's webhook selects. It needs no namespace, few policies match it,
  * and only administrators may create one. That matters, because a failed call shows the URL with its token.
+ *
+ * The fleet's code adds the webhook to a validating configuration, and sends the object. It is not an entry of the
+ * routing. The function recognises the call by `PROBE` in the URL. The webhook's rule and selector must match the
+ * object.
  */
 import type { JsonObject } from '#engine/values';
 import type { Webhook } from '#engine/webhook';
@@ -36,7 +40,10 @@ export function probeWebhook(kind: ProbeKind, address: WebhookAddress): Webhook 
   };
 }
 
-/** `question` is the key of an annotation that asks the function for more than its usual report. */
+/**
+ * Builds the IngressClass that a probe creates in a dry run. `question` is the key of an annotation that asks the
+ * function for more than its usual report.
+ */
 export function probeObject(kind: ProbeKind, question?: string): JsonObject {
   const annotations = question !== undefined && { annotations: { [question]: 'true' } };
   const metadata = { name: 'postern-probe', labels: { [LABEL]: kind }, ...annotations };

@@ -1,4 +1,7 @@
-/** What differs between clusters of the large providers. */
+/**
+ * Lists how the managed clusters of the large providers restrict webhooks. generation-warnings.ts warns by these facts,
+ * and the fleet's code uses them to handle the namespaces that a provider manages.
+ */
 
 export type Provider = 'eks' | 'gke' | 'aks' | 'self-managed';
 
@@ -14,6 +17,7 @@ export interface ProviderFacts {
   readonly managedNamespaces?: RegExp;
 }
 
+/** A provider without restrictions. */
 const PLAIN: ProviderFacts = { callsUrls: true, refusedResources: [] };
 
 export const PROVIDERS: Readonly<Record<Provider, ProviderFacts>> = {
@@ -41,5 +45,5 @@ export const PROVIDERS: Readonly<Record<Provider, ProviderFacts>> = {
  */
 export const NO_AKS_EXEMPTIONS: Readonly<Record<string, string>> = { 'admissions.enforcer/disabled': 'true' };
 
-/** What AKS manages has this label, with the value `aks`. */
+/** The key of the label that AKS puts, with the value `aks`, on what it manages. */
 export const AKS_LABEL = 'kubernetes.azure.com/managedby';

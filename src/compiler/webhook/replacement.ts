@@ -1,4 +1,9 @@
-/** Whether a cluster's webhooks can take over from a native policy that postern has a copy of. */
+/**
+ * Decides whether a cluster's webhooks can take over from an *original*: a native policy that was imported into postern
+ * and is still in the cluster. The *copy* is the imported policy.
+ *
+ * The caller is src/fleet/operations/objects/originals.ts.
+ */
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { boundIn } from './entries.ts';
 import { unreachable } from './generation-warnings.ts';
@@ -20,6 +25,8 @@ export function replacementBy(name: string, phase: Phase, compiled: CompiledPoli
   const enforcing = boundIn(compiled, phase, routing).filter(
     ({ policy, binding }) => policy.name === name && isEnforcing(binding),
   );
+
+  // No policy counts as native here: the question is what an outage does once the original is gone.
   const { skips } = outageOf(routing, compiled, []);
   return {
     obstacle:

@@ -1,4 +1,11 @@
-/** Shares the room of one webhook configuration between the filters of its entries. */
+/**
+ * Shares the size limit of one webhook configuration among the prefilters of its entries. *Room* is that space, in
+ * bytes of JSON.
+ *
+ * layout.ts asks `leavesRoomForFilters` before it accepts more entries, and prefilter.ts then calls `fittedFilters`.
+ * This file only sets each entry's budget. ../prefilter/entry-filter.ts decides what to give up within it. *Shards* are
+ * further webhooks into which a filter is split by resource, so that the API server compiles it sooner.
+ */
 import {
   closedEffects,
   type EntryFilter,
@@ -33,10 +40,13 @@ const LONGEST_NAME_IN_SERVICE_PATH = 200;
 
 /** What the address of the webhooks means for their number. */
 export interface AddressLimits {
+  /** In base64, from `caBundleLengthOf`. Each webhook has its own copy. */
   readonly caBundleLength: number;
+  /** The webhooks call a Service, whose path limits the length of an entry's name. */
   readonly callsService: boolean;
 }
 
+/** An entry, with the bindings and exceptions that its filter should hold. */
 interface WantedFilter {
   readonly entry: RoutingEntry;
   readonly members: readonly EntryMember[];
@@ -49,6 +59,7 @@ interface SharedRoom extends RoomOptions {
   readonly entries: readonly RoutingEntry[];
 }
 
+/** The filters that were built so far. An entry that is missing counts with its size without a filter. */
 type Filters = Map<RoutingEntry, EntryFilter<EntryMember>>;
 
 /**
@@ -87,6 +98,7 @@ export function fittedFilters(wanted: readonly WantedFilter[], options: RoomOpti
   const isUnfair = wanted.length > 1 && wanted.some((planned) => hasDenialWithoutRoom(planned, shared));
   const filters = isUnfair ? denialsFirst(smallestFirst, room) : shared;
 
+  // Spend what is left on shards, starting with the entry that has the most bindings.
   for (const { entry, exceptions } of smallestFirst.toReversed()) {
     const whole = filters.get(entry);
     const split = whole && splitFilter(whole.members, exceptions, roomFor(entry, filters, room), whole.detail);
@@ -95,6 +107,7 @@ export function fittedFilters(wanted: readonly WantedFilter[], options: RoomOpti
   return filters;
 }
 
+/** Whether a binding's denials or patches go to the webhook that fails closed. */
 function isClosing(member: EntryMember): boolean {
   return closedEffects(member).includes('actions');
 }
@@ -106,7 +119,10 @@ function hasDenialWithoutRoom({ entry, members }: WantedFilter, filters: Filters
   return members.some((member) => isClosing(member) && dropped.some(({ subject }) => subject === member.subject));
 }
 
-/** Gives the room to what an outage refuses, in all entries. Warnings and audits then get what is left. */
+/**
+ * Builds filters without shards in two rounds. The first gives room only to the bindings that fail closed, in all
+ * entries. The second adds the others, such as warnings and audits, where they still fit.
+ */
 function denialsFirst(wanted: readonly WantedFilter[], room: SharedRoom): Filters {
   const onlyDenials = wanted
     .filter(({ members }) => members.some(isClosing))

@@ -1,4 +1,11 @@
-/** An entry as a stored routing has it. */
+/**
+ * The types of an entry in a routing (routing.ts). An *entry* is a set of bindings that the function evaluates in one
+ * call, together with the webhooks that send their requests.
+ *
+ * These values are stored as JSON, and a command reads routings that older versions have written. So a new field must
+ * be optional, and an existing one must keep its name and meaning. The routing's id is a digest of that JSON.
+ * src/fleet/operations/bundles/routings.ts stores it, and chooses the store format.
+ */
 import type { Phase } from '#engine/policy';
 import type { Checks, Pair, Rule, Webhook, WebhookRule } from '#engine/webhook';
 import type { Term } from './terms.ts';
@@ -10,6 +17,7 @@ export interface RoutingEntry {
   /** The entry gets at least the requests that pass its checks, meet one of its terms, and pass its prefilter. */
   readonly checks: Checks;
   readonly terms: readonly Term[];
+  /** The plain webhook, without a prefilter and without the address. Use `webhooksOf` for what is really installed. */
   readonly webhook: Omit<Webhook, 'clientConfig'>;
   /** If set, these webhooks are installed in place of `webhook`. Each takes the fields that it lacks from there. */
   readonly parts?: readonly EntryShard[];
@@ -38,11 +46,16 @@ export interface EntryShard extends Required<Pick<Webhook, 'name' | 'matchCondit
   readonly rules?: readonly WebhookRule[];
   /** It is in the second mutating configuration, which runs after the webhooks of others. */
   readonly isLate?: true;
+  /** Set if a request can go to both a closed and an open webhook. It lets the function count each decision once. */
   readonly pair?: Pair;
 }
 
-/** What the parts were made for. Bindings are named by the digests of their filters. */
+/**
+ * Records what an entry's filtered webhooks were made for, so that covers.ts and outage.ts can compare that with later
+ * policies. Bindings are named by `BindingSubject.digest`.
+ */
 export interface Prefilter {
+  /** All bindings whose requests the webhooks send, in any of the routing's revisions. */
   readonly bindings: readonly string[];
   /** Those whose requests are refused in an outage. */
   readonly closing: readonly string[];
@@ -52,6 +65,7 @@ export interface Prefilter {
   readonly exact?: Exactness;
 }
 
+/** Records what the closed webhook, the one with `failurePolicy: Fail`, refuses in an outage. */
 export interface Exactness {
   /** The names of the bindings in `closing`, by digest. */
   readonly names: Readonly<Record<string, string>>;
@@ -76,7 +90,10 @@ export function scopedRules({ rules = [] }: Pick<Webhook, 'rules'>): readonly Ru
   return rules.map((rule) => ({ ...rule, scope: rule.scope ?? '*' }));
 }
 
-/** The webhooks that a cluster gets for an entry. */
+/**
+ * Returns the webhooks of an entry: its parts if it has any, and otherwise its plain webhook. generate.ts installs each
+ * of them `copiesOf` times.
+ */
 export function webhooksOf({
   webhook,
   parts,

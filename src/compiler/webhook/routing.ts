@@ -4,6 +4,10 @@
  *
  * layout.ts groups the bindings into entries, plain-entry.ts gives each entry a webhook, and prefilter.ts replaces that
  * with filtered ones. generate.ts then adds the address.
+ *
+ * An *entry* is a set of bindings that the function evaluates in one call (entries.ts). A routing is stored as JSON,
+ * and a digest of that is its id in the webhooks' URLs. So the same input must always give the same routing, down to
+ * the order of its fields. An optional flag that is off is left out, so that routings without it keep their ids.
  */
 
 import { type Diagnostic, InputError } from '#engine/diagnostics';
@@ -102,6 +106,8 @@ export const PHASES: readonly Phase[] = ['mutate', 'validate'];
 /**
  * Plans one routing that serves all these sets of policies. The first set decides in the cluster, so an outage refuses
  * only its violators.
+ *
+ * Throws an `InputError` if the cluster is too old for a pattern in `excludedNamespaces`.
  */
 export function planRouting(
   sets: readonly [CompiledPolicies, ...CompiledPolicies[]],
@@ -117,6 +123,7 @@ export function planRouting(
   const keepsOrder = mutateFirst && sets.every((set) => misplacedIn(unfiltered, set).length === 0);
   const dependencies = mutateFirst ? sets.flatMap((set) => dependenciesIn(unfiltered, set)) : [];
 
+  // Add the prefilters. An entry that fails closed without one gets an open twin for the API server's own writes.
   const input = { ...layoutOptions, main, others, dependencies };
   const compilesFilters = layoutOptions.isFiltered && !skipsFilters;
   const entries =
@@ -136,6 +143,7 @@ export function planRouting(
   return { routing, diagnostics: diagnosticsOf(routing, plans, main, options) };
 }
 
+/** Fills in the defaults of the options that layout.ts needs, and decides whether the entries get a prefilter. */
 function layoutOptionsOf(main: CompiledPolicies, settings: EntrySettings, options: RoutingOptions): LayoutOptions {
   const { mutateFirst = false, lacksNameRanges = false, splitsVersions = false, carriesAccess = false } = options;
   const { kubernetes, timeoutSeconds = DEFAULT_TIMEOUT_SECONDS, caBundleLength = 0 } = options;
@@ -153,6 +161,7 @@ function isTooOldForPrefilter(kubernetes: string | undefined): kubernetes is str
   return kubernetes !== undefined && minorOf(kubernetes) < PREFILTER_SINCE;
 }
 
+/** Collects the warnings about a planned routing. `main` is the set of policies that the cluster enforces. */
 function diagnosticsOf(
   routing: Routing,
   plans: readonly EntryPlan[],
@@ -176,7 +185,10 @@ function diagnosticsOf(
   ];
 }
 
-/** The namespaces that no policy is enforced in. */
+/**
+ * Returns the names and patterns of the namespaces that no policy is enforced in. `excludedNamespaces` replaces the
+ * default, and the namespace of postern's own Service is always added.
+ */
 export function excludedNamespacesOf({
   excludedNamespaces = SYSTEM_NAMESPACES,
   service,
@@ -191,6 +203,8 @@ export function excludedNamespacesOf({
 function settingsOf(options: RoutingOptions): EntrySettings {
   const { failClosed = false, kubernetes } = options;
   const settings = { excluded: excludedNamespacesOf(options), failClosed };
+
+  // A version that does not even accept `true` has no match conditions in webhooks.
   if (!acceptsExpression(kubernetes, 'true')) {
     const pattern = settings.excluded.find(isPattern);
     if (pattern === undefined) return { ...settings, lacks: 'conditions' };

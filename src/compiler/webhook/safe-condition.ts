@@ -4,6 +4,10 @@
  * In a webhook, an error refuses the request or skips the webhook, whatever the policy would do with it. So the
  * condition may read only the request and the object's metadata, whose types are known. Where a field that it reads is
  * absent, the request is sent, and the policy decides.
+ *
+ * terms.ts calls this. It is a small type checker that accepts only listed fields, methods and operators. Rejecting a
+ * condition is always safe, and only costs calls. Whatever is added here must be unable to fail for operands of the
+ * accepted types.
  */
 import { type Expr, parse, unparse } from '#engine/cel';
 import { anyOf } from './condition-text.ts';
@@ -31,7 +35,10 @@ export function safeCondition(source: string, operations: readonly string[]): st
   return anyOf([...paths.map(absenceText), unparse(result.parsed)]);
 }
 
-/** `labels` are maps from strings to strings, `strings` are lists. */
+/**
+ * The types that this checker tells apart. `labels` is a map from strings to strings, and `strings` a list. `other` is
+ * a literal such as a number or null, which can only be compared with `==` and `!=`.
+ */
 type Type = 'bool' | 'string' | 'strings' | 'labels' | 'object' | 'optional string' | 'optional labels' | 'other';
 
 /** The fields of known type: those that are always there, and those that may be absent or null. */
@@ -54,6 +61,7 @@ const OPTIONAL: readonly (readonly [RegExp, Type])[] = [
   [/^(object|oldObject)\.metadata\.(labels|annotations)\[/, 'string'],
 ];
 
+/** Looks up a path, as `formatSelection` writes it, in `REQUIRED` or `OPTIONAL`. */
 function fieldIn(fields: typeof REQUIRED, path: string): Type | undefined {
   return fields.find(([pattern]) => pattern.test(path))?.[1];
 }
@@ -93,6 +101,7 @@ function inferType(expr: Expr, present: PresentFields): Typed | undefined {
       ? { type: 'bool', needs: absentOf(parentsOf(`${parent}.${expr.field}`), present) }
       : undefined;
   }
+
   if (expr.kind !== 'call') return undefined;
   return expr.target ? methodType(expr.name, inferType(expr.target, present), expr.args) : operatorType(expr, present);
 }
@@ -101,6 +110,7 @@ function constantType(value: unknown): Type {
   return typeof value === 'string' ? 'string' : typeof value === 'boolean' ? 'bool' : 'other';
 }
 
+/** Types the reading of a path. It needs each optional field on the way. Returns `undefined` for an unknown field. */
 function fieldAt(path: string, present: PresentFields): Typed | undefined {
   const type = fieldIn(REQUIRED, path) ?? fieldIn(OPTIONAL, path);
   // objects can be null, which is a value like any other
@@ -113,6 +123,7 @@ function absentOf(paths: readonly string[], present: PresentFields): readonly st
   return paths.filter((path) => fieldIn(OPTIONAL, path) && !present.includes(path));
 }
 
+/** The accepted methods, each with the type of its target (`of`) and of its result. */
 const METHODS: Readonly<Record<string, { readonly of: Type; readonly gives: Type }>> = {
   startsWith: { of: 'string', gives: 'bool' },
   endsWith: { of: 'string', gives: 'bool' },
@@ -121,6 +132,7 @@ const METHODS: Readonly<Record<string, { readonly of: Type; readonly gives: Type
   orValue: { of: 'optional string', gives: 'string' },
 };
 
+/** Types a call of one of `METHODS`. All arguments must be string literals. */
 function methodType(name: string, target: Typed | undefined, args: readonly Expr[]): Typed | undefined {
   const method = Object.hasOwn(METHODS, name) ? METHODS[name] : undefined;
   return method && target?.type === method.of && args.every(isText) ? { ...target, type: method.gives } : undefined;
@@ -162,6 +174,7 @@ function presentIf(expr: Expr, value: boolean): PresentFields {
   if (expr.kind !== 'call') return [];
   const [first, second] = expr.args;
   if (!first) return [];
+
   if (expr.name === '!_') return presentIf(first, !value);
   if (!second) return [];
   if (expr.name === (value ? '_&&_' : '_||_')) return [...presentIf(first, value), ...presentIf(second, value)];
@@ -183,6 +196,7 @@ function formatSelection(expr: Expr): string | undefined {
   return parent && key && isText(key) ? keyed(parent, key.value) : undefined;
 }
 
+/** Writes the path to a key of a map: `a.labels["app"]`. */
 function keyed(map: string | undefined, key: string): string {
   return `${map}[${JSON.stringify(key)}]`;
 }

@@ -1,4 +1,9 @@
-/** Which rules can match an object without a namespace. Such an object matches every namespace selector. */
+/**
+ * Tells from a rule alone whether it can match objects for which namespace selectors are special. An object without a
+ * namespace matches every selector, and a Namespace is matched by its own labels.
+ *
+ * Code that divides requests by namespace selectors, such as order/split-requests.ts, must treat those separately.
+ */
 import { BUILTIN_RESOURCES, splitResource } from '#engine/kubernetes';
 import { commonRule, EVERYTHING, type Rule } from '#engine/webhook';
 

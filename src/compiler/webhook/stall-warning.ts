@@ -1,4 +1,10 @@
-/** Warns of a prefilter that makes requests wait long while the API server compiles it. */
+/**
+ * Warns of a prefilter that makes requests wait long while the API server compiles it.
+ *
+ * The API server compiles a webhook's match conditions for the first request that needs them, and again every ten
+ * minutes. That wait is a *stall*. ../prefilter/cost/compile-time.ts estimates it for one condition, and this file adds
+ * it up for all webhooks of one request. routing.ts reports the warning.
+ */
 import { type BindingSubject, bindingFilter, casesOf, compileTime, singleRules } from '#compiler/prefilter';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
@@ -9,13 +15,14 @@ import { subjectsOf } from './subjects.ts';
 
 /** Half of the second that Kubernetes' own objective for the latency of a write allows. */
 const LONGEST_STALL_MS = 500;
+/** How many bindings the warning names. */
 const NAMED_BINDINGS = 3;
 
 interface Stall {
-  /** With one operation and one resource. */
+  /** The kind of request that waits, as a rule with one operation and one resource. */
   readonly request: Rule;
   readonly milliseconds: number;
-  /** Those of the webhook that takes longest. */
+  /** The rules of the webhook that takes longest to compile. */
   readonly rules: readonly Rule[];
 }
 

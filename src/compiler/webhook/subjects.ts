@@ -1,4 +1,11 @@
-/** Converts the bindings of an entry into what the prefilter's compiler takes. */
+/**
+ * Converts the bindings of an entry into the input of the prefilter's compiler. A *subject* is one binding with all
+ * that its filter depends on (../prefilter/subject.ts).
+ *
+ * prefilter.ts compiles subjects into webhooks. covers.ts and outage.ts build them again for later policies, and look
+ * for their digests in the stored routing. The text that `selectorsOf` writes is in those digests, so it must stay
+ * stable.
+ */
 
 import {
   type BindingSubject,
@@ -33,6 +40,7 @@ export function subjectsOf(
   return all.filter(({ selectors }) => selectors.some(({ rule }) => mayMatchClusterScoped(rule)));
 }
 
+/** Builds a subject for each binding that can match a request outside of the excluded namespaces. */
 function subjectsIn(compiled: CompiledPolicies, excluded: readonly string[]): readonly BindingSubject[] {
   const { validating, mutating } = compiled;
   return [...validating, ...mutating].flatMap((policy) =>
@@ -65,6 +73,8 @@ function selectorsOf(
 /**
  * Returns the filter of a binding within its entry. It can get a further obstacle there, because the rules of other
  * policies can change the version in which objects arrive.
+ *
+ * An *obstacle* is a reason why the filter can be true for a compliant request too.
  */
 export function filterIn(
   { webhook }: RoutingEntry,
@@ -80,6 +90,9 @@ export function filterIn(
 /**
  * Decides which effects of a binding fail closed. The denials of a validating policy with `failurePolicy: Fail` do so
  * if the binding is filtered. Warnings never do. Other denials and patches follow the entry's failure policy.
+ *
+ * In the result, `actions` is what the binding's actions cause, or a patch. `denial` is an error that denies whatever
+ * the actions are, so it can fail closed even for a `Warn` binding.
  */
 export function failModeOf(
   { policy, binding }: BindingSubject,

@@ -3,6 +3,10 @@
  * conditions for what a rule cannot say. The policy matches a request that meets at least one of its terms.
  *
  * Where a term cannot be exact it takes more requests, never fewer, since the function matches them again.
+ *
+ * This is the first step in planning webhooks. filter.ts merges the terms of an entry into the fields of one webhook.
+ * Terms are also stored in routings, and covers.ts compares them as JSON with those of later policies. So keep the
+ * order of their fields and the text of their conditions stable.
  */
 import {
   BUILTIN_RESOURCES,
@@ -58,6 +62,8 @@ export function bindingTerms(
     expression.source,
     'error' in expression,
   ]);
+
+  // The key must hold all that `newTerms` reads.
   const lifted = policy.paramKind ? [] : [conditions, checksOf(policy, binding).access];
   const key = JSON.stringify(['mutations' in policy, matchesOf(policy, binding), lifted, excluded]);
   return knownTerms(key, () => newTerms(policy, binding, excluded));
@@ -145,6 +151,7 @@ function exclusionText(excluded: NamedRule, isExact: boolean, rule: Rule): strin
   return ruleText({ ...rest, ...groups }, isExact || !isServed(excluded));
 }
 
+/** Writes the condition that none of these holds: `!(a || b)`. */
 function none(texts: readonly string[]): string {
   return texts.length === 0 ? 'true' : `!(${anyOf(texts)})`;
 }

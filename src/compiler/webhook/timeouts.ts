@@ -1,4 +1,10 @@
-/** Warns if the timeouts of one request's calls can add up to more than the API server waits. */
+/**
+ * Warns if the timeouts of one request's calls can add up to more than the API server waits for the whole request. It
+ * then fails the request, even if each webhook fails open.
+ *
+ * Mutating webhooks are called one after the other, so their timeouts add up. call-chains.ts finds the webhooks that
+ * one request can match together.
+ */
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CallChain, heaviestChains, type PossibleCall } from './call-chains.ts';
 import { isForApiServer } from './parts.ts';
@@ -19,7 +25,10 @@ interface Wait extends PossibleCall {
   readonly failsOpen: boolean;
 }
 
-/** At most one warning, for the resource whose requests can wait longest. */
+/**
+ * Returns at most one warning, for the resource whose requests can wait longest. It first considers a function that
+ * hangs, and then one that is slow but answers. All webhooks of a routing have the same timeout.
+ */
 export function timeoutWarnings(routing: TimedRouting): readonly Diagnostic[] {
   const timeout = routing.entries[0]?.webhook.timeoutSeconds ?? 0;
   const waits = waitsIn(routing.entries);
@@ -71,6 +80,7 @@ function slowText({ request, weight }: CallChain<Wait>, timeout: number): string
   return `a request for ${request.resources} can make ${weight} calls of up to ${timeout} seconds each, and the API server gives up after ${REQUEST_SECONDS} seconds. So a slow function can fail it although each call is in time, and one that hangs refuses it`;
 }
 
+/** Writes the advice on how to make fewer mutating calls. */
 function fewerCallsText({ mutateFirst, entries }: TimedRouting): string {
   if (!mutateFirst) return 'let `mutateFirst: true` join the mutating calls';
 
@@ -83,6 +93,7 @@ function fewerCallsText({ mutateFirst, entries }: TimedRouting): string {
     : 'give the mutations fewer different selectors';
 }
 
+/** Builds the warning. Its help names the longest timeout with which the chain would fit, if there is one. */
 function timeoutWarning(message: string, { weight }: CallChain<Wait>, routing: TimedRouting): Diagnostic {
   const fitting = Math.floor((REQUEST_SECONDS - 1) / weight);
   const remedies = [

@@ -1,4 +1,9 @@
-/** The mutating calls of a routing, in their order. */
+/**
+ * Lists the mutating calls of a routing in the order in which the API server makes them. inversions.ts checks that
+ * order, and webhook-order.ts simulates it.
+ *
+ * A call is usually one entry (../entries.ts). Entries that divide the requests among them (`Share`) count as one call.
+ */
 import type { CompiledPolicies } from '#engine/policy';
 import { groupsOf } from '#engine/values';
 import { policiesOfEntry } from '#engine/webhook';
@@ -7,8 +12,8 @@ import type { RoutingEntry } from '../routing-entry.ts';
 export type NamedEntry = Pick<RoutingEntry, 'phase' | 'name' | 'share'>;
 
 /**
- * Returns for each mutating call the names of the bindings that it runs. Entries that share their requests are one
- * call.
+ * Returns for each mutating call the names of the bindings that it runs. `entries` must be in the routing's order. The
+ * bindings are selected by the entry's name, as the function does it, so `compiled` can be any revision.
  */
 export function bindingsByCall(
   entries: readonly NamedEntry[],

@@ -1,4 +1,10 @@
-/** Decides for two mutations whether their order matters. */
+/**
+ * Decides for two mutations whether their order matters. postern runs mutating policies in the order of their names,
+ * but that holds by itself only within one webhook. sort-entries.ts keeps it across webhooks for the pairs found here,
+ * and inversions.ts reports the pairs that are out of order.
+ *
+ * In doubt, the order matters. A needless dependency can cost a call, but a missed one can change the patched object.
+ */
 import type { CompiledException } from '#engine/policy';
 import { commonRule } from '#engine/webhook';
 import type { Bound } from '../entries.ts';
@@ -16,6 +22,10 @@ export function mustPrecede(first: Bound, second: Bound, exceptions: readonly Co
   return affects(early, late) || affects(late, early);
 }
 
+/**
+ * Whether the first policy can change what `other` does: it writes a field that `other` reads or writes, or creates a
+ * map that `other` needs.
+ */
 function affects({ writes, creates }: Footprint, other: Footprint): boolean {
   return overlap(writes, [...other.reads, ...other.writes]) || overlap(creates, other.needs);
 }

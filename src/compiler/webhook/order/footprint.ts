@@ -1,6 +1,10 @@
 /**
- * Finds the *footprint* of a mutating policy: the fields that it can read and write. That decides its place in the
- * order.
+ * Finds the *footprint* of a mutating policy: the fields of the object that it can read and write. dependencies.ts
+ * compares two footprints to decide whether the order of the policies matters. A footprint may list too much, but never
+ * too little.
+ *
+ * A path is a list of steps, such as `['metadata', 'labels', 'team']`. A *parent* is a map on the way to a field.
+ * Creating a parent is kept apart from writing, or all policies that add some label would depend on each other.
  */
 import { deepestReads, knownPart, overlap, type Path } from '#compiler/compile/fields/paths.ts';
 import { type Reads, readsOf } from '#compiler/compile/fields/reads.ts';
@@ -39,6 +43,7 @@ export function footprintOf(policy: BoundPolicy, exceptions: readonly CompiledEx
   return { ...own, reads: all.flatMap(({ reads }) => reads), needs: all.flatMap(({ needs }) => needs) };
 }
 
+/** Computes a policy's own footprint from the source of its expressions. */
 function findFootprint(policy: BoundPolicy): Footprint {
   const sources = expressionsOf({ ...policy, variables: [] }).map(({ source }) => source);
   const read = readsOf(sources, policy.variables, { withAllVariables: true });
@@ -66,6 +71,10 @@ function findFootprint(policy: BoundPolicy): Footprint {
   };
 }
 
+/**
+ * Finds what an exception reads: the fields in its match conditions and, if it names objects, the metadata that tells
+ * which workload an object belongs to.
+ */
 function findExceptionReads({ objects, matchConditions = [] }: CompiledException): Pick<Footprint, 'reads' | 'needs'> {
   const read = readsOf(matchConditions.map(({ expression }) => expression.source));
   const naming = objects ? ['generateName', 'ownerReferences'].map((field) => ['metadata', field]) : [];
@@ -80,7 +89,10 @@ function createsParent({ effect, value }: FieldWrite): boolean {
   return effect === 'create' && value?.kind === 'map' && value.entries.length === 0;
 }
 
-/** A merge into a list counts as a write of all of it, because it can add items and reorder them. */
+/**
+ * Cuts the path of a write at its first list. A merge into a list counts as a write of all of it, because it can add
+ * items and reorder them.
+ */
 function upToList({ path, steps }: FieldWrite): Path {
   return steps.includes(ITEM) ? path.slice(0, steps.indexOf(ITEM)) : path;
 }

@@ -1,9 +1,16 @@
-/** Finds the mutations that entries run against the order of their names, where that matters. */
+/**
+ * Finds *inversions*: pairs of mutations whose order matters (dependencies.ts), and whose webhooks are called against
+ * the order of the policies' names.
+ *
+ * It only inspects entries, and sort-entries.ts is what orders them. routing.ts uses the result to set `keepsOrder`,
+ * covers.ts to test a later revision, and the plan of a sync to warn.
+ */
 import type { CompiledPolicies } from '#engine/policy';
 import { type Bound, boundIn, type EntrySettings } from '../entries.ts';
 import { bindingsByCall, type NamedEntry } from './calls.ts';
 import { mustPrecede, selectsByLabelOf } from './dependencies.ts';
 
+/** The part of a routing that these functions need. */
 interface Entries extends EntrySettings {
   readonly entries: readonly NamedEntry[];
 }
@@ -22,6 +29,7 @@ interface Placed {
   readonly position: number;
 }
 
+/** Lists the pairs of mutations in different calls whose order matters, whether they run in that order or not. */
 export function dependenciesIn(routing: Entries, compiled: CompiledPolicies): readonly Dependency[] {
   const placed = placedIn(routing, compiled);
   const { activeExceptions = [] } = compiled;
@@ -34,6 +42,7 @@ export function dependenciesIn(routing: Entries, compiled: CompiledPolicies): re
   );
 }
 
+/** Lists the dependencies whose second mutation is called before the first. */
 export function inversionsIn(routing: Entries, compiled: CompiledPolicies): readonly Dependency[] {
   return dependenciesIn(routing, compiled).filter(({ isInverted }) => isInverted);
 }
@@ -48,6 +57,9 @@ export function misplacedIn(routing: Entries, compiled: CompiledPolicies): reado
 /**
  * Lists the mutations whose object selector is matched after another call has written its label, although no dependency
  * puts them after that call.
+ *
+ * The API server matches the object selectors of native policies before any of them runs, but that of a webhook only
+ * when its turn comes. This must accept the orders that `placeAmong` in sort-entries.ts chooses.
  */
 function lateSelectorsIn(routing: Entries, compiled: CompiledPolicies): readonly Bound[] {
   const placed = placedIn(routing, compiled);

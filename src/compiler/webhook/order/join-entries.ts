@@ -1,6 +1,10 @@
 /**
  * Joins mutating entries that differ only in namespace selector or `reinvocationPolicy`, so that one call runs all
  * their policies by name. split-requests.ts then gives each combination of the selectors a webhook.
+ *
+ * An entry is a set of bindings that the function evaluates in one call (../entries.ts). layout.ts tries this with
+ * `mutateFirst`, if a request could otherwise make too many calls. An entry's *checks* are its requirements on
+ * namespace labels and its access conditions, and their digest is `''` if it has none.
  */
 import type { CompiledException } from '#engine/policy';
 import { groupsOf } from '#engine/values';
@@ -27,6 +31,11 @@ export function joinEntries(plans: readonly EntryPlan[], options: JoinOptions): 
   );
 }
 
+/**
+ * Joins entries with one failure policy. Returns the joined entry, followed by entries for the checks that cannot be
+ * joined. The joined one has `reinvocationPolicy: Never`, and split-requests.ts later restores the reinvocation of its
+ * policies.
+ */
 function joinPlans(plans: readonly [EntryPlan, ...EntryPlan[]], options: JoinOptions): readonly EntryPlan[] {
   const [{ failurePolicy, scope }] = plans;
   const mode = scope.failurePolicy && { failurePolicy };
@@ -92,6 +101,7 @@ function unjoinableDigests(
   return new Set([...ownReasons.map(({ checks }) => checks), ...siblings].map(digestOf));
 }
 
+/** Whether the order matters between some binding with these checks and some binding with others. */
 function hasDependency(digest: string, bound: readonly Bound[], exceptions: readonly CompiledException[]): boolean {
   const own = bound.filter(({ checks }) => digestOf(checks) === digest);
   const others = bound.filter((member) => !own.includes(member));

@@ -2,6 +2,10 @@
  * Orders mutating entries so that policies run by name wherever that matters. If `a` and `c` share an entry, and `b`
  * must run between them in another, the first entry is split into two ranges of names. That costs a call, so it is
  * done only where no order of whole entries is right.
+ *
+ * An entry is a set of bindings that the function evaluates in one call (../entries.ts). layout.ts calls this with
+ * `mutateFirst`. A range becomes part of the entry's name, by which the function selects the policies
+ * (src/engine/webhook/name-range.ts).
  */
 import type { CompiledException } from '#engine/policy';
 import { groupsOf, order } from '#engine/values';
@@ -13,8 +17,9 @@ import { mustPrecede, selectsByLabelOf } from './dependencies.ts';
 /** Policies of one entry that are consecutive by name. The slices and their predecessors form an acyclic graph. */
 interface Slice {
   readonly plan: EntryPlan;
-  /** By name. */
+  /** Its bindings, sorted by the names of their policies. */
   readonly bound: Bound[];
+  /** The slices that must be called before it. */
   readonly predecessors: Set<Slice>;
 }
 
@@ -100,7 +105,10 @@ function follows(slice: Slice, other: Slice): boolean {
   return topologicalOrder([slice]).includes(other);
 }
 
-/** The slices and all their predecessors. A slice moves forward only as far as its successors need. */
+/**
+ * Returns the slices and all their predecessors, each after its own predecessors. Apart from that, the given order
+ * stays.
+ */
 function topologicalOrder(slices: readonly Slice[]): readonly Slice[] {
   const sorted = new Set<Slice>();
   const visit = (slice: Slice): void => {
@@ -130,6 +138,8 @@ function planOf(slice: Slice, all: readonly Slice[]): EntryPlan {
 
 /**
  * Finds the shortest prefix of a name that separates two slices: `pools-3` between `pools-1-gold` and `pools-3-rest`.
+ *
+ * The result is the inclusive `from` of the upper slice, and the exclusive `before` of the lower one.
  */
 function boundBetween(lower: Slice, upper: Slice): string {
   const below = lower.bound.at(-1)?.policy.name ?? '';

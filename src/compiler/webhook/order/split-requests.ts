@@ -10,6 +10,9 @@
  *
  * The last webhook exists because the API server reinvokes a whole webhook, and `a` must not run again. These names
  * have only words that every function knows.
+ *
+ * join-entries.ts makes the joined entries, and layout.ts calls this after it has sorted them. Each resulting entry has
+ * a `Share`, which tells covers.ts and calls.ts that it belongs to one call with the others.
  */
 import { type Checks, digestOf, requirementsOf } from '#engine/webhook';
 import { type Bound, type EntryPlan, UNCHECKED } from '../entries.ts';
@@ -20,7 +23,9 @@ import type { Term } from '../terms.ts';
 
 /** Namespaces in which the same selectors hold. */
 interface NamespaceSet {
+  /** The selector for exactly this set. */
   readonly requirements: Requirements;
+  /** Those of the given selectors that match its namespaces. */
   readonly holding: readonly Checks[];
 }
 
@@ -90,11 +95,17 @@ function sharesOf({ splitBy = [], ...plan }: EntryPlan, share: Share): readonly 
   ].filter(({ bound }) => bound.length > 0);
 }
 
-/** The part of a binding's requests that a webhook with this share must get. */
+/**
+ * Narrows a binding's terms to the requests that a webhook with this share must get. covers.ts uses it too, so that it
+ * expects the same terms as were planned.
+ */
 export function termsOfShare(terms: readonly Term[], { scope, repeats }: Omit<Share, 'call'>): readonly Term[] {
   return terms.flatMap((term) => inScope(term, scope)).map((term) => (repeats ? withoutTestsOfObject(term) : term));
 }
 
+/**
+ * Narrows a term to objects with a namespace, or to those without. Returns an empty list if it matches none of them.
+ */
 function inScope(term: Term, scope: Share['scope']): readonly Term[] {
   const { rule } = term;
   if (scope === undefined || rule.scope === scope) return [term];
