@@ -6,15 +6,19 @@
  * cluster fills in its own. `image.startsWith('registry.example/')` is compiled as
  * `image.startsWith(§00000000000000000000)`. The result is right for any strings of these lengths, because the passes
  * know nothing else about them.
+ *
+ * This only saves postern's own time to compile a fleet's filters. conditions.ts builds the template, caches what the
+ * passes make of it, and fills that in.
  */
 import { memo } from '#engine/values';
 import { type Roots, STRING } from './shapes.ts';
 import type { Test } from './tests.ts';
 import { arg, ident, mapArgs, method, type Node, nodesOf } from './tree/node.ts';
 
+/** Tests with placeholders in place of their affixes. */
 export interface Template {
   readonly tests: readonly Test[];
-  /** The shapes of the variables. */
+  /** The shape of each placeholder: a string with a `maxLength`, from which the size test bounds its cost. */
   readonly variables: Roots;
   /** Puts the literals back into CEL that was made of `tests`. */
   fill(text: string): string;
@@ -71,16 +75,19 @@ export function withEmptyAffixes(text: string): string {
 /** A quick test on the text: `sWith(` is the end of both `startsWith(` and `endsWith(`. */
 const mayHaveAffix = ({ text }: Node): boolean => text.includes('sWith(');
 
+/** Whether a node calls `startsWith` or `endsWith` with a literal of more than `LENGTH_STEP` characters. */
 function isAffixTest({ kind, name, args: [, affix] }: Node): boolean {
   const isLong = typeof affix?.value === 'string' && affix.value.length > LENGTH_STEP;
   return kind === 'method' && (name === 'startsWith' || name === 'endsWith') && isLong;
 }
 
+/** Returns the literals of all affix tests in a tree. */
 function affixesIn(tree: Node): readonly Node[] {
   if (!mayHaveAffix(tree)) return [];
   return literals(tree.text, () => nodesOf(tree).flatMap((part) => (isAffixTest(part) ? arg(part, 1) : [])));
 }
 
+/** Replaces each affix with its placeholder. `names` maps the CEL text of a literal to the placeholder's name. */
 function withVariables(tree: Node, names: ReadonlyMap<string, string>): Node {
   if (!mayHaveAffix(tree)) return tree;
   if (!isAffixTest(tree)) return mapArgs(tree, (part) => withVariables(part, names));

@@ -1,5 +1,12 @@
 /**
  * Compiles the filter of one binding: for each case, the conditions under which it denies, warns, audits or patches.
+ *
+ * A *case* is one operation on one resource (cases.ts). policy-trees.ts reads the policy's expressions, translate/
+ * turns them into conditions that cannot fail, and `CLAUSE_PASSES` simplifies those. tests.ts then divides the clauses
+ * between the webhook that fails closed and the one that fails open.
+ *
+ * For the validation `object.spec.replicas <= 5` and an optional `replicas`, the clause is in outline
+ * `!has(object.spec.replicas) || !(object.spec.replicas <= 5)`: an error counts as an objection too.
  */
 
 import { DEFAULT_VERSION, KNOWN_VERSIONS, minorOf } from '#engine/kubernetes';
@@ -53,6 +60,7 @@ export interface Clause {
 
 /** A variable by which a mutating policy promises that it changes nothing while the variable is false. */
 export const NEEDS_PATCH = 'posternNeedsPatch';
+/** The name under which expressions, and `PolicyTrees.variables`, have the variable `NEEDS_PATCH`. */
 const PROMISE = `variables.${NEEDS_PATCH}`;
 
 /**
@@ -107,7 +115,11 @@ export function readsObject({ cases }: BindingFilter): boolean {
     .some((tree) => readsAny(tree, 'object', 'pod'));
 }
 
-/** Builds a filter that ignores the policy's expressions, and sends every request that the binding selects. */
+/**
+ * Builds a filter that ignores the policy's expressions, and sends every request that the binding selects.
+ *
+ * Its first clause belongs to no validation, so only an exception from the whole policy switches that one off.
+ */
 export function unfiltered(subject: BindingSubject, obstacle: Node | undefined): BindingFilter {
   const { validations = [] } = 'validations' in subject.policy ? subject.policy : {};
   const clauses: readonly Clause[] = [

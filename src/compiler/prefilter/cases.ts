@@ -4,6 +4,10 @@
  *
  * Cases are grouped into *families*, and the cases of a family share a size test. All kinds with a Pod template are one
  * family. Their filters read the template as `pod` and `old`, and so are mostly the same text.
+ *
+ * selection.ts asks for the cases of each binding. A case knows the *shapes* (shapes.ts) of its objects, and the
+ * translation leaves out each guard that a shape makes needless. So a shape must hold for every request of the case, or
+ * the filter can fail.
  */
 import {
   apiVersionOf,
@@ -48,8 +52,8 @@ export interface Case {
   readonly resource?: string;
   readonly subresource?: string;
   /**
-   * Set if a request can belong to a workload without showing that in `ownerReferences`, as `exec` and claims do. See
-   * `exempts`.
+   * Set if a request can belong to a workload without showing that in `ownerReferences`, as `exec` and claims do. The
+   * look-up of exceptions must then go by the object's name (`needsNames` in exceptions/lookup.ts).
    */
   readonly mayLackOwner: boolean;
   /**
@@ -95,10 +99,15 @@ export function hasWildcard({ apiGroups, resources }: Rule): boolean {
 /** Most policies match the same few resources. A cached case keeps the shapes of the fields that they have read. */
 const cases = memo<Case>(1_000);
 
+/** Returns a rule's operations, with `*` written out. */
 export function operationsOf({ operations }: Rule): readonly string[] {
   return operations.includes('*') ? ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'] : operations;
 }
 
+/**
+ * Lists the cases of a rule: one for each operation, group and resource, or with wildcards one for each operation. API
+ * versions do not make separate cases.
+ */
 export function casesOf(rule: Rule): readonly Case[] {
   return operationsOf(rule).flatMap((operation) =>
     hasWildcard(rule)
@@ -204,6 +213,7 @@ function resourceField(group: string, resource: string): Field {
   return required(withFields(RESOURCE, { resource: fixed(resource), group: fixed(group) }));
 }
 
+/** The shape of a string with at most 253 characters, which a size test need not measure. */
 const NAME: Shape = { ...STRING, isSmall: true };
 /** The shape of a struct whose fields are all short strings and always present. */
 const names = (...fields: string[]): Shape =>
@@ -213,6 +223,7 @@ const RESOURCE = names('group', 'version', 'resource');
 const STRINGS = listOf(() => STRING);
 const NO_VALUE = shapeOfValue(null);
 
+/** The shape of `request` that holds in every case. `operationRoots` narrows it. */
 export const REQUEST: Shape = withFields(NOTHING, {
   uid: fixed(''),
   object: required(NO_VALUE),

@@ -1,4 +1,17 @@
-/** Joins the tests of one webhook into its match conditions. */
+/**
+ * Joins the tests of one webhook into its match conditions. A *test* is one reason to send a request (tests.ts), and a
+ * *case* is one operation on one resource (cases.ts). entry-filter.ts calls this for each webhook.
+ *
+ * From the outside in, a condition has these layers:
+ *
+ *   1. `byResources`: a test of the resource, if the filter is split into several conditions.
+ *   2. `conditionFor`: `e` is bound to the marks of the request's exceptions.
+ *   3. `someHolds`: `c` is bound to the number of the request's case.
+ *   4. family.ts: the tests of that case's family, behind a size test.
+ *
+ * The API server limits the cost of each condition. So `conditionFor` subtracts what the outer layers can cost, and the
+ * size tests get the rest as their limit.
+ */
 import { PER_CALL_LIMIT } from '#engine/policy';
 import { type Group, groupsOf, memo } from '#engine/values';
 import { affixTemplate, withEmptyAffixes } from './affixes.ts';
@@ -31,6 +44,7 @@ export interface ConditionOptions extends Omit<SizeContext, 'roots' | 'limit'> {
   lookUp(tests: readonly Test[]): LookUp;
 }
 
+/** The finished CEL of one match condition. */
 export interface WrittenCondition {
   readonly text: string;
   /** Shorter expressions that all compile only if the text does. Clusters with other exceptions share them. */
@@ -99,6 +113,7 @@ function conditionFor(
   const { marks, sample, cost } = lookUp(tests);
   const limit = PER_CALL_LIMIT - FRAME_COST - Math.ceil(cost / LOOK_UP_STEP) * LOOK_UP_STEP;
 
+  // The body is cached across clusters, so the key must hold all that it depends on.
   const template = affixTemplate(tests);
   const { evaluator, isTerse = false } = sizes;
   const key = JSON.stringify([
@@ -212,6 +227,7 @@ function someHolds(
     );
   };
 
+  // A request is in at most one named family, but can match the wildcards too. Those two then share the cost limit.
   const isShared = families.length > 1 && !tests.every(resourceOf);
   const limitOf = ([first]: Group<Test>): number =>
     isShared ? limit * (resourceOf(first) === '' ? WILDCARD_SHARE : 1 - WILDCARD_SHARE) : limit;

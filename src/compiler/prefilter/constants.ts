@@ -1,4 +1,10 @@
-/** Evaluates what does not depend on the request, with the engine and the rules of the cluster's version. */
+/**
+ * Evaluates CEL that does not depend on the request, at compile time. policy-trees.ts folds params and constant
+ * variables with it, and the translation and the passes fold calls such as `'a/'.endsWith('/')`.
+ *
+ * It runs postern's own CEL engine by the rules of the cluster's Kubernetes version, so that a folded value is the one
+ * that the policy would compute.
+ */
 import { compileIn } from '#compiler/compile/expressions/compile-expression.ts';
 import { wholeLanguage } from '#compiler/compile/versions/language-features.ts';
 import { type Env, types } from '#engine/cel';
@@ -15,15 +21,23 @@ export interface Evaluator {
   readonly version: string;
   /** The minor number of the cluster's Kubernetes version, such as 36. It limits the CEL that a filter may use. */
   readonly minor: number;
+  /** The switches for what CEL does differently in that version. */
   readonly dialect: Env['dialect'];
   /** Evaluates a tree with these values for its names. Returns `undefined` if it does not compile with only those. */
   evaluate(tree: Node, env: Env, names: Readonly<Record<string, Value>>): Evaluation | undefined;
-  /** The result of a call whose arguments are constants; otherwise `undefined`. */
+  /**
+   * Evaluates a call whose arguments are all constants. The result can be a `CelError`. Returns `undefined` for any
+   * other node, or if the call does not compile.
+   */
   call(tree: Node): Result | undefined;
   /** Simplifies a condition. If it has no loop, such calls are first replaced with their results. */
   folded(condition: Node): Node;
 }
 
+/**
+ * Creates an evaluator for a version such as `1.36`. It caches its compiled calls, so prefer the shared ones of
+ * `evaluatorIn` in binding-filter.ts.
+ */
 export function evaluatorFor(kubernetes: string): Evaluator {
   const { isTyped: _, ...language } = languageOf(rulesOf({ kubernetes: knownVersion(kubernetes) }));
   const planned = (text: string, env: Env, slots: readonly string[]): Program | undefined => {
@@ -48,6 +62,7 @@ export function evaluatorFor(kubernetes: string): Evaluator {
     ).value;
   };
 
+  // Folds calls from the leaves up. It keeps `dyn(…)`, which the type checker needs, and calls that fail.
   const fold = (tree: Node): Node => {
     const inner = tree.height > 0 ? tree : mapArgs(tree, fold);
     const value = inner.name === 'dyn' ? undefined : call(inner);

@@ -1,4 +1,14 @@
-/** Builds the conditions of an entry's closed and open webhooks, within the size limit of a webhook configuration. */
+/**
+ * Builds the conditions of an entry's closed and open webhooks, within the size limit of a webhook configuration.
+ *
+ * An *entry* is a set of bindings, its *members*, that the function evaluates in one call. Its *closed* webhook
+ * (`failurePolicy: Fail`) gets what an outage must refuse, and its *open* one all else that needs the function. Each
+ * can be split by resource into *shards* (shards.ts).
+ *
+ * This is the outermost step of the compiler: ../webhook/room.ts calls it with a budget in bytes. It gets the tests
+ * from tests.ts, and their CEL from conditions.ts. Whatever it gives up to fit, each request that needs the function
+ * must still be sent.
+ */
 
 import { compileExpression } from '#compiler/compile';
 import type { CompiledException } from '#engine/policy';
@@ -32,6 +42,7 @@ export interface EntryFilter<M> {
   readonly open: readonly ShardFilter[];
   /** The room that its webhooks take. */
   readonly bytes: number;
+  /** The level of detail at which it fitted. Pass it to `splitFilter` to get the same filter with shards. */
   readonly detail: Detail;
   /** The bindings, each with the filter that it got. To save room, that can be the one of `withoutFilter`. */
   readonly members: readonly M[];
@@ -50,7 +61,7 @@ export interface Room {
   readonly kubernetes: string | undefined;
 }
 
-/** Completes "it is not filtered, because …". */
+/** The obstacle of a binding whose filter was dropped for room. It completes "it is not filtered, because …". */
 export const NO_ROOM = 'the webhook configuration has no room left';
 
 /** The longest condition. k8s: the parser accepts 100,000 characters. */
@@ -244,6 +255,10 @@ function expectedBytes(shards: readonly Shard[]): number {
   return shards.reduce((sum, { tests }) => sum + BYTES_PER_CHARACTER * lengthOfTests(tests), 0);
 }
 
+/**
+ * Collects what shards.ts needs to split one webhook. `ownWrites` has the cases in which it also sends the API server's
+ * own writes.
+ */
 function wholeWebhook(
   members: readonly EntryMember[],
   tests: readonly Test[],
@@ -267,6 +282,7 @@ function conditionsIn(shards: readonly ShardFilter[]): readonly WrittenCondition
   return shards.flatMap(({ conditions }) => conditions);
 }
 
+/** Adds up the size of these webhooks in the configuration: their fixed fields, their rules and their conditions. */
 function shardBytes(shards: readonly ShardFilter[], room: Room): number {
   const rules = JSON.stringify(shards.map((shard) => shard.rules ?? room.rules));
   const ofConditions = conditionsIn(shards).reduce((sum, { text }) => sum + jsonBytes(text), 0);

@@ -1,5 +1,10 @@
 /**
- * Builds the condition for one family of cases. A test that several cases, policies or revisions share is written once.
+ * Builds the condition for one family of cases. A *case* is one operation on one resource, and a *family* has cases
+ * with similar objects, such as all kinds with a Pod template (cases.ts). conditions.ts joins the families of a
+ * webhook.
+ *
+ * A test (tests.ts) that several cases, policies or revisions share is written once. `FAMILY_PASSES` then shortens the
+ * result, and adds the size test that keeps it within the cost limit.
  */
 import { groupsOf } from '#engine/values';
 import { type Case, TEMPLATE_NAMES } from './cases.ts';
@@ -30,6 +35,7 @@ import {
 /** Builds the condition that a request is in one of these cases. */
 export type IsCase = (cases: readonly Case[]) => Node;
 
+/** Returns the distinct keys of these cases, in their order. */
 export const keysOf = (cases: readonly Case[]): readonly string[] => [...new Set(cases.map(({ key }) => key))];
 
 export interface FamilyOptions extends Omit<SizeContext, 'roots'> {
@@ -46,6 +52,7 @@ export function familyCondition(tests: readonly Test[], { isAnyCase, variables, 
   const cases = groupsOf(tests, ({ of }) => of.key).map(([{ of }]) => of);
   const isCase: IsCase = (some) => (keysOf(some).length === cases.length ? TRUE : isAnyCase(some));
 
+  // Merge equal tests, join their loops, and write each `when` once: `when && (objects || objects)`.
   const alternatives = groupsOf(joinLoops(sharedTests(tests, isCase)), ({ when }) => when.text).map((group) =>
     and(group[0].when, or(...group.map(({ objects }) => objects))),
   );
@@ -141,12 +148,14 @@ function familyRoots(cases: readonly Case[]): Roots {
 function withTemplates(cases: readonly Case[], isCase: IsCase, body: Node): Node {
   const optionalAt = (root: Node, fields: readonly string[]): Node => fieldOr(root, fields, dyn(NULL));
   const places = groupsOf(cases, ({ template }) => String(template));
+
   return TEMPLATE_NAMES.reduceRight((inner, [root, name]) => {
     if (!readsAny(inner, name)) return inner;
     const values = places.map(([{ template = [] }]) =>
       template.length === 0 ? ident(root) : optionalAt(ident(root), template),
     );
     const template = values.reduceRight((others, value, at) => call('_?_:_', isCase(places[at] ?? []), value, others));
+
     const isExpected = isCase(cases.filter(({ roots }) => roots.get(root)?.constant !== null));
     const lacksContainers = call('_==_', optionalAt(ident(name), ['spec', 'containers']), NULL);
     return binding(name, template, or(and(isExpected, lacksContainers), inner));

@@ -12,6 +12,21 @@
  *   6. entry-filter.ts: how that is fitted into the API server's size limits.
  *
  * docs/adr/0007-prefilter.md explains why no request is missed.
+ *
+ * The terms of this folder:
+ *
+ *   filter    CEL for a webhook that is true for the requests that need the function, postern's server
+ *   case      one operation on one resource, such as creating a Deployment (cases.ts)
+ *   family    cases whose tests are written together, such as all kinds with a Pod template (cases.ts)
+ *   shape     what is known of a value's type and fields before the request arrives (shapes.ts)
+ *   guard     a test such as `has(a.b)` that keeps its neighbour from failing (translate/); see also cost/guards.ts
+ *   obstacle  a reason why a filter can be true for a compliant request (binding-filter.ts)
+ *   marks     a string that says which exceptions a request has (exceptions/marks.ts)
+ *   shard     a webhook for only some of the cases (shards.ts)
+ *
+ * A filter must never fail or exceed the API server's cost limit: that would refuse the request, or skip the webhook.
+ * Its text must depend only on the input, since it is part of the routing's digest. ../webhook/prefilter.ts is the main
+ * caller.
  */
 export { bindingFilter, NEEDS_PATCH, readsObject } from './binding-filter.ts';
 export { casesOf, hasWildcard } from './cases.ts';

@@ -3,6 +3,9 @@
  *
  * Most policies let an update keep what the old object had. So their filter has `list.exists(x, bad(x))` for a create,
  * and `list.exists(x, bad(x) && isNew(x))` for an update.
+ *
+ * family.ts calls this before it runs the passes. It only saves text: the `||` of all alternatives keeps its value.
+ * `when` says that the request is in some case and that a binding applies, and `objects` that the policy objects to it.
  */
 import { type Group, groupsOf } from '#engine/values';
 import { factor } from './passes/factor.ts';
@@ -52,6 +55,7 @@ export function joinLoops(alternatives: readonly Alternative[]): readonly Altern
     .filter(({ gain }) => gain >= LEAST_GAIN)
     .sort((a, b) => b.gain - a.gain);
 
+  // Each alternative takes part in at most one join. The result takes the position of the group's first member.
   const replacements = new Map<Alternative, readonly Alternative[]>();
   for (const { group } of candidates) {
     if (group.some(({ whole }) => replacements.has(whole))) continue;
@@ -79,6 +83,10 @@ function gainOf(group: Group<Beginning>): number {
   return (group.length - 1) * lengthOf(group[0].shared) - lengthOf(repeated);
 }
 
+/**
+ * Builds the one alternative that replaces a group. What only some members have in front of their loops moves into the
+ * body, behind the shared test.
+ */
 function joinedLoop(group: Group<Beginning>, item: Node): Alternative {
   const [{ range, shared }] = group;
   const common = commonTo(group);
@@ -96,6 +104,7 @@ function commonTo(group: Group<Beginning>): readonly Node[] {
   );
 }
 
+/** Returns the terms that are not among `others`, compared by their text. */
 function withoutTerms(terms: readonly Node[], others: readonly Node[]): readonly Node[] {
   return terms.filter(({ text }) => !others.some((term) => term.text === text));
 }

@@ -1,6 +1,10 @@
 /**
  * Moves the API server's own writes from the closed webhook to the open one. An upgraded API server writes its built-in
  * roles before it gets ready, and exits if it cannot. So no outage may refuse those writes.
+ *
+ * The *closed* webhook has `failurePolicy: Fail`, and ../webhook/parts.ts gives it the negation of `IS_API_SERVER`.
+ * entry-filter.ts adds `isOwnWrite` to the *open* one, so that the function still decides these requests while it
+ * answers.
  */
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { memoFor, once } from '#engine/values';
@@ -13,7 +17,10 @@ import { among, call, constant, has, ident, method, type Node, replaced, select,
 
 const USER = select(ident('request'), 'userInfo');
 
-/** `request.userInfo.?username.orValue('') == 'system:apiserver'` */
+/**
+ * The condition that the API server itself makes the request:
+ * `request.userInfo.?username.orValue('') == 'system:apiserver'`.
+ */
 export const IS_API_SERVER: Node = call(
   '_==_',
   method('orValue', call('_?._', USER, constant('username')), constant('')),
@@ -44,7 +51,10 @@ function isExempt(matches: Node): boolean {
   });
 }
 
-/** The condition that the API server itself writes a resource of these cases. */
+/**
+ * Builds the condition that the API server itself writes a resource of these cases, such as
+ * `<IS_API_SERVER> && request.resource.resource in ['pods', 'services']`. It is `false` without cases.
+ */
 export function isOwnWrite(cases: readonly Case[]): Node {
   const resources = new Set(cases.map(({ resource }) => resource ?? '*'));
   const isMatched = resources.has('*')

@@ -1,4 +1,9 @@
-/** Reads the expressions of a policy into trees, with one param inlined and all constant parts evaluated. */
+/**
+ * Reads the expressions of a policy into trees (tree/node.ts), with one param inlined and all constant parts evaluated.
+ *
+ * binding-filter.ts calls this once for each param of a binding, and translates the trees for each operation and
+ * resource. The trees can still fail, like the policy: translate/ adds the guards.
+ */
 import { environment, type VariableDeclaration } from '#compiler/compile/expressions/compile-expression.ts';
 import type { CelType } from '#engine/cel';
 import { CelError, type Value } from '#engine/cel/runtime.ts';
@@ -24,6 +29,7 @@ import { hasLiteral } from './tree/text.ts';
 export interface PolicyTrees {
   /** By their whole names, `variables.x`. */
   readonly variables: ReadonlyMap<string, Node>;
+  /** The match conditions. This list and the next two have the policy's order, so an index identifies an item. */
   readonly conditions: readonly Node[];
   readonly validations: readonly Node[];
   readonly annotations: readonly Node[];
@@ -37,6 +43,9 @@ const unfolded = memoFor<ReturnType<typeof readTree>>();
 /**
  * Reads a policy's expressions for one param, which is `undefined` if the filter does not know it. With `max: 5` in the
  * param's `spec`, `object.spec.replicas <= params.spec.max` becomes `object.spec.replicas <= 5`.
+ *
+ * An expression that does not compile becomes an `unknown` node. A constant part that fails, or whose value is not
+ * JSON, is not folded.
  */
 export function policyTrees(
   { policy, kubernetes, scopes }: BindingSubject,
@@ -53,6 +62,7 @@ export function policyTrees(
     return name.startsWith('variables') ? variables.get(name)?.kind !== 'const' : REQUEST_NAMES.includes(name);
   };
 
+  // Reads one expression, and folds its largest constant parts. `images.inScope` becomes a call of `matches`.
   const read = (expression: CompiledExpression, ...path: PolicyLocation['path']): { tree: Node; type?: CelType } => {
     const env = environment('validation', { params: policy.paramKind !== undefined, variables: declared, kubernetes });
     const fold = (tree: Node): Node => {
@@ -64,6 +74,7 @@ export function policyTrees(
       const isFolded = value !== undefined && !(value instanceof CelError) && hasLiteral(value);
       return isFolded ? constant(value) : mapArgs(tree, fold);
     };
+
     const found = unfolded(policy, `${kubernetes} ${path}`, () =>
       'error' in expression ? undefined : readTree(expression.source, env, ['spec', ...path]),
     );

@@ -1,6 +1,9 @@
 /**
  * Lists the cases that a binding matches. For each, it says which requests the binding selects, and for which of them a
  * webhook's condition may see another API version than the policy does.
+ *
+ * A *case* is one operation on one resource (cases.ts). binding-filter.ts starts from this list, and adds the policy's
+ * own conditions to each item.
  */
 
 import { wholeLanguage } from '#compiler/compile/versions/language-features.ts';
@@ -14,6 +17,7 @@ import { arg, call, constant, has, ident, mapArgs, type Node, NULL, select, TRUE
 import { readTree } from './tree/read.ts';
 import { convertsAlike } from './versions.ts';
 
+/** One case of one selector of a binding. A case occurs several times if several selectors match it. */
 export interface Selected {
   readonly of: Case;
   /** The binding matches the request. Its cost is the same for objects of any size. */
@@ -27,16 +31,20 @@ export interface Selected {
 }
 
 const request = (...fields: string[]): Node => select(ident('request'), ...fields);
+/** Builds `value == 'a' || value == 'b'`, or `true` if `*` is among the names. */
 const isOneOf = (value: Node, names: readonly string[]): Node =>
   names.includes('*') ? TRUE : or(...names.map((name) => call('_==_', value, constant(name))));
+/** The condition that the API server has not converted the object. */
 const UNCONVERTED = call('_==_', request('kind'), request('requestKind'));
 
+/** Lists the cases of each of a binding's selectors, without those in which the selector can never hold. */
 export function selectedCases(subject: BindingSubject): readonly Selected[] {
   return subject.selectors.flatMap(({ rule, condition }) => {
     const selected = casesOf(rule).map((of): Selected => {
       const isSelected = selectorTree(condition, of);
       if (of.isUnserved) return { of, isSelected: TRUE, isForeign: TRUE };
       if (of.version === undefined) return { of, isSelected, isForeign: not(isAsMatched(subject, rule)) };
+
       const isTyped = isOneOf(request('kind', 'version'), [of.version]);
       // A rule for a version that is no longer served matches nothing.
       if (!rule.apiVersions.includes('*') && !rule.apiVersions.includes(of.version))

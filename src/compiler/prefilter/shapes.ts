@@ -1,6 +1,12 @@
 /**
  * A *shape* is what is known of a value before the request arrives: its possible types, and which fields are always
  * present. Each known thing saves a guard. A required field needs no `has(…)`, and a sure string no test of its type.
+ *
+ * A *guard* is a test that keeps a filter from failing. cases.ts builds the shapes of a request, the translation
+ * derives those of computed values, and the cost estimate reads sizes from them. A shape may allow too much, which only
+ * costs text. One that allows too little drops a guard that is needed.
+ *
+ * Fields and items are functions, so that a shape is built only as deep as a policy reads.
  */
 
 import { entriesOf } from '#compiler/cel-text';
@@ -19,6 +25,7 @@ export interface Shape {
   field(name: string): Field;
   /** The items of a list, or the values of a map. */
   item(): Shape;
+  /** Set if the value is always this one. */
   readonly constant?: Value;
   /** A string that `quantity` takes. */
   readonly isQuantity?: boolean;
@@ -40,6 +47,7 @@ export interface Field {
   readonly isRequired: boolean;
 }
 
+/** The shape without any value. As the shape of an optional field, it says that the field is surely absent. */
 export const NOTHING: Shape = { types: [], field: () => optional(NOTHING), item: () => NOTHING };
 export const optional = (shape: Shape): Field => ({ shape, isRequired: false });
 export const required = (shape: Shape): Field => ({ shape, isRequired: true });
@@ -51,7 +59,12 @@ export const listOf = (item: () => Shape): Shape => ({ ...scalar('list'), item: 
 export const mapOf = (item: Shape): Shape => ({ types: ['map'], field: () => optional(item), item: () => item });
 
 const JSON_TYPES = ['null_type', 'bool', 'int', 'double', 'string', 'list', 'map'];
+/** The shape of any JSON value. */
 export const ANY: Shape = { types: JSON_TYPES, field: () => optional(ANY), item: () => ANY };
+/**
+ * Like `ANY`, for JSON that is never held as a Go type, such as a custom resource. The translation recognises it by
+ * identity too, so do not copy it.
+ */
 export const PLAIN: Shape = { types: JSON_TYPES, field: () => optional(PLAIN), item: () => PLAIN, isPlain: true };
 
 /** Builds the shape of a map with these fields. Any other field is as in `base`. */
@@ -69,6 +82,7 @@ export function withFields(base: Shape, fields: Readonly<Record<string, Field>>)
 export function oneOf(all: readonly Shape[]): Shape {
   const shapes = [...new Set(all)].filter(({ types }) => types.length > 0);
   if (shapes.length < 2) return shapes[0] ?? NOTHING;
+
   const having = (...wanted: string[]): Shape[] =>
     shapes.filter(({ types }) => wanted.some((type) => types.includes(type)));
   return {
@@ -108,6 +122,7 @@ export function shapeOfValue(value: Value): Shape {
 }
 
 const TIME = scalar('string', 'null_type');
+/** The shape of each scalar Go type, in the form in which CEL sees it. */
 const SCALARS: Readonly<Record<ScalarKind, Shape>> = {
   string: STRING,
   bool: BOOL,
@@ -147,6 +162,7 @@ export function shapeOfType(type: NativeType): Shape {
   return { types: ['map'], field: byName(field), item: () => ANY, isSmall: true };
 }
 
+/** Converts a field of a Go struct. It is required if Go always writes it, even as null. */
 function fieldOfSchema({ type, presence }: NativeField): Field {
   if (presence === 'always') return required(nullable(type));
   return presence === 'nullable' ? required(orNull(shapeOfType(type))) : optional(shapeOfType(type));
@@ -172,6 +188,7 @@ export function hasType(value: Node, { types }: Shape, ...wanted: readonly strin
   const [fitting = [], others = []] = [true, false].map((fits) =>
     types.filter((type) => wanted.includes(type) === fits),
   );
+
   const byOthers = fitting.length > 0 && (others.length < fitting.length || others.join() === 'null_type');
   return byOthers ? and(...others.map((type) => test('_!=_', type))) : or(...fitting.map((type) => test('_==_', type)));
 }

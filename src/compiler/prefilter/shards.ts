@@ -5,6 +5,9 @@
  * minutes. Matching rules costs nothing. So with shards, a request waits only for the conditions that concern it.
  *
  * INVARIANT: a request is sent by at most one shard, and in the API version in which the whole webhook would send it.
+ *
+ * A *case* is one operation on one resource (cases.ts), and a *test* one reason to send a request (tests.ts).
+ * entry-filter.ts tries each of `SPLITS` until the result fits, and conditions.ts writes the CEL of each shard.
  */
 import { groupBy, groupsOf, memo } from '#engine/values';
 import { commonRule, mergeRules, type Rule } from '#engine/webhook';
@@ -41,6 +44,7 @@ export interface Split {
   readonly mostShards: number;
 }
 
+/** Names the shard of a case with a Pod template: `pods` for Pods, and `workloads` for all other kinds. */
 function byResource({ resource }: Case): string {
   return resource === 'pods' ? 'pods' : 'workloads';
 }
@@ -50,7 +54,10 @@ function byOperation(podCase: Case): string {
   return podCase.key === 'CREATE /pods/' ? 'new-pods' : byResource(podCase);
 }
 
-/** From the quickest to compile to the shortest. */
+/**
+ * The ways to split, in the order in which they are tried: from the quickest for the API server to compile, to the one
+ * that takes the least room.
+ */
 export const SPLITS: readonly Split[] = [
   { nameOfPods: byOperation, mostShards: 6 },
   { nameOfPods: byResource, mostShards: 2 },
@@ -181,6 +188,7 @@ export function singleRules(rule: Rule): readonly Rule[] {
   );
 }
 
+/** Builds the rule that matches a case, in all versions and scopes. */
 function ruleOf({ operation, group = '*', resource = '*', subresource }: Case): Rule {
   const resources = [subresource ? `${resource}/${subresource}` : resource];
   return { operations: [operation], apiGroups: [group], apiVersions: ['*'], resources, scope: '*' };

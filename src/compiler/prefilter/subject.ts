@@ -1,4 +1,10 @@
-/** Collects all that the filter of a binding depends on into a `BindingSubject`, whose digest identifies the filter. */
+/**
+ * Collects all that the filter of a binding depends on into a `BindingSubject`, whose digest identifies the filter.
+ * ../webhook/subjects.ts builds the subjects, and binding-filter.ts compiles them.
+ *
+ * The digest is the cache key of compiled filters. Stored routings also list it, to say which bindings their webhooks
+ * were made for. So a new input of the filter must go into `digestOf`, or a stale filter would be used.
+ */
 
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
@@ -76,6 +82,10 @@ function newSubject(inputs: Omit<BindingSubject, 'digest' | 'obstacle' | 'mayFai
 
 const readsScopes = memoFor<boolean>();
 
+/**
+ * Returns the image patterns for `images.inScope`. It is empty for a policy that does not call that, so that its digest
+ * does not depend on the attestors.
+ */
 function scopesOf(compiled: CompiledPolicies, policy: BoundPolicy): BindingSubject['scopes'] {
   if (!readsScopes(policy, '', () => expressionsOf(policy).some(({ source }) => source.includes('inScope')))) return {};
 
@@ -106,6 +116,9 @@ function paramsInBundle(
     : found.map((param) => exposedParam(param, paramKind, 'mutations' in policy ? 'mutate' : 'validate'));
 }
 
+/**
+ * Converts a param for a key or a digest. An unknown one becomes `''`, which differs from `null` and from any object.
+ */
 function paramJson(param: BindingSubject['params'][number]): Json {
   return param === undefined ? '' : param;
 }
@@ -113,6 +126,12 @@ function paramJson(param: BindingSubject['params'][number]): Json {
 /** Most bindings are the same in all revisions. */
 const digests = memo<string>(1_000);
 
+/**
+ * Hashes the inputs of a filter into 24 hexadecimal digits.
+ *
+ * Keep the hashed text stable. If a binding's digest changes, no installed prefilter covers the binding any more
+ * (../webhook/covers.ts), and its clusters need a sync.
+ */
 function digestOf({ policy, scopes, selectors, kubernetes, params, obstacle }: Omit<BindingSubject, 'digest'>): string {
   const { matchConstraints, matchConditions, variables } = policy;
   const { validations = [], auditAnnotations = [] } = 'validations' in policy ? policy : {};

@@ -4,6 +4,10 @@
  *
  * The closed webhook gets exactly what an outage must refuse. The open one gets whatever else needs the function. It
  * does not repeat the closed one's tests, and a request may go to both.
+ *
+ * The *closed* webhook has `failurePolicy: Fail`, and the *open* one `Ignore`. Each clause of a filter
+ * (binding-filter.ts) must become a test of one of them, or its requests would bypass the function. conditions.ts joins
+ * the tests into CEL. For mutating policies, a request must not go to both (`withoutClosed`).
  */
 import { groupsOf, memo } from '#engine/values';
 import type { BindingFilter, CaseFilter, Clause } from './binding-filter.ts';
@@ -115,6 +119,7 @@ export function isMutating({ subject }: EntryMember): boolean {
   return 'mutations' in subject.policy;
 }
 
+/** Builds the test for one clause, without regard to exceptions. */
 function testOf({ of, isSelected, matches }: CaseFilter, { objects }: Clause): Test {
   return { of, when: and(isSelected, matches), objects, unexcepted: TRUE };
 }
@@ -186,6 +191,7 @@ function byNamedCases(test: Test, closed: readonly Test[]): readonly Test[] {
   ];
 }
 
+/** Builds the condition that a request has the group, resource and subresource of a case. */
 function isResourceOf({ group = '', resource = '', subresource = '' }: Case): Node {
   const request = ident('request');
   return and(

@@ -3,6 +3,10 @@
  *
  * A resource can be served in several versions. The API server converts an object once for each webhook, and once for
  * each native policy.
+ *
+ * A filter runs in the webhook's match conditions, so it sees the webhook's version. cases.ts uses `hasOneVersion` to
+ * decide whether a schema applies. ../webhook/subjects.ts uses `versionObstacle` to leave a binding unfiltered where
+ * the versions can differ.
  */
 
 import { servedResources } from '#compiler/compile';
@@ -64,6 +68,7 @@ export function versionObstacle(
   sent: readonly Rule[],
   customResources: CompiledPolicies['customResources'],
 ): Node | undefined {
+  // Whether a rule names a resource that may be served in several versions.
   const isConvertible = ({ apiGroups, resources }: Rule): boolean =>
     apiGroups.some((group) =>
       resources.some((entry) => {
@@ -72,6 +77,8 @@ export function versionObstacle(
         return custom ? custom.versions.length > 1 : !hasOneVersion(group, resource);
       }),
     );
+
+  // The known versions of a rule's resources that the rule matches.
   const sentVersions = ({ apiGroups, apiVersions, resources }: Rule): readonly string[] =>
     servedResources(customResources)
       .filter(
@@ -106,11 +113,15 @@ export function versionObstacle(
 
 const obstacle = (reason: string): Node => unknown(reason, { path: ['spec', 'matchConstraints'] });
 
-/** What each of the rules has in common with `rule`, in its own versions. */
+/**
+ * Intersects each of the rules with `rule`, and drops the empty results. Each result keeps the versions of its own
+ * rule.
+ */
 function overlapping(rules: readonly NamedRule[], rule: Rule): readonly Rule[] {
   return rules.flatMap((candidate) => commonRule(candidate, rule) ?? []);
 }
 
+/** Returns a test for whether another rule names the same API versions, in any order. */
 function hasVersionsOf({ apiVersions }: Rule): (other: Rule) => boolean {
   return (other) => String(other.apiVersions.toSorted()) === String(apiVersions.toSorted());
 }

@@ -1,6 +1,12 @@
 /**
  * For each function that a filter may call, upper bounds on its cost and on its result. They hold for all Kubernetes
  * versions (cel-go: interpreter/runtimecost.go; API server: pkg/cel/library/cost.go).
+ *
+ * estimate.ts asks `callBound` at each call. It computes with *extents*, which are bounds on the sizes of values
+ * (extent.ts). A bound that is too low lets a filter exceed the API server's cost limit. One that is too high only
+ * sends more large objects to the function.
+ *
+ * When translate/domains.ts allows a new function, add a row to `ROWS` unless the rule `OTHER` bounds it.
  */
 import { TooComplex } from '../tree/node.ts';
 import { anyOf, EMPTY, type Extent, inRow, pieces, text } from './extent.ts';
@@ -76,6 +82,7 @@ function formattedSize(value: Extent): Polynomial {
   return plus(value.size, LONGEST_NUMBER);
 }
 
+/** Bounds `of.replace(old, by, limit)`. The result can grow by the length of `by` at each match. */
 const replace: CostRule = (of, old, by, limit) => {
   // A constant of three characters is found at most once in three. Anything else may be empty, and match at each
   // position.
@@ -98,7 +105,9 @@ const distinct: CostRule = (of) => {
   return [plus(times(pairs, PER_DISTINCT_PAIR), AROUND_DISTINCT), anyOf([of])];
 };
 
-/** A function of `sets` compares each pair of items, and `equivalent` does so in two passes. */
+/**
+ * Returns the rule for a function of `sets`. It compares each pair of items, and `equivalent` does so in two passes.
+ */
 function overPairs(passes: number): CostRule {
   return (left, right) => {
     const comparisons = times(scan(left, passes), scan(right, 1));
@@ -106,7 +115,11 @@ function overPairs(passes: number): CostRule {
   };
 }
 
-/** The rule of each function. A key lists several names, separated by spaces. */
+/**
+ * The rule of each function. A key lists several names, separated by spaces.
+ *
+ * The target of a method is the first argument. `EMPTY` is the extent of a result without a size, such as a bool.
+ */
 const ROWS: Readonly<Record<string, CostRule>> = {
   '!_ -_ _-_ _*_ _/_ _%_ size type int double bool isGreaterThan isLessThan compareTo': () => [1, EMPTY],
   dyn: (of) => [1, of],
@@ -150,6 +163,10 @@ const OTHER: CostRule = (...args) => {
   return [plus(scan(input, PER_COPIED_CHARACTER), OTHER_CALL), text(scan(input, MOST_GROWTH))];
 };
 
+/**
+ * Bounds the cost of one call, without that of its arguments, and the size of its result. `name` is cel-go's name, such
+ * as `_==_`. Throws `TooComplex` if there is no bound.
+ */
 export function callBound(name: string, args: readonly Extent[]): ReturnType<CostRule> {
   return (RULES.get(name) ?? OTHER)(...args);
 }

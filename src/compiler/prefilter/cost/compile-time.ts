@@ -2,13 +2,19 @@
  * Estimates the API server's time to compile a condition. Parsing takes a time for each token. cel-go's checker copies
  * its table of type variables for each overload that it tries (`isAssignable` in checker/types.go), and each call of a
  * generic function adds to that table. So its time grows with the square of the text.
+ *
+ * This is a rough model that scans the text, and parses nothing. It only feeds a warning
+ * (../../webhook/stall-warning.ts), so no filter depends on it.
  */
 import { memo } from '#engine/values';
 
 /** For one token: how often the checker copies its table, and how many variables it then adds. */
 type Work = readonly [copies: number, variables: number];
 
-/** From the declarations in cel-go's common/stdlib, for operands of the type `dyn`. */
+/**
+ * The work for each token, from the declarations in cel-go's common/stdlib, for operands of the type `dyn`. A key lists
+ * several tokens, separated by spaces. Each must be a text that `TOKENS` captures.
+ */
 const ROWS: Readonly<Record<string, Work>> = {
   '&& ||': [2, 0],
   '== != ? orValue( dyn( type(': [1, 1],
@@ -26,7 +32,10 @@ const WORK = new Map(Object.entries(ROWS).flatMap(([tokens, work]) => tokens.spl
 /** `!`, another function, or the comma before an item of a literal. */
 const OTHER_WORK: Work = [1, 0];
 
-/** Strings and optional fields are matched only to skip them. */
+/**
+ * Captures operators, commas, and function names with their `(`. Strings and optional fields are matched only to skip
+ * them.
+ */
 const TOKENS = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|[.[]\?|(&&|\|\||[=!<>]=|[!<>+*?,]|\bin\b|\b\w+\()/g;
 
 /** With these, the estimates for `npm run bench -- prefilter` are within a factor of two of its results. */

@@ -1,6 +1,12 @@
 /**
  * Computes an upper bound on the CEL cost of a filter, for requests of any size. The costs of nodes are those of cel-go
  * (interpreter/runtimecost.go).
+ *
+ * The bound is a polynomial in the sizes of the request's lists and strings (polynomial.ts). passes/guard-sizes.ts
+ * turns it into a *size test*, which keeps a filter from running on an object that would exceed the API server's cost
+ * limit. So the bound may be too high, but never too low.
+ *
+ * It walks the tree like an interpreter, with *extents* (bounds on sizes, see extent.ts) in place of values.
  */
 import { containerListsIn } from '../passes/share.ts';
 import type { Roots } from '../shapes.ts';
@@ -86,6 +92,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     });
     if (!guards || (context.isDecisive && !isAnd)) return total(costs);
 
+    // A guard takes over the cost of the operands from `index` on. `costs` keeps those that have no guard yet.
     const settled: Operand[] = [];
     for (let index = args.length - 1; index > 0; index--) {
       const before = args.slice(0, index);
@@ -98,6 +105,9 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     return total([...costs, ...settled]);
   };
 
+  /**
+   * Bounds `test ? yes : no`. It counts the costlier side or, with a guard, `no` always and `yes` where it is taken.
+   */
   const visitChoice = ({ args }: Node, context: CostContext): CostBounds => {
     const [test, yes, no] = args.map((part) => visit(part, context)) as [CostBounds, CostBounds, CostBounds];
     const guarded = guards?.({ test: () => args[0] as Node, cost: test.cost, rest: yes.cost }, context);
@@ -105,13 +115,17 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     return { cost: plus(test.cost, cost), value: anyOf([yes.value, no.value]), isDyn: yes.isDyn && no.isDyn };
   };
 
-  /** Bounds a loop. A filter has only `exists` and `map`, each with one variable. */
+  /**
+   * Bounds a loop with one variable. The translation writes only `exists` and `map`. Any other loop, such as a `filter`
+   * from exceptions/without-parts.ts, is treated as a `map` of its last body.
+   */
   const visitLoop = ({ name, args: [target, ...bodies], variables = [] }: Node, context: CostContext): CostBounds => {
     const [variable = ''] = variables;
     const range = visit(target as Node, { ...context, isDecisive: false });
     const dynamic = new Set(context.dynamic);
     if (range.isDyn) dynamic.add(variable);
     else dynamic.delete(variable);
+
     const inner = (item: Extent): CostContext => ({
       names: new Map([...context.names, [variable, item]]),
       turns: context.turns * Math.max(1, typical(range.value.sum(() => plus(1)))),
@@ -141,6 +155,7 @@ function total(costs: readonly Operand[]): Operand {
   return others.length === 0 ? constant : plus(constant, ...others);
 }
 
+/** The operators that read an index or an optional field. */
 const STEPS = ['_[_]', '_[?_]', '_?._'];
 
 /**
@@ -170,12 +185,14 @@ function ownBound(tree: Node, parts: readonly CostBounds[]): CostBounds {
 
   if (name === '@in' && (second?.isDyn || isLookUp(arg(tree, 1)))) return { cost: 1, value: EMPTY };
   if (name === '_+_' && hasEachContainerOnce(tree)) return { cost: 1, value: of, isDyn: true };
+
   const [cost, value] = callBound(name, values);
   if (name === '_+_' && first?.isDyn && second?.isDyn) return { cost: 1, value, isDyn: true };
   const isDyn = name === 'dyn' || (name === 'orValue' && first?.isDyn && second?.isDyn);
   return { cost: isConstantCost(cost) ? (cost.get('')?.weight ?? 0) : cost, value, isDyn };
 }
 
+/** Whether a cost is a polynomial that is empty or has only its constant term, so that a number can stand for it. */
 function isConstantCost(cost: Operand): cost is Polynomial {
   return typeof cost !== 'number' && cost.size === Number(cost.has(''));
 }

@@ -1,6 +1,10 @@
 /**
  * An *extent* is an upper bound on the size of a value, and on the sizes of the values in it. The cost estimate
  * computes with extents in place of values. An optional counts as its content.
+ *
+ * estimate.ts gives each node of a filter an extent. For a list of strings in the request, `size` is `size(list)`, and
+ * `sum((item) => item.size)` is the total length of its strings. Both are polynomials (polynomial.ts). A *place* is a
+ * value in the request (place.ts). An extent may be too large, but never too small.
  */
 
 import { entriesOf } from '#compiler/cel-text';
@@ -12,16 +16,19 @@ import { fieldPlace, itemOf, onlyAs, type RequestPart, rootPlace, valueUnder } f
 import { most, type Polynomial, plus, polynomialOf, sizeOfPlace, summed, times, ZERO } from './polynomial.ts';
 
 export interface Extent {
+  /** The most characters of a string, items of a list, or entries of a map. */
   readonly size: Polynomial;
   /** Sums `bound` over the items of a list, or the keys of a map. */
   sum(bound: (item: Extent) => Polynomial): Polynomial;
   /** Returns the extent of the value under a key. Without a key, it holds for any of the values. */
   at(key?: Extent): Extent;
+  /** Set if the value is known at compile time. */
   readonly constant?: Value;
   /** Set if the value is the one at this place of the request, unless that is absent. */
   readonly place?: RequestPart | undefined;
 }
 
+/** The extent of a value without a size, such as a number, or of an empty one. */
 export const EMPTY: Extent = { size: ZERO, sum: () => ZERO, at: () => EMPTY };
 /** The extent of a string of this length. */
 export const text = (size: Polynomial): Extent => ({ ...EMPTY, size });
@@ -32,6 +39,9 @@ export const anyOf = (all: readonly Extent[]): Extent => combineExtents(all, mos
 /** The extent of the concatenation of these strings or lists. */
 export const inRow = (all: readonly Extent[]): Extent => combineExtents(all, (parts) => plus(...parts));
 
+/**
+ * Merges extents, with `combine` for their sizes and sums: the maximum for a choice, or the sum for a concatenation.
+ */
 function combineExtents(all: readonly Extent[], combine: (parts: readonly Polynomial[]) => Polynomial): Extent {
   const parts = all.filter((part) => part.size.size > 0);
   const [first = EMPTY, second] = parts;
@@ -74,6 +84,7 @@ export function literalExtent(entries: readonly (readonly [Extent, Extent])[]): 
 
 const strings = memo<Extent>(10_000);
 
+/** Returns the extent of a constant. */
 export function extentOfValue(value: Value): Extent {
   return typeof value === 'string' ? strings(value, () => measured(value)) : measured(value);
 }
@@ -152,6 +163,7 @@ function isItemOf({ key }: RequestPart, list: RequestPart): boolean {
   return key.replace(/\d+$/, '0') === itemOf(list).key;
 }
 
+/** Sums `bound` over the items of a place. While `bound` runs, the place is in `visiting`. */
 function sumOver(place: RequestPart, bound: (item: Extent) => Polynomial): Polynomial {
   const item = itemOf(place, visiting.filter((key) => key === place.key).length);
   visiting.push(place.key);

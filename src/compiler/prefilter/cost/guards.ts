@@ -4,6 +4,10 @@
  * In `a && b`, most requests never pay for `b`: few rules of a role are for the core group, and few volumes have an
  * image. So a size test can evaluate `a` too, and count `b` only where it is reached. That takes text and cost, so it
  * is only done where it pays. Leaving a guard out is always sound.
+ *
+ * A *size test* computes the bound for a request, to tell whether the filter stays within the API server's cost limit
+ * (passes/guard-sizes.ts). estimate.ts offers a candidate at each `&&`, `||` and `? :`. A guard must never fail, and
+ * must be true wherever the guarded part is evaluated.
  */
 import { memo } from '#engine/values';
 import type { Evaluator } from '../constants.ts';
@@ -31,6 +35,7 @@ import {
   whereTrue,
 } from './polynomial.ts';
 
+/** Where in a filter a part stands, as far as its cost depends on that. */
 export interface CostScope {
   /** The roots, and the variables of the loops around a part. */
   readonly names: ReadonlyMap<string, Extent>;
@@ -128,6 +133,7 @@ export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): G
   };
 }
 
+/** Whether a test reads the request's case (`c`) or the marks of its exceptions (`e`). */
 const isOfCase = (test: Node): boolean => readsAny(test, CASE.name, EXCEPTED.name);
 
 /**
@@ -178,6 +184,9 @@ function gainOf(test: Node, rest: Polynomial, names: CostScope['names']): number
   );
 }
 
+/**
+ * Returns the place in the request that a chain of fields such as `x0.a.b` reads, or `undefined` if it is not known.
+ */
 function placeOfPath(path: Node, names: CostScope['names']): RequestPart | undefined {
   const extentOf = (part: Node): Extent | undefined =>
     part.kind === 'select' ? extentOf(arg(part))?.at(extentOfValue(part.name)) : names.get(part.name);

@@ -1,11 +1,15 @@
 /**
  * The cost of literals (cel-go: common/cost.go). `shareConstants` names the long ones only after the size tests are
  * built, so the bounds cover both the literal and the named form.
+ *
+ * estimate.ts counts `costOfLiteral` at each use of a constant, and conditions.ts reserves `costOfNaming` once for each
+ * match condition. All numbers are in CEL's cost units, and must not be lower than the real cost.
  */
 import { groupsOf } from '#engine/values';
 import { isLongConstant } from '../passes/share.ts';
 import type { Node } from '../tree/node.ts';
 
+/** What cel-go charges for building a list, and for building a map, whatever their sizes. */
 export const LIST_COST = 10;
 export const MAP_COST = 30;
 

@@ -1,4 +1,10 @@
-/** Writes a polynomial as CEL that computes it for a request, and never fails. */
+/**
+ * Writes a cost bound (a polynomial in the sizes of a request, see polynomial.ts) as CEL that computes it for a
+ * request, and never fails. Such CEL is a *measure*.
+ *
+ * passes/guard-sizes.ts compares the measure with the cost limit, so that the filter does not run on an object that is
+ * too large. A measure may round up, but never down.
+ */
 import { double, type Group, groupsOf } from '#engine/values';
 import { simplify } from '../passes/simplify.ts';
 import { and } from '../tree/logic.ts';
@@ -132,13 +138,16 @@ function commonest<F extends Factor>(
   return groupsOf(all, ({ key }) => key).toSorted((a, b) => b.length - a.length)[0]?.[0];
 }
 
+/** Whether a term has this factor. */
 const has = ({ factors }: PolynomialTerm, { key }: Factor): boolean => factors.some((factor) => factor.key === key);
 
+/** Removes one occurrence of a factor, which the term must have. */
 function withoutFactor({ weight, factors }: PolynomialTerm, { key }: Factor): PolynomialTerm {
   const index = factors.findIndex((factor) => factor.key === key);
   return { weight, factors: factors.toSpliced(index, 1) };
 }
 
+/** Flattens nested `+` into its operands. */
 function summands(sum: Node): readonly Node[] {
   return isCall(sum, '_+_') ? sum.args.flatMap(summands) : [sum];
 }

@@ -1,6 +1,10 @@
 /**
  * A *place* (`RequestPart`) is a value in the request, such as the `env` of each container, together with the CEL that
  * reads it and the guard that makes reading it safe.
+ *
+ * The cost bound of a filter is a polynomial in the sizes of places (polynomial.ts). measure.ts and thresholds.ts write
+ * the CEL that reads those sizes. A place starts at `rootPlace`, and `fieldPlace`, `itemOf` and `valueUnder` lead
+ * further in.
  */
 
 import { CONTAINER_LISTS } from '#engine/policy';
@@ -35,10 +39,12 @@ const CONTAINERS = '*';
 /** Caches places by their parent, or for a root by its shape. An estimate asks for the same place at each use. */
 const places = memoFor<RequestPart>();
 
+/** Returns the place of a CEL variable, such as `object` or `pod`. */
 export function rootPlace(name: string, shape: Shape): RequestPart {
   return places(shape, name, () => ({ path: [name], key: name, node: dyn(ident(name)), isPresent: TRUE, shape }));
 }
 
+/** Returns the place of the field `name` of `parent`. */
 export function fieldPlace(parent: RequestPart, name: string): RequestPart {
   return places(parent, `.${name}`, () => newField(parent, name));
 }
@@ -60,6 +66,7 @@ function newField(parent: RequestPart, name: string): RequestPart {
   };
 }
 
+/** Builds the place of a Pod's three container lists, concatenated. The argument is the place of the Pod's `spec`. */
 function allContainers({ path, key, shape }: RequestPart): RequestPart {
   return {
     path: [...path, CONTAINERS],
@@ -106,6 +113,7 @@ export function valueUnder(map: RequestPart, item: RequestPart): RequestPart {
   };
 }
 
+/** Follows one step of a `RequestPart.path`. */
 export function placeAfter(place: RequestPart, step: string): RequestPart {
   if (step === ITEM) return itemOf(place);
   if (step === VALUE) return valueUnder(place, itemOf(place));
@@ -127,6 +135,7 @@ export function sizeAt(place: RequestPart): Node {
   return call('size', orElse(hasOneOfTypes(place, 'list', 'map', 'string'), place.node, constant('')));
 }
 
+/** Builds `test ? value : fallback`, or only one side if the test is constant. */
 function orElse(test: Node, value: Node, fallback: Node): Node {
   if (test.kind === 'const') return test.value ? value : fallback;
   return call('_?_:_', test, isCall(value, '_[_]') ? value : dyn(value), fallback);

@@ -3,6 +3,9 @@
  *
  * The loop `containers.exists(c, c.image.startsWith('a'))` costs at most
  * `1 + 7 × size(containers) + 0.1 × Σ size(c.image)`. That has three *terms*, each a weight times some *factors*.
+ *
+ * estimate.ts builds these bounds. A *place* is a value in the request (place.ts). All weights are positive and there
+ * is no subtraction, so a bound only grows with the sizes. The operations throw `TooComplex` beyond `MOST_TERMS`.
  */
 import { type Node, TooComplex } from '../tree/node.ts';
 import { ITEM, type RequestPart } from './place.ts';
@@ -64,12 +67,15 @@ export function polynomialOf(terms: readonly PolynomialTerm[]): Polynomial {
   return merged([terms.map((term) => [factorsKey(term.factors), term] as const)], (a, b) => a + b);
 }
 
+/** Builds the polynomial that consists of one factor. */
 const only = (factor: Factor): Polynomial => new Map([[factor.key, { weight: 1, factors: [factor] }]]);
 
+/** Builds the polynomial `size(place)`. A place that can be a string counts as characters, unless `isCount` is set. */
 export function sizeOfPlace(place: RequestPart, isCount = !place.shape.types.includes('string')): Polynomial {
   return only({ kind: 'size', key: `${isCount ? 'n' : 's'}(${place.key})`, reads: place.node.reads, place, isCount });
 }
 
+/** Builds the polynomial that is 1 where `test` holds, and 0 elsewhere. The test must never fail. */
 export function whereTrue(test: Node): Polynomial {
   return only({ kind: 'guard', key: `[${test.text}]`, reads: test.reads, test });
 }
@@ -97,6 +103,7 @@ export const plus = (...operands: readonly Operand[]): Polynomial => merged(oper
 /** An upper bound on the maximum of the operands: each term gets its highest weight. */
 export const most = (operands: readonly Operand[]): Polynomial => merged(operands, Math.max);
 
+/** Multiplies two polynomials or numbers, term by term. */
 export function times(left: Operand, right: Operand): Polynomial {
   const [lefts, rights] = [[...plus(left).values()], [...plus(right).values()]];
   if (lefts.length * rights.length > MOST_TERMS) throw new TooComplex();
@@ -140,6 +147,7 @@ export function constantPart(of: Polynomial): number {
   return [...of.values()].reduce((sum, term) => (grows(term) ? sum : sum + term.weight), 0);
 }
 
+/** Whether a bound is independent of all sizes. It can still have guards. */
 export const isConstant = (of: Polynomial): boolean => ![...of.values()].some(grows);
 
 /**
@@ -176,4 +184,5 @@ export function valueAt(terms: Iterable<PolynomialTerm>, sizes: Sizes): number {
  */
 export const TYPICAL: Sizes = ({ path }, isCount) => (isCount ? (path.includes(ITEM) ? 10 : 100) : 40);
 
+/** Evaluates a cost for the sizes of `TYPICAL`. */
 export const typical = (of: Operand): number => valueAt(plus(of).values(), TYPICAL);

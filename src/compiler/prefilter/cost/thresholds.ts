@@ -5,6 +5,9 @@
  *
  * Each list and string that a cost depends on gets a threshold, such that the cost is within its limit while none is
  * exceeded. Asking only compares sizes, and computes no sum.
+ *
+ * passes/guard-sizes.ts puts it in front of the exact computation of a filter's cost (measure.ts), so that ordinary
+ * objects skip that. To save text, it can also use the question alone.
  */
 import { groupsOf } from '#engine/values';
 import { shorten } from '../passes/shorten.ts';
@@ -15,6 +18,7 @@ import { costBound } from './estimate.ts';
 import { hasOneOfTypes, ITEM, itemOf, placeAfter, type RequestPart, rootPlace, VALUE } from './place.ts';
 import { type Factor, type Polynomial, type Sizes, valueAt } from './polynomial.ts';
 
+/** The largest size that the values at a `RequestPart.path` may have: items for a list, and characters for a string. */
 interface Threshold {
   readonly path: readonly string[];
   size: number;
@@ -73,6 +77,7 @@ export function cheapQuestion(cost: Polynomial, roots: Roots, limit: number): Ch
 
 const keyOf = (path: readonly string[]): string => path.join('\n');
 
+/** Builds the condition that some size is above its threshold, for all variables such as `object` and `pod`. */
 function question(all: readonly Threshold[], roots: Roots): Node {
   const byRoot = groupsOf(all, ({ path: [root = ''] }) => root).map((group) => {
     const [root = ''] = group[0].path;

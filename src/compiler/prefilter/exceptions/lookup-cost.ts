@@ -1,4 +1,10 @@
-/** Bounds the CEL cost of the look-up of exceptions (lookup.ts). The size tests leave that much of the limit to it. */
+/**
+ * Bounds the CEL cost of the look-up of exceptions (lookup.ts). conditions.ts subtracts that from the cost limit of a
+ * match condition, and the filter may use the rest.
+ *
+ * The bound must never be below the real cost, so a change to the CEL in lookup.ts can need one here. It holds only
+ * within the limits below, which the look-up tests first.
+ */
 import { regexOfNames } from '#compiler/native';
 import { type CompiledException, GENERATED_NAMES, isPattern } from '#engine/policy';
 
@@ -61,12 +67,19 @@ function searchCost(weight: number, characters: number, texts: number): number {
   return weight * (characters / 10 + texts);
 }
 
-/** A quarter of the length of the regular expression for the patterns among these names. */
+/**
+ * Returns cel-go's cost factor for searching the patterns among these names: a quarter of the length of their regular
+ * expression. Plain names add nothing.
+ */
 function patternWeight(names: readonly string[]): number {
   const patterns = names.filter(isPattern);
   return patterns.length === 0 ? 0 : Math.ceil(regexOfNames(patterns).length / 4);
 }
 
+/**
+ * Adds up the weights of the regular expressions that an exception runs on one id: those for the patterns in its
+ * `objects`, and those for names that controllers generate from them.
+ */
 function weightOfNames(exception: CompiledException): number {
   const { objects } = exception;
   if (!objects) return 0;

@@ -5,6 +5,9 @@
  * `{'shop': {'Deployment': {'web': 1}}}`, so that thousands fit and a request reads only its own. The number is an
  * index into a list of strings of marks, and 0 stands for none. The other exceptions are tested one by one, as in
  * native copies.
+ *
+ * conditions.ts binds the result to `e` once for each match condition. The CEL must never fail, and its cost must stay
+ * within the bound of lookup-cost.ts.
  */
 import { conditionOf, withRequestNames } from '#compiler/native';
 import { type CompiledException, GENERATED_NAMES, isPattern } from '#engine/policy';
@@ -29,6 +32,7 @@ import {
 import { constantText } from '../tree/text.ts';
 import { costOfLookUp, MOST_OWNERS, NAME_LENGTH, OWNER_LENGTH } from './lookup-cost.ts';
 
+/** An exception, with the marks that a request gets if the exception covers it. */
 export interface ExceptionRow {
   readonly exception: CompiledException;
   readonly marks: readonly string[];
@@ -45,7 +49,7 @@ const ANY = '';
 const EMPTY_TABLE = `{'${ANY}':{'${ANY}':{'${ANY}':0}}}`;
 
 export interface LookUp {
-  /** The string of marks. It never fails. */
+  /** CEL that gives the request's marks as one string, or `''` if it has no exception. It never fails. */
   readonly marks: Node;
   /** The same with an empty table. It compiles if `marks` does, and clusters with other rows share it. */
   readonly sample: Node;
@@ -68,11 +72,16 @@ const size = (value: Node): Node => call('size', value);
 const exceeds = (value: Node, most: number): Node => call('_>_', value, constant(most));
 const choice = (test: Node, yes: Node, no: Node): Node => (test.value === false ? no : call('_?_:_', test, yes, no));
 
-/** Builds the look-up for these exceptions. `ifOdd` is its result for a request that is too large to look up. */
+/**
+ * Builds the look-up for these exceptions. `ifOdd` is its result for a request that is too large to look up (`isOdd`).
+ * precision.ts passes `''` for "no exception", or a mark if the request should be sent as one that may have some.
+ */
 export function lookUp(rows: readonly ExceptionRow[], ifOdd: string): LookUp {
   if (rows.length === 0) return { marks: constant(''), sample: constant(''), cost: 0 };
 
   const [listed, tested] = [rows.filter(isListed), rows.filter((row) => !isListed(row))];
+
+  // `sets` has each distinct string of marks, and `numberOf` adds to it. It must be complete before `marksOf` runs.
   const sets = [''];
   const numberOf = (marks: readonly string[]): number => {
     const text = ` ${[...new Set(marks)].sort().join(' ')} `;
@@ -173,6 +182,7 @@ function isListed({ exception, needsNames }: ExceptionRow): boolean {
 /** By namespace, kind and name. */
 type Table = Map<string, Map<string, Map<string, string[]>>>;
 
+/** Collects the marks by namespace, kind and name. An exception without namespaces or objects goes under `ANY`. */
 function tableOf(rows: readonly ExceptionRow[]): Table {
   const table: Table = new Map();
   const at = <T>(map: Map<string, T>, key: string, empty: T): T => map.get(key) ?? (map.set(key, empty).get(key) as T);

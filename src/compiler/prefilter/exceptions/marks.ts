@@ -11,6 +11,11 @@
  * Checks that have the same exceptions share the first number. What the second number stands for is written into the
  * clause. Repositories go into the marks where they can, because drafts name a different one for each workload: that
  * way all of them share one test.
+ *
+ * The *closed* webhook is the one whose requests an outage refuses. A *clause* is one condition under which a policy
+ * objects (../binding-filter.ts), and a *check* is a named validation. precision.ts creates the `Marks`, and
+ * ../tests.ts applies them. Marks are found by substring, so the spaces around each are part of the format. variant.ts
+ * writes the tests for the longer forms, and must agree with `markOf` and `markedContainers`.
  */
 import {
   type CompiledException,
@@ -34,6 +39,7 @@ import { conditionsHold } from './match-conditions.ts';
 import { hasExceptedContainer, hasMark, holdsForAll, namesContainers, type Root, type Variant } from './variant.ts';
 import { withoutParts } from './without-parts.ts';
 
+/** `e != ''`: some exception covers the request. */
 export const HAS_EXCEPTION: Node = call('_!=_', EXCEPTED, constant(''));
 
 export interface Marks {
@@ -172,6 +178,10 @@ function hasImagesInMarks({ containers, images }: CompiledException): boolean {
   return ![...containers, ...images].some(isPattern) && !images.some((image) => /[:@][^/]*$/.test(image));
 }
 
+/**
+ * Returns what follows the slash in an exception's marks: `proxy`, or `proxy=example.com/proxy`. Returns `undefined` if
+ * it names no containers.
+ */
 function markedContainers(exception: CompiledException): readonly string[] | undefined {
   const { containers, images = [] } = exception;
   return hasImagesInMarks(exception)
@@ -192,6 +202,7 @@ function markedValuesKey(exception: CompiledException): string {
 
 const keyOf = ({ policy, check }: ExceptablePart): string => `${policy} ${check}`;
 
+/** Whether an exception applies to this check or, for a part without a check, to the whole policy. */
 function coversPart(exception: CompiledException, { policy, check }: ExceptablePart): boolean {
   if (check !== undefined) return exceptsCheck(exception, policy, check);
   // An exception from a mutation covers the whole policy also if it has match conditions.

@@ -1,4 +1,10 @@
-/** The match conditions of an exception, as a part of the closed condition. */
+/**
+ * Translates the `matchConditions` of an exception into a part of a filter, so that the webhook which fails closed
+ * spares only the requests that meet them.
+ *
+ * marks.ts calls this for each case (one operation on one resource). Without an exact translation it takes the
+ * conditions as true, and reports the exception as widened.
+ */
 import { environment } from '#compiler/compile/expressions/compile-expression.ts';
 import type { CompiledVariable } from '#engine/policy';
 import { memoFor, OutOfWork } from '#engine/values';
@@ -33,6 +39,10 @@ export function conditionsHold(
 /** Caches the results. An add-on needs the same exception from several policies, and in many clusters. */
 const translations = memoFor<Node | undefined>(500);
 
+/**
+ * Does the work of `conditionsHold`. The clause passes expect a condition under which a request is sent. So they run on
+ * "some condition is not true", and the result is negated again.
+ */
 function translated(sources: readonly string[], of: Case, root: Root, evaluator: Evaluator): Node | undefined {
   const env = environment('validation', { params: false, variables: [], kubernetes: '1.37' });
   const translate = translator(of.roots, new Map(), evaluator);

@@ -1,6 +1,10 @@
 /**
  * Sets how exactly the two webhooks know the exceptions. Exceptions that do not fit into the configuration are widened,
  * never dropped, so that no excepted workload stops.
+ *
+ * The *closed* webhook gets what an outage must refuse, so it leaves out requests with an exception. The *open* one
+ * sends those, and the function decides them exactly. So widening only admits more during an outage. ../entry-filter.ts
+ * tries each of `PRECISIONS` until the filter fits.
  */
 import { type CompiledException, isPattern, namesValues } from '#engine/policy';
 import { groupsOf } from '#engine/values';
@@ -34,6 +38,7 @@ export const PRECISIONS: readonly Precision[] = [
   { closed: 'policies', open: 'policies' },
 ];
 
+/** The exceptions of one entry, at one precision. */
 export interface Excepted {
   readonly marks: Marks;
   /** The look-ups for the tests of one condition. */
@@ -58,6 +63,7 @@ export function exceptionsAt(
   const exceptions = own.map((exception) => widenedTo(precision.closed, exception));
   const marks = marksFor(distinct, exceptions, evaluator);
 
+  // A condition looks up only the exceptions of the policies that its tests read.
   const rowsFor = (tests: readonly Test[]): readonly ExceptionRow[] => {
     const policiesOf = (some: readonly Test[]): Set<string> => new Set(some.flatMap(({ excepts }) => excepts ?? []));
     const [wanted, byName] = [policiesOf(tests), policiesOf(tests.filter(({ of }) => of.mayLackOwner))];
@@ -104,6 +110,7 @@ function forOpen(row: ExceptionRow, level: Level): ExceptionRow {
   return { exception: widenedTo(widest, exception), marks: [ANY_MARK], needsNames };
 }
 
+/** Removes the restrictions of an exception that the level does not keep, so that it covers more. */
 function widenedTo(level: Level, exception: CompiledException): CompiledException {
   if (level === 'containers') return exception;
   const { containers, images, containerValues, matchConditions, objects, namespaces, ...rest } = exception;

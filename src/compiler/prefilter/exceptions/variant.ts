@@ -1,6 +1,9 @@
 /**
  * A *variant* stands for the exceptions of one check that have the same images, values and match conditions. This file
  * builds the CEL for what a variant covers.
+ *
+ * marks.ts groups the exceptions into variants, and explains the *marks* that the CEL looks for in the string `e`. The
+ * texts here must match its format, with the spaces. without-parts.ts inserts these conditions into a clause.
  */
 import { CONTAINER_LISTS, type CompiledException, imageRegex, isPattern, regexOfName } from '#engine/policy';
 import type { AllowedList } from '#engine/policy/matching/allowed-lists.ts';
@@ -14,14 +17,16 @@ import { call, constant, dyn, fieldOr, freshVariable, method, type Node, select,
 export type Root = 'pod' | 'old';
 
 export interface Variant {
+  /** The start of its marks, without a container: `4` or `4?1`. */
   readonly mark: string;
   /** The containers that any of these exceptions names. */
   readonly containers: readonly string[];
   readonly images: readonly string[] | undefined;
   /** If set, its exceptions can differ in their images, and `images` has only those of the first. */
   readonly hasImagesInMarks: boolean;
+  /** The capabilities and host ports that an excepted container may have. */
   readonly values: CompiledException['containerValues'];
-  /** The lists of its `allow`. */
+  /** The lists that its `allow` has, such as `hostPaths` or `sysctls`. */
   readonly lists: readonly AllowedList[];
   readonly hasConditions: boolean;
   /** Builds the CEL of its match conditions, for the new or the old object. */
@@ -33,6 +38,7 @@ export interface Variant {
 /** Builds `e.contains(text)`. */
 export const hasMark = (text: Node): Node => method('contains', EXCEPTED, text);
 
+/** Whether a variant is only for some containers, by their names or their images. */
 export const namesContainers = ({ containers, images }: Variant): boolean =>
   containers.length > 0 || images !== undefined;
 
@@ -48,6 +54,7 @@ export function holdsForSome({ mark, images, isForAll, holds }: Variant, root: R
   return and(or(...marks.map((text) => hasMark(constant(text)))), holds(root));
 }
 
+/** Builds the concatenation of all container lists of the new or the old Pod template. It never fails. */
 export const allContainers = (root: Root): Node => containersOf(CONTAINER_LISTS.map((list) => ({ root, list })));
 
 /**

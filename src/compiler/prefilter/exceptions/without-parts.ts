@@ -1,6 +1,9 @@
 /**
- * The function lets a validation pass if it does so without the excepted containers and values
- * (`withoutExceptedParts`). This writes a clause so that it does not see them either:
+ * Rewrites a clause (a condition under which a policy objects) so that it ignores the containers and values that an
+ * exception covers. marks.ts calls this, and variant.ts builds the tests for what is covered.
+ *
+ * It must agree with the function, which lets a validation pass if it does so without those parts
+ * (`withoutExceptedParts`). CEL cannot remove them from the object, so the clause skips them:
  *
  *   containers.exists(c, bad(c))    becomes   containers.exists(c, bad(c) && !excepted(c))
  *   has(port.hostPort)              becomes   has(port.hostPort) && !allowed
@@ -55,6 +58,7 @@ interface ValueOrigin {
 /** Whether a true term helps to make the clause true (1) or false (-1). Inside of a value, it can do either (0). */
 type Sign = number;
 
+/** The state of one walk over a clause. The walk fills the maps, and clears the two flags where they do not hold. */
 interface Rewriting {
   readonly variants: readonly Variant[];
   /** The objects whose parts are left out. */
@@ -65,6 +69,7 @@ interface Rewriting {
   readonly flags: Map<string, { readonly variable: Node; readonly value: Node }>;
   /** Leaving out parts of the new object can only make the clause false. */
   isMonotone: boolean;
+  /** The clause reads containers only in ways that the rewriting can narrow. */
   isExact: boolean;
 }
 
@@ -82,6 +87,10 @@ export function withoutParts(clause: Node, variants: readonly Variant[], of: Cas
 /** Clusters that except the same containers and values share the result. */
 const clauses = memoFor<Node | undefined>(8);
 
+/**
+ * Does the work of `withoutParts`. If hiding parts of the new object could make the clause true, the result also
+ * requires the clause with that object left whole.
+ */
 function rewritten(clause: Node, variants: readonly Variant[], { template }: Case): Node | undefined {
   const rewrite = (...roots: readonly Root[]): Rewriting & { readonly tree: Node } => {
     const state: Rewriting = { variants, roots, origins: new Map(), flags: new Map(), isMonotone: true, isExact: true };
@@ -140,9 +149,11 @@ function narrowedLoop(tree: Node, sign: Sign, state: Rewriting): Node {
 const isListOfVolumes = ({ kind, name }: Node): boolean =>
   kind === 'select' && ['volumes', 'volumeMounts'].includes(name);
 
+/** Builds `range.filter(item, kept)`, or just the range if all items are kept. */
 const filtered = (range: Node, item: Node, kept: Node): Node =>
   kept.value === true ? range : loop('filter', range, [item], kept);
 
+/** Finds the origin of a value: that of the first loop variable that it reads, or else the object that it reads. */
 function valueOrigin(tree: Node, { origins }: Rewriting): ValueOrigin {
   const [ofLoop] = tree.reads.flatMap((name) => origins.get(name) ?? []);
   return ofLoop ?? { root: readsAny(tree, 'old', 'oldObject') ? 'old' : 'pod' };
@@ -193,6 +204,7 @@ function isHiddenItem(range: Node, item: Node, origin: ValueOrigin, state: Rewri
   );
 }
 
+/** Returns the variants whose `allow` has this list. */
 function variantsWith(allowed: AllowedList, { variants }: Rewriting): readonly Variant[] {
   return variants.filter(({ lists }) => lists.includes(allowed));
 }

@@ -1,4 +1,7 @@
-/** Orders the operands of `&&`, so that the expensive ones are mostly not evaluated for a compliant object. */
+/**
+ * A pass (index.ts) that orders the operands of `&&`, so that the expensive ones are mostly not evaluated for a
+ * compliant object. It runs on each clause of a binding, and changes only the cost, never the value.
+ */
 import { AND, isExists, joined, junctionOf, not } from '../tree/logic.ts';
 import { arg, isCall, mapArgs, type Node } from '../tree/node.ts';
 
@@ -18,6 +21,7 @@ export function cheapFirst(tree: Node): Node {
   if (isExists(tree)) return mapArgs(tree, cheapFirst);
   const junction = junctionOf(tree);
   if (!junction) return tree;
+
   const terms = tree.args.map(cheapFirst);
   return joined(junction, junction === AND ? terms.toSorted((a, b) => depthOf(a) - depthOf(b)) : terms);
 }

@@ -1,6 +1,10 @@
 /**
  * Removes the calls of `dyn` that change no type. Each gives cel-go's checker one more type variable, which it copies
  * for every later operator (cost/compile-time.ts). Those at the start of a condition cost most.
+ *
+ * The translation adds `dyn(…)` wherever the checker might reject or misjudge a static type. This is the last pass
+ * (index.ts), and runs after the cost was bounded. So it may remove a call only if the static types, and with them the
+ * overloads, stay the same.
  */
 import { CASE } from '../names.ts';
 import { arg, isCall, type Node, node } from '../tree/node.ts';
@@ -8,11 +12,15 @@ import { arg, isCall, type Node, node } from '../tree/node.ts';
 /** The names whose static type is `dyn`. */
 type Dynamic = ReadonlySet<string>;
 
-/** `dyn(object.?a.orValue(dyn([])))` becomes `object.?a.orValue([])`. No overload changes, so no cost grows. */
+/**
+ * Removes the needless calls of `dyn` from a whole match condition. `dyn(object.?a.orValue(dyn([])))` becomes
+ * `object.?a.orValue([])`. No overload changes, so no cost grows.
+ */
 export function dropCasts(tree: Node): Node {
   return withoutCasts(tree, new Set(['object', 'oldObject']));
 }
 
+/** Does the work of `dropCasts`, for a tree in which the names in `dynamic` have the type `dyn`. */
 function withoutCasts(tree: Node, dynamic: Dynamic): Node {
   if (tree.kind === 'const' || !tree.text.includes('dyn(')) return tree;
   if (isCall(tree, 'dyn') && isDynamic(arg(tree), dynamic)) return withoutCasts(arg(tree), dynamic);

@@ -1,6 +1,9 @@
 /**
  * Factors out what several alternatives share, so that it is written and evaluated once. Guards stay in front of what
  * they guard, so the API server builds no error only to drop it.
+ *
+ * It is the first of `FAMILY_PASSES` (index.ts), where the clauses of many policies meet in one `||`. A *guard* is a
+ * test such as `has(a.b)` that keeps its neighbour from failing. The value of the condition stays the same.
  */
 import { type Group, groupsOf } from '#engine/values';
 import { AND, and, exists, isExists, junctionOf, not, OR, operands, or } from '../tree/logic.ts';
@@ -18,6 +21,7 @@ export function factor(tree: Node): Node {
   if (isCall(tree, '!_')) return not(factor(arg(tree)));
   if (isExists(tree)) return exists(...openLoops([tree], factor));
   if (junctionOf(tree) !== OR) return tree;
+
   const alternatives = withLaterOperands(groupsOf(tree.args, startOf).map(withFirstOperand));
   return or(...alternatives.map(factor));
 }
@@ -73,6 +77,7 @@ function withLaterOperands(alternatives: readonly Node[]): readonly Node[] {
     group[0].shared,
     or(...group.map(({ before, after }) => and(...before, ...after))),
   );
+
   const others = alternatives.filter(
     (alternative) => alternative === group[0].whole || !group.some(({ whole }) => whole === alternative),
   );

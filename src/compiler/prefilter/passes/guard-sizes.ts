@@ -4,6 +4,9 @@
  * The API server stops a condition at that limit, and no `||` absorbs that. The webhook that fails open is then
  * skipped, and the one that fails closed refuses the request. So a large object is sent to the function without running
  * the expensive tests.
+ *
+ * ../cost/estimate.ts bounds the cost by a polynomial in the sizes of the request, and ../cost/measure.ts writes that
+ * as CEL, in tenths of a cost unit. A pass that runs after this one (index.ts) must not add cost that is not reserved.
  */
 import { once } from '#engine/values';
 import type { Evaluator } from '../constants.ts';
@@ -24,7 +27,7 @@ import { simplify } from './simplify.ts';
 export interface SizeContext {
   /** The shapes of all names that the tree reads. */
   readonly roots: Roots;
-  /** What the tree may cost, with its size test. */
+  /** What the tree may cost together with its size test, in CEL's cost units. */
   readonly limit: number;
   readonly evaluator: Evaluator;
   /** Uses `cheapQuestion` alone where there is one, without measuring. That saves text, and sends more objects. */

@@ -1,4 +1,10 @@
-/** Moves loop-invariant values out of loops. Inlining a policy's variables has put such values there. */
+/**
+ * A pass (index.ts) that moves loop-invariant values out of loops. Inlining a policy's variables has put such values
+ * there, and the API server would compute them again in each iteration.
+ *
+ * A moved value is computed before the loop's guards, such as `has(a.b)`, so it gets guards of its own. The pass runs
+ * before the size test is built, which then counts the lower cost.
+ */
 import { groupsOf } from '#engine/values';
 import type { Evaluator } from '../constants.ts';
 import { oneOf, type Roots, type Shape } from '../shapes.ts';
@@ -62,6 +68,7 @@ export function hoist(tree: Node, context: HoistContext): Node {
   );
 }
 
+/** A value that moves out of a loop, and the variable that stands for it there. */
 interface Invariant {
   readonly value: Node;
   /**
@@ -84,14 +91,16 @@ function invariantsOf(bodies: readonly Node[], { roots, evaluator }: HoistContex
   });
 }
 
+/** Whether a name has a known shape here, or is the name of a type. */
 const isKnown = (name: string, roots: Roots): boolean => roots.has(name) || TYPE_NAMES.includes(name);
 
 interface HoistCandidate {
   readonly value: Node;
-  /** A value of the same type. */
+  /** A constant of the same type, to use where computing the value would fail. */
   readonly fallback: Node;
 }
 
+/** Returns what could be hoisted at this node: a list with a loop that `in` searches, or a call of `TEXT_FUNCTIONS`. */
 function candidateAt(tree: Node): HoistCandidate | undefined {
   if (isCall(tree, '@in') && arg(tree, 1).height > 0) return { value: arg(tree, 1), fallback: constant([]) };
   const isText = tree.kind === 'method' && TEXT_FUNCTIONS.includes(tree.name);

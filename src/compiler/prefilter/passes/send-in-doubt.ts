@@ -1,4 +1,9 @@
-/** Removes what a webhook cannot evaluate, such as a fact, in such a way that the request is sent to the function. */
+/**
+ * Removes what a webhook cannot evaluate, such as a fact, in such a way that the request is sent to the function.
+ *
+ * A *fact* is what a policy reads besides the request, such as its namespace. The translation leaves an `unknown` node
+ * there, which is not valid CEL. So this pass (index.ts) must see each translated tree before it goes into a webhook.
+ */
 import { FALSE, mapArgs, type Node } from '../tree/node.ts';
 import { simplify } from './simplify.ts';
 

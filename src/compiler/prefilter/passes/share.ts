@@ -1,4 +1,11 @@
-/** Names long values that a condition uses several times, and so writes them once. */
+/**
+ * Two passes (index.ts) that name the long values which a condition uses several times, and so write them once. CEL has
+ * no `let`, so a name is bound by a loop over one item: `[value].exists(name, …)`.
+ *
+ * Both run after the size tests are built. ../cost/literals.ts reserves the cost of naming constants, by
+ * `isLongConstant`. The cost estimate and the exceptions also use this file to recognise and build a Pod's container
+ * lists.
+ */
 import { CONTAINER_LISTS } from '#engine/policy';
 import { groupsOf } from '#engine/values';
 import { TEMPLATE_NAMES } from '../cases.ts';
@@ -22,6 +29,7 @@ export function shareConstants(tree: Node): Node {
   return shared(tree, 'k', isLongConstant, dyn);
 }
 
+/** Whether a node is a constant list or map that is long enough to get a name. */
 export function isLongConstant({ value, text }: Node): boolean {
   return typeof value === 'object' && text.length >= SHORTEST_SHARED;
 }
@@ -47,6 +55,7 @@ export function containersOf(lists: readonly ContainerList[]): Node {
 
 const NO_ITEMS = dyn(constant([]));
 
+/** One container list of a Pod template: `root` is `pod` or `old`, and `list` is a field such as `initContainers`. */
 export interface ContainerList {
   readonly root: string;
   readonly list: string;
@@ -62,11 +71,13 @@ export function containerListsIn(tree: Node): readonly ContainerList[] | undefin
     const [left, right] = tree.args.map(containerListsIn);
     return left && right && [...left, ...right];
   }
+
   const isFallback = (value: Node | undefined): boolean => value?.text === NO_ITEMS.text;
   if (isCall(tree, '_?_:_'))
     return arg(tree).kind === 'has' && isFallback(tree.args[2]) ? presentList(tree) : undefined;
   if (tree.kind === 'method' && tree.name === 'orValue')
     return isFallback(tree.args[1]) ? containerListsIn(withoutOptionals(arg(tree))) : undefined;
+
   if (tree.kind !== 'select' || !CONTAINER_LISTS.includes(tree.name)) return undefined;
   const root = TEMPLATE_NAMES.find(([, name]) => `${name}.spec` === arg(tree).text)?.[1];
   return root && [{ root, list: tree.name }];
@@ -98,6 +109,7 @@ function shared(
   const texts = [...names.keys()];
   const isUntouched = (part: Node): boolean => isCandidate(part) || !texts.some((text) => part.text.includes(text));
   const named = (part: Node): Node => names.get(part.text) ?? (isUntouched(part) ? part : mapArgs(part, named));
+
   return repeated.reduceRight(
     (body, [part], index) => binding(`${prefix}${index}`, definition(part), body),
     named(tree),

@@ -1,6 +1,10 @@
 /**
  * Removes the tests whose result their neighbours decide: `a && (!a || b)` becomes `a && b`. The rules are in
  * `#compiler/cel-logic`.
+ *
+ * This file adapts those rules to the prefilter's trees, and to their loops. Simplifying may turn an error into a
+ * value, but never changes a value. It is a pass (index.ts), and the translation and other passes call it too. A
+ * *guard* is a test such as `has(a.b)` that keeps its neighbour from failing.
  */
 import { type Simplifier, simplifierFor } from '#compiler/cel-logic';
 import { BUILDER, exists, isExists, junctionOf, NODES, not } from '../tree/logic.ts';

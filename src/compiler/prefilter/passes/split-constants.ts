@@ -1,6 +1,9 @@
 /**
  * In a loop over a long constant list, evaluates at compile time the tests that read only the item. The translation has
  * already unrolled the loops over short lists.
+ *
+ * Such a list mostly comes from a param, such as the allowed registries. This pass (index.ts) saves the API server
+ * those tests at each request, and keeps the value of the condition.
  */
 import { groupsOf, memo } from '#engine/values';
 import type { Evaluator } from '../constants.ts';
@@ -33,6 +36,7 @@ export function splitConstants(whole: Node, { evaluator }: { readonly evaluator:
           return results(closed.text, () => evaluator.folded(closed).value);
         });
 
+      // Group the items by their answers. The loop stays whole if a test gives no bool, or there are too many groups.
       const items = tests.length > 0 && Array.isArray(range.value) ? range.value : [];
       const rows = items.map((value) => ({ value, answers: answersFor(constant(value)) }));
       const groups = groupsOf(rows, ({ answers }) => String(answers));
@@ -51,7 +55,7 @@ export function splitConstants(whole: Node, { evaluator }: { readonly evaluator:
   return split(whole);
 }
 
-/** The operands of a condition that read nothing but the item. */
+/** Lists the leaves of a condition's `&&` and `||` that have no loop, and read nothing but the item. */
 function testsOf(item: Node, body: Node): readonly Node[] {
   const found: Node[] = [];
   mapTerms(body, (term) => {

@@ -1,4 +1,11 @@
-/** Translates access to fields and indexes, each with the guard that makes it safe. */
+/**
+ * Translates access to fields and indexes, each with the guard that makes it safe. For an optional field, `object.a`
+ * gives the value `object.a` and the guard (`ok`) `has(object.a)`. values.ts explains these `Translated` pairs, and
+ * translate.ts is the caller.
+ *
+ * Each access is first translated in its optional form, `of[?key]`. A plain access then takes the content of that
+ * optional, and `has` asks whether there is any.
+ */
 import { hasType, PLAIN, type Shape } from '../shapes.ts';
 import { and, not, or } from '../tree/logic.ts';
 import { call, constant, dyn, FALSE, has, type Node, select, TRUE, unknown } from '../tree/node.ts';
@@ -32,7 +39,7 @@ export function index(of: Translated, key: Translated): Translated {
   });
 }
 
-/** `of[?key]` and `of.?key` */
+/** Translates `of[?key]` and `of.?key`. The result is an optional, which is empty where the key is missing. */
 export function optionalIndex(of: Translated, key: Translated): Translated {
   if (key.value.kind === 'none') return guarded(of.ok, key);
   return apply(guarded(key.ok, of), (value) => {
@@ -43,14 +50,14 @@ export function optionalIndex(of: Translated, key: Translated): Translated {
   });
 }
 
-/** `optional.value()` */
+/** Translates `optional.value()`, which fails for an empty optional. */
 export function content(optional: Translated): Translated {
   return apply(optional, (symbolic) =>
     symbolic.kind === 'optional' ? guarded(symbolic.isPresent, sure(symbolic.value)) : ERROR,
   );
 }
 
-/** `optional.hasValue()` */
+/** Translates `optional.hasValue()`. */
 export function hasValue(optional: Translated): Translated {
   return apply(optional, (symbolic) => (symbolic.kind === 'optional' ? condition(TRUE, symbolic.isPresent) : ERROR));
 }
@@ -87,6 +94,7 @@ function computedItem(of: Computed, key: Computed): Translated {
   const isList = hasType(of.node, of.shape, 'list');
   const item = (isPresent: Node, node: Node, shape: Shape): Translated =>
     shape.types.length === 0 ? ABSENT : present(isPresent, computed(node, shape));
+
   const name = key.node.value;
   // A scalar or null has no fields; for a list, a field is an error.
   if (typeof name === 'string')
@@ -97,6 +105,7 @@ function computedItem(of: Computed, key: Computed): Translated {
     typeof name === 'number' ? constant(name >= 0) : call('_>=_', key.node, constant(0)),
     name === 0 && isNeverEmpty(of.node) ? TRUE : call('_<_', key.node, call('size', of.node)),
   );
+
   const [isMap, isString] = [hasType(of.node, of.shape, 'map'), hasType(key.node, key.shape, 'string')];
   const isKey = and(isString, isMap, call('@in', key.node, dyn(of.node)));
   // k8s: `a[?0]` is empty where `a` is null or a map. Since 1.37 it fails for a map of a built-in object or param.
@@ -121,7 +130,10 @@ function isNeverEmpty({ kind, name, args: [, separator, limit] }: Node): boolean
   );
 }
 
-/** The condition that a value, which is not a list, has a field. */
+/**
+ * Builds the condition that a value has a field, such as `has(a.b)`. It needs no `has` if the shape requires the field.
+ * The caller must rule out a list, for which `has` fails.
+ */
 export function hasField({ node, shape }: Computed, name: string): Node {
   const isMap = hasType(node, shape, 'map');
   if (isMap.value === false || shape.field(name).isRequired) return isMap;

@@ -4,6 +4,11 @@
  *
  * INVARIANT: a domain is exact, or it is marked by `roughly`. Where it is false the filter counts the policy as failed,
  * and the webhook that fails closed would refuse the request in an outage.
+ *
+ * functions.ts asks `domainOf` for each overload of a call, and tests the types of the arguments itself. A policy that
+ * calls a function without a domain on data of the request is not filtered. To allow a function, add it to `TOTAL` or
+ * `DOMAINS`, and check that ../cost/calls.ts bounds its cost. A domain itself must not fail for arguments of the right
+ * types.
  */
 import { isValidPattern } from '#engine/cel';
 import { DIFFERENCES } from '#engine/kubernetes';
@@ -95,6 +100,7 @@ function bySign(b: Computed, ifPositive: Node, ifNegative: Node): Node {
   return or(and(not(isNegative), ifPositive), and(isNegative, ifNegative));
 }
 
+/** The domains of `+`, `-`, and of `/` and `%` on ints: no overflow, and no division by zero. */
 const sum: Domain = ([a, b]) =>
   bySign(b, ascending(a.node, call('_-_', MAX, b.node)), ascending(call('_-_', MIN, b.node), a.node));
 const difference: Domain = ([a, b]) =>
@@ -102,6 +108,7 @@ const difference: Domain = ([a, b]) =>
 const quotient: Domain = ([a, b]) =>
   and(call('_!=_', b.node, ZERO), or(call('_!=_', b.node, constant(-1)), call('_!=_', a.node, MIN)));
 
+/** The domain of `*` on ints. It is exact only if one operand is a constant that is not negative. */
 const product: Domain = ([a, b]) => {
   const [known, other] = a.node.kind === 'const' ? [a.node.value, b] : [b.node.value, a];
   if (known === 0) return TRUE;
@@ -194,6 +201,7 @@ const constantPattern: Domain = ([, { node }]) => {
  * `1_000`, `Inf` and `NaN`. Only an outage shows that: docs/guides/fail-modes.md says so.
  */
 const DECIMAL = '^[-+]?([0-9]{1,99}([.][0-9]*)?|[.][0-9]+)([eE](-[0-9]+|[+]?[0-9]{1,2}))?$';
+/** The usual forms of a duration, with too few digits to overflow. `duration` accepts more than these. */
 const DURATION = '^(0|([0-9]{1,5}([.][0-9]{1,6})?h|[0-9]{1,7}([.][0-9]{1,6})?(m|[mun]?s)){1,6})$';
 
 /** By the id of an overload, or by the name of the function. */
@@ -232,7 +240,10 @@ const DOMAINS: ReadonlyMap<string, Domain> = new Map<string, Domain>([
   ['url', ([text]) => roughly('url', and(isUsualUrl(text), not(matches(text, '#')), call('isURL', text.node)))],
 ]);
 
-/** The condition for one overload of a function; `undefined` if none is known. Throws `Unsupported`. */
+/**
+ * Builds the domain of one overload of a function, for these arguments. Returns `undefined` if none is known. Throws
+ * `Unsupported` for arguments that a filter cannot handle.
+ */
 export function domainOf(overload: string, name: string, args: readonly Computed[], minor: number): Node | undefined {
   // INVARIANT: the overload has been chosen for these arguments, so a row reads only those that are there.
   return (DOMAINS.get(overload) ?? DOMAINS.get(name))?.(args as Arguments, minor);

@@ -1,6 +1,9 @@
 /**
  * Translates `format` with a constant text. Policies mostly build messages with it and then only count them, so the
  * filter needs just its guard.
+ *
+ * The *guard* is the condition under which the call succeeds (`ok` in values.ts). It must be exact, so a verb that is
+ * not in `VERB_TYPES` leaves the binding unfiltered.
  */
 import { formatParts, type Verb } from '#engine/cel/library/string-format.ts';
 import { STRING } from '../shapes.ts';
@@ -25,9 +28,11 @@ export function formatted(format: Symbolic, values: Symbolic): Translated {
   const segments = isOfType(values, 'list').value === true ? segmentsOf(values) : undefined;
   if (typeof text !== 'string' || !segments?.every(({ steps }) => steps.length === 0))
     throw new Unsupported('the text or the number of arguments of `format` depends on the request');
+
   const args = segments.map(({ item }) => materialized(item));
   const parts = [...formatParts(text, args.length)];
   if (parts.some(({ kind }) => kind === 'fault')) return ERROR;
+
   const guards = parts.flatMap((part) => {
     if (part.kind !== 'clause') return [];
     const [types, value] = [VERB_TYPES[part.verb], args[part.index]];
@@ -35,6 +40,7 @@ export function formatted(format: Symbolic, values: Symbolic): Translated {
       throw new Unsupported(`no guard tells when \`%${part.verb}\` of \`format\` fails`);
     return isOfType(value, ...types);
   });
+
   const node = method('format', materialized(format).node, list(...args.map((argument) => call('dyn', argument.node))));
   return { ok: and(...guards), value: computed(node, STRING) };
 }

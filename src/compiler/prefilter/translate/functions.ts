@@ -1,6 +1,9 @@
 /**
  * Translates calls of functions. The guard of a call has two parts: the types of the arguments, from the function's
  * signature, and whatever else it needs to succeed, from domains.ts.
+ *
+ * A *guard* is the condition under which an expression succeeds (`ok` in values.ts). For a string `s`, that of
+ * `quantity(s)` is `isQuantity(s)`. translate.ts comes here for each call that it has no special rule for.
  */
 import { lowestVersionOfExpression } from '#compiler/compile';
 import { wholeLanguage } from '#compiler/compile/versions/language-features.ts';
@@ -40,6 +43,7 @@ export function called(written: Node, args: readonly Computed[], evaluator: Eval
   if (value instanceof CelError) return ERROR;
   if (value !== undefined && hasLiteral(value)) return sure(literal(value));
 
+  // The call succeeds where some overload has both the right types and its domain.
   const all = candidates.map(({ id, signature, guard }) => ({
     signature,
     guard,
@@ -48,6 +52,7 @@ export function called(written: Node, args: readonly Computed[], evaluator: Eval
   const usable = all.flatMap(({ guard, domain, signature }) =>
     domain ? [{ ok: and(guard, evaluator.folded(domain)), shape: resultShape(signature.result, args) }] : [],
   );
+
   const reason = `no guard tells when \`${name.replaceAll('_', '')}\` fails`;
   if (usable.length === 0) throw new Unsupported(reason);
   // Where the arguments can also choose an overload without a domain, the result is not known for those.
@@ -90,6 +95,9 @@ function hasParameterType(value: Computed, type: CelType): Node {
   return and(isOfType(value, 'list'), itemsFit);
 }
 
+/**
+ * Derives the shape of a call's result from its declared type. A type parameter stands for an item of the arguments.
+ */
 function resultShape(type: CelType, args: readonly Computed[]): Shape {
   const item = type.params.at(-1);
   if (type.kind === 'param') return oneOf(args.map(({ shape }) => shape.item()));

@@ -3,6 +3,9 @@
  *
  * A filter cannot read the index of a loop. `import` uses one only to ask about the last item, because Kyverno's
  * `foreach` ignores the errors of all others.
+ *
+ * `import` is the command that converts Kyverno's policies to CEL. translate.ts tries this on each loop, and tests
+ * itself that the range is a list. Without the rewriting, such a policy would not be filtered.
  */
 import { arg, bodiesOf, call, constant, freshVariable, isCall, isOpen, list, loop, type Node } from '../tree/node.ts';
 
@@ -12,16 +15,19 @@ import { arg, bodiesOf, call, constant, freshVariable, isCall, isOpen, list, loo
  */
 export function ofLastItem(tree: Node): Node | undefined {
   if (tree.name !== 'all' || tree.variables?.length !== 2) return undefined;
+
   const [range, index, item] = [arg(tree), freshVariable(), freshVariable()];
   const last = call('_-_', call('size', range), constant(1));
   const all = alternativesOf(bodiesOf(tree, [index, item])[0] as Node);
   const others = all.filter(({ text }) => text !== call('_!=_', index, last).text);
   if (others.length === all.length || others.some((other) => isOpen(other, index))) return undefined;
+
   const test = others.reduce((left, right) => call('_||_', left, right), constant(false));
   const isEmpty = call('_==_', call('size', range), constant(0));
   return call('_||_', isEmpty, loop('all', list(call('_[_]', range, last)), [item], test));
 }
 
+/** Flattens nested `||` into its operands. The policy's trees are as parsed, so their chains are not flat yet. */
 function alternativesOf(tree: Node): readonly Node[] {
   return isCall(tree, '_||_') ? tree.args.flatMap(alternativesOf) : [tree];
 }

@@ -2,6 +2,9 @@
  * Works with lists as segments (see `Segment`), so that a filter need not build them. A chain of `filter`, `map` and
  * `+` that ends in a test becomes one loop for each list of the request. Apart from guards,
  * `l.filter(x, x.on).map(x, x.name).exists(n, n == 'a')` becomes `l.exists(x, x.on && x.name == 'a')`.
+ *
+ * A *segment* (values.ts) describes some items of a list: the loops and conditions that produce them, and one symbolic
+ * item. macros.ts and operators.ts build segments, and `some` and `every` turn them into CEL.
  */
 
 import { entriesOf } from '#compiler/cel-text';
@@ -63,6 +66,7 @@ export function segmentsOf(value: Symbolic): readonly Segment[] {
   }
 }
 
+/** Returns one segment for each item of a short constant, and otherwise one segment that loops over the value. */
 function segmentsOfComputed({ node, shape }: Computed): readonly Segment[] {
   const items = Array.isArray(node.value) ? node.value : entriesOf(node.value)?.map(([key]) => key);
   if (items && items.length <= MOST_UNROLLED) return items.map((item) => ({ steps: [], item: literal(item) }));
@@ -91,6 +95,7 @@ function refreshed(segment: Segment): Segment {
   }, segment);
 }
 
+/** Applies `change` to each CEL node in a segment's steps and item. */
 function mapSegment({ steps, item }: Segment, change: (part: Node) => Node): Segment {
   return {
     steps: steps.map((step) =>
@@ -100,6 +105,7 @@ function mapSegment({ steps, item }: Segment, change: (part: Node) => Node): Seg
   };
 }
 
+/** Applies `change` to each CEL node in a symbolic value. */
 function mapNodes(value: Symbolic, change: (part: Node) => Node): Symbolic {
   const inner = (part: Symbolic): Symbolic => mapNodes(part, change);
   switch (value.kind) {
@@ -118,7 +124,10 @@ function mapNodes(value: Symbolic, change: (part: Node) => Node): Symbolic {
   }
 }
 
-/** The condition that `test` holds for some item. */
+/**
+ * Builds the condition that `test` holds for some item. Each segment becomes one operand of `||`, with an `exists` for
+ * each of its loops and an `&&` for each of its guards.
+ */
 export function some<S extends Segment>(segments: readonly S[], test: (segment: S) => Node): Node {
   return or(
     ...segments.map((segment) =>
@@ -130,6 +139,10 @@ export function some<S extends Segment>(segments: readonly S[], test: (segment: 
   );
 }
 
+/**
+ * Builds the condition that `test` holds for all items. It is written as `!….exists(x, !test)`, because the passes and
+ * the cost estimate do not know `all`.
+ */
 export function every<S extends Segment>(segments: readonly S[], test: (segment: S) => Node): Node {
   return not(some(segments, (segment) => not(test(segment))));
 }

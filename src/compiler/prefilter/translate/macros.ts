@@ -1,6 +1,10 @@
 /**
  * Translates CEL's macros. `all` and `exists` absorb an item's error if another item decides the result. `map`,
  * `filter` and `exists_one` fail if any item does.
+ *
+ * translate.ts calls `macro` for each loop. The result has a value, and the condition `ok` under which the macro has no
+ * error (values.ts). The range is taken apart into *segments* (lists.ts), and the body is translated once for each. A
+ * *turn* is such a segment, with the values of the loop's variables.
  */
 import type { Evaluator } from '../constants.ts';
 import { simplify } from '../passes/simplify.ts';
@@ -46,6 +50,7 @@ export function macro(
   const { name } = written;
   if (range.value.kind === 'none') return range;
   if (name === 'optMap' || name === 'optFlatMap') return optionalMap(range, first, name === 'optMap');
+
   const isCollection = isOfType(range.value, 'list', 'map');
   // k8s: since 1.38, an empty string is an empty range.
   const isRange = emptyLoops
@@ -53,6 +58,7 @@ export function macro(
     : isCollection;
   const ok = and(range.ok, isRange);
   const turns = turnsOf(written, range);
+
   switch (name) {
     case 'exists':
       return translateExists(ok, turns, first);
@@ -113,7 +119,12 @@ function translateExists(ok: Node, turns: readonly LoopSegment[], body: MacroBod
   };
 }
 
-/** Translates `range.map(x, filter, transform)`, of which `filter` and the plain `map` are special cases. */
+/**
+ * Translates `range.map(x, filter, transform)`, of which `filter` and the plain `map` are special cases.
+ *
+ * The result is a symbolic list, so no CEL builds it yet. It has no error if each item's filter has none, and neither
+ * has the transform of each item that passes.
+ */
 function collected(ok: Node, turns: readonly LoopSegment[], filter: MacroBody, transform: MacroBody): Translated {
   const made = turns.map((turn) => {
     const test = asCondition(filter(turn.variables));

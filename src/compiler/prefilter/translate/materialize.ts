@@ -1,4 +1,10 @@
-/** Turns a symbolic value into CEL that builds it, for the operations that need the value itself. */
+/**
+ * Turns a symbolic value (values.ts) into CEL that builds it, for the operations that need the value itself, such as
+ * the call of a function. Most operations avoid that, because building a list or map costs more than testing its parts.
+ *
+ * Where the result can have several types, its parts are wrapped in `dyn(…)`. The API server's checker requires one
+ * type for the items of a literal, and for both sides of `? :`.
+ */
 import { listOf, NOTHING, oneOf, required, type Shape, withFields } from '../shapes.ts';
 import { and } from '../tree/logic.ts';
 import { call, constant, dyn, list, loop, type Node, node } from '../tree/node.ts';
@@ -38,6 +44,7 @@ function commonShape(values: readonly Computed[]): Shape {
   return shape;
 }
 
+/** Whether a shape has only the types of JSON, and none of a library, such as a quantity. */
 export function isJson({ types }: Shape): boolean {
   return types.every((type) => /^(null_type|bool|int|double|string|list|map)$/.test(type));
 }
@@ -52,6 +59,7 @@ function typed(value: Node, { types }: Shape): Node {
   return ['string', 'int', 'bool'].includes(types.join()) ? value : dyn(value);
 }
 
+/** Writes segments as one list: a literal if none has a loop or a guard, and otherwise a `+` of one list for each. */
 function materializedList(segments: readonly Segment[]): Computed {
   const items = segments.map(({ item }) => materialized(item));
   const item = commonShape(items);
@@ -60,6 +68,7 @@ function materializedList(segments: readonly Segment[]): Computed {
     if (items.every((item) => item.node.kind === 'const')) return literal(items.map((item) => item.node.value ?? null));
     return computed(list(...items.map((item) => call('dyn', item.node))), shape);
   }
+
   const parts = segments.map(({ steps }, index) => listNode(steps, dyn((items[index] as Computed).node)));
   return computed(
     parts.reduce((left, right) => call('_+_', left, right)),

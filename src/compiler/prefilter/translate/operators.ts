@@ -1,4 +1,11 @@
-/** Translates the operators and functions that work on symbolic values directly, such as `size`, `==`, `in` and `+`. */
+/**
+ * Translates the operators and functions that work on symbolic values directly, such as `size`, `==`, `in` and `+`.
+ *
+ * translate.ts calls these with translated operands: each is a symbolic value, with the condition `ok` under which it
+ * has no error (values.ts). A result must have the same value and the same errors as CEL gives in the cluster's
+ * version. Where that cannot be written, the code throws `Unsupported` or uses an `unknown` node, and the binding is
+ * not filtered.
+ */
 import { compare, equal, sizeOf } from '#engine/cel/runtime.ts';
 import { unbounded } from '#engine/values';
 import { listOf, oneOf, PLAIN, scalar } from '../shapes.ts';
@@ -51,10 +58,12 @@ export function strict(
   return guarded(ok, branch(test, strict(yes.map(sure), operation), strict(no.map(sure), operation)));
 }
 
+/** Like `strict`, for two operands. */
 function binary(left: Translated, right: Translated, operation: (a: Symbolic, b: Symbolic) => Translated): Translated {
   return strict([left, right], ([a = NONE, b = NONE]) => operation(a, b));
 }
 
+/** Translates `size(of)`, which fails for anything but a list, a map or a string. */
 export function size(of: Translated): Translated {
   return apply(of, (value) => {
     const count = value.kind === 'list' ? itemCount(value.segments) : sizeNode(value);
@@ -87,7 +96,7 @@ function itemCount(segments: readonly Segment[]): Node {
   return counts.reduce((sum, count) => call('_+_', sum, count), sizeNode({ kind: 'list', segments: flat }));
 }
 
-/** `size(of) == 0` */
+/** Translates `size(of) == 0` without counting, so that a filtered list need not be built. */
 export function emptiness(of: Translated): Translated {
   if (of.value.kind === 'none') return of;
   const ok = and(of.ok, isOfType(of.value, 'list', 'map', 'string'));
@@ -113,9 +122,11 @@ export function comparison(operator: string, left: Translated, right: Translated
     const isEqual = binary(left, right, (a, b) => equality(a, b, mayDiffer));
     return operator === '_==_' ? isEqual : negation(asCondition(isEqual));
   }
+
   return binary(left, right, (first, other) => {
     const [a, b] = [materialized(first), materialized(other)];
     const ok = or(...ORDERED.map((types) => and(isOfType(a, ...types), isOfType(b, ...types))));
+
     // One form for a size, so that the simplifier sees that `size(a) <= 1` is the opposite of `size(a) > 1`.
     if (operator === '_<=_' && isCall(a.node, 'size') && Number.isInteger(b.node.value))
       return condition(ok, not(call('_>_', a.node, b.node)));
@@ -125,6 +136,7 @@ export function comparison(operator: string, left: Translated, right: Translated
   });
 }
 
+/** Translates `left == right` for two values without errors. `mayDiffer` is as in `comparison`. */
 function equality(left: Symbolic, right: Symbolic, mayDiffer: Node): Translated {
   if (left.kind === 'optional' && right.kind === 'optional') {
     const ifPresent = branch(
@@ -271,12 +283,14 @@ function joinedLists(parts: readonly Symbolic[]): Symbolic {
     value.kind === 'choice' ? isComputed(value.yes) && isComputed(value.no) : value.kind === 'computed';
   const hasLoop = (value: Symbolic): boolean =>
     segmentsOf(value).some(({ steps }) => steps.some((step) => 'range' in step));
+
   if (parts.length < 2) return parts[0] ?? literal([]);
   if (!parts.every((part) => isComputed(part) && hasLoop(part)))
     return {
       kind: 'list',
       segments: parts.flatMap((part) => (part.kind === 'list' ? part.segments : segmentsOf(part))),
     };
+
   const lists = parts.map(materialized);
   const item = oneOf(lists.map(({ shape }) => shape.item()));
   if (!isJson(item)) throw new Unsupported('it mixes values of different types');
@@ -286,7 +300,10 @@ function joinedLists(parts: readonly Symbolic[]): Symbolic {
   );
 }
 
-/** `lists.flatten()` */
+/**
+ * Translates `lists.flatten()` by nesting the segments of each item in those of the list. It fails unless each item is
+ * a list.
+ */
 export function flattened(lists: Translated): Translated {
   return apply(lists, (value) => {
     if (isOfType(value, 'list').value === false) return ERROR;

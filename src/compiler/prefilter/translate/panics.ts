@@ -3,6 +3,9 @@
  *
  * k8s: the cost tracker panics when `distinct` or `sort` gets an error, or a value that is not a list. Unlike an error,
  * a panic ends the whole expression: `a.distinct() == b || true` fails without `a`.
+ *
+ * The translation assumes that `||`, `&&`, `exists` and `all` can absorb an error. So translate.ts asks `mayPanic` at
+ * each of them, and adds `unlessPanicked` where that assumption can be wrong.
  */
 import { or } from '../tree/logic.ts';
 import { type Node, unknown } from '../tree/node.ts';

@@ -3,10 +3,14 @@
  *
  * A policy for all workloads is translated for about twenty cases. Once `variables.pod` has picked the Pod template,
  * the rest is the same for a Deployment and a Job.
+ *
+ * A *case* is one operation on one resource. `translator` in translate.ts records and looks up the translations. This
+ * only saves time: a reused result must be the one that translating again would give.
  */
 import type { Node } from '../tree/node.ts';
 import type { Translated } from './values.ts';
 
+/** The result of translating one whole expression, with what that depended on. */
 export interface Translation {
   /** The names that it read, with their values, in the order of their first use. */
   readonly reads: ReadonlyMap<string, Translated | undefined>;
@@ -26,6 +30,7 @@ export function isReusable({ reads }: Translation, valueFor: (name: string) => T
   return [...reads].every(([name, value]) => isSame(value, valueFor(name)));
 }
 
+/** All fields of `Translated` besides `value`. A new field must be listed here too. */
 const CONDITIONS = ['ok', 'isTrue', 'isFalse', 'isEmpty'] as const;
 
 /** Whether two translations are surely equal. It can return false for equal ones. */

@@ -1,6 +1,9 @@
 /**
  * Gives a part of a filter its own guards, by translating it again. A pass needs that when it moves or copies the part.
  * A filter never fails, but its parts can: `a.b == 1` relies on a `has(a.b)` next to it.
+ *
+ * A *guard* is such a test, and an expression that never fails is *total*. passes/hoist.ts, passes/guard-sizes.ts and
+ * cost/guards.ts use this.
  */
 import type { Evaluator } from '../constants.ts';
 import { sendInDoubt } from '../passes/send-in-doubt.ts';
@@ -17,7 +20,10 @@ export function translatedAgain(part: Node, roots: Roots, evaluator: Evaluator):
   return translator(roots, new Map(), evaluator)(part);
 }
 
-/** A condition that never fails, and is true wherever the part is true or fails. */
+/**
+ * Builds a condition that never fails, and is true wherever the part is true or fails. For an optional int `a.b`,
+ * `a.b == 1` gives `!has(a.b) || a.b == 1`.
+ */
 export function unlessFalse(part: Node, roots: Roots, evaluator: Evaluator): Node {
   return shorten(sendInDoubt(simplify(not(asCondition(translatedAgain(part, roots, evaluator)).isFalse))));
 }

@@ -4,6 +4,11 @@
  *
  * If `items` is an optional list, `size(object.items) > 1` has no error where `has(object.items)` holds, and is true
  * where `has(object.items) && size(object.items) > 1` does. See `Translated` in values.ts.
+ *
+ * A *shape* says which types and fields a value can have (../shapes.ts). ../binding-filter.ts makes one translator for
+ * each case (one operation on one resource) and param. This file walks the tree and handles the logical operators. It
+ * hands fields to access.ts, loops to macros.ts, comparisons and lists to operators.ts, and other calls to
+ * functions.ts.
  */
 
 import { DIFFERENCES } from '#engine/kubernetes';
@@ -49,6 +54,7 @@ type VariableScope = ReadonlyMap<string, Translated>;
 /** The most nodes that the translation of one policy may visit for one case. Unrolled loops multiply them. */
 const MOST_STEPS = 30_000;
 
+/** The names that are types in CEL, as in `type(x) == string`, and not variables. */
 export const TYPE_NAMES = ['null_type', 'bool', 'int', 'uint', 'double', 'string', 'bytes', 'list', 'map'];
 
 const TYPES = TYPE_NAMES.map((name) => [name, sure(computed(ident(name), scalar('type')))] as const);
@@ -96,6 +102,7 @@ export function translator(
     return result;
   };
 
+  // Reads a name, and records that for reuse.ts. A name without a value, such as `namespaceObject`, is unsupported.
   const named = (name: string): Translated => {
     const value = valueFor(name);
     current.reads.set(name, value);
@@ -106,6 +113,7 @@ export function translator(
     return value;
   };
 
+  // Translates one node. `scope` has the variables of the loops around it. `Unsupported` ends here, as an unknown `ok`.
   const translate = (tree: Node, scope: VariableScope): Translated => {
     if (++steps > MOST_STEPS) throw new TooComplex();
     current.steps++;
@@ -185,6 +193,7 @@ const fieldName = (name: string): Translated => fieldNames(name, () => sure(lite
 function translateOperation(tree: Node, inner: (part: Node) => Translated, evaluator: Evaluator): Translated {
   const { kind, name, args } = tree;
   const test = (part: Node, holds = true): Condition => signed(inner(part), holds);
+
   if (kind === 'const') return sure(constantFrom(tree));
   if (kind === 'unknown') return { ok: tree, value: NONE };
   if (kind === 'select') return index(inner(arg(tree)), fieldName(name));
@@ -211,6 +220,7 @@ function translateOperation(tree: Node, inner: (part: Node) => Translated, evalu
     if (value.node.kind === 'const') return guarded(ok, inner(arg(tree, value.node.value ? 1 : 2)));
     const [yes, no] = [inner(arg(tree, 1)), inner(arg(tree, 2))];
     const result = guarded(ok, branch(value.node, yes, no));
+
     const byBranch = (of: (branch: Translated) => Node): Node =>
       ok.value === true ? either(value.node, of(yes), of(no)) : or(and(isTrue, of(yes)), and(isFalse, of(no)));
     if (!result.isTrue) return { ...result, isEmpty: byBranch(hasSizeZero) };
@@ -227,6 +237,7 @@ function translateOperation(tree: Node, inner: (part: Node) => Translated, evalu
 
   // This comes before the operands, since it is the reason to report if they cannot be translated either.
   if (isExtension(name)) throw new Unsupported(`it calls \`${name}\``);
+
   const operands = args.map(inner);
   if (name === 'or' || name === 'orValue') return fallback(name, operands, evaluator);
   if (name === '@in' || COMPARISONS.includes(name)) {
@@ -261,6 +272,10 @@ function signed(result: Translated, holds: boolean): Condition {
   return holds ? asCondition(result) : negation(asCondition(result));
 }
 
+/**
+ * Translates a list literal into one segment for each item. `written` has the items' trees, which show an optional item
+ * such as `[?a]`.
+ */
 function listLiteral(written: readonly Node[], items: readonly Symbolic[]): Translated {
   const segments = items.flatMap((item, at) => {
     if (!isCall(written[at] as Node, '?_')) return [{ steps: [], item }];
@@ -270,6 +285,10 @@ function listLiteral(written: readonly Node[], items: readonly Symbolic[]): Tran
   return sure({ kind: 'list', segments });
 }
 
+/**
+ * Translates a map literal into a `record`. Keys and values alternate in both lists. Throws `Unsupported` unless each
+ * key is a constant string, and no entry is optional.
+ */
 function mapLiteral(written: readonly Node[], items: readonly Symbolic[]): Translated {
   const fields = new Map<string, Symbolic>();
   for (let at = 0; at < items.length; at += 2) {

@@ -4,6 +4,9 @@
  *
  * Optionals, choices, map literals and the results of macros are not turned into CEL until that is needed. So a filter
  * mostly builds none of them, and only tests the fields that they came from.
+ *
+ * translate.ts turns each node of a policy's expression into a `Translated`. This file has that type, and the functions
+ * that combine such results by CEL's rules for errors.
  */
 import type { Value } from '#engine/cel/runtime.ts';
 import { BOOL, hasType, type Shape, shapeOfValue } from '../shapes.ts';
@@ -57,6 +60,7 @@ export interface Translated {
   readonly isEmpty?: Node | undefined;
 }
 
+/** A translated bool. `isTrue` and `isFalse` never fail, and both are false where the expression has an error. */
 export interface Condition extends Translated {
   readonly value: Computed;
   readonly isTrue: Node;
@@ -67,11 +71,14 @@ export interface Condition extends Translated {
 export class Unsupported extends Error {}
 
 export const NONE: Symbolic = { kind: 'none' };
+/** An expression that always fails. */
 export const ERROR: Translated = { ok: FALSE, value: NONE };
 
 /** Wraps a value as an expression that never fails. */
 export const sure = (value: Symbolic): Translated => ({ ok: TRUE, value });
+/** Wraps a JSON value as a symbolic constant, with its exact shape. */
 export const literal = (value: Value): Computed => constantFrom(constant(value));
+/** Like `literal`, for a node that is a constant already. */
 export const constantFrom = (node: Node): Computed => ({
   kind: 'computed',
   node,
@@ -84,10 +91,12 @@ export function computed(node: Node, shape: Shape): Computed {
   return { kind: 'computed', node: shape.constant === undefined ? node : constant(shape.constant), shape };
 }
 
+/** Returns the value if it is known at compile time, and otherwise `undefined`. */
 export function constantOf(value: Symbolic): Value | undefined {
   return value.kind === 'computed' ? value.node.value : undefined;
 }
 
+/** Builds an optional that holds `value` where `isPresent` is true. */
 export function optionalOf(isPresent: Node, value: Symbolic): Symbolic {
   return { kind: 'optional', isPresent, value: isPresent.value === false ? NONE : value };
 }
@@ -145,6 +154,7 @@ export function apply({ ok, value }: Translated, operation: (operand: Definite) 
   return guarded(ok, branch(value.test, apply(sure(value.yes), operation), apply(sure(value.no), operation)));
 }
 
+/** Builds a bool that has no error where `ok` holds, and is then `value`. */
 export function condition(ok: Node, value: Node): Condition {
   return { ok, value: computed(value, BOOL), isTrue: and(ok, value), isFalse: and(ok, not(value)) };
 }
@@ -163,6 +173,7 @@ export function asCondition(result: Translated): Condition {
   );
 }
 
+/** Translates `!condition`. An error stays an error. */
 export function negation({ ok, value, isTrue, isFalse }: Condition): Condition {
   return { ok, value: computed(not(value.node), BOOL), isTrue: isFalse, isFalse: isTrue };
 }

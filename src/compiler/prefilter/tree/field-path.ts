@@ -1,4 +1,7 @@
-/** Reads a chain of fields in the parser's tree. */
+/**
+ * Reads a chain of fields in the parser's tree (`Expr`, not the `Node` of this folder). ../versions.ts and
+ * ../../webhook/null-metadata.ts use it to find the fields that an expression reads.
+ */
 import { type Expr, selectionOf } from '#engine/cel';
 
 /** Returns the names in a chain of fields: `['a', 'b', 'c', 'd']` for `a.b.?c['d']`. Empty for any other expression. */

@@ -1,4 +1,12 @@
-/** Builds conditions by the rules of `#compiler/cel-logic`. */
+/**
+ * Builds conditions from the prefilter's trees (node.ts), by the rules of `#compiler/cel-logic`.
+ *
+ * Use `and`, `or` and `not` from here in place of `call`. They flatten chains, drop constants and repeats, and move a
+ * negation inwards: `not(a && b == 1)` is `!a || b != 1`. The passes expect that form.
+ *
+ * In CEL, `error || true` is true and `error && false` is false, in either order. So a guard such as `has(a.b)`
+ * protects its neighbours wherever it stands.
+ */
 import { builderFor, type Negations, type Nodes } from '#compiler/cel-logic';
 import { FALSE, isOpen, loop, type Node, node, TRUE } from './node.ts';
 import { operatorName, symbolOf } from './text.ts';
@@ -6,6 +14,10 @@ import { operatorName, symbolOf } from './text.ts';
 export const AND = '&&';
 export const OR = '||';
 
+/**
+ * Tells `#compiler/cel-logic` how to read and build these nodes. The hash is the whole text, so nodes with equal hashes
+ * are the same. A node with an unknown part is opaque: it does not cancel against its own negation.
+ */
 export const NODES: Nodes<Node> = {
   bool: (value) => (value ? TRUE : FALSE),
   operatorOf: symbolOf,

@@ -6,6 +6,10 @@
  *
  * While a pass works inside of a loop, the variable has a *fresh* name that no other loop uses. `bodiesOf` opens a loop
  * in that way, and `loop` closes it again. So moving a tree into another loop never captures a variable.
+ *
+ * read.ts makes these trees from a policy's source, and the whole prefilter computes with them. Build a node only with
+ * the functions here, and never change one: its text and its other derived fields are computed once. For `&&`, `||` and
+ * `!`, use logic.ts.
  */
 import type { Value } from '#engine/cel/runtime.ts';
 import { constantText, formatNode } from './text.ts';
@@ -48,10 +52,13 @@ export interface NodeParts {
   readonly name: string;
   /** A target or a range comes first. In a map, keys and values alternate. `&&` and `||` take any number. */
   readonly args: readonly Node[];
+  /** The value of a `const` node. Other kinds have none, so `tree.value === true` tests for the constant `true`. */
   readonly value?: Value | undefined;
+  /** The names that a `loop` binds. */
   readonly variables?: readonly string[] | undefined;
   /** The overload that the checker chose in the policy. */
   readonly overload?: string | undefined;
+  /** Where the node stands in the policy, for diagnostics. Most nodes that the compiler builds have none. */
   readonly place?: PolicyLocation | undefined;
 }
 
@@ -61,7 +68,10 @@ export interface PolicyLocation {
   readonly offset?: number | undefined;
 }
 
-/** A filter has outgrown a bound of the compiler. */
+/**
+ * Thrown if a filter outgrows a bound of the compiler. binding-filter.ts and entry-filter.ts then fall back to a
+ * simpler filter.
+ */
 export class TooComplex extends Error {}
 
 /**
@@ -117,17 +127,19 @@ function heightOf(nodes: readonly Node[]): number {
   return nodes.reduce((most, { height }) => Math.max(most, height), 0);
 }
 
-/** The value must pass `hasLiteral`. */
+/** Builds a literal. The value must pass `hasLiteral`. */
 export const constant = (value: Value): Node => node({ kind: 'const', name: constantText(value), args: [], value });
 export const ident = (name: string): Node => node({ kind: 'ident', name, args: [] });
 export const call = (name: string, ...args: readonly Node[]): Node => node({ kind: 'call', name, args });
+/** Builds `target.name(…)`. The target is the first of `args`. */
 export const method = (name: string, ...args: readonly Node[]): Node => node({ kind: 'method', name, args });
 export const list = (...args: readonly Node[]): Node => node({ kind: 'list', name: '', args });
 export const has = (of: Node, name: string): Node => node({ kind: 'has', name, args: [of] });
 export const select = (of: Node, ...names: readonly string[]): Node =>
   names.reduce((parent, name) => node({ kind: 'select', name, args: [parent] }), of);
+/** Wraps finished CEL text. Its `reads` is empty, so `binding` does not see the names that the text uses. */
 export const source = (text: string): Node => node({ kind: 'source', name: text, args: [] });
-/** `reason` completes "it is not filtered, because …". */
+/** Builds the node for a part that a webhook cannot evaluate. `reason` completes "it is not filtered, because …". */
 export const unknown = (reason: string, place?: PolicyLocation): Node =>
   node({ kind: 'unknown', name: reason, args: [], place });
 
@@ -167,6 +179,7 @@ export function dyn(value: Node): Node {
   return isDyn(value) ? value : call('dyn', value);
 }
 
+/** Whether a value surely has the static type `dyn`. In doubt it is false, which only costs a needless `dyn(…)`. */
 function isDyn(value: Node): boolean {
   const { kind, name, args } = value;
   if (kind === 'ident') return ['object', 'oldObject', 'pod', 'old'].includes(name);
@@ -214,6 +227,7 @@ export function bodiesOf({ args, variables = [] }: Node, fresh: readonly Node[])
   return renamed(args.slice(1), variables, fresh);
 }
 
+/** Replaces each variable named in `from` with the node at the same index of `to`. */
 function renamed(trees: readonly Node[], from: readonly string[], to: readonly Node[]): readonly Node[] {
   return trees.map((tree) => {
     if (!tree.reads.some((name) => from.includes(name))) return tree;
@@ -267,6 +281,7 @@ export function occurrences(tree: Node, part: Node): number {
   return tree.text === part.text ? 1 : tree.args.reduce((sum, argument) => sum + occurrences(argument, part), 0);
 }
 
+/** A quick test that is false only if `part` cannot occur in the tree. */
 function mayContain(tree: Node, part: Node): boolean {
   return tree.text.length >= part.text.length && part.reads.every((name) => tree.reads.includes(name));
 }

@@ -1,4 +1,9 @@
-/** Reads the source of an expression into a tree, with the names and overloads that the checker resolved. */
+/**
+ * Reads the source of an expression into a tree, with the names and overloads that the checker resolved.
+ *
+ * The parser expands a macro such as `exists` into a comprehension. This restores it as one `loop` node (node.ts),
+ * which is what the translation and the passes work on. ../policy-trees.ts is the main caller.
+ */
 
 import { parseExpression } from '#compiler/compile/expressions/parse-expression.ts';
 import { type CelType, check, type Env, type Expr, partsOf, unparse } from '#engine/cel';
@@ -21,6 +26,8 @@ import { hasLiteral } from './text.ts';
  *
  * A variable of the policy becomes a single `ident` named `variables.x`. A literal that is not JSON, such as `1u`,
  * becomes an `ident` too.
+ *
+ * `path` is the expression's field in the policy. It goes into the `place` of the nodes, for diagnostics.
  */
 export function readTree(
   source: string,
@@ -36,6 +43,7 @@ export function readTree(
   const { checked } = checking;
   const resolved = new Map(partsOf(checked.expr).map((part) => [part.id, part]));
 
+  // Converts the checked node with this id. `scope` maps the variables of the loops around it to their fresh names.
   const read = ({ id }: Expr, scope: ReadonlyMap<string, Node>): Node => {
     const expr = resolved.get(id) as Expr;
     const place = { path, offset: parsed.offsets.get(id) };

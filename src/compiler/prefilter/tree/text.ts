@@ -1,4 +1,9 @@
-/** Writes nodes and values as CEL, on one line. */
+/**
+ * Writes nodes and values as CEL, on one line. `node` in node.ts calls `formatNode` once for each new node.
+ *
+ * The text is also a node's identity, so trees that differ in meaning must never get the same text. It ends up in the
+ * webhooks, so any change of format gives each cluster with a prefilter a new routing.
+ */
 import {
   callDoc,
   type Doc,
@@ -21,6 +26,7 @@ import {
 import { isDouble, type Value } from '#engine/cel/runtime.ts';
 import { Double } from '#engine/values';
 
+/** The fields of `NodeParts` (node.ts) that the text depends on. The arguments already have theirs. */
 interface WritableNode {
   readonly kind: string;
   readonly name: string;
@@ -75,6 +81,7 @@ function docOf({ kind, name, args, variables = [] }: WritableNode): Doc {
   const target = (): Doc => at(0, LEVELS.member);
   const from = (start: number): string[] => args.slice(start).map(({ text }) => text);
 
+  // An unknown node is written as `¿(reason)`, which is not CEL, so a condition that still has one does not compile.
   if (kind === 'source') return parenthesisedDoc(name);
   if (kind === 'unknown') return callDoc('¿', [name]);
   if (kind === 'select') return isName(name) ? fieldDoc(target(), name) : indexDoc(target(), constantText(name));
@@ -86,6 +93,7 @@ function docOf({ kind, name, args, variables = [] }: WritableNode): Doc {
   if (variables.length > 0) return loopDoc(target(), name, variables, from(1));
   if (kind === 'method' && name === 'distinct') return distinctText(args[0]?.text ?? '');
   if (kind !== 'call') return methodDoc(target(), name, from(1));
+
   if (name === '?_') return ['?', at(0)];
   const field = name === '_?._' ? (args[1]?.text.slice(1, -1) ?? '') : '';
   if (field !== '' && isName(field)) return fieldDoc(target(), field, true);
@@ -126,6 +134,7 @@ export function hasLiteral(value: Value): boolean {
   return entriesOf(value)?.every(([key, item]) => typeof key === 'string' && hasLiteral(item)) ?? false;
 }
 
+/** Writes a value as a CEL literal. The value must pass `hasLiteral`. */
 export function constantText(value: Value): string {
   return literalText(value, PORTABLE);
 }
