@@ -1,4 +1,13 @@
-/** The HTTP application: one for all platforms, over the store, the decider, the clock and the log that it is given. */
+/**
+ * Builds the function's HTTP application, which is the same on all platforms. Each entry point in `functions/` passes
+ * it a store, a decider (the part that runs the policies), a clock and a log. It has three groups of routes:
+ *
+ * - Reviews, which API servers post: `http/review-route.ts`, and from there `review/review-steps.ts`.
+ * - The store routes, by which a cluster reads and writes its own objects in the store: `store-routes/routes.ts`.
+ * - Health, status and metrics: `http/operator-routes.ts`.
+ *
+ * docs/reference/glossary.md defines the terms, and docs/maintainers/architecture.md follows a review step by step.
+ */
 import { Hono } from 'hono/tiny';
 import { STORE_PATH } from '#runtime/bundle';
 import { NOT_FOUND, reject, rejectionResponse } from '#runtime/review';
@@ -12,7 +21,7 @@ import { stackOf } from './telemetry/log.ts';
 export interface App {
   readonly hono: Hono;
   readonly fetch: Hono['fetch'];
-  /** Reads what the configured clusters run, so that the first review does not wait. Never rejects. */
+  /** Loads the clusters of `options.clusters`, so that their first reviews do not wait. Never rejects. */
   warm(): Promise<void>;
   /** Writes the violations that are still in memory. Never rejects. */
   flush(): Promise<void>;
@@ -20,19 +29,24 @@ export interface App {
 
 const REVIEW_PATH = '/v1/clusters/:cluster/:token/:phase{validate|mutate}';
 
-/** The application. It keeps its state in itself: one app, one set of clusters. */
+/** Creates the application with its own `Instance`, which has the clusters' states and the metrics. */
 export function createApp(options: AppOptions): App {
   const { store, log } = options;
   const instance = createInstance(options);
   const hono = new Hono();
 
   const reviewRoute = createReviewRoute(instance);
+
+  // Only reviews may take a POST: on Lambda, a POST can lack most members of `Request` (see `lambda/events.ts`).
   hono.post(REVIEW_PATH, reviewRoute);
   hono.post(`${REVIEW_PATH}/:entry{[a-z0-9.-]+}`, reviewRoute);
 
+  // Hono runs handlers in the order in which they were added, so this middleware must precede the routes below.
   hono.on(['GET', 'PUT'], '*', catchUpOnViolations(instance));
 
-  // In a store without signatures, anybody who can write to it could add a key. A local copy is no store for others.
+  // Offer the store routes only over a store that checks signatures: in any other, anybody who can write to it could
+  // add a key to a cluster's document. A local copy (`store.cluster`) has only its own cluster's objects, and does not
+  // offer them either.
   if (store.unverified && store.cluster === undefined) {
     const storeRoutes = createStoreRoutes(options, store.unverified);
     hono.on(['GET', 'PUT'], `${STORE_PATH}/*`, ({ req }) => storeRoutes(req.raw));

@@ -1,25 +1,32 @@
-/** How long a response may take: the `timeout` that the API server adds to the URL, less the time for the way back. */
+/**
+ * Computes a review's deadline, and limits waits by it. The API server adds its timeout to the webhook's URL, as in
+ * `?timeout=10s`. The deadline is `MARGIN_MS` earlier, so that the response can still reach the API server.
+ *
+ * All times are in milliseconds, and points in time count from the epoch.
+ */
 import { abortable } from '#runtime/bundle';
 
+/** Kubernetes' default for a webhook's `timeoutSeconds`. `MAX_SECONDS` is the most that it allows. */
 const DEFAULT_SECONDS = 10;
 const MAX_SECONDS = 30;
+/** The time for the way back. `GRACE_MS` in `node/threads.ts` and in `node/turns.ts` must stay below it. */
 const MARGIN_MS = 500;
 
-/** Milliseconds for the whole request, from the `timeout` parameter (`10s`) of the URL. */
+/** Returns the time for a whole request: 9,500 for the `timeout` `10s`, and for a missing or malformed one. */
 export function budgetMs(timeout: string | undefined): number {
   const seconds = /^([1-9]\d{0,4})s$/.exec(timeout ?? '')?.[1];
   return Math.min(seconds === undefined ? DEFAULT_SECONDS : Number(seconds), MAX_SECONDS) * 1000 - MARGIN_MS;
 }
 
 /**
- * When the answer must be there, in milliseconds since the epoch. After a very slow start a review may use half of the
- * margin: a denial can still arrive then, whereas giving up would admit the request at a webhook that fails open.
+ * Returns when the answer must be ready. That is at least half of the margin from `now`, even after a very slow start:
+ * a denial can still arrive then, whereas giving up would admit the request at a webhook that fails open.
  */
 export function deadlineOf(timeout: string | undefined, arrivedAt: number, now: number): number {
   return Math.max(arrivedAt + budgetMs(timeout), now + MARGIN_MS / 2);
 }
 
-/** Milliseconds for a decision. One that has waited for the store until the deadline may use half of the margin too. */
+/** Returns the time left for running the policies: at least half of the margin, even after the deadline. */
 export function decisionBudgetMs(deadline: number, now: number): number {
   return Math.max(deadline - now, MARGIN_MS / 2);
 }
@@ -29,7 +36,7 @@ export function isPlausibleArrival(arrivedAt: number, now: number): boolean {
   return arrivedAt <= now && now - arrivedAt <= MAX_SECONDS * 1000;
 }
 
-/** A signal after that time; Node and Workers only take whole milliseconds. */
+/** Returns a signal that aborts after this time, at least 1 ms. Node and Workers only take whole milliseconds. */
 export function after(milliseconds: number): AbortSignal {
   return AbortSignal.timeout(Math.max(1, Math.floor(milliseconds)));
 }

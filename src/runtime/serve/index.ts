@@ -1,3 +1,5 @@
+/** What the platforms' entry points and the commands use of the HTTP application. Start reading at `app.ts`. */
+
 export { type App, createApp } from './app.ts';
 export { readRetired } from './clusters/read-retired.ts';
 export { createDecider } from './decide/decider.ts';

@@ -1,4 +1,7 @@
-/** What one running instance of the function holds, and all its routes share. */
+/**
+ * The state of one instance, which is one running process of the function. `app.ts` creates it once, and all routes and
+ * all steps of a review share it.
+ */
 import { type Clusters, createClusters } from './clusters/clusters.ts';
 import { createTokenAlarm } from './http/token-alarm.ts';
 import { type AppOptions, REFRESH_SECONDS } from './options.ts';
@@ -7,14 +10,15 @@ import { createMetrics, type Metrics } from './telemetry/metrics.ts';
 import { withFailureLog } from './telemetry/store-failures.ts';
 import { createViolationLog, type ViolationLog } from './telemetry/violation-log.ts';
 
-/** The options with their defaults, and the state. */
+/** The options with their defaults filled in, and the state that lasts from one request to the next. */
 export interface Instance extends Omit<AppOptions, 'clusters'> {
   readonly platform: Platform;
   readonly now: () => number;
   readonly sleep: (milliseconds: number) => Promise<unknown>;
   readonly refreshSeconds: number;
-  /** The names in `POSTERN_CLUSTERS`. */
+  /** The option `clusters`, from `POSTERN_CLUSTERS`: those that must be loaded before the instance is ready. */
   readonly expectedClusters: readonly string[];
+  /** What the instance has read from the store about each cluster. */
   readonly clusters: Clusters;
   readonly metrics: Metrics;
   /** Absent unless violations are recorded. */
@@ -29,6 +33,7 @@ export function createInstance(options: AppOptions): Instance {
   const { clusters: expectedClusters = [], refreshSeconds = REFRESH_SECONDS } = options;
   const metrics = createMetrics();
 
+  // Count each cache miss, and log them at most once a minute. The alarm serves only as a rate limiter here.
   const missAlarm = createTokenAlarm(now, (_, count) => log({ event: 'cache-misses', count }));
   decider.onCacheMiss?.(() => {
     metrics.missedCache();

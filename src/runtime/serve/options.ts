@@ -1,25 +1,30 @@
-/** What the HTTP application is made from. */
+/** The options of `createApp`. Those that users can set come from the environment, through `runtime/settings`. */
 import type { BundleStore } from '#runtime/bundle';
 import type { Decider } from './decide/decider.ts';
 import type { Platform } from './platform.ts';
 import type { LogRecord } from './telemetry/log.ts';
 
 export interface AppOptions {
+  /** Has the published policies, the clusters' documents and their snapshots. */
   readonly store: BundleStore;
+  /** Runs the policies: in this thread (`decide/decider.ts`), or with worker threads (`node/pool.ts`). */
   readonly decider: Decider;
   readonly log: (record: LogRecord) => void;
-  /** Milliseconds since the epoch. */
+  /**
+   * The clock, in milliseconds since the epoch; `Date.now` by default. It can be set back, and on Workers it stands
+   * still during CPU work.
+   */
   readonly now?: () => number;
-  /** Pauses a review that waits for a newer snapshot; by default with `setTimeout`. */
+  /** Pauses a review that polls for a newer snapshot or for another request's read; by default with `setTimeout`. */
   readonly sleep?: (milliseconds: number) => Promise<unknown>;
   readonly platform?: Platform;
   /** Clusters that must have a bundle before `/readyz` answers 200. */
   readonly clusters?: readonly string[];
   /** Digests of the tokens that may read `/status` and `/metrics`. Without any, nobody may. */
   readonly statusTokens?: readonly string[];
-  /** No request is answered from a state that was checked longer ago; 15 by default. */
+  /** A cluster's state that is older than this is checked in the store before it answers; 15 by default. */
   readonly refreshSeconds?: number;
-  /** While the store fails, a bundle is used no longer than this after its last check; without limit by default. */
+  /** While the store fails, reviews get a 503 once the last good check is older than this. No limit by default. */
   readonly maxStaleSeconds?: number;
   /** Largest request body in bytes; 32 MiB by default, which holds every review of an API server. */
   readonly maxBodyBytes?: number;

@@ -1,4 +1,14 @@
-/** What differs between the platforms that run the function. Each entry point in `functions/` has one such value. */
+/**
+ * What differs between the platforms that run the function. Each entry point in `functions/` passes one `Platform` to
+ * `createApp`, and the application asks for these properties, not for the platform's name.
+ *
+ * Code that runs on all platforms must allow for these cases:
+ *
+ * - Lambda freezes an instance after its response, and may never run it again.
+ * - On Workers, a request must not wait for a promise of another request: that may never settle once the other has
+ *   ended. A request whose client goes away can stop without running its `finally` blocks.
+ * - On Workers, the clock stands still during CPU work, and advances only with I/O.
+ */
 import type { Context } from 'hono';
 
 export interface Platform {

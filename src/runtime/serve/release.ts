@@ -1,4 +1,4 @@
-/** Which build this is. `scripts/build.mjs` fills it in. */
+/** The version of this build, which `/status` reports. `scripts/build.mjs` fills in `BUILT_RELEASE`. */
 
 declare const BUILT_RELEASE: string | undefined;
 

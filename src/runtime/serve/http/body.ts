@@ -1,7 +1,13 @@
-/** Reads a body, up to a limit. */
+/**
+ * Reads request bodies without holding more than a limit in memory: a review as text (`review/review-steps.ts`), and an
+ * upload as bytes (`store-routes/routes.ts`).
+ */
 import { type Rejection, reject } from '#runtime/review';
 
-/** So much of a body that is too large is read and dropped: a client that still writes does not see the response. */
+/**
+ * A body that is too large is still read and dropped, if its declared length is at most this. A client that is still
+ * writing would not see the response.
+ */
 const MAX_DRAINED_BYTES = 64 * 1024 * 1024;
 
 /** The members of `Request` that a review may use. On Lambda it has no others (`lambda/events.ts`). */
@@ -9,7 +15,7 @@ export interface ReviewHttpRequest extends Pick<Request, 'method' | 'url' | 'bod
   readonly headers: Pick<Headers, 'get'>;
 }
 
-/** A body that is too large, with its first characters. */
+/** A body that is too large. `head` has its first characters, from which the caller takes the `uid` for a denial. */
 export interface LargeBody {
   readonly kind: 'large body';
   readonly head: string;
@@ -39,7 +45,8 @@ export async function readBody(request: ReviewHttpRequest, maxBytes: number): Pr
   if (length > MAX_DRAINED_BYTES) return tooLarge('');
   if (!request.body) return '';
 
-  // Otherwise read in chunks. Of a body that is too large, keep only the beginning.
+  // The length is unknown (`NaN`) or too large, so read in chunks. Of a body that is too large, keep only the
+  // beginning. Then drain the rest if the length is known, and otherwise stop reading.
   const decoder = new TextDecoder();
   const reader = request.body.getReader();
   let text = '';
@@ -58,15 +65,17 @@ export async function readBody(request: ReviewHttpRequest, maxBytes: number): Pr
   }
 }
 
-/** The bytes of the body; `undefined` as soon as it is known to have more than `maxBytes`. */
+/** Reads a body as bytes. Returns `undefined` as soon as it is known to have more than `maxBytes`. */
 export async function readBodyBytes(request: Request, maxBytes: number): Promise<Uint8Array<ArrayBuffer> | undefined> {
   if (Number(request.headers.get('content-length')) > maxBytes) return undefined;
+
   const reader = request.body?.getReader();
   const chunks: Uint8Array<ArrayBuffer>[] = [];
   let size = 0;
   for (;;) {
     const chunk = await reader?.read();
     if (!chunk || chunk.done) return new Uint8Array(await new Blob(chunks).arrayBuffer());
+
     size += chunk.value.byteLength;
     if (size > maxBytes) return void reader?.cancel().catch(() => undefined);
     chunks.push(chunk.value);

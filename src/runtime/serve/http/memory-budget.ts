@@ -1,4 +1,8 @@
-/** Bounds the memory of the reviews that are under way: a few users with very large objects must not end the server. */
+/**
+ * Limits the bytes that concurrent work holds in memory, so that a few users with very large objects cannot crash the
+ * server. A review reserves the size of its body before it reads that (`review/review-steps.ts`). A second budget
+ * limits what is decoded at once (`decide/object-cache.ts`), with an object's id in place of a cluster's name.
+ */
 
 import { timeSince } from '#engine/values';
 
@@ -11,9 +15,9 @@ export interface MemoryBudget {
   reserve<T>(cluster: string, bytes: number, deadline: number, work: () => Promise<T>): Promise<T | undefined>;
 }
 
-/** Whoever waits looks again after this time. On Workers a request cannot wait until another one ends. */
+/** The pause between two tries to reserve. It polls, because on Workers a request cannot await another's promise. */
 const RETRY_MS = 20;
-/** No request takes longer. On Workers one can end without a word, when its client goes away. */
+/** An older reservation counts as abandoned. On Workers, a request whose client goes away may never release its own. */
 const LONGEST_REQUEST_MS = 40_000;
 
 interface Reservation {
@@ -23,14 +27,16 @@ interface Reservation {
 }
 
 /**
- * A larger body counts as this share of the budget. So there is one of them at a time, and small ones neither starve it
- * nor wait for it.
+ * No reservation counts as more than this share of the budget, however large its body is. So one such body fits at a
+ * time, and small ones neither starve it nor wait for it. Above 0.5, it would not fit even into an empty budget.
  */
 const LARGEST_SHARE = 0.4;
 
 /** Creates a budget of `size` bytes. A cluster never takes more than it leaves free, so the others always find room. */
 export function createMemoryBudget(size: number, now: () => number): MemoryBudget {
+  /** The oldest first. */
   const reservations = new Set<Reservation>();
+  /** The reserved bytes, by cluster. */
   const taken = new Map<string, number>();
   let total = 0;
 
@@ -45,11 +51,15 @@ export function createMemoryBudget(size: number, now: () => number): MemoryBudge
     if (reservations.delete(reservation)) count(reservation, -1);
   };
 
+  /** Reserves `length` bytes, or returns `undefined` if the cluster would then have more than remains free. */
   const take = (cluster: string, length: number): Reservation | undefined => {
     const bytes = Math.min(length, Math.floor(size * LARGEST_SHARE));
+
     const [oldest] = reservations;
     if (oldest && timeSince(oldest.since, now()) > LONGEST_REQUEST_MS) release(oldest);
+
     if ((taken.get(cluster) ?? 0) + bytes > size - total - bytes) return undefined;
+
     const reservation = { cluster, bytes, since: now() };
     reservations.add(reservation);
     count(reservation, 1);

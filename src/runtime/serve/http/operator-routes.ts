@@ -1,4 +1,10 @@
-/** The routes for operators and their tools: health, readiness, formats, status and metrics. */
+/**
+ * The routes for operators and their tools. They take no part in a review.
+ *
+ * - `/healthz` answers 200 while the process runs, and `/readyz` once each cluster of `POSTERN_CLUSTERS` has a bundle.
+ * - `/status` (JSON) and `/metrics` (Prometheus) show this instance's state.
+ * - `/formats` tells commands which store format and Kubernetes version this build knows.
+ */
 
 import type { Context, Hono } from 'hono';
 import { EXACT_VERSIONS } from '#engine/kubernetes';
@@ -15,6 +21,7 @@ export function addOperatorRoutes(hono: Hono, instance: Instance): void {
   const startedAt = now();
   const isAccepted = createTokenCheck();
 
+  /** Wraps a handler, so that it answers 404 unless the request has a status token as its bearer token. */
   const withStatusToken = (respond: () => Response) => async (context: Context) => {
     const token = /^Bearer (.+)$/.exec(context.req.raw.headers.get('authorization') ?? '')?.[1] ?? '';
     return (await isAccepted(token, [...statusTokens, ...NO_TOKENS])) ? respond() : rejectionResponse(NOT_FOUND);
@@ -44,7 +51,7 @@ export function addOperatorRoutes(hono: Hono, instance: Instance): void {
   );
 }
 
-/** Reads what the clusters of `POSTERN_CLUSTERS` run. Never rejects. */
+/** Checks the store for each cluster of `POSTERN_CLUSTERS` that has no bundle yet. Never rejects. */
 export async function loadExpectedClusters(instance: Instance): Promise<void> {
   await Promise.all(clustersWithoutBundle(instance).map(instance.clusters.check));
 }

@@ -1,4 +1,10 @@
-/** The route that the API server calls: from its HTTP request to the response, and the work that follows a review. */
+/**
+ * The HTTP route that the API server calls. It turns the request into a `ReviewRequest`, has `review/review-steps.ts`
+ * answer that, records the result, and builds the response.
+ *
+ * On a platform without `waitUntil`, nothing runs after the response. There, the response waits for the shadow's
+ * comparison and for violations to be written.
+ */
 import type { Context, MiddlewareHandler } from 'hono';
 import { parseCaller } from '#engine/webhook';
 import { rejectionResponse } from '#runtime/review';
@@ -9,9 +15,10 @@ import { reviewSteps } from '../review/review-steps.ts';
 import { recordPostponed, recordReview } from '../telemetry/record-review.ts';
 import { Waits } from '../telemetry/waits.ts';
 
-/** Where nothing runs after a response, it waits for violations to be written, but no longer than this. */
+/** The longest that a response waits for violations to be written, on a platform without `waitUntil`. */
 const LONGEST_WRITE_MS = 1_000;
 
+/** Creates the handler for `POST /v1/clusters/<cluster>/<token>/<phase>[/<entry>]`. */
 export function createReviewRoute(instance: Instance): (context: Context) => Promise<Response> {
   const { clusters, platform } = instance;
   const { waitUntil } = platform;
@@ -25,12 +32,17 @@ export function createReviewRoute(instance: Instance): (context: Context) => Pro
     // Keep the review running if its client goes away. On Workers it would end there, and never give back its memory.
     waitUntil?.(answering, context);
     const result = await answering;
+
+    // The API server will repeat a postponed call (`review/repeat-call.ts`), and only that repetition is a review.
     if (result.isPostponed) {
       recordPostponed(instance, review, result);
       return responseOf(instance, result);
     }
 
+    // Renew the cluster's state before it is due, so that later reviews do not wait for the store.
     if (waitUntil && clusters.isDueSoon(review.cluster)) inBackground(clusters.check(review.cluster));
+
+    // Record first: that adds this review's violations to those that are written.
     if (!isProbe(review)) recordReview(instance, review, result);
     await storeViolations(instance, review, inBackground);
 
@@ -38,6 +50,7 @@ export function createReviewRoute(instance: Instance): (context: Context) => Pro
   };
 }
 
+/** Collects what the URL and the platform say about a call, and computes its deadline. It does not read the body. */
 function readReviewRequest({ platform, now }: Instance, context: Context): ReviewRequest {
   const { cluster = '', token = '', phase, entry } = context.req.param();
   const request = context.req.raw;
@@ -85,6 +98,7 @@ export function catchUpOnViolations({ violations, platform }: Instance): Middlew
   };
 }
 
+/** Builds a 200 if the result has a body, even beside a rejection. Otherwise it is the rejection's HTTP error. */
 function responseOf({ platform }: Instance, { body, rejection }: ReviewResult): Response {
   if (rejection && body === undefined) return rejectionResponse(rejection);
 

@@ -1,4 +1,7 @@
-/** Refuses a cluster's token outside its source ranges. */
+/**
+ * Checks a caller's IP address, after `review/authenticate.ts` has accepted its token. A cluster's document can limit
+ * its tokens to some address ranges (`sources`), so that a leaked token is useless elsewhere.
+ */
 
 import { type Cluster, isInRanges } from '#runtime/bundle';
 import type { AppOptions } from '../options.ts';
@@ -8,21 +11,24 @@ import { createTokenAlarm } from './token-alarm.ts';
 
 interface SourceCall {
   readonly cluster: string;
+  /** The caller's IP address; empty if the platform does not know it. */
   readonly source: string;
   readonly request: ReviewHttpRequest;
 }
 
 /**
- * Returns a function that says whether a caller with the right token may go on, judged by its address.
+ * Returns a function that says whether a caller may go on: if the cluster has no ranges, or the address is in one.
+ * Refusals are logged at most once a minute for each cluster.
  *
- * The command probes from anywhere, with a second token that clusters never get. Probes of the API server are not
- * exempt: they must show whether its reviews get through.
+ * A command can send a probe from anywhere, with a second token in `Authorization` that clusters never get. So a probe
+ * that comes through the API server is not exempt, and shows whether its reviews get through.
  */
 export function createSourceCheck(
   now: () => number,
   log: AppOptions['log'],
 ): (call: SourceCall, sources: Cluster['sources'], isProbe: boolean) => Promise<boolean> {
   const isAccepted = createTokenCheck();
+  /** The address that was refused last, for the log. */
   let address = '';
   const alarm = createTokenAlarm(now, (cluster, count) => log({ event: 'rejected-source', cluster, count, address }));
 

@@ -1,4 +1,9 @@
-/** A cluster proves who it is with the token in its URL. The store holds only digests of tokens. */
+/**
+ * Checks secret tokens: the one in a cluster's webhook URLs (`review/authenticate.ts`), and the bearer tokens for
+ * probes and for `/status`. The function is given only their SHA-256 digests.
+ *
+ * Comparisons must not return early, or the time of a response would tell how much of a guess was right.
+ */
 import { digestOf, toBytes } from '#runtime/bundle';
 
 /** Whether the digest of a token is in the list. The time does not depend on where tokens or digests differ. */
@@ -7,7 +12,7 @@ export type TokenCheck = (token: string, digests: readonly string[]) => Promise<
 /** A digest that no token has. Checking against it makes an unknown cluster take as long as a wrong token. */
 export const NO_TOKENS = [`sha256-${'0'.repeat(64)}`];
 
-/** Two for each cluster, and the clusters that a server has. */
+/** The most tokens that one check remembers: enough for 2,500 clusters with two each. The oldest is forgotten first. */
 const MAX_REMEMBERED = 5_000;
 
 /**
@@ -15,6 +20,7 @@ const MAX_REMEMBERED = 5_000;
  * the rest of a small request.
  */
 export function createTokenCheck(): TokenCheck {
+  /** Tokens by digest. Only the digests that a call passes are looked up, so a revoked token stops working. */
   const remembered = new Map<string, string>();
 
   return async (token, digests) => {

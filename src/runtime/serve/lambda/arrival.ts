@@ -1,4 +1,7 @@
-/** When a request reached AWS. The API server's timeout has run since then, also while Lambda started an instance. */
+/**
+ * Finds when a request reached AWS, so that a review's deadline counts from then. The API server's timeout also runs
+ * while Lambda starts an instance. `functions/lambda.ts` uses this before it hands the event to the app.
+ */
 import type { LambdaEvent } from 'hono/aws-lambda';
 import { deadlineOf, isPlausibleArrival } from '../deadline.ts';
 
@@ -9,7 +12,8 @@ export interface Start {
 }
 
 /**
- * An event that comes later than this after the start has not waited for it: Lambda started the instance in advance.
+ * An event that comes within this time after the start is taken to have waited for it. For a later one, Lambda has
+ * started the instance in advance.
  */
 const HANDOVER_MS = 500;
 

@@ -1,7 +1,10 @@
 /**
- * From an event of Lambda to the app, and back. Hono's adapter knows all kinds of event, but makes a `Request` of each.
- * Node loads its whole HTTP client for the first one, which is a tenth of a cold start. So a review that comes through
- * a function URL or an HTTP API gets plain objects, with those members of `Request` and `Response` that its route uses.
+ * Turns a Lambda event into a call of the app, and the app's response into Lambda's result.
+ *
+ * Hono's adapter can do that for all kinds of event, but makes a `Request` of each. Node loads its whole HTTP client
+ * for the first one, which is a tenth of a cold start. So a review that comes through a function URL or an HTTP API
+ * gets plain objects, with only those members of `Request` and `Response` that its route uses. If the route needs a
+ * further member, add it to `ReviewHttpRequest` and `plainRequest`.
  */
 import type { Hono } from 'hono';
 import { type APIGatewayProxyResult, handle, type LambdaEvent } from 'hono/aws-lambda';
@@ -25,7 +28,7 @@ export function respondToEvent(
   return isReview ? respondToReview(fetch, event) : respondThroughAdapter(fetch, event);
 }
 
-/** A 200 with as much of a `Response` as this module and Hono's adapter read. */
+/** Builds a stand-in for a 200 `Response`, with only the members that this module and Hono's adapter read. */
 export function plainResponse(body: string, headers: Readonly<Record<string, string>>): Response {
   return { status: 200, headers: new Map(Object.entries(headers)), text: async () => body } as unknown as Response;
 }
@@ -40,6 +43,7 @@ async function respondToReview(fetch: Fetch, event: HttpEvent): Promise<APIGatew
   };
 }
 
+/** Builds a stand-in for the event's `Request`. Its `content-length` is the true one, which `readBody` relies on. */
 function plainRequest({ rawPath, rawQueryString, headers, body, isBase64Encoded }: HttpEvent): ReviewHttpRequest {
   const bytes = Buffer.from(body ?? '', isBase64Encoded ? 'base64' : 'utf8');
   const values = new Map(Object.entries(headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]));

@@ -1,4 +1,7 @@
-/** The first step of a review: the caller must have its cluster's token, and call from that cluster's source ranges. */
+/**
+ * The first step of a review: the caller must have one of its cluster's tokens in the URL, and call from that cluster's
+ * source ranges, if it has any. This step also loads or renews the cluster's state, on which the later steps rely.
+ */
 import { isName } from '#runtime/bundle';
 import { NOT_FOUND, type Rejection } from '#runtime/review';
 import { RECHECK_SECONDS } from '../clusters/clusters.ts';
@@ -13,6 +16,7 @@ import { isProbe, type ReviewRequest } from './review-request.ts';
 /** Resolves to why the caller is refused, or to `undefined`. Rejects when the cluster cannot be looked up in time. */
 export type Authenticate = (review: ReviewRequest) => Promise<Rejection | undefined>;
 
+/** Creates the step. Call it once for an instance: it remembers accepted tokens, and limits its lines in the log. */
 export function createAuthenticate({ clusters, metrics, log, now }: Instance): Authenticate {
   const isAccepted = createTokenCheck();
   const isFromCluster = createSourceCheck(now, log);
@@ -21,7 +25,10 @@ export function createAuthenticate({ clusters, metrics, log, now }: Instance): A
   const hasToken = ({ document }: ClusterState, token: string): Promise<boolean> =>
     isAccepted(token, document && 'tokens' in document.value ? document.value.tokens : NO_TOKENS);
 
-  /** Refuses a caller without a valid token. Unknown clusters, removed ones and wrong tokens all get the same 404. */
+  /**
+   * Refuses a caller without a valid token. Unknown clusters, removed ones and wrong tokens all get the same 404, so
+   * that nobody can find out which clusters exist. It is a 503 if the cluster's document could not be read.
+   */
   const refuseToken = (cluster: string, { document, failure }: ClusterState): Rejection => {
     if (!document && failure) return storeRejection(failure.message);
 
@@ -37,7 +44,8 @@ export function createAuthenticate({ clusters, metrics, log, now }: Instance): A
     let state = await waits.during('store', () => clusters.current(cluster, deadline - now()));
     let isKnown = await hasToken(state, token);
 
-    // The token can be newer than the state: somebody has just rotated it. And a probe asks about the present.
+    // Read the store again, unless that was just done: somebody may have rotated the token since the state was read. A
+    // probe always does so, because it must report the present revision.
     if ((!isKnown && state.document) || isProbe(review)) {
       state = await waits.during('store', () => clusters.current(cluster, deadline - now(), RECHECK_SECONDS));
       isKnown = await hasToken(state, token);

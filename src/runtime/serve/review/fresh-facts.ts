@@ -1,9 +1,12 @@
 /**
- * Keeps decisions fresh, although a snapshot follows its cluster by a second or two. Two rules cover all its facts:
+ * The step of a review that calls the decider, and calls it again if a newer snapshot can change the answer.
+ *
+ * A snapshot is the copy of a cluster's facts that its sender, postern's Pod in the cluster, writes into the store. It
+ * lags behind the cluster by a second or two. Two rules make up for that:
  *
  * 1. A review that reads the snapshot asks the store for a newer one, unless this instance did within the last second.
- * 2. A denial that rests on a fact waits once for the next snapshot. One apply may have labelled a namespace, and then
- * created the Pod that this label allows.
+ * 2. A denial that rests on a fact waits for the next snapshot, and so does a request whose namespace the snapshot
+ *    lacks. One `kubectl apply` may have labelled a namespace, and then created the Pod that this label allows.
  */
 import type { SnapshotRead } from '../clusters/refresh.ts';
 import { decisionBudgetMs } from '../deadline.ts';
@@ -14,14 +17,17 @@ import type { Instance } from '../instance.ts';
 import { type Wait, waitAtCaller } from './repeat-call.ts';
 import type { ReviewRequest } from './review-request.ts';
 
-/** With the sender's pause of a second, this lets a stricter label or param count within three. */
+/**
+ * An admission relies on a read of the store up to this old. With the sender's pause of a second, a stricter label or
+ * param then counts within three. `LATE_READ_MS` in `late-facts.ts` must be longer.
+ */
 const RECHECK_MS = 1_000;
-/** Reviews that lack a fact read the store no more often than this. */
+/** The same age for any other answer, and the usual pause between two reads of a review that waits. */
 const POLL_MS = 200;
 /** The longest wait for the next snapshot. A sender that works needs less, however long the webhook's timeout is. */
 const LONGEST_WAIT_MS = 4_000;
 
-/** An answer, and the snapshot that gave it. */
+/** An answer with the task that gave it. `task.facts` names the snapshot that was used. */
 export interface Attempt {
   readonly task: ReviewTask;
   readonly answer: ReviewAnswer;
@@ -47,6 +53,7 @@ export async function decideWithFreshFacts(
   const wanted = waitOf(review, current);
   if (instance.now() >= review.arrivedAt + wanted.longestMs) return current;
 
+  // On Lambda, the result can be an answer to send at once, in place of a time to wait until.
   const wait = await waitAtCaller(instance, review, current, wanted);
   if (!('until' in wait)) return { ...current, answer: wait };
 
@@ -79,7 +86,7 @@ function awaitsSnapshot({ arrivedAt }: ReviewRequest, { answer: { snapshotUse } 
 }
 
 /**
- * Returns how long a review waits for the next snapshot.
+ * Returns how long a review waits for the next snapshot, counted from its arrival.
  *
  * Most denials stay, and a webhook that fails open admits the violator if the answer comes too late. So a review leaves
  * half of its time for the network, and waits no longer than the sender needs for a change.
@@ -124,6 +131,8 @@ async function decideAgain(
   if (!facts || (facts === last.task.facts && !isEvicted)) return last;
 
   const task = { ...last.task, facts, budgetMs: decisionBudgetMs(deadline, now()) };
+
+  // The same snapshot gives the same answer. Keep the new task, whose facts say when the store was last read.
   if (isSameSnapshot(facts, last.task.facts) && !isEvicted) return { task, answer: last.answer };
 
   const answer = await decider.decide(task);
@@ -138,6 +147,7 @@ function isSameSnapshot(facts: FactsReference, other: FactsReference | undefined
   return facts.id === other?.id && facts.isTooLarge === other?.isTooLarge;
 }
 
+/** Whether an answer has a response body, and no binding was left undecided. */
 function isVerdict({ body, subject }: ReviewAnswer): boolean {
   return body !== undefined && subject?.undecided === undefined;
 }

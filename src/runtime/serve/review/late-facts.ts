@@ -1,6 +1,9 @@
 /**
- * Warns of an answer whose facts can be older than the three seconds that docs/reference/differences.md states, and
- * names the cause. The verdict stays. A source that counts as old has its own message (`decide/old-facts.ts`).
+ * The step after the decision that warns if the snapshot's facts may be out of date, and names the cause. It never
+ * changes the verdict. docs/reference/differences.md states that facts are at most three seconds old, and this covers
+ * two exceptions: the instance could not read the store in time, or the sender says that a source lags.
+ *
+ * A source that counts as old has its own message (`decide/old-facts.ts`).
  */
 import type { ReviewAnswer } from '../decide/answer-review.ts';
 import type { FactsReference } from '../decide/fact-sources.ts';
@@ -8,7 +11,10 @@ import { ageText } from '../decide/old-facts.ts';
 import { addWarnings } from './add-warnings.ts';
 import type { Attempt } from './fresh-facts.ts';
 
-/** An instance asks the store each second. The other half of the three seconds is the sender's. */
+/**
+ * A review warns if the store was last seen to have its snapshot longer than this before it arrived. That is half of
+ * the three seconds, and the other half is the sender's. It must exceed `RECHECK_MS` in `fresh-facts.ts`.
+ */
 const LATE_READ_MS = 1_500;
 
 /**
@@ -45,6 +51,7 @@ function lateReadText(facts: FactsReference, arrivedAt: number, now: number): st
   return `the facts may be out of date${age}, because ${explainLateFacts(facts)}`;
 }
 
+/** Words the cause for a user. The prefix that it strips must match the `failure` of `clusters/read-facts.ts`. */
 function explainLateFacts({ refused, failure }: FactsReference): string {
   if (failure === undefined && refused)
     return 'the store now has a snapshot with an earlier date, after a restore or from a wrong clock';

@@ -1,9 +1,13 @@
 /**
+ * Lets the API server wait for a cluster's next snapshot, in place of the function. `fresh-facts.ts` calls this before
+ * a review begins to wait.
+ *
  * On Lambda a review that waits holds an instance, and the sender needs one to deliver the very snapshot that it waits
- * for. So the API server does the waiting: it repeats a call that gets 429 with `Retry-After`.
+ * for. So the review is postponed: it gets 429 with `Retry-After`, and the API server repeats the call.
  *
  * A repetition looks like the first call, and can reach any instance. If each asked for another one, the timeout would
- * come, and a webhook that fails open would admit the request. So the first call leaves its time in the store.
+ * come, and a webhook that fails open would admit the request. So the first call stores a marker with its time, and a
+ * call that finds one is not postponed.
  */
 import { abortable, type BundleStore, digestOf, toBytes, waitKey } from '#runtime/bundle';
 import { reject } from '#runtime/review';
@@ -16,13 +20,14 @@ import type { ReviewRequest } from './review-request.ts';
 
 /** A marker that is older than this may be overwritten: the API server waits no longer for a call. */
 const MARKER_MS = 30_000;
-/** For a read and a write of S3, which take about 50 ms together. */
+/** The time limit for reading and writing a marker. On S3, both together take about 50 ms. */
 const STORE_MS = 500;
 
 /** Milliseconds from the first call of a review. */
 export interface Wait {
   /** By then the next snapshot should have come. */
   readonly neededMs: number;
+  /** The review must not wait beyond this. */
   readonly longestMs: number;
 }
 
@@ -43,12 +48,13 @@ export async function waitAtCaller(
   const isRepeatable = answer.snapshotUse?.awaited?.isRepeatable && longestMs > 1_000;
   if (!blocksSender || !isRepeatable || !store.unverified) return waitHere;
 
+  // Find or store the marker. A repetition has the same body, and so the same digest.
   const digest = await digestOf(toBytes(`${review.cluster} ${review.entry} ${task.text}`));
   const signal = after(STORE_MS);
   const marking = mark(store.unverified, digest, review.arrivedAt, signal);
   const marker = await review.waits.during('store', () => abortable(marking, signal)).catch(() => undefined);
 
-  // If the store fails, this may be a repetition with little time left. The answer of now is the safe one.
+  // If the store fails, this may be a repetition with little time left. So do not wait, and answer as decided.
   if (!marker) return answer;
   if (!marker.isNew) return { until: marker.firstCallAt + neededMs };
 
@@ -72,7 +78,10 @@ interface Marker {
   readonly isNew: boolean;
 }
 
-/** Finds or stores the marker of a call, which is `<digest> <time>`. Rejects with `StoreError`. */
+/**
+ * Finds or stores the marker of a call, which is the text `<digest> <time>`. Many digests share one key, so a recent
+ * marker can be another review's. It is then left alone. Rejects with `StoreError`.
+ */
 async function mark(store: BundleStore, digest: string, arrivedAt: number, signal: AbortSignal): Promise<Marker> {
   const key = waitKey(digest);
 

@@ -1,4 +1,7 @@
-/** What goes into the steps of a review, and what comes out. */
+/**
+ * The input and the result of `review-steps.ts`. A review is one call of an API server about one request.
+ * `http/review-route.ts` builds the `ReviewRequest`, and turns the `ReviewResult` into the HTTP response.
+ */
 import type { Phase } from '#engine/policy';
 import { type Caller, PROBE } from '#engine/webhook';
 import type { Served } from '#runtime/bundle';
@@ -6,7 +9,7 @@ import type { ReviewAnswer } from '../decide/answer-review.ts';
 import type { ReviewHttpRequest } from '../http/body.ts';
 import type { Waits } from '../telemetry/waits.ts';
 
-/** One request to review, as its URL and headers describe it. */
+/** One call, as its URL and headers describe it. Its body is still unread, and the caller is not yet verified. */
 export interface ReviewRequest extends Caller {
   readonly cluster: string;
   readonly token: string;
@@ -27,12 +30,16 @@ export interface ReviewResult extends ReviewAnswer {
   readonly served?: Served;
 }
 
-/** Takes work that may go on after the response. Where the platform cannot do that, the result waits for the work. */
+/**
+ * Hands over work that may go on after the response. Await its result: that is the work itself on a platform where
+ * nothing runs after a response, and returns at once elsewhere. The work must not reject.
+ */
 export type InBackground = (work: Promise<unknown>) => unknown;
 
 /**
- * Whether a call comes through the webhook for probes. Without a routing, `probe` is a name like any other: somebody
- * may have given it to an entry by hand.
+ * Whether a call is a probe: a dry run that postern sends through a webhook of its own, to learn which revision
+ * answers. Its URL names a routing and the entry `probe`. In a URL without a routing, `probe` is a name like any other:
+ * somebody may have given it to an entry by hand.
  */
 export function isProbe({ routing, entry }: Caller): boolean {
   return routing !== undefined && entry === PROBE;

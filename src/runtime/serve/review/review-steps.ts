@@ -1,4 +1,16 @@
-/** The steps of one review: who calls, which revision answers, the body, the decision, the shadow. */
+/**
+ * Runs the steps of one review, for `http/review-route.ts`:
+ *
+ * 1. Authenticate the caller (`authenticate.ts`). Nothing of the body is read before that.
+ * 2. Find the revision of the policies that answers the caller's routing, which is its set of webhook configurations.
+ * 3. Reserve memory for the body, and read it.
+ * 4. Decide, and again if a newer snapshot can change the answer (`fresh-facts.ts`).
+ * 5. Compare with the shadow, a bundle that is tried without being enforced (`shadow.ts`).
+ * 6. Add warnings about late facts (`late-facts.ts`), and those of suspended policies (`suspended-warnings.ts`).
+ *
+ * A rejection without a body becomes an HTTP error, on which a webhook that fails open admits the request. So what a
+ * user can cause with one request, such as a body that is too large, is answered with a denial (`tooMuch`).
+ */
 import type { Served } from '#runtime/bundle';
 import { headOf, type Rejection, reject } from '#runtime/review';
 import { TooManyLookups } from '../clusters/lookups.ts';
@@ -30,6 +42,7 @@ const LONGEST_SHADOW_MS = 1_000;
 /** Answers a review. Never rejects. */
 export type AnswerReview = (review: ReviewRequest, inBackground: InBackground) => Promise<ReviewResult>;
 
+/** Creates the function that answers reviews. Call it once for an instance: all reviews share its memory budget. */
 export function reviewSteps(instance: Instance): AnswerReview {
   const { clusters, decider, now, refreshSeconds } = instance;
   const authenticate = createAuthenticate(instance);
@@ -86,6 +99,7 @@ async function decideBody(
   const decided = await decideWithFreshFacts(instance, review, task);
   if (decided.answer.isPostponed) return decided.answer;
 
+  // Compare with the shadow before warnings are added, or those would count as a difference.
   const budgetMs = Math.min(LONGEST_SHADOW_MS, review.deadline - now());
   if (served.shadow !== undefined && !task.probe && budgetMs > 0)
     await inBackground(logShadow(instance, { ...task, budgetMs }, served.shadow, decided.answer));
@@ -94,6 +108,7 @@ async function decideBody(
   return task.suspensions ? withSuspendedWarnings(instance, task, answer, review.deadline) : answer;
 }
 
+/** Builds the 503 for a routing without a bundle: the last check of the store failed, or the routing is unknown. */
 function notServed(state: ClusterState): Rejection {
   if (isFailing(state)) return reject(503, `the cluster has no bundle yet: ${state.failure.message}`, 1);
   return reject(503, 'this webhook configuration is unknown: run `postern sync`', 1);
@@ -151,6 +166,7 @@ async function logShadow(
   }
 }
 
+/** Turns an error into a rejection: 429 for too many unknown clusters, 504 for a timeout, or else a logged 500. */
 function rejectionOf({ log }: Instance, error: unknown): Rejection {
   if (error instanceof TooManyLookups) return reject(429, error.message, 1);
 

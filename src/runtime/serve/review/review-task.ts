@@ -1,4 +1,7 @@
-/** What a decider must know of a review's cluster. Plain values: on Node they can go to another thread. */
+/**
+ * Builds the task that `review-steps.ts` hands to the decider: which bundle and facts to use, and which webhook calls.
+ * A task must consist of plain data, because on Node it can be copied to another thread.
+ */
 import { clusterVersion } from '#engine/kubernetes';
 import { isInEffect, type Served, urlRoutingOf } from '#runtime/bundle';
 import { type ClusterState, clusterOf, isFailing } from '../clusters/state.ts';
@@ -6,7 +9,10 @@ import type { ReviewTask } from '../decide/decider.ts';
 import type { ProbeTask } from '../decide/probe.ts';
 import { isProbe, type ReviewRequest } from './review-request.ts';
 
-/** So long after its store has last failed, an instance still tells probes that it began with its reserve. */
+/**
+ * For this long after its store last failed, an instance still tells probes that it began with its reserve: the copy of
+ * the store that is deployed with the function.
+ */
 const RESERVE_NOTE_MS = 24 * 3_600_000;
 
 /**
@@ -63,6 +69,7 @@ function probeTaskOf(
   };
 }
 
+/** Returns the reserve's revision for a probe's report, if the state began with that and the store failed lately. */
 function reserveNote({ reserveRevision, failure, checkedAt = 0 }: ClusterState): { readonly reserve?: number } {
   const isRecent = failure !== undefined && checkedAt - failure.at < RESERVE_NOTE_MS;
   return reserveRevision !== undefined && isRecent ? { reserve: reserveRevision } : {};

@@ -1,12 +1,16 @@
-/** Compares the bundle in use with a shadow: another bundle that decides the same reviews without answering them. */
+/**
+ * Compares a review's answer with that of the shadow: a bundle of new policies that decides the same reviews, but is
+ * not enforced (`postern sync --shadow`). It runs after the real decision, and a difference only goes to the log.
+ */
 import { PATCHES_ANNOTATION } from '#runtime/review';
 import type { ReviewAnswer } from '../decide/answer-review.ts';
 import type { Decider, ReviewTask } from '../decide/decider.ts';
 import { type LogRecord, type ReviewSubject, requestIn } from '../telemetry/log.ts';
 
 /**
- * Decides a review again with the shadow bundle, and returns a log record if that differs from the `active` answer.
- * Returns `undefined` when both responses are the same, and in an overload.
+ * Decides a review again with the bundle whose digest is `shadow`, and returns a log record if that differs from the
+ * `active` answer. Returns `undefined` when both responses are the same. It does so too in an overload, where a
+ * decision stops at the first denial and cannot be compared.
  */
 export async function compareShadow(
   decider: Decider,

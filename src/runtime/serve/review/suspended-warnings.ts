@@ -1,6 +1,8 @@
 /**
- * The verdict of a review is decided without the suspended policies. They then run apart, with their own limits of time
- * and work, and what they would deny becomes a warning. So no error, missing fact or slow registry of theirs can block.
+ * The last step of a review. A suspended policy is one that the cluster's document switches off until a given time.
+ *
+ * The verdict is decided without these policies. They then run here, with their own limits of time and work, and what
+ * they would deny becomes a warning. So no error, missing fact or slow registry of theirs can block a request.
  */
 import { type Decision, notedExceptions, warningText } from '#engine/policy';
 import type { PolicySuspension } from '#runtime/bundle';
@@ -34,6 +36,7 @@ export async function withSuspendedWarnings(
     return [];
   });
 
+  // Add the warnings to the response, and the decisions to what the log and the records get.
   const decisions = results.flatMap((result) => result.decisions);
   const warnings = decisionWarnings(decisions);
   const [workload] = results.flatMap((result) => result.subject?.workload ?? []);
@@ -99,6 +102,7 @@ function softenedDecisions(
   });
 }
 
+/** Words the `Warn` decisions as warnings. Those that name an exception go to `quietWarnings` apart from the others. */
 function decisionWarnings(decisions: readonly Decision[]): readonly string[] {
   const texts = decisions
     .filter(({ action }) => action === 'Warn')

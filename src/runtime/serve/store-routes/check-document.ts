@@ -1,7 +1,9 @@
 /**
- * What the function checks before it stores a document of a cluster. It reads one by the same schema as its readers
- * will, so that the sender learns of a fault at once. Of a large one it checks only the beginning: more would hold up
- * reviews, and each reader checks again.
+ * Checks a document that a cluster uploads, before `routes.ts` stores it. The kinds are those of `CLUSTER_RIGHTS`: a
+ * signed snapshot, report, notice of a copy, audit or inventory, or an unsigned batch of violations.
+ *
+ * A small document is read by the same schema as its readers use, so that the sender learns of a fault at once. Of a
+ * large one, only the beginning is parsed: more would hold up reviews, and each reader checks again.
  */
 import type { JsonObject } from '#engine/values';
 import {
@@ -31,14 +33,15 @@ import { gunzipStart, MAX_STEP_OUTPUT } from './gunzip-start.ts';
 export const MAX_SKEW_MS = 5 * 60_000;
 
 interface SignedKind {
-  /** Matches the start of the document, which has its kind, format and time. */
+  /** Matches the start of the document, and captures its time. So writers must put the time and the format first. */
   readonly beginning: RegExp;
-  /** Throws `BundleError` or `FactError`. */
+  /** Checks the parsed document by its schema. Throws `BundleError` or `FactError`. */
   read(document: JsonObject): unknown;
 }
 
 const beginningOf = (kind: string): RegExp => new RegExp(`^\\{"${kind}":\\d+,"time":"([^"]+)"`);
 
+/** How to check each signed kind. An upload of a kind that is missing here is refused, unless it is `violations`. */
 const SIGNED: Partial<Record<ClusterRight['kind'], SignedKind>> = {
   snapshot: {
     beginning: /^\{"time":"([^"]+)","facts":\d+[,}]/,
@@ -63,6 +66,7 @@ export interface Upload {
   readonly cluster: string;
   /** The cluster's public keys. */
   readonly keys: readonly string[];
+  /** Where it is to be stored. */
   readonly key: string;
   readonly bytes: Uint8Array<ArrayBuffer>;
   /** What it would replace, as it is stored. */
@@ -82,7 +86,8 @@ export async function objectionTo(
     return await (upload.kind === 'violations' ? checkViolations : checkSigned)(upload, now, charge);
   } catch (error) {
     if (!(error instanceof BundleError || error instanceof StoreError || error instanceof FactError)) throw error;
-    // A document that understates its size was charged too little.
+
+    // The document may have understated its size, so charge for the most that one step can have unpacked.
     if (error instanceof BundleError) charge(MAX_STEP_OUTPUT);
     return reject(error.code === 'too-large' ? 413 : 400, `the ${upload.kind} cannot be stored: ${error.message}`);
   }
@@ -107,7 +112,8 @@ const checkSigned: typeof objectionTo = async ({ kind, keys, key, bytes, replace
 
   // Never replace a newer document.
   const storedTime = replaced ? await storedTimeOf(kind, replaced) : Number.NaN;
-  // A stored document from the future would lock the sender out until then.
+
+  // A stored document from the future does not count, or it would lock the sender out until then.
   if (time < storedTime && storedTime <= now)
     return reject(409, `the store has a newer ${kind}, of ${new Date(storedTime).toISOString()}`);
   return undefined;
@@ -115,12 +121,13 @@ const checkSigned: typeof objectionTo = async ({ kind, keys, key, bytes, replace
 
 /**
  * Checks a batch of violations. A cluster can fill no more keys than a function can: `VIOLATION_SLOTS` for each hour,
- * and only for the present hour.
+ * and only for the present hour, give or take `MAX_SKEW_MS`.
  */
 const checkViolations: typeof objectionTo = async ({ cluster, key, bytes }, now, charge) => {
   const [, slot = ''] = /\/(\d{4})\.ndjson\.gz$/.exec(key) ?? [];
   const isOfNow = [now - MAX_SKEW_MS, now + MAX_SKEW_MS].some((time) => violationsKey(cluster, time, slot) === key);
   if (!isOfNow || Number(slot) >= VIOLATION_SLOTS) return reject(400, 'this is no key for violations of this hour');
+
   const size = unpackedSize(bytes);
   if (Math.max(size, bytes.byteLength) > MAX_VIOLATIONS_BYTES)
     return reject(413, `violations may have ${MAX_VIOLATIONS_BYTES} bytes`);
@@ -138,8 +145,9 @@ export async function storedTimeOf(kind: ClusterRight['kind'], stored: Uint8Arra
 }
 
 /**
- * Whether `key` holds the base that the stored changes name, which must not be overwritten. A sender chooses the slot
- * by the snapshot that it saw last, and a restore or another sender can have replaced that. Rejects with `StoreError`.
+ * Whether `key` holds the base that the stored snapshot builds on, which must not be overwritten. A large snapshot is a
+ * base in one of two slots, plus changes (`facts/changes.ts`). A sender chooses the slot by the snapshot that it saw
+ * last, and a restore or another sender can have replaced that. Rejects with `StoreError`.
  */
 export async function isBaseInUse(
   store: BundleStore,
@@ -154,11 +162,13 @@ export async function isBaseInUse(
   return got.kind === 'object' && readBeginning(await storedBeginning(got.bytes)).slot === slot;
 }
 
+/** Unpacks the first characters of a stored document, after its line of signatures. Empty if it is damaged. */
 function storedBeginning(stored: Uint8Array<ArrayBuffer>): Promise<string> {
   const document = isSigned(stored) ? stored.subarray(stored.indexOf(0x0a) + 1) : stored;
   return gunzipStart(document, BEGINNING_LENGTH).catch(() => '');
 }
 
+/** Returns the time at the start of a document, in milliseconds since the epoch; `NaN` if it begins otherwise. */
 function timeIn(kind: ClusterRight['kind'], beginning: string): number {
   return Date.parse(SIGNED[kind]?.beginning.exec(beginning)?.[1] ?? '');
 }

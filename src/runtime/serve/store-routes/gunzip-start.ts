@@ -1,6 +1,6 @@
 /**
- * Unpacks what a cluster has sent, in small steps. workerd's `DecompressionStream` unpacks each write at once, whether
- * or not somebody reads, so there one write of 4 MB could take 4 GB of memory.
+ * Unpacks a cluster's upload in small steps, for `check-document.ts`. On Workers, `DecompressionStream` unpacks each
+ * write at once, whether or not somebody reads. So one write of 4 MB could take 4 GB of memory there.
  */
 import { BundleError } from '#runtime/bundle';
 
@@ -17,6 +17,7 @@ export async function gunzipStart(bytes: Uint8Array<ArrayBuffer>, length: number
   const [reader, writer, decoder] = [readable.getReader(), writable.getWriter(), new TextDecoder()];
   let [text, size, hasStopped] = ['', 0, false];
 
+  /** Resolves after a turn of the event loop in which the loop below has read nothing more. */
   const readerIsIdle = async (): Promise<void> => {
     let before: number;
     do {
@@ -38,7 +39,7 @@ export async function gunzipStart(bytes: Uint8Array<ArrayBuffer>, length: number
     await writer.close();
   };
 
-  // The reader gets the same error.
+  // Feed without waiting. An error can be ignored here, because the reader gets the same one.
   feed().catch(() => undefined);
 
   try {

@@ -1,13 +1,15 @@
 /**
- * The documents of the clusters that call the store routes. Reviews have their own copies, so neither waits for the
- * other's reads.
+ * Finds the document of a cluster that calls the store routes. It has the public keys that verify the request, and the
+ * channel and routings that decide what the cluster may read.
+ *
+ * Reviews cache the same documents in `clusters/clusters.ts`. The caches are apart, so neither waits for the other.
  */
 import { timeSince } from '#engine/values';
 import { type BundleStore, type Cluster, clusterKey, decodeCluster, MAX_DOCUMENT_BYTES } from '#runtime/bundle';
 import { createLookups } from '../clusters/lookups.ts';
 import { sharedLoads } from '../clusters/shared-load.ts';
 
-/** A key that leaves a cluster's document is refused after this time. */
+/** How long a document is cached. So a key that was removed from it works for at most this long. */
 const MAX_AGE_MS = 1_000;
 /** How often the clusters are listed while too many unknown names are asked for. */
 const LISTING_MS = 15_000;
@@ -22,6 +24,7 @@ export interface ClusterDocuments {
   reread(name: string, signal: AbortSignal): Promise<Cluster | undefined>;
 }
 
+/** Creates the cache. `shareReads` lets concurrent requests wait for one read, and must be false on Workers. */
 export function createMembers(store: BundleStore, now: () => number, shareReads: boolean): ClusterDocuments {
   const loadOnce = sharedLoads(shareReads);
   const lookups = createLookups(store, now, LISTING_MS, loadOnce);
@@ -32,6 +35,7 @@ export function createMembers(store: BundleStore, now: () => number, shareReads:
     const readAt = now();
     const got = await store.get(clusterKey(name), { maxBytes: MAX_DOCUMENT_BYTES, signal });
     if (got.kind !== 'object') return void held.delete(name);
+
     const document = decodeCluster(got.bytes);
     const cluster = 'removed' in document ? undefined : document;
     held.set(name, { cluster, readAt });
@@ -43,6 +47,8 @@ export function createMembers(store: BundleStore, now: () => number, shareReads:
     async find(name, signal) {
       const known = held.get(name);
       if (known && timeSince(known.readAt, now()) < MAX_AGE_MS) return known.cluster;
+
+      // A name that is not cached may be made up, so it counts against a rate limit until its document is found.
       if (!known) await lookups.take(name, signal);
       await loadOnce(name, signal, async (own) => void (await reread(name, own)));
       if (!known && held.has(name)) lookups.refund();

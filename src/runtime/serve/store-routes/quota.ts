@@ -1,7 +1,7 @@
 /**
- * What one cluster may ask of the store routes in one instance: a token bucket, and a number of requests at a time. So
- * a sender that floods them takes a bounded share of the CPU and the memory that reviews need, and nothing from other
- * clusters.
+ * Limits each cluster's use of the store routes in one instance, by a token bucket and by the number of its concurrent
+ * requests. So a sender that floods them takes a bounded share of the CPU and the memory that reviews need, and nothing
+ * from other clusters' quotas. `routes.ts` answers 429 to a request that gets no turn.
  */
 import { timeSince } from '#engine/values';
 
@@ -14,13 +14,18 @@ const UNPACKED_BYTES_PER_TOKEN = 256 * 1024;
  * newer one uses 5.
  */
 const TOKENS_PER_SECOND = 40;
+/** The size of the bucket: what a cluster may spend in a burst. */
 const MAX_TOKENS = 160;
+/** The most concurrent requests of one cluster. */
 const MAX_RUNNING = 12;
-/** On Workers, a request whose client goes away never ends its turn. */
+/** An older turn no longer counts as running. On Workers, a request whose client goes away never ends its turn. */
 const LONGEST_TURN_MS = 30_000;
 
+/** The permission for one request to run. Call `end` when it is over. */
 export interface QuotaTurn {
-  /** The bucket can go into debt: the size of an object is known only after it was read. */
+  /**
+   * Charges for bytes that were read or written. The bucket can go into debt, since a size is known only afterwards.
+   */
   charge(bytes: number): void;
   chargeUnpacking(bytes: number): void;
   end(): void;
@@ -28,11 +33,15 @@ export interface QuotaTurn {
 
 interface Account {
   tokens: number;
+  /** When the bucket was last refilled, in milliseconds since the epoch. */
   countedAt: number;
   readonly running: Set<{ readonly since: number }>;
 }
 
-/** The result gives a cluster its turn, or `undefined` when it must wait. Call it only for clusters that exist. */
+/**
+ * Returns a function that starts a turn for a cluster, or gives `undefined` if that has no token left or too many
+ * requests running. It never forgets a name, so call it only for clusters that exist.
+ */
 export function createQuota(now: () => number): (cluster: string) => QuotaTurn | undefined {
   const accounts = new Map<string, Account>();
 

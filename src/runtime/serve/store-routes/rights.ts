@@ -1,4 +1,7 @@
-/** Checks a request of a cluster against `CLUSTER_RIGHTS`. */
+/**
+ * Authorizes a request to the store routes, after `routes.ts` has verified which cluster sent it. `CLUSTER_RIGHTS`
+ * lists the keys that a cluster may read, create or replace. All else is refused.
+ */
 import {
   type Access,
   type BundleStore,
@@ -13,16 +16,18 @@ import {
   type Served,
 } from '#runtime/bundle';
 
+/** What a cluster asks to do with one key of the store. */
 export interface Claim {
+  /** The cluster's name. `cluster` is its document. */
   readonly name: string;
   readonly cluster: Cluster;
   readonly key: string;
   readonly access: Access;
-  /** Keys of retired routings that the cluster says name the bundle. */
+  /** From a header: keys of the cluster's retired routings, of which one may name the bundle. Not yet verified. */
   readonly retired: readonly string[];
 }
 
-/** The right that allows a request, if there is one. Rejects with `StoreError` or `BundleError`. */
+/** Returns the right that allows a request, or `undefined`. Rejects with `StoreError` or `BundleError`. */
 export async function rightFor(store: BundleStore, claim: Claim): Promise<ClusterRight | undefined> {
   const right = matchingRight(claim, claim.key);
   if (!right?.access.includes(claim.access)) return undefined;
@@ -41,6 +46,7 @@ function matchingRight({ name, cluster }: Claim, key: string): ClusterRight | un
 /** Whether the claimed bundle is one that the cluster's routings, its channel or one of its retired routings names. */
 async function namesBundle(store: BundleStore, claim: Claim): Promise<boolean> {
   const { cluster, key, retired } = claim;
+  /** Whether the key is that of a pin's bundle, of its shadow, or of the bundle that it has just replaced. */
   const isNamedBy = (pins: readonly (Omit<Served, 'revision'> | undefined)[]): boolean =>
     pins
       .flatMap((pin) => [pin?.digest, pin?.shadow, pin?.before?.digest])
@@ -52,6 +58,7 @@ async function namesBundle(store: BundleStore, claim: Claim): Promise<boolean> {
   if (channel && isNamedBy([{ digest: channel.digest }, ...(channel.pins ?? [])])) return true;
   if (channel?.candidate && isNamedBy([{ digest: channel.candidate.digest }])) return true;
 
+  // The caller chooses these keys, so read only a few, and only the cluster's own.
   for (const retiredKey of retired.slice(0, MAX_RETIRED_KEYS)) {
     if (matchingRight(claim, retiredKey)?.kind !== 'retired') continue;
     const got = await store.get(retiredKey, { maxBytes: MAX_DOCUMENT_BYTES });

@@ -1,6 +1,10 @@
 /**
- * The store routes: `GET` and `PUT /v1/store/<cluster>/<key>`. A cluster reads and writes what is its own, and needs no
- * access to the bucket. Documents pass through with their signatures. docs/reference/interfaces.md has the statuses.
+ * The store routes: `GET` and `PUT /v1/store/<cluster>/<key>`. Through them a cluster's sender uploads snapshots and
+ * reports, and its local copy fetches policies, without access to the bucket. Documents pass through with their
+ * signatures. docs/reference/interfaces.md has the statuses.
+ *
+ * A request must be signed with one of the cluster's keys (`members.ts`), be within its quota (`quota.ts`), and name an
+ * object that it has a right to (`rights.ts`). An upload is also checked (`check-document.ts`).
  */
 import {
   ANSWER_HEADER,
@@ -52,6 +56,7 @@ export function createStoreRoutes(
 ): (request: Request) => Promise<Response> {
   const members = createMembers(store, now, platform?.sharesReads ?? false);
   const takeTurn = createQuota(now);
+  /** The store's last error, for the line that `alarm` logs at most once a minute. */
   let failure = '';
   const alarm = createTokenAlarm(now, (_, count) => log({ event: 'store-failure', count, message: failure }));
 
@@ -67,9 +72,11 @@ export function createStoreRoutes(
     return newer && newer.revision !== cluster.revision ? rightFor(store, { ...claim, cluster: newer }) : right;
   };
 
+  /** Answers a GET: 200 with the object, 304 if its etag is unchanged, or 204, not 404, if there is none. */
   const read = async (call: SignedCall): Promise<Response | Rejection> => {
     const { name, key, request, turn, signal } = call;
     if (!(await rightOf(call, 'read'))) return reject(403, `the cluster \`${name}\` may not read this`);
+
     const ifNoneMatch = fromEntityTag(request.headers.get('if-none-match'));
     const got = await unverified.get(key, { ...(ifNoneMatch && { ifNoneMatch }), maxBytes: MAX_ROUTED_BYTES, signal });
     if (got.kind !== 'object') return answer(got.kind === 'missing' ? 204 : 304);
@@ -77,6 +84,7 @@ export function createStoreRoutes(
     return answer(200, got.etag, got.bytes);
   };
 
+  /** Answers a PUT, which must be conditional: 204 if it is stored, or 412 if the condition fails. */
   const write = async (call: SignedCall): Promise<Response | Rejection> => {
     const { name, cluster, key, request, turn, signal } = call;
 
@@ -109,6 +117,7 @@ export function createStoreRoutes(
     return put.kind === 'stored' ? answer(204, put.etag) : answer(412);
   };
 
+  /** Authenticates a request, and runs it within the cluster's quota. Any unverified caller gets the same 404. */
   const respond = async (request: Request): Promise<Response | Rejection> => {
     const { method, headers } = request;
     const path = new URL(request.url).pathname;
@@ -153,6 +162,7 @@ export function createStoreRoutes(
   };
 }
 
+/** Builds a response with `ANSWER_HEADER`, by which the client tells it from a proxy's. */
 function answer(status: number, etag?: string, body?: Uint8Array<ArrayBuffer>): Response {
   const headers = {
     [ANSWER_HEADER]: '1',
