@@ -1,4 +1,13 @@
-/** From the body of a request to the body of its response. */
+/**
+ * Answers one review: decodes the AdmissionReview, runs the policies, encodes the response, and collects what the log
+ * says of it. `decider.ts` calls this with the cluster's engine (its loaded policies) and its sources of facts.
+ *
+ * A decision ends in one of three ways:
+ *
+ * - An outcome, which admits or denies the request.
+ * - Undecided for a cause that is no outage, such as a size limit (`isDenial`). That is sent as a denial.
+ * - Undecided for any other cause, such as a missing fact. The webhook's fail mode applies (`answerUndecided`).
+ */
 
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { DecisionRecord, Facts, Needs, Outcome, Phase, Undecided } from '#engine/policy';
@@ -32,10 +41,13 @@ import type { Waited } from '../telemetry/waits.ts';
 import { workloadIn } from '../telemetry/workload.ts';
 import type { SnapshotDecision, SnapshotUse } from './snapshot-decision.ts';
 
+/** All that is needed to answer one review. */
 export interface ReviewQuestion {
   readonly engine: Engine;
   readonly phase: Phase;
+  /** The body of the request. */
   readonly text: string;
+  /** Limits the steps and the time of the evaluation. */
   readonly work: Work;
   readonly source?: FactSource;
   readonly images?: ImageSource | undefined;
@@ -43,15 +55,15 @@ export interface ReviewQuestion {
   readonly bySnapshot?: ((question: Question) => Promise<SnapshotDecision>) | undefined;
   /** What the API server's authorizers have answered before this call. */
   readonly carriedAccess?: ((request: AdmissionRequest) => Facts['access']) | undefined;
-  /** As for `decide`. */
+  /** Called with the facts that the engine lacks, before they are fetched. It may throw to end the decision. */
   readonly onNeeds?: (needs: Needs) => void;
   /** Whether the answer must name the policies that matched. */
   readonly listsMatches?: boolean;
   /** Whether the API server admits the request when the call fails. */
   readonly failsOpen?: boolean;
-  /** Set if another call can get the same request. Each then reports only its own decisions. */
+  /** Set if two webhooks, a closed and an open one, can get this request. Each then logs only its own decisions. */
   readonly pair?: Pair | undefined;
-  /** That of the engine's policies. A pair counts only if it was made for them. */
+  /** Hashes the engine's policies. `pair` is ignored unless it was made for policies with this hash. */
   readonly fingerprint?: () => string;
   /** Lets a denial list its other reasons and its help. If absent, a denial has only the API server's message. */
   readonly denialContext?: (request: AdmissionRequest) => DenialContext;
@@ -60,7 +72,10 @@ export interface ReviewQuestion {
 }
 
 /**
- * A response to a review: `body`, or `rejection`, or both for a review that is denied because nothing can decide it.
+ * The answer to a review. It must be plain data, because on Node it can come from another thread.
+ *
+ * With `body`, an encoded AdmissionReview, the response is a 200. With only `rejection`, it is an HTTP error. A review
+ * that is denied because it cannot be decided has both: the body is sent, and the rejection is logged.
  */
 export interface ReviewAnswer {
   readonly body?: string;
@@ -92,6 +107,7 @@ export function tooMuch(head: ReviewHead | undefined, rejection: Rejection): Rev
   return { rejection, ...(head ? { body: encodeDenial(head, rejection) } : {}) };
 }
 
+/** Decodes a review, decides it, and encodes the answer. A body that is no valid review gives a rejection. */
 export async function answerReview(input: ReviewQuestion): Promise<ReviewAnswer> {
   const { text, engine, phase, work, source, images, onNeeds, bySnapshot, carriedAccess } = input;
   const review = decodeReview(text);
@@ -112,9 +128,11 @@ export async function answerReview(input: ReviewQuestion): Promise<ReviewAnswer>
 function encodeAnswer(input: ReviewQuestion, review: Review, decided: FinalOutcome | Undecided): ReviewAnswer {
   const { listsMatches, failsOpen = false, phase } = input;
   const subject = requestSubject(review.request);
+  /** Returns an outcome's fields for the log. */
   const reported = (outcome: Outcome): Partial<ReviewSubject> =>
     outcomeFields(review.request, withOwnDecisions(input, review.request, outcome), input.policyWords);
 
+  // Only an undecided result has a `kind`.
   if ('kind' in decided) {
     if (!isDenial(decided)) return answerUndecided(review, decided, failsOpen, subject, reported);
 
@@ -140,6 +158,7 @@ function encodeAnswer(input: ReviewQuestion, review: Review, decided: FinalOutco
   };
 }
 
+/** Adds an annotation for the API server's audit log, which says which policies made the patch. */
 function withPatchesAnnotation(verdict: Outcome['verdict'], { patches }: Partial<ReviewSubject>): Outcome['verdict'] {
   if (!patches) return verdict;
   return {
@@ -175,7 +194,7 @@ function withOwnDecisions(
   return { ...outcome, decisions };
 }
 
-/** So many undecided bindings are named. */
+/** The most undecided bindings that a message names. The others are only counted. */
 const MOST_NAMED = 5;
 
 /**
@@ -197,6 +216,7 @@ function answerUndecided(
     );
   const more = skipped.length > MOST_NAMED ? [`${skipped.length - MOST_NAMED} more were not decided`] : [];
   const undecided = cutText([...named, ...more].join('; ') || message);
+
   if (!failsOpen || !partial)
     return { rejection: reject(500, undecided), subject: { ...subject, ...workloadIn(review.request), undecided } };
 
@@ -213,7 +233,7 @@ function answerUndecided(
   };
 }
 
-/** The policies of which more was evaluated than their match conditions. */
+/** Returns the names of the policies that applied: those of which more than the match conditions was evaluated. */
 function matchedPolicies(records: readonly DecisionRecord[]): readonly string[] {
   const names = new Set<string>();
   for (const { policy, field } of records) if (!field?.startsWith('spec.matchConditions')) names.add(policy);

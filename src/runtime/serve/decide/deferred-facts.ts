@@ -1,9 +1,11 @@
 /**
- * On Node, a review waits for registries and live look-ups outside the deciders. A decider that lacks such a fact ends,
- * and says what it needs. The main thread fetches that, and has the review decided again.
+ * Moves a review's waits for registries and live look-ups out of the deciders, on Node (`node/pool.ts`). A decider that
+ * lacks such a fact stops, and answers with what it needs (`deferred`). The main thread fetches that, and has the
+ * review decided again from the start. This file has both sides.
  *
- * Otherwise a slow registry would occupy all turns and threads of a cluster, its other reviews would be shed, and a
- * webhook that fails open would admit them. It also lets all reviews and threads share one cache and one listing.
+ * Otherwise a slow registry would occupy all turns and threads of a cluster, its other reviews would be refused with
+ * 429, and a webhook that fails open would admit them. It also lets all reviews and threads share one cache and one
+ * listing.
  */
 import { type Fact, type ImageAnswer, type Needs, NO_FACTS, type ObjectNeed } from '#engine/policy';
 import { type JsonObject, parseJson } from '#engine/values';
@@ -35,7 +37,10 @@ const MAX_IMAGE_ROUNDS = 16;
 /** The number of parsed lists that a decider keeps for the other reviews of a burst. */
 const KEPT_LISTS = 4;
 
-/** The main thread's side: calls `decide` until it defers nothing. `text` is the body of the request. */
+/**
+ * The main thread's side: calls `decide`, fetches what that defers, and repeats until there is an answer. After
+ * `MAX_IMAGE_ROUNDS` the review is denied. `text` is the body of the request.
+ */
 export async function withDeferredFacts(
   text: string,
   fetchers: Fetchers,
@@ -52,6 +57,8 @@ export async function withDeferredFacts(
 
     const { images: imageNeeds = [], objects: objectNeeds = [] } = answered.deferred;
     if (imageNeeds.length > 0) imageRounds++;
+
+    // Fetch all needs in parallel. `fetchers.images` answers in the order of its needs.
     const lookUp = (need: ObjectNeed) => fetchers.objects?.(need).then((fact) => objects?.set(need.key, fact));
     const [answers] = await Promise.all([
       imageNeeds.length > 0 ? waits.during('registry', () => fetchers.images(imageNeeds)) : [],
@@ -75,6 +82,7 @@ class Deferral extends Error {
  */
 export function deferringAnswerer(): (question: ReviewQuestion, fetched: FetchedFacts) => Promise<ReviewAnswer> {
   const parsed = listParser();
+  /** Wraps a source, so that the engine has the fetched lists from its first round on. */
   const withObjects = (source: FactSource, objects: ReadonlyMap<string, Fact<string>>): FactSource => ({
     ...source,
     atHand: (namespace) => ({
@@ -82,6 +90,7 @@ export function deferringAnswerer(): (question: ReviewQuestion, fetched: Fetched
       objects: new Map([...objects].map(([key, fact]) => [key, parsed(fact)])),
     }),
   });
+
   return (question, fetched) => {
     const { source, images: cache } = question;
     const onNeeds = ({ images, objects }: Needs): void => {

@@ -1,4 +1,9 @@
-/** What the explanation of a denial needs to know of a cluster's policies. */
+/**
+ * Gives the message of a denial what it needs beside the outcome (`explainedDenial` in `runtime/review`).
+ *
+ * A cluster's policies can be split over several webhooks, and the API server shows the denial of only one. So a denial
+ * must know whether another webhook's denial could hide it.
+ */
 import type { AdmissionRequest, NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { once } from '#engine/values';

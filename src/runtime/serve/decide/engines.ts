@@ -1,6 +1,9 @@
 /**
- * The engines of one bundle: one for each version of Kubernetes, view of a cluster and entry of a webhook
- * configuration.
+ * Creates and caches the engines of one bundle, from which `decider.ts` picks one for each review.
+ *
+ * An engine is a set of policies that is loaded and ready to run. Which of the bundle's policies it has depends on the
+ * cluster's view (`views.ts`), on the entry (the policies that share the calling webhook), and on suspensions. How they
+ * run depends on the cluster's version of Kubernetes.
  */
 import type { AdmissionRequest, ClusterVersion, Labels } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase, Skipped } from '#engine/policy';
@@ -13,6 +16,7 @@ import { denialContexts } from './denial-context.ts';
 import { rehearse } from './rehearsal.ts';
 import { clusterViews } from './views.ts';
 
+/** What selects an engine. A new field that changes the engine must also go into the cache's key in `engineFor`. */
 export interface EngineChoice {
   readonly cluster: string;
   readonly phase: Phase;
@@ -20,8 +24,9 @@ export interface EngineChoice {
   readonly entry?: string;
   /** Absent for a cluster whose document does not state it. */
   readonly version?: ClusterVersion;
+  /** The cluster's labels, which select its view. */
   readonly labels?: Labels;
-  /** Set while the server is overloaded. */
+  /** Skips the remaining policies after a denial. Set while the server is overloaded. */
   readonly stopsAtDenial?: boolean;
   /** The suspensions in effect; absent if there is none. Their policies are left out. */
   readonly suspensions?: readonly PolicySuspension[];
@@ -29,8 +34,9 @@ export interface EngineChoice {
   readonly onlyPolicy?: string;
 }
 
+/** An engine, with what `answer-review.ts` needs to know of its policies. */
 export interface EntryEngine extends Engine {
-  /** `fingerprintOf` its policies. */
+  /** Returns the hash of the entry's policies, suspended ones included (`fingerprintOf`). */
   fingerprint(): string;
   denialContext(request: AdmissionRequest): DenialContext;
   readonly policyWords: PolicyWords;
@@ -62,8 +68,11 @@ const MAX_PREPARED_POLICIES = 300;
 
 /** Creates a bundle's engines, each on first use. Throws `BundleError` if the policies do not have a bundle's form. */
 export function enginesOf(compiled: CompiledPolicies, load: LoadPolicies): Engines {
+  // Only check the form here. Policies are compiled when a review needs them.
   load(compiled, { lazy: true });
+
   const engines = memo<EntryEngine>(MAX_ENGINES);
+  /** Loaded policies, shared by the views that differ only in params and exceptions. */
   const sharedEngines = memo<Engine>(MAX_ENGINES);
   const fingerprints = memo<string>(MAX_FINGERPRINTS);
   const viewFor = clusterViews(compiled);
@@ -111,6 +120,7 @@ export function enginesOf(compiled: CompiledPolicies, load: LoadPolicies): Engin
   };
 }
 
+/** Returns the policies without the suspended ones, or, with `onlyPolicy`, just that one. */
 function runningPolicies(
   policies: CompiledPolicies,
   suspended: readonly string[],

@@ -1,7 +1,15 @@
-/** Which bundles and snapshots give way when the cache exceeds a share of its memory. */
+/**
+ * Chooses what `object-cache.ts` drops when it exceeds its shares of the memory budget (`memory.ts`).
+ *
+ * A cached bundle or snapshot has up to two forms: its stored, gzipped bytes, and a decoded form. A snapshot's decoded
+ * form is either whole, or compact: mostly compressed, and unpacked on demand (`facts/compact.ts`). Objects on the heap
+ * count against `shares.decoded`. Stored bytes and the compressed parts count against `shares.compressed`.
+ *
+ * The functions here set an entry's forms to `undefined` in place. They never remove an entry.
+ */
 import type { MemoryShares } from './memory.ts';
 
-/** What the decoded form of an object weighs. */
+/** The memory that a decoded form takes. */
 export interface Weight {
   /** Estimated bytes of its objects. */
   heapBytes(): number;
@@ -13,7 +21,7 @@ export interface Weight {
 
 /** An object of the cache. It stays after an eviction, until `retain` drops it. */
 export interface CachedObject<Form extends Weight = Weight> {
-  /** As it is stored. */
+  /** The gzipped bytes from the store; `undefined` once they are evicted. */
   bytes: Uint8Array<ArrayBuffer> | undefined;
   decoded: Form | undefined;
   /** Whether `bytes` may be dropped: true for a snapshot, and false for a bundle. */
@@ -32,7 +40,7 @@ const heapBytesOf = ({ decoded }: CachedObject): number => decoded?.heapBytes() 
 const bufferBytesOf = ({ bytes, decoded }: CachedObject): number =>
   (bytes?.byteLength ?? 0) + (decoded?.packedBytes ?? 0);
 
-/** A whole snapshot, or a compact one of which much is unpacked. */
+/** Whether an entry is a snapshot that takes much of the heap: a whole one, or a compact one with much unpacked. */
 function isBulky(entry: CachedObject, shares: MemoryShares): boolean {
   if (!entry.isEvictable || entry.decoded?.isAddition) return false;
   return !isCompact(entry) || heapBytesOf(entry) > BULKY_SHARE * shares.decoded;
@@ -43,10 +51,11 @@ function isBulky(entry: CachedObject, shares: MemoryShares): boolean {
  * recently used entry first. `growth` is the bytes of heap that one of them is about to take in addition.
  */
 export function evict(all: readonly CachedObject[], shares: MemoryShares, growth = 0): void {
+  // A review that reads a document of changes needs its base too, so one more entry is spared.
   const hasAddition = all.slice(-ALWAYS_KEPT).some(({ decoded }) => decoded?.isAddition);
   const candidates = all.slice(0, -(ALWAYS_KEPT + (hasAddition ? 1 : 0)));
 
-  // Bulky snapshots go first, because they come back small.
+  // Drop bulky snapshots first, because they can be decoded again in their compact form.
   dropBulky(all, candidates, shares, growth);
 
   // Then drop other decoded forms. A bulky snapshot that is in use must not push out all that is small already, so it
@@ -67,6 +76,7 @@ export function makeRoomIn(all: readonly CachedObject[], shares: MemoryShares, h
   dropBulky(all, all, shares, heapBytes);
 }
 
+/** Drops the decoded forms of bulky `candidates`, in order, until the heap's share has `room` bytes free. */
 function dropBulky(
   all: readonly CachedObject[],
   candidates: readonly CachedObject[],

@@ -1,4 +1,7 @@
-/** Where a decider gets the facts of a cluster: from a snapshot that it holds, or from the cluster's API. */
+/**
+ * The two ways in which a decider gets a cluster's facts, such as namespaces and params: by decoding a stored snapshot
+ * (`decodeSnapshot`), or live from the cluster's API (`liveSources`). A `FactsReference` says which one a review uses.
+ */
 
 import { isObject, type Json, objectAt, parseJson, stringAt, valueAt } from '#engine/values';
 import { BundleError, gunzipText, gunzipTextInChunks, type LiveFacts, unseal } from '#runtime/bundle';
@@ -19,6 +22,10 @@ import {
   withCircuitBreaker,
 } from '#runtime/facts';
 
+/**
+ * Names the facts for a review, and says how fresh they are. `clusters/read-facts.ts` makes it. It must be plain data,
+ * because it goes to a decider with each task. The snapshots themselves stay in the decider's cache, under these ids.
+ */
 export interface FactsReference {
   /** The id of a snapshot that was loaded. If there is none, `failure` may say why. */
   readonly id?: string;
@@ -36,26 +43,30 @@ export interface FactsReference {
   readonly seenInStoreAt?: number;
   /** The snapshot that the store has instead, if that is dated earlier. It is not downloaded again. */
   readonly refused?: { readonly etag: string; readonly time: number };
+  /** Why the last read of the store failed. An earlier snapshot can still be in use. */
   readonly failure?: string;
   /** Set when the failure is that the newest snapshot exceeds a size limit. */
   readonly isTooLarge?: true;
+  /** A source that was confirmed longer ago counts as old (`old-facts.ts`). Absent if there is no limit. */
   readonly maxAgeSeconds?: number;
   /** Instead of a snapshot: the API of the cluster. */
   readonly live?: LiveFacts;
 }
 
+/** One source, such as the namespaces, that is answered from an earlier snapshot (`clusters/newer-facts.ts`). */
 export interface KeptSource extends Pick<FactsReference, 'id' | 'baseId'> {
   readonly name: string;
-  /** Milliseconds since the epoch. */
+  /** When the API server last confirmed that state, in milliseconds since the epoch. */
   readonly confirmedAt: number;
 }
 
-/** The ids of all documents that a review can need. */
+/** Returns the ids of all snapshots and bases that a review with these facts can need. */
 export function idsOf(facts: FactsReference | undefined): readonly string[] {
   const snapshots = facts ? [...(facts.kept ?? []), facts] : [];
   return snapshots.flatMap(({ baseId, id }) => [baseId, id]).filter((id) => id !== undefined);
 }
 
+/** Opens a client for a cluster's API server. `node/cluster-api.ts` implements it. */
 export type ConnectApi = (facts: LiveFacts) => CallApi;
 
 /** No snapshot of facts is read that unpacks to more bytes than this. */
@@ -64,6 +75,7 @@ const MAX_FACTS_BYTES = 64 * 1024 * 1024;
 /** Unpacks and parses a stored document of at most `maxBytes`. */
 type ParseStored = (bytes: Uint8Array<ArrayBuffer>, maxBytes: number) => Promise<Json>;
 
+/** Unpacks the whole text, and then parses it. */
 export const parseAtOnce: ParseStored = async (bytes, maxBytes) => parseJson(await gunzipText(bytes, maxBytes));
 
 /** Parses while it unpacks. That is a little slower than `parseAtOnce`, and never holds the whole text. */
@@ -106,7 +118,7 @@ export interface LiveWatchers {
   readonly onData?: (bytes: number) => void;
 }
 
-/** Makes the source of one review from the API of a cluster. */
+/** Makes one review's source of facts from a cluster's API. `deadline` is in milliseconds since the epoch. */
 export type LiveSources = (cluster: string, facts: LiveFacts, deadline: number, watchers: LiveWatchers) => FactSource;
 
 /**

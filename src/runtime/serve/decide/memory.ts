@@ -1,6 +1,9 @@
 /**
- * One memory budget for an instance, and how it is divided. It should be half of the platform's limit: code and garbage
- * need the rest.
+ * Divides an instance's memory budget between request bodies and the caches. The budget should be half of the
+ * platform's limit: code and garbage need the rest.
+ *
+ * Each share is enforced where it is used: `bodies` in `review/review-steps.ts`, `images` by the image verifier, and
+ * the others in `object-cache.ts`.
  */
 
 export const DEFAULT_MEMORY_BYTES = 768 * 1024 * 1024;
@@ -11,14 +14,15 @@ export interface MemoryShares {
   readonly bodies: number;
   /** Bundles and snapshots as they are stored, and the shards of compact snapshots. */
   readonly compressed: number;
-  /** The JSON of those that are being decoded. */
+  /** The JSON text of the bundles and snapshots that are being decoded. */
   readonly decoding: number;
-  /** Their objects. */
+  /** Decoded bundles and snapshots, as objects on the heap. */
   readonly decoded: number;
   /** Verdicts about images, and tokens of registries. */
   readonly images: number;
 }
 
+/** Splits a budget into its shares. Together they take 6.75 eighths of it. */
 export function sharesOf(memoryBytes = DEFAULT_MEMORY_BYTES): MemoryShares {
   const eighth = memoryBytes / 8;
   return { bodies: eighth, compressed: 2.5 * eighth, decoding: eighth / 2, decoded: 2.5 * eighth, images: eighth / 4 };

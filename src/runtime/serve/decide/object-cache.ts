@@ -4,6 +4,9 @@
  * The least recently used ones lose their decoded form first, and are decoded again on demand. Only then does a
  * snapshot get a compact form, so a fleet that fits pays nothing for compacting. Snapshots can lose their stored bytes
  * too, and must then be read again. Bundles never do, so that they outlast an outage of the store.
+ *
+ * The decider has one cache with two sections, for bundles and for snapshots. They share the budget and the ids.
+ * `object-kinds.ts` says how each kind is decoded.
  */
 import { unpackedSize } from '#runtime/bundle';
 import { DeadlineError } from '../deadline.ts';
@@ -13,6 +16,7 @@ import type { MemoryShares } from './memory.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
+/** A decoded object, with the memory that it takes. */
 export interface Decoded<T> extends Weight {
   readonly value: T;
   /** Set for a compact form. Returns the compact form of a later version if that can share this one's memory. */
@@ -52,7 +56,9 @@ export interface Section<T> {
 }
 
 export interface ObjectCache {
+  /** Returns the typed access to the objects of one kind. An id must be used with only one section. */
   section<T>(kind: ObjectKind<T>): Section<T>;
+  /** Returns an object's stored bytes, unless they were evicted. It does not count as a use. */
   bytesOf(id: string): Bytes | undefined;
   /** Forgets all objects but these. */
   retain(ids: ReadonlySet<string>): void;
@@ -62,13 +68,15 @@ export interface ObjectCache {
 
 type CacheEntry = CachedObject<Decoded<unknown>>;
 
+/** How long an object waits for its turn to be decoded. No API server waits longer for a review. */
 const LONGEST_WAIT_MS = 30_000;
 
-/** The id of a snapshot is `<cluster> <version>`. */
+/** Returns the cluster in a snapshot's id. `clusters/read-facts.ts` makes those as `<cluster> <etag or digest>`. */
 export function clusterOfId(id: string): string {
   return id.split(' ')[0] ?? '';
 }
 
+/** Creates an empty cache within these shares of memory. `now` gives milliseconds. */
 export function createObjectCache(shares: MemoryShares, now: () => number): ObjectCache {
   /** The least recently used first. */
   const entries = new Map<string, CacheEntry>();
@@ -85,12 +93,14 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
   const makeRoom = (heapBytes: number): void => makeRoomIn([...entries.values()], shares, heapBytes);
   const onGrowth = (heapBytes: number): void => evict([...entries.values()], shares, heapBytes);
 
+  /** Finds the most recently used compact snapshot of the cluster that `id` belongs to. */
   const compactVersionOf = (id: string): Decoded<unknown> | undefined => {
     const prefix = `${clusterOfId(id)} `;
     return [...entries].findLast(([other, entry]) => other.startsWith(prefix) && isCompact(entry))?.[1].decoded;
   };
 
   const section = <T>({ decode, isEvictable }: ObjectKind<T>): Section<T> => {
+    /** Decodes an object unless it is decoded already, stores it, and evicts others to stay within the budget. */
     const decodeOnce = async (id: string, bytes: Bytes): Promise<T> => {
       // Another request may have decoded it meanwhile. INVARIANT: an id names its content.
       const { decoded: known, decodings = 0 } = entries.get(id) ?? {};

@@ -1,6 +1,9 @@
 /**
- * How the cache decodes bundles and snapshots, and what they weigh. `npm run bench -- runtime fleet` shows the real
- * heap.
+ * Tells `object-cache.ts` how to decode bundles and snapshots, and estimates the memory that they take.
+ * `npm run bench -- runtime fleet` shows the real heap, against which to check the estimates.
+ *
+ * A snapshot is first decoded whole. After an eviction it can get a compact form, which keeps most objects compressed
+ * (`facts/compact.ts`).
  */
 import { once, stringifyJson } from '#engine/values';
 import { decodeBundle, digestOf, toBytes, unpackedSize } from '#runtime/bundle';
@@ -15,6 +18,7 @@ import { clusterOfId, type Decoded, type ObjectKind } from './object-cache.ts';
 const POLICY_EXPANSION = 8;
 const DATA_EXPANSION = 2;
 
+/** Tells the cache how to decode a bundle into its engines. A bundle's id is its digest, which is verified. */
 export function bundleKind(load: LoadPolicies): ObjectKind<Engines> {
   return {
     isEvictable: false,
@@ -53,6 +57,8 @@ export function snapshotKind(unsealingKey: string | undefined): ObjectKind<Store
 
       const value = await decodeSnapshot(bytes, unsealingKey, isLarge || isToCompact ? parseInPieces : parseAtOnce);
       const heapBytes = fixedSize(DATA_EXPANSION * size);
+
+      // A document of changes is never compacted.
       if ('base' in value) return { value, heapBytes, isAddition: true };
 
       // Reuse the last compact form if possible: a sender stores a small snapshot each minute, mostly unchanged.
@@ -75,6 +81,7 @@ function fixedSize(bytes: number): () => number {
   return () => bytes;
 }
 
+/** What `growthWatcher` needs of `snapshotKind`. It must not include the snapshot itself. */
 interface Growth {
   readonly cluster: string;
   /** Bytes of the snapshot's JSON. */

@@ -1,15 +1,25 @@
-/** When a source of a snapshot counts as old, and how a user is told of that. */
+/**
+ * Tells whether a source of a snapshot is old, and words the messages about that. What an old source may still decide
+ * is up to `snapshot-decision.ts`.
+ *
+ * A source is one list of facts, such as the namespaces or one kind of param (`facts/sources.ts`). It is confirmed when
+ * the cluster's sender has proved that its copy matches the API server. A source is in one of three states:
+ *
+ * - Current: it was confirmed at the snapshot's time.
+ * - Lagging: it was confirmed earlier, but within `maxAgeSeconds`. It answers, with a warning.
+ * - Old: the sender cannot list it, or it was confirmed longer ago than that. Its objects are its "last state".
+ */
 import type { Facts, Needs } from '#engine/policy';
 import { FactError, paramSource, REFUSED_SNAPSHOT, type Snapshot, stateOfSource } from '#runtime/facts';
 import type { FactsReference } from './fact-sources.ts';
 
 export interface OldSource {
   readonly name: string;
-  /** Since the API server last confirmed it. */
+  /** The time since the API server last confirmed it. */
   readonly ageMs: number;
   /** Why its list fails. Absent if the whole snapshot is older than `maxAgeSeconds`, as when the sender is away. */
   readonly failure: string | undefined;
-  /** The failure is that of its own list, and the sender renews the other sources. */
+  /** True if only this source's list fails, and the sender still renews the others. */
   readonly failsAlone: boolean;
 }
 
@@ -35,6 +45,8 @@ export function oldSource(
   const state = stateOfSource(sender, name);
   const behind = state?.confirmedAt === undefined ? undefined : state;
   const confirmedAt = behind ? Date.parse(behind.confirmedAt ?? '') : time;
+
+  // If the whole snapshot is too old, so is its note of a failure, which is then ignored.
   const failure = isBeyondLimit(time) ? undefined : (behind?.failure ?? sender?.failure);
 
   const isOld = failure !== undefined || isBeyondLimit(confirmedAt);
@@ -96,6 +108,7 @@ export function withOldAbsences(facts: Facts, needs: Needs, oldOf: (source: stri
   return { ...facts, params };
 }
 
+/** Formats a duration for a message: `90 seconds`, `5 minutes` or `3 hours`. */
 export function ageText(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000));
   if (seconds < 120) return `${seconds} seconds`;

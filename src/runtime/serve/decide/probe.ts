@@ -1,4 +1,10 @@
-/** Answers a probe: says what the function serves, after it has tried each kind of fact that the routing needs. */
+/**
+ * Answers a probe: a dry run that postern sends through a cluster's API server, to prove that the function answers and
+ * with which revision. `decider.ts` calls this in place of the policies.
+ *
+ * The probe is admitted, and its warnings carry the report. That names each kind of fact which the cluster's policies
+ * need and the function cannot get.
+ */
 
 import type { Needs } from '#engine/policy';
 import { DOCUMENT_FORMAT } from '#runtime/bundle';
@@ -17,12 +23,16 @@ import type { FactsReference } from './fact-sources.ts';
 import { OldSourceError, refusalText } from './old-facts.ts';
 
 export interface ProbeTask {
+  /** What is known before any fact is tried (`review/review-task.ts`). */
   readonly report: ProbeReport;
+  /** The facts that the routing's policies can ask for. Without it, none is tried. */
   readonly scope?: FactsScope | undefined;
   readonly registries?: readonly RegistryReport[];
+  /** Set if the instance refuses the store's snapshot, because that is dated before the one in use. */
   readonly refused?: FactsReference['refused'] | undefined;
 }
 
+/** `facts` describes the failures. `old` says that they are only of sources which still have a last state. */
 type FactFailures = Pick<ProbeReport, 'facts' | 'old'>;
 
 /**
@@ -86,6 +96,7 @@ async function failuresOf(facts: FactSource | undefined, needs: Needs): Promise<
   return { facts: [...new Set(texts)].join('; '), ...old };
 }
 
+/** Asks for the needs, and returns the `FactError` or the first unknown fact. An absent object is no failure. */
 async function failureOf(source: FactSource, needs: Needs): Promise<{ readonly message: string } | undefined> {
   try {
     const { namespaces, params, access, objects } = await source.answer(needs);

@@ -2,6 +2,8 @@
  * Warms up an engine with a review whose result nobody reads. Loaded policies are not yet quick: V8 compiles each
  * function of the engine at its first call, and the engine each regular expression at its first match. Most policies
  * are about Pods, so the review creates one.
+ *
+ * `engines.ts` does this when a probe comes, so that a cluster's first real review does not pay for it.
  */
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { NO_FACTS } from '#engine/policy';

@@ -1,7 +1,9 @@
 /**
- * A sender that has lost a right gets it back by a role and a binding. If the missing facts refused those, no sync
- * could repair the cluster. So old or missing facts never refuse them. Current facts, and policies that need none,
- * still do.
+ * Lets the roles and bindings of the sender through when facts are old or missing, for `snapshot-decision.ts`.
+ *
+ * The sender is the Pod that copies a cluster's facts into the store. If it loses a right, those facts grow old, and a
+ * sync gives the right back by writing a role and a binding. If old or missing facts refused that write, nothing could
+ * repair the cluster. Current facts, and policies that need none, can still deny it.
  */
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { Undecided } from '#engine/policy';
@@ -9,7 +11,7 @@ import { isList, type JsonObject, objectsAt, stringAt, valueAt } from '#engine/v
 import type { FinalOutcome } from '#runtime/review';
 import { withCause } from './unknown-rights.ts';
 
-/** As `fleet/operations/facts/rights.ts` names the roles, their bindings and the accounts. */
+/** These names must agree with `fleet/operations/facts/rights.ts`, which makes the roles, bindings and accounts. */
 const ROLE = 'postern-facts';
 const ACCOUNTS = ['ServiceAccount postern/postern-facts', 'ServiceAccount postern/postern-sender'];
 
@@ -33,7 +35,10 @@ function onlyReads({ verbs }: JsonObject): boolean {
   return isList(verbs) && verbs.every((verb) => verb === 'list' || verb === 'watch');
 }
 
-/** The result of the bindings that were decided, with a warning about the others. */
+/**
+ * Turns an undecided result into the admission that the other bindings give, with a warning. An outcome, or a result
+ * without `partial`, is returned as it is.
+ */
 export function admitUndecided(result: FinalOutcome | Undecided): FinalOutcome | Undecided {
   if (!('kind' in result) || !result.partial) return result;
   return withCause({ outcome: result.partial, rounds: 0 }, `the sender's rights pass undecided: ${result.message}`);

@@ -1,4 +1,8 @@
-/** Decides by a snapshot, and says whether a newer one could change the answer. */
+/**
+ * Decides a review whose facts come from a snapshot, for `answer-review.ts`. It applies the rules for old sources
+ * (defined in `old-facts.ts`), and says whether a newer snapshot could change the answer. It reads no newer one itself:
+ * `review/fresh-facts.ts` does that, guided by the `SnapshotUse`.
+ */
 import type { Skipped, Undecided } from '#engine/policy';
 import { decide, type FinalOutcome, isDenial, type Question } from '#runtime/review';
 import { oldSourceText } from './old-facts.ts';
@@ -11,17 +15,20 @@ const AHEAD_MS = 1_000;
 
 /** How an answer depends on the snapshot. */
 export interface SnapshotUse {
-  /** It must be read from the store again, also if it has not changed. */
+  /** The snapshot is no longer in memory. It must be read from the store again, also if it has not changed. */
   readonly isEvicted?: boolean;
   /** Why a source that has answered can be behind, although it is not old. */
   readonly lag?: string | undefined;
   /** Set if the next snapshot could end a denial, or bring the request's namespace. */
   readonly awaited?: {
-    /** This one has every change before that time, in milliseconds since the epoch. */
+    /** The present snapshot has every change before this time, in milliseconds since the epoch. 0 if unknown. */
     readonly completeUntil: number;
     /** If no newer one comes within this time, nothing has changed. */
     readonly delayMs?: number | undefined;
-    /** False if a registry may be asked: that takes a share of a timeout of which a repeated call has less. */
+    /**
+     * Whether the API server may be asked to repeat the call (`review/repeat-call.ts`). Not if the policies verify
+     * images: a repetition has less time left than its timeout says, and registries take a share of that timeout.
+     */
     readonly isRepeatable: boolean;
   };
 }
@@ -34,6 +41,7 @@ export interface SnapshotDecision {
   readonly snapshot?: string | undefined;
 }
 
+/** What the decision needs to know of the calling webhook. */
 export interface Webhook {
   /** Whether the API server admits the request when the call fails. */
   readonly failsOpen: boolean;
@@ -59,7 +67,8 @@ export async function decideBySnapshot(
   const source = snapshotSource(stored, ({ failure }) => hasLastState && (failsOpen || failure !== undefined));
   const { reads } = source;
 
-  // A denial before any fact was read rests on none. Seeing that here saves most denials a run without facts.
+  // Note whether a policy denies before any fact is read. Such a denial does not depend on the snapshot, and seeing
+  // that here saves most denials the second run of `deniesWithoutFacts`.
   let isDeniedUnread = false;
   const onNeeds: Question['onNeeds'] = (needs) => {
     isDeniedUnread ||= needs.denial !== undefined && !reads.isRead;
@@ -81,6 +90,7 @@ export async function decideBySnapshot(
     result = await decideWithUnknownRights({ ...question, source: current }, current.reads, isStrict);
   }
 
+  // Admit the sender's own role or binding, which a webhook that fails closed would refuse as undecided.
   if (isRepair && !isDenied && !failsOpen && !reads.lacksNamespace && !reads.isEvicted) result = admitUndecided(result);
 
   // A newer snapshot is worth waiting for only if it could end a denial, or bring the request's namespace.
@@ -113,6 +123,7 @@ async function deniesWithoutFacts(question: Question): Promise<boolean> {
   return isDenial(await decide({ ...question, source: undefined }));
 }
 
+/** Builds the denial for a request whose namespace the snapshot lacks, although the policy needs it. */
 function namespaceDenial({ request }: Question, { policy }: Skipped): Undecided {
   const cause = `policy '${policy}' needs the namespace \`${request.namespace}\`, which is not in the cluster's facts yet`;
   return {

@@ -1,4 +1,10 @@
-/** A fact source that answers one decision from a snapshot, and records what the decision has asked of it. */
+/**
+ * Wraps a snapshot as the `FactSource` of one decision, and records what that decision reads. From this record,
+ * `snapshot-decision.ts` tells whether the answer rests on old facts, and whether a newer snapshot could change it.
+ *
+ * "Source" has a second meaning here: one list of facts within the snapshot, such as the namespaces. `old-facts.ts`
+ * says when such a source is current, lagging or old.
+ */
 
 import { type AdmissionRequest, NAMESPACE_NAME } from '#engine/kubernetes';
 import { type AccessNeed, type Facts, type Needs, NO_FACTS } from '#engine/policy';
@@ -21,6 +27,7 @@ import {
 import type { FactsReference } from './fact-sources.ts';
 import { lagText, type OldSource, oldSource, oldSourceError, withOldAbsences } from './old-facts.ts';
 
+/** What one decision has asked of the snapshot so far. It is changed in place. */
 export interface SnapshotReads {
   /** A policy has asked for a fact, whether it got one or not. */
   isRead: boolean;
@@ -72,7 +79,9 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
     lag: undefined,
     isRenewed: false,
   };
-  // The snapshot of a file has no limit to its age, and no newer one follows it.
+
+  // Note that a current source was read. A newer snapshot can follow, unless there is no `maxAgeSeconds`, as for a
+  // file.
   const onCurrentRead = (): void => {
     reads.isRead = true;
     reads.isRenewed = maxAgeSeconds !== undefined;
@@ -93,6 +102,7 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
       reads.isEvicted = !snapshot && id !== undefined;
       if (!snapshot) throw unusable(reference);
 
+      // Refuse all needs if one is of an old source that may not answer. `states` has `undefined` for the others.
       const states = sourcesOf(needs).map(oldOf);
       const refused = states.find((old) => old && !mayUse(old));
       if (refused) throw oldSourceError(refused, maxAgeSeconds);
@@ -105,6 +115,7 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
         reads.old ??= states.find((old) => old !== undefined);
         return reads.old ? withOldAbsences(facts, needs, oldOf) : facts;
       } catch (error) {
+        // If the namespace is missing because the list of namespaces is old, report that as the cause.
         const lacksNamespace = error instanceof NotInSnapshot && !error.right;
         const oldNamespaces = lacksNamespace && oldOf(NAMESPACES_SOURCE);
         if (oldNamespaces) throw oldSourceError(oldNamespaces, maxAgeSeconds);
@@ -196,7 +207,7 @@ function withAssumedNamespaces(snapshot: Snapshot, { namespaces, params }: Needs
   return { ...snapshot, namespaces: overlay(snapshot.namespaces ?? new Map(), new Map(assumed)) };
 }
 
-/** The error of `answerFrom` in words that name its cause. */
+/** Rewords an error of `answerFrom` that is due to an unknown right or to unreadable Secrets. Others stay as is. */
 function explained(error: unknown, snapshot: Snapshot, needs: Needs): unknown {
   if (error instanceof NotInSnapshot && error.right && snapshot.rbac)
     return new FactError('not-covered', unknownRightText(error.right));

@@ -1,9 +1,12 @@
-/** Lets an answer say how long its decision has waited for the cluster's API and for registries. */
+/**
+ * Measures how long a decision waits for a cluster's API and for registries. `decider.ts` wraps each decision in this,
+ * and the times go into the answer's `waited`, for the log and the metrics.
+ */
 import type { FactSource, ImageSource } from '#runtime/facts';
 import { Waits } from '../telemetry/waits.ts';
 import type { ReviewAnswer, ReviewQuestion } from './answer-review.ts';
 
-/** Calls `answer` with a question whose sources are timed. `now` gives milliseconds. */
+/** Calls `answer` with the question's sources timed, and adds their waits to its result. `now` gives milliseconds. */
 export function withTimedSources(
   question: ReviewQuestion,
   now: () => number,

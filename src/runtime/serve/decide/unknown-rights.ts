@@ -1,5 +1,7 @@
 /**
- * Decides a request that asks for a right which RBAC cannot judge, because the cluster has other authorizers.
+ * Decides a request whose policies check a right that the snapshot cannot judge, for `snapshot-decision.ts`. A snapshot
+ * has only RBAC. Where the cluster has other authorizers, such as a cloud's IAM, a right that RBAC does not grant is
+ * unknown.
  *
  * That is not an outage: it holds for everybody who lacks the right. So the request is decided for both answers. In
  * `authorizer.….allowed() || !object.spec.hostNetwork`, a compliant Pod passes either way, and a violator is denied.
@@ -9,7 +11,7 @@ import { stringifyJson } from '#engine/values';
 import { decide, type FinalOutcome, isDenial, type Question } from '#runtime/review';
 import { type SnapshotReads, unknownRightText } from './snapshot-source.ts';
 
-/** Enough for every combination of four rights. */
+/** The most runs of the policies. Four unknown rights make a binary tree of 1 + 2 + 4 + 8 + 16 runs. */
 const MAX_DECISIONS = 31;
 
 type DecisionResult = FinalOutcome | Undecided;
@@ -61,10 +63,12 @@ export async function decideWithUnknownRights(
     else results.push(result);
   }
 
+  // No combination denies. They must agree on the patch, and one that is undecided makes the whole result so.
   if (new Set(results.map(patchOf)).size > 1) return inexact;
   return results.find((result) => 'kind' in result) ?? results[0] ?? inexact;
 }
 
+/** Returns two copies of the known answers: one that refuses the right, and then one that grants it. */
 function bothAnswers(known: Facts['access'], { key }: AccessNeed): Facts['access'][] {
   const decisions = ['NoOpinion', 'Allow'] as const;
   return decisions.map((decision) => new Map(known).set(key, { kind: 'found', value: { decision } }));
@@ -74,7 +78,7 @@ function patchOf(result: DecisionResult): string {
   return stringifyJson(('kind' in result ? result.partial : result.outcome)?.patch ?? []);
 }
 
-/** Adds a remark of postern to the warnings, and to the message of a denial. */
+/** Adds a remark of postern to an outcome's warnings, and to the message of a denial. An undecided result stays. */
 export function withCause(result: DecisionResult, cause: string): DecisionResult {
   if ('kind' in result) return result;
 

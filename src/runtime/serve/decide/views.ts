@@ -1,6 +1,6 @@
 /**
- * Caches each cluster's view: the part of a bundle that applies to it. A view is made again only when the cluster's
- * labels change or one of its exceptions ends.
+ * Caches each cluster's view, for `engines.ts`. A view is a bundle with only those bindings, params and exceptions that
+ * apply to one cluster. It is made again only when the cluster's labels change or one of its exceptions ends.
  */
 import { type CompiledPolicies, hasGroups, type Viewpoint, viewOf } from '#engine/policy';
 
@@ -14,6 +14,7 @@ export interface ClusterView {
   readonly until: number;
 }
 
+/** Returns a function that gives a cluster's view of `compiled` at the time `now`, in milliseconds since the epoch. */
 export function clusterViews(
   compiled: CompiledPolicies,
 ): (viewpoint: Viewpoint & { readonly now: number }) => ClusterView {
@@ -23,6 +24,7 @@ export function clusterViews(
   const views = new Map<string, ClusterView>();
   const ids = new WeakMap<object, number>();
   let count = 0;
+  /** Numbers objects by identity. So clusters share engines only where `viewOf` returns the same objects for them. */
   const idOf = (object: object): number => {
     const id = ids.get(object) ?? ++count;
     ids.set(object, id);
