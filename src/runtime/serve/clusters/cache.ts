@@ -1,4 +1,10 @@
-/** The bundles and snapshots that the decider holds: loads them, and evicts those that no cluster uses. */
+/**
+ * Loads bundles and snapshots into the decider, and tells it when to forget those that no cluster uses any more.
+ * `clusters.ts` has one such cache for all clusters.
+ *
+ * This file only tracks ids. The objects themselves, and their eviction for lack of memory, are in
+ * `decide/object-cache.ts`.
+ */
 import { BundleError, type BundleStore, bundleKey, MAX_BUNDLE_BYTES } from '#runtime/bundle';
 import type { Decider } from '../decide/decider.ts';
 import type { LoadOnce } from './shared-load.ts';
@@ -9,10 +15,14 @@ export interface Cache {
    * Rejects with `StoreError` or `BundleError`.
    */
   loadBundle(digest: string, isChecked: boolean, signal: AbortSignal): Promise<void>;
+  /** Hands a snapshot's bytes to the decider, and touches its id. */
   readonly loadFacts: Decider['loadFacts'];
-  /** Keeps a bundle or snapshot for the reviews that are under way, although no cluster holds it. */
+  /** Keeps a bundle or snapshot for `LONGEST_REVIEW_MS` from now, even if no cluster's state names it. */
   touch(id: string): void;
-  /** Evicts what is neither in use nor was touched a moment ago. */
+  /**
+   * Makes the decider forget all that is neither in use nor touched lately. It does nothing, and does not call `inUse`,
+   * until a touch has expired. So touch an id when a cluster stops using it.
+   */
   evict(inUse: () => readonly string[]): void;
 }
 
@@ -23,8 +33,9 @@ export interface Cache {
 const LONGEST_REVIEW_MS = 30_000;
 
 export function createCache(store: BundleStore, decider: Decider, now: () => number, loadOnce: LoadOnce): Cache {
-  /** When a bundle or a snapshot was loaded or replaced, the oldest first. */
+  /** When each id was last touched, the oldest first. */
   const touchedAt = new Map<string, number>();
+  /** The digests of the bundles that the decider has. */
   const loaded = new Set<string>();
 
   const touch = (id: string): void => {

@@ -1,4 +1,10 @@
-/** What an instance knows of the head of the store (`bundle/head.ts`), and which states that keeps fresh. */
+/**
+ * Polls the head of the store: one small object that writers change before any channel or cluster document
+ * (`bundle/head.ts`). While its etag stays the same, one read of it confirms the documents of all clusters, and
+ * `refresh.ts` need not read them. It says nothing about snapshots.
+ *
+ * All times are in milliseconds, and points in time count from the epoch.
+ */
 
 import { timeSince } from '#engine/values';
 import { type BundleStore, HEAD_KEY, HEAD_SETTLE_MS } from '#runtime/bundle';
@@ -6,11 +12,11 @@ import type { LoadOnce } from './shared-load.ts';
 import { type ClusterState, clusterOf, isFailing } from './state.ts';
 
 export interface HeadWatch {
-  /** Reads the head, unless that was done within `maxAgeMs`. Never rejects. */
+  /** Reads the head, unless that was done within `maxAgeMs`. Never rejects: after a failure, nothing is confirmed. */
   refresh(maxAgeMs: number, signal: AbortSignal): Promise<void>;
   /**
-   * The last time at which the documents of a state are known to have been current; `undefined` when the head cannot
-   * tell.
+   * Returns the last time at which the head showed that a state's documents are current. `undefined` if it cannot show
+   * that, and the documents must be read. It does no I/O.
    */
   confirmedAt(state: ClusterState): number | undefined;
 }
@@ -54,7 +60,8 @@ export function createHeadWatch(store: Pick<BundleStore, 'get'>, now: () => numb
       if (!head || !followsHead(state) || isFailing(state) || timeSince(checkedAt, now()) > FULL_CHECK_MS)
         return undefined;
 
-      // The head vouches only for documents that were read at least `HEAD_SETTLE_MS` after its etag was first seen.
+      // Writers may change documents for `HEAD_SETTLE_MS` after the head. So it vouches only for documents that were
+      // read at least that long after its etag was first seen.
       return checkedAt >= head.since + HEAD_SETTLE_MS ? head.until : undefined;
     },
   };

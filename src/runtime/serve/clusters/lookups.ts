@@ -1,4 +1,7 @@
-/** A rate limit for names without a document: anybody can make them up, and each costs a read of the store. */
+/**
+ * Limits the rate at which unknown cluster names are looked up in the store. That happens before a caller is
+ * authenticated, so anybody can make up names, and each costs a read. These are not the look-ups of policies.
+ */
 
 import { timeSince } from '#engine/values';
 import { type BundleStore, clusterKey, FOLDERS } from '#runtime/bundle';
@@ -16,12 +19,13 @@ export class TooManyLookups extends Error {
 }
 
 export interface Lookups {
-  /** Rejects with `TooManyLookups` when the name may not be looked up now. */
+  /** Call it before reading an unknown name's document. Rejects with `TooManyLookups` if that may not be done now. */
   take(name: string, signal: AbortSignal): Promise<void>;
   /** Gives a lookup back to the limit, after its name turned out to have a document. */
   refund(): void;
 }
 
+/** Creates the limit. `refreshMs` is how long a listing of the store's clusters is reused. */
 export function createLookups(store: BundleStore, now: () => number, refreshMs: number, loadOnce: LoadOnce): Lookups {
   let left = MAX_LOOKUPS_PER_SECOND;
   let countedAt = 0;
@@ -45,6 +49,7 @@ export function createLookups(store: BundleStore, now: () => number, refreshMs: 
       const returned = (Math.max(0, now() - countedAt) * MAX_LOOKUPS_PER_SECOND) / 1000;
       left = Math.min(MAX_LOOKUPS_PER_SECOND, left + returned);
       countedAt = now();
+
       if (left >= 1) left -= 1;
       else if (!(await isListed(name, signal).catch(() => false)))
         throw new TooManyLookups('too many unknown clusters were asked for');

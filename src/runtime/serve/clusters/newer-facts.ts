@@ -3,6 +3,8 @@
  *
  * The store can go back: it is restored from a backup, or a sender of 0.7.0 that has lost its API server overwrites its
  * replacement's snapshot. And of two reads that overlap, the older one can end last.
+ *
+ * `clusters.ts` passes each result of `read-facts.ts` through this before it goes into a cluster's state.
  */
 import { timeSince } from '#engine/values';
 import type { KeptSource } from '../decide/fact-sources.ts';
@@ -22,6 +24,8 @@ const TOLERANCE_MS = 1_000;
  */
 export function newerFacts(held: FactsState | undefined, read: FactsState, now: number): FactsState {
   const { id, time, etag = '', maxAgeSeconds } = read;
+
+  // Nothing can be compared without both times, and any snapshot may replace that of the reserve.
   if (read === held || time === undefined) return read;
   if (held?.time === undefined || held.isFromReserve) return { ...read, readAt: now };
 
@@ -38,14 +42,17 @@ export function newerFacts(held: FactsState | undefined, read: FactsState, now: 
     return { ...same, readAt: Math.min(readAt, now), hasWrongTime: true };
   }
 
+  // The same snapshot again: keep when it first came, and the earlier sources that are kept with it.
   if (id === held.id) return { ...read, readAt, ...(held.kept && { kept: held.kept }) };
 
-  // A writer whose clock is ahead must not lock the next one out.
+  // Refuse an earlier snapshot. The held one counts as no later than its first read, so that a writer whose clock is
+  // ahead does not lock the next one out.
   const heldTime = Math.min(held.time, readAt);
   if (time < heldTime) {
     return { ...held, ...(maxAgeSeconds !== undefined && { maxAgeSeconds }), refused: { etag, time } };
   }
 
+  // Take the later snapshot, but keep the held state of each source that was confirmed more recently there.
   const kept = [...(read.behind ?? [])].flatMap(([name, confirmedAt]) => {
     const source = sourceIn(held, name, heldTime);
     return source.confirmedAt > confirmedAt + TOLERANCE_MS ? [source] : [];

@@ -1,5 +1,6 @@
 /**
- * How long a review waits for the store when the instance has an older state to fall back on.
+ * Computes how long a review waits for the store when its cluster's state is due for a check, and the instance could
+ * fall back on that older state. `clusters.ts` ends the check's reads at these times.
  *
  * A new instance waits until the deadline, and needs two round trips: the documents, then the bundle and the snapshot
  * that they name. An instance with an older state must not give up where a new one would succeed. But while the store
@@ -8,14 +9,14 @@
 import { timeSince } from '#engine/values';
 import { type ClusterState, freshAt, isFailing } from './state.ts';
 
-/** Milliseconds from now. */
+/** Time limits in milliseconds. Both count from the start of the wait, so they do not add up. */
 export interface Patience {
   /** For the first round trip: the cluster's document and its channel. */
   readonly documentsMs: number;
   readonly snapshotMs: number;
 }
 
-/** A store that does not answer at all leaves this much time to decide by the older state. */
+/** An instance that was idle stops waiting for the documents with this much time left to decide by its older state. */
 const FALLBACK_MS = 500;
 
 /**

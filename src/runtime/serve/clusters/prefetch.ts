@@ -2,6 +2,8 @@
  * Refreshes the snapshots of all active clusters together, so that one review in a refresh period waits for the store,
  * and not one of each cluster. It is best effort: a snapshot that it skips or fails to read stays due, and the next
  * review of its cluster reads it.
+ *
+ * `refresh.ts` starts it when a review renews its own cluster's state by the head of the store (`head-watch.ts`).
  */
 
 import { timeSince } from '#engine/values';
@@ -25,11 +27,15 @@ export interface PrefetchParts {
   readonly cache: Cache;
   readonly head: HeadWatch;
   readonly now: () => number;
+  /** The refresh period: how old a state may be before it is checked again. */
   readonly refreshMs: number;
   /** The most snapshots that one prefetch reads. */
   readonly maxReads?: number | undefined;
   readonly states: ReadonlyMap<string, ClusterState>;
-  /** With `isEvicted`, the held snapshot is no longer in memory, so an older one may replace it. */
+  /**
+   * Takes a state into use unless the held one is newer, and returns the one in use (see `clusters.ts`). With
+   * `isEvicted`, the held snapshot is no longer in memory, so an older one may replace it.
+   */
   readonly keep: (name: string, state: ClusterState, isEvicted?: boolean) => ClusterState;
 }
 
@@ -52,6 +58,7 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
     head.confirmedAt(state) !== undefined &&
     timeSince(state.confirmedAt ?? state.checkedAt ?? 0, now()) < ACTIVE_PERIODS * refreshMs;
 
+  /** Reads one cluster's snapshot, and keeps it unless another read has replaced the facts meanwhile. */
   const read = async (name: string, held: ClusterState, signal: AbortSignal): Promise<void> => {
     const cluster = clusterOf(held);
     const factsReadAt = now();
@@ -70,6 +77,7 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
     if (facts && latest?.facts === held.facts) keep(name, { ...latest, facts, ...(!facts.failure && { factsReadAt }) });
   };
 
+  /** Refreshes the snapshots of these clusters, and waits at most `budgetMs` for that. */
   const run = async (names: readonly string[], budgetMs: number): Promise<void> => {
     const signal = after(budgetMs);
 

@@ -1,4 +1,12 @@
-/** One check of the store for one cluster: its document, its channel, and the bundles and facts that they name. */
+/**
+ * Does one check for `clusters.ts`: reads from the store all that a cluster's reviews need, and builds its next state.
+ *
+ * - The cluster's document has its tokens and routings (its sets of webhook configurations), and names its channel.
+ * - The channel says which revision answers each routing, and names that revision's bundle of compiled policies.
+ * - The bundles and the snapshot of facts are loaded into the decider. The state has only their ids.
+ *
+ * If the store fails before the cluster has a bundle, the reserve answers instead (`reserve-wait.ts`).
+ */
 
 import {
   BundleError,
@@ -73,6 +81,8 @@ export async function readClusterState(
   const source = mainServing(state)
     ? reading.store
     : readsWithReserve(reading.store, now, deadline ?? Number.POSITIVE_INFINITY);
+
+  // Note when a read is answered from the reserve. The state is then only as fresh as that, and counts as failing.
   const store: Pick<BundleStore, 'get'> = {
     get: async (key, options) => {
       const got = await source.get(key, options);
@@ -124,6 +134,8 @@ export async function readClusterState(
     // Load the bundle of each routing in use.
     const cluster = document.value;
     const serving = new Map<RoutingId, Serving>();
+
+    // `mainServing` is the first entry of `serving`, so keep the order of `reading.routings`.
     const errors: unknown[] = [];
     // The newest routing is loaded before it calls, so that the switch to it does not depend on the store.
     for (const routing of new Set([...reading.routings, cluster.routings?.at(-1)?.routing])) {
@@ -151,6 +163,8 @@ export async function readClusterState(
 
     if (isFromReserve) state = { ...state, reserveRevision: (mainServing(state) ?? channel.value).revision };
     if (errors[0] instanceof ShadowError) failure = { at: now(), message: errors[0].message, count: 1 };
+
+    // The check is complete. Drop the times of the partial refreshes before it, and facts that are no longer wanted.
     const { facts: _, confirmedAt: __, factsReadAt: ___, ...rest } = state;
     return { ...rest, ...(facts ? { facts } : {}), checkedAt, ...(failure ? { failure } : {}) };
   } catch (error) {
@@ -180,6 +194,8 @@ async function load(
   // bundle that a request waits for, since it replaces nothing.
   const isChecked = held !== undefined || deadline === undefined;
   const isRelabelled = canonicalJson(held?.labels ?? {}) !== canonicalJson(labels ?? {});
+
+  // Shortly after a change, the earlier bundle still answers, so that all instances switch together (`servedAt`).
   const isSwitching =
     before && (isNew || isRelabelled || held?.before) && servedAt(served, now(), refreshMs) === before;
 

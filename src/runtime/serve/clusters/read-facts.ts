@@ -1,4 +1,9 @@
-/** Reads the snapshot of a cluster's facts from the store. */
+/**
+ * Reads a cluster's snapshot from the store, loads it into the decider, and returns a reference to it. It is used by a
+ * full check (`read-cluster.ts`), and by reads of the snapshot alone (`refresh.ts`, `prefetch.ts`).
+ *
+ * It does not compare dates. `newer-facts.ts` does, when the result goes into the cluster's state.
+ */
 import {
   BundleError,
   type BundleStore,
@@ -35,6 +40,7 @@ export async function readFacts(
   if (!facts) return undefined;
   if (facts.source === 'live') return { live: facts };
 
+  // Keep what describes the held snapshot, and drop what this read determines anew.
   const { failure: _, maxAgeSeconds: __, live: ___, isTooLarge: ____, ...held } = before ?? {};
   const limit = facts.maxAgeSeconds === undefined ? {} : { maxAgeSeconds: facts.maxAgeSeconds };
   const options = { trusted: snapshotSigners(cluster), maxBytes: MAX_PACKED_FACTS_BYTES, signal };
@@ -60,10 +66,13 @@ export async function readFacts(
       ...(held.etag && { ifNoneMatch: held.refused?.etag ?? held.etag }),
       ...options,
     });
+
+    // If the store still has a snapshot that was refused, it has not been seen to have the held one.
     if (got.kind === 'unchanged') return { ...held, ...limit, ...(!held.refused && { seenInStoreAt }) };
     if (got.kind === 'missing')
       return { ...held, ...limit, failure: "the store has no snapshot of the cluster's facts" };
 
+    // An id must begin with the cluster's name and a space (`clusterOfId` in `decide/object-cache.ts`).
     const id = `${name} ${got.etag}`;
     const size = unpackedSize(got.bytes);
     const { time, base, behind } = await cache.loadFacts(id, got.bytes);
@@ -81,7 +90,10 @@ export async function readFacts(
   } catch (error) {
     const why = error instanceof Error ? error.message : '';
     const isTooLarge = (error instanceof BundleError || error instanceof StoreError) && error.code === 'too-large';
+
+    // `review/late-facts.ts` strips this prefix by its exact text.
     const failure = `the cluster's facts cannot be read: ${why}`;
+
     // Users can make the snapshot too large on purpose. The last one that fitted would admit what they have done since.
     return isTooLarge ? { ...limit, failure, isTooLarge } : { ...held, ...limit, failure };
   }

@@ -1,5 +1,9 @@
 /**
- * What answers through a routing that the cluster's document does not list (docs/operate/rollouts.md, "Old webhooks").
+ * Finds the revision for a call from outdated webhooks, as after a cluster was restored from a backup.
+ *
+ * A routing is one version of a cluster's webhook configurations, and their URLs have its id. When the cluster's
+ * document no longer lists one, `retired/<cluster>/<routing>.json` keeps its pin: the revision that answered it last.
+ * See docs/reference/operation.md#old-webhooks.
  */
 import {
   type BundleStore,
@@ -30,6 +34,7 @@ export async function readRetired(
 ): Promise<Served | undefined> {
   const { routings = [] } = cluster;
 
+  // Without a document of its own, a routing still counts if the store notes that some of the cluster's were lost.
   for (const id of [routing, LOST_ROUTINGS]) {
     const got = await store.get(retiredKey(name, id), { maxBytes: MAX_DOCUMENT_BYTES, ...(signal && { signal }) });
     if (got.kind !== 'object') continue;

@@ -1,4 +1,11 @@
-/** Keeps a state fresh without reading its documents: by the head of the store, and by reading its snapshot alone. */
+/**
+ * The two ways to keep a cluster's state fresh that are cheaper than a full check (`read-cluster.ts`):
+ *
+ * - `confirm` reads the head of the store, which shows whether any document has changed (`head-watch.ts`).
+ * - `recentFacts` reads only the snapshot, for a review that depends on it (`review/fresh-facts.ts`).
+ *
+ * Other requests can replace a state during any `await`. So each step calls `peek` again before it calls `keep`.
+ */
 import { timeSince } from '#engine/values';
 import { after } from '../deadline.ts';
 import { createPrefetch, type PrefetchParts } from './prefetch.ts';
@@ -9,6 +16,7 @@ import { type ClusterState, clusterOf, type FactsState, factsCheckedAt, freshAt,
 export interface SnapshotRead {
   /** A read that began less than this time ago will do. */
   readonly maxAgeMs: number;
+  /** How long to wait for the store. */
   readonly budgetMs: number;
   /**
    * A longer wait to use in place of `budgetMs`. It is not used while checks fail, or if such a wait has timed out
@@ -22,6 +30,7 @@ export interface SnapshotRead {
 export interface RefreshParts extends PrefetchParts {
   readonly loadOnce: LoadOnce;
   readonly loadInTurn: LoadInTurn;
+  /** Returns a cluster's present state, without I/O. */
   readonly peek: (name: string) => ClusterState | undefined;
   readonly onConfirmed: (name: string) => void;
 }
@@ -44,6 +53,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
   /** By cluster: when a patient wait for its snapshot last ended without an answer. */
   const timedOutAt = new Map<string, number>();
 
+  /** Whether the last check failed, or a wait of `patientMs` has timed out since the snapshot was last seen. */
   const isStoreDown = (name: string): boolean => {
     const state = peek(name) ?? {};
     const sinceAnswerMs = timeSince(state.facts?.seenInStoreAt ?? 0, now());
@@ -85,7 +95,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
       const mustBeFreshAt = now() - maxAgeMs;
       const signal = after(budgetMs);
 
-      // Whoever sends snapshots may write nothing else, so the head says nothing about them.
+      // A sender may write only its own objects, so the head does not change with snapshots. They must be read.
       const otherSnapshots = prefetch(name, maxAgeMs, budgetMs);
       // If a prefetch runs, read this snapshot and the head early too. All are then due together the next time.
       const allowedAgeMs = otherSnapshots ? 0 : maxAgeMs;

@@ -1,4 +1,9 @@
-/** How long the first check of a cluster waits for the store, before it takes the objects of the reserve. */
+/**
+ * Limits how long a check waits for the store before it uses the reserve: a signed copy of the store that is deployed
+ * with the function. `read-cluster.ts` allows that only while a cluster has no bundle yet.
+ *
+ * The store itself falls back, if a read passes `reserveAfterMs`. This file only chooses that time.
+ */
 import { type BundleStore, FOLDERS, type GetOptions } from '#runtime/bundle';
 import { after } from '../deadline.ts';
 
@@ -26,6 +31,7 @@ export function readsWithReserve(
   deadline: number,
 ): Pick<BundleStore, 'get'> {
   const waitEndsAt = now() + reserveWaitMs(deadline - now());
+  /** Whether a read of this check was answered from the reserve. */
   let hasFailed = false;
 
   const limitsOf = (key: string): GetOptions => {

@@ -1,10 +1,12 @@
 /**
- * Tracks which routings of a cluster have called lately. It may have many, and only these keep their bundles in memory.
+ * Tracks which routings of a cluster have called lately. A routing is one version of the cluster's webhook
+ * configurations, and each can be answered by another bundle. A cluster may have many, so a check (`read-cluster.ts`)
+ * loads the bundles only of these, and of the newest.
  */
 import type { RoutingId } from './state.ts';
 
 export interface RoutingUse {
-  /** Records a call, and returns whether it is the first of this routing. */
+  /** Records a call. Returns true if the routing was not among the recent ones. */
   add(cluster: string, routing: RoutingId): boolean;
   /** Returns the routings that have called lately, the last one first. */
   recent(cluster: string): readonly RoutingId[];
@@ -17,6 +19,7 @@ const REPLACED_MS = 10 * 60_000;
 const MOST_ROUTINGS = 16;
 
 export function createRoutingUse(now: () => number): RoutingUse {
+  /** By cluster: when each routing last called. A call deletes and sets its entry, so the oldest comes first. */
   const clusters = new Map<string, Map<RoutingId, number>>();
   return {
     add(cluster, routing) {
@@ -24,6 +27,7 @@ export function createRoutingUse(now: () => number): RoutingUse {
       const time = now();
       const isNew = !calledAt.delete(routing);
       clusters.set(cluster, calledAt.set(routing, time));
+
       for (const [other, at] of calledAt)
         if (time - at > REPLACED_MS || calledAt.size > MOST_ROUTINGS) calledAt.delete(other);
       return isNew;

@@ -1,6 +1,15 @@
-/** Lets concurrent requests share a load: clusters that follow one channel need the same object at the same moment. */
+/**
+ * Lets concurrent requests share one read of the store: clusters that follow one channel need the same object at the
+ * same moment. There are two ways:
+ *
+ * - `sharedLoads` lets them await one promise, where the platform allows that (`Platform.sharesReads`).
+ * - `polledLoads` is for Workers, where a request must not await another's promise.
+ *
+ * Neither returns a value. A load must put its result where all callers find it, such as the cluster's state.
+ */
 import { abortable } from '#runtime/bundle';
 
+/** The time limit for work on the store that no review's deadline bounds, such as a shared load. */
 export const CHECK_TIMEOUT_MS = 10_000;
 
 /** Runs `load`, or waits for the run of the same id that is under way. `load` gets its own signal. */
@@ -42,6 +51,7 @@ export function polledLoads(sleep: (milliseconds: number) => Promise<unknown>): 
       if (other.hasEnded) return;
     }
 
+    // No other load is under way, or it has taken too long.
     const own = { hasEnded: false };
     loading.set(id, own);
     try {

@@ -1,11 +1,14 @@
 /**
- * What an instance knows of one cluster. Plain values only: on Workers, a request must not wait for a promise of
- * another one.
+ * What an instance knows of one cluster, and functions that read it. `clusters.ts` keeps one state for each cluster,
+ * and replaces it after each check: a read of the cluster's documents from the store (`read-cluster.ts`).
+ *
+ * A state is never changed in place. It holds plain values only: on Workers, a request must not wait for a promise of
+ * another one. All times are in milliseconds since the epoch.
  */
 import type { Channel, Cluster, RemovedCluster, Served } from '#runtime/bundle';
 import { type FactsReference, idsOf } from '../decide/fact-sources.ts';
 
-/** The id of a routing; `undefined` for URLs that name none. */
+/** The id of a routing, which is one version of a cluster's webhook configurations. `undefined` if a URL has none. */
 export type RoutingId = string | undefined;
 
 export interface ClusterState {
@@ -13,8 +16,9 @@ export interface ClusterState {
   readonly document?: Stored<Cluster | RemovedCluster>;
   /** When the check that read the document began, also if it failed afterwards. */
   readonly documentReadAt?: number;
+  /** The channel that the cluster follows. It says which revision answers each routing. */
   readonly channel?: Stored<Channel> & { readonly name: string };
-  /** What answers through each routing in use. Its bundles are loaded. */
+  /** The revision that answers each routing in use, with its bundles loaded. The last caller's comes first. */
   readonly serving?: ReadonlyMap<RoutingId, Serving>;
   readonly facts?: FactsState;
   /** When the last complete check began, in milliseconds since the epoch. */
@@ -25,7 +29,7 @@ export interface ClusterState {
   readonly factsReadAt?: number;
   /** The reserve's revision, if this state was first loaded from the reserve. */
   readonly reserveRevision?: number;
-  /** The last failure. It stays beside the last success. */
+  /** The last failure, with the number of failures in a row. It stays after a success, so ask `isFailing`. */
   readonly failure?: { readonly at: number; readonly message: string; readonly count: number };
 }
 
@@ -36,7 +40,7 @@ export interface Serving extends Served {
 
 /** The snapshot in use, with why the last read gave no newer one. */
 export interface FactsState extends FactsReference {
-  /** All times are in milliseconds since the epoch. */
+  /** The date that the snapshot's writer gave it. */
   readonly time?: number;
   /** The clock was set back since it was read, so any other snapshot replaces it. */
   readonly hasWrongTime?: true;
@@ -46,18 +50,19 @@ export interface FactsState extends FactsReference {
   readonly size?: number;
 }
 
+/** A decoded document of the store, with its etag for conditional reads. */
 export interface Stored<T> {
   readonly value: T;
   readonly etag: string;
 }
 
-/** The document of a cluster that exists. */
+/** Returns the cluster's document; `undefined` if the cluster is unknown or removed. */
 export function clusterOf(state: ClusterState | undefined): Cluster | undefined {
   const document = state?.document?.value;
   return document && 'channel' in document ? document : undefined;
 }
 
-/** What answers through the routing that called last, as of the last check. */
+/** Returns what answers the routing that had called last at the last check; `undefined` if no bundle is loaded. */
 export function mainServing(state: ClusterState | undefined): Serving | undefined {
   const [first] = state?.serving?.values() ?? [];
   return first;
@@ -89,7 +94,7 @@ export function factsCheckedAt({ facts, checkedAt = 0, factsReadAt = 0 }: Cluste
   return facts && !facts.live ? Math.max(checkedAt, factsReadAt) : Number.POSITIVE_INFINITY;
 }
 
-/** The last time at which all of a state is known to have been current. */
+/** Returns the last time at which both the documents and the snapshot were checked; `undefined` before any check. */
 export function freshAt(state: ClusterState): number | undefined {
   const { checkedAt, confirmedAt = 0 } = state;
   return checkedAt === undefined ? undefined : Math.min(Math.max(checkedAt, confirmedAt), factsCheckedAt(state));
