@@ -1,6 +1,6 @@
 /**
- * Only clients with a certificate may send reviews. The handshake does not insist on one, because the kubelet's probes
- * have none.
+ * Requires a client certificate for reviews, where `listen.ts` is given an authority for those (mutual TLS). It is
+ * checked for each request, and not in the handshake, because the kubelet's health probes have none.
  */
 import { TLSSocket } from 'node:tls';
 import type { Http2Bindings, HttpBindings } from '@hono/node-server';
@@ -16,6 +16,7 @@ const UNCERTIFIED_METHODS = ['GET', 'HEAD', 'PUT'];
 export function requireClientCertificate(
   fetch: App['fetch'],
 ): (request: Request, bindings: HttpBindings | Http2Bindings) => Response | Promise<Response> {
+  /** The sockets that have passed, so that a connection's certificate is read only once. */
   const verified = new WeakSet<object>();
   const isVerified = (socket: object): boolean => {
     if (verified.has(socket)) return true;
@@ -23,6 +24,7 @@ export function requireClientCertificate(
     if (socket instanceof TLSSocket && socket.authorized && socket.getPeerCertificate()?.raw) verified.add(socket);
     return verified.has(socket);
   };
+
   return (request, bindings) =>
     UNCERTIFIED_METHODS.includes(request.method) || isVerified(bindings.incoming.socket)
       ? fetch(request, bindings)

@@ -1,10 +1,13 @@
 /**
- * A queue in which clusters take turns. None may use more than its share of the workers, so one of them cannot make the
- * others wait. Nothing is refused here: under `failurePolicy: Ignore`, a refused review is an admitted object.
- * `http/memory-budget.ts` bounds the memory of what waits.
+ * A queue in which clusters take turns (round robin). None may run more than its share of jobs at a time, so one of
+ * them cannot make the others wait. Reviews wait in one for the main thread (`turns.ts`), and in another for a worker
+ * thread (`threads.ts`).
+ *
+ * Nothing is refused here: under `failurePolicy: Ignore`, a refused review is an admitted object.
+ * `http/memory-budget.ts` bounds the memory of what waits. Nor does a job expire here: its owner must `remove` it.
  */
 
-/** Times are milliseconds of the queue's clock. */
+/** Whose job it is, since when it waits, and when it must be done. Times are milliseconds of the queue's clock. */
 export interface QueueTicket {
   readonly cluster: string;
   readonly since: number;
@@ -13,7 +16,7 @@ export interface QueueTicket {
 
 export interface FairQueue<Job extends QueueTicket> {
   push(job: Job): void;
-  /** The next job whose cluster is below its share. Whoever takes it calls `done` at its end. */
+  /** Takes the next job whose cluster is below its share. Call `done` exactly once when that job ends. */
   take(): Job | undefined;
   done(cluster: string): void;
   /** Takes a job out of the queue. Returns whether it was still waiting. */
@@ -35,6 +38,7 @@ export interface QueueOptions {
  */
 const NEARLY_LATE = 0.15;
 
+/** The waiting jobs of one cluster, and the number of its running ones. */
 interface Lane<Job> {
   /** The oldest first. */
   readonly jobs: Set<Job>;
@@ -66,6 +70,8 @@ export function createFairQueue<Job extends QueueTicket>({ share, now }: QueueOp
         lane.jobs.delete(job);
         size -= 1;
         lane.running += 1;
+
+        // Move the cluster to the end of the order.
         lanes.delete(cluster);
         lanes.set(cluster, lane);
         return job;
@@ -92,7 +98,7 @@ export function createFairQueue<Job extends QueueTicket>({ share, now }: QueueOp
   };
 }
 
-/** The oldest job that is not nearly late; otherwise the newest. */
+/** Returns the oldest job that is not nearly late. If all are, the loop ends on the newest, and that is returned. */
 function nextOf<Job extends QueueTicket>(jobs: Iterable<Job>, time: number): Job | undefined {
   let job: Job | undefined;
   for (job of jobs) if (job.deadline - time > NEARLY_LATE * (job.deadline - job.since)) break;

@@ -1,3 +1,5 @@
+/** The parts of the server that need Node: the HTTP listener, the pool of threads, and the log on standard output. */
+
 export { fetchTrusting, type Reply, type RequestOptions, sendRequest } from '#runtime/http-client/send-request.ts';
 export { listen, type Tls } from './listen.ts';
 export { createPool } from './pool.ts';

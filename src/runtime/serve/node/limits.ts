@@ -1,4 +1,7 @@
-/** How large the server may be. In a container, Node 20 reports the cores of the whole machine. */
+/**
+ * Reads the CPU and memory limits of the process, from which `pool.ts` takes its number of threads and its memory
+ * budget. It reads the control group, because in a container Node 20 reports the cores of the whole machine.
+ */
 import { readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { join } from 'node:path';
@@ -24,7 +27,9 @@ export function readLimits(cgroup = '/sys/fs/cgroup'): MachineLimits {
       return [];
     }
   };
-  // No limit is `max` or -1.
+
+  // Version 2 has `<quota> <period>` in one file, and version 1 a file for each. Without a limit, the quota is `max`
+  // (which becomes `NaN`) or -1.
   const [quota = 0, period = 1] = ['cpu.max', 'cpu/cpu.cfs_quota_us', 'cpu/cpu.cfs_period_us'].flatMap(numbersIn);
   return {
     cores: Math.min(availableParallelism(), quota > 0 ? quota / period : Number.POSITIVE_INFINITY),

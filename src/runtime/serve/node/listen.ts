@@ -1,6 +1,9 @@
 /**
- * An app on a port of this machine, over TLS or plain HTTP. Clients that hold connections without using them cannot
- * lock others out, and stopping cuts nobody off whose request is under way.
+ * The Node HTTP server: serves the app on a port, over TLS or plain HTTP.
+ *
+ * Most of this file manages connections, because the API server does not repeat a review whose connection closes under
+ * it. Clients that hold connections without using them cannot lock others out, and a stop lets the requests that are
+ * under way end.
  */
 import { createServer, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
@@ -33,7 +36,7 @@ export interface Tls {
 export interface Listening {
   readonly url: string;
   readonly port: number;
-  /** Uses a new certificate for new connections. */
+  /** Uses a new certificate for new connections. Throws if it cannot be used. */
   renew(tls: Tls): void;
   /**
    * Goes on for a moment, since clients may have sent requests on connections that look idle. Then it accepts no more,
@@ -91,6 +94,8 @@ function limitHandshakes(server: ServerType, most: number): () => void {
 export async function listen(app: Pick<App, 'fetch'>, options: ListenOptions): Promise<Listening> {
   const { host, port, tls, maxConnections = MAX_CONNECTIONS } = options;
   const limits = { connectionsCheckingInterval: CHECK_INTERVAL_MS };
+
+  // Ask for a client certificate, but accept a handshake without one. `requireClientCertificate` checks each review.
   const clients = { requestCert: tls?.ca !== undefined, rejectUnauthorized: false };
 
   // This package loads Node's `fetch`. At the top of the file, it would slow the start of commands that serve nothing.
@@ -101,6 +106,7 @@ export async function listen(app: Pick<App, 'fetch'>, options: ListenOptions): P
       ? { createServer: createTlsServer, serverOptions: { ...tls, ...TLS, ...clients, ...limits } }
       : { createServer, serverOptions: limits }),
   });
+
   if ('keepAliveTimeout' in server) {
     server.keepAliveTimeout = KEEP_ALIVE_MS;
     server.requestTimeout = REQUEST_MS;
@@ -112,6 +118,8 @@ export async function listen(app: Pick<App, 'fetch'>, options: ListenOptions): P
   const connections = new Map<Socket, Set<ServerResponse>>();
   let isStopping = false;
 
+  // Beyond the limit, close the idle connection that was used least recently. If all others are busy, that is the new
+  // one.
   server.on(tls ? 'secureConnection' : 'connection', (socket: Socket) => {
     connections.set(socket, new Set());
     socket.once('close', () => connections.delete(socket));
@@ -124,6 +132,7 @@ export async function listen(app: Pick<App, 'fetch'>, options: ListenOptions): P
     }
   });
 
+  // Note each response under its connection, and move that to the end. This must run before the app can answer.
   server.prependListener('request', ({ socket }: { socket: Socket }, response: ServerResponse) => {
     const responses = connections.get(socket) ?? new Set();
     connections.delete(socket);
@@ -157,6 +166,7 @@ export async function listen(app: Pick<App, 'fetch'>, options: ListenOptions): P
         for (const responses of connections.values())
           for (const response of responses) response.shouldKeepAlive = false;
 
+        /** Stops accepting, closes the idle connections, and resolves once the busy ones have ended too. */
         const close = (): void => {
           server.close(() => {
             clearTimeout(cutOff);

@@ -1,10 +1,13 @@
 /**
- * Whether reviews arrive faster than they are answered. The length of a queue does not show that: most of a burst waits
- * in the API server, for a connection. An event loop that is never idle shows it.
+ * Detects that reviews arrive faster than they are answered. `pool.ts` then lets a review in the main thread stop at
+ * its first denial, to save work.
+ *
+ * The length of a queue does not show an overload: most of a burst waits in the API server, for a connection. An event
+ * loop that is never idle shows it.
  */
 import { performance } from 'node:perf_hooks';
 
-/** The server is overloaded when it exceeds both limits without being idle. */
+/** An overload is more than `REVIEWS` reviews and at least `BUSY_MS` of work since the event loop was last idle. */
 const REVIEWS = 10;
 const BUSY_MS = 250;
 
@@ -17,10 +20,13 @@ export function overloadDetector(loopTimes: LoopTimes = performance.eventLoopUti
   let reviews = 0;
   return () => {
     const times = loopTimes();
+
+    // The loop was idle since the last review, so start counting again.
     if (times.idle !== start.idle) {
       start = times;
       reviews = 0;
     }
+
     reviews += 1;
     return reviews > REVIEWS && times.active - start.active >= BUSY_MS;
   };

@@ -1,6 +1,6 @@
 /**
- * Follows the files of a certificate. They are polled: the kubelet swaps a symbolic link above them, which file
- * watchers miss.
+ * Gives a running server its renewed TLS certificate, without a restart. The files are polled: the kubelet updates a
+ * mounted Secret by swapping a symbolic link above them, which file watchers miss.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Log } from '../telemetry/log-level.ts';
@@ -25,6 +25,7 @@ export function renewTls(
   log: Log,
 ): TlsRenewal {
   let current = first;
+  /** The message that was logged last, so that a lasting failure is logged once. */
   let failure = '';
 
   const check = async (): Promise<void> => {

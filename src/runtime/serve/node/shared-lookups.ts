@@ -1,7 +1,9 @@
 /**
- * The live look-ups of a Node server. A review must see all that was created before it, so nothing is cached: reviews
- * only share a read that begins after they have asked for it. Look-ups of different values in one resource share a
- * listing too.
+ * Batches the live look-ups of concurrent reviews in the main thread of a Node server, for `pool.ts`. A look-up is a
+ * policy's read of other objects, here from the cluster's API.
+ *
+ * A review must see all that was created before it, so nothing is cached, and no review joins a read that has begun. It
+ * joins the batch for the next read. Look-ups of different values in one resource share a listing too.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Fact, ObjectNeed } from '#engine/policy';
@@ -24,6 +26,7 @@ interface Batch {
   deadline: number;
 }
 
+/** The results of one read, by the key of each need. A list is JSON text, which goes to a thread faster. */
 type SharedFacts = ReadonlyMap<string, Fact<string>>;
 
 /** The reads of one listing, which go one after the other. */
@@ -36,12 +39,15 @@ interface Queue {
   received: number;
 }
 
+/** Opens the cluster's API for one read. `onData` gets the size of each part of a response. */
 type Open = (deadline: number, onData: (bytes: number) => void) => FactSource;
 
 /** The fetcher for one review, whose `deadline` is in milliseconds since the epoch; `undefined` without live facts. */
 export type SharedLookups = (task: ReviewTask, deadline: number) => Fetchers['objects'];
 
+/** Creates the batching for one server. `sources` is absent if the server cannot ask clusters. */
 export function sharedLookups(sources: LiveSources | undefined): SharedLookups {
+  /** By cluster and `listingKey`. A queue is deleted when a read ends and no further batch waits. */
   const queues = new Map<string, Queue>();
 
   /** Adds a need to the batch that has not begun yet, or opens one behind the read under way. */
@@ -105,7 +111,11 @@ async function gather(batch: Batch): Promise<void> {
   }
 }
 
-/** The fact from the newest read of a queue, unless the deadline of the review comes first. */
+/**
+ * Waits for a need's fact from the queue's newest read, so call it right after `join`. If the review's deadline comes
+ * first, the fact is unknown. It then counts as too large, which denies, if the queue has received `LONG_LISTING_BYTES`
+ * meanwhile.
+ */
 function factBefore(deadline: number, queue: Queue, need: ObjectNeed): Promise<Fact<string>> {
   const { last, received } = queue;
   const message = `the API of the cluster has not answered the look-up of ${need.resource} in time`;

@@ -1,4 +1,7 @@
-/** One worker thread as the server sees it: calls with promises, and what it has loaded. */
+/**
+ * The main thread's end of one worker thread: it turns calls of the worker's decider into messages, and the replies
+ * into promises. `thread.ts` is the other end, and `threads.ts` manages the set of threads.
+ */
 import { Worker } from 'node:worker_threads';
 import { BundleError, type BundleErrorCode } from '#runtime/bundle';
 import type { DeciderCall, DeciderReply, ThreadData } from './thread.ts';
@@ -9,13 +12,14 @@ export class ThreadEnded extends Error {
 }
 
 export interface Thread {
-  /** Ids of the bundles and snapshots that it was sent. */
+  /** Ids of the bundles and snapshots that it was sent. `pool.ts` and `threads.ts` keep this up to date. */
   readonly loaded: Set<string>;
   /**
-   * `onWait` is called when the thread waits for the API of a cluster. Rejects with `ThreadEnded`, or as the method
-   * does.
+   * Calls a method of the thread's decider with `values`, which are copied. `onWait` is called when the thread waits
+   * for a cluster's API. Rejects with `ThreadEnded`, or with the method's error (see `errorOf`).
    */
   call(method: DeciderCall['method'], values: readonly unknown[], onWait?: () => void): Promise<unknown>;
+  /** Terminates the thread. Its pending calls reject with `ThreadEnded`. */
   end(): Promise<unknown>;
 }
 
@@ -42,7 +46,7 @@ export function startThread(file: URL, workerData: ThreadData, onExit: () => voi
     else call?.resolve(reply.value);
   });
 
-  // An error of a worker is followed by its exit.
+  // Without a listener, a worker's error would end the process. Its exit follows, which is handled below.
   worker.on('error', () => undefined);
   worker.once('exit', () => {
     hasEnded = true;
@@ -63,6 +67,7 @@ export function startThread(file: URL, workerData: ThreadData, onExit: () => voi
   };
 }
 
+/** Rebuilds an error from a reply. Only a `BundleError` gets its class back. */
 function errorOf({ name, message, code }: { name: string; message: string; code?: string }): Error {
   return name === 'BundleError' ? new BundleError(code as BundleErrorCode, message) : new Error(message);
 }

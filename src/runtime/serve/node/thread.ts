@@ -1,4 +1,9 @@
-/** A worker thread that decides reviews: a decider behind messages. */
+/**
+ * The program of a worker thread. It has its own decider, runs the method that each message names, and replies under
+ * the message's id. `thread-client.ts` is the other end.
+ *
+ * Loading this module starts the decider and lowers the thread's priority, so import only types from it.
+ */
 import { setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 import { BundleError } from '#runtime/bundle';
@@ -18,7 +23,7 @@ export interface ThreadData {
   readonly memoryBytes: number;
 }
 
-/** Errors lose their class on the way between threads. */
+/** The reply to a call. An error is sent as plain fields, because it would lose its class between threads. */
 export type DeciderReply = { readonly id: number } & (
   | { readonly value: unknown }
   /** The call waits for the API of a cluster. Its value follows. */
@@ -26,8 +31,8 @@ export type DeciderReply = { readonly id: number } & (
   | { readonly error: { readonly name: string; readonly message: string; readonly code?: string } }
 );
 
-// On Linux this is the priority of this thread alone: the main thread, with its small reviews, does not wait for this
-// one.
+// Lower the priority, so that the main thread's small reviews go first. Only on Linux does that affect this thread
+// alone, and not the whole process.
 if (process.platform === 'linux') setPriority(10);
 
 const { unsealingKey, memoryBytes }: ThreadData = workerData;

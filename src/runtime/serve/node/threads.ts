@@ -1,5 +1,6 @@
 /**
- * Runs jobs in worker threads, with turns between clusters. A thread that is stuck is replaced.
+ * Runs jobs in worker threads, for `pool.ts`: mostly reviews that are too large or too slow for the main thread.
+ * Clusters take turns (`fair-queue.ts`), and a thread that is stuck or has crashed is replaced.
  *
  * Worker pools from npm hand each task to any thread and know no turns between clusters.
  */
@@ -22,8 +23,8 @@ export interface Threads {
 }
 
 /**
- * After its deadline a review ends itself. Its answer is awaited so much longer, which is within the margin of
- * `deadline.ts`.
+ * How long after its deadline a running job's answer is still awaited. A review stops by itself at the deadline, and
+ * then needs a moment to answer. This must be less than `MARGIN_MS` in `deadline.ts`.
  */
 const GRACE_MS = 200;
 /** A thread that is still busy so long after the deadline is stuck. */
@@ -86,6 +87,8 @@ export function createThreads(file: URL, size: number, data: ThreadData): Thread
     const stuck = setTimeout(thread.end, timeLeft(job) + STUCK_MS);
     await job.work(thread, onWait);
     clearTimeout(stuck);
+
+    // A job that has waited for an API has released its thread already.
     if (!waitingForApi.delete(job)) release();
   };
 
@@ -102,6 +105,7 @@ export function createThreads(file: URL, size: number, data: ThreadData): Thread
               .finally(() => clearTimeout(timer)),
         };
 
+        // At the deadline, a job that still waits is shed, and one that runs gets `GRACE_MS` more.
         let timer = setTimeout(() => {
           if (queue.remove(job)) resolve('shed');
           else timer = setTimeout(resolve, GRACE_MS, 'late');
@@ -124,7 +128,7 @@ export function createThreads(file: URL, size: number, data: ThreadData): Thread
   };
 }
 
-/** Milliseconds; 0 after the deadline. */
+/** Returns the milliseconds until a ticket's deadline, by `performance.now`; 0 after it. */
 export function timeLeft({ deadline }: QueueTicket): number {
   return Math.max(0, deadline - performance.now());
 }

@@ -1,16 +1,22 @@
 /**
- * Shares the main thread between clusters and the network: short jobs run in time slices, and sockets are served
- * between two slices.
+ * Schedules the reviews that `pool.ts` decides in the main thread. They start in short time slices, with clusters
+ * taking turns (`fair-queue.ts`). Between two slices, the event loop serves the sockets.
+ *
+ * A job that has started is never interrupted, so `work` must be short.
  */
 import { createFairQueue, type QueueTicket } from './fair-queue.ts';
 
 export interface Turns {
-  /** Runs `work` in a turn of its cluster. Times are those of `performance.now`. */
+  /**
+   * Runs `work` in a turn of its cluster. Resolves to `shed` if it could not start within `GRACE_MS` after its
+   * deadline. Times are those of `performance.now`.
+   */
   run<T>(waiting: QueueTicket, work: () => Promise<T>): Promise<T | 'shed'>;
   /** The number of jobs that wait. */
   backlog(): number;
 }
 
+/** The usual length of a slice. No further job starts after it, unless the slice is extended. */
 const SLICE_MS = 2;
 /**
  * In a burst, a slice is extended to so many times what the sockets took before it. Otherwise TLS handshakes would
@@ -25,7 +31,7 @@ const BURST_JOBS = 2_000;
 const REFILL_MS = 60_000;
 /** How many jobs of a cluster may be under way. There are more than a few only while they wait for its API. */
 const SHARE = 32;
-/** A short job is still of use so long after its deadline, which is within the margin of `deadline.ts`. */
+/** How long after its deadline a job may still start. This must be less than `MARGIN_MS` in `deadline.ts`. */
 const GRACE_MS = 350;
 
 interface Job extends QueueTicket {
@@ -36,6 +42,7 @@ export function createTurns(): Turns {
   const queue = createFairQueue<Job>({ share: SHARE, now: () => performance.now() });
   let isScheduled = false;
   let slice = { start: 0, extendedMs: 0 };
+  /** The tokens left in the bucket: how many jobs may still start in extensions. */
   let credit = BURST_JOBS;
 
   /** Plans the next slice for after the event loop has served the sockets. */

@@ -1,11 +1,14 @@
-/** The log on standard output. Reviews go on when nobody reads it any more, or not fast enough. */
+/**
+ * Writes the Node server's log to standard output. A reader that is slow or gone must not hold up reviews, so lines are
+ * then dropped. A later `lost-lines` record says how many were dropped for a slow one.
+ */
 import type { Writable } from 'node:stream';
 import { type LogRecord, logLine } from '../telemetry/log.ts';
 
-/** So many bytes wait for a slow reader. Later lines are lost. */
+/** The most bytes that may wait for a slow reader. Further records are dropped. */
 const MAX_WAITING = 4 * 1024 * 1024;
 
-/** Writes the lines of one turn of the event loop together, which takes a fraction of the time. */
+/** Creates the log. It writes the lines of one turn of the event loop together, which is much faster. */
 export function createLog(output: Writable = process.stdout): (record: LogRecord) => void {
   let waiting = '';
   let lost = 0;

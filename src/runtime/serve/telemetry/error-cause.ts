@@ -1,6 +1,9 @@
 /**
- * What the log and the records say about a policy's error. Its whole text can quote the object, and the engine's
- * `message` is only its beginning. This adds fixed phrases, and those words of a path that the policy itself has.
+ * Words a policy's error for the log and the records, without quoting the object under review (`review-subject.ts`).
+ *
+ * An error's whole text, its `detail`, can have values of the object, and so secrets. The engine's `message` is only
+ * its beginning. To that, this adds only what is known to be safe: fixed phrases (`KINDS`), and the path of the error
+ * with each word masked that the policy's own expressions do not have.
  */
 import { type CompiledPolicies, type Decision, keepingNote } from '#engine/policy';
 import { memo } from '#engine/values';
@@ -9,7 +12,7 @@ import { PATCH_CAUSE } from '#runtime/review/patch-cause.ts';
 /** Gives the words in the expressions of a policy. */
 export type PolicyWords = (policy: string) => ReadonlySet<string>;
 
-/** Kinds of errors, in the words of the API server. None may match a value. */
+/** Matches the kinds of errors, in the API server's words. A match is logged, so no pattern may match a value. */
 const KINDS = new RegExp(
   [
     PATCH_CAUSE.source,
@@ -28,6 +31,7 @@ const KINDS = new RegExp(
 
 /** A JSON Pointer, a path like `.spec.replicas`, the field of a decoding error, or a missing key. */
 const PLACE = /(?:: ["']?(?=\/)|:\s+(?=\.)|unknown field "|struct field \w*|no such key: )([^\s:'"]{1,200})/;
+/** Matches each segment of such a path. */
 const WORD = /[^/.[\]=,]+/g;
 
 /** Matches an expression of over 600 characters, to shorten it. The log cuts a text's end, which would be the cause. */
@@ -59,6 +63,7 @@ function maskedPlace(error: string, words: ReadonlySet<string> | undefined): str
   return masked !== undefined && /\w/.test(masked) ? masked : undefined;
 }
 
+/** Returns a function that gives the words in a policy's expressions, by its name. Each is read on first use. */
 export function policyWords({ validating, mutating }: CompiledPolicies): PolicyWords {
   const cache = memo<ReadonlySet<string>>(validating.length + mutating.length);
 

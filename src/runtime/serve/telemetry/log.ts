@@ -1,4 +1,9 @@
-/** The log: records, one line of JSON each. They hold no objects of a cluster and no secrets. */
+/**
+ * Defines the records of the function's log, and formats each as one line of JSON. A record must hold no object of a
+ * cluster and no secret.
+ *
+ * Users read these fields (docs/reference/interfaces.md), and `platform-metrics.ts` derives metrics from the events.
+ */
 import type { Decision, ExceptedMutation } from '#engine/policy';
 import type { PolicyPatch } from '#runtime/review';
 import type { Waited } from './waits.ts';
@@ -23,7 +28,7 @@ export type LogRecord =
   | { readonly event: 'lost-lines'; readonly count: number }
   | { readonly event: 'error'; readonly message: string };
 
-/** The request of a review, and what became of it. */
+/** What the log says of a review's request and its result. The decider fills it in (`review-subject.ts`). */
 export interface ReviewSubject {
   readonly uid: string;
   readonly operation: string;
@@ -69,9 +74,10 @@ interface ReviewRecord extends Partial<ReviewSubject> {
   readonly routing?: string;
   readonly revision?: number;
   readonly digest?: string;
-  /** Of a response that is not a verdict. */
+  /** The code of the rejection, if the policies gave no verdict. `message` is its text. */
   readonly code?: number;
   readonly message?: string;
+  /** The time from the request's arrival to its answer. */
   readonly seconds: number;
   /** The parts of `seconds` in which it waited. Absent if it did not. */
   readonly waited?: Waited;
@@ -108,6 +114,7 @@ interface CheckRecord {
   readonly message?: string;
 }
 
+/** Picks the fields that identify a request. Without a subject, the required ones are empty. */
 export function requestIn(subject: ReviewSubject | undefined): LoggedRequest {
   const { uid = '', operation = '', resource = '', namespace, name } = subject ?? {};
   return {
@@ -122,12 +129,12 @@ export function requestIn(subject: ReviewSubject | undefined): LoggedRequest {
 /** No text of a record is longer, in characters. */
 const MAX_TEXT = 1_000;
 
-/** The beginning of a long text. */
+/** Cuts a text to `MAX_TEXT` characters, and marks a cut with `…`. `without-username.ts` looks for that mark. */
 export function cutText(text: string): string {
   return text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}…` : text;
 }
 
-/** A record as one line of JSON, with its time first. Long texts are cut. */
+/** Formats a record as one line of JSON, with `now` as its first field, `time`. Long texts are cut. */
 export function logLine(record: LogRecord, now: number): string {
   const timed = { time: new Date(now).toISOString(), ...record };
 

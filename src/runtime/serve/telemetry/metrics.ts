@@ -1,7 +1,14 @@
-/** Counters and a histogram, in the text format of Prometheus. */
+/**
+ * Counts what one instance does, and renders that for `/metrics` in the text format of Prometheus. For platforms that
+ * add up metrics over their instances, see `platform-metrics.ts`.
+ *
+ * No series is ever removed, so callers must not pass a cluster's name that anybody could have made up. Users'
+ * dashboards rely on the metrics' names, which docs/reference/interfaces.md lists.
+ */
 import type { Decision } from '#engine/policy';
 import type { Waited } from './waits.ts';
 
+/** The upper bounds of the histogram of durations, in seconds. */
 const BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
 
 /**
@@ -39,11 +46,12 @@ export interface Gauge {
 
 type Labels = Readonly<Record<string, string>>;
 
-/** So many series are kept of the decisions. Then new ones are counted together, as those of the policy `other`. */
+/** The most series of decisions by policy. Beyond it, new ones are counted under the policy `other`. */
 const MAX_DECISION_SERIES = 2_000;
 
 /** Metrics of one process or isolate. They start at zero. */
 export function createMetrics(): Metrics {
+  // Each map has one entry for each series. Its key is the series' labels as text: `cluster="a",phase="mutate"`.
   const answers = new Map<string, number>();
   const decisionCounts = new Map<string, number>();
   const undecided = new Map<string, number>();
@@ -58,6 +66,8 @@ export function createMetrics(): Metrics {
     answered(cluster, phase, result, seconds) {
       const key = `cluster="${escapeLabelValue(cluster)}",phase="${phase}"`;
       addCount(answers, `${key},result="${result}"`);
+
+      // Buckets are cumulative: a duration counts in each one whose bound it does not exceed.
       const entry = durations.get(key) ?? { counts: BUCKETS.map(() => 0), sum: 0, total: 0 };
       BUCKETS.forEach((bound, index) => {
         if (seconds <= bound) entry.counts[index] = (entry.counts[index] ?? 0) + 1;
@@ -145,6 +155,7 @@ function addCount(counts: Map<string, number>, key: string, amount = 1): void {
   counts.set(key, (counts.get(key) ?? 0) + amount);
 }
 
+/** Renders a counter: its two lines of metadata, and a line for each series. */
 function counter(name: string, help: string, counts: ReadonlyMap<string, number>): string[] {
   const lines = [`# HELP ${name} ${help}`, `# TYPE ${name} counter`];
   for (const [labels, count] of counts) lines.push(`${name}{${labels}} ${count}`);

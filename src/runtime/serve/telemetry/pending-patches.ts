@@ -1,6 +1,7 @@
 /**
- * Counts patches until a batch of `violation-log.ts` takes them along. Nearly every new Pod can have one. So they have
- * their own room, and never push out a violation, and a repetition only raises a number.
+ * Counts which mutating policies patched which objects, until `violation-log.ts` takes these records into a batch for
+ * the store. Nearly every new Pod can have a patch. So patches have their own size limits, and never push out a
+ * violation, and a repetition only raises a count.
  */
 import type { PatchRecord, ViolationBatch } from '#runtime/bundle';
 import { keyOfPatches, patchesOf, type ReviewRecord, type Uncounted } from './review-records.ts';
@@ -11,11 +12,15 @@ export type TakenPatches = Pick<ViolationBatch, 'patches' | 'droppedPatches'>;
 export interface PendingPatches {
   /** Counts the patches of a review, if it has any. `time` is in milliseconds since the epoch. */
   add(cluster: string, review: ReviewRecord, time: number): void;
+  /** Whether the cluster has patches to write, or a count of dropped ones. */
   has(cluster: string): boolean;
-  /** Whether one of them is this instance's first of its kind in the hour. */
+  /**
+   * Whether they should be written soon: one is this instance's first of its kind in the hour, or a write has failed.
+   */
   hasNews(cluster: string): boolean;
+  /** Removes and returns a cluster's patches, for a batch. */
   take(cluster: string): TakenPatches;
-  /** Keeps those of a batch that was not written for the next one. */
+  /** Puts back the patches of a batch that could not be written, for the next one. */
   giveBack(cluster: string, taken: TakenPatches): void;
 }
 
@@ -35,9 +40,13 @@ interface Tally {
   count: number;
 }
 
+/** What one cluster has collected since its last batch. */
 interface Pending {
+  /** By `keyOfPatches`. */
   readonly tallies: Map<string, Tally>;
+  /** Characters of the records' JSON. */
   textLength: number;
+  /** The patches that had no room. */
   dropped: number;
   hasNews: boolean;
 }
@@ -53,6 +62,7 @@ export function createPendingPatches(): PendingPatches {
     return pending;
   };
 
+  /** Adds a tally if both size limits allow it, and otherwise counts its patches as dropped. */
   const insert = (pending: Pending, key: string, tally: Tally): void => {
     const { length } = JSON.stringify(tally.records);
     if (pending.textLength + length > MAX_CLUSTER_TEXT || textLength + length > MAX_TEXT) {

@@ -1,6 +1,7 @@
 /**
- * Metrics that the platform adds up over all instances, made from the records of the log. docs/reference/interfaces.md
- * lists them.
+ * Derives metrics from the log's records, for platforms that add them up over all instances: CloudWatch on Lambda, and
+ * Analytics Engine on Workers. docs/reference/interfaces.md lists them. The alarms in `serverless.yml` rely on their
+ * names.
  */
 
 import { timeSince } from '#engine/values';
@@ -11,7 +12,7 @@ import { HOUR_IS_FULL } from './violation-log.ts';
 /** Takes the values of one record by metric. `cluster` is empty when the record is about none. */
 type MetricSink = (cluster: string, values: Readonly<Record<string, number>>) => void;
 
-/** A log that also feeds a sink, whatever its level is. */
+/** Wraps a log, so that each record also feeds `sink`, even one that the log's level then drops. */
 export function withMetrics(log: AppOptions['log'], sink: MetricSink | undefined): AppOptions['log'] {
   if (!sink) return log;
   return (record) => {
@@ -26,6 +27,7 @@ export function withMetrics(log: AppOptions['log'], sink: MetricSink | undefined
   };
 }
 
+/** Returns what a record adds to each metric, such as `{ Reviews: 1, Denied: 1 }`; `undefined` if nothing. */
 function metricValues(record: LogRecord): Readonly<Record<string, number>> | undefined {
   switch (record.event) {
     case 'review':
@@ -55,7 +57,7 @@ function metricValues(record: LogRecord): Readonly<Record<string, number>> | und
   }
 }
 
-/** CloudWatch bills by the byte, so admitted reviews get one line in this time. */
+/** Admitted reviews are summed, and written at most this often, because CloudWatch bills by the byte. */
 const SUM_MS = 10_000;
 
 /**

@@ -1,10 +1,14 @@
-/** Puts an answered review into the metrics, the log and the violations. */
+/**
+ * Reports an answered review to the metrics, the log and the violations for the store. `http/review-route.ts` calls
+ * this for each review but a probe. It does not wait for the store: the route has the violations written afterwards.
+ */
 import { NOT_FOUND } from '#runtime/review';
 import type { Instance } from '../instance.ts';
 import type { ReviewRequest, ReviewResult } from '../review/review-request.ts';
 import { requestIn } from './log.ts';
 import type { MetricResult } from './metrics.ts';
 
+/** Counts and logs one review, and collects its violations. A call that was refused with 404 is left out. */
 export function recordReview(instance: Instance, review: ReviewRequest, answer: ReviewResult): void {
   const { clusters, expectedClusters, metrics, violations, log, now } = instance;
   const { cluster, phase, entry, routing, arrivedAt, waits } = review;
@@ -36,11 +40,12 @@ export function recordReview(instance: Instance, review: ReviewRequest, answer: 
   if (line.waited) metrics.waited(cluster, line.waited);
   log(line);
 
+  // A rejection is recorded as undecided, and as a denial too if it was sent as one.
   const undecided = rejection && { undecided: rejection.message, ...(result === 'denied' && { allowed: false }) };
   violations?.add(cluster, { matched, username, revision: served?.revision, ...subject, ...undecided });
 }
 
-/** A postponed call has no verdict yet, so it is counted apart from the reviews. */
+/** Counts and logs a call that the API server is asked to repeat (`review/repeat-call.ts`). It is not a review yet. */
 export function recordPostponed(
   { metrics, log }: Instance,
   { cluster, phase, waits }: ReviewRequest,
@@ -52,6 +57,7 @@ export function recordPostponed(
   log(waits.addedTo({ event: 'postponed', cluster, phase, ...requestIn(subject) } as const));
 }
 
+/** Classifies an answer, for the metrics and the log's `result`. */
 function metricResult({ body, rejection, subject }: ReviewResult): MetricResult {
   if (body === undefined)
     return rejection && rejection.code < 500 && rejection.code !== 429 ? 'invalid' : 'unavailable';

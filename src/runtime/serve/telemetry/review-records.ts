@@ -1,19 +1,25 @@
-/** What the store keeps of one review. Anybody who may read the store sees that, so it has no user name. */
+/**
+ * Turns one review into the records that are kept in the store: violations for `violation-log.ts`, and patches for
+ * `pending-patches.ts`. `postern report` and `postern why` read them.
+ *
+ * Anybody who may read the store sees these records, so they must not have the user's name.
+ */
 import { type Decision, keepingNote } from '#engine/policy';
 import { hasGeneratedName, type PatchRecord, type RequestRecord, type Violation } from '#runtime/bundle';
 import type { ReviewSubject } from './log.ts';
 import { withoutUsername } from './without-username.ts';
 import { hasUsualName } from './workload.ts';
 
+/** What is known of an answered review: its fields for the log, and some more. */
 export interface ReviewRecord extends Partial<ReviewSubject> {
   /** The policies that were evaluated. */
   readonly matched: readonly string[];
   readonly revision?: number | undefined;
-  /** Who sent the request. */
+  /** Who sent the request. It is only used to remove that name from messages and paths. */
   readonly username?: string | undefined;
 }
 
-/** A record of one request, which is equal for its repetitions. */
+/** A record without its times and its count, so that it is equal for repetitions of a request. */
 export type Uncounted<Record extends RequestRecord> = Omit<Record, 'time' | 'last' | 'count'>;
 
 /** Strongest first. */
@@ -39,6 +45,7 @@ export function violationsOf(review: ReviewRecord): readonly Uncounted<Violation
   if (undecided !== undefined)
     strongest.set('', { policy: '', action: 'Undecided', message: anonymous(undecided), ...denial, ...request });
 
+  // Go from the strongest action to the weakest, so that the first record for a key is the one to keep.
   for (const action of ACTIONS) {
     for (const { policy, binding, check, message, ignored } of decisions.filter(
       (decision) => decision.action === action,
@@ -72,7 +79,10 @@ export function patchesOf(review: ReviewRecord): readonly Uncounted<PatchRecord>
   ];
 }
 
-/** Equal for reviews that have the same `patchesOf`, and cheaper to make. `undefined` if there are none. */
+/**
+ * Returns a key that is equal for reviews with the same `patchesOf`, and cheaper to make; `undefined` without patches.
+ * It must cover each field that `requestOf` and `patchesOf` put into a record.
+ */
 export function keyOfPatches(review: ReviewRecord): string | undefined {
   const { patches, excepted, operation, resource, namespace, workload, revision } = review;
   if (!patches && !excepted) return undefined;
@@ -87,6 +97,7 @@ function patchedName({ workload, resource, name }: ReviewRecord): string | undef
   return workload !== undefined && resource === 'pods' && hasUsualName(workload, name ?? '') ? undefined : name;
 }
 
+/** Picks the fields that describe the request in each record. */
 function requestOf(review: ReviewRecord, name: string | undefined): Omit<Uncounted<RequestRecord>, 'policy'> {
   const { operation = '', resource = '', namespace, workload, revision } = review;
   return {

@@ -1,5 +1,6 @@
 /**
- * What the log says of a request and its outcome. Texts are cut here already, because this goes from thread to thread.
+ * Builds the `ReviewSubject`, which is what the log says of a request and its outcome, for `decide/answer-review.ts`.
+ * Long texts are cut here already, because on Node the result can be copied from thread to thread.
  */
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { type Decision, keepingNote, type Outcome } from '#engine/policy';
@@ -9,12 +10,15 @@ import { messageWithCause, type PolicyWords } from './error-cause.ts';
 import { cutText, type ReviewSubject } from './log.ts';
 import { workloadIn } from './workload.ts';
 
+/** Describes a request, with a resource such as `deployments.apps/scale`. Of its object, only the name is included. */
 export function requestSubject(request: AdmissionRequest): ReviewSubject {
   const { uid, operation, resource, subResource, namespace, object, oldObject, dryRun } = request;
   const prefix = stringAt(object, 'metadata', 'generateName');
-  // The API server sends no name when it makes one: `web-7d9f8c6b5-*` tells at least whose Pod it is.
-  // Nor does it for the objects of a collection that is deleted.
+
+  // A request has no name if the API server generates one: `web-7d9f8c6b5-*` then tells at least whose Pod it is. Nor
+  // has it one when a collection is deleted, but then the old object does.
   const name = request.name || stringAt(oldObject, 'metadata', 'name') || (prefix === '' ? '' : `${prefix}*`);
+
   const group = resource.group === '' ? '' : `.${resource.group}`;
   return {
     uid: cutText(uid),
@@ -29,6 +33,10 @@ export function requestSubject(request: AdmissionRequest): ReviewSubject {
 /** So many decisions of one review are logged and counted. */
 const MAX_DECISIONS = 50;
 
+/**
+ * Describes an outcome: the verdict, the patch, and what each policy decided. Fields that would be empty are left out.
+ * `wordsOf` lets the message of an error name its path (`error-cause.ts`).
+ */
 export function outcomeFields(
   request: AdmissionRequest,
   outcome: Outcome,
@@ -54,6 +62,7 @@ export function outcomeFields(
   };
 }
 
+/** Prepares a decision for the log. Its `detail` must be dropped, because that can quote the object. */
 function loggedDecision(decision: Decision, wordsOf: PolicyWords | undefined): Omit<Decision, 'detail'> {
   const { detail: _, ...logged } = decision;
   return { ...logged, message: keepingNote(messageWithCause(decision, wordsOf), cutText) };

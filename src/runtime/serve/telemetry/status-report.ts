@@ -1,4 +1,9 @@
-/** The state of the clusters for operators: the bundle of each, its age, its last failure. */
+/**
+ * Describes the clusters' states for `/status` and `/metrics` (`http/operator-routes.ts`): the bundle of each, its age,
+ * and its last failure. It shows only what this instance has in memory, and does not read the store.
+ *
+ * The arguments `now` and `startedAt` are in milliseconds since the epoch.
+ */
 import { type ClusterState, freshAt, mainServing } from '../clusters/state.ts';
 import { RELEASE } from '../release.ts';
 import type { Gauge } from './metrics.ts';
@@ -33,6 +38,7 @@ function clusterStatus(state: ClusterState, now: number) {
 
 /** The gauges of `/metrics`. */
 export function gaugesOf(states: NamedStates, now: number): readonly Gauge[] {
+  /** Returns one sample for each cluster for which `value` gives a number. */
   const each = (value: (state: ClusterState) => number | undefined): Gauge['values'] =>
     states.flatMap(([cluster, state]) => {
       const found = value(state);

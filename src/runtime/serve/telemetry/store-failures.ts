@@ -1,4 +1,7 @@
-/** Makes failed reads of the store visible, also in an instance that knows no cluster yet. */
+/**
+ * Reports failed reads of the store: in the log (`withFailureLog`), and to a caller whose cluster cannot be read
+ * (`storeRejection`). Both work also in an instance that knows no cluster yet.
+ */
 import { timeSince } from '#engine/values';
 import type { BundleStore } from '#runtime/bundle';
 import { type Rejection, reject } from '#runtime/review';
@@ -17,7 +20,10 @@ function isStoreSilent(waitedMs: number): boolean {
   return waitedMs >= SLOW_READ_MS && waitedMs < CHECK_TIMEOUT_MS + SLOW_READ_MS;
 }
 
-/** A store that logs its failed reads, at most once a minute for each of its folders: anybody can cause reads. */
+/**
+ * Wraps the store, so that failed reads and listings are logged, and then rethrown. It logs at most once a minute for
+ * each folder of the store, because anybody can cause reads.
+ */
 export function withFailureLog({ store, log, now = Date.now }: AppOptions): BundleStore {
   const { listEtags } = store;
   let message = '';
@@ -44,8 +50,11 @@ export function withFailureLog({ store, log, now = Date.now }: AppOptions): Bund
 }
 
 /**
- * The answer while no token can be checked, so anybody gets it. It has the provider's error code for `doctor`, and not
- * the provider's message, which follows a semicolon and can name roles and hosts.
+ * Builds the 503 for a review whose cluster's document cannot be read. No token can be checked then, so anybody gets
+ * this answer.
+ *
+ * `failure` has the form ``get `<key>`: <cause>; <provider's message>``. Only the cause is passed on, which has the
+ * error code for `doctor`. The provider's message can name roles and hosts.
  */
 export function storeRejection(failure: string): Rejection {
   const [, why = 'the log says why'] = /^get `[^`]*`: ([^;]*)/.exec(failure) ?? [];

@@ -1,9 +1,14 @@
-/** The records that this instance has stored in the present hour, which is the finest period of a report. */
+/**
+ * Remembers which records this instance has already had in each hour, the finest period of a report. By that,
+ * `violation-log.ts` and `pending-patches.ts` tell a new record, which should reach the store soon, from a repetition,
+ * which can wait.
+ */
 
 const HOUR_MS = 3_600_000;
 /** The limit for the characters of all keys. Beyond it everything is forgotten, which only costs some extra writes. */
 const MAX_TEXT = 2_000_000;
 
+/** A set of record keys for each cluster and hour. `time`, in milliseconds since the epoch, selects the hour. */
 export interface StoredRecords {
   has(cluster: string, key: string, time: number): boolean;
   add(cluster: string, key: string, time: number): void;

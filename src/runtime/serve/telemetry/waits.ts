@@ -1,4 +1,7 @@
-/** Measures how long one review waits, and for what. Most reviews wait for nothing, so it must cost little. */
+/**
+ * Measures how long one review waits, and for what. The result is the field `waited` of its line in the log, and feeds
+ * a metric. Most reviews wait for nothing, so this allocates nothing until there is a wait.
+ */
 
 /**
  * - `snapshot`: for the sender to deliver the cluster's next snapshot.
@@ -14,6 +17,7 @@ export type Waited = { readonly [cause in WaitCause]?: number };
 /** An answer from memory also takes a millisecond or two when the machine is busy. That does not count as a wait. */
 const SHORTEST_MS = 5;
 
+/** The waits of one review, added up by cause. */
 export class Waits {
   readonly #now: () => number;
   /** Milliseconds by cause; absent until there is a wait. */
@@ -47,7 +51,7 @@ export class Waits {
     for (const [cause, seconds] of Object.entries(waited)) this.#count(cause as WaitCause, seconds * 1000);
   }
 
-  /** The value with the waits so far as `waited`; the same value if there were none. */
+  /** Returns a copy of `value` with the waits so far as `waited`, or `value` itself if there were none. */
   addedTo<T extends object>(value: T): T & { readonly waited?: Waited } {
     if (!this.#totals) return value;
     const seconds = [...this.#totals].map(([cause, milliseconds]) => [cause, Math.round(milliseconds) / 1000]);

@@ -1,6 +1,7 @@
 /**
- * Removes a user's name from messages, since a `messageExpression` can quote it. Projects keep their own copies of
- * policies, so the function cannot rely on `lint` alone.
+ * Removes a user's name from the texts of records before they are stored (`review-records.ts`). A policy's
+ * `messageExpression` can quote that name. Projects keep their own copies of policies, so the function cannot rely on
+ * `lint` alone.
  */
 import { escapeToken } from '#engine/jsonpatch';
 
@@ -10,9 +11,9 @@ const PLAIN_WORD = /^\p{L}{1,7}$/u;
 const LETTER = /\p{L}/u;
 /** The role of Kubernetes, which many messages name. It says nothing about a user called `admin`. */
 const ROLE = 'cluster-admin';
-/** How the log marks a text that it has cut. */
+/** The mark that `cutText` in `log.ts` puts at the end of a text that it has cut. */
 const CUT = '…';
-/** Fewer characters before a cut tell nothing, and are often the start of another word. */
+/** The fewest characters of a name that are replaced before a cut. Fewer are often the start of another word. */
 const SHORTEST_REST = 4;
 
 /** Replaces the name with `<user>`: also in lower case, escaped for a JSON Pointer, or if a cut left only its start. */
@@ -23,6 +24,7 @@ export function withoutUsername(text: string, username: string | undefined): str
   return [...new Set([username.toLowerCase(), username, inPointer])].reduce(withoutSpelling, text);
 }
 
+/** Replaces one spelling of the name. A short plain name stays where it is only a part of another word. */
 function withoutSpelling(text: string, name: string): string {
   const replaced = text.replaceAll(name, (found, start: number) => {
     const end = start + found.length;

@@ -1,9 +1,13 @@
-/** The workload of a request, as the log and the records name it: `Deployment/web`. */
+/**
+ * Names the workload that a request's object belongs to, such as `Deployment/web` for one of its Pods. The log and the
+ * records use that to count the Pods of one workload together. It is inferred from the object alone.
+ */
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { isNamedAfter, withSampleSuffix, workloadsOf } from '#engine/policy';
 import { memo } from '#engine/values';
 import { cutText, type ReviewSubject } from './log.ts';
 
+/** Returns the object's topmost known controller as a field to spread, or no field if it has none. */
 export function workloadIn({ object, oldObject, kind }: AdmissionRequest): Pick<ReviewSubject, 'workload'> {
   const [controller, above] = workloadsOf(object ?? oldObject ?? null, kind.kind, true);
   if (!controller) return {};
@@ -30,7 +34,10 @@ function isScheduled(job: string): boolean {
 /** Caches `hasUsualName`. Each patched Pod asks, and those of one workload mostly have the same `<generateName>*`. */
 const usualNames = memo<boolean>(500);
 
-/** Whether `why` can tell from a Pod's name that it may be of this workload. An operator can choose any name. */
+/**
+ * Whether a Pod's name shows that it may belong to `workload`, such as `Deployment/web`. `postern why` finds a
+ * workload's records by that. An operator can give its Pods any name.
+ */
 export function hasUsualName(workload: string, pod: string): boolean {
   return usualNames(`${workload} ${pod}`, () => {
     const [kind = '', name = ''] = workload.split('/');

@@ -1,15 +1,22 @@
 /**
- * How many batches of a cluster's violations one frozen instance may write ahead of its regular pace: a token bucket.
+ * Limits the extra writes of one cluster's violations, for `violation-log.ts`. A platform that freezes instances, such
+ * as Lambda, may never run one again, so there a new record is written before the response and not with the next
+ * regular batch. This token bucket bounds how often that happens.
  */
 
-/** Enough for a large deployment, and a small part of the `VIOLATION_SLOTS` of an hour. */
+/** The size of the bucket: enough for a large deployment, and a small part of the `VIOLATION_SLOTS` of an hour. */
 const BURST_WRITES = 300;
-/** So many of them may go to repeated denials, which a person who tries again expects to find counted. */
+/**
+ * Repeated denials may write only while at most so many tokens are spent. A person who tries again expects to find that
+ * counted, but the rest of the bucket is for new records.
+ */
 const SPARE_WRITES = 30;
+/** The bucket regains one write in this time. */
 const MS_PER_WRITE = 20_000;
 
 export interface WriteAllowance {
   isEmpty(): boolean;
+  /** Whether a repeated denial may be written at once. */
   hasSpare(): boolean;
   /** Uses up one write, if one is left. */
   spend(): void;
