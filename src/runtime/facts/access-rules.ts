@@ -1,6 +1,11 @@
 /**
- * Access rules: what an authorizer would answer, as an ordered list. The first rule that fits decides. A member that a
- * rule leaves out fits anything. Where no rule fits, `default` answers.
+ * Answers policies' `authorizer` checks from the `access` section of a file of facts, which people write by hand. A
+ * sender's snapshot has the cluster's roles instead (`rbac.ts`).
+ *
+ * `{"default": "NoOpinion", "rules": [{"user": "ann", "verb": "get", "decision": "Allow"}]}`
+ *
+ * The first rule that fits decides. A member that a rule leaves out fits anything. Where no rule fits, `default`
+ * answers. See docs/reference/facts.md#the-file-of-facts.
  */
 
 import type { AccessAnswer, AccessNeed } from '#engine/policy';
@@ -22,6 +27,7 @@ interface AccessRule {
 }
 
 const DECISIONS: ReadonlySet<string> = new Set(['Allow', 'Deny', 'NoOpinion']);
+/** The members that a rule can match by equality. `questionOf` must give a value for each. */
 const MEMBERS = [
   'user',
   'verb',
@@ -35,13 +41,15 @@ const MEMBERS = [
   'fieldSelector',
   'labelSelector',
 ];
+/** The other members that a rule may have. */
 const OTHERS = ['groups', 'decision', 'reason', 'error'];
 
-/** Reads the rules. Throws `FactError`. */
+/** Checks and reads the `access` section of a document of facts. Throws `FactError` if it is malformed. */
 export function readAccessRules(value: Json): AccessRules {
   if (!isObject(value)) throw malformed('`access` is not an object');
   const rules = own(value, 'rules') ?? [];
   if (!Array.isArray(rules)) throw malformed('`access.rules` is not a list');
+
   const decision = own(value, 'default');
   return {
     ...(decision === undefined
@@ -63,6 +71,7 @@ export function decideAccess(access: AccessRules, need: AccessNeed): AccessAnswe
   return access.rules.find(fits)?.answer ?? access.default;
 }
 
+/** Flattens an access check into the `MEMBERS`, with `''` for each that it lacks. */
 function questionOf({ user, verb, path = '', resource }: AccessNeed): Readonly<Record<string, string>> {
   return {
     user: user.username ?? '',
@@ -118,6 +127,7 @@ function isDecision(text: string): text is AccessAnswer['decision'] {
   return DECISIONS.has(text);
 }
 
+/** Returns `{ [key]: text }` to spread, or `{}` if the member is missing. Throws `FactError` if it is no string. */
 function optionalText<K extends string>(value: JsonObject, key: K, place: string): { readonly [key in K]?: string } {
   const text = own(value, key);
   if (text === undefined) return {};

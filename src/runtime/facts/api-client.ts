@@ -1,4 +1,8 @@
-/** Requests to the API server of a cluster: their retries, and what each kind of failure means. */
+/**
+ * Reads objects and lists from a cluster's API server, for live facts (`live.ts`, `live-lookups.ts`). It adds retries,
+ * and turns each failure into a `FactError`, whose code decides whether the request is denied or the fail mode applies.
+ * The platform supplies the HTTP client, as a `CallApi`.
+ */
 import type { ParamNeed } from '#engine/policy';
 import { isList, isObject, type JsonObject, objectAt, own, parseDeepJson, stringAt } from '#engine/values';
 import { isBrokenConnection, RETRIES, type RetryOptions, retryForStatus, withRetries } from '#runtime/retry';
@@ -69,6 +73,7 @@ export function versionPath(apiVersion: string): string {
   return apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
 }
 
+/** Returns the path of a resource: `/apis/apps/v1/namespaces/shop/deployments`, or without a namespace for all. */
 export function collectionPath({
   apiVersion,
   namespace,
@@ -81,7 +86,10 @@ export function collectionPath({
 /** A 404 that is not about one object: the cluster does not serve the resource, or a proxy has lost its backend. */
 export class NoSuchPath extends FactError {}
 
-/** The object with a name; `undefined` when the API server says that there is none. Rejects with `FactError`. */
+/**
+ * Gets one object, which must be of this `kind`. Resolves to `undefined` if the API server says that there is none.
+ * Rejects with `NoSuchPath` for any other 404, and with `FactError` for other failures.
+ */
 export async function getObject(ask: Ask, path: string, kind: string): Promise<JsonObject | undefined> {
   const reply = await ask({ path });
   const status = reply.status === 404 ? parseBody(reply.text) : undefined;
@@ -89,10 +97,11 @@ export async function getObject(ask: Ask, path: string, kind: string): Promise<J
   const details = objectAt(status, 'details');
   const isAboutPath = details !== undefined && stringAt(details, 'name') === '';
   if (stringAt(status, 'reason') === 'NotFound' && !isAboutPath) return undefined;
+
   return bodyOf(reply, path, (found) => stringAt(found, 'kind') === kind);
 }
 
-/** A document that has a list in `field`, such as the `items` of a collection. Rejects with `FactError`. */
+/** Gets a document that has a list in `field`, such as the `items` of a collection. Rejects with `FactError`. */
 export async function getList(ask: Ask, path: string, field = 'items'): Promise<JsonObject> {
   return bodyOf(await ask({ path }), path, (found) => isList(own(found, field)));
 }
@@ -105,6 +114,7 @@ function bodyOf({ status, text }: ApiReply, path: string, isExpected: (found: Js
   const place = withoutQuery(path);
   if (status === 404) throw new NoSuchPath('unavailable', `the API of the cluster does not serve ${place} (404)`);
   if (status !== 200) throw refused(status, `read ${place}`);
+
   const found = parseBody(text);
   if (!found) throw new FactError('unavailable', `the answer of the cluster to ${place} is not JSON`);
   if (isExpected(found)) return found;

@@ -1,11 +1,15 @@
 /**
  * Reads a stored snapshot's time, version and slot from its first characters. Writers and the store routes read no more
  * than that of a snapshot which they replace.
+ *
+ * It relies on the order of the members: a stored snapshot must begin with `time`, `facts` and, if it has one, `base`,
+ * without spaces, as in `{"time":"…","facts":8,"base":{"slot":0,…`. `changes.ts` explains bases and slots.
  */
 
 export interface SnapshotBeginning {
   /** Milliseconds since the epoch; `NaN` without a snapshot that says one. */
   readonly time: number;
+  /** The value of `facts`; `NaN` if the text does not begin like a snapshot. */
   readonly version?: number;
   /** The slot of its base, if it has one. */
   readonly slot?: 0 | 1;
@@ -13,6 +17,7 @@ export interface SnapshotBeginning {
 
 const BEGINNING = /^\{"time":"([^"]+)","facts":(\d+)(?:,"base":\{"slot":([01]))?/;
 
+/** Reads the start of a snapshot's unpacked JSON. It never throws. */
 export function readBeginning(text: string): SnapshotBeginning {
   const [, time = '', version, slot] = BEGINNING.exec(text) ?? [];
   return { time: Date.parse(time), version: Number(version), ...(slot && { slot: slot === '0' ? 0 : 1 }) };

@@ -1,10 +1,11 @@
 /**
- * A cache for the answers of clusters and registries. Values expire, the total is bounded in bytes, and the oldest
- * entries go first.
+ * Two helpers for callers of remote services, such as clusters' APIs and registries: a cache whose values expire and
+ * whose total is bounded in bytes, and `singleFlight`, which merges concurrent calls.
  */
 import { timeSince } from '#engine/values';
 
 export interface Cache<T> {
+  /** Returns a value unless it has expired. A read does not make it last longer. */
   get(key: string): T | undefined;
   /**
    * Stores a value, unless it takes more than a quarter of the cache. With `valueBytes`, its size, the value is kept as
@@ -24,6 +25,7 @@ interface FactCacheEntry<T> {
 /** What an entry takes beside its strings. */
 const ENTRY_BYTES = 400;
 
+/** Creates a cache of about `maxBytes`, which evicts in the order of insertion. `now` gives milliseconds. */
 export function createCache<T>(maxBytes: number, now: () => number): Cache<T> {
   const entries = new Map<string, FactCacheEntry<T>>();
   const isFresh = ({ since, lifetimeMs }: FactCacheEntry<T>): boolean => timeSince(since, now()) < lifetimeMs;
@@ -62,6 +64,7 @@ export function createCache<T>(maxBytes: number, now: () => number): Cache<T> {
 /** Does some work, or joins the work of the same key that is under way. */
 export type SingleFlight = <T>(key: string, work: () => Promise<T>) => Promise<T>;
 
+/** Creates a `SingleFlight`. Do not share one between requests on Workers, where they must not share promises. */
 export function singleFlight(): SingleFlight {
   const flights = new Map<string, Promise<unknown>>();
   return <T>(key: string, work: () => Promise<T>) => {

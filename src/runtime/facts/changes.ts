@@ -8,6 +8,8 @@
  *
  * This document is stored under the snapshot's key. The base is an ordinary snapshot in one of two slots. The sender
  * fills the other slot before it names that one, so a sender that dies in between leaves a pair that fits.
+ *
+ * This file reads such a document, and combines it with its base. `serve/clusters/read-facts.ts` loads both.
  */
 import * as v from 'valibot';
 import { type Read, readBy } from '#engine/schema';
@@ -19,6 +21,7 @@ import { SENDER_NOTE, type SenderNote } from './sender-note.ts';
 import { readObjectList, type Snapshot } from './snapshot.ts';
 
 const BASE = v.strictObject({ slot: v.picklist([0, 1]), digest: v.string() });
+/** Names a base: its slot in the store, and the digest by which a reader checks that the slot still has it. */
 export type BaseReference = Read<typeof BASE>;
 
 const CHANGES = v.strictObject({
@@ -29,16 +32,19 @@ const CHANGES = v.strictObject({
   changes: v.record(v.string(), v.strictObject({ put: v.array(v.unknown()), deleted: v.array(v.string()) })),
 });
 
+/** A document of changes after it was read. `snapshotWithChanges` combines it with its base. */
 export interface SnapshotChanges {
   /** Milliseconds since the epoch. */
   readonly time: number;
   readonly base: BaseReference;
   readonly sender: SenderNote;
+  /** By the name of each section (`sections.ts`): all that has changed since the base, not since the last upload. */
   readonly sections: ReadonlyMap<string, SectionChanges>;
   /** As in a `Snapshot`, and `undefined` for a namespace that is deleted. */
   readonly created: ReadonlyMap<string, number | undefined>;
 }
 
+/** Whether a parsed document has changes, and is not a whole snapshot. It does not check the rest. */
 export function isChangesDocument(document: Json): boolean {
   return isObject(document) && 'base' in document;
 }

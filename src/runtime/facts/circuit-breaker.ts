@@ -1,5 +1,6 @@
 /**
- * Fails calls at once for a resource that has stopped answering.
+ * Fails calls to a cluster's API at once if their resource has stopped answering. Live facts use one breaker for each
+ * cluster (`serve/decide/fact-sources.ts`).
  *
  * A resource whose conversion webhook or aggregated API hangs answers no call. Reviews that wait for it would take all
  * connections and turns of their cluster, so that those which need other facts fail too.
@@ -37,6 +38,8 @@ export function withCircuitBreaker(callApi: CallApi, now: () => number): CallApi
       isAnswered = true;
       return reply;
     } finally {
+      // Any answer ends the silence. Otherwise a trial call gives its place back, and a first timeout marks the
+      // resource as silent.
       const hasTimedOut = now() - startedAt >= Math.max(call.timeoutMs * 0.9, LEAST_TIMEOUT_MS);
       const running = silent.get(resource);
       if (isAnswered) silent.delete(resource);

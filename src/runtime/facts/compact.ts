@@ -4,6 +4,10 @@
  *
  * `packTables` returns plain data, and `openTables` makes a snapshot of that without ever seeing the whole one. So no
  * closure can keep the whole snapshot in memory.
+ *
+ * The function's cache does this after it had to evict a snapshot (`serve/decide/object-kinds.ts`). `shards.ts` has the
+ * storage, and `sharded-lists.ts` answers look-ups from it. A new large member of `Snapshot` must be handled in
+ * `Tables`, `tableTexts`, `packTables`, `openTables` and `withoutTables`.
  */
 import { groupBy, type Json, type JsonObject, stringAt, stringifyJson } from '#engine/values';
 import { NAMESPACES_SECTION, type NameMap, nameMap, objectsSection, paramsSection } from './sections.ts';
@@ -31,7 +35,9 @@ export interface PackedTables {
   readonly rbac: Omit<NonNullable<Snapshot['rbac']>, 'lists' | 'roles' | 'bindings'> | undefined;
 }
 
+/** Packed tables that are open for reading, with their use of memory. */
 export interface CompactTables {
+  /** The bytes of the compressed shards. */
   readonly packedBytes: number;
   /** Characters of JSON of what is decoded. That grows when a look-up needs a whole list. */
   unpackedLength(): number;
@@ -173,6 +179,7 @@ function withoutTables({
   return structuredClone(small);
 }
 
+/** Returns a map by name that reads one section from the shards on demand. */
 function mapOf<Value extends Json>(shards: Shards, section: string): NameMap<Value> {
   return nameMap(
     (name) => shards.get(section, name) as Value | undefined,

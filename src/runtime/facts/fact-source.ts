@@ -1,10 +1,20 @@
-/** The interface for sources of facts, and their error. */
+/**
+ * The interface through which a decision gets facts, with its error and some helpers.
+ *
+ * A fact is something that a policy reads besides the request: a namespace, a param, looked-up objects, or a user's
+ * right. The engine does no I/O. It returns the `Needs` that it lacks, `runtime/review/decide.ts` asks a `FactSource`
+ * for them, and the engine runs again. Each such repetition is a round. A source answers from a snapshot
+ * (`snapshot.ts`) or from the cluster's API (`live.ts`).
+ */
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { Fact, Facts, ImageAnswer, ImageFact, ImageNeed, Needs } from '#engine/policy';
 
 /** Where the facts of one cluster come from. */
 export interface FactSource {
-  /** Facts that a request in this namespace will probably need. They save a round and never change an outcome. */
+  /**
+   * Returns, without I/O, facts that a request in this namespace will probably need. That saves a round, and must never
+   * change an outcome.
+   */
   atHand?(namespace: string | undefined): Facts;
   /** Answers all needs. Rejects with `FactError` when it cannot. */
   answer(needs: Needs, request?: AdmissionRequest): Promise<Facts>;
@@ -14,7 +24,7 @@ export interface FactSource {
 
 /** Where facts about images come from. */
 export interface ImageSource {
-  /** The fact, if it takes no request. */
+  /** Returns the fact if it is known without a request to a registry. */
   known(need: ImageNeed): ImageFact | undefined;
   /** One answer for each need, in order. A registry that fails is an answer too. Absent when `known` has all facts. */
   fetch?(needs: readonly ImageNeed[]): Promise<readonly ImageAnswer[]>;
@@ -39,7 +49,7 @@ export class FactError extends Error {
   }
 }
 
-/** The fact that stands for a `FactError`. Any other error is a bug, and is thrown again. */
+/** Turns a `FactError` into an `unknown` fact. Any other error is a bug, and is thrown again. */
 export function unknownFact(error: unknown): Fact<never> {
   if (!(error instanceof FactError)) throw error;
   return {
@@ -67,7 +77,7 @@ export function describeNeeds(needs: Needs): string {
   return words.length > 3 ? `${shown} and ${words.length - 3} more` : shown;
 }
 
-/** Splits needs into sets of one need each, since a source answers all needs of a call or none. */
+/** Splits needs into sets of one need each, since a source answers all needs of a call or none. Images are left out. */
 export function separateNeeds({ kind, namespaces, params, access, objects = [] }: Needs): readonly Needs[] {
   const none: Needs = { kind, namespaces: [], params: [], access: [] };
   return [

@@ -1,3 +1,10 @@
+/**
+ * Facts: what a policy reads besides the request, such as namespaces, params, other objects and users' rights. Start at
+ * `fact-source.ts`. `snapshot.ts` answers from a stored copy of a cluster's facts, and `live.ts` from its API.
+ *
+ * Do not export `compact.ts` here. It is imported on demand, so that a cold start does not load its library.
+ */
+
 export { type ApiCall, type CallApi, collectionPath, ReplyTooLong, versionPath } from './api-client.ts';
 export { readBeginning, type SnapshotBeginning } from './beginning.ts';
 export { type Cache, createCache, type SingleFlight, singleFlight } from './cache.ts';

@@ -1,4 +1,7 @@
-/** Answers look-ups from a cluster's API. They are never cached: a review must find what was created just before it. */
+/**
+ * Answers look-ups from a cluster's API, for `live.ts`. A look-up is a policy's read of other objects, as with
+ * `resource.Get` or `resource.List`. They are never cached: a review must find what was created just before it.
+ */
 import type { Fact, ObjectNeed } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { type Ask, collectionPath, getList, getObject, NoSuchPath, ReplyTooLong, versionPath } from './api-client.ts';
@@ -40,6 +43,7 @@ export async function lookUpAll(
   const groups = new Map<string, readonly [ObjectNeed, ...ObjectNeed[]]>();
   for (const need of needs) groups.set(listingKey(need), [need, ...(groups.get(listingKey(need)) ?? [])]);
 
+  // Read once for each group. If that fails, all of its needs get the same fact.
   const answers = [...groups.values()].map(async (group) => {
     const [first] = group;
     const reading = first.verb === 'get' ? getOne(ask, first) : listFor(ask, first, group, isLate);
@@ -55,6 +59,7 @@ export async function lookUpAll(
 
 type Answers = readonly (readonly [key: string, fact: LookupFact])[];
 
+/** Gets the object that a need names, cut down to the fields that policies read. */
 async function getOne(ask: Ask, need: ObjectNeed): Promise<Answers> {
   const object = await getObject(ask, `${collectionPath(need)}/${encodeURIComponent(need.name ?? '')}`, need.kind);
   return [[need.key, object ? { kind: 'found', value: [projection(need)(object)] } : { kind: 'absent' }]];
@@ -69,8 +74,10 @@ async function listFor(
   needs: readonly ObjectNeed[],
   isLate: () => boolean,
 ): Promise<Answers> {
+  /** The needs that are still within their limits, each with its objects so far. */
   const open = new Map(needs.map((need) => [need, { project: projection(need), value: [] as JsonObject[] }]));
   const failed: Answers[number][] = [];
+
   for await (const items of pagesOf(ask, listing, isLate)) {
     for (const [need, { project, value }] of open) {
       try {
@@ -82,6 +89,7 @@ async function listFor(
     }
     if (open.size === 0) break;
   }
+
   return [...failed, ...[...open].map(([{ key }, { value }]) => [key, { kind: 'found', value }] as const)];
 }
 
@@ -138,12 +146,17 @@ async function unserved(ask: Ask, { apiVersion, resource }: ObjectNeed, notFound
   throw new FactError('not-covered', `the cluster serves ${resource} in ${served.join(' and ')}, not in ${apiVersion}`);
 }
 
-/** The API versions of a group that have a resource. k8s: every authenticated user may read discovery. */
+/**
+ * Asks discovery which versions of `apiVersion`'s group have the resource. For the core group it assumes `apiVersion`
+ * without asking. k8s: every authenticated user may read discovery.
+ */
 async function versionsServing(ask: Ask, apiVersion: string, resource: string): Promise<readonly string[]> {
   if (!apiVersion.includes('/')) return [apiVersion];
+
   const group = objectsAt(await getList(ask, '/apis', 'groups'), 'groups').find((apiGroup) =>
     apiVersion.startsWith(`${stringAt(apiGroup, 'name')}/`),
   );
+
   const versions = objectsAt(group, 'versions').map(async (entry) => {
     const version = stringAt(entry, 'groupVersion');
     const resources = objectsAt(await getList(ask, versionPath(version), 'resources'), 'resources');

@@ -1,4 +1,8 @@
-/** Facts straight from the API of the cluster: always fresh, at the price of a call for what is not known yet. */
+/**
+ * Live facts: a `FactSource` that reads from the cluster's API during a review. The alternative is a snapshot
+ * (`snapshot.ts`). Namespaces, params and access answers are cached for `CACHE_MS`. Look-ups are not
+ * (`live-lookups.ts`).
+ */
 
 import { parseSelector, selectorText } from '#engine/kubernetes';
 import {
@@ -28,7 +32,7 @@ import { FactError, type FactSource, unknownFact } from './fact-source.ts';
 import { lookUpAll } from './live-lookups.ts';
 import { unservedKind } from './presence.ts';
 
-/** What is known of one cluster, shared by its requests. */
+/** The recent facts of one cluster, which its reviews share. Never share one between clusters: no key names them. */
 export type LiveCache = Cache<Fact<unknown>>;
 
 const CACHE_BYTES = 32_000_000;
@@ -171,6 +175,7 @@ async function reviewAccess(ask: Ask, { user, verb, path, resource }: AccessNeed
   return { kind: 'found', value: { decision, reason, ...(error === '' ? {} : { error }) } };
 }
 
+/** Builds the `resourceAttributes` of a SubjectAccessReview. */
 function attributesOf(verb: string, { fieldSelector, labelSelector, ...resource }: AccessResource): object {
   return {
     verb,

@@ -1,12 +1,17 @@
 /**
- * Tells a look-up across namespaces in which of them to search, so that a compact snapshot unpacks only those. It keeps
- * a hash of each value, in eight bytes. Two values can share a hash, so the caller must still filter the objects.
+ * An index from a field's values to the namespaces whose objects have them. With it, a look-up across namespaces
+ * unpacks only those namespaces of a compact snapshot (`sharded-lists.ts`).
+ *
+ * It keeps eight bytes for each value: its hash and its namespace's number. Two values can share a hash, so it may name
+ * too many namespaces, and the caller must still filter the objects. It must never miss one in which `objectsWhere` of
+ * `value-index.ts` would find a match.
  */
 import type { ValueFilter } from '#engine/policy';
 import { fnv1a, type JsonObject } from '#engine/values';
 import { domainsOf, MAX_HOST_LENGTH, textsAt } from './value-index.ts';
 
 export interface NamespaceIndex {
+  /** The estimated memory of the index. */
   readonly bytes: number;
   /** The namespaces that can have an object with one of the values. */
   namespacesWith(values: readonly string[]): ReadonlySet<string>;

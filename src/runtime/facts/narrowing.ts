@@ -10,6 +10,9 @@
  *
  * Older releases refuse a scope with an unknown field. So snapshots and the documents of clusters store it apart, where
  * those ignore it. An older sender then sends everything, which is never wrong.
+ *
+ * The scope says which objects policies can read (`scope.ts`). For example, the narrowing `{"namespaces": ["team"]}`
+ * then keeps only the annotation `team` of each namespace. Writers of snapshots apply it, in `snapshots/lists.ts`.
  */
 import * as v from 'valibot';
 import { labelsOf } from '#engine/kubernetes';
@@ -19,7 +22,7 @@ import { type JsonObject, objectAt, own } from '#engine/values';
 export const NARROWING = v.record(v.string(), v.array(v.string()));
 export type Narrowing = Read<typeof NARROWING>;
 
-/** Where a snapshot has it: among its `params`, as the note of the sender is. */
+/** The key in a snapshot's `params` under which its narrowing is stored. */
 export const NARROWING_KEY = 'postern.dev/v1/Narrowing';
 
 interface Resource {
@@ -35,10 +38,12 @@ interface NarrowableScope {
   readonly narrowing?: Narrowing;
 }
 
+/** Returns a looked-up resource's key in a narrowing, such as `v1/pods`. */
 export function partOfLookup({ apiVersion, resource }: Resource): string {
   return `${apiVersion}/${resource}`;
 }
 
+/** Returns the keys that a narrowing of this scope can have. */
 function narrowableParts({ namespaces, params, lookups = [] }: NarrowableScope): readonly string[] {
   return [
     ...(namespaces ? ['namespaces', 'namespaceFields'] : []),
@@ -57,6 +62,8 @@ export function joinNarrowings(scopes: readonly NarrowableScope[]): Narrowing | 
     const lists = scopes
       .filter((scope) => narrowableParts(scope).includes(part))
       .map(({ narrowing }) => narrowing?.[part]);
+
+    // If one scope keeps a part whole, so does the result.
     if (lists.every((list) => list !== undefined)) joined[part] = [...new Set(lists.flat())].sort();
   }
 

@@ -6,6 +6,8 @@
  * number: `{"a": [{"x": 1}, {"x": 2}], "b": [[{"y": 3}]]}` has the outline `{"a": [0], "b": [[1]]}`.
  *
  * A string of the result keeps at most its own piece in memory.
+ *
+ * The function parses a snapshot like this if it is large, or is to be compacted (`serve/decide/object-kinds.ts`).
  */
 import { isList, type Json, JsonError, parseJson, replaceValues } from '#engine/values';
 
@@ -22,7 +24,9 @@ const PIECE_LENGTH = 32_000;
 const [QUOTE, BACKSLASH, COMMA] = [0x22, 0x5c, 0x2c];
 const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
 
+/** Creates a parser for one document. It only finds where to cut the text, and leaves the parsing to `parseJson`. */
 export function createPieceParser(): PieceParser {
+  /** The finished lists. The outline names each by its index here. */
   const lists: Json[][] = [];
   let outline = '';
   /** The text that is neither in the outline nor parsed yet. */
@@ -70,8 +74,10 @@ export function createPieceParser(): PieceParser {
       } else if (depth > 1) {
         if (code === CLOSE_LIST || code === CLOSE_OBJECT) depth--;
       } else if (code === COMMA && pending.length + at - start >= PIECE_LENGTH) {
+        // A comma between two items, and the piece is long enough.
         parsePiece(take(at), false);
       } else if (code === CLOSE_LIST) {
+        // The list ends: parse its last piece, and put its number into the outline.
         parsePiece(take(at), items.length === 0);
         outline += `[${lists.push(items) - 1}]`;
         [items, depth] = [[], 0];
@@ -82,6 +88,8 @@ export function createPieceParser(): PieceParser {
 
   const end = (): Json => {
     if (depth > 0) throw new JsonError('unexpected end of JSON text', 0);
+
+    // Parse the outline, and replace each `[n]` in it with the list of that number.
     const listOf = (value: unknown): unknown =>
       isList(value) && typeof value[0] === 'number' ? lists[value[0]] : undefined;
     return replaceValues(parseJson(outline + pending), listOf) as Json;

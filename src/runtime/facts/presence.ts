@@ -1,21 +1,26 @@
 /**
- * Store format 7: which of the things that policies name a cluster has. Like the sender's note, these lists stand among
- * the `params` of a snapshot, where older functions ignore them.
+ * Lists in a snapshot that say which kinds of params and which namespaces a cluster has, of those that its policies
+ * name. They tell "does not exist" from "was not read". They came with store format 7.
+ *
+ * Each list is stored among the snapshot's `params`, under one of the made-up kinds below, because older functions
+ * ignore an unknown kind but refuse an unknown section.
  */
 import { type Fact, paramKindError } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 
 /** The kinds of params that the cluster does not serve, as `<apiVersion>/<Kind>`. */
 export const UNSERVED_KINDS = 'postern.dev/v1/UnservedKind';
-/** Those of the namespaces that params and look-ups name which the sender has seen. */
+/** The namespaces that the sender has seen to exist, of those that params and look-ups name. */
 export const SEEN_NAMESPACES = 'postern.dev/v1/SeenNamespace';
-/** Only in the facts of `serve -f`, with no entries: as in `check`, any other namespace exists and has no labels. */
+/** An empty list that only the facts of `serve -f` have. It makes each unknown namespace exist, as in `check`. */
 export const ASSUMED_NAMESPACES = 'postern.dev/v1/AssumedNamespace';
 
+/** Wraps names as objects, sorted, because each entry of `params` must be an object with metadata. */
 export function toNameList(names: Iterable<string>): readonly JsonObject[] {
   return [...names].sort().map((name) => ({ metadata: { name } }));
 }
 
+/** The inverse of `toNameList`. A missing list stays `undefined`. */
 export function fromNameList(list: readonly JsonObject[] | undefined): readonly string[] | undefined {
   return list?.map((entry) => stringAt(entry, 'metadata', 'name'));
 }

@@ -1,4 +1,8 @@
-/** Cuts looked-up objects down to the fields that policies read, and bounds a list of them. */
+/**
+ * Cuts looked-up objects down to the fields that policies read, and limits the size of a look-up's result. The compiler
+ * finds those fields. Live look-ups and the writers of snapshots both use this, so a policy sees the same fields with
+ * either.
+ */
 import type { CompiledLookup } from '#engine/policy';
 import {
   checkNesting,
@@ -23,11 +27,13 @@ const LIVE_LIMITS: ListLimits = { objects: 20_000, length: 4_000_000 };
 
 type Paths = CompiledLookup['fields'];
 
+/** The fields that are always kept, because objects are found and sorted by them. */
 const IDENTITY: Paths = [
   ['metadata', 'name'],
   ['metadata', 'namespace'],
 ];
 
+/** Builds the error for a look-up that exceeds a limit. What depends on it is denied under any fail mode. */
 export function tooLarge({ resource }: Pick<CompiledLookup, 'resource'>, why: string): FactError {
   return new FactError('too-large', `the look-up of ${resource} is too large: ${why}`);
 }
@@ -46,6 +52,7 @@ export function projection(lookup: CompiledLookup, limits = LIVE_LIMITS): (objec
     } catch (error) {
       throw error instanceof OutOfWork ? tooLarge(lookup, error.message) : error;
     }
+
     length += stringifyJson(kept).length;
     if (++count > limits.objects) throw tooLarge(lookup, `it has more than ${limits.objects} objects`);
     if (length > limits.length)
@@ -54,7 +61,7 @@ export function projection(lookup: CompiledLookup, limits = LIVE_LIMITS): (objec
   };
 }
 
-/** Cuts an object down to the fields that a look-up reads. It has no limits. */
+/** Returns a function that cuts an object down to the fields that a look-up reads. It has no limits. */
 export function fieldsOfLookup({ apiVersion, kind, fields }: CompiledLookup): (object: JsonObject) => JsonObject {
   const project = projector([...IDENTITY, ...fields]);
   // The items of a list do not say what they are.
@@ -73,6 +80,7 @@ function projector(paths: Paths): (value: Json) => Json {
   if (steps.has('**')) return (value) => value;
 
   const children = new Map<string, (value: Json) => Json>();
+  /** Returns the projector for the value under a key, which is built on first use. */
   const child = (key: string): ((value: Json) => Json) => {
     const made =
       children.get(key) ?? projector(paths.flatMap(([step, ...rest]) => (step === key || step === '*' ? [rest] : [])));

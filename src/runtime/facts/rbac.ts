@@ -1,4 +1,7 @@
-/** Answers access questions from the roles and bindings of a cluster, by the rules of its RBAC authorizer. */
+/**
+ * Answers policies' `authorizer` checks from the roles and bindings in a snapshot, for `snapshot.ts`. It reimplements
+ * Kubernetes' RBAC authorizer. Policies can read an answer's `reason`, so its wording follows Kubernetes too.
+ */
 import type { AccessAnswer, AccessNeed } from '#engine/policy';
 import { goQuote, groupBy, isList, isObject, type Json, type JsonObject, own, stringAt } from '#engine/values';
 import { FactError } from './fact-source.ts';
@@ -6,6 +9,7 @@ import { type NameMap, objectKey, overlay, rbacSection, type SectionChanges, wit
 
 export const RBAC_RESOURCES = ['clusterroles', 'clusterrolebindings', 'roles', 'rolebindings'];
 
+/** A cluster's roles and bindings, indexed for access checks. */
 export interface Rbac {
   /** The lists of the document, by resource. */
   readonly lists: ReadonlyMap<string, readonly JsonObject[]>;
@@ -36,7 +40,7 @@ export function readRbac(value: Json): Rbac {
   };
 }
 
-/** A view of `rbac` with the changes of a snapshot's sections. */
+/** Lays changes over the roles and bindings, without a copy (`changes.ts`). `lists` stays that of the base. */
 export function rbacWithChanges(rbac: Rbac, sections: ReadonlyMap<string, SectionChanges>): Rbac {
   const changesOf = (resource: string): SectionChanges | undefined => sections.get(rbacSection(resource));
 
@@ -100,6 +104,7 @@ function roleOf({ roles }: Rbac, binding: JsonObject, namespace: string): JsonOb
   return role ?? `${isCluster ? 'clusterrole' : 'role'}.rbac.authorization.k8s.io ${goQuote(name)} not found`;
 }
 
+/** Whether a binding's subject is the user who asks. A ServiceAccount's namespace defaults to the binding's. */
 function isSubject(subject: JsonObject, { user }: AccessNeed, namespace: string): boolean {
   const name = stringAt(subject, 'name');
   const kind = stringAt(subject, 'kind');
@@ -126,12 +131,16 @@ function allows(rule: JsonObject, { verb, path = '', resource }: AccessNeed): bo
     const list = textsAt(rule, key);
     return list.includes('*') || values.some((value) => list.includes(value));
   };
+
   if (!has('verbs', verb)) return false;
+
+  // A check without a resource is for a URL path, such as `/healthz`.
   if (!resource) {
     return textsAt(rule, 'nonResourceURLs').some(
       (url) => url === '*' || url === path || (url.endsWith('*') && path.startsWith(url.replace(/\*+$/, ''))),
     );
   }
+
   const { group, name, subresource } = resource;
   const names = textsAt(rule, 'resourceNames');
   const resources = subresource ? [`${resource.resource}/${subresource}`, `*/${subresource}`] : [resource.resource];

@@ -1,8 +1,14 @@
-/** A scope of facts as it is stored. In a file of its own, because the playground reads none and need not load this. */
+/**
+ * The schema of a scope, which is the set of facts that a cluster's policies can read (`scope.ts`). Snapshots and
+ * clusters' documents store one. Readers refuse an unknown field, so a new field needs a new store format.
+ *
+ * It is a file of its own, because the playground reads no stored scope and need not load this.
+ */
 import * as v from 'valibot';
 import type { Read } from '#engine/schema';
 import { NARROWING } from './narrowing.ts';
 
+/** The params that one binding can read. */
 const PARAM_SCOPE = v.strictObject({
   apiVersion: v.string(),
   kind: v.string(),
@@ -16,7 +22,7 @@ const PARAM_SCOPE = v.strictObject({
 });
 export type ParamScope = Read<typeof PARAM_SCOPE>;
 
-/** A `CompiledLookup`. */
+/** One look-up, with the paths of the fields that policies read. It must agree with the engine's `CompiledLookup`. */
 const LOOKUP_SCOPE = v.strictObject({
   ...v.omit(PARAM_SCOPE, ['selector']).entries,
   verb: v.picklist(['get', 'list']),
@@ -24,7 +30,9 @@ const LOOKUP_SCOPE = v.strictObject({
 });
 
 export const FACTS_SCOPE = v.strictObject({
+  /** Whether policies read namespaces. */
   namespaces: v.boolean(),
+  /** Whether policies check users' rights. */
   access: v.boolean(),
   params: v.array(PARAM_SCOPE),
   /** Since format 3; never empty. */

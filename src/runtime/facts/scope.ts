@@ -1,6 +1,9 @@
 /**
- * A scope is the set of facts that bindings and look-ups name. Snapshots hold no more than that, and service accounts
- * may read no more.
+ * Computes, joins and compares scopes. A scope is the set of facts that policies can ask of a cluster: its namespaces,
+ * users' rights, certain params and certain look-ups (`scope-schema.ts`). Snapshots hold no more than that, and
+ * postern's service accounts may read no more.
+ *
+ * One scope "holds" another if its facts can answer all that the other asks for.
  */
 
 import { type ParamRef, parseSelector, parseSelectorText, selectorText } from '#engine/kubernetes';
@@ -20,7 +23,7 @@ export type { FactsScope, ParamScope };
 
 const scopes = memoFor<FactsScope>();
 
-/** What policies can ask of a cluster. */
+/** Returns what these policies can ask of a cluster. It is cached by the identity of `compiled`. */
 export function scopeOf(compiled: CompiledPolicies): FactsScope {
   return scopes(compiled, '', () => findScope(compiled));
 }
@@ -50,7 +53,7 @@ export function paramScopeOf(
   return { apiVersion, kind, resource: resource.name, namespaced, ...place, ...whichOf(paramRef) };
 }
 
-/** The need for all params of a scope. */
+/** Builds the need that asks for all params of one entry of a scope. */
 export function paramNeedOf(scope: ParamScope): ParamNeed {
   const { namespaced: _, selector = '', ...param } = scope;
   const parsed = parseSelectorText(selector);
@@ -58,7 +61,7 @@ export function paramNeedOf(scope: ParamScope): ParamNeed {
   return { key: JSON.stringify(scope), ...param, ...which };
 }
 
-/** The smallest scope that holds all, in an order that does not depend on theirs. */
+/** Joins scopes into one that holds them all. It has no duplicates, and is sorted, so their order does not matter. */
 export function joinScopes(scopes: readonly FactsScope[]): FactsScope {
   const params = new Map(scopes.flatMap((scope) => scope.params).map((param) => [JSON.stringify(param), param]));
   const lookups = new Set(
@@ -105,7 +108,7 @@ export function isEmptyScope({ namespaces, access, params, lookups }: FactsScope
   return !namespaces && !access && params.length === 0 && !lookups;
 }
 
-/** The parts of a scope that answer a need. */
+/** Returns the scope's entries for params that cover a need. It is empty if those params were not looked for. */
 export function scopesFor({ params }: FactsScope, { selector, ...need }: ParamNeed): readonly ParamScope[] {
   const asked = { ...need, ...whichOf({ ...need, ...(selector ? { selector } : {}) }) };
   return params.filter((param) => holds(param, asked));
@@ -115,6 +118,7 @@ export function isSecret({ apiVersion, kind }: { readonly apiVersion?: unknown; 
   return apiVersion === 'v1' && kind === 'Secret';
 }
 
+/** Whether `outer` covers these params. Its namespace may be wider, but the name or selector must be the same. */
 function holds(outer: ParamScope, inner: Omit<ParamScope, 'namespaced'>): boolean {
   return (
     outer.apiVersion === inner.apiVersion &&
@@ -125,6 +129,7 @@ function holds(outer: ParamScope, inner: Omit<ParamScope, 'namespaced'>): boolea
   );
 }
 
+/** Returns the name, or else the selector as text. That is sorted by key, because `holds` compares the texts. */
 function whichOf({ name, selector }: Pick<ParamNeed, 'name' | 'selector'>): Pick<ParamScope, 'name' | 'selector'> {
   if (name) return { name };
   const parsed = parseSelector(selector ?? {});

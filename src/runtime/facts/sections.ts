@@ -1,6 +1,10 @@
 /**
- * Names the lists (sections) of a snapshot, and lays changes over them. The list itself is never copied, so a change
- * costs only its own size, and the indexes of the list stay valid.
+ * Names the sections of a snapshot, and lays changes over them. A section is one list of objects: the namespaces, the
+ * params of one kind, one look-up, or one RBAC resource. Documents of changes store these names (`changes.ts`), so they
+ * are part of the store format.
+ *
+ * A section's list is never changed. The changes are applied to what a read has selected from it, so a change costs
+ * only its own size, and the list's indexes stay valid (`value-index.ts`).
  */
 import type { ValueFilter } from '#engine/policy';
 import { type JsonObject, order, stringAt } from '#engine/values';
@@ -12,6 +16,7 @@ export const paramsSection = (type: string): string => `params/${type}`;
 export const objectsSection = (index: number): string => `objects/${index}`;
 export const rbacSection = (resource: string): string => `rbac/${resource}`;
 
+/** What has changed in one section since the base. */
 export interface SectionChanges {
   /** The objects that are new or changed. */
   readonly objects: readonly JsonObject[];
@@ -49,7 +54,7 @@ export function withChanges(found: Objects, { byKey }: SectionChanges, changed: 
   return [...unchanged, ...changed].sort((a, b) => order(objectKey(a), objectKey(b)));
 }
 
-/** What readers need of a `ReadonlyMap`. */
+/** The part of `ReadonlyMap` that readers need, so that an overlay or compressed shards can stand in for a map. */
 export interface NameMap<Value> extends Iterable<readonly [string, Value]> {
   get(name: string): Value | undefined;
   has(name: string): boolean;
@@ -69,6 +74,7 @@ export function overlay<Value>(map: NameMap<Value>, changed: ReadonlyMap<string,
   return nameMap(get, entries);
 }
 
+/** Builds a `NameMap` from a function that finds one value, and one that yields all entries. Both must agree. */
 export function nameMap<Value>(
   get: NameMap<Value>['get'],
   entries: () => Iterable<readonly [string, Value]>,

@@ -1,7 +1,11 @@
 /**
- * Store format 6: what a sender says about its own snapshot. The note is stored among the `params`, as `OVERSIZED` is,
- * because older functions refuse a whole snapshot that has an unknown section. They ignore it there, so a sender and
- * its function can be upgraded in any order.
+ * The schema of the note in which a sender describes its own snapshot: how soon changes arrive, and which sources are
+ * old or incomplete. The sender is the Pod that copies a cluster's facts into the store, and a source is one list of
+ * those facts (`sources.ts`). The note came with store format 6.
+ *
+ * It is stored among the `params`, because older functions refuse a whole snapshot that has an unknown section. They
+ * ignore it there, so a sender and its function can be upgraded in any order. For the same reason, these schemas ignore
+ * unknown fields.
  */
 import * as v from 'valibot';
 import type { Read } from '#engine/schema';
@@ -51,7 +55,7 @@ export const SENDER_NOTE = v.object({
 });
 export type SenderNote = Read<typeof SENDER_NOTE>;
 
-/** The note as a member of `params`. */
+/** Returns the note as a member to spread into a snapshot's `params`, whose entries need `metadata`. */
 export function senderNoteEntry(note: SenderNote): JsonObject {
   return { [SENDER_NOTE_KEY]: [{ metadata: { name: 'sender' }, ...note }] };
 }

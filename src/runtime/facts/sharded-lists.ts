@@ -1,4 +1,9 @@
-/** Reads a compact snapshot's lists from its shards: the objects of one namespace, or a look-up across all of them. */
+/**
+ * Reads the lists of a compact snapshot (`compact.ts`), whose objects are compressed in shards by namespace.
+ *
+ * A read of one namespace unpacks one shard. A look-up across namespaces unpacks those that an index points to
+ * (`namespace-index.ts`). If no index can serve it, the whole list is unpacked, and stays in memory.
+ */
 import type { ValueFilter } from '#engine/policy';
 import { type JsonObject, order } from '#engine/values';
 import { canUseIndex, indexNamespaces, type NamespaceIndex } from './namespace-index.ts';
@@ -12,6 +17,7 @@ export interface ShardedLists {
   readonly shardedList: ShardedList;
   /** Characters of JSON of the lists that a look-up has needed whole. They stay decoded. */
   unpackedLength(): number;
+  /** The estimated memory of the indexes that were built so far. */
   indexBytes(): number;
 }
 
@@ -48,6 +54,7 @@ export function shardedLists(
     return list;
   };
 
+  /** Returns the index for a filter's field and kind of match. Building it, on first use, unpacks every shard once. */
   const indexFor = (section: string, filter: ValueFilter): NamespaceIndex => {
     const id = JSON.stringify([section, filter.path, filter.match]);
     const known = indexes.get(id);
@@ -78,6 +85,7 @@ export function shardedLists(
   };
 }
 
+/** Sorts objects as a whole snapshot has them, so that a compact one gives the same answers. */
 function sortedByKey(objects: Objects): Objects {
   const keyed = objects.map((object) => ({ key: objectKey(object), object }));
   return keyed.sort((a, b) => order(a.key, b.key)).map(({ object }) => object);

@@ -4,6 +4,9 @@
  *
  * A hash of the group selects the shard. Unpacked, a shard has one line for each value, with tabs between its section,
  * its group and its JSON: `"params/v1/ConfigMap"<tab>"shop"<tab>[…]`.
+ *
+ * This is the storage of a compact snapshot (`compact.ts`). A section names the list that a value belongs to. Shards
+ * exist only in memory, so their layout is no part of the store format.
  */
 import { deflateSync, inflateSync } from 'fflate';
 import { fnv1a, isList, type Json, parseJson, stringifyJson } from '#engine/values';
@@ -22,6 +25,7 @@ export interface PackedShards {
 
 export interface Shards {
   readonly packedBytes: number;
+  /** Returns one value. One in a shard is parsed anew in each call. */
   get(section: string, group: string): Json | undefined;
   /** Yields all values of a section, in no particular order. It unpacks every shard. */
   entries(section: string): Iterable<readonly [group: string, value: Json]>;
@@ -35,6 +39,7 @@ interface Shard {
 
 /** The target size of a shard, in characters of JSON. Smaller ones compress worse, and larger ones slow each review. */
 const SHARD_LENGTH = 16_000;
+/** A value with more characters of JSON stays decoded, outside the shards. */
 const MAX_VALUE_LENGTH = 4 * SHARD_LENGTH;
 
 /**
@@ -53,6 +58,7 @@ export function packShards(entries: Iterable<ShardEntry>, length: number): Packe
   const lengths = new Map<string, number>();
   let largeLength = 0;
 
+  /** Returns an entry's line. An entry that is too long goes to `large` instead, and has none. */
   const lineOf = (entry: ShardEntry): string => {
     const [section, group, value] = entry;
     const text = shortText(value);
@@ -95,6 +101,7 @@ export function jsonLength(value: Json): number {
   return value.reduce((sum: number, item) => sum + stringifyJson(item).length + 1, 1);
 }
 
+/** Opens packed shards for reading. It must choose a group's shard by the same hash as `packShards`. */
 export function readShards({ shards, large }: PackedShards): Shards {
   return {
     packedBytes: shards.reduce((sum, { packed }) => sum + packed.byteLength, 0),

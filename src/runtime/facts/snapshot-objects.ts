@@ -1,4 +1,9 @@
-/** Answers look-ups from a snapshot. */
+/**
+ * Answers look-ups, a policy's reads of other objects, from a snapshot. It is a part of `answerFrom` in `snapshot.ts`.
+ *
+ * A sender's snapshot has a scope, and one list in `objects` for each look-up of that scope. A file that is written by
+ * hand has no scope, and its objects stand among the `params`.
+ */
 import { parseApiVersion } from '#engine/kubernetes';
 import type { CompiledLookup, Fact, ObjectNeed } from '#engine/policy';
 import { type JsonObject, MAX_NESTING, stringAt } from '#engine/values';
@@ -34,7 +39,7 @@ interface Sections {
  */
 export const OVERSIZED = 'postern.dev/v1/OversizedLookup';
 
-/** The entry of a look-up under `OVERSIZED`. */
+/** Builds the entry under `OVERSIZED` that names a look-up's resource. */
 export function oversizedEntry({ apiVersion, resource }: CompiledLookup): JsonObject {
   return { metadata: { name: `${apiVersion}/${resource}` } };
 }
@@ -47,6 +52,7 @@ export function objectsIn(snapshot: Sections, need: ObjectNeed): Fact<readonly J
   const found = snapshot.scope ? candidatesInScope(snapshot, need) : writtenCandidates(snapshot, need);
   const value = found.filter((object) => fits(object, 'name') && fits(object, 'namespace'));
 
+  // Fail only a look-up that has found an object which the sender marked as too deeply nested.
   const { tooDeep } = stateOfSource(snapshot.sender, lookupSource(need)) ?? {};
   const deep = tooDeep && value.map(objectKey).find((key) => tooDeep.includes(key));
   if (deep) throw tooLarge(need, `\`${deep}\` nests more than ${MAX_NESTING} levels deep`);

@@ -43,6 +43,7 @@ import { objectsIn } from './snapshot-objects.ts';
 import { NAMESPACES_SOURCE, paramSource, RBAC_SOURCE, refuseLeftOut, stateOfSource } from './sources.ts';
 import { objectsWhere } from './value-index.ts';
 
+/** A snapshot after it was checked and indexed. Its lists must not change: they are indexed by identity. */
 export interface Snapshot {
   /** When the facts were read, in milliseconds since the epoch. */
   readonly time?: number;
@@ -59,6 +60,7 @@ export interface Snapshot {
   readonly scope?: FactsScope;
   /** When each namespace was created, in milliseconds since the epoch. */
   readonly created?: NameMap<number>;
+  /** What the sender says of this snapshot, such as which sources are old (`sender-note.ts`). */
   readonly sender?: SenderNote;
   /** Its Secrets, if the reader has no key for them. */
   readonly sealedSecrets?: string;
@@ -118,8 +120,8 @@ export function readSnapshot(document: Json): Snapshot {
 }
 
 /**
- * The snapshot cannot know a fact. With `right`, it cannot decide that access question. Without, it is older than the
- * namespace of the fact.
+ * The snapshot cannot know a fact. If `right` is set, that is an access check which it cannot decide. Otherwise the
+ * fact's namespace is not in the snapshot, and may have been created since.
  */
 export class NotInSnapshot extends FactError {
   readonly right: AccessNeed | undefined;
@@ -207,12 +209,13 @@ function hasLookedFor({ scope, created, namespaces }: Snapshot, need: ParamNeed)
   return scope !== undefined && scopesFor(scope, need).some((param) => param.namespace === namespace);
 }
 
+/** Returns a section, or throws a `not-covered` error if the snapshot lacks it. */
 function covered<T>(section: T | undefined, what: string): T {
   if (section === undefined) throw new FactError('not-covered', `the cluster's facts hold no ${what}`);
   return section;
 }
 
-/** The facts about a namespace, when the snapshot has them. */
+/** Returns the request's namespace as a fact for the engine's first round, or no facts if the snapshot lacks it. */
 export function atHandIn(snapshot: Snapshot, namespace: string | undefined): Facts {
   const object = namespace === undefined ? undefined : snapshot.namespaces?.get(namespace);
   if (namespace === undefined || !object) return NO_FACTS;
@@ -228,12 +231,16 @@ function findParams(
   need: ParamNeed,
 ): { readonly objects: readonly JsonObject[] | undefined } | { readonly error: Fact<never> } {
   const { apiVersion, kind, namespace, name, selector } = need;
+
+  // Throw unless the scope has these params.
   if (snapshot.scope)
     covered(scopesFor(snapshot.scope, need)[0], `${kind} ${name === undefined ? 'of this selector' : `\`${name}\``}`);
   if (fromNameList(snapshot.params.get(UNSERVED_KINDS))?.includes(`${apiVersion}/${kind}`))
     return { error: unservedKind(need) };
 
   const type = `${apiVersion}/${kind}`;
+
+  // Take the params of this kind in the namespace, with the changes since the base.
   const here = selectWithChanges(
     snapshot.shardedList?.(paramsSection(type), namespace) ?? covered(snapshot.params.get(type), `\`${type}\` objects`),
     snapshot.changes?.get(paramsSection(type)),
@@ -256,6 +263,7 @@ function inNamespace(objects: readonly JsonObject[], namespace: string | undefin
   return objectsWhere(objects, { path: ['metadata', 'namespace'], values: [namespace], match: 'equal' });
 }
 
+/** Reads `scope` and `created`. The scope's narrowing is stored apart, among the `params`, and is put back here. */
 function readScope(document: JsonObject): Pick<Snapshot, 'scope' | 'created'> {
   const narrowing = objectAt(objectsAt(document, 'params', NARROWING_KEY)[0], 'narrowing');
   const read = readBy(FACTS_SCOPE, narrowing ? { ...objectAt(document, 'scope'), narrowing } : own(document, 'scope'));

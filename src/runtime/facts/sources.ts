@@ -1,6 +1,9 @@
 /**
  * A source is one list of facts: the namespaces, one kind of param, one looked-up resource, or RBAC. Each fails alone,
  * and a request is affected only by the sources that it reads.
+ *
+ * These are the sources within a snapshot, not the interface `FactSource`. This file names them, and reads their states
+ * from the sender's note (`sender-note.ts`). Senders and functions of different releases must agree on the names.
  */
 import type { Needs } from '#engine/policy';
 import { FactError } from './fact-source.ts';
@@ -20,7 +23,7 @@ export function lookupSource(lookup: { readonly apiVersion: string; readonly res
   return `look-up of ${lookup.resource} (${lookup.apiVersion})`;
 }
 
-/** The sources that answer these needs. */
+/** Returns the names of the sources that answer these needs. A name can occur more than once. */
 export function sourcesOf({ namespaces, params, access, objects = [] }: Needs): readonly string[] {
   return [
     ...(namespaces.length > 0 ? [NAMESPACES_SOURCE] : []),
@@ -30,6 +33,7 @@ export function sourcesOf({ namespaces, params, access, objects = [] }: Needs): 
   ];
 }
 
+/** Returns the names of all sources of a scope, each once. */
 export function sourcesInScope({ namespaces, params, access, lookups = [] }: FactsScope): readonly string[] {
   const all = [
     ...(namespaces ? [NAMESPACES_SOURCE] : []),

@@ -1,6 +1,9 @@
 /**
- * Finds the objects of a list that have a value in a field. A list is indexed at its first look-up, so later ones do
- * not scan it.
+ * Finds the objects of a list that have certain values in a field, such as the Ingresses with a given host. Look-ups by
+ * value use it, and so does the search for a namespace's params.
+ *
+ * A list is indexed at its first look-up, so later ones do not scan it. The index is cached by the array's identity:
+ * pass the same array each time, and never change it. `namespace-index.ts` must agree with the rules for hosts here.
  */
 import { type ValueFilter, valueText } from '#engine/policy';
 import { groupBy, isList, isObject, type Json, type JsonObject, own } from '#engine/values';
@@ -41,6 +44,7 @@ export function objectsWhere(objects: readonly JsonObject[], filter: ValueFilter
   return [...found].sort((a, b) => a - b).map((position) => objects[position] as JsonObject);
 }
 
+/** Returns the index of a list for one field, which is built on first use. */
 function valueIndex(objects: readonly JsonObject[], path: readonly string[]): Index {
   const byField = indexes.get(objects) ?? new Map<string, Index>();
   const field = JSON.stringify(path);
@@ -93,6 +97,7 @@ function overlapping(host: string, index: Index): readonly string[] {
   return [host, ...above, ...(host.startsWith('*.') ? endingIn(host.slice(1), index) : [])];
 }
 
+/** Returns the indexed values that end in `suffix`. */
 function endingIn(suffix: string, index: Index): readonly string[] {
   index.backwards ??= [...index.positions.keys()].map(reversed).sort();
   return startingWith(reversed(suffix), index.backwards).map(reversed);
@@ -140,6 +145,7 @@ function patternsIn({ positions }: Index): ReadonlyMap<string, readonly string[]
   return groupBy(patterns, (value) => fixedBeginning(value) ?? '');
 }
 
+/** Returns the strings of a sorted list that begin with `prefix`, by binary search. */
 function startingWith(prefix: string, sorted: readonly string[]): readonly string[] {
   const start = firstFailing(sorted, (text) => text < prefix);
   const end = firstFailing(sorted, (text) => text < prefix || text.startsWith(prefix));
