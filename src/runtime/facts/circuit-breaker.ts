@@ -54,8 +54,8 @@ export function withCircuitBreaker(callApi: CallApi, now: () => number): CallApi
  * `/apis/example.com/v1/namespaces/shop/limits/all?limit=1`.
  */
 function resourceOf(path: string): string {
-  const [, root, ...rest] = path.replace(/\?.*/, '').split('/');
-  const version = rest.splice(0, root === 'api' ? 1 : 2);
-  const isInNamespace = rest[0] === 'namespaces' && rest.length > 2;
-  return [...version, rest[isInNamespace ? 2 : 0]].join('/');
+  const [, root, ...segments] = path.replace(/\?.*/, '').split('/');
+  const version = segments.splice(0, root === 'api' ? 1 : 2);
+  const isInNamespace = segments[0] === 'namespaces' && segments.length > 2;
+  return [...version, segments[isInNamespace ? 2 : 0]].join('/');
 }

@@ -137,8 +137,8 @@ export function packTables(whole: Snapshot, length: number): PackedTables {
   };
 }
 
-function withoutRoles({ lists, roles, bindings, ...rest }: NonNullable<Snapshot['rbac']>): PackedTables['rbac'] {
-  return rest;
+function withoutRoles({ lists, roles, bindings, ...settings }: NonNullable<Snapshot['rbac']>): PackedTables['rbac'] {
+  return settings;
 }
 
 /**

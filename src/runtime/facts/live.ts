@@ -54,9 +54,9 @@ export function liveSource(callApi: CallApi, cache: LiveCache, now: () => number
 
   /** Returns a cached fact, or reads and caches it. Its lifetime counts from when it was asked for. */
   const cached = async <T>(key: string, read: (ask: Ask) => Promise<Fact<T>>): Promise<Fact<T>> => {
-    const held = cache.get(key);
+    const cachedFact = cache.get(key);
     // INVARIANT: a key begins with the kind of the fact, so the type is the same.
-    if (held) return held as Fact<T>;
+    if (cachedFact) return cachedFact as Fact<T>;
 
     const asked = now();
     let bytes = 0;
@@ -149,12 +149,12 @@ async function getServedParams(ask: Ask, need: ParamNeed): Promise<Fact<readonly
 
 /** Asks the cluster's authorizers by creating a SubjectAccessReview. Rejects with `FactError`. */
 async function reviewAccess(ask: Ask, { user, verb, path, resource }: AccessNeed): Promise<Fact<AccessAnswer>> {
-  const { username, ...rest } = user;
+  const { username, ...userAttributes } = user;
   const body = {
     apiVersion: 'authorization.k8s.io/v1',
     kind: 'SubjectAccessReview',
     spec: {
-      ...rest,
+      ...userAttributes,
       user: username,
       ...(resource ? { resourceAttributes: attributesOf(verb, resource) } : { nonResourceAttributes: { path, verb } }),
     },

@@ -83,7 +83,7 @@ function projector(paths: Paths): (value: Json) => Json {
   /** Returns the projector for the value under a key, which is built on first use. */
   const child = (key: string): ((value: Json) => Json) => {
     const made =
-      children.get(key) ?? projector(paths.flatMap(([step, ...rest]) => (step === key || step === '*' ? [rest] : [])));
+      children.get(key) ?? projector(paths.flatMap(([step, ...tail]) => (step === key || step === '*' ? [tail] : [])));
     children.set(key, made);
     return made;
   };

@@ -71,7 +71,7 @@ export function joinScopes(scopes: readonly FactsScope[]): FactsScope {
   return {
     namespaces: scopes.some(({ namespaces }) => namespaces),
     access: scopes.some(({ access }) => access),
-    params: [...params].sort(([a], [b]) => order(a, b)).map(([, one]) => one),
+    params: [...params].sort(([a], [b]) => order(a, b)).map(([, param]) => param),
     ...(lookups.size > 0 && { lookups: [...lookups].sort().map((text): CompiledLookup => JSON.parse(text)) }),
     ...(narrowing && { narrowing }),
   };

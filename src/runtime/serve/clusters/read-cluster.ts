@@ -165,8 +165,8 @@ export async function readClusterState(
     if (errors[0] instanceof ShadowError) failure = { at: now(), message: errors[0].message, count: 1 };
 
     // The check is complete. Drop the times of the partial refreshes before it, and facts that are no longer wanted.
-    const { facts: _, confirmedAt: __, factsReadAt: ___, ...rest } = state;
-    return { ...rest, ...(facts ? { facts } : {}), checkedAt, ...(failure ? { failure } : {}) };
+    const { facts: _, confirmedAt: __, factsReadAt: ___, ...retained } = state;
+    return { ...retained, ...(facts ? { facts } : {}), checkedAt, ...(failure ? { failure } : {}) };
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
     const count = before && isFailing(before) ? before.failure.count + 1 : 1;

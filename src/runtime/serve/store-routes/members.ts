@@ -29,30 +29,30 @@ export function createMembers(store: BundleStore, now: () => number, shareReads:
   const loadOnce = sharedLoads(shareReads);
   const lookups = createLookups(store, now, LISTING_MS, loadOnce);
   /** Only names that have a document: anybody can make up others. */
-  const held = new Map<string, { readonly cluster: Cluster | undefined; readonly readAt: number }>();
+  const documents = new Map<string, { readonly cluster: Cluster | undefined; readonly readAt: number }>();
 
   const reread: ClusterDocuments['reread'] = async (name, signal) => {
     const readAt = now();
     const got = await store.get(clusterKey(name), { maxBytes: MAX_DOCUMENT_BYTES, signal });
-    if (got.kind !== 'object') return void held.delete(name);
+    if (got.kind !== 'object') return void documents.delete(name);
 
     const document = decodeCluster(got.bytes);
     const cluster = 'removed' in document ? undefined : document;
-    held.set(name, { cluster, readAt });
+    documents.set(name, { cluster, readAt });
     return cluster;
   };
 
   return {
     reread,
     async find(name, signal) {
-      const known = held.get(name);
+      const known = documents.get(name);
       if (known && timeSince(known.readAt, now()) < MAX_AGE_MS) return known.cluster;
 
       // A name that is not cached may be made up, so it counts against a rate limit until its document is found.
       if (!known) await lookups.take(name, signal);
       await loadOnce(name, signal, async (own) => void (await reread(name, own)));
-      if (!known && held.has(name)) lookups.refund();
-      return held.get(name)?.cluster;
+      if (!known && documents.has(name)) lookups.refund();
+      return documents.get(name)?.cluster;
     },
   };
 }

@@ -14,7 +14,7 @@ const ROLE = 'cluster-admin';
 /** The mark that `cutText` in `log.ts` puts at the end of a text that it has cut. */
 const CUT = '…';
 /** The fewest characters of a name that are replaced before a cut. Fewer are often the start of another word. */
-const SHORTEST_REST = 4;
+const SHORTEST_CUT_NAME = 4;
 
 /** Replaces the name with `<user>`: also in lower case, escaped for a JSON Pointer, or if a cut left only its start. */
 export function withoutUsername(text: string, username: string | undefined): string {
@@ -31,12 +31,12 @@ function withoutSpelling(text: string, name: string): string {
     const isInOtherWord = LETTER.test(text.charAt(start - 1) + text.charAt(end)) || text.endsWith(ROLE, end);
     return isInOtherWord && PLAIN_WORD.test(name) ? found : PLACEHOLDER;
   });
-  return replaced.endsWith(CUT) ? withoutRest(replaced.slice(0, -CUT.length), name) + CUT : replaced;
+  return replaced.endsWith(CUT) ? withoutCutName(replaced.slice(0, -CUT.length), name) + CUT : replaced;
 }
 
 /** Replaces the start of the name at the end of a text that was cut. */
-function withoutRest(text: string, username: string): string {
-  for (let length = Math.min(username.length, text.length); length >= SHORTEST_REST; length--)
+function withoutCutName(text: string, username: string): string {
+  for (let length = Math.min(username.length, text.length); length >= SHORTEST_CUT_NAME; length--)
     if (text.endsWith(username.slice(0, length))) return text.slice(0, -length) + PLACEHOLDER;
   return text;
 }
