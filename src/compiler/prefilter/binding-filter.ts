@@ -78,7 +78,9 @@ const evaluators = memo<Evaluator>(32);
  */
 export function bindingFilter(subject: BindingSubject, cluster: string | undefined): BindingFilter {
   const ofBinding = filters(subject.binding.name, () => memo(FILTERS_PER_BINDING));
-  return ofBinding(`${subject.digest} ${cluster}`, () => compiled(subject, evaluatorIn(cluster, subject.kubernetes)));
+  return ofBinding(`${subject.digest} ${cluster}`, () =>
+    compileFilter(subject, evaluatorIn(cluster, subject.kubernetes)),
+  );
 }
 
 /**
@@ -91,7 +93,7 @@ export function evaluatorIn(cluster: string | undefined, fallback: string = DEFA
 }
 
 /** Translates the policy for each case and param. A filter that grows too large is replaced by `unfiltered`. */
-function compiled(subject: BindingSubject, evaluator: Evaluator): BindingFilter {
+function compileFilter(subject: BindingSubject, evaluator: Evaluator): BindingFilter {
   try {
     const all = subject.params.map((param) => ({ ...policyTrees(subject, param, evaluator), earlier: new Map() }));
     if (all.length === 0) return unfiltered(subject, subject.obstacle);
@@ -101,7 +103,7 @@ function compiled(subject: BindingSubject, evaluator: Evaluator): BindingFilter 
         ? [{ ...selected, matches: TRUE, clauses: [] }]
         : all.map((trees) => ({ ...selected, ...clausesOf(subject, trees, selected.of, evaluator) })),
     );
-    return { cases: written(translated), obstacle: subject.obstacle ?? firstUnknown(translated) };
+    return { cases: withClausePasses(translated), obstacle: subject.obstacle ?? firstUnknown(translated) };
   } catch (error) {
     if (!(error instanceof TooComplex || error instanceof OutOfWork)) throw error;
     return unfiltered(subject, unknown('its filter would be too large'));
@@ -199,7 +201,7 @@ function firstUnknown(cases: readonly CaseFilter[]): Node | undefined {
  * Many cases translate to the same trees, which go through the passes only once. A Deployment and a Job, for example,
  * have the same path to their Pod template.
  */
-function written(cases: readonly CaseFilter[]): readonly CaseFilter[] {
+function withClausePasses(cases: readonly CaseFilter[]): readonly CaseFilter[] {
   const trees = memo<Node>(1_000);
   return cases.map(({ matches, clauses, ...selected }) => {
     const { of } = selected;

@@ -188,9 +188,11 @@ function resourceSets(tests: readonly Test[]): readonly (readonly string[])[] {
   if (lengthOfTests(tests) < SHORT + repeated) return [resources(tests)];
 
   const workloads = resources(tests.filter(({ of }) => of.template));
-  const rest = resources(groupsOf(tests, ({ of }) => of.family).flat()).filter((name) => !workloads.includes(name));
-  const size = Math.max(MOST_SETS, Math.ceil(rest.length / MOST_SETS));
-  const others = groupsOf(rest, (name) => String(Math.floor(rest.indexOf(name) / size)));
+  const otherResources = resources(groupsOf(tests, ({ of }) => of.family).flat()).filter(
+    (name) => !workloads.includes(name),
+  );
+  const size = Math.max(MOST_SETS, Math.ceil(otherResources.length / MOST_SETS));
+  const others = groupsOf(otherResources, (name) => String(Math.floor(otherResources.indexOf(name) / size)));
   return workloads.length === 0 ? others : [workloads, ...others];
 }
 

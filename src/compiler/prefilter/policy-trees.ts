@@ -93,7 +93,7 @@ export function policyTrees(
     if (tree.value !== undefined) constants[name] = tree.value;
   }
 
-  const all = <Key extends string>(
+  const readAll = <Key extends string>(
     field: string,
     items: readonly Record<Key, CompiledExpression>[],
     key: Key,
@@ -101,8 +101,8 @@ export function policyTrees(
   const { validations = [], auditAnnotations = [] } = 'validations' in policy ? policy : {};
   return {
     variables,
-    conditions: all('matchConditions', policy.matchConditions, 'expression'),
-    validations: all('validations', validations, 'expression'),
-    annotations: all('auditAnnotations', auditAnnotations, 'valueExpression'),
+    conditions: readAll('matchConditions', policy.matchConditions, 'expression'),
+    validations: readAll('validations', validations, 'expression'),
+    annotations: readAll('auditAnnotations', auditAnnotations, 'valueExpression'),
   };
 }

@@ -115,12 +115,12 @@ function heaviestInOneNamespace<Call extends PossibleCall>(calls: readonly Call[
     const possible = candidates.filter(([call]) => isSatisfiable([...required, ...(call?.namespaces ?? [])]));
     if (chainWeight(chosen) > chainWeight(best)) best = chosen;
 
-    const [next, ...rest] = possible;
+    const [next, ...undecided] = possible;
     const canImprove = chainWeight(chosen) + chainWeight(possible.flat()) > chainWeight(best);
     if (!next || !canImprove || ++steps > MAX_STEPS) return;
 
-    search([...chosen, ...next], rest);
-    search(chosen, rest);
+    search([...chosen, ...next], undecided);
+    search(chosen, undecided);
   };
 
   search(

@@ -77,8 +77,8 @@ export function planByConversions(
   if (!first || (!mustDivide && overlaps.length === 0)) return plans;
 
   const [word, digestOf] = first;
-  const isSeparated = ([one, other]: Overlap): boolean =>
-    new Set([...one, ...other].map(({ policy }) => digestOf(policy))).size > 1;
+  const isSeparated = ([ofFirstRule, ofOtherRule]: Overlap): boolean =>
+    new Set([...ofFirstRule, ...ofOtherRule].map(({ policy }) => digestOf(policy))).size > 1;
   if (!mustDivide && !overlaps.some(isSeparated))
     return planByConversions(bound, customResources, false, planEntries, finer);
 

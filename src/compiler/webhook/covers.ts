@@ -24,15 +24,17 @@ import type { Term } from './terms.ts';
  */
 export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies): readonly string[] {
   const byBinding = entriesByBinding(routing, compiled);
-  const exact = new Map(routing.entries.map((entry) => [entry, new Set(entry.terms.map(comparableJson))]));
-  const filteredOut = new Map(routing.entries.map((entry) => [entry, withoutFilter(entry, compiled, routing)]));
+  const storedTerms = new Map(routing.entries.map((entry) => [entry, new Set(entry.terms.map(comparableJson))]));
+  const filteredOut = new Map(
+    routing.entries.map((entry) => [entry, bindingsMissingFromFilter(entry, compiled, routing)]),
+  );
   const misplaced = new Set(routing.keepsOrder && misplacedIn(routing, compiled));
 
   // Whether the entry's prefilter was made for the binding, and the entry sends the requests of each of its terms.
   const getsRequests = (entry: RoutingEntry, { binding, terms }: Bound): boolean =>
     !filteredOut.get(entry)?.has(binding.name) &&
     (entry.share ? termsOfShare(terms, entry.share) : terms).every(
-      (term) => exact.get(entry)?.has(comparableJson(term)) || sendsAsItsOwn(entry, term, compiled),
+      (term) => storedTerms.get(entry)?.has(comparableJson(term)) || sendsAsItsOwn(entry, term, compiled),
     );
 
   const isCovered = (phase: Phase, bound: Bound): boolean => {
@@ -71,7 +73,11 @@ function entriesByBinding(
  * Names the bindings that an entry's prefilter was not made for. It only compares digests, and does not try to prove
  * that one filter implies another.
  */
-function withoutFilter(entry: RoutingEntry, compiled: CompiledPolicies, { excluded }: Routing): ReadonlySet<string> {
+function bindingsMissingFromFilter(
+  entry: RoutingEntry,
+  compiled: CompiledPolicies,
+  { excluded }: Routing,
+): ReadonlySet<string> {
   if (!entry.prefilter) return new Set();
   const digests = new Set(entry.prefilter.bindings);
   return new Set(

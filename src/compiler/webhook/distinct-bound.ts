@@ -31,8 +31,8 @@ export function distinctBound(bound: readonly Bound[], isOrdered: boolean): read
  */
 function webhookKey(bound: Bound): string {
   return keys(bound, '', () => {
-    const { policy, binding, ...rest } = bound;
+    const { policy, binding, ...webhookFields } = bound;
     const [versions, ...finer] = CONVERSION_WORDS.map(([, digestOf]) => digestOf(policy));
-    return `${policy.name} ${binding.name} ${versions} ${JSON.stringify(rest)} ${asksOf(policy, undefined)} ${finer}`;
+    return `${policy.name} ${binding.name} ${versions} ${JSON.stringify(webhookFields)} ${asksOf(policy, undefined)} ${finer}`;
   });
 }

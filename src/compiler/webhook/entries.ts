@@ -156,21 +156,21 @@ function byChecks(bound: readonly Bound[], preferred: readonly string[]): readon
     .map(([digest, own]): CheckGroup => ({ digest, own }))
     .sort((a, b) => Number(b.digest === '') - Number(a.digest === '') || b.own.length - a.own.length || byDigest(a, b));
   const separate = separateGroups(groups, preferred).toSorted(byDigest);
-  const rest = groups.filter((group) => !separate.includes(group));
+  const remaining = groups.filter((group) => !separate.includes(group));
 
-  const [first] = rest;
-  const isChecked = first !== undefined && first.digest !== '' && rest.length === 1;
-  const ofRest = {
+  const [first] = remaining;
+  const isChecked = first !== undefined && first.digest !== '' && remaining.length === 1;
+  const ofRemaining = {
     scope: {
       ...(separate.length > 0 && { not: separate.map(({ digest }) => digest) }),
       ...(isChecked && { checked: [first.digest] }),
     },
     checks: isChecked ? sharedChecks(first.own) : UNCHECKED,
-    bound: rest.flatMap(({ own }) => own),
+    bound: remaining.flatMap(({ own }) => own),
   };
 
   return [
-    ...(first ? [ofRest] : []),
+    ...(first ? [ofRemaining] : []),
     ...separate.map(({ digest, own }) => ({ scope: { only: digest }, checks: sharedChecks(own), bound: own })),
   ];
 }

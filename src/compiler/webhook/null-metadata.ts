@@ -25,9 +25,9 @@ import { anyOf } from './condition-text.ts';
 export function sendingNulls({ name, expression }: MatchCondition): MatchCondition {
   const result = parse(expression);
   const paths = ('parsed' in result ? partsOf(result.parsed.expr) : []).map(fieldPathOf);
-  const fields = paths.flatMap(([, metadata, ...rest]) =>
-    metadata === 'metadata' && rest.length > 0
-      ? [`o.?metadata${rest.map((key) => `[?${singleQuoted(key)}]`).join('')}`]
+  const fields = paths.flatMap(([, metadata, ...keys]) =>
+    metadata === 'metadata' && keys.length > 0
+      ? [`o.?metadata${keys.map((key) => `[?${singleQuoted(key)}]`).join('')}`]
       : [],
   );
   if (fields.length === 0) return { name, expression };

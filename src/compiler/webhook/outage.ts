@@ -90,12 +90,13 @@ export function outageOf(
   }
 
   // Merge the findings of all entries. A name can occur in several.
-  const all = (key: keyof Outdated): string[] => [...new Set(outdated.flatMap((webhooks) => webhooks[key]))].sort();
+  const namesUnder = (key: keyof Outdated): string[] =>
+    [...new Set(outdated.flatMap((webhooks) => webhooks[key]))].sort();
   const joined = {
-    stillRefused: all('stillRefused'),
-    notYetRefused: all('notYetRefused'),
-    newExceptions: all('newExceptions'),
-    endedExceptions: all('endedExceptions'),
+    stillRefused: namesUnder('stillRefused'),
+    notYetRefused: namesUnder('notYetRefused'),
+    newExceptions: namesUnder('newExceptions'),
+    endedExceptions: namesUnder('endedExceptions'),
   };
 
   const widened = WIDEST_FIRST.find((level) => entries.some(({ prefilter }) => prefilter?.exact?.widened === level));

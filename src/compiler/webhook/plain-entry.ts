@@ -74,7 +74,7 @@ export function plainEntries(
     const { checks, share } = plan;
     const name = entryName({ ...plan.scope, ...(lacks && { lacks }) });
     const wanted = plan.bound.flatMap((member) => member.terms);
-    const terms = checkable(wanted, settings);
+    const terms = checkableTerms(wanted, settings);
     const carried = carriedBy(plan, lacks);
 
     const webhook = {
@@ -112,7 +112,7 @@ export function acceptsExpression(kubernetes: string | undefined, expression: st
  * too long or not supported, all but the rules, the shared selectors and `NOT_SYSTEM_TRAFFIC`. The entry then gets more
  * requests, and the function matches them.
  */
-function checkable(all: readonly Term[], { lacks, kubernetes }: WebhookSettings): readonly Term[] {
+function checkableTerms(all: readonly Term[], { lacks, kubernetes }: WebhookSettings): readonly Term[] {
   const terms = uniqueTerms(all).map((term) => ({
     ...term,
     conditions: term.conditions.filter(({ expression }) => acceptsExpression(kubernetes, expression)),

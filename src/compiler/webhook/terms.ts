@@ -129,8 +129,8 @@ function ruleConditions(
   return [
     ...condition('object-name', names),
     ...condition('api-version', versions),
-    ...condition('not-excluded', [none(exclusions)]),
-    ...condition(NOT_SYSTEM_TRAFFIC, [none(spared)]),
+    ...condition('not-excluded', [noneOf(exclusions)]),
+    ...condition(NOT_SYSTEM_TRAFFIC, [noneOf(spared)]),
   ];
 }
 
@@ -145,14 +145,14 @@ const MUTATED: NamedRule = { ...EVERYTHING, operations: ['CREATE', 'UPDATE', 'CO
 
 /** Writes the condition that `excluded` surely excludes a request, given that the webhook gets it for `rule`. */
 function exclusionText(excluded: NamedRule, isExact: boolean, rule: Rule): string {
-  const rest = restOfRule(excluded, rule);
+  const leftToTest = restOfRule(excluded, rule);
   // A rule for Events also gets those of the other group, which an exact exclusion leaves in.
   const groups = isExact && rule.resources.includes('events') && { apiGroups: excluded.apiGroups ?? [] };
-  return ruleText({ ...rest, ...groups }, isExact || !isServed(excluded));
+  return ruleText({ ...leftToTest, ...groups }, isExact || !isServed(excluded));
 }
 
 /** Writes the condition that none of these holds: `!(a || b)`. */
-function none(texts: readonly string[]): string {
+function noneOf(texts: readonly string[]): string {
   return texts.length === 0 ? 'true' : `!(${anyOf(texts)})`;
 }
 

@@ -68,10 +68,10 @@ const MOST_SUMMED = 8;
 
 /** Returns the extent of a literal with these keys and values. For a list, each item is both key and value. */
 export function literalExtent(entries: readonly (readonly [Extent, Extent])[]): Extent {
-  const key = once(() => anyOf(entries.map(([one]) => one)));
-  const value = once(() => anyOf(entries.map(([, one]) => one)));
+  const key = once(() => anyOf(entries.map(([entryKey]) => entryKey)));
+  const value = once(() => anyOf(entries.map(([, entryValue]) => entryValue)));
   const under = (name: string): Extent =>
-    anyOf(entries.filter(([{ constant = name }]) => constant === name).map(([, one]) => one));
+    anyOf(entries.filter(([{ constant = name }]) => constant === name).map(([, entryValue]) => entryValue));
   return {
     size: plus(entries.length),
     sum: (bound) =>

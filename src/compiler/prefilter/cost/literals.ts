@@ -32,6 +32,7 @@ export function costOfLiteral(literal: Node): number {
  */
 export function costOfNaming(trees: readonly Node[]): number {
   const longIn = (tree: Node): readonly Node[] => (isLongConstant(tree) ? [tree] : tree.args.flatMap(longIn));
-  const distinct = (nodes: readonly Node[]): readonly Node[] => groupsOf(nodes, ({ text }) => text).map(([one]) => one);
+  const distinct = (nodes: readonly Node[]): readonly Node[] =>
+    groupsOf(nodes, ({ text }) => text).map(([first]) => first);
   return distinct(distinct(trees).flatMap(longIn)).reduce((sum, tree) => sum + BINDING_COST + costOfLiteral(tree), 0);
 }

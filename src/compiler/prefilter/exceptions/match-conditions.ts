@@ -33,7 +33,7 @@ export function conditionsHold(
 ): Node | undefined {
   const sources = conditions.map(({ expression }) => expression.source);
   const key = JSON.stringify([sources, root, evaluator.version, evaluator.minor]);
-  return translations(of, key, () => translated(sources, of, root, evaluator));
+  return translations(of, key, () => translateConditions(sources, of, root, evaluator));
 }
 
 /** Caches the results. An add-on needs the same exception from several policies, and in many clusters. */
@@ -43,7 +43,7 @@ const translations = memoFor<Node | undefined>(500);
  * Does the work of `conditionsHold`. The clause passes expect a condition under which a request is sent. So they run on
  * "some condition is not true", and the result is negated again.
  */
-function translated(sources: readonly string[], of: Case, root: Root, evaluator: Evaluator): Node | undefined {
+function translateConditions(sources: readonly string[], of: Case, root: Root, evaluator: Evaluator): Node | undefined {
   const env = environment('validation', { params: false, variables: [], kubernetes: '1.37' });
   const translate = translator(of.roots, new Map(), evaluator);
   try {

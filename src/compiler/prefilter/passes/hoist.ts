@@ -58,7 +58,7 @@ export function hoist(tree: Node, context: HoistContext): Node {
     range.reads.every((name) => isKnown(name, roots)) && itemShape(translatedAgain(range, roots, evaluator).value);
   const inside = { roots: shape ? new Map([...roots, [item.name, shape]]) : roots, evaluator };
   const named = (body: Node): Node =>
-    values.reduce((rest, { value, variable }) => replaced(rest, value, variable), body);
+    values.reduce((rewritten, { value, variable }) => replaced(rewritten, value, variable), body);
   const inner = loop(tree.name, range, [item], ...bodies.map((body) => hoist(named(body), inside)));
 
   return values.reduce(

@@ -26,7 +26,7 @@ const SHORTEST_SHARED = 300;
  * the type `dyn`, `in` costs 1 for a named list too, as the size test assumes.
  */
 export function shareConstants(tree: Node): Node {
-  return shared(tree, 'k', isLongConstant, dyn);
+  return nameRepeated(tree, 'k', isLongConstant, dyn);
 }
 
 /** Whether a node is a constant list or map that is long enough to get a name. */
@@ -43,7 +43,7 @@ export function isLongConstant({ value, text }: Node): boolean {
  */
 export function shareContainers(tree: Node): Node {
   const total = (sum: Node): Node => containersOf(containerListsIn(sum) ?? []);
-  return shared(tree, 'l', (part) => isCall(part, '_+_') && containerListsIn(part) !== undefined, total);
+  return nameRepeated(tree, 'l', (part) => isCall(part, '_+_') && containerListsIn(part) !== undefined, total);
 }
 
 /** Builds the concatenation of these lists, in a form that never fails. */
@@ -93,7 +93,7 @@ function presentList(choice: Node): readonly ContainerList[] | undefined {
  * Binds each candidate that occurs more than once to a variable named `prefix` and a number. `definition` gives the CEL
  * that is bound. A candidate inside of another one does not count.
  */
-function shared(
+function nameRepeated(
   tree: Node,
   prefix: string,
   isCandidate: (part: Node) => boolean,

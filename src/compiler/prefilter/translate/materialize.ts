@@ -22,9 +22,12 @@ export function materialized(value: Symbolic): Computed {
     }
     case 'record': {
       const fields = [...value.fields].map(([name, field]) => [name, materialized(field)] as const);
-      commonShape(fields.map(([, one]) => one));
-      const args = fields.flatMap(([name, one]) => [constant(name), dyn(one.node)]);
-      const shape = withFields(NOTHING, Object.fromEntries(fields.map(([name, one]) => [name, required(one.shape)])));
+      commonShape(fields.map(([, built]) => built));
+      const args = fields.flatMap(([name, built]) => [constant(name), dyn(built.node)]);
+      const shape = withFields(
+        NOTHING,
+        Object.fromEntries(fields.map(([name, built]) => [name, required(built.shape)])),
+      );
       return computed(node({ kind: 'map', name: '', args }), shape);
     }
     case 'list':

@@ -37,11 +37,11 @@ const CONDITIONS = ['ok', 'isTrue', 'isFalse', 'isEmpty'] as const;
 function isSame(a: Translated | undefined, b: Translated | undefined): boolean {
   if (a === b) return true;
   if (a?.value.kind !== 'computed' || b?.value.kind !== 'computed') return false;
-  const [one, other] = [a.value, b.value];
+  const [left, right] = [a.value, b.value];
   return (
     // The shape of a constant follows from its value.
-    (one.shape === other.shape || (one.node.kind === 'const' && other.node.kind === 'const')) &&
-    one.node.text === other.node.text &&
+    (left.shape === right.shape || (left.node.kind === 'const' && right.node.kind === 'const')) &&
+    left.node.text === right.node.text &&
     CONDITIONS.every((name) => a[name]?.text === b[name]?.text)
   );
 }

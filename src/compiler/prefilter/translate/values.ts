@@ -124,9 +124,9 @@ export function branch(test: Node, yes: Translated, no: Translated): Translated 
   const value = choice(test, yes.value, no.value);
   const ok = either(test, yes.ok, no.ok);
   if (!isBool(value)) return { ok, value };
-  const [one, other] = [asCondition(yes), asCondition(no)];
-  const isTrue = either(test, one.isTrue, other.isTrue);
-  return { ok, value, isTrue, isFalse: either(test, one.isFalse, other.isFalse) };
+  const [ifYes, ifNo] = [asCondition(yes), asCondition(no)];
+  const isTrue = either(test, ifYes.isTrue, ifNo.isTrue);
+  return { ok, value, isTrue, isFalse: either(test, ifYes.isFalse, ifNo.isFalse) };
 }
 
 /** Makes an expression fail unless `guard` holds, by adding the guard to each of its conditions. */
