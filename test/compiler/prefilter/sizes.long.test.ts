@@ -73,6 +73,27 @@ it('a long list that the condition names once is counted at each use', () => {
   expect(boundaryOf(meter, widget, 500_000).error).toBeUndefined();
 });
 
+it('the work on the containers that an exception leaves is counted', () => {
+  const hasSecret = `c.?env.orValue([]).exists(e, e.name.matches('${times(40, (index) => `secret-${index}`).join('|')}'))`;
+  const check = `object.spec.containers.filter(c, ${hasSecret}).size() < 2`;
+  const scope = { policies: ['p'], namespaces: ['shop'], containers: ['proxy'] };
+  const judge = judgeOf(compile([...policy('p', check), exception('e', { expires: '2099-01-01', ...scope })]));
+  const [meter] = metersOf(judge, '1.36', 'Fail');
+
+  // The Pod passes only by the exception, so the filter reads the large container twice.
+  const withVariables = (count) => {
+    const secret = { name: 'secret-1' };
+    const containers = [
+      { name: 'app', env: [...Array(count).fill({ name: 'a'.repeat(100) }), secret] },
+      { name: 'proxy', env: [secret] },
+    ];
+    return create({ ...podOf(), spec: { containers } });
+  };
+  const { error, size } = boundaryOf(meter, withVariables, 20_000);
+  expect(error).toBeUndefined();
+  expect(size).toBeGreaterThan(100);
+});
+
 it('the look-up of many patterns stays within the limit for any name', () => {
   const patterns = times(400, (index) => ({ kind: 'Job', name: `some-long-name-of-a-job-${index}-*` }));
   const exceptions = patterns.map((one, index) =>

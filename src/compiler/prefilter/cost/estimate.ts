@@ -49,9 +49,9 @@ const MOST_STEPS = 300_000;
 
 /**
  * What one iteration costs besides its body. `exists` reads and tests its result twice, and `map` builds a list and
- * appends it.
+ * appends it. `filter` does the same, and reads the item for that list.
  */
-const TURN_COSTS = { exists: 4, map: 2 + LIST_COST };
+const TURN_COSTS = { exists: 4, map: 2 + LIST_COST, filter: 3 + LIST_COST };
 
 /**
  * Bounds the cost of a tree by a polynomial in the sizes of the request. Throws `TooComplex`.
@@ -116,8 +116,8 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
   };
 
   /**
-   * Bounds a loop with one variable. The translation writes only `exists` and `map`. Any other loop, such as a `filter`
-   * from exceptions/without-parts.ts, is treated as a `map` of its last body.
+   * Bounds a loop with one variable. The translation writes only `exists` and `map`, and exceptions/without-parts.ts
+   * adds `filter`, whose result is at most as large as its range.
    */
   const visitLoop = ({ name, args: [target, ...bodies], variables = [] }: Node, context: CostContext): CostBounds => {
     const [variable = ''] = variables;
@@ -133,12 +133,12 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
       isDecisive: context.isDecisive && name === 'exists',
     });
 
-    const turn = name === 'exists' ? TURN_COSTS.exists : TURN_COSTS.map;
+    const turn = TURN_COSTS[name === 'exists' || name === 'filter' ? name : 'map'];
     const turns = range.value.sum((item) => plus(turn, ...bodies.map((body) => visit(body, inner(item)).cost)));
     const cost = plus(range.cost, turns, 1);
     if (name === 'exists') return { cost, value: EMPTY };
 
-    const made = (item: Extent): Extent => visit(bodies.at(-1) as Node, inner(item)).value;
+    const made = (item: Extent): Extent => (name === 'filter' ? item : visit(bodies.at(-1) as Node, inner(item)).value);
     const sum: Extent['sum'] = (bound) => range.value.sum((item) => bound(made(item)));
     return { cost, value: { size: range.value.sum(() => plus(1)), sum, at: () => anyFor(range.value, made) } };
   };
