@@ -1,6 +1,15 @@
 /** When a review reads the snapshot again, and how long it waits for a newer one. */
 import { describe, expect, it, vi } from 'vitest';
-import { encodeBundle, publish, StoreError, toBytes } from '#runtime/bundle';
+import {
+  channelKey,
+  encodeBundle,
+  encodeChannel,
+  publish,
+  readChannel,
+  StoreError,
+  storeBundle,
+  toBytes,
+} from '#runtime/bundle';
 import { build, mutation, object, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { putDocument } from '../../support/fixtures/served.ts';
 import { changingCluster } from './changing-cluster.ts';
@@ -240,4 +249,22 @@ describe('where an instance takes one request at a time', () => {
     await cluster.pass(30_000);
     expect((await cluster.ask()).retryAfter).toBeGreaterThan(0);
   });
+});
+
+it('a shadow decides by the snapshot that the verdict has used', async () => {
+  const cluster = await changingCluster([TIER]);
+  const { bundle } = await build([TIER, policy('plain')]);
+  const { channel } = await readChannel(cluster.bucket, 'stable');
+  const candidate = { digest: bundle.digest, shadow: true };
+  await storeBundle(cluster.bucket, bundle);
+  await putDocument(cluster.bucket, channelKey('stable'), encodeChannel({ ...channel, candidate }));
+  cluster.app = cluster.startInstance();
+  await cluster.app.warm();
+  const decide = vi.spyOn(cluster.app.decider, 'decide');
+
+  cluster.sendAfter(1_100, LABELLED);
+  expect(await cluster.ask()).toMatchObject({ allowed: true });
+
+  expect(decide).toHaveBeenLastCalledWith(expect.objectContaining({ digest: bundle.digest }));
+  expect(cluster.logs.filter(({ event }) => event === 'shadow')).toEqual([]);
 });

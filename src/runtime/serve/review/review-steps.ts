@@ -99,13 +99,14 @@ async function decideBody(
   const decided = await decideWithFreshFacts(instance, review, task);
   if (decided.answer.isPostponed) return decided.answer;
 
-  // Compare with the shadow before warnings are added, or those would count as a difference.
+  // Compare with the shadow before warnings are added, or those would count as a difference. Like the suspended
+  // policies, it gets the facts that the verdict has used.
   const budgetMs = Math.min(LONGEST_SHADOW_MS, review.deadline - now());
   if (served.shadow !== undefined && !task.probe && budgetMs > 0)
-    await inBackground(logShadow(instance, { ...task, budgetMs }, served.shadow, decided.answer));
+    await inBackground(logShadow(instance, { ...decided.task, budgetMs }, served.shadow, decided.answer));
 
   const answer = withLateFactsWarning(decided, review.arrivedAt, now());
-  return task.suspensions ? withSuspendedWarnings(instance, task, answer, review.deadline) : answer;
+  return task.suspensions ? withSuspendedWarnings(instance, decided.task, answer, review.deadline) : answer;
 }
 
 /** Builds the 503 for a routing without a bundle: the last check of the store failed, or the routing is unknown. */
