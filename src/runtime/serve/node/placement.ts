@@ -57,8 +57,16 @@ export function createPlacement({ inMain, inThread, backlog, size }: Places): Tr
     if (quick === 'shed' || !quick.isCutShort) return quick;
 
     slow.set(task.cluster, slowOf(task) + 1);
-    const whole = await inThread(task, waiting).finally(() => slow.set(task.cluster, slowOf(task) - 1));
-    return isDenial(quick) && !isDenial(whole) ? quick : whole;
+    try {
+      const whole = await inThread(task, waiting);
+      return isDenial(quick) && !isDenial(whole) ? quick : whole;
+    } catch (error) {
+      // An error in place of the denial would admit the request at a webhook that fails open.
+      if (isDenial(quick)) return quick;
+      throw error;
+    } finally {
+      slow.set(task.cluster, slowOf(task) - 1);
+    }
   };
 
   /** Tries a worker. If none answers in time, it tries the main thread, unless the review is too long for that. */
