@@ -186,8 +186,10 @@ it.skipIf(!browserPath)(
     expect(await rowOf('store-5').locator('td').last().textContent()).toBe(' audit missing');
 
     const grouped = await page.getByRole('rowheader').count();
-    await page.getByRole('button', { name: /^dev-1 and \d+ more/ }).click();
-    expect(await page.getByRole('rowheader').count()).toBeGreaterThan(grouped);
+    const group = page.getByRole('button', { name: /^dev-1 and \d+ more/ });
+    const hidden = Number(/and (\d+) more/.exec(await group.textContent())[1]);
+    await group.click();
+    expect(await page.getByRole('rowheader').count()).toBe(grouped + hidden);
 
     await page.getByRole('button', { name: 'Policies' }).click();
     await page.getByText('3 clusters may not enforce these policies: store-1 (failing), store-2 (suspended)').waitFor();
