@@ -165,15 +165,10 @@ it('npm run deploy leads to a denial and a patch on Workers', async () => {
   await run(`echo 'url: ${worker.url}' >> examples/postern.yaml; ${TRUST}`);
 
   // The second has no kubeconfig. If it were killed after any write, the next would still take the bucket for its own.
-  const refusals = [];
-  store.putIfAbsent = async (...args) => {
-    const result = await worker.store.putIfAbsent(...args);
-    await copyStore(worker.store, fileStore(bucket));
-    await requireOwnBucket(bucket, [variables.POSTERN_PUBLIC_KEYS], {}).catch(() => refusals.push(args[0]));
-    return result;
-  };
+  const writes = recordWrites(store);
   const second = await run('KUBECONFIG=none npm run deploy');
-  expect([refusals, await fileStore(bucket).list('clusters/')]).toEqual([[], ['clusters/trial.json']]);
+  expect(await refusedAfter(writes, bucket, variables.POSTERN_PUBLIC_KEYS)).toEqual([]);
+  expect(await fileStore(bucket).list('clusters/')).toEqual(['clusters/trial.json']);
   expect(await run('cat examples/.postern/workers.json')).toContain('"url":"https://postern.acme.workers.dev"');
   expect(second).toContain('deploying to the Cloudflare account 0123');
   expect(account.rules).toMatchObject([
@@ -267,12 +262,42 @@ async function withFunctionUrl(account, outputs) {
   return `http://127.0.0.1:${server.address().port}`;
 }
 
+/**
+ * Returns a list that gets the key and the bytes of each write to the store. They are judged afterwards, because the
+ * command gives up on a write that takes three seconds.
+ */
+function recordWrites(store) {
+  const writes = [];
+  for (const method of ['putIfAbsent', 'putIfMatch']) {
+    const put = store[method];
+    store[method] = async (key, bytes, ...rest) => {
+      const result = await put(key, bytes, ...rest);
+      if (result.kind === 'stored') writes.push({ key, bytes });
+      return result;
+    };
+  }
+  return writes;
+}
+
+/** Repeats the writes in a folder. Returns the keys after whose write a deployment would refuse it as its bucket. */
+async function refusedAfter(writes, folder, publicKey) {
+  const refused = [];
+  for (const { key, bytes } of writes) {
+    await overwrite(fileStore(folder), key, bytes);
+    await requireOwnBucket(folder, [publicKey], {}).catch(() => refused.push(key));
+  }
+  return refused;
+}
+
 async function copyStore(source, target) {
   for (const key of await source.list('')) {
-    const [{ bytes }, present] = await Promise.all([source.get(key), target.get(key)]);
-    if (!bytes) continue;
-
-    if (present.kind !== 'object') await target.putIfAbsent(key, bytes);
-    else if (Buffer.compare(bytes, present.bytes) !== 0) await target.putIfMatch(key, bytes, present.etag);
+    const { bytes } = await source.get(key);
+    if (bytes) await overwrite(target, key, bytes);
   }
+}
+
+async function overwrite(store, key, bytes) {
+  const present = await store.get(key);
+  if (present.kind !== 'object') await store.putIfAbsent(key, bytes);
+  else if (Buffer.compare(bytes, present.bytes) !== 0) await store.putIfMatch(key, bytes, present.etag);
 }
