@@ -1,8 +1,9 @@
 /**
  * `npm test`, `npm run test:long` and `npm run test:all`. The first argument is `fast`, `long` or `all`, and the others go to vitest.
- * Each step runs, also after one has failed. The counts come last.
+ * The static checks run side by side, and then the tests, also after a check has failed. The counts come last.
  */
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../bundle-module.mjs';
@@ -33,21 +34,25 @@ const checks = [
   ['types: all', bin('tsc'), []],
   ['dead code', bin('knip'), []],
 ];
-const steps = {
-  fast: [...checks, vitest('fast*')],
-  long: [vitest('long*')],
-  all: [...checks, vitest('fast*', 'long*')],
+const stages = {
+  fast: [checks, [vitest('fast*')]],
+  long: [[vitest('long*')]],
+  all: [checks, [vitest('fast*', 'long*')]],
 }[part];
 
-await rm(report, { force: true });
 const broken = [];
-for (const [name, command, args] of steps) {
+
+async function runStep([name, command, args]) {
   const started = performance.now();
-  const { status } = spawnSync(command, args, { cwd: root, stdio: 'inherit' });
+  const [status] = await once(spawn(command, args, { cwd: root, stdio: 'inherit' }), 'exit');
+
   const seconds = ((performance.now() - started) / 1000).toFixed(1);
   console.log(`${status === 0 ? 'ok    ' : 'FAILED'}  ${name}, ${seconds} s`);
   if (status !== 0) broken.push(name);
 }
+
+await rm(report, { force: true });
+for (const steps of stages) await Promise.all(steps.map(runStep));
 
 const counts = await readFile(report, 'utf8').then(
   (text) => JSON.parse(text),
