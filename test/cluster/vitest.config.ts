@@ -65,8 +65,9 @@ export default defineConfig({
     ],
     execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
     env: { ...GO_SETTINGS, ...NO_METADATA_SERVICE, CI: '' },
-    // Each file waits for its API servers about half of the time. It also needs its own process: some change the environment.
-    maxWorkers: 5,
+    // Each file needs its own process: some change the environment. Four keep two cores busy. More would only last longer,
+    // and a file's servers and background traffic cost CPU time for as long as it lasts.
+    maxWorkers: 4,
     sequence: { sequencer: LongestFirst },
   },
 });

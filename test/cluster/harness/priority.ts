@@ -2,7 +2,7 @@
  * A setup file: lowers the CPU priority of each test file and of the programs that it starts, except for `equal`.
  *
  * That test holds a sender, a store and ten instances of Lambda to bounds of a few seconds, and fails if a delay comes back
- * in each replay. On two slow cores, an equal share beside four other files makes it come back.
+ * in each replay. On two slow cores, an equal share beside the other files makes it come back.
  */
 import { getPriority, setPriority } from 'node:os';
 import { expect } from 'vitest';
