@@ -1,20 +1,25 @@
 /**
- * Tells the liveness probe of the sender's Pod that neither the process nor one of its jobs hangs. A job is one of the
- * three loops of `loops.ts`, and a turn is one pass of it. A job that fails still ends its turns, so it does not count
- * as hanging.
+ * Tells the liveness probe of the sender's Pod that neither the process nor one of its jobs hangs. A turn is one pass
+ * of a job. A job that fails still ends its turns, so it does not count as hanging.
+ *
+ * There are four jobs. `snapshot`, `probe` and `audit` are the loops of `loops.ts`, and are watched. `reports` ends
+ * turns too, but is not watched: it has one only when reports are due. It runs inside the audit's turn, so if it hangs,
+ * the audit does.
  */
 import { writeFileSync } from 'node:fs';
 import type { Io } from '#authoring/output';
 
 /** How long one turn of each job may take. A request times out after about a minute, and an audit after 30 minutes. */
 const LONGEST_TURN_MS = { snapshot: 15 * 60_000, probe: 15 * 60_000, audit: 120 * 60_000 };
+/** The liveness probe fails once the file is a minute old (`fleet/operations/pods/sender.ts`). */
 const BEAT_MS = 10_000;
 
 /**
  * Rewrites the file named by `POSTERN_HEARTBEAT_FILE` every ten seconds until the signal, except while a job is
  * overdue. Without that variable it does nothing. `everyMs` is the pause between two turns.
  *
- * Call the returned function whenever a job has ended a turn.
+ * Call the returned function whenever a job has ended a turn. It accepts any job, and ignores those that
+ * `LONGEST_TURN_MS` lacks.
  */
 export function startHeartbeat(
   io: Io,

@@ -14,7 +14,11 @@ export interface RoutingEntry {
   readonly phase: Phase;
   /** Says which bindings the function evaluates (`entryName`). */
   readonly name: string;
-  /** The entry gets at least the requests that pass its checks, meet one of its terms, and pass its prefilter. */
+  /**
+   * The entry gets at least the requests that pass its checks, meet one of its terms, and pass its prefilter. `checks`
+   * are the namespace labels and the `authorizer` conditions that all its bindings require. Each of the `terms` is a
+   * rule for resources and operations, with its selectors and conditions (terms.ts).
+   */
   readonly checks: Checks;
   readonly terms: readonly Term[];
   /** The plain webhook, without a prefilter and without the address. Use `webhooksOf` for what is really installed. */
@@ -22,7 +26,14 @@ export interface RoutingEntry {
   /** If set, these webhooks are installed in place of `webhook`. Each takes the fields that it lacks from there. */
   readonly parts?: readonly EntryShard[];
   readonly prefilter?: Prefilter;
-  /** Access checks as CEL. Each webhook is installed once for each combination of their answers. */
+  /**
+   * Access checks as CEL. An access check asks whether a user has a right, such as
+   * `authorizer.group('').resource('pods').check('delete').allowed()`.
+   *
+   * The API server answers them for the function: each webhook is installed once for each combination of answers, with
+   * match conditions for that combination. Its URL then *carries* the answers. With two checks, `access-01` says that
+   * only the second is allowed, so the order of this list matters.
+   */
   readonly carried?: readonly string[];
   readonly share?: Share;
 }

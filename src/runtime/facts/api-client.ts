@@ -129,6 +129,8 @@ function withoutQuery(path: string): string {
 export function refused(status: number, what: string): FactError {
   if (status === 401 || status === 403) {
     const fix = '`postern sync` gives its service account the right';
+    // Keep the status in parentheses. Commands get only this text, and `fleet/operations/observe/probe.ts` parses
+    // `(401)` and `(403)` out of it: after a 401 a sync gets a new token, and after a 403 it keeps the credentials.
     return new FactError('not-covered', `the function may not ${what} in the cluster (${status}); ${fix}`);
   }
   return new FactError('unavailable', `the API of the cluster answered ${status} to: ${what}`);

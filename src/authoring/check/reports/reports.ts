@@ -1,4 +1,10 @@
-/** The results of `postern check` in the formats of other tools. Each is one text. */
+/**
+ * The results of `postern check` in the formats of other tools. Each is one text.
+ *
+ * Users' CI jobs read these outputs, so what a release has printed must stay. Fields may be added, but existing ones
+ * keep their names, and so do fixed values such as the severity `major`. test/compat compares the outputs with
+ * recordings of past releases, which must not be edited to make a change pass.
+ */
 
 import { createHash, randomUUID } from 'node:crypto';
 import { sep } from 'node:path';

@@ -102,7 +102,9 @@ export function marksFor(
     const holds = conditionsHold(exception.matchConditions, of, root, evaluator);
     if (!holds) widened.add(policy);
 
-    // As in the function, the old object also loses the containers that the new one may have.
+    // In an update, an exception that holds for the new object also hides its containers in the old one. Not so if it
+    // has allowed lists (`allow`): their condition tests the values of one object, and says nothing about the other.
+    // This must agree with `holdsForOld` in engine/policy/validating/apply-exceptions.ts.
     const followsNew = root === 'old' && allowedLists(exception).length === 0;
     return or(holds ?? TRUE, followsNew ? holdsFor(policy, exception, of, 'pod') : FALSE);
   };
@@ -137,6 +139,8 @@ export function marksFor(
           lists: allowedLists(group[0]),
           hasConditions: group[0].matchConditions !== undefined,
           holds: (root) => holdsFor(policy.name, group[0], of, root),
+          // An exception without `containers` has a mark without a slash, such as `4?1`, which is for all containers. A
+          // plain `4` does not count here, because `unexcepted` tests for that.
           isForAll: namesValues(group[0]) && group.some(({ containers }) => !containers),
         }),
       );
@@ -156,6 +160,8 @@ export function marksFor(
 
       // The clause cannot tell containers apart, so an exception for one container must count for the whole Pod.
       widened.add(policy.name);
+      // That does not concern the exceptions that name neither containers nor images. `forPod` keeps only those of each
+      // variant, so that the values which they allow, such as host paths, are still left out of the clause.
       const forPod = forParts
         .filter((variant) => variant.isForAll && !variant.images)
         .map((variant) => ({ ...variant, containers: [] }));
@@ -172,6 +178,10 @@ function validationsOf(policy: BoundPolicy): readonly CompiledValidation[] {
 /**
  * Whether an exception's images go into its marks: it names containers and repositories, without a pattern, a tag or a
  * digest.
+ *
+ * A mark is compared as plain text with the container's name and the repository of its image, from which variant.ts has
+ * cut the tag and the digest. So a mark with a tag, a digest or a pattern would never match. Such images become a
+ * regular expression in the clause instead.
  */
 function hasImagesInMarks({ containers, images }: CompiledException): boolean {
   if (!containers || !images) return false;

@@ -36,6 +36,9 @@ function withoutCasts(tree: Node, dynamic: Dynamic): Node {
 /**
  * Whether an argument needs no `dyn` whatever its type is. That holds for the fallback of `orValue` on a dynamic field,
  * and for `c` in `dyn(c) in [1, 2]`.
+ *
+ * `c` is the number of the request's operation and resource (`CASE` in ../names.ts). It is always an int, and is looked
+ * for only in lists of ints, so the checker accepts `c in [1, 2]` as it is.
  */
 function takesAnyType(parent: Node, index: number, dynamic: Dynamic): boolean {
   if (isCall(parent, '@in')) return index === 0 && arg(arg(parent)).text === CASE.text;
@@ -48,6 +51,8 @@ function takesAnyType(parent: Node, index: number, dynamic: Dynamic): boolean {
  */
 function insideOfLoop(loop: Node, outside: Dynamic): Dynamic {
   const range = arg(loop);
+  // Match conditions have no `let`, so a loop over a list of one item stands in: `[value].exists(name, body)`
+  // (`binding` in ../tree/node.ts). The variable then has the type of that item.
   const isBinding = range.kind === 'list' && range.args.length === 1;
   const { variables = [] } = loop;
 

@@ -4,7 +4,10 @@ import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectAt, parseJson, stringAt, valueAt } from '#engine/values';
 import type { Fleet } from '../fleet.ts';
 
-/** One cluster in the instance of the function that answered. */
+/**
+ * One cluster in the instance of the function that answered. `status -o json` prints it as `running`, so its fields
+ * must keep their names.
+ */
 export interface Running {
   readonly revision?: number;
   readonly checkedAt: string;
@@ -28,6 +31,8 @@ export async function askFunction({
   try {
     const headers = { authorization: `Bearer ${token}` };
     const { status, text } = await call('/status', { headers });
+    // The function answers a wrong token with 404, as it does an unknown path, and never with 401 or 403
+    // (`runtime/serve/http/operator-routes.ts`).
     if (status !== 200) return `${project.url}/status answers ${status}; is the status token right?`;
     const clusters = objectAt(parseJson(text), 'clusters') ?? {};
     return new Map(Object.keys(clusters).map((name) => [name, readRunning(objectAt(clusters, name) ?? {})]));
@@ -44,6 +49,7 @@ export async function functionOutage({ project, call }: Fleet): Promise<string |
     if (status === 200 || (status === 404 && (await call('/formats')).status === 200)) return undefined;
     return `${project.url}/healthz answers ${status}`;
   } catch (error) {
+    // This machine could not even try, for example because the project has no `url`.
     if (error instanceof InputError) return undefined;
     return `${project.url} does not answer: ${error instanceof Error ? error.message : ''}`;
   }

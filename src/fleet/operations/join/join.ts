@@ -98,13 +98,17 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   const find = (reference: ObjectReference): JsonObject | undefined => existing.get(referenceText(reference));
   const [ofToken] = TOKEN_SECRETS.map(find).filter((secret) => secret !== undefined);
   const key = find(KEY_SECRET);
-  // Without a key there is no pair to rotate, and the former owner's token would be kept. So start afresh.
+  // A takeover must replace the token, which the former owner knows. But `ownSecrets` rotates only a complete pair of a
+  // token and a key: without a key, it would keep the token and add a key. So in that case it is shown no token,
+  // neither that of the Secret nor those in the webhooks' URLs (`inUse`), and makes both anew.
   const isFresh = owner !== undefined && !key;
   const found = isFresh ? { token: undefined, key, inUse: [] } : { token: ofToken, key, inUse: installed.tokens };
   await refuseOtherName(project, request, found);
   const secrets = await ownSecrets(name, found, declared.credentials ?? [], rotates);
 
   const tokenNamespace = repositories || find(tokenSecretIn(FLUX_NAMESPACE)) ? FLUX_NAMESPACE : OWN_NAMESPACE;
+  // The local copy keeps its certificate, also with `--rotate`. The webhooks trust only that one (`localCertificate`),
+  // so with a new one their calls would fail until a sync has delivered new webhooks.
   const tls =
     request.wantsLocalCopy || declared.localCopy ? (find(TLS_SECRET) ?? (await tlsSecret(request.certify))) : undefined;
   const wanted = [
@@ -125,6 +129,8 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   if (!request.isPrinted) await client.apply(objects);
 
   const fields = {
+    // Only a sync that applies the objects itself needs a context. With `out` in postern.yaml it writes files instead.
+    // And the context defaults to the cluster's name.
     ...(hasAccess(deliveryTo(project.out)) && context !== name && { context }),
     ...(kubernetes && { kubernetes }),
     provider: declared.provider ?? provider,

@@ -37,6 +37,8 @@ export function isSwitchingOrder(input: RenderInput, connection: Connection): bo
  */
 export function waitsForNativeCopies({ request, project, published, observed, given }: RenderInput): boolean {
   const isWanted = request.settings.mutateFirst ?? project.mutateFirst;
+  // Only an export has to wait: `mayLag` means that Flux or Argo CD applies the objects later. A sync with access
+  // applies the native copies first by itself (deliver/apply.ts).
   if (!isWanted || !given.mayLag || connectionOf(request.name, published.before).mutateFirst) return false;
 
   return (observed.natives ?? given.exportedNatives ?? []).some(mayDenyFirstConfiguration);
@@ -46,6 +48,11 @@ export function waitsForNativeCopies({ request, project, published, observed, gi
  * Whether the cluster's webhooks may have ranges of policy names. False if it calls a server in the cluster, and that
  * server or the sender is known to be too old. The sync that upgrades those Pods then makes webhooks without ranges, so
  * that it need not wait for them.
+ *
+ * Mutations should run in the order of their policies' names, but one webhook runs all its policies at once. Suppose
+ * that `a` and `c` share a webhook, and `b` needs another. The first is then split into two ranges, the names before
+ * `c` and those from `c` on, so that `b` can run between them. Each range is a part of its webhook's name and URL
+ * (`engine/webhook/name-range.ts`). A server before store format 9 ignores it, and would run `a` and `c` twice.
  */
 export function readsNameRanges({ observed: { sender, probed } }: RenderInput, { service }: Connection): boolean {
   // Before format 8, the answer to a probe does not state one.
@@ -86,7 +93,10 @@ export function vacatedConfiguration(input: RenderInput, connection: Connection)
  * chosen has failed, as pruning does with `kubectl apply -k`. The other way is then safe.
  */
 function isPrunedByFlux({ observed }: RenderInput, { mutateFirst, record }: Connection): boolean {
+  // Only a sync that applies objects records `native` (deliver/apply.ts), if need be as an empty list. So the field
+  // shows that there was such a sync, whether or not the cluster has native copies.
   const wasAppliedBySync = record.native !== undefined;
+  // These are the two cases above. Without `mutateFirst`, the vacated configuration is `0-postern`.
   const prefersPruning = !mutateFirst || wasAppliedBySync;
   return hasBothNames(observed.installed) ? !prefersPruning : prefersPruning;
 }
@@ -138,6 +148,9 @@ export function inversionWarnings(
 function inversionFix(input: RenderInput, connection: Connection): string {
   if (!connection.mutateFirst) return `set \`mutateFirst: true\` in postern.yaml: ${ORDER_PAGE}`;
 
+  // Ranges would repair the order, so if they are allowed, the compiler has given them up. Their bounds are made from
+  // the names of policies, and go into the webhook's name, whose length is limited (`LONGEST_ENTRY_NAME` in
+  // compiler/webhook/plain-entry.ts).
   return readsNameRanges(input, connection)
     ? 'give these policies shorter names'
     : 'sync again once its sender reports that the Pods of this release run';

@@ -70,6 +70,7 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
     now: fleet.now(),
     fix: lacksFiles ? APPLY_FILES : await fixFor(fleet, name, cluster, { followed: channel }),
     functionProblem: functionFailure ?? (isBehindService ? undefined : functionOutage),
+    // `firstLabels` are those with which the cluster joined its channel. They apply if the revision lists none for it.
     wanted: wantedView(channel, name, firstLabels(name, cluster)),
     ...(await installedOutage(fleet, request, observed.installed)),
     lacksFiles,
@@ -78,10 +79,14 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
   try {
     const drift = await readDrift(fleet, state);
     const newest = (await presentPins(fleet.archive, channel, name, cluster)).at(-1);
-    // If the native copies were read and compared, `drift` has the result. Otherwise go by the cluster's record.
+    // Native copies change only with a sync. If those in the cluster were read and compared, `drift.native` says
+    // whether they differ. Otherwise, compare the wanted ones with those that the last sync has recorded.
     const areCopiesDue = !(drift && observed.natives) && (await areNativeCopiesDue(fleet, name, cluster, state.wanted));
 
+    // The cluster needs a sync if its newest webhooks cannot serve the wanted revision, or its native copies differ.
     const isBehind = (newest && !isSameView(newest, state.wanted)) || areCopiesDue || drift?.native !== undefined;
+    // `restored` is set if the channel's revision is a rollback. Git may then still have the bad change, so the
+    // suggested sync must not publish. A cluster that only lacks its newest files needs no sync, and keeps that fix.
     const isRolledBack = isBehind && channel.restored !== undefined && !lacksFiles;
     return {
       ...state,
@@ -106,6 +111,8 @@ async function observeCluster(fleet: Fleet, request: StateRequest): Promise<Obse
   const { stored, bySender } = await observeInStore(fleet, name, cluster, functionOutage !== undefined);
   const installed = await (client && installedIn(client, name))?.catch((error: Error) => error);
   const isReached = client && installed && !(installed instanceof Error);
+  // Take the first of these that exists: what the client sees, the sender's report, the client's error as a probe with
+  // an unknown result, or nothing. Only the sender probes the preflight address, so that result is kept in any case.
   const seen = isReached
     ? { preflight: bySender?.preflight, ...(await observeReached(fleet, request, client, installed)) }
     : (bySender ?? (installed instanceof Error ? notSeen(installed) : {}));
@@ -229,7 +236,13 @@ async function readSourceReaders(
   return hasFault ? sourceReadersOf(viewOf(await archive.policies(wanted.digest), wanted)) : undefined;
 }
 
-/** Whether the cluster's webhooks lack its newest routing, although the export has held no routing back. */
+/**
+ * Whether the cluster has not applied its newest files yet: its webhooks lack the newest routing, although that was
+ * exported.
+ *
+ * While the function lacks the facts for a new routing, an export can store the routing but leave the old webhooks in
+ * the files. The record then names it as `unwritten`. Applying the files would not help in that case, so this is false.
+ */
 function lacksNewestFiles({ name, cluster }: StateRequest, { routings }: Installed): boolean {
   const { unwritten } = connectionOf(name, cluster).record;
   const newest = cluster.routings?.at(-1);

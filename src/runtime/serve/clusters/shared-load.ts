@@ -30,10 +30,16 @@ export function sharedLoads(shareReads: boolean): LoadOnce {
 }
 
 const POLL_MS = 10;
-/** The longest wait for another request's load. On Workers, a load ends silently when its client goes away. */
+/**
+ * The longest wait for another request's load, even if `waitMs` allows more. On Workers, a load ends silently when its
+ * client goes away, and its flag is then never set. After this time, a request stops waiting and runs its own load.
+ */
 const LONGEST_POLL_MS = 1_000;
 
-/** Runs `load`, unless a run of the same id is under way and ends within `waitMs`. */
+/**
+ * Runs `load`, unless a run of the same id is under way and ends in time: within `waitMs`, and within
+ * `LONGEST_POLL_MS`. That run may have failed, so the caller must look for its result.
+ */
 export type LoadInTurn = (id: string, waitMs: number, load: () => Promise<unknown>) => Promise<void>;
 
 /**

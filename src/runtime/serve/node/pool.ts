@@ -63,7 +63,8 @@ const UNFINISHED: Readonly<Record<Unfinished, ReviewAnswer>> = {
  * run until `close`.
  *
  * Bundles and snapshots are loaded into the main thread only, and a worker gets each when it first needs it. The main
- * thread's decider has the whole memory budget, and the workers together have half as much again.
+ * thread's decider has the budget `memoryBytes`. On top of that, the workers together get half of `memoryBytes`, in
+ * equal shares. So the pool may use 1.5 times that budget.
  */
 export function createPool(options: PoolOptions): Pool {
   const { threads: suggested, memoryBytes } = sizeFor(readLimits());

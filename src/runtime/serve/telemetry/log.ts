@@ -126,10 +126,15 @@ export function requestIn(subject: ReviewSubject | undefined): LoggedRequest {
   };
 }
 
-/** No text of a record is longer, in characters. */
+/** How many characters of a text are kept. A text that was cut has one more, the mark `…`. */
 const MAX_TEXT = 1_000;
 
-/** Cuts a text to `MAX_TEXT` characters, and marks a cut with `…`. `without-username.ts` looks for that mark. */
+/**
+ * Cuts a text to `MAX_TEXT` characters, and marks a cut with `…`. `without-username.ts` looks for that mark.
+ *
+ * It is not only for the log. `review-subject.ts` cuts names and messages with it, and those also go into the records
+ * in the store (`review-records.ts`). So a higher limit makes those larger too.
+ */
 export function cutText(text: string): string {
   return text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}…` : text;
 }
