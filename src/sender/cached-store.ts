@@ -4,14 +4,14 @@
  *
  * - A sender reads its snapshot and its report only to replace them, so it keeps what it wrote last. If somebody else
  *   has written since, the conditional write fails, and the next read asks the store.
- * - Its three jobs begin their turns together, so they share one read of the cluster's document.
+ * - Its three loops begin their turns together, so they share one read of the cluster's document.
  */
 import { timeSince } from '#engine/values';
 import { type BundleStore, clusterKey, factsKey, type GetResult, type PutResult, probeKey } from '#runtime/bundle';
 
 /**
- * How long the jobs share one read of the cluster's document. It is half of `LEAST_PAUSE_MS`, so that a job's next turn
- * reads the document again.
+ * How long the loops share one read of the cluster's document. It is half of `LEAST_PAUSE_MS`, so that a loop's next
+ * turn reads the document again.
  */
 const SHARED_READ_MS = 500;
 

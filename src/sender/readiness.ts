@@ -7,6 +7,10 @@ import { MAX_CAUSE } from '#snapshots';
 
 type Failures = SenderStatus['failures'];
 
+/**
+ * The jobs are `snapshot`, `probe`, `audit` and `reports`. A new one needs a field in `failures` of
+ * `runtime/report-schemas/probe.ts`, and `doctor` shows it only if `fleet/operations/health/sender-checks.ts` lists it.
+ */
 export interface Readiness {
   /** Records a job's turn. `failure` is why it did not work. With `staysReady` it is reported, and blocks nothing. */
   note(job: keyof Failures, failure: string | undefined, staysReady?: boolean): void;

@@ -238,6 +238,7 @@ async function sendAudit(
   const gone = (formerOwners ?? []).filter(
     ([namespace]) => counted.has(namespace) && !around.namespaces.has(namespace),
   );
+  // `time` must stay first: see `storeAudit`.
   const audit: Audit = {
     time,
     revision: channel.revision,

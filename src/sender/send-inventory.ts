@@ -76,6 +76,8 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
   }
 
   const facts = await writeFacts(entryWriter());
+  // The format and the time must come first, in this order, or the function's store routes refuse the document
+  // (`runtime/serve/store-routes/check-document.ts`).
   const head = JSON.stringify({ inventory: FIRST_FORMAT.inventories, time, kubernetes, unavailable });
   // The entries are JSON texts already. So drop the head's closing brace, and splice them in, joined by commas.
   const bytes = new Uint8Array(gzipSync(`${head.slice(0, -1)},"facts":[${facts}],"resources":[${resources}]}`));

@@ -61,6 +61,7 @@ export async function sendProbe(
   const objects = [...installed.configurations.map(asObject), ...(await nativeObjectsIn(client))].map(essential);
 
   const probed = await probeCluster(client, 'installed', PROBE_FORMAT);
+  // A new field also needs a place in `runtime/report-schemas/probe.ts`. Readers drop what that schema does not name.
   const proof = withoutTokens(
     {
       time,

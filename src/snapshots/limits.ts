@@ -20,6 +20,8 @@ const NOTICE_PERCENT = 70;
 /**
  * Says which limit the snapshot is nearest to, how near in percent, and which source takes the most of it. Returns
  * `undefined` below `NOTICE_PERCENT` of every limit. `packedBytes` is the size of the tables in gzip.
+ *
+ * The snapshot stores `limit` as text. It completes "its snapshot takes 80 % of …".
  */
 export function usageOf(
   tables: readonly ObjectTable[],

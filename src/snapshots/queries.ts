@@ -26,7 +26,12 @@ export function cutterFor({ resource, lookup, name, selector }: Query): (object:
   return resource.endsWith(RBAC_GROUP) ? decisive : withoutManagedFields;
 }
 
-/** One query for each list of the scope. */
+/**
+ * One query for each list of the scope.
+ *
+ * An inventory stores each list under the JSON of its query. A command, possibly of another release, finds it only by
+ * an equal query from `lists.ts` (`fleet/operations/audit/inventory-reader.ts`).
+ */
 export function queriesOf(scope: FactsScope): readonly Query[] {
   return [
     ...(listsNamespaces(scope) ? [{ resource: 'namespaces' }] : []),

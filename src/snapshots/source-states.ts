@@ -11,7 +11,10 @@ export const MAX_CAUSE = 1_000;
  * working watch is confirmed every ten seconds.
  */
 const BEHIND_MS = 30_000;
-/** Facts count as old after this time. */
+/**
+ * Facts count as old after this time. A sync copies it into each cluster's document as `maxAgeSeconds`, and the
+ * function goes by that copy.
+ */
 export const FACTS_MAX_AGE_SECONDS = 300;
 
 /**

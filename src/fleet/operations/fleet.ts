@@ -42,7 +42,10 @@ export interface Fleet {
   cluster(context: string): ClusterClient;
   /** True if the kubeconfig surely has no such context. The contexts are listed once, not for each cluster. */
   lacksContext(context: string): Promise<boolean>;
-  /** Calls a path of the function from this machine. Rejects when it does not answer. */
+  /**
+   * Calls a path of the function from this machine, and resolves to the reply whatever its status. Rejects when the
+   * function does not answer, and with `InputError` if it cannot be asked, as in a project without `url`.
+   */
   call(path: string, options?: Pick<RequestOptions, 'headers' | 'body'>): Promise<Reply>;
   /** The certificate that clusters trust, in PEM; `undefined` for one of a public authority. */
   certificate(): Promise<string | undefined>;

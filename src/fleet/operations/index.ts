@@ -1,3 +1,5 @@
+/** Exports the operations on a fleet that commands use. The sender imports `for-sender.ts` instead. */
+
 export { policiesIn } from './audit/audit-views.ts';
 export type { Effect } from './audit/changes.ts';
 export type { Audit } from './audit/document.ts';

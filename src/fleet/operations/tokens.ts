@@ -1,6 +1,9 @@
 /**
  * The secrets of clusters. They are derived from the signing key, which could make new ones anyway. So a command that
  * is repeated, or runs on another machine, gets the same secrets, and nothing else has to be kept.
+ *
+ * The texts that are signed, such as `token <cluster> <salt>`, and the lengths of the results must never change. A
+ * command could no longer derive the secrets that clusters already have.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { type Signer, toBytes, toPem } from '#runtime/bundle';
@@ -10,7 +13,10 @@ export function newToken(): string {
   return randomBytes(24).toString('hex');
 }
 
-/** Returns `sha256-<hex>`, the form in which a cluster's document stores a token. */
+/**
+ * Returns `sha256-<hex>`, the form in which a cluster's document stores a token. The function, and the Helm template of
+ * diff/files.ts, compute the same.
+ */
 export function tokenDigest(token: string): string {
   return `sha256-${createHash('sha256').update(token).digest('hex')}`;
 }

@@ -21,7 +21,12 @@ export function readAudit(store: BundleStore, name: string, cluster: Cluster): P
     .catch(unusable);
 }
 
-/** Replaces the audit with this etag, or stores the first one. Throws `InputError` when somebody else was first. */
+/**
+ * Replaces the audit with this etag, or stores the first one. Throws `InputError` when somebody else was first.
+ *
+ * `time` must be the first field of `audit`. The function's store routes refuse a document that does not begin with its
+ * format and its time (`runtime/serve/store-routes/check-document.ts`).
+ */
 export async function storeAudit(store: BundleStore, name: string, audit: Audit, etag?: string): Promise<void> {
   const [key, bytes] = [
     auditKey(name),

@@ -24,7 +24,10 @@ export interface AuditFinding extends Workload, Objection {}
 
 export interface AuditGap {
   readonly code: (typeof GAP_CODES)[number];
-  /** A resource, an API, `facts` or `the scan`. */
+  /**
+   * A resource, an API, `facts`, `the scan` or, in an impact, `the cluster`. Code tests for `facts`, and parses the
+   * name of a resource, such as `widgets.example.com` (`sender/send-audit.ts`).
+   */
   readonly what: string;
   readonly reason: string;
   /** Only the shadow needs what is missing. Older commands count it against the whole audit. */
@@ -80,7 +83,10 @@ export function asFinding({ policy, check, result, message, dependsOnWriter }: O
   };
 }
 
-/** The end of the note of an exception (`exceptionNote`). */
+/**
+ * Matches the end of the note of an exception, as `exceptionNote` in `engine/policy/matching/exceptions.ts` words it. A
+ * finding has that date only in its message.
+ */
 const UNTIL = / until ([\dTZ:.-]{20,24})\)/g;
 
 /**

@@ -24,6 +24,9 @@ import { scanCluster } from './scan.ts';
 import { timeProblem } from './standing.ts';
 import { readSurroundings, refuseOtherUid } from './surroundings.ts';
 
+/**
+ * `sync --impact -o json` prints most of these fields, so they must keep their names (docs/reference/interfaces.md).
+ */
 export interface ClusterImpact {
   readonly cluster: string;
   /**

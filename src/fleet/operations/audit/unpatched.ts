@@ -9,6 +9,9 @@ import { type Objection, objectionsOf } from './findings.ts';
 /**
  * Begins the message of such a violation. Its result is `audited`, because the next request for the object gets the
  * patch, and is neither denied nor warned.
+ *
+ * Only this text marks such a finding in a stored audit, and `apps/cli/pages/explain-workload.ts` tests for it. With
+ * other words, it would miss those of older senders.
  */
 export const NEVER_PATCHED = 'it complies only through a patch that it never got, so recreate it: ';
 

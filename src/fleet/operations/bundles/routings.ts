@@ -143,6 +143,10 @@ function factsNeeded({ entries }: Routing, view: CompiledPolicies, isNarrowed = 
   return joinScopes(entries.map(({ phase, name }) => scopeFor(policiesOfEntry(view, phase, name))));
 }
 
+/**
+ * Returns the bytes that are stored, and whose digest is the routing's id. The id is in the URLs of the webhooks. So
+ * any change of these bytes, even in the order of the fields, gives clusters new webhooks at their next sync.
+ */
 function encode(routing: FleetRouting): Uint8Array<ArrayBuffer> {
   return toBytes(JSON.stringify({ routing: formatOf(routing), ...routing }));
 }

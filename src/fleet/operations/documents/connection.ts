@@ -1,5 +1,9 @@
 /**
- * The part of a cluster's document that only the command reads: how the cluster is connected, and what was done there.
+ * The field `connection` of a cluster's document: how the cluster is connected, and what was done there.
+ *
+ * The function uses none of the fields in this file, but commands and senders of other releases do. So a new field must
+ * be optional, and an existing one must keep its name and meaning. The names `narrowings` and `suspensions` are taken
+ * (`runtime/bundle/older-formats`).
  */
 
 import { relative, resolve } from 'node:path';

@@ -52,6 +52,7 @@ export async function formatOfFunction(fleet: Fleet): Promise<number | string> {
     const body = text.startsWith('{') ? parseJson(text) : null;
     const format = valueAt(body, 'documents');
     if (typeof format === 'number') return format;
+    // A function of store format 1 has no `/formats`. Its own message tells its 404 from that of a platform or a proxy.
     return status === 404 && stringAt(body, 'message') === 'postern: not found' ? 1 : `it answers ${status}`;
   } catch (error) {
     return error instanceof Error ? error.message : String(error);

@@ -36,6 +36,7 @@ export async function readNote<Schema extends GenericSchema<unknown, object>>(
     value: found && decodeNote(found.bytes, schema),
     etag: found?.etag,
     async replace(value) {
+      // 3 is the store format of the note. A command refuses a note whose format is newer than it knows.
       const bytes = toBytes(`${JSON.stringify({ note: 3, ...value })}\n`);
       return (
         (await (found ? store.putIfMatch(key, bytes, found.etag) : store.putIfAbsent(key, bytes))).kind === 'stored'

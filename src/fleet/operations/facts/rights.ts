@@ -4,6 +4,11 @@ import type { JsonObject } from '#engine/values';
 import { type FactsScope, type ParamScope, RBAC_RESOURCES } from '#runtime/facts';
 import { listsNamespaces, RBAC_GROUP } from '#snapshots';
 
+/**
+ * This name is also that of the roles for facts, and of the sender's Deployment and ConfigMap. Some code repeats it as
+ * text: `runtime/serve/decide/repair.ts` and `compiler/native/own-requests.ts` do, so that policies do not block a sync
+ * that repairs these roles, and so do state/owner.ts and some messages.
+ */
 export const FACTS_ACCOUNT = { name: 'postern-facts', namespace: 'postern' } as const;
 
 /**
@@ -36,6 +41,9 @@ export function liveRights(scope: FactsScope): readonly JsonObject[] {
 /**
  * Builds the roles and bindings that let `subjects` list and watch what a snapshot holds.
  * k8s: a rule with `resourceNames` allows a list that selects by that name.
+ *
+ * Keep to these two verbs. While facts are old, the function lets a repair of these roles through only if they have no
+ * other (`runtime/serve/decide/repair.ts`).
  */
 export function snapshotRoles(scope: FactsScope, subjects: readonly JsonObject[]): readonly JsonObject[] {
   const verbs = ['list', 'watch'];

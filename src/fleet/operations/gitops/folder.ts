@@ -12,6 +12,10 @@ import { manifestText, objectsIn } from '../objects/manifest-text.ts';
 import { SENDER_PARTS, sharedByClusters } from './shared-text.ts';
 import { webhooksIn } from './webhooks-file.ts';
 
+/**
+ * Shows that a file is postern's. Files in users' repositories have this text, so with another one an export would
+ * refuse them as foreign. `authoring/files/own-output.ts` has a copy, and looks for it at the start of a file.
+ */
 const MARK = '# Made by `postern sync --out`';
 export const FACTS = 'facts.yaml';
 export const WEBHOOKS = 'webhooks.yaml';
@@ -19,7 +23,7 @@ export const NATIVE = 'native.yaml';
 export const CHART = 'Chart.yaml';
 export const KUSTOMIZATION = 'kustomization.yaml';
 export const TEMPLATE = 'templates/all.yaml';
-/** Exists while a change waits for the next sync. The generated workflow looks for it. */
+/** Exists while a change waits for the next sync. The generated workflow looks for this name (deploy/ci/job.sh). */
 export const WAITING = 'WAITING';
 /** In the order of removal. The chart is last: it shows that the folder is postern's until all else is removed. */
 const ALL_FILES = [FACTS, WEBHOOKS, NATIVE, KUSTOMIZATION, TEMPLATE, WAITING, CHART];

@@ -3,6 +3,10 @@
 /** Resolves to what it found, and rejects with what is wrong. */
 export type HealthCheck = readonly [what: string, check: () => Promise<string>, marks?: Pick<HealthFinding, 'warning'>];
 
+/**
+ * `doctor -o json` prints these. Users' scripts go by the fields, and by the names in `check`, such as `probe`. So both
+ * must stay, which test/compat checks.
+ */
 export interface HealthFinding {
   readonly check: string;
   readonly result: 'ok' | 'failed' | 'skipped';

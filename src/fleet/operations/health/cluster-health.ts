@@ -14,6 +14,10 @@ import type { Unmet } from '../state/condition.ts';
 import { unmetConditions } from '../state/conditions.ts';
 import { hasOldWebhooks } from '../state/older-webhooks.ts';
 
+/**
+ * A part of each cluster in `status -o json`. Fields may be added, but existing ones must keep their names
+ * (docs/reference/interfaces.md).
+ */
 export interface Health extends OutageRisks {
   readonly state: 'enforcing' | Unmet['state'];
   /** The revision that answered the probe. */

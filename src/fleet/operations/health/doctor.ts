@@ -81,6 +81,7 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
   };
   const clusters = await pMap(names, examine, IN_PARALLEL);
 
+  // `probe` is the name that `clusterChecks` gives to the check of whether a cluster is enforcing.
   const isReachedByCluster = clusters.some(
     (cluster) =>
       usesUrl(cluster.name) && cluster.findings.some(({ check, result }) => check === 'probe' && result === 'ok'),

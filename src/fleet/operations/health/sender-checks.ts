@@ -16,6 +16,7 @@ import { CheckSkipped, type HealthCheck } from './checks.ts';
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
 const DEPLOYMENT = `the Deployment ${NAMESPACE}/${NAME}`;
 
+/** Each text completes "it cannot …". `reportedFailures` has its own list of the jobs, so add a new one there too. */
 const JOBS = { snapshot: 'send its snapshot', probe: 'probe', audit: 'audit', reports: 'keep its reports' } as const;
 
 /** Returns the sender's check for a cluster that `client` reaches. Empty if it has neither snapshots nor `sender`. */

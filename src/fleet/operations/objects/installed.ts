@@ -1,4 +1,9 @@
-/** Reads the webhook configurations and native copies that a cluster has, and what the webhooks' URLs say. */
+/**
+ * Reads the webhook configurations and native copies that a cluster has, and what the webhooks' URLs say.
+ *
+ * `compiler/native/own-requests.ts` repeats the names of these configurations, so that native copies do not deny a sync
+ * that writes them. A new configuration needs its name there, and in `SYNC_RULES` (roles/rules.ts).
+ */
 
 import { type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
 import { isParamWatch } from '#compiler/native';
@@ -91,7 +96,10 @@ export interface Endpoint {
   readonly certificate: string | undefined;
 }
 
-/** The path of a cluster in the function. */
+/**
+ * The path of a cluster in the function. The function's route (`runtime/serve/app.ts`) has the same form, and
+ * `REVIEW_PATH` in objects.ts reads it back from installed webhooks.
+ */
 export function reviewPath(cluster: string, token: string): string {
   return `/v1/clusters/${cluster}/${token}`;
 }

@@ -7,6 +7,10 @@ import { OWN_NAMESPACE } from '../documents/connection.ts';
 /** Flux reads variables from a Secret in the namespace of its Kustomization. */
 export const FLUX_NAMESPACE = 'flux-system';
 
+/**
+ * Flux's Kustomizations in clusters refer to this name, and the commands that `apps/cli/connect/join.ts` prints repeat
+ * it.
+ */
 export function tokenSecretIn(namespace: string): ObjectReference & { readonly namespace: string } {
   return { apiVersion: 'v1', kind: 'Secret', namespace, name: 'postern-token' };
 }

@@ -9,7 +9,10 @@ import { NO_SENDER_FIX, SENDER_LOGS, silentSenderFix } from '../hints.ts';
 import { asConfigurations, installedAmong } from '../objects/installed.ts';
 import type { Observation } from './observation.ts';
 
-/** A sender reports each minute, so this allows for a restart or a short outage of the store. */
+/**
+ * A sender reports each minute, so this allows for a restart or a short outage of the store. A message in
+ * sync/remove-folders.ts states this time in words.
+ */
 export const MAX_REPORT_AGE_MS = 5 * 60_000;
 /** A report from further in the future would go on counting after its sender has stopped. */
 const MAX_SKEW_MS = 60_000;

@@ -25,6 +25,8 @@ export interface Observed extends ClusterInfo {
 
 /** Reads the cluster's uid, which is that of `kube-system`. Empty if that is not listed. Throws `InputError`. */
 export async function uidOf(client: ClusterReader): Promise<string> {
+  // Pass this very object, not an equal query. The sender's clients recognise it by identity, to cache the answer or to
+  // do without a watch (`sender/settings.ts`, `snapshots/mirrors.ts`).
   const [system] = await client.list(KUBE_SYSTEM);
   return stringAt(system, 'metadata', 'uid');
 }

@@ -1,6 +1,9 @@
 /**
  * Asks the function what it serves for a cluster: through the cluster's API server, which proves the path, or from this
  * machine.
+ *
+ * Failures arrive only as text, so this file matches the words of the API server and of the function, of older releases
+ * too.
  */
 
 import { type ClusterClient, causeInKubectl } from '#cluster-client';
@@ -12,8 +15,12 @@ import { type ProbeReport, parseProbeReport } from '#runtime/review';
 import type { Fleet } from '../fleet.ts';
 import { poll } from '../retry.ts';
 
-/** Why a probe gave no report. */
+/**
+ * Why a probe gave no report. A sender's report keeps only `reason`, so a probe that was read from one has no other
+ * field.
+ */
 export interface ProbeCause {
+  /** Keep the API server's own words in it: loopback-advice.ts searches them for `dial tcp` and `x509`. */
   readonly reason: string;
   /**
    * - `not-found`: the function answered 404. `unavailable`: 503, or no answer in time. `server-error`: another 5xx.
@@ -109,9 +116,11 @@ export async function probeFunction(
     );
     const body = text.startsWith('{') ? parseJson(text) : null;
 
-    // A platform that has lost the function answers 404 too.
+    // A platform that has lost the function answers 404 too. Only the function's own messages begin with `postern`
+    // (`runtime/review/rejection.ts`).
     if (status === 404 && stringAt(body, 'message').startsWith('postern'))
       return failed('does not know the cluster or the token: does it read the same store?', { code: 'not-found' });
+    // The message in `runtime/serve/node/client-certificate.ts` names this variable.
     if (status === 403 && text.includes('POSTERN_TLS_CLIENT_CA'))
       return { kind: 'unknown', code: 'needs-certificate', reason: 'the function requires a client certificate' };
     if (status !== 200)
@@ -189,7 +198,7 @@ function failureOf(report: ProbeReport, { routing, revision, digest }: Wanted): 
   if (report.facts === undefined) return undefined;
   if (report.old) return { reason: report.facts, isFacts: true, isOld: true };
 
-  // Functions of all versions report the status inside the message.
+  // Functions of all versions report the status inside the message (`refused` in `runtime/facts/api-client.ts`).
   const [, status] = /\((40[13])\)/.exec(report.facts) ?? [];
   return {
     reason: `the function lacks facts: ${report.facts}`,

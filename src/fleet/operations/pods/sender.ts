@@ -140,6 +140,8 @@ function throughFunction({ url, publicKeys, sealingKey }: Sender['project'], cer
   const trust = certificate === undefined ? {} : { certificate: CERTIFICATE_FILE };
   return {
     files: {
+      // state/owner.ts finds the function behind a local copy by searching this text for `"url":"`. So it must stay
+      // JSON without spaces.
       [PROJECT_FILE]: JSON.stringify({ store: url, publicKeys, url, sealingKey, ...trust }),
       ...(certificate !== undefined && { [CERTIFICATE_FILE]: certificate }),
     },

@@ -54,6 +54,10 @@ export type Intent = { readonly channel: string; readonly allowRemoval?: boolean
 export interface MoveTarget {
   /** The channel as it is stored now, if it exists. */
   readonly found: StoredChannel | undefined;
+  /**
+   * `reason` is stored in the revision, and is not only for people. restored-commit.ts and older-formats/history.ts
+   * recognise `publish`, and the first also `publish a candidate` and `promote from <channel> <revision>`.
+   */
   readonly content: Pick<Channel, 'digest' | 'labels' | 'candidate' | 'reason' | 'restored'>;
   /** In a rollback, the revision that it goes back to. */
   readonly restored?: Channel;

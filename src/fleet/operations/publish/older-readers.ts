@@ -113,6 +113,7 @@ export async function holdClusters(
     'rollbacks',
     'relabels',
   );
+  // restored-commit.ts parses this text, to follow a bundle back to its commit.
   const reason = `promote from ${name} ${current.revision}`;
   await moveChannel(store, holding, await readChannel(store, holding), { ...content, reason }, iso(now()));
 

@@ -9,7 +9,8 @@ const MOST_READS = 20;
 
 /**
  * Returns the commit from which the bundle of the revision `start` was published. It walks back through the history,
- * following promotions and rollbacks. Returns `undefined` if the history does not tell, and never rejects.
+ * following promotions and rollbacks. Returns `undefined` if the history does not tell, and never rejects. It goes by
+ * each revision's `reason`, as intent.ts and older-readers.ts word it.
  */
 export async function commitOfBundle(store: BundleStore, name: string, start: Channel): Promise<string | undefined> {
   let channelName = name;

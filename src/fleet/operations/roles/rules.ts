@@ -22,7 +22,12 @@ export interface Grant {
 /** k8s: a server-side apply names its object, so `resourceNames` also limits what it creates. */
 const WRITE = ['create', 'patch', 'delete'];
 
-/** For `sync --dry-run`, `doctor` and `status`, whatever the policies are. */
+/**
+ * For `sync --dry-run`, `doctor` and `status`, whatever the policies are.
+ *
+ * A new object that postern installs needs a `get` here, or plans fail. Users keep the roles that an older release has
+ * printed until they apply new ones, so see `missingRights` in plan/present.ts for how to go on without a right.
+ */
 export const PLAN_RULES: readonly JsonObject[] = [
   rule('', ['namespaces'], ['get', 'list']),
   rule(POLICY_GROUP, [...WEBHOOK_RESOURCES, ...NATIVE_RESOURCES], ['get', 'list']),

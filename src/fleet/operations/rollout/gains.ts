@@ -12,7 +12,12 @@ import type { Fleet } from '../fleet.ts';
 import { type BundleChange, changesBetween } from './changes.ts';
 import { isSameView, labelsText } from './views.ts';
 
-/** The differences between two views. The lists hold texts for people, such as `Deny binding a` or `Exception b`. */
+/**
+ * The differences between two views. The lists hold texts for people, such as `Deny binding a` or `Exception b`.
+ *
+ * `sync -o json` prints them with each cluster. Fields may be added, but existing ones must keep their names
+ * (docs/reference/interfaces.md).
+ */
 export interface Gains {
   readonly gains: readonly string[];
   readonly loses: readonly string[];

@@ -9,6 +9,10 @@ import { readClusters } from '../documents/clusters.ts';
 import { IN_PARALLEL } from '../fleet.ts';
 import { type FleetSuspension, suspensionsIn } from './suspensions.ts';
 
+/**
+ * An item of `history -o json`. Fields may be added, but existing ones must keep their names
+ * (docs/reference/interfaces.md).
+ */
 export interface HistoryEntry extends Channel {
   /**
    * The policies that were added, changed or removed: `+ a`, `~ b`, `- c`. A policy also changes with its bindings,

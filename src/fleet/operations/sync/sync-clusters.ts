@@ -22,6 +22,10 @@ import { waitingText } from '../render/stages.ts';
 import { newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { without } from '../without.ts';
 
+/**
+ * A cluster in `sync -o json`. Fields may be added, but existing ones must keep their names
+ * (docs/reference/interfaces.md).
+ */
 export interface ClusterResult {
   readonly name: string;
   /** What was done, or would be: `apply ValidatingWebhookConfiguration postern`. */
