@@ -84,6 +84,7 @@ export async function fleetImpact(
     const hasInventory = found.source === 'none' && connectionOf(name, cluster).inventory;
     const stored = hasInventory ? await fromInventory(fleet, one, cluster) : found;
     const { unjudged } = impact;
+    // If neither the audit nor the inventory tells the impact, a partial read of the cluster is better than nothing.
     return stored.source !== 'none' || impact.source === 'none' ? { ...stored, ...(unjudged && { unjudged }) } : impact;
   };
   return pMap(direct, withSender, IN_PARALLEL);

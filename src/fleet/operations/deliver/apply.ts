@@ -60,6 +60,8 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
   if (prepared.failure) {
     const reason = await explain(prepared.cluster, prepared.failure);
     const { isPossible, advice } = outageDelivery(plan);
+    // A second probe, through the present webhooks, tells an outage from a fault of the new ones. It is skipped if its
+    // result would change neither the delivery nor the message.
     const isOutage = (isPossible || advice !== '') && showsOutage(await probeCluster(client, 'installed'));
     if (isPossible && isOutage) {
       const cluster = await applyObjects(fleet, plan, prepared.cluster);

@@ -47,6 +47,7 @@ export function unneededNative({ published }: Plan, prune: readonly ObjectRefere
   if (published.channel.restored) return prune;
   const { validating } = viewOf(published.wanted.compiled, published.wanted);
   const kept = validating.flatMap(({ name, bindings }) => bindings.flatMap((binding) => [name, binding.name]));
+  // A policy with several params has a copy for each, named `<policy>.<namespace>.<param>`.
   return prune.filter(
     ({ kind, name }) =>
       kind.startsWith('ValidatingAdmissionPolicy') &&

@@ -69,7 +69,9 @@ export async function prepareFunction(fleet: Fleet, plan: Plan, verify: Verify =
   if (mayLackToken(plan)) await fleet.sleep(SETTLE_MS);
   const { failure, isRenewed, ...verified } = await withRenewal(fleet, plan, saved, () => verify(fleet, plan));
 
-  // A function that cannot reach the cluster's API gets snapshots instead.
+  // A function that cannot reach the cluster's API gets snapshots instead. That holds only if the cluster did not have
+  // live facts before, and postern.yaml leaves the choice to postern (`detected`). With `lacksSecrets`, the failure is
+  // expected, and says nothing about the API.
   const isUnreachable =
     failure?.isFacts && !plan.lacksSecrets && facts.source === 'live' && before?.facts?.source !== 'live';
   if (isUnreachable && request.facts.kind === 'detected')

@@ -31,6 +31,7 @@ import { record, saveCluster } from './record.ts';
  */
 export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported): Promise<Delivery> {
   const { plan, cluster, failure } = await prepareFunction(fleet, planned);
+  // If the plan has foreseen that facts are missing, its files already allow for that.
   if (!failure || (failure.isFacts && plan.lacksFacts))
     return writeAll(fleet, await withFreshReserve(fleet, plan), cluster);
 

@@ -106,6 +106,8 @@ export async function ownSecrets(
   const nextToken = tokens.get(nextGeneration) ?? newToken();
   const nextKey = key === undefined || replaces('key') ? await createSigningKey() : key;
   const pair = await publicHalves(nextToken, nextKey, nextGeneration);
+  // `older` are the earlier pairs that may stay in Git: the declared ones whose tokens the cluster still has or, if Git
+  // has none yet, the pair that the cluster had until now.
   const older = (newest || !present ? kept : [present]).filter((earlier) => earlier.token !== pair.token);
   return {
     tokens: new Map(
@@ -113,6 +115,7 @@ export async function ownSecrets(
     ),
     key: nextKey,
     previousKey: replaces('key') ? key : previousKey,
+    // If Git has this pair already, its list stays as it is. Otherwise it gets one earlier pair, and then this one.
     credentials: [...(isDeclared && pair.token === newest?.token ? declared.slice(0, -1) : older.slice(-1)), pair],
     isStillRotating,
   };

@@ -66,6 +66,7 @@ export async function oldestFormat(
 /** Converts a channel to a store format, by dropping the fields of later formats or by setting `bundleFormat`. */
 export function inFormat(format: number, channel: Channel): Channel {
   if (format >= FIRST_FORMAT.bundleFormatInChannel)
+    // The schema of a channel allows only these four values (`runtime/bundle/channel.ts`).
     return { ...channel, bundleFormat: format === 4 || format === 5 || format === 6 ? format : 8 };
   if (format === FIRST_FORMAT.labels) return channel;
   const { candidate, pins } = channel;

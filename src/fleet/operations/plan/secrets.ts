@@ -105,6 +105,8 @@ async function derivedTokenFor(
 
   // Keep a token that is still accepted.
   const salt = record.salt ?? newToken();
+  // A new rotation reuses no token, and one that is under way only the newest: the webhooks must not go back to the old
+  // one.
   const usable = rotates ? [] : isRotating ? accepted.slice(-1) : accepted;
   const known = [...(inUse ?? []), await derivedToken(signer, name, salt)].find((candidate) =>
     usable.includes(tokenDigest(candidate)),

@@ -136,6 +136,7 @@ function lagOfPins(
 
   const appliedAt = pins.findIndex(({ routing }) => routing === applied);
   const possible = pins.slice(Math.max(0, appliedAt));
+  // A document keeps only so many routings. With that many unconfirmed, the cluster may still use one that has left it.
   const mayBeRetired = possible.length >= MOST_ROUTINGS;
   return mayBeRetired || possible.some(isBehind) ? 'unconfirmed' : undefined;
 }

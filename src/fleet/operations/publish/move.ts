@@ -76,15 +76,20 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   const target = await targetOf(fleet, intent, stored.clusters, members);
   const { content } = target;
   const current = target.found?.channel;
+  // `changed` has the bundle and the labels to compare with the present ones. That is the candidate if there is one,
+  // unless a publish only keeps it. Otherwise it is the channel's own content.
   const isTrial = content.candidate !== undefined && !(intent.kind === 'publish' && intent.keepsCandidate);
   const changed = (isTrial && content.candidate) || content;
   const compiled = await archive.policies(changed.digest);
   const expires = expiryOf(intent, current, fleet.now());
+  // `relabelled` describes the label changes of `changed` for people. `relabels` is always about the channel's own
+  // labels. It is stored, so that a rollback does not skip this revision for having the same bundle.
   const relabelled = current ? labelChanges(current, changed, members) : [];
   const relabels = current !== undefined && labelChanges(current, content, members).length > 0;
   const sync = await syncAfter(fleet, intent, target, stored);
 
-  // A channel that holds this already gets no new revision.
+  // A channel that holds this already gets no new revision. A channel that expires always gets one, because only that
+  // renews or removes its date.
   const mayStay = intent.kind !== 'rollback' && !relabels && !expires && !current?.expires;
   const isSame = mayStay && current && hasSameBundles(current, content, members);
   if (isSame && (await fleet.hasPresentSignature(channelKey(intent.channel)))) {

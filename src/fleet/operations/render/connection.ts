@@ -109,6 +109,8 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
   const [applied, second] = observed.installed?.routings ?? [];
   const [callerDigest] = credentials.kind === 'joined' ? secrets.tokens : [];
   return {
+    // These fields are decided anew by each sync, here or in render.ts. Any other field keeps its value until it is
+    // overwritten.
     ...without(known, 'uid', 'hasSender', 'senderKey', 'out', 'unwritten', 'ownerLabel', 'recipe', 'callerDigest'),
     firstLabels: published.first,
     salt: secrets.salt,

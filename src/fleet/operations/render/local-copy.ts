@@ -142,6 +142,8 @@ export function copyWarnings(
   { heldEndpoint }: CopyStage,
   reserve: WantedReserve | undefined,
 ): readonly Diagnostic[] {
+  // A reserve that was made and found too large has no text, but a real stamp. One that is still to be made has the
+  // stamp `due`.
   const isTooLarge = reserve?.text === '' && isDigest(reserve.stamp);
   const warnings = [
     isTooLarge && {

@@ -76,6 +76,8 @@ function byWebhooks(state: ClusterState, installed: Installed, report?: ProbeRep
   if (!pin) return pending(`its webhooks are old ones, which no longer follow the channel: ${fix}`);
   if (drift?.edited) return failing(editText(state, drift.edited));
   if (!isSameView(pin, wanted)) return pending(`revision ${channel.revision} needs ${missingWebhooks(state)}`);
+  // The function still answers with an earlier revision. In a channel with `labels`, the digest alone does not show
+  // that, because a revision may change only the labels.
   if (report && (report.digest !== wanted.digest || (channel.labels && report.revision < pin.revision)))
     return pending(
       observed.reported

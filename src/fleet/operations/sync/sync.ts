@@ -156,6 +156,8 @@ async function clusterRequests(
   { selected }: ClusterSelection,
   skippedNames: readonly string[],
 ): Promise<readonly ClusterRequest[]> {
+  // If the function does not answer, its format is a text with the reason. That becomes `NaN`, and so counts as too
+  // old.
   const hasStoreRoutes =
     hasAccess(delivery) &&
     fleet.project.image !== undefined &&
