@@ -38,7 +38,10 @@ const CHANNEL = v.strictObject({
   /** The bundle is used until this time. So nobody can make functions use an old bundle forever. */
   expires: v.exactOptional(TIME),
   candidate: v.exactOptional(CANDIDATE),
-  /** Why the channel moved, for people: `publish`, `rollback to 12`, `promote from staging`. */
+  /**
+   * Why the channel moved: `publish`, `rollback to 12`, `promote from staging 7`. Commands parse some of these texts,
+   * so they must not change (`fleet/operations/publish/intent.ts`).
+   */
   reason: v.exactOptional(v.string()),
   /** The policies that differ from the revision before, for people: `+ ValidatingAdmissionPolicy a`. */
   changes: v.exactOptional(v.array(v.string())),
@@ -56,7 +59,7 @@ const CHANNEL = v.strictObject({
   rollbacks: v.exactOptional(v.array(REVISION)),
   /** Version 3: the last bundles that rollbacks took back. No retired routing serves them. */
   withdrawn: v.exactOptional(v.array(DIGEST)),
-  /** From version 4 on: this or an earlier revision has a bundle of this format. It stays, because a pin or a rollback can bring that back. */
+  /** From version 4 on: the newest format among the bundles that the channel, its candidate and its pins serve. */
   bundleFormat: v.exactOptional(v.picklist([4, 5, 6, 8])),
 });
 export type Channel = Read<typeof CHANNEL>;
