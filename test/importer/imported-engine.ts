@@ -25,7 +25,7 @@ const isIngress = ({ kind }: JsonObject): boolean => kind === 'Ingress';
 /** Throws if anything is left out. */
 export function engineFor(
   documents: readonly JsonObject[],
-  { importedAt = 0, now = 0 } = {},
+  { importedAt = 0, now = 0, kubernetes = undefined } = {},
 ): (phase: Phase, situation: Situation) => Outcome {
   const entries = translate(
     documents.flatMap((one) => manifestOf(one).documents),
@@ -37,7 +37,8 @@ export function engineFor(
     .flatMap(({ policies }) => policies)
     .flatMap(({ policy, bindings, exceptions = [] }) => [policy, ...bindings, ...exceptions]);
   const definitions = documents.filter(({ kind }) => kind === 'CustomResourceDefinition');
-  const { compiled } = compilePolicies([...native, ...definitions].flatMap((one) => manifestOf(one).documents));
+  const sources = [...native, ...definitions].flatMap((one) => manifestOf(one).documents);
+  const { compiled } = compilePolicies(sources, { kubernetes });
   const set = compiled && loadPolicies(viewOf(compiled, { now }));
   if (!set || 'error' in set) throw new Error('the policies do not load');
   return (

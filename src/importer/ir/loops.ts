@@ -82,6 +82,17 @@ export function mapped(list: Expr, body: Body): Expr {
   return loop('map', list, [item], [result], listType(result.type));
 }
 
+/**
+ * Makes a list fit for `slice` and `reverse`, by copying it with `.map(x, x)` if it can be a field that holds objects.
+ * From Kubernetes 1.38 on, reading an item of their result fails for such a field of a built-in kind.
+ */
+export function sliceable(list: Expr): Expr {
+  const item = itemVariable(list);
+  const canHoldObjects = item.type.kind === 'map' || item.type.kind === 'dyn';
+  if (!canHoldObjects || list.kind === 'loop' || itemsOf(list)) return list;
+  return loop('map', list, [item], [item], list.type);
+}
+
 export function flattened(lists: Expr): Expr {
   return same(lists, EMPTY) ? EMPTY : method(lists, 'flatten', listType(lists.type.item?.item ?? DYN));
 }

@@ -2,7 +2,7 @@
 import { refuse } from '../../input.ts';
 import { literal, local, method, node, TRUE, typed } from '../../ir/expr.ts';
 import { and, compare, sizeOf } from '../../ir/logic.ts';
-import { every, itemVariable, loop, mapped } from '../../ir/loops.ts';
+import { every, itemVariable, loop, mapped, sliceable } from '../../ir/loops.ts';
 import { DYN, type Expr, listType, NUMBER } from '../../ir/types.ts';
 import { ABSENT, hasType, orElse } from '../../ir/value.ts';
 import { type Result, resultOf } from './result.ts';
@@ -24,7 +24,7 @@ export function slice({ expr, present }: Result, { start, stop, step }: Bounds):
   const isList = and(present, hasType(expr, 'list'));
   if (isList.value === false) return resultOf(ABSENT);
   const list = asTypedList(expr);
-  if (isReversal) return resultOf({ expr: method(list, 'reverse', list.type), present: isList });
+  if (isReversal) return resultOf({ expr: method(sliceable(list), 'reverse', list.type), present: isList });
   const [index, item] = [local('i', NUMBER), itemVariable(list)];
   const bounded = (operator: string, bound: number | null): Expr => {
     if (bound === null) return TRUE;

@@ -3,6 +3,7 @@
 import { refuse } from '../../input.ts';
 import { literal, method, TRUE, typed } from '../../ir/expr.ts';
 import { and, choose, compare, concat, not, sizeOf } from '../../ir/logic.ts';
+import { sliceable } from '../../ir/loops.ts';
 import { type Expr, INTEGER, listType } from '../../ir/types.ts';
 import { collected } from '../flow/collect.ts';
 import {
@@ -191,7 +192,7 @@ function slice(array: Value, start: Value, end: Value): Flow<Value> {
     return refuse('the ends of `array.slice` must be integers');
   const clamp = (index: Expr): Expr =>
     choose(compare(index, '<', 0), literal(0), choose(compare(index, '>', sizeOf(list)), sizeOf(list), index));
-  const part = method(list, 'slice', listType(list.type.item), clamp(first), clamp(last));
+  const part = method(sliceable(list), 'slice', listType(list.type.item), clamp(first), clamp(last));
   return one(computed(typed(choose(compare(first, '<', last), part, literal([])), list.type)));
 }
 
@@ -243,7 +244,7 @@ export const COLLECTIONS: Builtins = {
     mapLeaves(asArray(value), (array) =>
       array.kind === 'tuple'
         ? tuple(array.items.toReversed())
-        : computed(method(toCel(array), 'reverse', toCel(array).type)),
+        : computed(method(sliceable(toCel(array)), 'reverse', toCel(array).type)),
     ),
   ),
   'object.get': onValues(['object', 'key', 'default'], ([value, key, fallback]) =>
