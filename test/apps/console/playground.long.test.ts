@@ -89,19 +89,22 @@ describe.skipIf(!browserPath)('the playground', () => {
     expect(await other.getByRole('textbox', { name: 'by' }).inputValue()).toBe('somebody');
   });
 
-  it('loads what only some policies need: merges, JSON Patch, patterns, another version', async () => {
-    const page = await open();
-    await page.getByRole('button', { name: 'Examples' }).click();
-    await page.getByRole('searchbox').fill('secure-defaults');
-    await page.getByRole('button', { name: /^secure-defaults/ }).click();
-    await page.getByRole('status').getByText('Allowed and changed').waitFor();
-    await page.getByRole('combobox', { name: 'Kubernetes' }).selectOption('1.37');
-    await page.getByRole('button', { name: 'Examples' }).click();
-    await page.getByRole('searchbox').fill('ingress-hosts');
-    await page.getByRole('button', { name: /^ingress-hosts/ }).click();
-    await page.getByRole('status').getByText('Denied').waitFor();
-    expect(page.faults).toEqual([]);
-  });
+  it.each(['1.37', '1.38'])(
+    'loads what only some policies need: merges, JSON Patch, patterns, Kubernetes %s',
+    async (version) => {
+      const page = await open();
+      await page.getByRole('button', { name: 'Examples' }).click();
+      await page.getByRole('searchbox').fill('secure-defaults');
+      await page.getByRole('button', { name: /^secure-defaults/ }).click();
+      await page.getByRole('status').getByText('Allowed and changed').waitFor();
+      await page.getByRole('combobox', { name: 'Kubernetes' }).selectOption(version);
+      await page.getByRole('button', { name: 'Examples' }).click();
+      await page.getByRole('searchbox').fill('ingress-hosts');
+      await page.getByRole('button', { name: /^ingress-hosts/ }).click();
+      await page.getByRole('status').getByText('Denied').waitFor();
+      expect(page.faults).toEqual([]);
+    },
+  );
 
   it.each([
     ['look-ups', 'unique-ingress-hosts'],
