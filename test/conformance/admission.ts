@@ -35,6 +35,7 @@ import {
 import {
   isObject,
   type JsonObject,
+  memo,
   objectAt,
   own,
   parseJson,
@@ -134,17 +135,9 @@ export function runCase(
   const compare = (field: string, expected: unknown, actual: unknown): void => {
     if (canonicalText(expected) !== canonicalText(actual)) differences.push({ field, expected, actual });
   };
-  const documents = [...one.policies, ...one.bindings, ...(one.crds ?? [])].flatMap(
-    (object) => manifestOf(object).documents,
-  );
-  const { compiled, diagnostics } = compilePolicies(documents, {
-    validate: false,
-    keepOrder: one.keepOrder ?? false,
-    kubernetes,
-  });
+  const { compiled, diagnostics, set } = policiesOf(one, kubernetes);
   if (!compiled) return [{ field: 'compile', expected: 'compiled policies', actual: diagnostics }];
   compare('compile', (one.expect.compile ?? []).map(compileText).sort(), compileTexts(compiled).sort());
-  const set = loadPolicies(withoutApiDefaults(compiled), { equivalents: one.equivalents ?? [], isWholeCluster: true });
   if ('error' in set) return [{ field: 'load', expected: 'a policy set', actual: set.error }];
 
   const records: DecisionRecord[] = [];
@@ -170,6 +163,23 @@ export function runCase(
     compare('costs', costs.map(costText), evaluations.map(costOf).map(costText));
   }
   return differences;
+}
+
+/** Compiling takes most of a case's time, and cases in a row often have the same policies. */
+const lastPolicies = memo(2);
+
+function policiesOf(
+  { policies, bindings, crds = [], keepOrder = false, equivalents = [] }: Case,
+  kubernetes: ExactVersion,
+) {
+  const objects = [...policies, ...bindings, ...crds];
+
+  return lastPolicies(stringifyJson([objects, keepOrder, equivalents, kubernetes]), () => {
+    const documents = objects.flatMap((object) => manifestOf(object).documents);
+    const { compiled, diagnostics } = compilePolicies(documents, { validate: false, keepOrder, kubernetes });
+    const set = compiled && loadPolicies(withoutApiDefaults(compiled), { equivalents, isWholeCluster: true });
+    return { compiled, diagnostics, set };
+  });
 }
 
 function comparePhase(

@@ -4,7 +4,7 @@ import type { CompiledPolicies } from '#engine/policy';
 
 /** A copy, as it would come out of a bundle. */
 export function withoutApiDefaults(compiled: CompiledPolicies): CompiledPolicies {
-  return JSON.parse(JSON.stringify(compiled, (key, value) => (key === 'nativeTypes' ? withoutDefaults(value) : value)));
+  return JSON.parse(JSON.stringify({ ...compiled, nativeTypes: withoutDefaults(compiled.nativeTypes) }));
 }
 
 function withoutDefaults({ types, ...rest }: StoredNative): StoredNative {

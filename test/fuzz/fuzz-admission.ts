@@ -30,6 +30,8 @@ const { applyPatch } = fastJsonPatch;
 /** The cases of a batch share their policies, because the oracle compiles each policy once. */
 const POLICIES = 40;
 const BATCH = 2_000;
+/** How often the oracle is asked again about a difference. */
+const REPEATS = 3;
 /** The share of mutations of built-in kinds, and of random custom resources. */
 const BUILT_IN = 0.3;
 const CUSTOM = 0.2;
@@ -47,8 +49,16 @@ export async function fuzzAdmission(
   const findings: AdmissionFinding[] = [];
   for (let done = 0; done < count; done += BATCH) {
     const texts = batch(seed + done, Math.min(BATCH, count - done));
-    findings.push(...texts.flatMap((text) => selfCheck(text, kubernetes)));
-    if (oracle) findings.push(...(await compareWithOracle(oracle, texts, kubernetes, 3)));
+    const answers = oracle ? await answersOf(oracle, texts) : undefined;
+
+    // Both checks of a case follow each other, so that its policies are compiled once.
+    const open: AdmissionFinding[] = [];
+    for (const [index, text] of texts.entries()) {
+      findings.push(...selfCheck(text, kubernetes));
+      if (answers) open.push(...compareWith(answers[index], text, kubernetes));
+    }
+
+    if (oracle) findings.push(...(await confirmed(oracle, open, kubernetes)));
     progress(Math.min(count, done + BATCH));
   }
   return findings;
@@ -136,34 +146,38 @@ export function realDifferences(answer: string, differences: readonly Difference
   return differences.filter(({ expected, actual }) => letters(expected) !== letters(actual));
 }
 
-async function compareWithOracle(
-  oracle: string,
-  texts: readonly string[],
-  kubernetes: ExactVersion | undefined,
-  repeats: number,
-): Promise<AdmissionFinding[]> {
-  const outcomes = await askOracle(oracle, ['admit', '-j', '2'], texts);
-  if (outcomes.length !== texts.length) throw new Error(`the oracle crashed after ${outcomes.length} cases`);
-  const open: AdmissionFinding[] = [];
-  for (const [index, text] of texts.entries()) {
-    const { id } = JSON.parse(text);
-    const outcome = parseJson(outcomes[index] ?? '{}') as { readonly [key: string]: Value };
-    if (outcome.error !== undefined || outcome.unsupported !== undefined) continue;
-    try {
-      // The oracle returns the request as the API server would send it to a webhook.
-      const sent = `${text.slice(0, -1)},"request":${stringifyJson(outcome.request ?? null)}}`;
-      const answer = outcomes[index] ?? '{}';
-      const differences = realDifferences(answer, runCase(caseOf(sent, answer), kubernetes));
-      if (differences.length > 0) open.push({ id, what: stringifyJson(differences), text });
-    } catch (error) {
-      open.push({ id, what: `throws ${String(error)}`, text });
-    }
+async function answersOf(oracle: string, texts: readonly string[]): Promise<readonly string[]> {
+  const answers = await askOracle(oracle, ['admit', '-j', '2'], texts);
+  if (answers.length !== texts.length) throw new Error(`the oracle crashed after ${answers.length} cases`);
+  return answers;
+}
+
+function compareWith(answer: string, text: string, kubernetes: ExactVersion | undefined): AdmissionFinding[] {
+  const { id } = JSON.parse(text);
+  const outcome = parseJson(answer) as { readonly [key: string]: Value };
+  if (outcome.error !== undefined || outcome.unsupported !== undefined) return [];
+
+  try {
+    // The oracle returns the request as the API server would send it to a webhook.
+    const sent = `${text.slice(0, -1)},"request":${stringifyJson(outcome.request ?? null)}}`;
+    const differences = realDifferences(answer, runCase(caseOf(sent, answer), kubernetes));
+    return differences.length > 0 ? [{ id, what: stringifyJson(differences), text }] : [];
+  } catch (error) {
+    return [{ id, what: `throws ${String(error)}`, text }];
   }
-  if (repeats === 0 || open.length === 0) return open;
-  return compareWithOracle(
-    oracle,
-    open.map(({ text }) => text),
-    kubernetes,
-    repeats - 1,
-  );
+}
+
+/** Keeps the findings that come back each time the oracle is asked again: some of its answers are random. */
+async function confirmed(
+  oracle: string,
+  findings: readonly AdmissionFinding[],
+  kubernetes: ExactVersion | undefined,
+): Promise<readonly AdmissionFinding[]> {
+  let open = findings;
+  for (let repeat = 0; repeat < REPEATS && open.length > 0; repeat++) {
+    const texts = open.map(({ text }) => text);
+    const answers = await answersOf(oracle, texts);
+    open = texts.flatMap((text, index) => compareWith(answers[index], text, kubernetes));
+  }
+  return open;
 }
