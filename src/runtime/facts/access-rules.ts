@@ -127,7 +127,7 @@ function isDecision(text: string): text is AccessAnswer['decision'] {
   return DECISIONS.has(text);
 }
 
-/** Returns `{ [key]: text }` to spread, or `{}` if the member is missing. Throws `FactError` if it is no string. */
+/** Returns `{ [key]: text }` to spread, or `{}` if the member is missing. Throws `FactError` for other types. */
 function optionalText<K extends string>(value: JsonObject, key: K, place: string): { readonly [key in K]?: string } {
   const text = own(value, key);
   if (text === undefined) return {};

@@ -6,7 +6,7 @@
  * its group and its JSON: `"params/v1/ConfigMap"<tab>"shop"<tab>[…]`.
  *
  * This is the storage of a compact snapshot (`compact.ts`). A section names the list that a value belongs to. Shards
- * exist only in memory, so their layout is no part of the store format.
+ * exist only in memory, so their layout is not part of the store format.
  */
 import { deflateSync, inflateSync } from 'fflate';
 import { fnv1a, isList, type Json, parseJson, stringifyJson } from '#engine/values';

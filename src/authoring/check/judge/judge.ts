@@ -173,6 +173,7 @@ function placed(subject: ObjectToJudge, { kinds, rules, compiled }: JudgeContext
 
     if (!namespaced || !target) return subject;
     const namespace = stringAt(object, 'metadata', 'namespace') || target.namespace;
+    // `kubectl apply --namespace` refuses such an object too, so it would never reach a policy.
     if (namespace !== target.namespace && target.isRequired && !isReadByPolicies(compiled, object))
       return {
         ...skip('invalid', `its namespace does not match --namespace \`${target.namespace}\``),

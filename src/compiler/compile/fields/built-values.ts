@@ -145,7 +145,7 @@ export function memberValues(members: readonly Member[], key: string): Alternati
   return members.flatMap((member) => ([member.key, key].includes('*') || member.key === key ? member.values : []));
 }
 
-/** A string as its pattern, and any other value as any text. */
+/** Returns the pattern of a string. Other values get the pattern that matches every text. */
 export function patternOf(value: Built): string {
   return value.kind === 'string' ? value.pattern : ANY_STEPS;
 }

@@ -165,7 +165,7 @@ const OTHER: CostRule = (...args) => {
 
 /**
  * Bounds the cost of one call, without that of its arguments, and the size of its result. `name` is cel-go's name, such
- * as `_==_`. Throws `TooComplex` if there is no bound.
+ * as `_==_`. Throws `TooComplex` if it cannot find a bound.
  */
 export function callBound(name: string, args: readonly Extent[]): ReturnType<CostRule> {
   return (RULES.get(name) ?? OTHER)(...args);

@@ -4,8 +4,8 @@
  * The loop `containers.exists(c, c.image.startsWith('a'))` costs at most
  * `1 + 7 × size(containers) + 0.1 × Σ size(c.image)`. That has three *terms*, each a weight times some *factors*.
  *
- * estimate.ts builds these bounds. A *place* is a value in the request (place.ts). All weights are positive and there
- * is no subtraction, so a bound only grows with the sizes. The operations throw `TooComplex` beyond `MOST_TERMS`.
+ * estimate.ts builds these bounds. A *place* is a value in the request (place.ts). All weights are positive and
+ * nothing is subtracted, so a bound only grows with the sizes. The operations throw `TooComplex` beyond `MOST_TERMS`.
  */
 import { type Node, TooComplex } from '../tree/node.ts';
 import { ITEM, type RequestPart } from './place.ts';

@@ -14,7 +14,7 @@ interface HeldStatesOptions {
 }
 
 export interface HeldStates {
-  /** The states of the clusters that have a document, by name. It is no copy, so it shows each later `keep`. */
+  /** The states of the clusters that have a document, by name. Each later `keep` changes this same map. */
   readonly known: ReadonlyMap<string, ClusterState>;
   /** Returns the state in use, also for a name that turned out to have no document. */
   peek(name: string): ClusterState | undefined;
@@ -22,7 +22,7 @@ export interface HeldStates {
   isEmpty(): boolean;
   /**
    * Takes a state that was read into use, unless the held one is newer, and returns the one now in use. The facts never
-   * go back (see `newerFacts`), except with `isEvicted`, when the held snapshot is no longer in memory.
+   * go back (see `newerFacts`), except with `isEvicted`, when the held snapshot was evicted from memory.
    */
   keep(name: string, read: ClusterState, isEvicted?: boolean): ClusterState;
 }

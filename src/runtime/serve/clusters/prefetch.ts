@@ -34,7 +34,7 @@ export interface PrefetchParts {
   readonly states: ReadonlyMap<string, ClusterState>;
   /**
    * Takes a state into use unless the held one is newer, and returns the one in use (see `clusters.ts`). With
-   * `isEvicted`, the held snapshot is no longer in memory, so an older one may replace it.
+   * `isEvicted`, the held snapshot was evicted from memory, so an older one may replace it.
    */
   readonly keep: (name: string, state: ClusterState, isEvicted?: boolean) => ClusterState;
 }

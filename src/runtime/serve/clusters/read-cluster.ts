@@ -164,7 +164,7 @@ export async function readClusterState(
     if (isFromReserve) state = { ...state, reserveRevision: (mainServing(state) ?? channel.value).revision };
     if (errors[0] instanceof ShadowError) failure = { at: now(), message: errors[0].message, count: 1 };
 
-    // The check is complete. Drop the times of the partial refreshes before it, and facts that are no longer wanted.
+    // The check is complete. Drop the times of the partial refreshes before it, and facts that are not needed now.
     const { facts: _, confirmedAt: __, factsReadAt: ___, ...retained } = state;
     return { ...retained, ...(facts ? { facts } : {}), checkedAt, ...(failure ? { failure } : {}) };
   } catch (error) {

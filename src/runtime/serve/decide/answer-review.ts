@@ -5,7 +5,7 @@
  * A decision ends in one of three ways:
  *
  * - An outcome, which admits or denies the request.
- * - Undecided for a cause that is no outage, such as a size limit (`isDenial`). That is sent as a denial.
+ * - Undecided for a cause other than an outage, such as a size limit (`isDenial`). That is sent as a denial.
  * - Undecided for any other cause, such as a missing fact. The webhook's fail mode applies (`answerUndecided`).
  */
 
@@ -107,7 +107,7 @@ export function tooMuch(head: ReviewHead | undefined, rejection: Rejection): Rev
   return { rejection, ...(head ? { body: encodeDenial(head, rejection) } : {}) };
 }
 
-/** Decodes a review, decides it, and encodes the answer. A body that is no valid review gives a rejection. */
+/** Decodes a review, decides it, and encodes the answer. A body that is not a valid review gives a rejection. */
 export async function answerReview(input: ReviewQuestion): Promise<ReviewAnswer> {
   const { text, engine, phase, work, source, images, onNeeds, bySnapshot, carriedAccess } = input;
   const review = decodeReview(text);

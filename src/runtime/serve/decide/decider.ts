@@ -201,7 +201,7 @@ async function addSnapshot(
  * Answers one review or probe by the bundle and the facts that the task names. `task.budgetMs` counts from this call,
  * so it includes the time to decode them again.
  *
- * Rejects if the bundle is not loaded. A snapshot that was evicted is no error: if the answer needed it, its
+ * Rejects if the bundle is not loaded. An evicted snapshot is not an error: if the answer needed it, its
  * `snapshotUse` says so, and the caller can load the snapshot and ask again.
  */
 async function decideTask(

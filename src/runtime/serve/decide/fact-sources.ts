@@ -47,7 +47,7 @@ export interface FactsReference {
   readonly failure?: string;
   /** Set when the failure is that the newest snapshot exceeds a size limit. */
   readonly isTooLarge?: true;
-  /** A source that was confirmed longer ago counts as old (`old-facts.ts`). Absent if there is no limit. */
+  /** A source that was confirmed longer ago counts as old (`old-facts.ts`). Absent without a limit. */
   readonly maxAgeSeconds?: number;
   /** Instead of a snapshot: the API of the cluster. */
   readonly live?: LiveFacts;

@@ -96,7 +96,7 @@ async function failuresOf(facts: FactSource | undefined, needs: Needs): Promise<
   return { facts: [...new Set(texts)].join('; '), ...old };
 }
 
-/** Asks for the needs, and returns the `FactError` or the first unknown fact. An absent object is no failure. */
+/** Asks for the needs, and returns the `FactError` or the first unknown fact. An absent object is not a failure. */
 async function failureOf(source: FactSource, needs: Needs): Promise<{ readonly message: string } | undefined> {
   try {
     const { namespaces, params, access, objects } = await source.answer(needs);

@@ -25,7 +25,7 @@ export interface PendingBatch {
   textLength: number;
   /** It has a violation, a policy's first match, or the dropped violations of a batch that was not written. */
   hasNews: boolean;
-  /** Some of the news is no repetition of what is stored. */
+  /** Some of the news is not in the store yet. */
   hasNewRecord: boolean;
   /** When the last batch was taken, whether or not the store then accepted it. */
   writtenAt: number;
@@ -35,7 +35,7 @@ export interface PendingBatch {
 }
 
 export interface PendingBatches {
-  /** The batch of each cluster that has had a review. It is no copy, so it shows each later `open`. */
+  /** The batch of each cluster that has had a review. Each later `open` changes this same map. */
   readonly byCluster: ReadonlyMap<string, PendingBatch>;
   /** Returns a cluster's batch, which is created at the first call. */
   open(cluster: string): PendingBatch;
