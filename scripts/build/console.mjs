@@ -11,6 +11,7 @@ const source = join(root, 'src/apps/console/page');
 const LATE = [
   [/^re2js$/, ['RE2JS', 'RE2JSSyntaxException']],
   [/\/builtin-1\.3[78]\.json$/, ['default']],
+  [/\/builtin-shapes\.json$/, ['default']],
   [/^\.\/builtin-1\.36\.json$/, ['default'], /src\/engine\/merge\//],
   [/^\.\/attestors\/attestors\.ts$/, ['compileAttestors']],
   [/\/exceptions\/exceptions\.ts$/, ['compileExceptions'], /src\/compiler\/compile\/compile-policies/],

@@ -2,6 +2,7 @@
  * `npm run data -- --kubernetes 1.37.3`: makes the facts of a Kubernetes version out of its Go modules. Needs Go and its module proxy.
  *
  * It writes `builtin-<version>.json` for the Go types with their defaults and for the merge schemas, and adds to the resources.
+ * It then makes `builtin-shapes.json` from the newest types.
  * With `--libraries` it does without the module of the API server, and takes what only that has from the version before.
  * With `--servers` it records what real API servers accept instead, with `--vectors` what the oracle answers: test/cluster/record.
  * With `--custom-resources` it records what an API server hands to admission for seeded custom resources.
@@ -51,6 +52,7 @@ const folder = mkdtempSync(join(tmpdir(), 'postern-data-'));
 try {
   copyFileSync(join(root, 'scripts/data/main.go'), join(folder, 'main.go'));
   await (values.libraries ? writeFromLibraries() : writeFromServer());
+  await (await importSource('scripts/data/go-shapes.ts')).writeShapes(root);
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }

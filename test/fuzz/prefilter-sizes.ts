@@ -21,7 +21,7 @@ const SLOTS = ['object', 'oldObject', 'request'];
  * `failurePolicy` chooses some of the webhooks.
  */
 export function metersOf(judge, kubernetes = '1.36', failurePolicy = undefined) {
-  const { isTyped: _, ...language } = languageOf(rulesOf({ kubernetes: knownVersion(kubernetes) }));
+  const { typedData: _, ...language } = languageOf(rulesOf({ kubernetes: knownVersion(kubernetes) }));
   const env = environment('matchCondition', { params: false, variables: [] });
   const programs = memo(64);
   const programOf = (text) =>

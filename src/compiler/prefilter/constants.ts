@@ -39,7 +39,7 @@ export interface Evaluator {
  * `evaluatorIn` in binding-filter.ts.
  */
 export function evaluatorFor(kubernetes: string): Evaluator {
-  const { isTyped: _, ...language } = languageOf(rulesOf({ kubernetes: knownVersion(kubernetes) }));
+  const { typedData: _, ...language } = languageOf(rulesOf({ kubernetes: knownVersion(kubernetes) }));
   const planned = (text: string, env: Env, slots: readonly string[]): Program | undefined => {
     const compiled = compileIn(env, text, [], slots);
     const program = compiled.ok ? planProgram(compiled.code, { ...language, slots }) : undefined;

@@ -4,7 +4,7 @@
  */
 
 export { listExtensions, sets, standardLibraries, strings } from './library/index.ts';
-export type { CallCost, Library, Overload } from './library/library.ts';
+export { type CallCost, comparing, type Library, type Overload } from './library/library.ts';
 export { isComparable } from './library/lists.ts';
 export { cachingRegexpCompiler, compileRegexp, type Regexp } from './library/regexp.ts';
 
@@ -13,10 +13,11 @@ export { type FunctionTable, functionTable } from './plan/calls.ts';
 export type { EncodedExpression } from './plan/code.ts';
 export type { ProgramOptions } from './plan/planner.ts';
 export { type Evaluation, type Program, planProgram } from './plan/program.ts';
-export { equal } from './values/equality.ts';
+export { equal, type HostEquality } from './values/equality.ts';
 export { formatValue } from './values/format-value.ts';
 export { atoi, formatDouble } from './values/go-numbers.ts';
-export { mapEntries } from './values/maps.ts';
+export { mapEntries, mapGet } from './values/maps.ts';
+export { NO_OVERLOAD } from './values/no-overload.ts';
 export { compare, compareText } from './values/ordering.ts';
 export { codePoints, sizeOf, traversal } from './values/size.ts';
 export { formatDuration, formatTimestamp } from './values/time.ts';
@@ -27,6 +28,7 @@ export {
   Duration,
   isDouble,
   isInt,
+  isMap,
   type JsonMap,
   Opaque,
   Optional,

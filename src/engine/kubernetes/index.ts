@@ -83,6 +83,7 @@ export { type Labels, labelsOf, NAMESPACE_NAME, parseSelector, type Selector, se
 export { forbidden, groupResourceText, internalError, notFound, serviceUnavailable } from './status.ts';
 export { withApiDefaults } from './types/api-defaults.ts';
 export { withOneAccount } from './types/depending-defaults.ts';
+export { type GoShape, isStructShape, shapeAtKey, shapeOfKind } from './types/go-shapes.ts';
 export { linkNative, type NativeSchema, type NativeType, nativeStruct, type StoredNative } from './types/go-types.ts';
 export { readManifest, roundTrip, statedKind } from './types/round-trip.ts';
 export {

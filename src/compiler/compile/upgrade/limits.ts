@@ -10,7 +10,7 @@ const NOTES: readonly (readonly [since: number, note: string])[] = [
   [35, 'no real server of 1.35 was compared: its step is known from its source, and from the servers of 1.34 and 1.36'],
   [
     37,
-    '1.37 also changes some costs, `lists.range` and sums of very large quantities: only a check with objects shows these',
+    '1.37 also changes some costs, `lists.range`, sums of very large quantities, and when two structs are equal: only a check with objects shows these',
   ],
   [
     38,

@@ -7,6 +7,7 @@
  */
 import type { Work } from '#engine/values';
 import type { Dialect } from '../dialect.ts';
+import type { HostEquality } from '../values/equality.ts';
 import type { CelError, Value } from '../values/values.ts';
 
 export interface Overload {
@@ -37,6 +38,8 @@ export interface Overload {
    * cel-go. They are never errors. A method, because TypeScript lets its rows name narrower types than `Value`.
    */
   run(this: Work, ...args: (Value | undefined)[]): Value | CelError;
+  /** Returns the `run` for a host that compares some lists and maps itself. `comparing` sets both. */
+  readonly runWith?: (host: HostEquality) => Overload['run'];
   /**
    * Returns a faster `run` for a call with constant arguments; the other arguments are `undefined`. An error means that
    * the program cannot be built. The planner can call it late or never.
@@ -85,6 +88,11 @@ export interface Library {
   readonly isUnlisted?: boolean;
   /** The names of types that are values (`net.IP`). */
   readonly typeNames?: readonly string[];
+}
+
+/** Returns the fields `run` and `runWith` for a function that tests values for equality. */
+export function comparing(runWith: (host?: HostEquality) => Overload['run']): Pick<Overload, 'run' | 'runWith'> {
+  return { run: runWith(), runWith };
 }
 
 /** The overloads of a library in a dialect. */

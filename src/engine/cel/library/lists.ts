@@ -8,7 +8,7 @@ import { celGoType, genericGoType, typeName } from '../values/type-name.ts';
 import { CelError, Duration, isInt, isMap, Optional, Timestamp, type Value } from '../values/values.ts';
 import { overCostLimit } from './cost-limit.ts';
 import { sortedIndices } from './go-sort.ts';
-import type { CallCost, Library, Overload } from './library.ts';
+import { type CallCost, comparing, type Library, type Overload } from './library.ts';
 import { ValueSet } from './value-set.ts';
 
 type List = readonly Value[];
@@ -65,16 +65,19 @@ function boundedRange(this: Work, count: Int): List | CelError {
   return new CelError(`lists.range: size ${count} exceeds maximum allowed (${MAX_RANGE})`);
 }
 
-function distinct(this: Work, list: List): List | CelError {
-  const over = overCostLimit(selfCompareCost(list));
-  if (over) return over;
-  const known = new ValueSet(this);
-  return list.filter((value) => {
-    const isNew = !known.has(value);
-    if (isNew) known.add(value);
-    return isNew;
-  });
-}
+const distinct = comparing(
+  (host) =>
+    function (this: Work, list: List): List | CelError {
+      const over = overCostLimit(selfCompareCost(list));
+      if (over) return over;
+      const known = new ValueSet(this, host);
+      return list.filter((value) => {
+        const isNew = !known.has(value);
+        if (isNew) known.add(value);
+        return isNew;
+      });
+    },
+);
 
 /** Whether values of this type can be sorted. */
 export function isComparable(value: Value): boolean {
@@ -277,7 +280,7 @@ const rows: readonly Overload[] = [
     name: 'distinct',
     id: 'list_distinct',
     signature: 'list<T>.() -> list<T>',
-    run: distinct,
+    ...distinct,
     cost: selfCost,
     newerCost: { rule: 'genericCollections', cost: ([list = null]) => listCost(list, genericGoType(list, true)) },
   },

@@ -1,20 +1,25 @@
 /** cel-go's set functions, which work on lists. */
 import type { Work } from '#engine/values';
+import type { HostEquality } from '../values/equality.ts';
 import { sizeOf } from '../values/size.ts';
 import type { CelError, Value } from '../values/values.ts';
 import { overCostLimit } from './cost-limit.ts';
-import type { CallCost, Library } from './library.ts';
+import { type CallCost, comparing, type Library } from './library.ts';
 import { ValueSet } from './value-set.ts';
 
 type List = readonly Value[];
 
-function containsAll(list: List, sublist: List, work: Work): boolean {
-  const members = new ValueSet(work, list);
+function containsAll(list: List, sublist: List, work: Work, host?: HostEquality): boolean {
+  const members = new ValueSet(work, host, list);
   return sublist.every((value) => members.has(value));
 }
 
-function intersects(list: List, other: List, work: Work): boolean {
-  const members = new ValueSet(work, other);
+function areEquivalent(list: List, other: List, work: Work, host?: HostEquality): boolean {
+  return containsAll(list, other, work, host) && containsAll(other, list, work, host);
+}
+
+function intersects(list: List, other: List, work: Work, host?: HostEquality): boolean {
+  const members = new ValueSet(work, host, other);
   return list.some((value) => members.has(value));
 }
 
@@ -26,10 +31,13 @@ const once = productCost(1);
 const twice = productCost(2);
 
 /** The function, which is not run when its cost exceeds the limit. */
-function bounded(cost: CallCost, run: (left: List, right: List, work: Work) => boolean) {
-  return function (this: Work, left: List, right: List): boolean | CelError {
-    return overCostLimit(cost([left, right], null, undefined, this) ?? 0) ?? run(left, right, this);
-  };
+function bounded(cost: CallCost, run: (left: List, right: List, work: Work, host?: HostEquality) => boolean) {
+  return comparing(
+    (host) =>
+      function (this: Work, left: List, right: List): boolean | CelError {
+        return overCostLimit(cost([left, right], null, undefined, this) ?? 0) ?? run(left, right, this, host);
+      },
+  );
 }
 
 /** cel-go's `ext.Sets`. */
@@ -41,21 +49,21 @@ export const sets: Library = {
       name: 'sets.contains',
       id: 'list_sets_contains_list',
       signature: '(list<T>, list<T>) -> bool',
-      run: bounded(once, containsAll),
+      ...bounded(once, containsAll),
       cost: once,
     },
     {
       name: 'sets.equivalent',
       id: 'list_sets_equivalent_list',
       signature: '(list<T>, list<T>) -> bool',
-      run: bounded(twice, (left, right, work) => containsAll(left, right, work) && containsAll(right, left, work)),
+      ...bounded(twice, areEquivalent),
       cost: twice,
     },
     {
       name: 'sets.intersects',
       id: 'list_sets_intersects_list',
       signature: '(list<T>, list<T>) -> bool',
-      run: bounded(once, intersects),
+      ...bounded(once, intersects),
       cost: once,
     },
   ],

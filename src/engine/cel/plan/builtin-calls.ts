@@ -5,12 +5,11 @@ import { compileRegexp } from '../library/regexp.ts';
 import type { Value } from '../values/values.ts';
 import { negate, not } from './arithmetic.ts';
 import { PlanError } from './code.ts';
-import { chargeUnits, type IsTyped, type Step } from './frame.ts';
+import { chargeUnits, type Step } from './frame.ts';
 import {
   binaryStep,
   constantEquality,
   constantKeyStep,
-  type Equality,
   equalityStep,
   intComparison,
   membershipStep,
@@ -22,8 +21,7 @@ import { constantMatch, constantTextTest } from './string-tests.ts';
 
 export interface BuiltinOptions {
   readonly dialect: Dialect;
-  readonly same: Equality;
-  readonly isTyped: IsTyped | undefined;
+  readonly hasTypedData: boolean;
   /** Whether to compile constant patterns now. */
   readonly verify: boolean;
 }
@@ -38,7 +36,7 @@ interface Call {
 
 /** The step of an operator or function that needs no library, the fastest one for its operands; `undefined` for others. */
 export function builtinCall({ name, id, args, method }: Call, options: BuiltinOptions): Planned | undefined {
-  const { dialect, isTyped } = options;
+  const { dialect, hasTypedData } = options;
   const [left, right] = args;
   if (!left) return undefined;
   if (args.length === 1) {
@@ -48,12 +46,12 @@ export function builtinCall({ name, id, args, method }: Call, options: BuiltinOp
     if (name === '-_') return run(unaryStep(negate, operand, errorCost));
     if (name === '@not_strictly_false') return run(notStrictlyFalse(operand));
     if (name === 'size') return run(sizeStep(operand, errorCost));
-    if (isTyped && name === 'optional.ofNonZeroValue') return run(typedOptional(operand, isTyped, errorCost));
+    if (hasTypedData && name === 'optional.ofNonZeroValue') return run(typedOptional(operand, errorCost));
     const unary = UNARY.get(name);
     return unary && run(unaryStep(unary, operand, errorCost));
   }
   if (args.length !== 2 || !right) return undefined;
-  if (name === '_==_' || name === '_!=_') return run(equality(stepOf(left, dialect), right, name === '_!=_', options));
+  if (name === '_==_' || name === '_!=_') return run(equality(stepOf(left, dialect), right, name === '_!=_', dialect));
   const operator = operatorOf(name, dialect);
   if (!operator) return undefined;
   if (left.kind === 'const' && typeof left.value === 'string' && name === '@in' && id !== 'in_list') {
@@ -68,15 +66,15 @@ export function builtinCall({ name, id, args, method }: Call, options: BuiltinOp
   return run(binaryStep(operator, id, first, stepOf(right, dialect), dialect));
 }
 
-function equality(left: Step, right: Planned, negated: boolean, { dialect, same }: BuiltinOptions): Step {
+function equality(left: Step, right: Planned, negated: boolean, dialect: Dialect): Step {
   if (right.kind === 'const') {
     const { value } = right;
     const scalar = value === null || typeof value === 'string' || typeof value === 'boolean';
     if (scalar || (typeof value === 'number' && Number.isInteger(value))) {
-      return constantEquality(left, value, negated, same, dialect);
+      return constantEquality(left, value, negated, dialect);
     }
   }
-  return equalityStep(left, stepOf(right, dialect), negated, same, dialect);
+  return equalityStep(left, stepOf(right, dialect), negated, dialect);
 }
 
 /** Calls whose last argument is constant. */

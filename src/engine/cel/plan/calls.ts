@@ -2,13 +2,14 @@
 import { unbounded, type Work } from '#engine/values';
 import type { Dialect } from '../dialect.ts';
 import { type CallCost, type Library, type Overload, overloadsIn } from '../library/library.ts';
+import type { HostEquality } from '../values/equality.ts';
 import { unsupported } from '../values/no-overload.ts';
 import { countReading } from '../values/size.ts';
 import { typeName } from '../values/type-name.ts';
 import { TYPE_NAMES } from '../values/types.ts';
 import { CelError, type Result, type Value } from '../values/values.ts';
 import { PlanError } from './code.ts';
-import { charge, type Step } from './frame.ts';
+import { charge, hostEqualityOf, type Step } from './frame.ts';
 import { type Guard, signatureGuard } from './signature-guard.ts';
 import { withoutStructs } from './typed-slices.ts';
 
@@ -111,6 +112,7 @@ export function dispatch(
   args: readonly Value[],
   constants: readonly (Value | undefined)[],
   work: Work,
+  host?: HostEquality,
 ): Result {
   for (const { fits, overload } of rows) {
     if (!fits(args)) continue;
@@ -120,7 +122,8 @@ export function dispatch(
       if (typeof value === 'string' && !overload.scans) work.spend(value.length * PARSED);
       else countReading(value, work);
     }
-    return overload.run.apply(work, args as Value[]);
+    const run = (host && overload.runWith?.(host)) ?? overload.run;
+    return run.apply(work, args as Value[]);
   }
   if (rows[0]?.overload.guard === 'list') return unsupported(name, args[0] as Value);
   return new CelError(`no such overload: ${name}(${args.map(typeName).join(', ')})`);
@@ -194,6 +197,7 @@ export function callStep(
   const unresolved = !resolved && rows.every((row) => row.overload.guard === undefined);
   const stopEarly = args.length > 2 || unresolved || precompiled || rows.some((row) => row.overload.variadic);
   const losesStructs = unconvertedSlices && rows.some((row) => row.overload.copiesSlice);
+  const compares = rows.some((row) => row.overload.runWith);
   const last = args.length - 1;
   return (frame) => {
     const { work } = frame;
@@ -206,7 +210,8 @@ export function callStep(
       if (freeErrors || (stopEarly && index < last)) return value;
       failed ??= value;
     }
-    const result = failed ?? dispatch(name, rows, values as Value[], constants, work);
+    const host = compares ? hostEqualityOf(frame) : undefined;
+    const result = failed ?? dispatch(name, rows, values as Value[], constants, work, host);
     countReading(result, work);
     charge(frame, cost(values as readonly Value[], result, undefined, work) ?? 1);
     return losesStructs ? withoutStructs(name, values[0] as Value, result, frame) : result;

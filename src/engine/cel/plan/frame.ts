@@ -1,5 +1,6 @@
 /** One evaluation: its variables, its cost so far, and the limits that end it. */
 import type { Work } from '#engine/values';
+import type { HostEquality } from '../values/equality.ts';
 import { Interrupt } from '../values/interrupt.ts';
 import { codePoints, sizeOf } from '../values/size.ts';
 import { type CelError, isMap, type Result, type Value } from '../values/values.ts';
@@ -13,14 +14,27 @@ export interface Frame {
   readonly limit: number;
   /** The real work, which the cost does not always show. */
   readonly work: Work;
-  readonly isTyped: IsTyped | undefined;
+  readonly typedData: TypedData | undefined;
   /** The string whose size was counted last, and that size. */
   text: string;
   textSize: number;
 }
 
-/** Whether a list or map is data that the host holds in types of its own. `vars` are the values of the variables. */
-export type IsTyped = (value: Value, vars: Frame['vars'], work: Work) => boolean;
+/** Describes the data that the host holds in types of its own. `vars` are the values of the variables. */
+export interface TypedData {
+  isTyped(value: Value, vars: Frame['vars'], work: Work): boolean;
+  equality(vars: Frame['vars'], work: Work): HostEquality;
+}
+
+/** Whether a list or map is data that the host holds in a type of its own. */
+export function isHostTyped(value: Value, { typedData, vars, work }: Frame): boolean {
+  return typedData?.isTyped(value, vars, work) === true;
+}
+
+/** Returns how the host compares such data, or `undefined` if it has none. */
+export function hostEqualityOf({ typedData, vars, work }: Frame): HostEquality | undefined {
+  return typedData?.equality(vars, work);
+}
 
 /** A planned node of an expression. */
 export type Step = (frame: Frame) => Result;

@@ -1,7 +1,7 @@
 /** The operators of two operands, with faster steps for constant operands. */
 import type { Work } from '#engine/values';
 import type { Dialect } from '../dialect.ts';
-import { equal } from '../values/equality.ts';
+import { equal, type HostEquality } from '../values/equality.ts';
 import { mapGet } from '../values/maps.ts';
 import { NO_OVERLOAD } from '../values/no-overload.ts';
 import { codePoints, traversalCost } from '../values/size.ts';
@@ -21,7 +21,16 @@ import {
   subtract,
 } from './arithmetic.ts';
 import { hasFields, isSafeName } from './field-steps.ts';
-import { charge, chargeUnits, countedSize, type Frame, failedCall, type IsTyped, type Step } from './frame.ts';
+import {
+  charge,
+  chargeUnits,
+  countedSize,
+  type Frame,
+  failedCall,
+  hostEqualityOf,
+  isHostTyped,
+  type Step,
+} from './frame.ts';
 import { refusedKey } from './qualify.ts';
 import { AFFIX_COSTS, matchesOperator, STRING_TESTS } from './string-tests.ts';
 
@@ -65,7 +74,7 @@ const BINARY: ReadonlyMap<string, Operator> = new Map<string, Operator>([
     '@in',
     {
       run: contains,
-      typed: (key, map, frame) => refusedKey(map, key, frame),
+      typed: containsTyped,
       cost: { in_list: (_, list, frame) => countedSize(frame, list) },
     },
   ],
@@ -73,17 +82,23 @@ const BINARY: ReadonlyMap<string, Operator> = new Map<string, Operator>([
 ]);
 
 /** k8s: a list of Go types gives a new list, also where nothing is added to it. */
-function joinedLists(a: Value, b: Value, { isTyped, vars, work }: Frame): readonly Value[] | undefined {
+function joinedLists(a: Value, b: Value, frame: Frame): readonly Value[] | undefined {
   const isSame = Array.isArray(a) && Array.isArray(b) && b.length === 0;
-  return isSame && isTyped?.(a, vars, work) ? [...a] : undefined;
+  return isSame && isHostTyped(a, frame) ? [...a] : undefined;
 }
 
-function contains(item: Value, aggregate: Value, work: Work): Result {
+/** `in` where an operand can have a type of the host. Returns `undefined` where that changes nothing. */
+function containsTyped(item: Value, aggregate: Value, frame: Frame): Result | undefined {
+  if (!Array.isArray(aggregate)) return refusedKey(aggregate, item, frame);
+  return typeof item === 'object' ? contains(item, aggregate, frame.work, hostEqualityOf(frame)) : undefined;
+}
+
+function contains(item: Value, aggregate: Value, work: Work, host?: HostEquality): Result {
   if (Array.isArray(aggregate)) {
-    if (aggregate.length > LONG_LIST && isMap(item)) return containsMap(item, aggregate, work);
+    if (aggregate.length > LONG_LIST && isMap(item)) return containsMap(item, aggregate, work, host);
     return aggregate.some((element: Value) => {
       work.spend(1);
-      return equal(item, element, work) === true;
+      return equal(item, element, work, host) === true;
     });
   }
   if (isMap(aggregate)) return mapGet(aggregate, item) !== undefined;
@@ -99,12 +114,12 @@ const lastFound = new WeakMap<Work, number>();
  * Policies find the new items of an update by `item in oldObject.items`. Both lists mostly have the same order, so a search that begins
  * at the last hit takes two comparisons. From the start, a role with 3,000 rules would take more work than a request may.
  */
-function containsMap(item: Value, list: readonly Value[], work: Work): boolean {
+function containsMap(item: Value, list: readonly Value[], work: Work, host?: HostEquality): boolean {
   const start = lastFound.get(work) ?? 0;
   for (let offset = 0; offset < list.length; offset++) {
     const index = (start + offset) % list.length;
     work.spend(1);
-    if (equal(item, list[index] as Value, work) !== true) continue;
+    if (equal(item, list[index] as Value, work, host) !== true) continue;
     lastFound.set(work, index);
     return true;
   }
@@ -131,7 +146,7 @@ export function binaryStep(
         ? a
         : b instanceof CelError
           ? b
-          : ((frame.isTyped && typed?.(a, b, frame)) ?? run(a, b, frame.work));
+          : ((frame.typedData && typed?.(a, b, frame)) ?? run(a, b, frame.work));
     charge(frame, cost ? cost(a, b, frame) : 1);
     return result;
   };
@@ -164,32 +179,16 @@ const INT_TESTS: Readonly<Record<string, (a: number, b: number) => boolean>> = {
   '_>=_': (a, b) => a >= b,
 };
 
-/** `==` of two values. */
-export type Equality = (a: Value, b: Value, frame: Frame) => boolean | CelError;
-
-export const plainEquality: Equality = (a, b, { work }) => equal(a, b, work);
-
-/** k8s: a list or map of such data cannot be compared with a value of another kind, except null. */
-export function typedEquality(isTyped: IsTyped): Equality {
-  return (a, b, { vars, work }) => {
-    const same = equal(a, b, work);
-    if (same !== false || b === null || typeof a !== 'object') return same;
-    const isComparable = Array.isArray(a) ? Array.isArray(b) : !isMap(a) || isMap(b);
-    return isComparable || !isTyped(a, vars, work) ? false : NO_OVERLOAD;
-  };
+/** `==` of two values. Only a list or map can have a type of the host, so scalars skip that question. */
+function equality(a: Value, b: Value, frame: Frame): boolean | CelError {
+  return equal(a, b, frame.work, typeof a === 'object' ? hostEqualityOf(frame) : undefined);
 }
 
 /**
  * `==` and `!=`. k8s: values that cannot be compared are an error for `==`, and unequal for `!=`. With `freeErrors`, an
  * error on the left costs 1, and the right side is not evaluated.
  */
-export function equalityStep(
-  left: Step,
-  right: Step,
-  negated: boolean,
-  equality: Equality,
-  { freeErrors }: Dialect,
-): Step {
+export function equalityStep(left: Step, right: Step, negated: boolean, { freeErrors }: Dialect): Step {
   return (frame) => {
     const a = left(frame);
     if (freeErrors && a instanceof CelError) return failedCall(frame, a, 1);
@@ -212,10 +211,9 @@ export function constantEquality(
   left: Step,
   constant: string | boolean | number | null,
   negated: boolean,
-  equality: Equality,
   dialect: Dialect,
 ): Step {
-  if (typeof constant === 'string') return textEquality(left, constant, negated, equality, dialect);
+  if (typeof constant === 'string') return textEquality(left, constant, negated, dialect);
   return (frame) => {
     const value = left(frame);
     if (typeof value === 'boolean' || typeof value === 'number') {
@@ -223,28 +221,22 @@ export function constantEquality(
       return (value === constant) !== negated;
     }
     charge(frame, constantCost(frame, value, 1, negated));
-    return comparedTo(frame, value, constant, negated, equality);
+    return comparedTo(frame, value, constant, negated);
   };
 }
 
-function textEquality(
-  left: Step,
-  constant: string,
-  negated: boolean,
-  equality: Equality,
-  { freeErrors }: Dialect,
-): Step {
+function textEquality(left: Step, constant: string, negated: boolean, { freeErrors }: Dialect): Step {
   const length = codePoints(constant);
   return (frame) => {
     const value = left(frame);
     if (freeErrors && value instanceof CelError) return failedCall(frame, value, 1);
     charge(frame, constantCost(frame, value, length, negated));
     if (typeof value === 'string') return (value === constant) !== negated;
-    return comparedTo(frame, value, constant, negated, equality);
+    return comparedTo(frame, value, constant, negated);
   };
 }
 
-function comparedTo(frame: Frame, value: Result, constant: Value, negated: boolean, equality: Equality): Result {
+function comparedTo(frame: Frame, value: Result, constant: Value, negated: boolean): Result {
   if (value instanceof CelError) return value;
   const same = equality(value, constant, frame);
   return negated ? same !== true : same;

@@ -30,9 +30,9 @@ import {
   orEmptyList,
   quantifier,
 } from './comprehension.ts';
-import { chargeUnits, type IsTyped, type Step } from './frame.ts';
+import { chargeUnits, type Step, type TypedData } from './frame.ts';
 import { type MacroShape, macroShape } from './macro-shapes.ts';
-import { concatenation, logicalStep, plainEquality, typedEquality } from './operator-steps.ts';
+import { concatenation, logicalStep } from './operator-steps.ts';
 import { type Planned, run, stepOf } from './planned.ts';
 import { isKey } from './qualify.ts';
 import { orElse, UNARY } from './standard-functions.ts';
@@ -45,7 +45,7 @@ export interface ProgramOptions {
   /** The rules of a newer cel-go than 0.26. */
   readonly dialect?: Dialect;
   /** Absent when the host has no such data, or holds it as plain lists and maps. */
-  readonly isTyped?: IsTyped;
+  readonly typedData?: TypedData;
   /**
    * Whether to compile constant patterns now, so that a faulty one is an error of the program. Otherwise each is
    * compiled at its first use.
@@ -101,9 +101,8 @@ class Planner {
   constructor(options: ProgramOptions) {
     this.#options = options;
     this.#dialect = options.dialect ?? {};
-    const { isTyped, verify = false } = options;
-    const same = isTyped ? typedEquality(isTyped) : plainEquality;
-    this.#builtin = { dialect: this.#dialect, same, isTyped, verify };
+    const { typedData, verify = false } = options;
+    this.#builtin = { dialect: this.#dialect, hasTypedData: typedData !== undefined, verify };
   }
 
   step(planned: Planned): Step {

@@ -3,7 +3,7 @@ import { Work } from '#engine/values';
 import { Interrupt } from '../values/interrupt.ts';
 import { CelError, type Result, type Value } from '../values/values.ts';
 import { PlanError } from './code.ts';
-import type { Frame, IsTyped } from './frame.ts';
+import type { Frame, TypedData } from './frame.ts';
 import { type ProgramOptions, planCode } from './planner.ts';
 
 export interface Evaluation {
@@ -27,7 +27,7 @@ export interface Program {
 /** Plans stored code. `error` is the reason when that is not possible: another form, or unknown names. */
 export function planProgram(code: unknown, options: ProgramOptions): Program | { readonly error: string } {
   try {
-    const plan = { isTyped: options.isTyped, ...planCode(code, options) };
+    const plan = { typedData: options.typedData, ...planCode(code, options) };
     return { evaluate: (slots, limit, work = new Work(MAX_STEPS)) => evaluate(plan, slots, limit, work) };
   } catch (error) {
     if (error instanceof PlanError) return { error: error.message };
@@ -41,11 +41,11 @@ const MAX_STEPS = 100_000_000;
 const NO_LOCALS: Result[] = [];
 
 interface Plan extends ReturnType<typeof planCode> {
-  readonly isTyped: IsTyped | undefined;
+  readonly typedData: TypedData | undefined;
 }
 
 function evaluate(
-  { run, locals, steps, isTyped }: Plan,
+  { run, locals, steps, typedData }: Plan,
   vars: readonly (Value | undefined)[],
   limit: number,
   work: Work,
@@ -57,7 +57,7 @@ function evaluate(
     cost: 0,
     limit,
     work,
-    isTyped,
+    typedData,
     text: '',
     textSize: 0,
   };

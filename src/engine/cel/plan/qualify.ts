@@ -5,7 +5,7 @@ import { formatValue } from '../values/format-value.ts';
 import { formatDouble } from '../values/go-numbers.ts';
 import { celGoType, genericGoType, typeName } from '../values/type-name.ts';
 import { CelError, CelMap, isMap, Opaque, type Result, Uint, Unconverted, type Value } from '../values/values.ts';
-import type { Frame } from './frame.ts';
+import { type Frame, isHostTyped } from './frame.ts';
 
 /** The value under a key; `undefined` when the key is absent, for which `missing` gives the error. */
 export function qualify(value: Value, key: Value): Result | undefined {
@@ -27,8 +27,8 @@ function element(list: readonly Value[], key: Value): Result | undefined {
 }
 
 /** k8s: data that the host holds in types of its own only has strings as keys. Another key is an error, and not just absent. */
-export function refusedKey(value: Value, key: Value, { isTyped, vars, work }: Frame): CelError | undefined {
-  if (typeof key === 'string' || !isTyped || !isObject(value) || !isTyped(value as Value, vars, work)) return undefined;
+export function refusedKey(value: Value, key: Value, frame: Frame): CelError | undefined {
+  if (typeof key === 'string' || !isObject(value) || !isHostTyped(value as Value, frame)) return undefined;
   return new CelError(`unsupported map key type: ${celGoType(key)}`);
 }
 

@@ -20,7 +20,7 @@ import {
   Uint,
   type Value,
 } from '../values/values.ts';
-import { chargeUnits, countedSize, failedCall, type IsTyped, type Step } from './frame.ts';
+import { chargeUnits, countedSize, failedCall, isHostTyped, type Step } from './frame.ts';
 
 export type Unary = (value: Value, work: Work) => Result;
 
@@ -53,14 +53,14 @@ function ofNonZeroValue(value: Value, work: Work): Optional {
 }
 
 /** k8s: `optional.ofNonZeroValue`, where lists and maps in types of the host are never zero. */
-export function typedOptional(operand: Step, isTyped: IsTyped, errorCost: number): Step {
+export function typedOptional(operand: Step, errorCost: number): Step {
   return (frame) => {
     const value = operand(frame);
     if (value instanceof CelError) return failedCall(frame, value, errorCost);
     chargeUnits(frame, 1);
     const optional = ofNonZeroValue(value, frame.work);
     const isEmpty = optional === Optional.none && typeof value === 'object' && value !== null;
-    return isEmpty && isTyped(value, frame.vars, frame.work) ? new Optional(value) : optional;
+    return isEmpty && isHostTyped(value, frame) ? new Optional(value) : optional;
   };
 }
 

@@ -19,10 +19,16 @@ import {
 } from './values.ts';
 
 /**
+ * Compares a list or map that the host holds in a type of its own with any value. Returns `undefined` if `a` is
+ * something else.
+ */
+export type HostEquality = (a: Value, b: Value) => boolean | CelError | undefined;
+
+/**
  * Whether two values are equal. Values of different kinds are not, but an int, a uint and a double can be. Host types
  * can answer with an error, which inside lists and maps counts as equal, as in cel-go.
  */
-export function equal(a: Value, b: Value, work: Work): boolean | CelError {
+export function equal(a: Value, b: Value, work: Work, host?: HostEquality): boolean | CelError {
   switch (typeof a) {
     case 'string':
       return typeof b === 'string' && textsEqual(a, b, work);
@@ -32,7 +38,7 @@ export function equal(a: Value, b: Value, work: Work): boolean | CelError {
     case 'bigint':
       return a === b || (isNumeric(b) && numbersEqual(a, b));
     default:
-      return objectsEqual(a, b, work);
+      return (b === null ? undefined : host?.(a, b)) ?? objectsEqual(a, b, work, host);
   }
 }
 
@@ -51,10 +57,15 @@ function numbersEqual(a: Numeric, b: Numeric): boolean {
   return isDouble(a) || isDouble(b) ? Number(x) === Number(y) : BigInt(x) === BigInt(y);
 }
 
-function objectsEqual(a: Exclude<Value, string | boolean | number | bigint>, b: Value, work: Work): boolean | CelError {
+function objectsEqual(
+  a: Exclude<Value, string | boolean | number | bigint>,
+  b: Value,
+  work: Work,
+  host?: HostEquality,
+): boolean | CelError {
   if (a === null) return b === null;
-  if (Array.isArray(a)) return Array.isArray(b) && listsEqual(a, b, work);
-  if (isMap(a)) return isMap(b) && mapsEqual(a, b, work);
+  if (Array.isArray(a)) return Array.isArray(b) && listsEqual(a, b, work, host);
+  if (isMap(a)) return isMap(b) && mapsEqual(a, b, work, host);
   if (a instanceof Opaque) {
     work.spend(a.weight + (b instanceof Opaque ? b.weight : 0));
     return a.equals ? a.equals(b, work) : new CelError('no such overload');
@@ -69,23 +80,23 @@ function objectsEqual(a: Exclude<Value, string | boolean | number | bigint>, b: 
     if (a.value === undefined || b.value === undefined) return a.value === b.value;
     // cel-go: only `==` has a special case for null; here the host type is asked
     if (b.value === null && a.value instanceof Opaque && a.value.flatEquality) return new CelError('no such overload');
-    return equal(a.value, b.value, work);
+    return host?.(a.value, b.value) ?? equal(a.value, b.value, work, host);
   }
   // An item of a list can be an error: see typed-slices.ts.
   const item: unknown = a;
   return item instanceof CelError && item;
 }
 
-function listsEqual(a: readonly Value[], b: readonly Value[], work: Work): boolean {
+function listsEqual(a: readonly Value[], b: readonly Value[], work: Work, host?: HostEquality): boolean {
   if (a.length !== b.length) return false;
   for (let index = 0; index < a.length; index++) {
     work.spend(4);
-    if (equal(a[index] as Value, b[index] as Value, work) === false) return false;
+    if (equal(a[index] as Value, b[index] as Value, work, host) === false) return false;
   }
   return true;
 }
 
-function mapsEqual(a: CelMap | JsonMap, b: CelMap | JsonMap, work: Work): boolean {
+function mapsEqual(a: CelMap | JsonMap, b: CelMap | JsonMap, work: Work, host?: HostEquality): boolean {
   const [size, otherSize] = [mapSize(a), mapSize(b)];
   work.visitMap(size + otherSize);
   // Before any value is read: in an inventory, reading a placeholder leaves the policy undecided.
@@ -95,7 +106,7 @@ function mapsEqual(a: CelMap | JsonMap, b: CelMap | JsonMap, work: Work): boolea
     const entry = entries[index] as readonly [Value, Value];
     const other = mapGet(b, entry[0]);
     work.spend(8);
-    if (other === undefined || equal(entry[1], other, work) === false) return false;
+    if (other === undefined || equal(entry[1], other, work, host) === false) return false;
   }
   return true;
 }

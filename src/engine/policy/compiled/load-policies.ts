@@ -13,6 +13,7 @@ import { isList, once } from '#engine/values';
 import { SLOTS } from '../evaluation/environment.ts';
 import type { CountedProgram, Planner } from '../evaluation/expression.ts';
 import { isTyped } from '../evaluation/typed-data.ts';
+import { typedEquality } from '../evaluation/typed-equality.ts';
 import { CannotDecide } from '../facts/needs.ts';
 import { extensionLibraries } from '../library/extensions.ts';
 import { jsonPatch, kubernetesLibraries } from '../library/index.ts';
@@ -107,7 +108,7 @@ export function languageOf(rules: Rules): Omit<ProgramOptions, 'slots'> {
     functions: functionTable([...standardLibraries, ...kubernetesLibraries, ...extensionLibraries, jsonPatch], rules),
     structs: patchStructs,
     dialect: rules,
-    ...(rules.typedObjects ? { isTyped } : {}),
+    ...(rules.typedObjects ? { typedData: { isTyped, equality: typedEquality } } : {}),
   };
 }
 

@@ -3,6 +3,7 @@ import {
   addValues,
   CelError,
   compare,
+  comparing,
   Duration,
   equal,
   isComparable,
@@ -11,7 +12,7 @@ import {
   Uint,
   type Value,
 } from '#engine/cel/runtime.ts';
-import { Double, type Int, type Work } from '#engine/values';
+import { Double, type Work } from '#engine/values';
 
 type List = readonly Value[];
 
@@ -59,25 +60,25 @@ function extreme(name: string, sign: 1 | -1): Overload['run'] {
   };
 }
 
-function indexOf(this: Work, list: List, item: Value): Int {
-  return list.findIndex((element) => isSame(element, item, this));
+/** Makes a function that searches its target for its argument. `search` gets the test for one element. */
+function searching(
+  search: (target: Value, isWanted: (element: Value) => boolean) => Value,
+): Pick<Overload, 'run' | 'runWith'> {
+  return comparing(
+    (host) =>
+      function (this: Work, target: Value, item: Value): Value {
+        return search(target, (element) => {
+          this.spend(1);
+          return equal(element, item, this, host) === true;
+        });
+      },
+  );
 }
 
-function lastIndexOf(this: Work, list: List, item: Value): Int {
-  return list.findLastIndex((element) => isSame(element, item, this));
-}
-
+const indexOf = searching((list, isWanted) => (list as List).findIndex(isWanted));
+const lastIndexOf = searching((list, isWanted) => (list as List).findLastIndex(isWanted));
 /** Whether a list has an item. A value that is not a list is compared itself. */
-function includes(this: Work, target: Value, item: Value): boolean {
-  return Array.isArray(target)
-    ? target.some((element: Value) => isSame(element, item, this))
-    : isSame(target, item, this);
-}
-
-function isSame(element: Value, item: Value, work: Work): boolean {
-  work.spend(1);
-  return equal(element, item, work) === true;
-}
+const includes = searching((target, isWanted) => (Array.isArray(target) ? target.some(isWanted) : isWanted(target)));
 
 const COMPARABLE_TYPES = ['int', 'uint', 'double', 'bool', 'duration', 'timestamp', 'string', 'bytes'];
 
@@ -117,9 +118,9 @@ const rows: readonly Overload[] = [
     signature: `list<${type}>.() -> ${type}`,
     run: min,
   })),
-  { name: 'indexOf', id: 'list_a_index_of_int', signature: 'list<A>.(A) -> int', run: indexOf },
-  { name: 'lastIndexOf', id: 'list_a_last_index_of_int', signature: 'list<A>.(A) -> int', run: lastIndexOf },
-  { name: 'includes', id: 'list_includes_dyn_dyn', signature: 'dyn.(dyn) -> bool', run: includes },
+  { name: 'indexOf', id: 'list_a_index_of_int', signature: 'list<A>.(A) -> int', ...indexOf },
+  { name: 'lastIndexOf', id: 'list_a_last_index_of_int', signature: 'list<A>.(A) -> int', ...lastIndexOf },
+  { name: 'includes', id: 'list_includes_dyn_dyn', signature: 'dyn.(dyn) -> bool', ...includes },
 ];
 
 /** API server: pkg/cel/library/lists.go. */

@@ -105,7 +105,15 @@ export function exposedParam(param: Param, paramKind: CompiledParamKind | undefi
   if (!paramKind.resource?.native) return { apiVersion, kind, ...param };
   if (phase === 'validate') return { ...param, apiVersion, kind };
   const { apiVersion: _apiVersion, kind: _kind, ...rest } = param;
+  goKinds.set(rest, paramKind);
   return rest;
+}
+
+const goKinds = new WeakMap<object, CompiledParamKind>();
+
+/** Returns the kind of a result of `exposedParam`, if expressions see that as a Go type. */
+export function goKindOfParam(exposed: object): CompiledParamKind | undefined {
+  return goKinds.get(exposed);
 }
 
 /** `namespace/name` of a param, or its name if it has no namespace. */
