@@ -13,6 +13,7 @@ import { askOracle } from '../cluster/oracle/oracle.ts';
 import { type Case, type Difference, loadCases, runCase } from '../conformance/admission.ts';
 import { random } from '../support/random.ts';
 import { builtInTargets } from './built-in-kinds.ts';
+import { randomComparisons } from './comparisons.ts';
 import { randomDefinition } from './custom-resources.ts';
 import { letters } from './finding.ts';
 import { randomMutation } from './mutations.ts';
@@ -35,6 +36,8 @@ const REPEATS = 3;
 /** The share of mutations of built-in kinds, and of random custom resources. */
 const BUILT_IN = 0.3;
 const CUSTOM = 0.2;
+/** The share of a batch, at its end, that compares parts of built-in objects. */
+const COMPARING = 0.1;
 
 /** What the oracle says of a list or map in an IntOrString. The API server publishes another schema, and has other words. */
 const ORACLE_ONLY = 'expected any scalar, got';
@@ -69,6 +72,9 @@ function batch(seed: number, count: number): string[] {
   const { policies, bindings } = new Policies(source).pool(POLICIES);
   return Array.from({ length: count }, (_, index) => {
     const id = `${seed}-${index}`;
+    if (index >= count * (1 - COMPARING)) {
+      return JSON.stringify({ id, ...CLUSTER, ...randomComparisons(source, builtInTargets(source)) });
+    }
     if (source.chance(BUILT_IN)) {
       return JSON.stringify({ id, ...CLUSTER, ...randomMutation(source, builtInTargets(source)) });
     }

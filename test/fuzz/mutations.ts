@@ -31,8 +31,6 @@ export function randomMutation(random: Random, targets: readonly Target[]): Json
       ? { patchType: 'ApplyConfiguration', applyConfiguration: { expression: texts.apply(donor) } }
       : { patchType: 'JSONPatch', jsonPatch: { expression: texts.patch(donor) } };
   });
-  const any = { apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*'] };
-  const api = 'admissionregistration.k8s.io/v1';
   const validations = Array.from({ length: 3 }, () => ({
     expression: texts.comparison(),
     messageExpression: texts.message(),
@@ -44,6 +42,13 @@ export function randomMutation(random: Random, targets: readonly Target[]): Json
     })),
     { validations },
   ];
+  return withPolicies(specs, 'Deny', target, old);
+}
+
+/** Returns a case with a bound policy for each spec, and a request for the target: an update if `old` is given. */
+export function withPolicies(specs, action, target, old): JsonObject {
+  const any = { apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*'] };
+  const api = 'admissionregistration.k8s.io/v1';
   const kindOf = (spec: JsonObject): string => ('validations' in spec ? 'Validating' : 'Mutating');
   return {
     policies: specs.map((spec, index) => ({
@@ -56,7 +61,7 @@ export function randomMutation(random: Random, targets: readonly Target[]): Json
       apiVersion: api,
       kind: `${kindOf(spec)}AdmissionPolicyBinding`,
       metadata: { name: `b${index}` },
-      spec: { policyName: `p${index}`, ...('validations' in spec ? { validationActions: ['Deny'] } : {}) },
+      spec: { policyName: `p${index}`, ...('validations' in spec ? { validationActions: [action] } : {}) },
     })),
     request: {
       uid: '00000000-0000-4000-8000-000000000000',
@@ -177,7 +182,7 @@ function isIdentifier(name: string): boolean {
 }
 
 /** All places in a value. */
-function placesIn(value: unknown, keys: readonly string[] = []): readonly Place[] {
+export function placesIn(value: unknown, keys: readonly string[] = []): readonly Place[] {
   if (typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([key, part]) => {
     const place = [...keys, key];
@@ -191,7 +196,7 @@ function pointer(keys: readonly string[]): string {
 }
 
 /** How CEL selects a place. */
-function selection(keys: readonly string[]): string {
+export function selection(keys: readonly string[]): string {
   return keys
     .map((key) => (isIdentifier(key) ? `.${key}` : `[${/^\d+$/.test(key) ? key : JSON.stringify(key)}]`))
     .join('');
