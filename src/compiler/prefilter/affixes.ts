@@ -30,46 +30,46 @@ export interface Template {
  */
 const LENGTH_STEP = 10;
 /** Matches a placeholder. Literals are written in ASCII, so none contains this text. */
-const VARIABLE = /§\d+/g;
+const PLACEHOLDER = /§\d+/g;
 
 /** Caches the affixes of a tree by its text. All shipped policies together have about fifty trees with an affix. */
 const literals = memo<readonly Node[]>(500);
 const templates = memo<Node>(500);
 
-/** Replaces each affix in the tests' `objects` with a placeholder variable. */
+/** Replaces each affix in the tests' `objection` with a placeholder variable. */
 export function affixTemplate(tests: readonly Test[]): Template {
-  const trees = new Map(tests.map(({ objects }) => [objects.text, objects]));
+  const trees = new Map(tests.map(({ objection }) => [objection.text, objection]));
   const affixes = new Map([...trees.values()].flatMap(affixesIn).map((affix) => [affix.text, affix]));
-  const slots = [...affixes.values()].map(({ text, value }, index) => {
+  const placeholders = [...affixes.values()].map(({ text, value }, index) => {
     const maxLength = Math.ceil(String(value).length / LENGTH_STEP) * LENGTH_STEP;
     // Passes choose by the length of a text, so the name is about as long as the literal.
     return { literal: text, maxLength, name: `§${String(index).padStart(maxLength, '0')}` };
   });
 
-  const names = new Map(slots.map(({ literal, name }) => [literal, name]));
-  const withSlots = new Map<string, Node>();
+  const names = new Map(placeholders.map(({ literal, name }) => [literal, name]));
+  const templatesByText = new Map<string, Node>();
   for (const [text, tree] of trees) {
     const used = affixesIn(tree).map((affix) => names.get(affix.text));
     if (used.length === 0) continue;
 
-    const template = templates(`${used} ${text}`, () => withVariables(tree, names));
-    withSlots.set(text, template);
+    const template = templates(`${used} ${text}`, () => withPlaceholders(tree, names));
+    templatesByText.set(text, template);
   }
 
-  const literalsByName = new Map(slots.map(({ literal, name }) => [name, literal]));
+  const literalsByName = new Map(placeholders.map(({ literal, name }) => [name, literal]));
   return {
     tests: tests.map((test) => {
-      const objects = withSlots.get(test.objects.text);
-      return objects ? { ...test, objects } : test;
+      const objection = templatesByText.get(test.objection.text);
+      return objection ? { ...test, objection } : test;
     }),
-    variables: new Map(slots.map(({ name, maxLength }) => [name, { ...STRING, maxLength }])),
-    fill: (text) => text.replace(VARIABLE, (name) => literalsByName.get(name) as string),
+    variables: new Map(placeholders.map(({ name, maxLength }) => [name, { ...STRING, maxLength }])),
+    fill: (text) => text.replace(PLACEHOLDER, (name) => literalsByName.get(name) as string),
   };
 }
 
 /** Fills each placeholder with `''`. The result compiles if the condition does with any other affixes. */
 export function withEmptyAffixes(text: string): string {
-  return text.replace(VARIABLE, "''");
+  return text.replace(PLACEHOLDER, "''");
 }
 
 /** A quick test on the text: `sWith(` is the end of both `startsWith(` and `endsWith(`. */
@@ -88,8 +88,8 @@ function affixesIn(tree: Node): readonly Node[] {
 }
 
 /** Replaces each affix with its placeholder. `names` maps the CEL text of a literal to the placeholder's name. */
-function withVariables(tree: Node, names: ReadonlyMap<string, string>): Node {
+function withPlaceholders(tree: Node, names: ReadonlyMap<string, string>): Node {
   if (!mayHaveAffix(tree)) return tree;
-  if (!isAffixTest(tree)) return mapArgs(tree, (part) => withVariables(part, names));
-  return method(tree.name, withVariables(arg(tree), names), ident(names.get(arg(tree, 1).text) as string));
+  if (!isAffixTest(tree)) return mapArgs(tree, (part) => withPlaceholders(part, names));
+  return method(tree.name, withPlaceholders(arg(tree), names), ident(names.get(arg(tree, 1).text) as string));
 }

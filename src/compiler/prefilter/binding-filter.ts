@@ -16,7 +16,7 @@ import { type Evaluator, evaluatorFor } from './constants.ts';
 import { CLAUSE_PASSES, runPasses } from './passes/index.ts';
 import { simplify } from './passes/simplify.ts';
 import { type PolicyTrees, policyTrees } from './policy-trees.ts';
-import { type Selected, selectedCases } from './selection.ts';
+import { type CaseSelection, selectedCases } from './selection.ts';
 import type { BindingSubject } from './subject.ts';
 import { isOfType } from './translate/lists.ts';
 import { comparison } from './translate/operators.ts';
@@ -39,7 +39,7 @@ export interface BindingFilter {
  * The filter for one case and one param. A request needs the function if `isSelected` and `matches` hold, and at least
  * one clause objects.
  */
-export interface CaseFilter extends Selected {
+export interface CaseFilter extends CaseSelection {
   /** The condition that none of the policy's match conditions is false. */
   readonly matches: Node;
   readonly clauses: readonly Clause[];
@@ -47,8 +47,8 @@ export interface CaseFilter extends Selected {
 
 /** One way in which a policy can object to a request, such as a validation that fails. */
 export interface Clause {
-  /** The condition under which the policy objects. The name is the verb, and has nothing to do with `object`. */
-  readonly objects: Node;
+  /** The condition under which the policy objects. */
+  readonly objection: Node;
   /**
    * What follows: the binding's actions, a denial whatever those actions are, an audit annotation, or that the function
    * cannot decide.
@@ -61,7 +61,7 @@ export interface Clause {
 /** A variable by which a mutating policy promises that it changes nothing while the variable is false. */
 export const NEEDS_PATCH = 'posternNeedsPatch';
 /** The name under which expressions, and `PolicyTrees.variables`, have the variable `NEEDS_PATCH`. */
-const PROMISE = `variables.${NEEDS_PATCH}`;
+const NEEDS_PATCH_VARIABLE = `variables.${NEEDS_PATCH}`;
 
 /**
  * One small cache of filters for each binding name. A filter can take megabytes. So a binding with a different param in
@@ -95,13 +95,16 @@ export function evaluatorIn(cluster: string | undefined, fallback: string = DEFA
 /** Translates the policy for each case and param. A filter that grows too large is replaced by `unfiltered`. */
 function compileFilter(subject: BindingSubject, evaluator: Evaluator): BindingFilter {
   try {
-    const all = subject.params.map((param) => ({ ...policyTrees(subject, param, evaluator), earlier: new Map() }));
-    if (all.length === 0) return unfiltered(subject, subject.obstacle);
+    const treesByParam = subject.params.map((param) => ({
+      ...policyTrees(subject, param, evaluator),
+      earlier: new Map(),
+    }));
+    if (treesByParam.length === 0) return unfiltered(subject, subject.obstacle);
 
     const translated = selectedCases(subject).flatMap((selected): readonly CaseFilter[] =>
       selected.isForeign.value === true
         ? [{ ...selected, matches: TRUE, clauses: [] }]
-        : all.map((trees) => ({ ...selected, ...clausesOf(subject, trees, selected.of, evaluator) })),
+        : treesByParam.map((trees) => ({ ...selected, ...clausesOf(subject, trees, selected.of, evaluator) })),
     );
     return { cases: withClausePasses(translated), obstacle: subject.obstacle ?? firstUnknown(translated) };
   } catch (error) {
@@ -113,7 +116,7 @@ function compileFilter(subject: BindingSubject, evaluator: Evaluator): BindingFi
 /** Whether a change of the object can change what the filter sends. */
 export function readsObject({ cases }: BindingFilter): boolean {
   return cases
-    .flatMap(({ isSelected, matches, clauses }) => [isSelected, matches, ...clauses.map(({ objects }) => objects)])
+    .flatMap(({ isSelected, matches, clauses }) => [isSelected, matches, ...clauses.map(({ objection }) => objection)])
     .some((tree) => readsAny(tree, 'object', 'pod'));
 }
 
@@ -125,9 +128,9 @@ export function readsObject({ cases }: BindingFilter): boolean {
 export function unfiltered(subject: BindingSubject, obstacle: Node | undefined): BindingFilter {
   const { validations = [] } = 'validations' in subject.policy ? subject.policy : {};
   const clauses: readonly Clause[] = [
-    { objects: TRUE, effect: 'actions' },
-    ...(subject.mayFail ? [{ objects: TRUE, effect: 'denial' } as const] : []),
-    ...validations.map((_, validation) => ({ objects: TRUE, effect: 'actions', validation }) as const),
+    { objection: TRUE, effect: 'actions' },
+    ...(subject.mayFail ? [{ objection: TRUE, effect: 'denial' } as const] : []),
+    ...validations.map((_, validation) => ({ objection: TRUE, effect: 'actions', validation }) as const),
   ];
   return { cases: selectedCases(subject).map((requestCase) => ({ ...requestCase, matches: TRUE, clauses })), obstacle };
 }
@@ -149,15 +152,17 @@ function clausesOf(
   const matches = simplify(and(...conditions.map(({ isFalse }) => not(isFalse))));
   if (matches.value === false) return { matches, clauses: [] };
 
-  const failing: Clause = { objects: not(and(...conditions.map(({ ok }) => ok))), effect: 'actions' };
+  const matchError: Clause = { objection: not(and(...conditions.map(({ ok }) => ok))), effect: 'actions' };
   if ('mutations' in policy) {
-    const isIdle = trees.variables.has(PROMISE) ? asCondition(translate(ident(PROMISE))).isFalse : FALSE;
-    return { matches, clauses: [{ ...failing, objects: or(failing.objects, not(isIdle)) }] };
+    const needsNoPatch = trees.variables.has(NEEDS_PATCH_VARIABLE)
+      ? asCondition(translate(ident(NEEDS_PATCH_VARIABLE))).isFalse
+      : FALSE;
+    return { matches, clauses: [{ ...matchError, objection: or(matchError.objection, not(needsNoPatch)) }] };
   }
 
   const validations = trees.validations.map(
     (tree, validation): Clause => ({
-      objects: not(asCondition(translate(tree)).isTrue),
+      objection: not(asCondition(translate(tree)).isTrue),
       effect: 'actions',
       validation,
     }),
@@ -166,8 +171,8 @@ function clausesOf(
   // k8s: after the error of a match condition, no annotation is evaluated
   const annotations = trees.annotations
     .flatMap((tree) => annotationClauses(translate(tree)))
-    .map((clause) => ({ ...clause, objects: and(not(failing.objects), clause.objects) }));
-  return { matches, clauses: [failing, ...validations, ...annotations] };
+    .map((clause) => ({ ...clause, objection: and(not(matchError.objection), clause.objection) }));
+  return { matches, clauses: [matchError, ...validations, ...annotations] };
 }
 
 /**
@@ -179,15 +184,15 @@ function clausesOf(
 function annotationClauses(result: Translated): readonly Clause[] {
   const isEmpty = ['', null].map((none) => asCondition(comparison('_==_', result, sure(literal(none)), TRUE)).isTrue);
   return [
-    { objects: not(and(result.ok, isOfType(result.value, 'string', 'null_type'))), effect: 'denial' },
-    { objects: not(or(...isEmpty)), effect: 'annotation' },
+    { objection: not(and(result.ok, isOfType(result.value, 'string', 'null_type'))), effect: 'denial' },
+    { objection: not(or(...isEmpty)), effect: 'annotation' },
   ];
 }
 
 /** Finds the first part that a webhook cannot evaluate. A part that simplifying removes does not count. */
 function firstUnknown(cases: readonly CaseFilter[]): Node | undefined {
   for (const { matches, clauses } of cases) {
-    for (const tree of [matches, ...clauses.map(({ objects }) => objects)]) {
+    for (const tree of [matches, ...clauses.map(({ objection }) => objection)]) {
       const found = tree.hasUnknown ? findNode(simplify(tree), ({ kind }) => kind === 'unknown') : undefined;
       if (found) return found;
     }
@@ -205,12 +210,13 @@ function withClausePasses(cases: readonly CaseFilter[]): readonly CaseFilter[] {
   const trees = memo<Node>(1_000);
   return cases.map(({ matches, clauses, ...selected }) => {
     const { of } = selected;
-    const passed = (tree: Node): Node => trees(`${of.template} ${tree.text}`, () => runPasses(CLAUSE_PASSES, tree, of));
+    const afterPasses = (tree: Node): Node =>
+      trees(`${of.template} ${tree.text}`, () => runPasses(CLAUSE_PASSES, tree, of));
     return {
       ...selected,
-      matches: passed(matches),
+      matches: afterPasses(matches),
       clauses: clauses.flatMap((clause) =>
-        alternativesOf(passed(clause.objects)).map((objects) => ({ ...clause, objects })),
+        alternativesOf(afterPasses(clause.objection)).map((objection) => ({ ...clause, objection })),
       ),
     };
   });

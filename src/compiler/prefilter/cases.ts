@@ -44,7 +44,10 @@ import {
 import { hasOneVersion } from './versions.ts';
 
 export interface Case {
-  /** `CREATE apps/deployments/`, with the subresource last. For a rule with wildcards, only the operation. */
+  /**
+   * `CREATE apps/deployments/`, with the subresource last. For a rule with wildcards, only the operation. `CASE_KEY` in
+   * conditions.ts computes the same text in CEL.
+   */
   readonly key: string;
   readonly operation: string;
   /** All three are absent for a rule with wildcards. */
@@ -109,12 +112,14 @@ export function operationsOf({ operations }: Rule): readonly string[] {
  * versions do not make separate cases.
  */
 export function casesOf(rule: Rule): readonly Case[] {
-  return operationsOf(rule).flatMap((operation) =>
-    hasWildcard(rule)
-      ? [untypedCase({ key: operation, operation, mayLackOwner: true }, ANY)]
-      : rule.apiGroups.flatMap((group) =>
-          rule.resources.map((entry) => cases(`${operation} ${group} ${entry}`, () => caseOf(operation, group, entry))),
-        ),
+  const operations = operationsOf(rule);
+  if (hasWildcard(rule))
+    return operations.map((operation) => untypedCase({ key: operation, operation, mayLackOwner: true }, ANY));
+
+  return operations.flatMap((operation) =>
+    rule.apiGroups.flatMap((group) =>
+      rule.resources.map((entry) => cases(`${operation} ${group} ${entry}`, () => caseOf(operation, group, entry))),
+    ),
   );
 }
 
@@ -135,17 +140,17 @@ function caseOf(operation: string, group: string, entry: string): Case {
   const { resource, subresource } = splitResource(entry);
   const key = `${operation} ${group}/${resource}/${subresource}`;
   const mayLackOwner = resource === 'pods' ? !POD_SUBRESOURCES.includes(subresource) : CLAIMS.includes(resource);
-  const place = { key, operation, group, resource, subresource, mayLackOwner };
-  if (!hasGoTypes(group)) return untypedCase(place, subresource === 'scale' ? ANY : PLAIN);
+  const identity = { key, operation, group, resource, subresource, mayLackOwner };
+  if (!hasGoTypes(group)) return untypedCase(identity, subresource === 'scale' ? ANY : PLAIN);
 
-  const named = BUILTIN_RESOURCES.filter((row) => row.resource === resource);
-  const row = named.find((candidate) => candidate.group === group);
+  const rowsOfResource = BUILTIN_RESOURCES.filter((row) => row.resource === resource);
+  const row = rowsOfResource.find((candidate) => candidate.group === group);
   const kind =
     row &&
     (subresource ? subresourceKind('1.38', row, subresource) : { apiVersion: apiVersionOf(row), kind: row.kind });
   const structs = schemas().flatMap((schema) => (kind && nativeStruct(schema, kind)) ?? []);
   if (!row || !hasOneVersion(group, resource) || !kind || structs.length < EXACT_VERSIONS.length)
-    return { ...untypedCase(place, ANY), isUnserved: !row && named.length > 0 };
+    return { ...untypedCase(identity, ANY), isUnserved: !row && rowsOfResource.length > 0 };
 
   const template = TEMPLATES[kind.kind];
   const typed = withFields(oneOf(structs.map(shapeOfType)), {
@@ -162,7 +167,7 @@ function caseOf(operation: string, group: string, entry: string): Case {
 
   const version = parseApiVersion(kind.apiVersion)?.version ?? '';
   return {
-    ...place,
+    ...identity,
     family: template ? 'Pod' : kind.kind.replace(/^Cluster/, ''),
     roots: operationRoots(operation, object, request, !template),
     version,
@@ -198,15 +203,15 @@ const METADATA = withFields(ANY, {
 });
 
 /** Builds a case without a schema: only the types of `apiVersion`, `kind` and some of `metadata` are known. */
-function untypedCase(place: Omit<Case, 'family' | 'roots'>, base: Shape): Case {
+function untypedCase(identity: Omit<Case, 'family' | 'roots'>, base: Shape): Case {
   const object = withFields(base, {
     apiVersion: optional(STRING),
     kind: optional(STRING),
     metadata: optional(orNull(METADATA)),
   });
-  const { operation, group, resource } = place;
+  const { operation, group, resource } = identity;
   const request = group === undefined || resource === undefined ? {} : { resource: resourceField(group, resource) };
-  return { ...place, family: resource ? '' : '*', roots: operationRoots(operation, object, request, true) };
+  return { ...identity, family: resource ? '' : '*', roots: operationRoots(operation, object, request, true) };
 }
 
 function resourceField(group: string, resource: string): Field {
@@ -260,9 +265,11 @@ function operationRoots(
   mayLackOld: boolean,
 ): Case['roots'] {
   const deleted = mayLackOld ? orNull(object) : object;
+  const oldObjects: Readonly<Record<string, Shape>> = { UPDATE: object, DELETE: deleted };
+
   return new Map([
     ['object', operation === 'DELETE' ? NO_VALUE : object],
-    ['oldObject', operation === 'UPDATE' ? object : operation === 'DELETE' ? deleted : NO_VALUE],
+    ['oldObject', oldObjects[operation] ?? NO_VALUE],
     ['request', withFields(REQUEST, { operation: fixed(operation), ...request })],
   ]);
 }

@@ -87,17 +87,17 @@ function byResources(tests: readonly Test[], options: ConditionOptions): readonl
     const named = tests.filter((candidate) => resources.includes(resourceOf(candidate)));
     const groups = [...new Set(named.flatMap(({ of }) => of.group ?? []))];
     const isInGroups = wildcards.length > 0 ? among(GROUP, groups) : TRUE;
-    return { resources, isInGroups, isOwn: and(among(RESOURCE, resources), isInGroups) };
+    return { resources, isInGroups, isInSet: and(among(RESOURCE, resources), isInGroups) };
   });
 
-  return sets.map(({ resources, isInGroups, isOwn }, index) => {
-    const own = tests.filter((candidate) => ['', ...resources].includes(resourceOf(candidate)));
+  return sets.map(({ resources, isInGroups, isInSet }, index) => {
+    const testsOfSet = tests.filter((candidate) => ['', ...resources].includes(resourceOf(candidate)));
     // The last condition decides every request that the others leave, so only the others can drop the wildcard tests of
     // other API groups. Wildcards take a share of the cost limit, and Pod templates, which come first, need all of it.
     const isLast = index === sets.length - 1;
-    const needed = isLast ? own : own.flatMap((candidate) => assumingFact(isInGroups, candidate));
-    const isOther = isLast ? joinChoices(or(...sets.slice(0, -1).map((set) => set.isOwn))) : not(isOwn);
-    return conditionFor(needed, undefined, { ...options, also: or(isOther, options.also) });
+    const needed = isLast ? testsOfSet : testsOfSet.flatMap((candidate) => assumingFact(isInGroups, candidate));
+    const isDecidedElsewhere = isLast ? joinChoices(or(...sets.slice(0, -1).map((set) => set.isInSet))) : not(isInSet);
+    return conditionFor(needed, undefined, { ...options, also: or(isDecidedElsewhere, options.also) });
   });
 }
 
@@ -125,7 +125,7 @@ function conditionFor(
     keyOfTests(template.tests),
   ]);
   const body = bodies(key, () => {
-    const naming = costOfNaming(tests.flatMap(({ when, objects }) => [when, objects]));
+    const naming = costOfNaming(tests.flatMap(({ when, objection }) => [when, objection]));
     const tree = someHolds(template.tests, cases, { ...sizes, variables: template.variables, limit: limit - naming });
     return finished(runPasses(CONDITION_PASSES, tree, undefined));
   });
@@ -183,7 +183,7 @@ const MOST_SETS = 4;
  * Pod templates come first, and the other sets keep a family together where they can.
  */
 function resourceSets(tests: readonly Test[]): readonly (readonly string[])[] {
-  const resources = (some: readonly Test[]): string[] => [...new Set(some.map(resourceOf))].filter(Boolean);
+  const resources = (subset: readonly Test[]): string[] => [...new Set(subset.map(resourceOf))].filter(Boolean);
   const repeated = 2 * MOST_SETS * lengthOfTests(tests.filter((candidate) => resourceOf(candidate) === ''));
   if (lengthOfTests(tests) < SHORT + repeated) return [resources(tests)];
 
@@ -192,8 +192,8 @@ function resourceSets(tests: readonly Test[]): readonly (readonly string[])[] {
     (name) => !workloads.includes(name),
   );
   const size = Math.max(MOST_SETS, Math.ceil(otherResources.length / MOST_SETS));
-  const others = groupsOf(otherResources, (name) => String(Math.floor(otherResources.indexOf(name) / size)));
-  return workloads.length === 0 ? others : [workloads, ...others];
+  const otherSets = groupsOf(otherResources, (name) => String(Math.floor(otherResources.indexOf(name) / size)));
+  return workloads.length === 0 ? otherSets : [workloads, ...otherSets];
 }
 
 /**
@@ -212,7 +212,7 @@ function someHolds(
   { limit, ...sizes }: Omit<FamilyOptions, 'isAnyCase'>,
 ): Node {
   const families = groupsOf(tests, ({ of }) => of.family);
-  const casesOf = (some: readonly Test[]): readonly Case[] => some.map(({ of }) => of);
+  const casesOf = (subset: readonly Test[]): readonly Case[] => subset.map(({ of }) => of);
   const keys = keysOf(casesOf(families.flat().filter(resourceOf)));
 
   const isAnyCase: IsCase = (cases) => {
@@ -220,19 +220,17 @@ function someHolds(
     if (possible?.every(({ key, operation }) => wanted.includes(key) || wanted.includes(operation))) return TRUE;
 
     const numbers = keysOf(cases.filter(({ resource }) => resource)).map((key) => keys.indexOf(key));
-    return or(
-      among(
-        CASE,
-        numbers.sort((a, b) => a - b),
-      ),
-      among(OPERATION, keysOf(cases.filter(({ resource }) => !resource)).toSorted()),
-    );
+    numbers.sort((a, b) => a - b);
+    const wildcardOperations = keysOf(cases.filter(({ resource }) => !resource)).toSorted();
+    return or(among(CASE, numbers), among(OPERATION, wildcardOperations));
   };
 
   // A request is in at most one named family, but can match the wildcards too. Those two then share the cost limit.
   const isShared = families.length > 1 && !tests.every(resourceOf);
-  const limitOf = ([first]: Group<Test>): number =>
-    isShared ? limit * (resourceOf(first) === '' ? WILDCARD_SHARE : 1 - WILDCARD_SHARE) : limit;
+  const limitOf = ([first]: Group<Test>): number => {
+    if (!isShared) return limit;
+    return limit * (resourceOf(first) === '' ? WILDCARD_SHARE : 1 - WILDCARD_SHARE);
+  };
   const whole = or(
     ...families.map((family) =>
       and(isAnyCase(casesOf(family)), familyCondition(family, { isAnyCase, limit: limitOf(family), ...sizes })),

@@ -40,7 +40,7 @@ export interface Evaluator {
  */
 export function evaluatorFor(kubernetes: string): Evaluator {
   const { typedData: _, ...language } = languageOf(rulesOf({ kubernetes: knownVersion(kubernetes) }));
-  const planned = (text: string, env: Env, slots: readonly string[]): Program | undefined => {
+  const compileProgram = (text: string, env: Env, slots: readonly string[]): Program | undefined => {
     const compiled = compileIn(env, text, [], slots);
     const program = compiled.ok ? planProgram(compiled.code, { ...language, slots }) : undefined;
     return program && 'evaluate' in program ? program : undefined;
@@ -54,12 +54,11 @@ export function evaluatorFor(kubernetes: string): Evaluator {
     const { text } = node({ ...tree, args: slots.map(ident) });
     if (!programs.has(text)) {
       const variables = new Map(slots.map((name) => [name, types.DYN]));
-      programs.set(text, planned(text, { ...wholeLanguage(), variables }, slots));
+      programs.set(text, compileProgram(text, { ...wholeLanguage(), variables }, slots));
     }
-    return programs.get(text)?.evaluate(
-      tree.args.map(({ value }) => value),
-      PER_CALL_LIMIT,
-    ).value;
+
+    const values = tree.args.map(({ value }) => value);
+    return programs.get(text)?.evaluate(values, PER_CALL_LIMIT).value;
   };
 
   // Folds calls from the leaves up. It keeps `dyn(…)`, which the type checker needs, and calls that fail.
@@ -74,7 +73,7 @@ export function evaluatorFor(kubernetes: string): Evaluator {
     minor: minorOf(kubernetes),
     dialect: language.dialect ?? {},
     evaluate: ({ text }, env, names) =>
-      planned(text, env, Object.keys(names))?.evaluate(Object.values(names), PER_CALL_LIMIT),
+      compileProgram(text, env, Object.keys(names))?.evaluate(Object.values(names), PER_CALL_LIMIT),
     call,
     folded: (condition) => simplify(fold(condition)),
   };

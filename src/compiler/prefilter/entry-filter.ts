@@ -17,7 +17,7 @@ import type { Rule } from '#engine/webhook';
 import { evaluatorIn, unfiltered } from './binding-filter.ts';
 import { type Case, hasWildcard } from './cases.ts';
 import { type ConditionOptions, conditionsOf, type WrittenCondition } from './conditions.ts';
-import { type Excepted, exceptionsAt, PRECISIONS, type Precision } from './exceptions/precision.ts';
+import { type EntryExceptions, exceptionsAt, PRECISIONS, type Precision } from './exceptions/precision.ts';
 import { isOwnWrite, ownWriteCases } from './own-writes.ts';
 import { type Shard, SPLITS, type Split, shardsOf, type WholeWebhook } from './shards.ts';
 import {
@@ -47,7 +47,7 @@ export interface EntryFilter<M> {
   /** The bindings, each with the filter that it got. To save room, that can be the one of `withoutFilter`. */
   readonly members: readonly M[];
   /** How far the closed conditions had to widen exceptions; absent where they are exact. */
-  readonly widened: ReturnType<Excepted['widened']>;
+  readonly widened: ReturnType<EntryExceptions['widened']>;
 }
 
 /** The space that is left for an entry's webhooks, and the cluster that they are for. */
@@ -110,22 +110,19 @@ export function entryFilter<M extends EntryMember>(
   room: Room,
 ): EntryFilter<M> | undefined {
   const precisions = exceptions.length > 0 ? PRECISIONS : PRECISIONS.slice(0, 1);
-  const details: readonly Detail[] = [
-    ...precisions.slice(0, 1).map((precision) => ({ precision, isTerse: false })),
-    ...precisions.map((precision) => ({ precision, isTerse: true })),
-  ];
+  const details: readonly Detail[] = [FULL_DETAIL, ...precisions.map((precision) => ({ precision, isTerse: true }))];
 
-  const finest = (members: readonly M[]): EntryFilter<M> | undefined => {
+  const withMostDetail = (members: readonly M[]): EntryFilter<M> | undefined => {
     for (const detail of details) {
       const result = attemptFilter(members, exceptions, detail, room);
       if (result) return result;
     }
     return undefined;
   };
-  const fits = (members: readonly M[]): EntryFilter<M> | undefined =>
+  const withLeastDetail = (members: readonly M[]): EntryFilter<M> | undefined =>
     attemptFilter(members, exceptions, details.at(-1) as Detail, room);
 
-  return finest(all) ?? finest(mostThatFit(all, fits, room.bytes));
+  return withMostDetail(all) ?? withMostDetail(mostThatFit(all, withLeastDetail, room.bytes));
 }
 
 /** Returns all members, with as few of them as possible left unfiltered so that the rest fit. */
@@ -140,10 +137,8 @@ function mostThatFit<M extends EntryMember>(
       const size = alone
         ? conditionsIn([...alone.closed, ...alone.open]).reduce((sum, { text }) => sum + text.length, 0)
         : 0;
-      // Bindings that fail closed keep their filters first, then the other exact ones. Last are the remaining ones with
-      // an obstacle, whose filters only save calls. Within a tier, small filters come first.
-      const tier = closedEffects(member).includes('actions') ? 0 : member.filter.obstacle ? 2 : 1;
-      const rank = size + tier * bytes;
+      // No filter that fits is longer than `bytes`, so the tier decides first. Within a tier, small filters come first.
+      const rank = size + tierOf(member) * bytes;
       return {
         rank,
         kept: alone ? member : withoutFilter(member, 'its filter would be too large, or does not compile'),
@@ -153,14 +148,25 @@ function mostThatFit<M extends EntryMember>(
     .map(({ kept }) => ({ kept, dropped: withoutFilter(kept, NO_ROOM) }));
 
   // Binary search for the number of members that can keep their filters.
-  const first = (count: number): readonly M[] =>
+  const keepingFirst = (count: number): readonly M[] =>
     ranked.map(({ kept, dropped }, index) => (index < count ? kept : dropped));
-  let [low, high] = [0, ranked.length];
+  let low = 0;
+  let high = ranked.length;
   while (low < high) {
     const count = (low + high + 1) >> 1;
-    [low, high] = fits(first(count)) ? [count, high] : [low, count - 1];
+    if (fits(keepingFirst(count))) low = count;
+    else high = count - 1;
   }
-  return first(low);
+  return keepingFirst(low);
+}
+
+/**
+ * Says how soon a binding loses its filter: the highest tier first. Bindings that fail closed have the tier 0, and the
+ * other exact ones 1. The remaining ones have an obstacle, so their filters only save calls.
+ */
+function tierOf(member: EntryMember): number {
+  if (closedEffects(member).includes('actions')) return 0;
+  return member.filter.obstacle ? 2 : 1;
 }
 
 /**
@@ -217,10 +223,10 @@ function attemptFilter<M extends EntryMember>(
       const closed = filtersOf(closedShards, closedOptions);
       const open = filtersOf(openShards, openOptions);
 
-      const all = conditionsIn([...closed, ...open]);
+      const conditions = conditionsIn([...closed, ...open]);
       const bytes = shardBytes([...closed, ...open], room);
-      const fits = bytes <= room.bytes && all.every(({ text }) => text.length <= MOST_CHARACTERS);
-      if (fits && all.every(({ pieces }) => pieces.every(compiles)))
+      const fits = bytes <= room.bytes && conditions.every(({ text }) => text.length <= MOST_CHARACTERS);
+      if (fits && conditions.every(({ pieces }) => pieces.every(compiles)))
         return { closed, open, bytes, detail, members, widened: excepted.widened() };
     }
   } catch (error) {
@@ -235,8 +241,8 @@ function attemptFilter<M extends EntryMember>(
  * A request must not be sent to both (`withoutClosed` in tests.ts), so they must find the same exceptions for it. Each
  * condition that reads any exception gets the look-up for all `closed` tests.
  */
-function sharedLookUp(excepted: Excepted, closed: readonly Test[]): Pick<Excepted, 'closed' | 'open'> {
-  const lookUp: Excepted['closed'] = (tests) =>
+function sharedLookUp(excepted: EntryExceptions, closed: readonly Test[]): Pick<EntryExceptions, 'closed' | 'open'> {
+  const lookUp: EntryExceptions['closed'] = (tests) =>
     excepted.closed(tests.some(({ excepts }) => excepts !== undefined) ? closed : []);
   return { closed: lookUp, open: lookUp };
 }

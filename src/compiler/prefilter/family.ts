@@ -50,11 +50,11 @@ export interface FamilyOptions extends Omit<SizeContext, 'roots'> {
  */
 export function familyCondition(tests: readonly Test[], { isAnyCase, variables, ...sizes }: FamilyOptions): Node {
   const cases = groupsOf(tests, ({ of }) => of.key).map(([{ of }]) => of);
-  const isCase: IsCase = (some) => (keysOf(some).length === cases.length ? TRUE : isAnyCase(some));
+  const isCase: IsCase = (subset) => (keysOf(subset).length === cases.length ? TRUE : isAnyCase(subset));
 
-  // Merge equal tests, join their loops, and write each `when` once: `when && (objects || objects)`.
+  // Merge equal tests, join their loops, and write each `when` once: `when && (objection || objection)`.
   const alternatives = groupsOf(joinLoops(sharedTests(tests, isCase)), ({ when }) => when.text).map((group) =>
-    and(group[0].when, or(...group.map(({ objects }) => objects))),
+    and(group[0].when, or(...group.map(({ objection }) => objection))),
   );
 
   const context = { roots: new Map([...familyRoots(cases), ...variables]), ...sizes };
@@ -62,33 +62,34 @@ export function familyCondition(tests: readonly Test[], { isAnyCase, variables, 
 }
 
 /**
- * Merges the tests that have the same `objects`. The result's `when` says in which cases some binding asks for it, and
- * its `objects` includes the check for exceptions. Tests with different exceptions merge only if their `when` is equal.
+ * Merges the tests that have the same `objection`. The result's `when` says in which cases some binding asks for it,
+ * and its `objection` includes the check for exceptions. Tests with different exceptions merge only if their `when` is
+ * equal.
  */
 function sharedTests(tests: readonly Test[], isCase: IsCase): readonly Alternative[] {
-  return groupsOf(tests, ({ objects }) => objects.text).flatMap((same) => {
-    const byException = groupsOf(same, ({ unexcepted }) => unexcepted.text).map((group) => ({
+  return groupsOf(tests, ({ objection }) => objection.text).flatMap((equalTests) => {
+    const byException = groupsOf(equalTests, ({ unexcepted }) => unexcepted.text).map((group) => ({
       when: byCase(group, isCase),
       unexcepted: group[0].unexcepted,
     }));
     return groupsOf(byException, ({ when }) => when.text).map((group) => ({
       when: group[0].when,
-      objects: andInsideLoop(same[0].objects, or(...group.map(({ unexcepted }) => unexcepted))),
+      objection: andInsideLoop(equalTests[0].objection, or(...group.map(({ unexcepted }) => unexcepted))),
     }));
   });
 }
 
 /**
- * Builds `objects && last`. If `objects` ends in a loop, `last` goes inside: `l.exists(x, bad(x) && last)`. `factor`
- * can then still join the loops over one list.
+ * Builds `objection && last`. If `objection` ends in a loop, `last` goes inside: `l.exists(x, bad(x) && last)`.
+ * `factor` can then still join the loops over one list.
  *
  * Nested loops are the expensive ones, so there `last` comes first: an exception then also saves their cost.
  */
-function andInsideLoop(objects: Node, last: Node): Node {
-  if (objects.height > 1) return and(last, objects);
-  const terms = operands(AND, objects);
+function andInsideLoop(objection: Node, last: Node): Node {
+  if (objection.height > 1) return and(last, objection);
+  const terms = operands(AND, objection);
   const end = terms.at(-1) as Node;
-  if (last.value === true || !isExists(end)) return and(objects, last);
+  if (last.value === true || !isExists(end)) return and(objection, last);
   const item = freshVariable();
   return and(...terms.slice(0, -1), loop('exists', arg(end), [item], and(...bodiesOf(end, [item]), last)));
 }
@@ -98,19 +99,23 @@ function andInsideLoop(objects: Node, last: Node): Node {
  * cases with `a && b` and `a && d`, where `a` reads no object, that is `a && (c == 0 && b || c == 1 && d)`.
  */
 function byCase(tests: readonly Test[], isCase: IsCase): Node {
-  const all = tests.map(({ of, when }) => ({ of, terms: operands(AND, when) }));
+  const termsByTest = tests.map(({ of, when }) => ({ of, terms: operands(AND, when) }));
   const isIn = (terms: readonly Node[], { text }: Node): boolean => terms.some((term) => term.text === text);
 
   // A term that all tests have moves in front of the test of the case, unless it reads an object: in other cases the
   // object can be null, or have another shape.
-  const common = (all[0]?.terms ?? []).filter(
-    (term) => !readsAny(term, 'object', 'oldObject', 'pod', 'old') && all.every(({ terms }) => isIn(terms, term)),
+  const common = (termsByTest[0]?.terms ?? []).filter(
+    (term) =>
+      !readsAny(term, 'object', 'oldObject', 'pod', 'old') && termsByTest.every(({ terms }) => isIn(terms, term)),
   );
-  const own = all.map(({ of, terms }) => ({ of, when: and(...terms.filter((term) => !isIn(common, term))) }));
+  const remainders = termsByTest.map(({ of, terms }) => ({
+    of,
+    when: and(...terms.filter((term) => !isIn(common, term))),
+  }));
 
   // A case with an unconditional test needs none of its other tests.
-  const always = new Set(own.filter(({ when }) => when.value === true).map(({ of }) => of.key));
-  const needed = own.filter(({ of, when }) => when.value === true || !always.has(of.key));
+  const unconditionalCases = new Set(remainders.filter(({ when }) => when.value === true).map(({ of }) => of.key));
+  const needed = remainders.filter(({ of, when }) => when.value === true || !unconditionalCases.has(of.key));
   const alternatives = groupsOf(needed, ({ when }) => when.text).map((group) =>
     and(isCase(group.map(({ of }) => of)), group[0].when),
   );
@@ -119,15 +124,12 @@ function byCase(tests: readonly Test[], isCase: IsCase): Node {
 
 /** Returns the shapes of the CEL variables that a family's condition reads. Each shape holds in all of the cases. */
 function familyRoots(cases: readonly Case[]): Roots {
+  // An object that is null in a case, as `oldObject` is in a creation, has a null template too.
+  const fieldShape = (parent: Shape, name: string): Shape =>
+    parent.constant === null ? parent : parent.field(name).shape;
   const shape = (root: string, pathOf: (of: Case) => readonly string[] = () => []): Shape =>
-    oneOf(
-      cases.map((of) =>
-        pathOf(of).reduce(
-          (parent, name) => (parent.constant === null ? parent : parent.field(name).shape),
-          of.roots.get(root) ?? NOTHING,
-        ),
-      ),
-    );
+    oneOf(cases.map((of) => pathOf(of).reduce(fieldShape, of.roots.get(root) ?? NOTHING)));
+
   return new Map([
     [CASE.name, scalar('int')],
     [EXCEPTED.name, STRING],
@@ -147,14 +149,16 @@ function familyRoots(cases: readonly Case[]): Roots {
  */
 function withTemplates(cases: readonly Case[], isCase: IsCase, body: Node): Node {
   const optionalAt = (root: Node, fields: readonly string[]): Node => fieldOr(root, fields, dyn(NULL));
-  const places = groupsOf(cases, ({ template }) => String(template));
+  const casesByPath = groupsOf(cases, ({ template }) => String(template));
 
   return TEMPLATE_NAMES.reduceRight((inner, [root, name]) => {
     if (!readsAny(inner, name)) return inner;
-    const values = places.map(([{ template = [] }]) =>
+    const values = casesByPath.map(([{ template = [] }]) =>
       template.length === 0 ? ident(root) : optionalAt(ident(root), template),
     );
-    const template = values.reduceRight((others, value, at) => call('_?_:_', isCase(places[at] ?? []), value, others));
+    const template = values.reduceRight((otherwise, value, index) =>
+      call('_?_:_', isCase(casesByPath[index] ?? []), value, otherwise),
+    );
 
     const isExpected = isCase(cases.filter(({ roots }) => roots.get(root)?.constant !== null));
     const lacksContainers = call('_==_', optionalAt(ident(name), ['spec', 'containers']), NULL);

@@ -5,17 +5,17 @@
  * and `list.exists(x, bad(x) && isNew(x))` for an update.
  *
  * family.ts calls this before it runs the passes. It only saves text: the `||` of all alternatives keeps its value.
- * `when` says that the request is in some case and that a binding applies, and `objects` that the policy objects to it.
+ * `when` says that the request is in some case and that a binding applies, and `objection` that the policy objects.
  */
 import { type Group, groupsOf } from '#engine/values';
 import { factor } from './passes/factor.ts';
 import { AND, and, isExists, operands, or } from './tree/logic.ts';
 import { arg, bodiesOf, freshVariable, loop, type Node } from './tree/node.ts';
 
-/** One operand of a family's `||`. It stands for `when && objects`. */
+/** One operand of a family's `||`. It stands for `when && objection`. */
 export interface Alternative {
   readonly when: Node;
-  readonly objects: Node;
+  readonly objection: Node;
 }
 
 /** An alternative that ends in a loop, taken apart. */
@@ -49,8 +49,11 @@ export function joinLoops(alternatives: readonly Alternative[]): readonly Altern
   const beginnings = alternatives
     .flatMap((whole) => searchIn(whole, item))
     .flatMap((search) => search.inner.map((_, index) => ({ ...search, shared: search.inner.slice(0, index + 1) })));
+
+  const haveDistinctWhens = (group: Group<Beginning>): boolean =>
+    groupsOf(group, ({ whole }) => whole.when.text).length === group.length;
   const candidates = groupsOf(beginnings, ({ range, shared }) => [range, ...shared].map(({ text }) => text).join('\n'))
-    .filter((group) => groupsOf(group, ({ whole }) => whole.when.text).length === group.length)
+    .filter(haveDistinctWhens)
     .map((group) => ({ group, gain: gainOf(group) }))
     .filter(({ gain }) => gain >= LEAST_GAIN)
     .sort((a, b) => b.gain - a.gain);
@@ -66,7 +69,7 @@ export function joinLoops(alternatives: readonly Alternative[]): readonly Altern
 
 /** Takes an alternative apart, with `item` as the loop's variable. Returns nothing unless it ends in an `exists`. */
 function searchIn(whole: Alternative, item: Node): readonly LoopSearch[] {
-  const terms = operands(AND, whole.objects);
+  const terms = operands(AND, whole.objection);
   const end = terms.at(-1) as Node;
   if (!isExists(end)) return [];
   const outer = [...operands(AND, whole.when), ...terms.slice(0, -1)];
@@ -93,15 +96,12 @@ function joinedLoop(group: Group<Beginning>, item: Node): Alternative {
   const rests = group.map(({ outer, inner }) => and(...withoutTerms(outer, common), ...inner.slice(shared.length)));
   const when = factor(or(...group.map(({ whole }) => whole.when)));
   const guards = withoutTerms(common, operands(AND, when));
-  return { when, objects: and(...guards, loop('exists', range, [item], and(...shared, or(...rests)))) };
+  return { when, objection: and(...guards, loop('exists', range, [item], and(...shared, or(...rests)))) };
 }
 
 /** Returns the operands that all of the loops have in front of them. */
 function commonTo(group: Group<Beginning>): readonly Node[] {
-  return group.reduce<readonly Node[]>(
-    (common, { outer }) => withoutTerms(common, withoutTerms(common, outer)),
-    group[0].outer,
-  );
+  return group[0].outer.filter(({ text }) => group.every(({ outer }) => outer.some((term) => term.text === text)));
 }
 
 /** Returns the terms that are not among `others`, compared by their text. */

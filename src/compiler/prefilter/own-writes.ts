@@ -46,8 +46,10 @@ const exemptions = memoFor<boolean>();
 /** Whether a policy's match conditions are false for the API server's user name, whatever else the request holds. */
 function isExempt(matches: Node): boolean {
   return exemptions(matches, '', () => {
-    const named = replaced(and(...termsOfRequest(matches)), has(USER, 'username'), TRUE);
-    return evaluator().folded(replaced(named, select(USER, 'username'), constant(API_SERVER))).value === false;
+    // Put the user's name into the conditions that read no object, and see whether they fold to `false`.
+    const withUser = replaced(and(...termsOfRequest(matches)), has(USER, 'username'), TRUE);
+    const asApiServer = replaced(withUser, select(USER, 'username'), constant(API_SERVER));
+    return evaluator().folded(asApiServer).value === false;
   });
 }
 

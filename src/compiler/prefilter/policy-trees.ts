@@ -56,8 +56,9 @@ export function policyTrees(
   const variables = new Map<string, Node>();
   const constants: Record<string, Value> = {};
   const names = { variables: constants, ...(param === undefined ? {} : { params: param }) };
+
   // Whether a node can differ between requests, so that no tree around it can be folded.
-  const isVariable = ({ kind, name }: Node): boolean => {
+  const variesByRequest = ({ kind, name }: Node): boolean => {
     if (kind !== 'ident') return isExtension(name);
     return name.startsWith('variables') ? variables.get(name)?.kind !== 'const' : REQUEST_NAMES.includes(name);
   };
@@ -67,10 +68,12 @@ export function policyTrees(
     const env = environment('validation', { params: policy.paramKind !== undefined, variables: declared, kubernetes });
     const fold = (tree: Node): Node => {
       if (tree.kind === 'const') return tree;
+
       const scope = isCall(tree, 'images.inScope') ? scopes[String(tree.args[1]?.value ?? '')] : undefined;
       if (scope !== undefined) return method('matches', fold(arg(tree)), constant(scope));
-      const isClosed = !isOpen(tree) && !tree.hasUnknown && !findNode(tree, isVariable);
-      const { value } = (isClosed && evaluator.evaluate(tree, env, names)) || {};
+
+      const isConstant = !isOpen(tree) && !tree.hasUnknown && !findNode(tree, variesByRequest);
+      const value = isConstant ? evaluator.evaluate(tree, env, names)?.value : undefined;
       const isFolded = value !== undefined && !(value instanceof CelError) && hasLiteral(value);
       return isFolded ? constant(value) : mapArgs(tree, fold);
     };
@@ -86,10 +89,9 @@ export function policyTrees(
   for (const [index, { name, expression }] of policy.variables.entries()) {
     const { tree, type } = read(expression, 'variables', index, 'expression');
     declared.push(type ? { name, type } : { name });
-    variables.set(
-      `variables.${name}`,
-      variables.has(`variables.${name}`) ? unknown('two variables have one name') : tree,
-    );
+
+    const wholeName = `variables.${name}`;
+    variables.set(wholeName, variables.has(wholeName) ? unknown('two variables have one name') : tree);
     if (tree.value !== undefined) constants[name] = tree.value;
   }
 

@@ -11,14 +11,14 @@ import { memo } from '#engine/values';
 import type { Rule } from '#engine/webhook';
 import { type Case, casesOf } from './cases.ts';
 import { simplify } from './passes/simplify.ts';
-import type { BindingSubject } from './subject.ts';
+import type { BindingSubject, Selector } from './subject.ts';
 import { and, not, or } from './tree/logic.ts';
 import { arg, call, constant, has, ident, mapArgs, type Node, NULL, select, TRUE } from './tree/node.ts';
 import { readTree } from './tree/read.ts';
 import { convertsAlike } from './versions.ts';
 
 /** One case of one selector of a binding. A case occurs several times if several selectors match it. */
-export interface Selected {
+export interface CaseSelection {
   readonly of: Case;
   /** The binding matches the request. Its cost is the same for objects of any size. */
   readonly isSelected: Node;
@@ -38,21 +38,24 @@ const isOneOf = (value: Node, names: readonly string[]): Node =>
 const UNCONVERTED = call('_==_', request('kind'), request('requestKind'));
 
 /** Lists the cases of each of a binding's selectors, without those in which the selector can never hold. */
-export function selectedCases(subject: BindingSubject): readonly Selected[] {
-  return subject.selectors.flatMap(({ rule, condition }) => {
-    const selected = casesOf(rule).map((of): Selected => {
-      const isSelected = selectorTree(condition, of);
-      if (of.isUnserved) return { of, isSelected: TRUE, isForeign: TRUE };
-      if (of.version === undefined) return { of, isSelected, isForeign: not(isAsMatched(subject, rule)) };
+export function selectedCases(subject: BindingSubject): readonly CaseSelection[] {
+  return subject.selectors
+    .flatMap((selector) => casesOf(selector.rule).map((of) => selectCase(subject, selector, of)))
+    .filter(({ isSelected }) => isSelected.value !== false);
+}
 
-      const isTyped = isOneOf(request('kind', 'version'), [of.version]);
-      // A rule for a version that is no longer served matches nothing.
-      if (!rule.apiVersions.includes('*') && !rule.apiVersions.includes(of.version))
-        return { of, isSelected: not(isTyped), isForeign: TRUE };
-      return { of, isSelected, isForeign: not(isTyped) };
-    });
-    return selected.filter(({ isSelected }) => isSelected.value !== false);
-  });
+function selectCase(subject: BindingSubject, { rule, condition }: Selector, of: Case): CaseSelection {
+  const isSelected = selectorTree(condition, of);
+  // No known cluster serves this resource. If one does, nothing is known of its objects, so all of them are sent.
+  if (of.isUnserved) return { of, isSelected: TRUE, isForeign: TRUE };
+  // A case without a schema has shapes that fit any version, so only the version that the policy gets matters.
+  if (of.version === undefined) return { of, isSelected, isForeign: not(isAsMatched(subject, rule)) };
+
+  const hasKnownVersion = isOneOf(request('kind', 'version'), [of.version]);
+  // A rule for a version that is no longer served matches no object of the known one.
+  if (!rule.apiVersions.includes('*') && !rule.apiVersions.includes(of.version))
+    return { of, isSelected: not(hasKnownVersion), isForeign: TRUE };
+  return { of, isSelected, isForeign: not(hasKnownVersion) };
 }
 
 /**

@@ -17,7 +17,7 @@ import { memo, once } from '#engine/values';
 import { and, or } from './tree/logic.ts';
 import { call, dyn, FALSE, ident, type Node, NULL, TRUE } from './tree/node.ts';
 
-/** The keys of a map are always strings. */
+/** The keys of a map are always strings. A new property is lost in a union unless `oneOf` merges it. */
 export interface Shape {
   /** The CEL types that it can have. With none, there is no value. */
   readonly types: readonly string[];
@@ -185,15 +185,19 @@ export function hasType(value: Node, { types }: Shape, ...wanted: readonly strin
   if (types.length === 1) return wanted.includes(types[0] as string) ? TRUE : FALSE;
   const test = (operator: string, type: string): Node =>
     type === 'null_type' ? call(operator, dyn(value), NULL) : call(operator, call('type', dyn(value)), ident(type));
-  const [fitting = [], others = []] = [true, false].map((fits) =>
-    types.filter((type) => wanted.includes(type) === fits),
-  );
+  const fitting = types.filter((type) => wanted.includes(type));
+  const unwanted = types.filter((type) => !wanted.includes(type));
 
-  const byOthers = fitting.length > 0 && (others.length < fitting.length || others.join() === 'null_type');
-  return byOthers ? and(...others.map((type) => test('_!=_', type))) : or(...fitting.map((type) => test('_==_', type)));
+  const isExclusionShorter = unwanted.length < fitting.length || unwanted.join() === 'null_type';
+  if (fitting.length > 0 && isExclusionShorter) return and(...unwanted.map((type) => test('_!=_', type)));
+  return or(...fitting.map((type) => test('_==_', type)));
 }
 
 /** Returns the shape of what a loop with one variable visits: the items of a list, or the keys of a map. */
 export function keyShape(shape: Shape): Shape {
-  return oneOf(shape.types.map((type) => (type === 'list' ? shape.item() : type === 'map' ? STRING : NOTHING)));
+  const visitedIn = (type: string): Shape => {
+    if (type === 'list') return shape.item();
+    return type === 'map' ? STRING : NOTHING;
+  };
+  return oneOf(shape.types.map(visitedIn));
 }

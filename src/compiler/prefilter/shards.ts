@@ -79,8 +79,8 @@ export function shardsOf(webhook: WholeWebhook, split: Split | undefined): reado
   const named = groups.map(({ name, cases }) => namedShard(webhook, name, cases));
   const taken = groups.flatMap(({ cases }) => cases);
 
-  const shards = [...named, remainder(webhook, taken)].filter(({ rules }) => rules?.length);
-  // A single shard still spares the resources of the entry's other webhook, and needs no name.
+  const shards = [...named, remainderShard(webhook, taken)].filter(({ rules }) => rules?.length);
+  // A single shard needs no name. It is still of use: its rules omit what only the entry's other webhook sends.
   return shards.length > 1 ? shards : shards.map(({ name: _, ...shard }) => shard);
 }
 
@@ -139,7 +139,7 @@ const shardRules = memo<readonly Rule[]>(400);
  */
 function namedShard({ rules, tests, wildcards }: WholeWebhook, name: string, cases: readonly Case[]): Shard {
   const caseRules = cases.map(ruleOf);
-  const ownRules = shardRules(JSON.stringify([rules, caseRules]), () =>
+  const narrowedRules = shardRules(JSON.stringify([rules, caseRules]), () =>
     rules.flatMap((rule) => mergeRules(caseRules.flatMap((caseRule) => commonRule(rule, caseRule) ?? []))),
   );
 
@@ -148,7 +148,7 @@ function namedShard({ rules, tests, wildcards }: WholeWebhook, name: string, cas
 
   return {
     name,
-    rules: ownRules,
+    rules: narrowedRules,
     tests: [...testsFor(cases, tests), ...ofWildcards],
     // An aggregated API server can serve its resources under other names too, and a rule then matches those.
     ...(cases.every(({ version }) => version !== undefined) && { cases }),
@@ -156,7 +156,7 @@ function namedShard({ rules, tests, wildcards }: WholeWebhook, name: string, cas
 }
 
 /** Builds the shard for the cases that no named shard has taken. It omits rules for requests that are never sent. */
-function remainder({ rules, tests, cases, wildcards }: WholeWebhook, taken: readonly Case[]): Shard {
+function remainderShard({ rules, tests, cases, wildcards }: WholeWebhook, taken: readonly Case[]): Shard {
   const takenKeys = new Set(taken.map(({ key }) => key));
   const sentKeys = new Set(cases.map(({ key }) => key));
   const sendsWildcards = cases.some(({ resource }) => resource === undefined);
@@ -168,14 +168,14 @@ function remainder({ rules, tests, cases, wildcards }: WholeWebhook, taken: read
     // A wildcard of the entry's other webhook can still decide the version of a case that is left.
     return overlaps(leftRules, single) || (sendsWildcards && overlaps(wildcards, single));
   };
-  const ownRules = shardRules(JSON.stringify([rules, wildcards, [...sentKeys], [...takenKeys]]), () =>
+  const narrowedRules = shardRules(JSON.stringify([rules, wildcards, [...sentKeys], [...takenKeys]]), () =>
     rules.flatMap((rule) => mergeRules(singleRules(rule).filter(isLeft))),
   );
 
   return {
-    rules: ownRules,
+    rules: narrowedRules,
     tests: tests.filter(({ of }) => !takenKeys.has(of.key)),
-    foreign: taken.filter((moved) => overlaps(ownRules, ruleOf(moved))),
+    foreign: taken.filter((moved) => overlaps(narrowedRules, ruleOf(moved))),
   };
 }
 

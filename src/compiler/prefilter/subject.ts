@@ -33,7 +33,8 @@ export interface BindingSubject {
   readonly scopes: Readonly<Record<string, string>>;
   /**
    * The policy runs once for each of these. `undefined` stands for a param that the filter does not know, or for a
-   * policy without params. The list is empty if looking the params up can fail.
+   * policy without params. `null` is for a binding without `paramRef`. The list is empty if looking the params up can
+   * fail.
    */
   readonly params: readonly (JsonObject | null | undefined)[];
   /** What keeps the binding from being filtered, apart from its expressions. */
@@ -66,18 +67,24 @@ export function bindingSubject(
   return subjects(selectors, key, () => newSubject({ policy, binding, selectors, kubernetes, params, scopes }));
 }
 
-function newSubject(inputs: Omit<BindingSubject, 'digest' | 'obstacle' | 'mayFail'>): BindingSubject {
-  const { policy, binding, params } = inputs;
-  const obstacle =
-    params.length === 0
-      ? unknown('its params are not in the bundle', { path: ['spec', 'paramKind'] })
-      : checksOf(policy, binding).namespace.length > 0
-        ? unknown(TOO_MANY_SELECTORS, { path: ['spec', 'matchConstraints'] })
-        : undefined;
+type SubjectInputs = Omit<BindingSubject, 'digest' | 'obstacle' | 'mayFail'>;
+
+function newSubject(inputs: SubjectInputs): BindingSubject {
+  const { policy, params } = inputs;
+  const obstacle = bindingObstacle(inputs);
   const mayFail = params.length === 0 || ('auditAnnotations' in policy && policy.auditAnnotations.length > 0);
 
   const subject = { ...inputs, obstacle, mayFail };
   return { ...subject, digest: digestOf(subject) };
+}
+
+/** Finds `BindingSubject.obstacle`. Its text goes into the digest, so it must not be reworded. */
+function bindingObstacle({ policy, binding, params }: SubjectInputs): Node | undefined {
+  if (params.length === 0) return unknown('its params are not in the bundle', { path: ['spec', 'paramKind'] });
+
+  // The caller has removed the namespace selectors that the webhook matches. A condition cannot test those left.
+  const needsNamespaceLabels = checksOf(policy, binding).namespace.length > 0;
+  return needsNamespaceLabels ? unknown(TOO_MANY_SELECTORS, { path: ['spec', 'matchConstraints'] }) : undefined;
 }
 
 const readsScopes = memoFor<boolean>();

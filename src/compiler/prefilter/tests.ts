@@ -35,31 +35,31 @@ export function closedEffects({ filter, closes, closesIfFiltered }: EntryMember)
 }
 
 /**
- * One reason to send a request: it is in the case `of`, and `when && objects && unexcepted` holds. The three conditions
- * are kept apart so that tests can share each of them.
+ * One reason to send a request: it is in the case `of`, and `when && objection && unexcepted` holds. The three
+ * conditions are kept apart so that tests can share each of them.
  */
 export interface Test {
   readonly of: Case;
   /** The binding applies to the request. */
   readonly when: Node;
   /** The policy objects to the request. */
-  readonly objects: Node;
+  readonly objection: Node;
   /** No exception covers the objection. */
   readonly unexcepted: Node;
   /** The policy whose exceptions the test reads. */
   readonly excepts?: string;
 }
 
-/** Estimates the length of the tests' CEL in characters. An `objects` that several tests share counts once. */
+/** Estimates the length of the tests' CEL in characters. An `objection` that several tests share counts once. */
 export function lengthOfTests(tests: readonly Test[]): number {
-  const texts = new Set(tests.map(({ objects }) => objects.text));
+  const texts = new Set(tests.map(({ objection }) => objection.text));
   return [...texts].reduce((sum, text) => sum + text.length, 0);
 }
 
 /** Returns a short cache key. Lists of tests that differ in a case or a condition never get the same one. */
 export function keyOfTests(tests: readonly Test[]): string {
   return tests
-    .map((test) => [test.of.key, test.when.text, test.objects.text, test.unexcepted.text].map(numberForText))
+    .map((test) => [test.of.key, test.when.text, test.objection.text, test.unexcepted.text].map(numberForText))
     .join();
 }
 
@@ -82,7 +82,7 @@ export function closedTests(members: readonly EntryMember[], marks: Marks): read
   return members.flatMap((member) => {
     const effects = closedEffects(member);
     const { policy } = member.subject;
-    const marked = (clause: Clause, of: Case): Partial<Test> =>
+    const exceptionFields = (clause: Clause, of: Case): Partial<Test> =>
       clause.effect === 'actions' && marks.isExcepted(policy.name)
         ? { ...marks.unlessExcepted(policy, clause, of), excepts: policy.name }
         : {};
@@ -90,14 +90,14 @@ export function closedTests(members: readonly EntryMember[], marks: Marks): read
       ...(effects.includes('actions') ? foreignTest(requestCase) : []),
       ...requestCase.clauses
         .filter(({ effect }) => effects.includes(effect))
-        .map((clause) => ({ ...testOf(requestCase, clause), ...marked(clause, requestCase.of) })),
+        .map((clause) => ({ ...testOf(requestCase, clause), ...exceptionFields(clause, requestCase.of) })),
     ]);
   });
 }
 
 /** Lists the tests of the open webhook: the clauses that do not fail closed, and the requests with an exception. */
 export function openTests(members: readonly EntryMember[], marks: Marks): readonly Test[] {
-  const own = members.flatMap((member) => {
+  const failingOpen = members.flatMap((member) => {
     const effects = closedEffects(member);
     return member.filter.cases.flatMap((requestCase) => [
       ...(effects.includes('actions') ? [] : foreignTest(requestCase)),
@@ -109,10 +109,10 @@ export function openTests(members: readonly EntryMember[], marks: Marks): readon
 
   const closing = members.filter((member) => closedEffects(member).length > 0);
   const excepted = closing.flatMap((member) => exceptedTests(member, marks));
-  if (!closing.some(isMutating)) return [...own, ...excepted];
+  if (!closing.some(isMutating)) return [...failingOpen, ...excepted];
 
   const closed = closedTests(closing, marks);
-  return withoutClosed([...own, ...excepted.flatMap((test) => byNamedCases(test, closed))], closed);
+  return withoutClosed([...failingOpen, ...excepted.flatMap((test) => byNamedCases(test, closed))], closed);
 }
 
 export function isMutating({ subject }: EntryMember): boolean {
@@ -120,8 +120,8 @@ export function isMutating({ subject }: EntryMember): boolean {
 }
 
 /** Builds the test for one clause, without regard to exceptions. */
-function testOf({ of, isSelected, matches }: CaseFilter, { objects }: Clause): Test {
-  return { of, when: and(isSelected, matches), objects, unexcepted: TRUE };
+function testOf({ of, isSelected, matches }: CaseFilter, { objection }: Clause): Test {
+  return { of, when: and(isSelected, matches), objection, unexcepted: TRUE };
 }
 
 /**
@@ -131,7 +131,7 @@ function testOf({ of, isSelected, matches }: CaseFilter, { objects }: Clause): T
  */
 function foreignTest({ of, isSelected, isForeign }: CaseFilter): readonly Test[] {
   const when = and(isForeign, isSelected);
-  return when.value === false ? [] : [{ of, when, objects: TRUE, unexcepted: TRUE }];
+  return when.value === false ? [] : [{ of, when, objection: TRUE, unexcepted: TRUE }];
 }
 
 /**
@@ -143,7 +143,7 @@ function exceptedTests({ subject: { policy }, filter }: EntryMember, marks: Mark
   return filter.cases.map(({ of, isSelected, matches }) => ({
     of,
     when: and(HAS_EXCEPTION, isSelected, ...termsOfRequest(matches)),
-    objects: TRUE,
+    objection: TRUE,
     unexcepted: TRUE,
     excepts: policy.name,
   }));
@@ -167,10 +167,10 @@ export function termsOfRequest(matches: Node): readonly Node[] {
  */
 function withoutClosed(open: readonly Test[], closed: readonly Test[]): readonly Test[] {
   return open.map((test) => {
-    const same = closed.filter(({ of }) => of.key === test.of.key || of.key === test.of.operation);
-    const isClosed = or(...same.map(({ when, objects, unexcepted }) => and(when, objects, unexcepted)));
-    const { excepts } = [test, ...same].find((candidate) => candidate.excepts !== undefined) ?? {};
-    return { ...test, objects: and(test.objects, not(isClosed)), ...(excepts !== undefined && { excepts }) };
+    const closedOfCase = closed.filter(({ of }) => of.key === test.of.key || of.key === test.of.operation);
+    const isClosed = or(...closedOfCase.map(({ when, objection, unexcepted }) => and(when, objection, unexcepted)));
+    const { excepts } = [test, ...closedOfCase].find((candidate) => candidate.excepts !== undefined) ?? {};
+    return { ...test, objection: and(test.objection, not(isClosed)), ...(excepts !== undefined && { excepts }) };
   });
 }
 

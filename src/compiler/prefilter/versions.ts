@@ -24,16 +24,20 @@ import { type Node, unknown } from './tree/node.ts';
  * `--runtime-config` of those releases.
  */
 const SEVERAL_VERSIONS: readonly string[] = [
-  ...['admissionregistration.k8s.io', 'authentication.k8s.io', 'autoscaling', 'flowcontrol.apiserver.k8s.io'],
-  ...['resource.k8s.io', 'storagemigration.k8s.io'],
-  ...[
-    'clustertrustbundles',
-    'events',
-    'ipaddresses',
-    'podcertificaterequests',
-    'servicecidrs',
-    'volumeattributesclasses',
-  ],
+  // API groups
+  'admissionregistration.k8s.io',
+  'authentication.k8s.io',
+  'autoscaling',
+  'flowcontrol.apiserver.k8s.io',
+  'resource.k8s.io',
+  'storagemigration.k8s.io',
+  // Resources
+  'clustertrustbundles',
+  'events',
+  'ipaddresses',
+  'podcertificaterequests',
+  'servicecidrs',
+  'volumeattributesclasses',
 ];
 
 /** Whether a built-in resource has the same single version in every cluster. */
@@ -101,11 +105,14 @@ export function versionObstacle(
     if (!convertsAlike(policy, rule))
       return obstacle('it can get an object in another API version than the webhook does');
 
-    const others = overlapping(sent, rule);
+    const webhookRules = overlapping(sent, rule);
     // A rule for all of `batch/v1beta1` cannot tell a Job that another rule has sent in `v1` from one that it should
     // get converted.
     const isUnnamed = (version: string): boolean => !rule.apiVersions.includes(version);
-    if (!others.filter(isConvertible).every(hasVersionsOf(rule)) || others.flatMap(sentVersions).some(isUnnamed))
+    if (
+      !webhookRules.filter(isConvertible).every(hasVersionsOf(rule)) ||
+      webhookRules.flatMap(sentVersions).some(isUnnamed)
+    )
       return obstacle('another policy matches its resources in other API versions');
   }
   return undefined;
@@ -135,16 +142,21 @@ function hasVersionsOf({ apiVersions }: Rule): (other: Rule) => boolean {
 function readsResource(policy: BoundPolicy): boolean {
   const conditions = policy.matchConditions.map(({ expression }) => expression);
   return expressionsOf(policy).some((expression) => {
-    const result = conditions.includes(expression) ? undefined : parse(expression.source);
-    const paths = (result && 'parsed' in result ? partsOf(result.parsed.expr) : []).map(fieldPathOf);
-    const count = (wanted: (path: readonly string[]) => boolean): number =>
-      paths.filter((path) => path[0] === 'request' && wanted(path)).length;
-    // Each use of `request` must start a harmless path: `request.resource.resource`, or another field such as
-    // `request.name`.
-    const harmless = count(
-      ([, first, second, ...rest]) =>
-        rest.length === 0 && (first === 'resource' ? second === 'resource' : first !== undefined && !second),
-    );
-    return count((path) => path.length === 1) > harmless;
+    if (conditions.includes(expression)) return false;
+    const result = parse(expression.source);
+    if (!('parsed' in result)) return false;
+
+    // `request.name` gives two paths: `request` and `request.name`. So each use of `request` is harmless exactly if
+    // there are as many harmless paths as bare ones.
+    const paths = partsOf(result.parsed.expr)
+      .map(fieldPathOf)
+      .filter(([root]) => root === 'request');
+    return paths.filter((path) => path.length === 1).length > paths.filter(isHarmlessPath).length;
   });
+}
+
+/** Whether a path is `request.resource.resource`, or a direct field other than `resource`, such as `request.name`. */
+function isHarmlessPath([, field, subfield, ...deeper]: readonly string[]): boolean {
+  if (field === undefined || deeper.length > 0) return false;
+  return field === 'resource' ? subfield === 'resource' : !subfield;
 }

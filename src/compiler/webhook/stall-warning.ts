@@ -88,7 +88,7 @@ function costliestBindings(
   );
   const lengths = subjects.map((subject) => {
     const cases = bindingFilter(subject, kubernetes).cases.filter(({ of }) => keys.has(of.key));
-    const trees = cases.flatMap(({ matches, clauses }) => [matches, ...clauses.map(({ objects }) => objects)]);
+    const trees = cases.flatMap(({ matches, clauses }) => [matches, ...clauses.map(({ objection }) => objection)]);
     const texts = new Set(trees.map(({ text }) => text));
     return { name: subject.binding.name, length: sum([...texts].map(({ length }) => length)) };
   });

@@ -141,7 +141,7 @@ it.each([
   ['a short test stays', ['c == 0', 'a.exists(i, i.b)', 'c == 1', `a.exists(i, i.b && ${IS_NEW})`]],
 ])('joinLoops: %s', (_, texts, after = undefined) => {
   const trees = texts.map(treeOf);
-  const before = [0, 2].map((index) => ({ when: trees[index], objects: trees[index + 1] }));
-  const written = (all) => all.map(({ when, objects }) => `${when.text}: ${objects.text}`);
+  const before = [0, 2].map((index) => ({ when: trees[index], objection: trees[index + 1] }));
+  const written = (all) => all.map(({ when, objection }) => `${when.text}: ${objection.text}`);
   expect(written(joinLoops(before))).toEqual(after ?? written(before));
 });

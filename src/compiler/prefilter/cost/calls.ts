@@ -9,7 +9,7 @@
  * When translate/domains.ts allows a new function, add a row to `ROWS` unless the rule `OTHER` bounds it.
  */
 import { TooComplex } from '../tree/node.ts';
-import { anyOf, EMPTY, type Extent, inRow, pieces, text } from './extent.ts';
+import { anyOf, concatenated, EMPTY, type Extent, pieces, text } from './extent.ts';
 import { constantPart, isConstant, most, type Operand, type Polynomial, plus, times, typical } from './polynomial.ts';
 
 /** Bounds the cost and the result of a call, from the extents of its arguments. */
@@ -37,7 +37,7 @@ const AROUND_DISTINCT = NEW_LIST + 62;
  * Bounds the cost of reading a value: its size times `factor`, rounded up. A value without a size, such as a number or
  * an error, counts as 1.
  */
-function scan({ size }: Extent, factor = PER_CHARACTER): Polynomial {
+function scanCost({ size }: Extent, factor = PER_CHARACTER): Polynomial {
   if (!isConstant(size)) return plus(times(size, factor), 1);
 
   const length = Math.max(constantPart(size), 1);
@@ -45,14 +45,14 @@ function scan({ size }: Extent, factor = PER_CHARACTER): Polynomial {
 }
 
 /** Bounds the cost of a regular expression: that of the string, with one more character, times that of the pattern. */
-function search(of: Extent, pattern: Extent): Polynomial {
+function regexCost(of: Extent, pattern: Extent): Polynomial {
   const ofString = plus(times(of.size, PER_CHARACTER), 1);
-  return times(ofString, scan(pattern, PER_PATTERN_CHARACTER));
+  return times(ofString, scanCost(pattern, PER_PATTERN_CHARACTER));
 }
 
 /** A pass over the bytes of a string, or over those of each item of a list. */
 function walkCost(of: Extent): Polynomial {
-  const byBytes = (value: Extent): Polynomial => scan(value, MOST_BYTES_PER_CHARACTER * PER_CHARACTER);
+  const byBytes = (value: Extent): Polynomial => scanCost(value, MOST_BYTES_PER_CHARACTER * PER_CHARACTER);
   return plus(byBytes(of), of.sum(byBytes));
 }
 
@@ -60,9 +60,9 @@ function walkCost(of: Extent): Polynomial {
  * Bounds the cost of a comparison. That depends on the shorter side, so either side gives a bound. This takes a
  * constant side, or else the one that is typically smaller.
  */
-function compared(left: Extent, right: Extent): Polynomial {
-  const ofLeft = scan(left);
-  const ofRight = scan(right);
+function comparisonCost(left: Extent, right: Extent): Polynomial {
+  const ofLeft = scanCost(left);
+  const ofRight = scanCost(right);
 
   const isOneConstant = isConstant(ofLeft) !== isConstant(ofRight);
   const haveBothCost = typical(ofLeft) > 0 && typical(ofRight) > 0;
@@ -92,12 +92,12 @@ const replace: CostRule = (of, old, by, limit) => {
   const replacements = typeof limit?.constant === 'number' && limit.constant >= 0 ? limit.constant : mostMatches;
   const resultSize = plus(of.size, times(replacements, by.size));
 
-  return [scan(of, PER_COPIED_CHARACTER), text(resultSize)];
+  return [scanCost(of, PER_COPIED_CHARACTER), text(resultSize)];
 };
 
 const join: CostRule = (of, separator = EMPTY) => {
   const result = text(of.sum((item) => plus(item.size, separator.size)));
-  return [scan(result, PER_COPIED_CHARACTER), result];
+  return [scanCost(result, PER_COPIED_CHARACTER), result];
 };
 
 const distinct: CostRule = (of) => {
@@ -110,7 +110,7 @@ const distinct: CostRule = (of) => {
  */
 function overPairs(passes: number): CostRule {
   return (left, right) => {
-    const comparisons = times(scan(left, passes), scan(right, 1));
+    const comparisons = times(scanCost(left, passes), scanCost(right, 1));
     return [plus(comparisons, passes), EMPTY];
   };
 }
@@ -124,21 +124,21 @@ const ROWS: Readonly<Record<string, CostRule>> = {
   '!_ -_ _-_ _*_ _/_ _%_ size type int double bool isGreaterThan isLessThan compareTo': () => [1, EMPTY],
   dyn: (of) => [1, of],
   orValue: (of, other) => [0, anyOf([of, other])],
-  '_==_ _!=_ _<_ _<=_ _>_ _>=_': (left, right) => [compared(left, right), EMPTY],
+  '_==_ _!=_ _<_ _<=_ _>_ _>=_': (left, right) => [comparisonCost(left, right), EMPTY],
   '@in': (_, among) => [most([among.size, 1]), EMPTY],
-  '_+_': (left, right) => [scan(inRow([left, right])), inRow([left, right])],
+  '_+_': (left, right) => [scanCost(concatenated([left, right])), concatenated([left, right])],
   // By the text up to Kubernetes 1.36, and by the prefix from then on.
-  'startsWith endsWith': (of, part) => [most([scan(of), scan(part)]), EMPTY],
-  contains: (of, part) => [times(scan(of), scan(part)), EMPTY],
-  'matches find': (of, pattern) => [search(of, pattern), text(of.size)],
-  findAll: (of, pattern) => [search(of, pattern), pieces(of)],
-  split: (of) => [scan(of, PER_COPIED_CHARACTER), pieces(of)],
-  'lowerAscii upperAscii trim substring charAt': (of) => [scan(of), text(of.size)],
-  'quantity isQuantity': (of) => [scan(of), EMPTY],
-  string: (of) => [scan(of), text(most([of.size, LONGEST_NUMBER]))],
+  'startsWith endsWith': (of, part) => [most([scanCost(of), scanCost(part)]), EMPTY],
+  contains: (of, part) => [times(scanCost(of), scanCost(part)), EMPTY],
+  'matches find': (of, pattern) => [regexCost(of, pattern), text(of.size)],
+  findAll: (of, pattern) => [regexCost(of, pattern), pieces(of)],
+  split: (of) => [scanCost(of, PER_COPIED_CHARACTER), pieces(of)],
+  'lowerAscii upperAscii trim substring charAt': (of) => [scanCost(of), text(of.size)],
+  'quantity isQuantity': (of) => [scanCost(of), EMPTY],
+  string: (of) => [scanCost(of), text(most([of.size, LONGEST_NUMBER]))],
   replace,
   join,
-  format: (of, values) => [scan(of), text(plus(of.size, values.sum(formattedSize)))],
+  format: (of, values) => [scanCost(of), text(plus(of.size, values.sum(formattedSize)))],
   'indexOf lastIndexOf': (of) => [walkCost(of), EMPTY],
   // Only a size test calls it, with numbers.
   sum: (of) => [plus(of.size, 1), EMPTY],
@@ -159,8 +159,8 @@ const MOST_GROWTH = 4;
 
 /** The rule for all other functions. They parse or escape strings, or read a part of what was parsed. */
 const OTHER: CostRule = (...args) => {
-  const input = inRow(args);
-  return [plus(scan(input, PER_COPIED_CHARACTER), OTHER_CALL), text(scan(input, MOST_GROWTH))];
+  const input = concatenated(args);
+  return [plus(scanCost(input, PER_COPIED_CHARACTER), OTHER_CALL), text(scanCost(input, MOST_GROWTH))];
 };
 
 /**

@@ -75,8 +75,8 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     const inner = context.isDecisive ? { ...context, isDecisive: false } : context;
     if (isCall(tree, '_?_:_')) return visitChoice(tree, inner);
     const parts = args.map((part) => visit(part, inner));
-    const own = ownBound(tree, parts);
-    return { cost: total([own.cost, ...parts.map(({ cost }) => cost)]), value: own.value, isDyn: own.isDyn };
+    const ofNode = boundOfNode(tree, parts);
+    return { cost: total([ofNode.cost, ...parts.map(({ cost }) => cost)]), value: ofNode.value, isDyn: ofNode.isDyn };
   };
 
   /**
@@ -93,16 +93,16 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     if (!guards || (context.isDecisive && !isAnd)) return total(costs);
 
     // A guard takes over the cost of the operands from `index` on. `costs` keeps those that have no guard yet.
-    const settled: Operand[] = [];
+    const guardedCosts: Operand[] = [];
     for (let index = args.length - 1; index > 0; index--) {
       const before = args.slice(0, index);
       const test = (): Node => and(...(isAnd ? before : before.map(not)));
       const guarded = guards({ test, cost: total(costs.slice(0, index)), rest: total(costs.slice(index)) }, context);
       if (!guarded) continue;
-      settled.push(guarded);
+      guardedCosts.push(guarded);
       costs.length = index;
     }
-    return total([...costs, ...settled]);
+    return total([...costs, ...guardedCosts]);
   };
 
   /**
@@ -138,9 +138,10 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     const cost = plus(range.cost, turns, 1);
     if (name === 'exists') return { cost, value: EMPTY };
 
-    const made = (item: Extent): Extent => (name === 'filter' ? item : visit(bodies.at(-1) as Node, inner(item)).value);
-    const sum: Extent['sum'] = (bound) => range.value.sum((item) => bound(made(item)));
-    return { cost, value: { size: range.value.sum(() => plus(1)), sum, at: () => anyFor(range.value, made) } };
+    const resultItem = (item: Extent): Extent =>
+      name === 'filter' ? item : visit(bodies.at(-1) as Node, inner(item)).value;
+    const sum: Extent['sum'] = (bound) => range.value.sum((item) => bound(resultItem(item)));
+    return { cost, value: { size: range.value.sum(() => plus(1)), sum, at: () => anyFor(range.value, resultItem) } };
   };
 
   const names = new Map([...roots].map(([name, shape]) => [name, extentAt(rootPlace(name, shape))]));
@@ -151,8 +152,8 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
 /** Adds up costs. A sum of numbers stays a number and not a polynomial, since most nodes have a constant cost. */
 function total(costs: readonly Operand[]): Operand {
   const constant = costs.reduce((sum: number, part) => (typeof part === 'number' ? sum + part : sum), 0);
-  const others = costs.filter((part) => typeof part !== 'number');
-  return others.length === 0 ? constant : plus(constant, ...others);
+  const polynomials = costs.filter((part) => typeof part !== 'number');
+  return polynomials.length === 0 ? constant : plus(constant, ...polynomials);
 }
 
 /** The operators that read an index or an optional field. */
@@ -166,7 +167,7 @@ function isChain(tree: Node): boolean {
 }
 
 /** Bounds the cost of a node without that of its arguments, and the size of its value. */
-function ownBound(tree: Node, parts: readonly CostBounds[]): CostBounds {
+function boundOfNode(tree: Node, parts: readonly CostBounds[]): CostBounds {
   const { kind, name } = tree;
   const values = parts.map(({ value }) => value);
   const [of = EMPTY, key] = values;
@@ -177,11 +178,12 @@ function ownBound(tree: Node, parts: readonly CostBounds[]): CostBounds {
   if (kind === 'select') return { cost: start + 1, value: of.at(extentOfValue(name)), isDyn: first?.isDyn };
   if (STEPS.includes(name)) return { cost: start + 1, value: of.at(key), isDyn: first?.isDyn };
   if (kind === 'list') return { cost: LIST_COST, value: literalExtent(values.map((item) => [item, item])) };
-  if (kind === 'map')
-    return {
-      cost: MAP_COST,
-      value: literalExtent(values.flatMap((key, at) => (at % 2 ? [] : [[key, values[at + 1] ?? EMPTY]]))),
-    };
+  if (kind === 'map') {
+    // Keys and values alternate.
+    const keys = values.filter((_, index) => index % 2 === 0);
+    const entries = keys.map((entryKey, index) => [entryKey, values[2 * index + 1] ?? EMPTY] as const);
+    return { cost: MAP_COST, value: literalExtent(entries) };
+  }
 
   if (name === '@in' && (second?.isDyn || isLookUp(arg(tree, 1)))) return { cost: 1, value: EMPTY };
   if (name === '_+_' && hasEachContainerOnce(tree)) return { cost: 1, value: of, isDyn: true };

@@ -37,12 +37,13 @@ export const text = (size: Polynomial): Extent => ({ ...EMPTY, size });
 export const anyOf = (all: readonly Extent[]): Extent => combineExtents(all, most);
 
 /** The extent of the concatenation of these strings or lists. */
-export const inRow = (all: readonly Extent[]): Extent => combineExtents(all, (parts) => plus(...parts));
+export const concatenated = (all: readonly Extent[]): Extent => combineExtents(all, (parts) => plus(...parts));
 
 /**
  * Merges extents, with `combine` for their sizes and sums: the maximum for a choice, or the sum for a concatenation.
  */
 function combineExtents(all: readonly Extent[], combine: (parts: readonly Polynomial[]) => Polynomial): Extent {
+  // A polynomial without terms is 0, so this drops the empty values.
   const parts = all.filter((part) => part.size.size > 0);
   const [first = EMPTY, second] = parts;
   // The value can also be an empty one that was filtered out, so `constant` and `place` no longer hold.
@@ -108,9 +109,10 @@ export function pieces({ size }: Extent): Extent {
     // of the whole string takes its place.
     const piece = sizeOfPlace(rootPlace(freshVariable().name, STRING));
     const terms = [...bound(text(piece)).values()].map(({ weight, factors }) => {
-      const others = factors.filter(({ key }) => !piece.has(key));
-      const totals = others.length === factors.length ? [count] : factors.slice(others.length).map(() => size);
-      return totals.reduce(times, polynomialOf([{ weight, factors: others }]));
+      const otherFactors = factors.filter(({ key }) => !piece.has(key));
+      const totals =
+        otherFactors.length === factors.length ? [count] : factors.slice(otherFactors.length).map(() => size);
+      return totals.reduce(times, polynomialOf([{ weight, factors: otherFactors }]));
     });
     return plus(...terms);
   };
@@ -143,16 +145,22 @@ function newExtent(place: RequestPart): Extent {
 
   const overItems = (of: RequestPart): Pick<Extent, 'sum'> => ({ sum: (bound) => sumOver(of, bound) });
   const anyItem = (): Extent => (isList ? anyFor(overItems(onlyAs(place, 'list')), (item) => item) : EMPTY);
-  const under = (key: RequestPart): Extent => (isMap ? extentAt(valueUnder(place, key)) : EMPTY);
+  const under = (key: RequestPart): Extent => extentAt(valueUnder(place, key));
+
+  // A key that a loop over this map visits has its own value. Any other key can lead to any of the values.
+  const valueOfMap = (key: Extent | undefined): Extent => {
+    if (key?.place && isItemOf(key.place, place)) return under(key.place);
+    return anyFor(overItems(place), (item) => (item.place ? under(item.place) : EMPTY));
+  };
+
   return {
     size: shape.isSmall ? plus(SMALL) : sizeOfPlace(place),
     place,
     sum: (bound) => (isMap || isList ? sumOver(place, bound) : ZERO),
     at: (key) => {
       if (typeof key?.constant === 'string') return isMap ? extentAt(fieldPlace(place, key.constant)) : EMPTY;
-      const own = key?.place && isItemOf(key.place, place) ? under(key.place) : undefined;
-      const value =
-        own ?? (isMap ? anyFor(overItems(place), (item) => (item.place ? under(item.place) : EMPTY)) : EMPTY);
+
+      const value = isMap ? valueOfMap(key) : EMPTY;
       return isList ? anyOf([value, anyItem()]) : value;
     },
   };

@@ -96,13 +96,13 @@ export interface GuardOptions {
  * that a size test can evaluate, and accepts it if it saves enough for a large object.
  */
 export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): Guards {
-  const totals = memo<Node>(1_000);
-  const usual = linearCost(whole);
+  const safeTests = memo<Node>(1_000);
+  const wholeCost = linearCost(whole);
   return ({ test, cost, rest }, { names, turns }) => {
-    const least = usual * GAIN_SHARES[turns > 1 ? 'inLoop' : 'outside'];
+    const leastGain = wholeCost * GAIN_SHARES[turns > 1 ? 'inLoop' : 'outside'];
     const isWorth = (gain: number, { text }: Node): boolean =>
       text.length <= MOST_LENGTH &&
-      gain * turns >= least * Math.max(1, text.length / USUAL_LENGTH) &&
+      gain * turns >= leastGain * Math.max(1, text.length / USUAL_LENGTH) &&
       gain >= GAIN_PER_COST * typical(cost);
     if (!isWorth(typical(rest), TRUE) || (isFixed && !isConstant(plus(cost)))) return undefined;
 
@@ -111,25 +111,31 @@ export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): G
       [...names].flatMap(([name, { place }]) => (place?.path.at(-1) === ITEM ? [[name, place] as const] : [])),
     );
     // Inside of a loop over pairs, a guard would make the size test walk the pairs too.
-    if ([...items.values()].filter(({ path }) => path.indexOf(ITEM) === path.length - 1).length > 1) return undefined;
+    const outermostItems = [...items.values()].filter(({ path }) => path.indexOf(ITEM) === path.length - 1);
+    if (outermostItems.length > 1) return undefined;
 
     const written = test();
     // Outside of loops, the tests of the case and of exceptions save most. Other tests are mostly true, above all those
     // in front of nearly all of the cost.
-    const isByCase = turns === 1 && (isOfCase(written) || linearCost(plus(rest)) > usual * NEARLY_ALL);
-    const isReadable = (term: Node): boolean =>
-      term.reads.every((name) => roots.has(name) || items.has(name) || !names.has(name)) &&
-      !readsAny(term, 'old', 'oldObject') &&
-      (isByCase ? isOfCase(term) : turns > 1 || term.height === 0);
+    const isByCase = turns === 1 && (isOfCase(written) || linearCost(plus(rest)) > wholeCost * NEARLY_ALL);
+    const isKnownToSizeTest = (name: string): boolean => roots.has(name) || items.has(name) || !names.has(name);
+    const isReadable = (term: Node): boolean => {
+      if (!term.reads.every(isKnownToSizeTest) || readsAny(term, 'old', 'oldObject')) return false;
+      return isByCase ? isOfCase(term) : turns > 1 || term.height === 0;
+    };
+
+    // Any other term counts as true, so the guard still holds wherever the test does.
     const usable = joinChoices(mapTerms(written, (term) => (isReadable(term) ? term : TRUE)));
     const gain = gainOf(usable, plus(rest), names);
     if (usable.kind === 'const' || !isWorth(gain, usable)) return undefined;
 
     // Rewrite the test for the size test's own loop variables, in a form that cannot fail.
-    const named = [...items].reduce((tree, [name, { node }]) => replaced(tree, ident(name), node), usable);
+    const renamed = [...items].reduce((tree, [name, { node }]) => replaced(tree, ident(name), node), usable);
     const shapes = [...items.values()].map(({ node, shape }) => [node.name, shape] as const);
-    const total = totals(named.text, () => unlessFalse(named, new Map([...roots, ...shapes]), evaluator));
-    return total.kind !== 'const' && isWorth(gain, total) ? guardTerms(total, plus(rest), least / turns) : undefined;
+    const safeTest = safeTests(renamed.text, () => unlessFalse(renamed, new Map([...roots, ...shapes]), evaluator));
+    return safeTest.kind !== 'const' && isWorth(gain, safeTest)
+      ? guardTerms(safeTest, plus(rest), leastGain / turns)
+      : undefined;
   };
 }
 
@@ -154,9 +160,11 @@ function linearCost(cost: Polynomial): number {
 const SMALL_TERM = 0.1;
 
 /** Multiplies the terms of `rest` by the guard `test`, except for small terms that have no guard yet. */
-function guardTerms(test: Node, rest: Polynomial, least: number): Polynomial {
+function guardTerms(test: Node, rest: Polynomial, leastGain: number): Polynomial {
   const terms = [...rest.values()];
-  const large = terms.filter((term) => term.factors.some(hasGuard) || valueAt([term], TYPICAL) >= least * SMALL_TERM);
+  const large = terms.filter(
+    (term) => term.factors.some(hasGuard) || valueAt([term], TYPICAL) >= leastGain * SMALL_TERM,
+  );
   const small = terms.filter((term) => !large.includes(term));
   return plus(times(whereTrue(test), polynomialOf(large)), polynomialOf(small));
 }
@@ -174,12 +182,14 @@ const hasGuard = (factor: Factor): boolean =>
 function gainOf(test: Node, rest: Polynomial, names: CostScope['names']): number {
   const last = operands(AND, test).at(-1) as Node;
   const key = last.kind === 'has' ? placeOfPath(select(withoutOptionals(arg(last)), last.name), names)?.key : undefined;
-  const isSaved = (factor: Factor): boolean => {
+  const isSavedAlready = (factor: Factor): boolean => {
     if (factor.kind === 'guard') return isOpen(factor.test);
-    return `${factor.place.key}/`.startsWith(`${key}/`) || (factor.kind === 'sum' && factor.factors.some(isSaved));
+    return (
+      `${factor.place.key}/`.startsWith(`${key}/`) || (factor.kind === 'sum' && factor.factors.some(isSavedAlready))
+    );
   };
   return valueAt(
-    [...rest.values()].filter(({ factors }) => isOfCase(test) || !factors.some(isSaved)),
+    [...rest.values()].filter(({ factors }) => isOfCase(test) || !factors.some(isSavedAlready)),
     TYPICAL,
   );
 }

@@ -34,7 +34,8 @@ const MOST_SIZE = 2 ** 23;
 
 /**
  * Chooses ints for measuring a cost if they cannot overflow, and otherwise doubles. Ints are shorter, but an overflow
- * is an error. The choice holds for all stages: the cost of measuring has no higher degree, and smaller weights.
+ * is an error. The choice also holds for measuring the cost of the measure itself (`sizeTest` in guard-sizes.ts), which
+ * has no higher degree, and smaller weights.
  */
 export function numbersFor(cost: Polynomial): Numbers {
   const highest = [...cost.values()].reduce(
@@ -57,70 +58,75 @@ function roundedUp(value: number): number {
  *
  * Terms with a guard become `guard ? … : 0`.
  */
-export function measureOf(all: readonly PolynomialTerm[], numbers: Numbers): Node {
+export function measureOf(allTerms: readonly PolynomialTerm[], numbers: Numbers): Node {
   const { zero } = numbers;
 
   /**
    * Writes terms, with the most common guard factored out first. `known` holds wherever the result is evaluated. `unit`
    * writes the weights.
    */
-  const written = (terms: readonly PolynomialTerm[], known: Node, unit: Numbers['cost']): Node => {
+  const writeTerms = (terms: readonly PolynomialTerm[], known: Node, unit: Numbers['cost']): Node => {
     const guard = commonest(terms, (factor): factor is Guard => factor.kind === 'guard');
-    if (!guard) return total(byLoop(terms).map((group) => unguarded(group, known, unit)));
-    const guarded = terms.filter((term) => has(term, guard)).map((term) => withoutFactor(term, guard));
-    const others = terms.filter((term) => !has(term, guard));
-    const value = written(guarded, and(known, guard.test), unit);
-    return total([only(simplify(guard.test, known), value), written(others, known, unit)]);
+    if (!guard) return writeSum(byLoop(terms).map((group) => writeLoop(group, known, unit)));
+
+    const guarded = terms.filter((term) => hasFactor(term, guard)).map((term) => withoutFactor(term, guard));
+    const withoutGuard = terms.filter((term) => !hasFactor(term, guard));
+    const value = writeTerms(guarded, and(known, guard.test), unit);
+    return writeSum([writeGuard(simplify(guard.test, known), value), writeTerms(withoutGuard, known, unit)]);
   };
 
   /** Writes one group of `byLoop`. Plain sizes move into the loop, and further sums are computed once beside it. */
-  const unguarded = (terms: Group<PolynomialTerm>, known: Node, unit: Numbers['cost']): Node => {
-    const [first, ...others] = sumsOf(terms[0]);
-    if (!first) return ofSizes(terms, unit);
+  const writeLoop = (terms: Group<PolynomialTerm>, known: Node, unit: Numbers['cost']): Node => {
+    const [first, ...furtherSums] = sumsOf(terms[0]);
+    if (!first) return writeSizes(terms, unit);
+
     const inner = terms.map((term) => ({
       weight: term.weight,
       factors: [...(sumsOf(term)[0]?.factors ?? []), ...term.factors.filter(({ kind }) => kind === 'size')],
     }));
-    const sum = method('sum', loop('map', rangeAt(first.place), [first.item.node], written(inner, known, unit)));
+    const sum = method('sum', loop('map', rangeAt(first.place), [first.item.node], writeTerms(inner, known, unit)));
     const plain = (factor: Sum): Node =>
-      written([{ weight: 1, factors: [factor] }], known, () => numbers.count(constant(1)));
-    return others.reduce((product, factor) => call('_*_', product, plain(factor)), sum);
+      writeTerms([{ weight: 1, factors: [factor] }], known, () => numbers.count(constant(1)));
+    return furtherSums.reduce((product, factor) => call('_*_', product, plain(factor)), sum);
   };
 
   /** Writes terms that have only sizes, with common sizes factored out: `2ab + 3a + 4` becomes `a × (2b + 3) + 4`. */
-  const ofSizes = (terms: readonly PolynomialTerm[], unit: Numbers['cost']): Node => {
+  const writeSizes = (terms: readonly PolynomialTerm[], unit: Numbers['cost']): Node => {
     const size = commonest(terms, (factor) => factor.kind === 'size');
     if (!size) return terms.length === 0 ? zero : unit(terms.reduce((sum, { weight }) => sum + weight, 0));
     const value = numbers.count(sizeAt(size.place));
-    const [own, others] = [terms.filter((term) => has(term, size)), terms.filter((term) => !has(term, size))];
-    const factor = ofSizes(
-      own.map((term) => withoutFactor(term, size)),
-      unit,
-    );
-    return total([factor.value === 1 ? value : call('_*_', value, factor), ofSizes(others, unit)]);
+
+    const quotients = terms.filter((term) => hasFactor(term, size)).map((term) => withoutFactor(term, size));
+    const withoutSize = terms.filter((term) => !hasFactor(term, size));
+    const factor = writeSizes(quotients, unit);
+    return writeSum([factor.value === 1 ? value : call('_*_', value, factor), writeSizes(withoutSize, unit)]);
   };
 
   /** Writes `guard ? value : 0`, and joins nested guards with `&&`. */
-  const only = (guard: Node, value: Node): Node => {
+  const writeGuard = (guard: Node, value: Node): Node => {
     if (guard.kind === 'const') return guard.value ? value : zero;
-    return isCall(value, '_?_:_') ? only(and(guard, arg(value)), arg(value, 1)) : call('_?_:_', guard, value, zero);
+    return isCall(value, '_?_:_')
+      ? writeGuard(and(guard, arg(value)), arg(value, 1))
+      : call('_?_:_', guard, value, zero);
   };
 
   /** Adds up nodes as a balanced tree, because the parser limits nesting. */
-  const total = (sums: readonly Node[]): Node => {
+  const writeSum = (sums: readonly Node[]): Node => {
     const parts = sums.flatMap(summands).filter((summand) => summand !== zero);
     const half = Math.ceil(parts.length / 2);
-    return parts.length < 2 ? (parts[0] ?? zero) : call('_+_', total(parts.slice(0, half)), total(parts.slice(half)));
+    return parts.length < 2
+      ? (parts[0] ?? zero)
+      : call('_+_', writeSum(parts.slice(0, half)), writeSum(parts.slice(half)));
   };
 
-  return written(all, TRUE, numbers.cost);
+  return writeTerms(allTerms, TRUE, numbers.cost);
 }
 
 /** Groups the terms that one loop can add up: their first sums have one range, and their other sums are equal. */
 function byLoop(terms: readonly PolynomialTerm[]): readonly Group<PolynomialTerm>[] {
   return groupsOf(terms, (term) => {
-    const [first, ...others] = sumsOf(term);
-    return first ? [first.item, ...others].map(({ key }) => key).join(' ') : '';
+    const [first, ...furtherSums] = sumsOf(term);
+    return first ? [first.item, ...furtherSums].map(({ key }) => key).join(' ') : '';
   });
 }
 
@@ -134,12 +140,13 @@ function commonest<F extends Factor>(
   terms: readonly PolynomialTerm[],
   test: (factor: Factor) => factor is F,
 ): F | undefined {
-  const all = terms.flatMap(({ factors }) => factors.filter(test));
-  return groupsOf(all, ({ key }) => key).toSorted((a, b) => b.length - a.length)[0]?.[0];
+  const occurrences = terms.flatMap(({ factors }) => factors.filter(test));
+  return groupsOf(occurrences, ({ key }) => key).toSorted((a, b) => b.length - a.length)[0]?.[0];
 }
 
 /** Whether a term has this factor. */
-const has = ({ factors }: PolynomialTerm, { key }: Factor): boolean => factors.some((factor) => factor.key === key);
+const hasFactor = ({ factors }: PolynomialTerm, { key }: Factor): boolean =>
+  factors.some((factor) => factor.key === key);
 
 /** Removes one occurrence of a factor, which the term must have. */
 function withoutFactor({ weight, factors }: PolynomialTerm, { key }: Factor): PolynomialTerm {

@@ -97,8 +97,14 @@ export function onlyAs(place: RequestPart, type: 'list' | 'map'): RequestPart {
 export function itemOf(parent: RequestPart, depth = 0): RequestPart {
   return places(parent, `${ITEM}${depth}`, () => {
     const { path, key, shape } = parent;
-    const own = `${key}/${ITEM}${depth}`;
-    return { path: [...path, ITEM], key: own, node: ident(`«${own}»`), isPresent: TRUE, shape: keyShape(shape) };
+    const itemKey = `${key}/${ITEM}${depth}`;
+    return {
+      path: [...path, ITEM],
+      key: itemKey,
+      node: ident(`«${itemKey}»`),
+      isPresent: TRUE,
+      shape: keyShape(shape),
+    };
   });
 }
 

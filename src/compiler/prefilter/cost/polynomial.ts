@@ -68,16 +68,22 @@ export function polynomialOf(terms: readonly PolynomialTerm[]): Polynomial {
 }
 
 /** Builds the polynomial that consists of one factor. */
-const only = (factor: Factor): Polynomial => new Map([[factor.key, { weight: 1, factors: [factor] }]]);
+const ofFactor = (factor: Factor): Polynomial => new Map([[factor.key, { weight: 1, factors: [factor] }]]);
 
 /** Builds the polynomial `size(place)`. A place that can be a string counts as characters, unless `isCount` is set. */
 export function sizeOfPlace(place: RequestPart, isCount = !place.shape.types.includes('string')): Polynomial {
-  return only({ kind: 'size', key: `${isCount ? 'n' : 's'}(${place.key})`, reads: place.node.reads, place, isCount });
+  return ofFactor({
+    kind: 'size',
+    key: `${isCount ? 'n' : 's'}(${place.key})`,
+    reads: place.node.reads,
+    place,
+    isCount,
+  });
 }
 
 /** Builds the polynomial that is 1 where `test` holds, and 0 elsewhere. The test must never fail. */
 export function whereTrue(test: Node): Polynomial {
-  return only({ kind: 'guard', key: `[${test.text}]`, reads: test.reads, test });
+  return ofFactor({ kind: 'guard', key: `[${test.text}]`, reads: test.reads, test });
 }
 
 /** Combines polynomials and numbers term by term. `merge` gives the weight where two terms have the same factors. */
@@ -105,7 +111,8 @@ export const most = (operands: readonly Operand[]): Polynomial => merged(operand
 
 /** Multiplies two polynomials or numbers, term by term. */
 export function times(left: Operand, right: Operand): Polynomial {
-  const [lefts, rights] = [[...plus(left).values()], [...plus(right).values()]];
+  const lefts = [...plus(left).values()];
+  const rights = [...plus(right).values()];
   if (lefts.length * rights.length > MOST_TERMS) throw new TooComplex();
   // A guard is 0 or 1, so once is enough.
   const isRepeated = (factor: Factor, { factors }: PolynomialTerm): boolean =>
@@ -126,15 +133,16 @@ export function times(left: Operand, right: Operand): Polynomial {
  */
 export function summed(place: RequestPart, item: RequestPart, ofItem: Polynomial): Polynomial {
   const variable = item.node.name;
-  const terms = [...ofItem.values()].flatMap(({ weight, factors: all }) => {
-    const factors = all.filter(({ reads }) => reads.includes(variable));
+  const terms = [...ofItem.values()].flatMap(({ weight, factors: allFactors }) => {
+    const factors = allFactors.filter(({ reads }) => reads.includes(variable));
     const reads = [...place.node.reads, ...factors.flatMap((factor) => factor.reads)].filter(
       (name) => name !== variable,
     );
     const key = `sum(${item.key}: ${factorsKey(factors)})`;
-    const sum = factors.length > 0 ? only({ kind: 'sum', key, reads, place, item, factors }) : sizeOfPlace(place, true);
-    const others = all.filter((factor) => !factors.includes(factor));
-    return [...sum.values()].map((term) => ({ weight, factors: [...others, ...term.factors] }));
+    const sum =
+      factors.length > 0 ? ofFactor({ kind: 'sum', key, reads, place, item, factors }) : sizeOfPlace(place, true);
+    const outsideFactors = allFactors.filter((factor) => !factors.includes(factor));
+    return [...sum.values()].map((term) => ({ weight, factors: [...outsideFactors, ...term.factors] }));
   });
   return polynomialOf(terms);
 }
@@ -182,7 +190,10 @@ export function valueAt(terms: Iterable<PolynomialTerm>, sizes: Sizes): number {
  * The sizes of a large object: 100 items in a list, 10 in a list inside of those, and 40 characters in a string. The
  * compiler uses them only to choose between bounds that are all sound.
  */
-export const TYPICAL: Sizes = ({ path }, isCount) => (isCount ? (path.includes(ITEM) ? 10 : 100) : 40);
+export const TYPICAL: Sizes = ({ path }, isCount) => {
+  if (!isCount) return 40;
+  return path.includes(ITEM) ? 10 : 100;
+};
 
 /** Evaluates a cost for the sizes of `TYPICAL`. */
 export const typical = (of: Operand): number => valueAt(plus(of).values(), TYPICAL);

@@ -52,18 +52,18 @@ export function cheapQuestion(cost: Polynomial, roots: Roots, limit: number): Ch
     const { path } = factor.place;
     const isCount = factor.kind === 'sum' || factor.isCount;
     const size = isCount ? FIRST[path.includes(ITEM) ? 'inner' : 'outer'] : FIRST.string;
-    thresholds.set(keyOf(path), { path, size: Math.min(size, thresholds.get(keyOf(path))?.size ?? size) });
+    thresholds.set(pathKey(path), { path, size: Math.min(size, thresholds.get(pathKey(path))?.size ?? size) });
     if (factor.kind === 'sum') factor.factors.forEach(add);
   };
   for (const { factors } of cost.values()) factors.forEach(add);
 
   const all = [...thresholds.values()];
   // The question has a threshold for each list that it walks, so its cost depends on no other size.
-  const sizes: Sizes = ({ path }) => thresholds.get(keyOf(path))?.size ?? 0;
+  const sizes: Sizes = ({ path }) => thresholds.get(pathKey(path))?.size ?? 0;
   const asking = costBound(question(all, roots), roots);
   const fits = (): boolean => {
-    const own = valueAt(asking.values(), sizes);
-    return own <= limit * ASKING_SHARE && own + valueAt(cost.values(), sizes) <= limit;
+    const askingCost = valueAt(asking.values(), sizes);
+    return askingCost <= limit * ASKING_SHARE && askingCost + valueAt(cost.values(), sizes) <= limit;
   };
   if (!fits()) return undefined;
 
@@ -75,7 +75,7 @@ export function cheapQuestion(cost: Polynomial, roots: Roots, limit: number): Ch
   return { isBig: question(all, roots), cost: valueAt(asking.values(), sizes) };
 }
 
-const keyOf = (path: readonly string[]): string => path.join('\n');
+const pathKey = (path: readonly string[]): string => path.join('\n');
 
 /** Builds the condition that some size is above its threshold, for all variables such as `object` and `pod`. */
 function question(all: readonly Threshold[], roots: Roots): Node {
@@ -102,14 +102,17 @@ function exceeds(place: RequestPart, thresholds: readonly Threshold[]): Node {
 
   const isItem = (step: string): boolean => step === ITEM || step === VALUE;
   const inItems = or(...inside(isItem));
-  const own = thresholds.flatMap(({ path, size }) =>
+  const sizeTests = thresholds.flatMap(({ path, size }) =>
     path.length === depth ? call('_>_', call('size', place.node), constant(size)) : [],
   );
   const walk = inItems.value === false ? [] : [exists(place.node, itemOf(place).node, inItems)];
 
   const hasSize = hasOneOfTypes(place, 'list', 'map', 'string');
+  // A string has a size, but no loop can walk it.
   const isRange = place.shape.types.includes('string') ? hasOneOfTypes(place, 'list', 'map') : hasSize;
   const tests =
-    isRange === hasSize ? [and(hasSize, or(...own, ...walk))] : [and(hasSize, or(...own)), and(isRange, or(...walk))];
+    isRange === hasSize
+      ? [and(hasSize, or(...sizeTests, ...walk))]
+      : [and(hasSize, or(...sizeTests)), and(isRange, or(...walk))];
   return or(...tests, ...inside((step) => !isItem(step)));
 }

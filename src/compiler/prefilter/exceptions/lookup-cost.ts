@@ -42,7 +42,10 @@ export interface LookUpCost {
   readonly mostCharacters?: number;
 }
 
-/** Bounds the cost of looking up `all` exceptions. `tested` has those of them that the table cannot hold. */
+/**
+ * Bounds the cost of looking up `all` exceptions. Most are found in one table. `tested` has those that are tested one
+ * by one instead, for example because they have a pattern.
+ */
 export function costOfLookUp(all: readonly CompiledException[], tested: readonly CompiledException[]): LookUpCost {
   const kinds = new Set(all.flatMap(({ objects = [] }) => objects.map(({ kind }) => kind)));
   const ofNamespaces = tested.reduce(
@@ -56,6 +59,8 @@ export function costOfLookUp(all: readonly CompiledException[], tested: readonly
   const worst = searchCost(weight, MOST_IDS * (OWNER_LENGTH + 1), MOST_IDS);
   const budget = Math.max(PATTERN_BUDGET, searchCost(weight, USUAL_CHARACTERS, MOST_IDS));
   if (worst <= budget) return { cost: plain + worst };
+
+  // The longest ids would cost too much. So solve `searchCost` for the characters that the budget allows.
   return { cost: plain + budget, mostCharacters: Math.floor((budget / weight - MOST_IDS) * 10) };
 }
 

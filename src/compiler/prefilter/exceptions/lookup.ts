@@ -11,6 +11,7 @@
  */
 import { conditionOf, withRequestNames } from '#compiler/native';
 import { type CompiledException, GENERATED_NAMES, isPattern } from '#engine/policy';
+import { orNew } from '#engine/values';
 import { and, exists, or } from '../tree/logic.ts';
 import {
   call,
@@ -60,12 +61,13 @@ export interface LookUp {
 const REQUEST = ident('request');
 const TABLE = ident('table');
 /** The part of the table for the request's namespace. */
-const OWN = ident('own');
+const NAMESPACE_ROWS = ident('own');
 /**
  * `withRequestNames` binds these to the request's object and its workloads, as `<kind>/<name>`. `trusted` adds an
  * unknown controller.
  */
-const [IDS, TRUSTED] = [ident('ids'), ident('trusted')];
+const IDS = ident('ids');
+const TRUSTED = ident('trusted');
 
 const NONE = constant(0);
 const size = (value: Node): Node => call('size', value);
@@ -73,13 +75,14 @@ const exceeds = (value: Node, most: number): Node => call('_>_', value, constant
 const choice = (test: Node, yes: Node, no: Node): Node => (test.value === false ? no : call('_?_:_', test, yes, no));
 
 /**
- * Builds the look-up for these exceptions. `ifOdd` is its result for a request that is too large to look up (`isOdd`).
+ * Builds the look-up for these exceptions. `ifOversized` is its result for a request that is too large to look up.
  * precision.ts passes `''` for "no exception", or a mark if the request should be sent as one that may have some.
  */
-export function lookUp(rows: readonly ExceptionRow[], ifOdd: string): LookUp {
+export function lookUp(rows: readonly ExceptionRow[], ifOversized: string): LookUp {
   if (rows.length === 0) return { marks: constant(''), sample: constant(''), cost: 0 };
 
-  const [listed, tested] = [rows.filter(isListed), rows.filter((row) => !isListed(row))];
+  const listed = rows.filter(fitsTable);
+  const tested = rows.filter((row) => !fitsTable(row));
 
   // `sets` has each distinct string of marks, and `numberOf` adds to it. It must be complete before `marksOf` runs.
   const sets = [''];
@@ -103,13 +106,17 @@ export function lookUp(rows: readonly ExceptionRow[], ifOdd: string): LookUp {
 
   // The CEL is built from the inside out.
   const hasLongNames = mostCharacters === undefined ? FALSE : exceeds(size(method('join', TRUSTED)), mostCharacters);
-  const found = choice(hasLongNames, constant(ifOdd), marksOf(numbers, sets));
+  const found = choice(hasLongNames, constant(ifOversized), marksOf(numbers, sets));
   const named = source(withRequestNames(exceptions, found.text, 'any'));
-  const guarded = choice(exceptions.some(({ objects }) => objects) ? isOdd() : FALSE, constant(ifOdd), named);
+  const guarded = choice(
+    exceptions.some(({ objects }) => objects) ? isOversized() : FALSE,
+    constant(ifOversized),
+    named,
+  );
 
   // If all exceptions are in the table under a namespace, a request in any other namespace skips the rest.
-  const isIdle = tested.length > 0 || table.has(ANY) ? FALSE : call('_==_', size(OWN), NONE);
-  const body = valueBinding(OWN.name, ownRows(), choice(isIdle, constant(''), guarded));
+  const isIdle = tested.length > 0 || table.has(ANY) ? FALSE : call('_==_', size(NAMESPACE_ROWS), NONE);
+  const body = valueBinding(NAMESPACE_ROWS.name, namespaceRows(), choice(isIdle, constant(''), guarded));
 
   // The table comes first: cel-go's checker copies all that it has inferred for each entry of a literal.
   const withTable = (value: Node): Node => valueBinding(TABLE.name, value, body);
@@ -120,19 +127,28 @@ export function lookUp(rows: readonly ExceptionRow[], ifOdd: string): LookUp {
  * Builds the condition that a request has more owners or longer names than real objects do. The look-up searches them
  * with regular expressions, so skipping such a request bounds its cost.
  */
-function isOdd(): Node {
-  const [object, owners, owner] = [freshVariable(), freshVariable(), freshVariable()];
+function isOversized(): Node {
+  const object = freshVariable();
+  const owners = freshVariable();
+  const owner = freshVariable();
   const isLong = exceeds(call('_+_', size(select(owner, 'name')), size(select(owner, 'kind'))), OWNER_LENGTH);
-  const areOdd = and(call('_!=_', owners, NULL), or(exceeds(size(owners), MOST_OWNERS), exists(owners, owner, isLong)));
-  const hasOddOwners = exists(list(dyn(fieldOr(object, ['metadata', 'ownerReferences'], NULL))), owners, areOdd);
+  const areOversized = and(
+    call('_!=_', owners, NULL),
+    or(exceeds(size(owners), MOST_OWNERS), exists(owners, owner, isLong)),
+  );
+  const hasOversizedOwners = exists(
+    list(dyn(fieldOr(object, ['metadata', 'ownerReferences'], NULL))),
+    owners,
+    areOversized,
+  );
   return or(
     exceeds(size(fieldOr(REQUEST, ['name'], constant(''))), NAME_LENGTH),
-    exists(list(ident('object'), ident('oldObject')), object, hasOddOwners),
+    exists(list(ident('object'), ident('oldObject')), object, hasOversizedOwners),
   );
 }
 
 /** Builds the CEL for the table's part for the request's namespace. It gives `{}` if there is none. */
-function ownRows(): Node {
+function namespaceRows(): Node {
   const namespace = select(REQUEST, 'namespace');
   const hasNamespace = call('_!=_', fieldOr(REQUEST, ['namespace'], constant('')), constant(''));
   return choice(and(hasNamespace, call('@in', namespace, TABLE)), call('_[_]', TABLE, namespace), constant({}));
@@ -146,15 +162,16 @@ function listedNumbers(listed: readonly ExceptionRow[], table: Table): readonly 
   const any = constant(ANY);
   const ofObjects = listed.filter(({ exception }) => exception.objects);
   return [
-    ...(ofObjects.some(({ exception }) => exception.namespaces) ? [numbersOf(TRUSTED, OWN)] : []),
+    ...(ofObjects.some(({ exception }) => exception.namespaces) ? [numbersOf(TRUSTED, NAMESPACE_ROWS)] : []),
     ...(ofObjects.length > 0 && table.has(ANY) ? [numbersOf(IDS, call('_[_]', TABLE, any))] : []),
-    list(numberAt(OWN, any, any), numberAt(TABLE, any, any, any)),
+    list(numberAt(NAMESPACE_ROWS, any, any), numberAt(TABLE, any, any, any)),
   ];
 }
 
 /** Builds the CEL that looks up each `<kind>/<name>` of `ids` in `rows`. */
 function numbersOf(ids: Node, rows: Node): Node {
-  const [id, pair] = [freshVariable(), freshVariable()];
+  const id = freshVariable();
+  const pair = freshVariable();
   const pairs = loop('map', ids, [id], method('split', id, constant('/'), constant(2)));
   return loop('map', pairs, [pair], numberAt(rows, ...[0, 1].map((index) => call('_[_]', pair, constant(index)))));
 }
@@ -173,7 +190,7 @@ function marksOf(numbers: readonly Node[], sets: readonly string[]): Node {
 }
 
 /** Whether an exception fits into the table: it has no pattern, and need not be matched against generated names. */
-function isListed({ exception, needsNames }: ExceptionRow): boolean {
+function fitsTable({ exception, needsNames }: ExceptionRow): boolean {
   const { namespaces = [], objects = [] } = exception;
   if ([...namespaces, ...objects.map(({ name }) => name)].some(isPattern)) return false;
   return !needsNames || [...GENERATED_NAMES.values()].every((patternOf) => patternOf(exception) === undefined);
@@ -185,11 +202,15 @@ type Table = Map<string, Map<string, Map<string, string[]>>>;
 /** Collects the marks by namespace, kind and name. An exception without namespaces or objects goes under `ANY`. */
 function tableOf(rows: readonly ExceptionRow[]): Table {
   const table: Table = new Map();
-  const at = <T>(map: Map<string, T>, key: string, empty: T): T => map.get(key) ?? (map.set(key, empty).get(key) as T);
-  for (const { exception, marks } of rows)
-    for (const namespace of exception.namespaces ?? [ANY])
-      for (const { kind, name } of exception.objects ?? [{ kind: ANY, name: ANY }])
-        at(at(at(table, namespace, new Map()), kind, new Map()), name, [] as string[]).push(...marks);
+  for (const { exception, marks } of rows) {
+    for (const namespace of exception.namespaces ?? [ANY]) {
+      for (const { kind, name } of exception.objects ?? [{ kind: ANY, name: ANY }]) {
+        const kinds = orNew(table, namespace, () => new Map<string, Map<string, string[]>>());
+        const names = orNew(kinds, kind, () => new Map<string, string[]>());
+        orNew(names, name, (): string[] => []).push(...marks);
+      }
+    }
+  }
   return table;
 }
 

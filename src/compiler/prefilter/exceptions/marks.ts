@@ -46,10 +46,10 @@ export interface Marks {
   /** Whether some exception names the policy. */
   isExcepted(policy: string): boolean;
   /**
-   * Applies the exceptions to a clause. `objects` is the clause without the excepted containers and values.
+   * Applies the exceptions to a clause. `objection` is the clause without the excepted containers and values.
    * `unexcepted` is the condition that no exception covers the whole check.
    */
-  unlessExcepted(policy: BoundPolicy, clause: Clause, of: Case): { objects: Node; unexcepted: Node };
+  unlessExcepted(policy: BoundPolicy, clause: Clause, of: Case): { objection: Node; unexcepted: Node };
   /** The marks of an exception for some policies, each once. */
   of(exception: CompiledException, policies: ReadonlySet<string>): readonly string[];
   /**
@@ -80,15 +80,15 @@ export function marksFor(
     ),
   );
   const covering = new Map(
-    parts.map((part) => [keyOf(part), exceptions.filter((exception) => coversPart(exception, part))]),
+    parts.map((part) => [partKey(part), exceptions.filter((exception) => coversPart(exception, part))]),
   );
-  const exceptionsOf = (part: ExceptablePart): readonly CompiledException[] => covering.get(keyOf(part)) ?? [];
+  const exceptionsOf = (part: ExceptablePart): readonly CompiledException[] => covering.get(partKey(part)) ?? [];
 
   // Parts with the same exceptions share a number, so that a policy that is only excepted whole needs one.
   const groups = [...groupBy(parts, (part) => String(exceptionsOf(part).map(({ name }) => name)))].flatMap(
     ([names, group]) => (names === '' ? [] : [group]),
   );
-  const numbers = new Map(groups.flatMap((group, number) => group.map((part) => [keyOf(part), number] as const)));
+  const numbers = new Map(groups.flatMap((group, number) => group.map((part) => [partKey(part), number] as const)));
   const excepted = new Set(groups.flat().map(({ policy }) => policy));
 
   const widened = new Set<string>();
@@ -114,19 +114,19 @@ export function marksFor(
     isExcepted: (policy) => excepted.has(policy),
 
     of(exception, wanted) {
-      const own = groups.flatMap((group, number) =>
+      const coveredNumbers = groups.flatMap((group, number) =>
         group.some((part) => wanted.has(part.policy) && coversPart(exception, part)) ? [number] : [],
       );
-      return own
+      return coveredNumbers
         .map((number) => markOf(number, exception))
         .flatMap((mark) => markedContainers(exception)?.map((name) => `${mark}/${name}`) ?? mark);
     },
 
-    unlessExcepted(policy, { objects, validation }, of) {
+    unlessExcepted(policy, { objection, validation }, of) {
       const failed = validation === undefined ? undefined : validationsOf(policy)[validation];
       const part = { policy: policy.name, check: failed && checkOf(failed) };
-      const number = numbers.get(keyOf(part));
-      if (number === undefined) return { objects, unexcepted: TRUE };
+      const number = numbers.get(partKey(part));
+      if (number === undefined) return { objection, unexcepted: TRUE };
 
       const unexcepted = not(hasMark(constant(` ${number} `)));
       const variants = groupsOf(exceptionsOf(part), (exception) => markOf(number, exception)).map(
@@ -145,30 +145,37 @@ export function marksFor(
         }),
       );
 
-      // An exception with match conditions, but without containers, images or `allow`, covers the whole clause.
-      const unmet = not(
-        holdsForAll(
-          variants.filter(({ lists }) => lists.length === 0),
-          'pod',
-        ),
-      );
-      const forParts = variants.filter((variant) => namesContainers(variant) || variant.lists.length > 0);
-      if (forParts.length === 0) return { objects: and(objects, unmet), unexcepted };
-
-      const narrowed = withoutParts(objects, forParts, of);
-      if (narrowed) return { objects: and(narrowed, unmet), unexcepted };
-
-      // The clause cannot tell containers apart, so an exception for one container must count for the whole Pod.
-      widened.add(policy.name);
-      // That does not concern the exceptions that name neither containers nor images. `forPod` keeps only those of each
-      // variant, so that the values which they allow, such as host paths, are still left out of the clause.
-      const forPod = forParts
-        .filter((variant) => variant.isForAll && !variant.images)
-        .map((variant) => ({ ...variant, containers: [] }));
-      const isExcepted = or(...forParts.filter(namesContainers).map((variant) => hasExceptedContainer(variant, of)));
-      return { objects: and(withoutParts(objects, forPod, of) ?? objects, unmet, not(isExcepted)), unexcepted };
+      const narrowed = applyVariants(objection, variants, of, () => widened.add(policy.name));
+      return { objection: narrowed, unexcepted };
     },
   };
+}
+
+/**
+ * Narrows a clause by the exceptions that name containers, images, values or match conditions. Calls `onWidened` if an
+ * exception for some containers has to count for the whole Pod.
+ */
+function applyVariants(clause: Node, variants: readonly Variant[], of: Case, onWidened: () => void): Node {
+  // An exception with match conditions, but without containers, images or `allow`, covers the whole clause.
+  const withoutAllow = variants.filter(({ lists }) => lists.length === 0);
+  const isUncovered = not(holdsForAll(withoutAllow, 'pod'));
+
+  const forParts = variants.filter((variant) => namesContainers(variant) || variant.lists.length > 0);
+  if (forParts.length === 0) return and(clause, isUncovered);
+
+  const narrowed = withoutParts(clause, forParts, of);
+  if (narrowed) return and(narrowed, isUncovered);
+
+  // The clause cannot tell containers apart, so an exception for one container must count for the whole Pod.
+  onWidened();
+
+  // That does not concern the exceptions that name neither containers nor images. `forPod` keeps only those of each
+  // variant, so that the values which they allow, such as host paths, are still left out of the clause.
+  const forPod = forParts
+    .filter((variant) => variant.isForAll && !variant.images)
+    .map((variant) => ({ ...variant, containers: [] }));
+  const isExcepted = or(...forParts.filter(namesContainers).map((variant) => hasExceptedContainer(variant, of)));
+  return and(withoutParts(clause, forPod, of) ?? clause, isUncovered, not(isExcepted));
 }
 
 function validationsOf(policy: BoundPolicy): readonly CompiledValidation[] {
@@ -210,7 +217,7 @@ function markedValuesKey(exception: CompiledException): string {
   ]);
 }
 
-const keyOf = ({ policy, check }: ExceptablePart): string => `${policy} ${check}`;
+const partKey = ({ policy, check }: ExceptablePart): string => `${policy} ${check}`;
 
 /** Whether an exception applies to this check or, for a part without a check, to the whole policy. */
 function coversPart(exception: CompiledException, { policy, check }: ExceptablePart): boolean {

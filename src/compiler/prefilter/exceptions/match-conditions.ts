@@ -48,9 +48,8 @@ function translateConditions(sources: readonly string[], of: Case, root: Root, e
   const translate = translator(of.roots, new Map(), evaluator);
   try {
     const trees = sources.map((source) => readTree(source, env, [])?.tree ?? unknown('it does not compile'));
-    const fails = simplify(
-      not(and(...trees.map((tree) => asCondition(translate(root === 'old' ? forOldObject(tree) : tree)).isTrue))),
-    );
+    const conditions = trees.map((tree) => asCondition(translate(root === 'old' ? forOldObject(tree) : tree)));
+    const fails = simplify(not(and(...conditions.map(({ isTrue }) => isTrue))));
     return fails.hasUnknown ? undefined : not(runPasses(CLAUSE_PASSES, fails, of));
   } catch (error) {
     if (error instanceof TooComplex || error instanceof OutOfWork) return undefined;

@@ -39,12 +39,15 @@ export const PRECISIONS: readonly Precision[] = [
 ];
 
 /** The exceptions of one entry, at one precision. */
-export interface Excepted {
+export interface EntryExceptions {
   readonly marks: Marks;
   /** The look-ups for the tests of one condition. */
   closed(tests: readonly Test[]): LookUp;
   open(tests: readonly Test[]): LookUp;
-  /** How far the closed conditions built so far have widened exceptions. `undefined` if they are exact. */
+  /**
+   * How far the closed conditions built so far have widened exceptions. `undefined` if they are exact. Routings store
+   * this value. It is not a `Level`: `containers` means that all containers of an excepted workload are let through.
+   */
   widened(): 'containers' | 'namespaces' | 'policies' | undefined;
 }
 
@@ -57,16 +60,18 @@ export function exceptionsAt(
   policies: readonly BoundPolicy[],
   all: readonly CompiledException[],
   evaluator: Evaluator,
-): Excepted {
+): EntryExceptions {
   const distinct = groupsOf(policies, ({ name }) => name).map(([policy]) => policy);
-  const own = all.filter((exception) => distinct.some(({ name }) => exception.policies.includes(name)));
-  const exceptions = own.map((exception) => widenedTo(precision.closed, exception));
+  const relevant = all.filter((exception) => distinct.some(({ name }) => exception.policies.includes(name)));
+  const exceptions = relevant.map((exception) => widenedTo(precision.closed, exception));
   const marks = marksFor(distinct, exceptions, evaluator);
 
   // A condition looks up only the exceptions of the policies that its tests read.
   const rowsFor = (tests: readonly Test[]): readonly ExceptionRow[] => {
-    const policiesOf = (some: readonly Test[]): Set<string> => new Set(some.flatMap(({ excepts }) => excepts ?? []));
-    const [wanted, byName] = [policiesOf(tests), policiesOf(tests.filter(({ of }) => of.mayLackOwner))];
+    const policiesOf = (subset: readonly Test[]): Set<string> =>
+      new Set(subset.flatMap(({ excepts }) => excepts ?? []));
+    const wanted = policiesOf(tests);
+    const byName = policiesOf(tests.filter(({ of }) => of.mayLackOwner));
     return exceptions.flatMap((exception) => {
       const row = {
         exception,
@@ -88,10 +93,10 @@ export function exceptionsAt(
     widened() {
       const { closed } = precision;
       if (closed === 'namespaces' || closed === 'policies') return closed;
-      return marks.widened.size > 0 ||
-        (closed === 'workloads' && own.some((exception) => exception.containers || namesValues(exception)))
-        ? 'containers'
-        : undefined;
+
+      const hasDroppedLimits =
+        closed === 'workloads' && relevant.some((exception) => exception.containers || namesValues(exception));
+      return hasDroppedLimits || marks.widened.size > 0 ? 'containers' : undefined;
     },
   };
 }

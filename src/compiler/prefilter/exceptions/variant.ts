@@ -4,6 +4,9 @@
  *
  * marks.ts groups the exceptions into variants, and explains the *marks* that the CEL looks for in the string `e`. The
  * texts here must match its format, with the spaces. without-parts.ts inserts these conditions into a clause.
+ *
+ * For example, ` 4/proxy ` in `e` says that the checks with the number 4 are excepted for the container `proxy`. With
+ * ` 4?1/proxy `, that holds only with the images, values or match conditions that have the number 1.
  */
 import { CONTAINER_LISTS, type CompiledException, imageRegex, isPattern, regexOfName } from '#engine/policy';
 import type { AllowedList } from '#engine/policy/matching/allowed-lists.ts';

@@ -9,6 +9,8 @@
  *   has(port.hostPort)              becomes   has(port.hostPort) && !allowed
  *
  * The second is enough to hide a field: a clause never fails, so it tests for each optional field that it reads.
+ *
+ * A *variant* stands for the exceptions of one check that have the same images, values and match conditions.
  */
 import { CONTAINER_LISTS } from '#engine/policy';
 import type { AllowedList } from '#engine/policy/matching/allowed-lists.ts';
@@ -79,9 +81,9 @@ interface Rewriting {
  */
 export function withoutParts(clause: Node, variants: readonly Variant[], of: Case): Node | undefined {
   // Match conditions are translated for each case, so the result cannot be cached by the template.
-  if (variants.some(({ hasConditions }) => hasConditions)) return rewritten(clause, variants, of);
+  if (variants.some(({ hasConditions }) => hasConditions)) return rewriteClause(clause, variants, of);
 
-  return clauses(clause, JSON.stringify([of.template, variants]), () => rewritten(clause, variants, of));
+  return clauses(clause, JSON.stringify([of.template, variants]), () => rewriteClause(clause, variants, of));
 }
 
 /** Clusters that except the same containers and values share the result. */
@@ -91,7 +93,7 @@ const clauses = memoFor<Node | undefined>(8);
  * Does the work of `withoutParts`. If hiding parts of the new object could make the clause true, the result also
  * requires the clause with that object left whole.
  */
-function rewritten(clause: Node, variants: readonly Variant[], { template }: Case): Node | undefined {
+function rewriteClause(clause: Node, variants: readonly Variant[], { template }: Case): Node | undefined {
   const rewrite = (...roots: readonly Root[]): Rewriting & { readonly tree: Node } => {
     const state: Rewriting = { variants, roots, origins: new Map(), flags: new Map(), isMonotone: true, isExact: true };
     const tree = withFlags(hideExceptedParts(clause, 1, state), state);
@@ -181,27 +183,25 @@ function isHiddenField(test: Node, origin: ValueOrigin, state: Rewriting): Node 
 
 /** Builds the condition that an exception hides an item of a list of volumes, of mounts or of containers. */
 function isHiddenItem(range: Node, item: Node, origin: ValueOrigin, state: Rewriting): Node {
-  const hasNamesake = (holder: Node, path: readonly string[], test: (other: Node) => Node): Node => {
+  const hasItemOfSameName = (holder: Node, path: readonly string[], test: (other: Node) => Node): Node => {
     const other = freshVariable();
     const isSame = call('_==_', select(other, 'name'), select(item, 'name'));
     return exists(fieldOr(holder, path, dyn(constant([]))), other, and(isSame, test(other)));
   };
 
   if (range.name === 'volumes') {
-    const mountsIt = (container: Node): Node => hasNamesake(container, ['volumeMounts'], () => TRUE);
+    const mountsIt = (container: Node): Node => hasItemOfSameName(container, ['volumeMounts'], () => TRUE);
     return and(has(item, 'hostPath'), isAllowedInPod('hostPaths', mountsIt, origin, state));
   }
 
   if (range.name === 'volumeMounts') {
-    const isOfHost = hasNamesake(ident(origin.root), ['spec', 'volumes'], (volume) => has(volume, 'hostPath'));
+    const isOfHost = hasItemOfSameName(ident(origin.root), ['spec', 'volumes'], (volume) => has(volume, 'hostPath'));
     return and(isNamedBy(variantsWith('hostPaths', state), origin, state), isOfHost);
   }
 
-  return isNamedBy(
-    state.variants.filter(({ lists }) => lists.length === 0),
-    origin,
-    state,
-  );
+  // A whole container is hidden only by an exception without `allow`.
+  const withoutAllow = state.variants.filter(({ lists }) => lists.length === 0);
+  return isNamedBy(withoutAllow, origin, state);
 }
 
 /** Returns the variants whose `allow` has this list. */

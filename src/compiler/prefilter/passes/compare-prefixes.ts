@@ -24,9 +24,12 @@ export function comparePrefixes(tree: Node): Node {
     if (isCall(term, '!_')) return not(comparePrefixes(arg(term)));
     if (isExists(term)) return mapArgs(term, comparePrefixes);
 
-    const [item, { value: prefix } = term] = term.name === 'startsWith' ? term.args : [];
-    if (item?.kind !== 'ident' || !isOpen(item) || typeof prefix !== 'string' || !SHORT_PREFIX.test(prefix))
-      return term;
+    if (term.name !== 'startsWith') return term;
+
+    const [item, argument] = term.args;
+    const prefix = argument?.value;
+    const isLoopVariable = item?.kind === 'ident' && isOpen(item);
+    if (!isLoopVariable || typeof prefix !== 'string' || !SHORT_PREFIX.test(prefix)) return term;
 
     const after = prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
     return and(call('_>=_', item, constant(prefix)), call('_<_', item, constant(after)));

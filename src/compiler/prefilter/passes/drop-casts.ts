@@ -56,8 +56,8 @@ function insideOfLoop(loop: Node, outside: Dynamic): Dynamic {
   const isBinding = range.kind === 'list' && range.args.length === 1;
   const { variables = [] } = loop;
 
-  const others = [...outside].filter((name) => !variables.includes(name));
-  return new Set(isDynamic(isBinding ? arg(range) : range, outside) ? [...others, ...variables] : others);
+  const stillVisible = [...outside].filter((name) => !variables.includes(name));
+  return new Set(isDynamic(isBinding ? arg(range) : range, outside) ? [...stillVisible, ...variables] : stillVisible);
 }
 
 /** Whether a value surely has the static type `dyn`. */

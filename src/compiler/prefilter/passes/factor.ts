@@ -59,8 +59,13 @@ const LEAST_GAIN = 30;
  */
 function withLaterOperands(alternatives: readonly Node[]): readonly Node[] {
   const uses = alternatives.flatMap((whole) => {
-    const all = operands(AND, whole);
-    return all.map((shared, at) => ({ whole, shared, before: all.slice(0, at), after: all.slice(at + 1) }));
+    const terms = operands(AND, whole);
+    return terms.map((shared, index) => ({
+      whole,
+      shared,
+      before: terms.slice(0, index),
+      after: terms.slice(index + 1),
+    }));
   });
 
   const lengthOf = (nodes: readonly Node[]): number => nodes.reduce((sum, { text }) => sum + text.length, 0);
@@ -78,8 +83,9 @@ function withLaterOperands(alternatives: readonly Node[]): readonly Node[] {
     or(...group.map(({ before, after }) => and(...before, ...after))),
   );
 
-  const others = alternatives.filter(
+  // The joined alternative takes the position of the group's first member, and the other members are dropped.
+  const remaining = alternatives.filter(
     (alternative) => alternative === group[0].whole || !group.some(({ whole }) => whole === alternative),
   );
-  return withLaterOperands(others.map((alternative) => (alternative === group[0].whole ? joined : alternative)));
+  return withLaterOperands(remaining.map((alternative) => (alternative === group[0].whole ? joined : alternative)));
 }

@@ -101,28 +101,31 @@ const SPENT = ident('spent');
  */
 function sizeTest(tree: Node, whole: Polynomial, { roots, limit, evaluator, isTerse }: SizeContext): Node {
   const question = once(() => cheapQuestion(whole, roots, limit));
-  const alone = isTerse && question();
-  if (alone) return alone.isBig;
+  const terseQuestion = isTerse ? question() : undefined;
+  if (terseQuestion) return terseQuestion.isBig;
 
   // The stages are built from last to first, until one has a constant cost.
   const guards = (isFixed: boolean): Guards => guardsFor({ roots, evaluator, whole, isFixed });
   const numbers = numbersFor(whole);
   const stages: Node[] = [];
-  let next = costBound(tree, roots, guards(false));
-  let reserved = constantPart(next);
-  while (!isConstant(next)) {
+  let costToMeasure = costBound(tree, roots, guards(false));
+  let reserved = constantPart(costToMeasure);
+  while (!isConstant(costToMeasure)) {
     if (stages.length === MOST_STAGES) throw new TooComplex();
-    const stage = shorten(measureOf([...next.values()].filter(grows), numbers));
+    const stage = shorten(measureOf([...costToMeasure.values()].filter(grows), numbers));
     stages.unshift(stage);
-    next = costBound(stage, roots, guards(true));
-    reserved += constantPart(next) + STAGE_COST;
+    costToMeasure = costBound(stage, roots, guards(true));
+    reserved += constantPart(costToMeasure) + STAGE_COST;
   }
 
   // With several stages, a cheap question in front spares small objects the measuring.
   const first = stages.length > 1 ? question() : undefined;
   const left = limit - reserved - (first?.cost ?? 0);
   if (left < limit / 2) throw new TooComplex();
-  return and(first?.isBig ?? TRUE, exceeding(stages, numbers.cost(Math.floor(left / 10_000) * 10_000)));
+
+  // `numbers.cost` rounds up to two digits, so round down first.
+  const allowed = numbers.cost(Math.floor(left / 10_000) * 10_000);
+  return and(first?.isBig ?? TRUE, exceeding(stages, allowed));
 }
 
 /** The cost of binding and comparing the result of a stage. */

@@ -49,7 +49,8 @@ export function hoist(tree: Node, context: HoistContext): Node {
   if (tree.kind !== 'loop') return mapArgs(tree, (part) => hoist(part, context));
 
   const { roots, evaluator } = context;
-  const [range, item] = [arg(tree), freshVariable()];
+  const range = arg(tree);
+  const item = freshVariable();
   const bodies = bodiesOf(tree, [item]);
   const values = isExists(tree) && range.kind !== 'list' ? invariantsOf(bodies, context) : [];
 
@@ -57,13 +58,14 @@ export function hoist(tree: Node, context: HoistContext): Node {
   const shape =
     range.reads.every((name) => isKnown(name, roots)) && itemShape(translatedAgain(range, roots, evaluator).value);
   const inside = { roots: shape ? new Map([...roots, [item.name, shape]]) : roots, evaluator };
-  const named = (body: Node): Node =>
+  const withVariables = (body: Node): Node =>
     values.reduce((rewritten, { value, variable }) => replaced(rewritten, value, variable), body);
-  const inner = loop(tree.name, range, [item], ...bodies.map((body) => hoist(named(body), inside)));
+  const inner = loop(tree.name, range, [item], ...bodies.map((body) => hoist(withVariables(body), inside)));
 
+  // Bind each value that is still read around the loop: `[value].exists(variable, <loop>)`.
   return values.reduce(
-    (whole, { total, variable }) =>
-      isOpen(whole, variable) ? loop('exists', list(hoist(total, context)), [variable], whole) : whole,
+    (whole, { guardedValue, variable }) =>
+      isOpen(whole, variable) ? loop('exists', list(hoist(guardedValue, context)), [variable], whole) : whole,
     inner,
   );
 }
@@ -75,7 +77,7 @@ interface Invariant {
    * The value with its own guards, since those in the loop no longer protect it: `has(a.b) ? a.b.map(…) : []`. Where
    * they are false, no iteration uses the value.
    */
-  readonly total: Node;
+  readonly guardedValue: Node;
   readonly variable: Node;
 }
 
@@ -86,8 +88,8 @@ function invariantsOf(bodies: readonly Node[], { roots, evaluator }: HoistContex
     .sort((a, b) => b.value.text.length - a.value.text.length);
   return groupsOf(found, ({ value }) => value.text).flatMap(([{ value, fallback }]) => {
     const ok = simplify(translatedAgain(value, roots, evaluator).ok);
-    const total = ok.value === true ? value : call('_?_:_', ok, value, fallback);
-    return ok.hasUnknown ? [] : [{ value, total, variable: freshVariable() }];
+    const guardedValue = ok.value === true ? value : call('_?_:_', ok, value, fallback);
+    return ok.hasUnknown ? [] : [{ value, guardedValue, variable: freshVariable() }];
   });
 }
 
@@ -111,9 +113,9 @@ const hasCandidate = (tree: Node): boolean => candidateAt(tree) !== undefined ||
 
 /** Finds the outermost candidates that read only the names in `roots`. */
 function candidatesIn(tree: Node, roots: Roots): readonly HoistCandidate[] {
-  const own = candidateAt(tree);
-  const isInvariant = own?.value.reads.every((name) => isKnown(name, roots));
-  return own && isInvariant ? [own] : tree.args.flatMap((part) => candidatesIn(part, roots));
+  const candidate = candidateAt(tree);
+  const isInvariant = candidate?.value.reads.every((name) => isKnown(name, roots));
+  return candidate && isInvariant ? [candidate] : tree.args.flatMap((part) => candidatesIn(part, roots));
 }
 
 /** Returns the shape of a range's items, or `undefined` unless each is a computed value with a shape. */

@@ -26,17 +26,15 @@ export function joinChoices(tree: Node): Node {
   });
 
   const groups = groupsOf(terms, ({ term, choice }) => (choice && choiceKey(choice)) ?? term.text);
-  return joined(
-    junction,
-    groups.map(([{ term, choice }, ...others]) => {
-      if (!choice || others.length === 0) return term;
-      const values = new Set(
-        [choice, ...others.map((other) => other.choice)].flatMap((joinable) => joinable?.values ?? []),
-      );
-      const isAmong = among(choice.subject, [...values]);
-      return choice.isAmong ? isAmong : not(isAmong);
-    }),
-  );
+  const joinedTerms = groups.map((group) => {
+    const [{ term, choice }] = group;
+    if (!choice || group.length === 1) return term;
+
+    const values = new Set(group.flatMap((member) => member.choice?.values ?? []));
+    const isAmong = among(choice.subject, [...values]);
+    return choice.isAmong ? isAmong : not(isAmong);
+  });
+  return joined(junction, joinedTerms);
 }
 
 /**

@@ -42,8 +42,8 @@ export function isLongConstant({ value, text }: Node): boolean {
  * is null.
  */
 export function shareContainers(tree: Node): Node {
-  const total = (sum: Node): Node => containersOf(containerListsIn(sum) ?? []);
-  return nameRepeated(tree, 'l', (part) => isCall(part, '_+_') && containerListsIn(part) !== undefined, total);
+  const safeForm = (sum: Node): Node => containersOf(containerListsIn(sum) ?? []);
+  return nameRepeated(tree, 'l', (part) => isCall(part, '_+_') && containerListsIn(part) !== undefined, safeForm);
 }
 
 /** Builds the concatenation of these lists, in a form that never fails. */
@@ -85,7 +85,8 @@ export function containerListsIn(tree: Node): readonly ContainerList[] | undefin
 
 /** Recognises the list in `has(pod.spec.initContainers) ? pod.spec.initContainers : []`. */
 function presentList(choice: Node): readonly ContainerList[] | undefined {
-  const [test, yes] = [arg(choice), arg(choice, 1)];
+  const test = arg(choice);
+  const yes = arg(choice, 1);
   return select(arg(test), test.name).text === yes.text ? containerListsIn(yes) : undefined;
 }
 

@@ -42,12 +42,20 @@ function chained(terms: readonly Node[]): readonly Node[] {
   /** The field that the previous operand tested, if it was a `has`: as `a.b.c`, and as the optional `a.?b.c`. */
   let last: { readonly path: Node; readonly optional: Node } | undefined;
   for (const term of terms) {
-    const isTest = term.kind === 'has' && isName(term.name);
-    const parent = isTest && last?.path.text === arg(term).text ? last.optional : undefined;
-    if (parent) result.pop();
-    result.push(parent ? has(parent, term.name) : term);
-    const optional = isTest && (parent ? select(parent, term.name) : call('_?._', arg(term), constant(term.name)));
-    last = optional ? { path: select(arg(term), term.name), optional } : undefined;
+    if (term.kind !== 'has' || !isName(term.name)) {
+      result.push(term);
+      last = undefined;
+      continue;
+    }
+
+    const path = select(arg(term), term.name);
+    if (last?.path.text === arg(term).text) {
+      result[result.length - 1] = has(last.optional, term.name);
+      last = { path, optional: select(last.optional, term.name) };
+    } else {
+      result.push(term);
+      last = { path, optional: call('_?._', arg(term), constant(term.name)) };
+    }
   }
   return result;
 }

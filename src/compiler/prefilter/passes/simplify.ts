@@ -31,8 +31,12 @@ function descend(tree: Node, inner: Simplifier<Node>): Node {
   if (isCall(tree, '!_')) return not(inner(arg(tree)));
   if (isExists(tree)) return simplifyLoop(tree, inner);
   if (!tree.hasChoice) return tree;
+
   const result = mapArgs(tree, (part) => inner(part));
-  return isCall(result, '_?_:_') && arg(result).kind === 'const' ? arg(result, arg(result).value ? 1 : 2) : result;
+  if (!isCall(result, '_?_:_') || arg(result).kind !== 'const') return result;
+
+  // The test of `test ? yes : no` has become a constant, so only one side is left.
+  return arg(result).value ? arg(result, 1) : arg(result, 2);
 }
 
 /** Simplifies the body of `m.exists(k, …)`, assuming `k in m`. So `m[k]` needs no guard there. */

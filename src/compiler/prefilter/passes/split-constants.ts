@@ -22,37 +22,48 @@ const MOST_GROUPS = 3;
  */
 export function splitConstants(whole: Node, { evaluator }: { readonly evaluator: Evaluator }): Node {
   const results = memo<unknown>(10_000);
+  const evaluate = (test: Node): unknown => results(test.text, () => evaluator.folded(test).value);
+
   const split = (tree: Node): Node =>
     mapTerms(tree, (term) => {
       if (isCall(term, '!_')) return not(split(arg(term)));
-      if (!isExists(term) || (term.height === 1 && arg(term).kind !== 'const')) return term;
+      if (!isExists(term)) return term;
 
-      const [range, item] = [arg(term), freshVariable()];
+      const range = arg(term);
+      const hasInnerLoop = term.height > 1;
+      if (range.kind !== 'const' && !hasInnerLoop) return term;
+
+      const item = freshVariable();
       const body = split(bodiesOf(term, [item])[0] as Node);
-      const tests = Array.isArray(range.value) ? testsOf(item, body) : [];
-      const answersFor = (value: Node): readonly unknown[] =>
-        tests.map((test) => {
-          const closed = replaced(test, item, value);
-          return results(closed.text, () => evaluator.folded(closed).value);
-        });
-
-      // Group the items by their answers. The loop stays whole if a test gives no bool, or there are too many groups.
-      const items = tests.length > 0 && Array.isArray(range.value) ? range.value : [];
-      const rows = items.map((value) => ({ value, answers: answersFor(constant(value)) }));
-      const groups = groupsOf(rows, ({ answers }) => String(answers));
-      const isDecided = rows.every(({ answers }) => answers.every((answer) => typeof answer === 'boolean'));
-      if (groups.length === 0 || groups.length > MOST_GROUPS || !isDecided) return loop('exists', range, [item], body);
-
-      const loops = groups.map((group) => {
-        const decided = tests.reduce(
-          (inner, test, at) => replaced(inner, test, constant(group[0].answers[at] === true)),
-          body,
-        );
-        return exists(constant(group.map(({ value }) => value)), item, simplify(decided));
-      });
-      return or(...loops);
+      return splitLoop(range, item, body, evaluate) ?? loop('exists', range, [item], body);
     });
   return split(whole);
+}
+
+/**
+ * Splits `range.exists(item, body)`. Returns `undefined` if the range is no constant list, if no test reads only the
+ * item, if such a test gives no bool, or if there would be too many loops.
+ */
+function splitLoop(range: Node, item: Node, body: Node, evaluate: (test: Node) => unknown): Node | undefined {
+  if (!Array.isArray(range.value)) return undefined;
+  const tests = testsOf(item, body);
+  if (tests.length === 0) return undefined;
+
+  const answersFor = (value: Node): readonly unknown[] => tests.map((test) => evaluate(replaced(test, item, value)));
+  const rows = range.value.map((value) => ({ value, answers: answersFor(constant(value)) }));
+  const groups = groupsOf(rows, ({ answers }) => String(answers));
+  const isDecided = rows.every(({ answers }) => answers.every((answer) => typeof answer === 'boolean'));
+  if (groups.length === 0 || groups.length > MOST_GROUPS || !isDecided) return undefined;
+
+  const loops = groups.map((group) => {
+    const [{ answers }] = group;
+    const decided = tests.reduce(
+      (inner, test, index) => replaced(inner, test, constant(answers[index] === true)),
+      body,
+    );
+    return exists(constant(group.map(({ value }) => value)), item, simplify(decided));
+  });
+  return or(...loops);
 }
 
 /** Lists the leaves of a condition's `&&` and `||` that have no loop, and read nothing but the item. */

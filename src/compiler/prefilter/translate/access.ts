@@ -69,8 +69,11 @@ function knownItem(value: Symbolic, key: unknown): Translated | undefined {
   const found = (item: Symbolic | undefined): Translated => (item ? present(TRUE, item) : ABSENT);
   if (value.kind === 'record' && typeof key === 'string') return found(value.fields.get(key));
   if (typeof key !== 'number' || !Number.isInteger(key) || key < 0) return undefined;
+
   const items = constantOf(value);
   if (Array.isArray(items)) return found(key < items.length ? literal(items[key]) : undefined);
+
+  // An item has a known index only if no loop or condition produces it, or any item before it.
   if (value.kind !== 'list' || value.segments.slice(0, key + 1).some(({ steps }) => steps.length > 0)) return undefined;
   return found(value.segments[key]?.item);
 }
@@ -106,7 +109,8 @@ function computedItem(of: Computed, key: Computed): Translated {
     name === 0 && isNeverEmpty(of.node) ? TRUE : call('_<_', key.node, call('size', of.node)),
   );
 
-  const [isMap, isString] = [hasType(of.node, of.shape, 'map'), hasType(key.node, key.shape, 'string')];
+  const isMap = hasType(of.node, of.shape, 'map');
+  const isString = hasType(key.node, key.shape, 'string');
   const isKey = and(isString, isMap, call('@in', key.node, dyn(of.node)));
   // k8s: `a[?0]` is empty where `a` is null or a map. Since 1.37 it fails for a map of a built-in object or param.
   const findsNothing = and(

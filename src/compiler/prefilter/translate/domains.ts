@@ -21,12 +21,13 @@ import { type Computed, Unsupported } from './values.ts';
 type Domain = (args: Arguments, minor: number) => Node;
 type Arguments = readonly [Computed, Computed, ...Computed[]];
 
-/** These succeed for all arguments of the right types. */
-const TOTAL =
-  `contains startsWith endsWith lowerAscii upperAscii trim replace split join strings.quote type isQuantity isGreaterThan
-  isLessThan compareTo sign isInteger isIP isCIDR family isUnspecified isLoopback isGlobalUnicast isLinkLocalUnicast isLinkLocalMulticast
-  prefixLength masked isMask isSemver major minor patch getScheme getHost getHostname getPort getEscapedPath sets.contains sets.intersects
-  sets.equivalent distinct add_list add_string string_to_string int64_to_string bool_to_string double_to_string int64_to_int64
+/** These succeed for all arguments of the right types. Each word is a function's name, or the id of one overload. */
+const TOTAL = `contains startsWith endsWith lowerAscii upperAscii trim replace split join strings.quote type
+  isQuantity isGreaterThan isLessThan compareTo sign isInteger
+  isIP isCIDR family isUnspecified isLoopback isGlobalUnicast isLinkLocalUnicast isLinkLocalMulticast
+  prefixLength masked isMask isSemver major minor patch getScheme getHost getHostname getPort getEscapedPath
+  sets.contains sets.intersects sets.equivalent distinct add_list add_string
+  string_to_string int64_to_string bool_to_string double_to_string int64_to_int64
   int64_to_double double_to_double bool_to_bool cidr_contains_ip_ip cidr_ip`.split(/\s+/);
 
 /**
@@ -39,7 +40,9 @@ function roughly(name: string, guard: Node): Node {
 
 const matches = (text: Computed, pattern: string): Node => method('matches', text.node, constant(pattern));
 const int = (value: bigint): Node => constant(normalizeInt(value));
-const [MIN, MAX, ZERO] = [int(MIN_INT64), int(MAX_INT64), constant(0)];
+const MIN = int(MIN_INT64);
+const MAX = int(MAX_INT64);
+const ZERO = constant(0);
 /** The domain of a function that has a matching test, as `isIP(s)` is for `ip(s)`. */
 const passes =
   (test: string): Domain =>
@@ -53,8 +56,11 @@ function ascending(...nodes: readonly Node[]): Node {
 
 /** Takes an offset such as `size(a) - 2` apart into `size(a)` and 2. Returns `undefined` for any other form. */
 function fromEnd(offset: Node): { readonly size: Node; readonly back: number } | undefined {
-  const [size, { value: back } = offset] = isCall(offset, '_-_') ? offset.args : [];
-  return size && isCall(size, 'size') && typeof back === 'number' && back > 0 ? { size, back } : undefined;
+  if (!isCall(offset, '_-_')) return undefined;
+
+  const size = arg(offset);
+  const back = arg(offset, 1).value;
+  return isCall(size, 'size') && typeof back === 'number' && back > 0 ? { size, back } : undefined;
 }
 
 /**
@@ -66,15 +72,17 @@ function fromEnd(offset: Node): { readonly size: Node; readonly back: number } |
  */
 function atMost(low: Node, high: Node): Node {
   if (fromEnd(low)?.size.text === high.text) return TRUE;
+
   const end = low.value === 0 ? fromEnd(high) : undefined;
   if (end) return end.back === 1 ? call('_!=_', end.size, ZERO) : call('_>_', end.size, constant(end.back - 1));
+
   const found = isCall(low, 'size') && arg(low).kind === 'method' && arg(low).name === 'find' ? arg(low) : undefined;
   const isPart = found !== undefined && arg(found).text === high.args[0]?.text;
   return isCall(high, 'size') && (low.value === 0 || isPart) ? TRUE : call('_<=_', low, high);
 }
 
 /** The domain of `substring`, `charAt` and `slice`: the offsets are in order, from 0 to the size. */
-const inside: Domain = ([of, ...offsets]) =>
+const offsetsInRange: Domain = ([of, ...offsets]) =>
   ascending(ZERO, ...offsets.map((offset) => offset.node), call('size', of.node));
 
 /** k8s: since 1.38, the items that `slice` and `reverse` take from a list of Go structs are errors. */
@@ -110,7 +118,8 @@ const quotient: Domain = ([a, b]) =>
 
 /** The domain of `*` on ints. It is exact only if one operand is a constant that is not negative. */
 const product: Domain = ([a, b]) => {
-  const [known, other] = a.node.kind === 'const' ? [a.node.value, b] : [b.node.value, a];
+  const known = a.node.kind === 'const' ? a.node.value : b.node.value;
+  const other = a.node.kind === 'const' ? b : a;
   if (known === 0) return TRUE;
   if (typeof known === 'number' && known > 0)
     return ascending(int(MIN_INT64 / BigInt(known)), other.node, int(MAX_INT64 / BigInt(known)));
@@ -155,7 +164,10 @@ const searchable =
 /** Rules out hosts with brackets or several colons, on which versions of Go differ. */
 const isUsualUrl = (text: Computed): Node => not(matches(text, '\\[|//[^/]*:[^/]*:'));
 
-/** The replacements, innermost first, by which `import` turns a text with `*` and `?` into the inside of `\Q…\E`. */
+/**
+ * The replacements, innermost first, by which `postern import` turns a text with `*` and `?` into the inside of
+ * `\Q…\E`. They must match the importer's CEL, or such policies are no longer filtered.
+ */
 const QUOTING = [
   ['\\E', '\\E\\\\E\\Q'],
   ['*', '\\E.*\\Q'],
@@ -210,9 +222,9 @@ const DOMAINS: ReadonlyMap<string, Domain> = new Map<string, Domain>([
   ['matches', constantPattern],
   ['find', constantPattern],
   ['findAll', constantPattern],
-  ['substring', inside],
-  ['charAt', inside],
-  ['slice', unlessOfObjects(inside)],
+  ['substring', offsetsInRange],
+  ['charAt', offsetsInRange],
+  ['slice', unlessOfObjects(offsetsInRange)],
   ['reverse', unlessOfObjects(() => TRUE)],
   ['string_index_of_string', searchable(DIFFERENCES.searchRangeErrors.before)],
   ['string_last_index_of_string', searchable(DIFFERENCES.emptySearchErrors.before)],

@@ -23,7 +23,7 @@ const VERB_TYPES: Readonly<Partial<Record<Verb, readonly string[]>>> = {
  * Translates `format.format(values)`. The guard says that each value has a type that its verb accepts, such as an int
  * for `%d`. Throws `Unsupported`.
  */
-export function formatted(format: Symbolic, values: Symbolic): Translated {
+export function translateFormat(format: Symbolic, values: Symbolic): Translated {
   const text = constantOf(format);
   const segments = isOfType(values, 'list').value === true ? segmentsOf(values) : undefined;
   if (typeof text !== 'string' || !segments?.every(({ steps }) => steps.length === 0))
@@ -35,7 +35,8 @@ export function formatted(format: Symbolic, values: Symbolic): Translated {
 
   const guards = parts.flatMap((part) => {
     if (part.kind !== 'clause') return [];
-    const [types, value] = [VERB_TYPES[part.verb], args[part.index]];
+    const types = VERB_TYPES[part.verb];
+    const value = args[part.index];
     if (!types || !value || !isJson(value.shape))
       throw new Unsupported(`no guard tells when \`%${part.verb}\` of \`format\` fails`);
     return isOfType(value, ...types);

@@ -23,7 +23,7 @@ import { type Computed, computed, ERROR, guarded, literal, sure, type Translated
  * Translates the call `written` with these arguments. A call with constant arguments is evaluated. Throws `Unsupported`
  * if no guard is known, or if the cluster's version lacks the function.
  */
-export function called(written: Node, args: readonly Computed[], evaluator: Evaluator): Translated {
+export function translateCall(written: Node, args: readonly Computed[], evaluator: Evaluator): Translated {
   const { kind, name, overload } = written;
   const plain = node({ kind, name, args: args.map((argument) => argument.node) });
 
@@ -34,7 +34,7 @@ export function called(written: Node, args: readonly Computed[], evaluator: Eval
     .map(({ id, signature }) => ({
       id,
       signature,
-      guard: and(...args.map((value, at) => hasParameterType(value, signature.params[at] as CelType))),
+      guard: and(...args.map((value, index) => hasParameterType(value, signature.params[index] as CelType))),
     }))
     .filter(({ guard }) => guard.value !== false);
   if (candidates.length === 0) return ERROR;
@@ -44,20 +44,20 @@ export function called(written: Node, args: readonly Computed[], evaluator: Eval
   if (value !== undefined && hasLiteral(value)) return sure(literal(value));
 
   // The call succeeds where some overload has both the right types and its domain.
-  const all = candidates.map(({ id, signature, guard }) => ({
+  const withDomains = candidates.map(({ id, signature, guard }) => ({
     signature,
     guard,
     domain: domainOf(id, name, args, evaluator.minor),
   }));
-  const usable = all.flatMap(({ guard, domain, signature }) =>
+  const usable = withDomains.flatMap(({ guard, domain, signature }) =>
     domain ? [{ ok: and(guard, evaluator.folded(domain)), shape: resultShape(signature.result, args) }] : [],
   );
 
   const reason = `no guard tells when \`${name.replaceAll('_', '')}\` fails`;
   if (usable.length === 0) throw new Unsupported(reason);
   // Where the arguments can also choose an overload without a domain, the result is not known for those.
-  const others = all.flatMap(({ guard, domain }) => (domain ? [] : and(guard, unknown(reason))));
-  const ok = placed(or(...usable.map((overload) => overload.ok), ...others), written.place);
+  const withoutDomain = withDomains.flatMap(({ guard, domain }) => (domain ? [] : and(guard, unknown(reason))));
+  const ok = withPlace(or(...usable.map((overload) => overload.ok), ...withoutDomain), written.place);
 
   const { minor } = lowestVersionOfExpression(node({ kind, name, args: args.map(() => ident('object')) }).text);
   if (minor > evaluator.minor) throw new Unsupported(`\`${name}\` needs Kubernetes 1.${minor}`);
@@ -76,11 +76,11 @@ export function called(written: Node, args: readonly Computed[], evaluator: Eval
 }
 
 /** Gives the unknown parts of a guard the place of its call, for `lint`. */
-function placed(guard: Node, place: Node['place']): Node {
+function withPlace(guard: Node, place: Node['place']): Node {
   if (!guard.hasUnknown) return guard;
   return guard.kind === 'unknown'
     ? unknown(guard.name, guard.place ?? place)
-    : mapArgs(guard, (part) => placed(part, place));
+    : mapArgs(guard, (part) => withPlace(part, place));
 }
 
 /** Builds the condition that an argument has the type of a parameter. For a list, that includes its items. */

@@ -16,13 +16,16 @@ import { arg, bodiesOf, call, constant, freshVariable, isCall, isOpen, list, loo
 export function ofLastItem(tree: Node): Node | undefined {
   if (tree.name !== 'all' || tree.variables?.length !== 2) return undefined;
 
-  const [range, index, item] = [arg(tree), freshVariable(), freshVariable()];
+  const range = arg(tree);
+  const index = freshVariable();
+  const item = freshVariable();
   const last = call('_-_', call('size', range), constant(1));
-  const all = alternativesOf(bodiesOf(tree, [index, item])[0] as Node);
-  const others = all.filter(({ text }) => text !== call('_!=_', index, last).text);
-  if (others.length === all.length || others.some((other) => isOpen(other, index))) return undefined;
+  const alternatives = alternativesOf(bodiesOf(tree, [index, item])[0] as Node);
+  const itemTests = alternatives.filter(({ text }) => text !== call('_!=_', index, last).text);
+  if (itemTests.length === alternatives.length || itemTests.some((itemTest) => isOpen(itemTest, index)))
+    return undefined;
 
-  const test = others.reduce((left, right) => call('_||_', left, right), constant(false));
+  const test = itemTests.reduce((left, right) => call('_||_', left, right), constant(false));
   const isEmpty = call('_==_', call('size', range), constant(0));
   return call('_||_', isEmpty, loop('all', list(call('_[_]', range, last)), [item], test));
 }

@@ -54,7 +54,7 @@ export function isOfType(value: Symbolic, ...types: readonly string[]): Node {
 export function segmentsOf(value: Symbolic): readonly Segment[] {
   switch (value.kind) {
     case 'list':
-      return value.segments.map(refreshed);
+      return value.segments.map(withFreshVariables);
     case 'record':
       return [...value.fields.keys()].map((key) => ({ steps: [], item: literal(key) }));
     case 'choice':
@@ -87,7 +87,7 @@ export function within(outer: Segment, segments: readonly Segment[]): readonly S
 }
 
 /** Copies a segment with fresh loop variables. */
-function refreshed(segment: Segment): Segment {
+function withFreshVariables(segment: Segment): Segment {
   return segment.steps.reduce((result, step) => {
     if ('guard' in step) return result;
     const variable = freshVariable();
@@ -168,11 +168,14 @@ export function hasSizeZero(result: Translated): Node {
 export function hasNoItems(value: Symbolic): Node {
   if (value.kind === 'choice') return either(value.test, hasNoItems(value.yes), hasNoItems(value.no));
   const isSized = isOfType(value, 'list', 'map', 'string');
-  if (value.kind !== 'computed' || (value.node.kind === 'const' && typeof value.node.value !== 'string'))
-    return and(
-      isSized,
-      every(value.kind === 'list' ? value.segments : segmentsOf(value), () => FALSE),
-    );
+
+  // A symbolic list, or a constant list or map, is empty if none of its segments gives an item.
+  if (value.kind !== 'computed' || (value.node.kind === 'const' && typeof value.node.value !== 'string')) {
+    const segments = value.kind === 'list' ? value.segments : segmentsOf(value);
+    const givesNoItem = every(segments, () => FALSE);
+    return and(isSized, givesNoItem);
+  }
+
   if (value.node.kind === 'const') return value.node.value === '' ? TRUE : FALSE;
   return and(isSized, call('_==_', call('size', dyn(value.node)), constant(0)));
 }

@@ -65,14 +65,17 @@ export function macro(
     case 'all':
       return negation(translateExists(ok, turns, (variables) => negation(asCondition(first(variables)))));
     case 'exists_one':
-    case 'existsOne':
-      return comparison('_==_', size(collected(ok, turns, first, () => sure(literal(0)))), sure(literal(1)), TRUE);
+    case 'existsOne': {
+      // This is `size(range.map(x, test, 0)) == 1`.
+      const matching = translateFilterMap(ok, turns, first, () => sure(literal(0)));
+      return comparison('_==_', size(matching), sure(literal(1)), TRUE);
+    }
     case 'filter':
-      return collected(ok, turns, first, ([item]) => item ?? ERROR);
+      return translateFilterMap(ok, turns, first, ([item]) => item ?? ERROR);
     case 'map':
     case 'transformList': {
-      if (second) return collected(ok, turns, first, second);
-      const mapped = collected(ok, turns, () => condition(TRUE, TRUE), first);
+      if (second) return translateFilterMap(ok, turns, first, second);
+      const mapped = translateFilterMap(ok, turns, () => condition(TRUE, TRUE), first);
       return range.isEmpty && range.value.kind === 'list' ? { ...mapped, isEmpty: range.isEmpty } : mapped;
     }
     default:
@@ -87,7 +90,9 @@ export function macro(
 function turnsOf({ variables = [], place }: Node, { value }: Translated): readonly LoopSegment[] {
   if (variables.length === 1)
     return segmentsOf(value).map((segment) => ({ ...segment, variables: [sure(segment.item)] }));
-  const [items = [], keys = []] = ['list', 'map'].map((type) => onlyIf(isOfType(value, type), segmentsOf(value)));
+
+  const items = onlyIf(isOfType(value, 'list'), segmentsOf(value));
+  const keys = onlyIf(isOfType(value, 'map'), segmentsOf(value));
   const position = (at: number): Translated =>
     items.every(({ steps }) => steps.length === 0)
       ? sure(literal(at))
@@ -102,20 +107,14 @@ function turnsOf({ variables = [], place }: Node, { value }: Translated): readon
 function translateExists(ok: Node, turns: readonly LoopSegment[], body: MacroBody): Condition {
   const tested = turns.map((turn) => ({ ...turn, test: asCondition(body(turn.variables)) }));
   const found = some(tested, ({ test }) => test.isTrue);
+  const noneFails = every(tested, ({ test }) => simplify(test.ok));
+  const allAreFalse = every(tested, ({ test }) => test.isFalse);
+
   return {
-    ok: and(
-      ok,
-      or(
-        every(tested, ({ test }) => simplify(test.ok)),
-        found,
-      ),
-    ),
+    ok: and(ok, or(noneFails, found)),
     value: computed(found, BOOL),
     isTrue: and(ok, found),
-    isFalse: and(
-      ok,
-      every(tested, ({ test }) => test.isFalse),
-    ),
+    isFalse: and(ok, allAreFalse),
   };
 }
 
@@ -125,25 +124,23 @@ function translateExists(ok: Node, turns: readonly LoopSegment[], body: MacroBod
  * The result is a symbolic list, so no CEL builds it yet. It has no error if each item's filter has none, and neither
  * has the transform of each item that passes.
  */
-function collected(ok: Node, turns: readonly LoopSegment[], filter: MacroBody, transform: MacroBody): Translated {
-  const made = turns.map((turn) => {
+function translateFilterMap(
+  ok: Node,
+  turns: readonly LoopSegment[],
+  filter: MacroBody,
+  transform: MacroBody,
+): Translated {
+  const translated = turns.map((turn) => {
     const test = asCondition(filter(turn.variables));
     return { ...turn, test, result: test.isTrue.value === false ? ERROR : transform(turn.variables) };
   });
-  const segments = made.flatMap((segment) =>
+  const segments = translated.flatMap((segment) =>
     within(segment, onlyIf(segment.test.isTrue, [{ steps: [], item: segment.result.value }])),
   );
-  return {
-    ok: and(
-      ok,
-      every(made, ({ test, result }) => simplify(and(test.ok, or(test.isFalse, result.ok)))),
-    ),
-    value: { kind: 'list', segments },
-    isEmpty: and(
-      ok,
-      every(made, ({ test }) => test.isFalse),
-    ),
-  };
+
+  const noneFails = every(translated, ({ test, result }) => simplify(and(test.ok, or(test.isFalse, result.ok))));
+  const nonePasses = every(translated, ({ test }) => test.isFalse);
+  return { ok: and(ok, noneFails), value: { kind: 'list', segments }, isEmpty: and(ok, nonePasses) };
 }
 
 /** Translates `optMap`, which `wraps` the body's result in an optional, and `optFlatMap`, which does not. */

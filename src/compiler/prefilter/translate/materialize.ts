@@ -22,6 +22,7 @@ export function materialized(value: Symbolic): Computed {
     }
     case 'record': {
       const fields = [...value.fields].map(([name, field]) => [name, materialized(field)] as const);
+      // Called only to throw if the fields mix types that no guard can tell apart.
       commonShape(fields.map(([, built]) => built));
       const args = fields.flatMap(([name, built]) => [constant(name), dyn(built.node)]);
       const shape = withFields(
@@ -65,8 +66,8 @@ function typed(value: Node, { types }: Shape): Node {
 /** Writes segments as one list: a literal if none has a loop or a guard, and otherwise a `+` of one list for each. */
 function materializedList(segments: readonly Segment[]): Computed {
   const items = segments.map(({ item }) => materialized(item));
-  const item = commonShape(items);
-  const shape = listOf(() => item);
+  const itemShape = commonShape(items);
+  const shape = listOf(() => itemShape);
   if (segments.every(({ steps }) => steps.length === 0)) {
     if (items.every((item) => item.node.kind === 'const')) return literal(items.map((item) => item.node.value ?? null));
     return computed(list(...items.map((item) => call('dyn', item.node))), shape);

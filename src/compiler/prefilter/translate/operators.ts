@@ -52,9 +52,11 @@ export function strict(
   const test = first?.kind === 'choice' ? first.test : FALSE;
   const side = (name: 'yes' | 'no'): readonly Symbolic[] =>
     values.map((operand) => (operand.kind === 'choice' && operand.test.text === test.text ? operand[name] : operand));
-  const [yes, no] = [side('yes'), side('no')];
-  if (!first || ![yes, no].some((all) => all.every((operand) => constantOf(operand) !== undefined)))
-    return guarded(ok, operation(values));
+  const yes = side('yes');
+  const no = side('no');
+
+  const areConstant = (list: readonly Symbolic[]): boolean => list.every((value) => constantOf(value) !== undefined);
+  if (!first || !(areConstant(yes) || areConstant(no))) return guarded(ok, operation(values));
   return guarded(ok, branch(test, strict(yes.map(sure), operation), strict(no.map(sure), operation)));
 }
 
@@ -124,7 +126,8 @@ export function comparison(operator: string, left: Translated, right: Translated
   }
 
   return binary(left, right, (first, other) => {
-    const [a, b] = [materialized(first), materialized(other)];
+    const a = materialized(first);
+    const b = materialized(other);
     const ok = or(...ORDERED.map((types) => and(isOfType(a, ...types), isOfType(b, ...types))));
 
     // One form for a size, so that the simplifier sees that `size(a) <= 1` is the opposite of `size(a) > 1`.
@@ -148,16 +151,20 @@ function equality(left: Symbolic, right: Symbolic, mayDiffer: Node): Translated 
   }
   if (left.kind === 'list' && right.kind === 'computed' && right.node.text === '[]') return emptiness(sure(left));
 
-  const [a, b] = [materialized(left), materialized(right)];
-  const [types = '', others = ''] = [a, b].map(({ shape }) => shape.types.join());
+  const a = materialized(left);
+  const b = materialized(right);
+  const types = a.shape.types.join();
+  const otherTypes = b.shape.types.join();
   if (a.node.value !== undefined && b.node.value !== undefined)
     return sure(literal(equal(a.node.value, b.node.value, unbounded()) === true));
-  if (types !== others && !(isJson(a.shape) && isJson(b.shape))) throw new Unsupported('it compares different types');
+  if (types !== otherTypes && !(isJson(a.shape) && isJson(b.shape)))
+    throw new Unsupported('it compares different types');
   if (b.node.value === null) return condition(TRUE, isOfType(a, 'null_type'));
   if (types === 'bool' && typeof b.node.value === 'boolean')
     return condition(TRUE, b.node.value ? a.node : not(a.node));
 
-  const isTyped = types === others && !/,|list|map|type/.test(types);
+  // The checker accepts `a == b` without `dyn` if both have one and the same scalar type.
+  const isTyped = types === otherTypes && !/,|list|map|type/.test(types);
   const comparable = areComparable(a, b);
   return condition(or(comparable, mayDiffer), and(comparable, call('_==_', isTyped ? a.node : dyn(a.node), b.node)));
 }
@@ -176,7 +183,7 @@ function areComparable(a: Computed, b: Computed): Node {
 }
 
 /** Like `strict`, but it never moves a choice outside of the operation. */
-const undivided: typeof strict = (operands, operation) => {
+const strictKeepingChoices: typeof strict = (operands, operation) => {
   const ok = and(...operands.map((operand) => operand.ok));
   const values = operands.map(({ value }) => value);
   return values.includes(NONE) ? { ok, value: NONE } : guarded(ok, operation(values));
@@ -187,10 +194,12 @@ const undivided: typeof strict = (operands, operation) => {
  * in it folds nothing, so one search for `a.?b.orValue('')` is better than two.
  */
 function isSearched(values: Symbolic): boolean {
-  return (
-    isOfType(values, 'list').value !== false &&
-    segmentsOf(values).some(({ steps }) => steps.some((step) => 'range' in step))
-  );
+  return isOfType(values, 'list').value !== false && hasLoop(values);
+}
+
+/** Whether it takes a loop to visit the items of a value. */
+function hasLoop(value: Symbolic): boolean {
+  return segmentsOf(value).some(({ steps }) => steps.some((step) => 'range' in step));
 }
 
 /**
@@ -198,44 +207,45 @@ function isSearched(values: Symbolic): boolean {
  * API server has the list, and otherwise a comparison with each item.
  */
 export function membership(item: Translated, collection: Translated, mayDiffer: Node): Translated {
-  return apply(collection, (values) =>
-    (isSearched(values) ? undivided : strict)([item], ([value = NONE]) => {
-      const wanted = materialized(value);
-      if (!isJson(wanted.shape)) throw new Unsupported('it searches a list for a value of a library');
+  return apply(collection, (values) => {
+    const applyToItem = isSearched(values) ? strictKeepingChoices : strict;
+    return applyToItem([item], ([value = NONE]) => searchCollection(materialized(value), values, mayDiffer));
+  });
+}
 
-      const isString = isOfType(wanted, 'string');
-      // k8s: a map just lacks a key that is not a string. Since 1.37, that of a built-in object or param fails instead.
-      const takesAnyKey = mayDiffer.value === true || (values.kind === 'computed' && values.shape === PLAIN);
-      const inMap = (): Translated =>
-        branch(
-          isString,
-          hasValue(optionalIndex(sure(values), sure(wanted))),
-          takesAnyKey ? sure(literal(false)) : ERROR,
-        );
-      if (isOfType(values, 'list').value === false) return guarded(isOfType(values, 'map'), inMap());
+/** Translates `wanted in values` for two values without errors. `mayDiffer` is as in `comparison`. */
+function searchCollection(wanted: Computed, values: Symbolic, mayDiffer: Node): Translated {
+  if (!isJson(wanted.shape)) throw new Unsupported('it searches a list for a value of a library');
 
-      const known = constantOf(values);
-      const isFolded = Array.isArray(known) && (known.length < 2 || wanted.node.kind === 'const');
-      const whole = values.kind === 'computed' ? values : searchedList(wanted, values);
-      if (whole && !isFolded) {
-        const isList = isOfType(whole, 'list');
-        const ok = or(isList, and(isOfType(whole, 'map'), takesAnyKey ? TRUE : isString));
-        const isTyped = wanted.shape.types.join() === 'string' && whole.shape.item().types.join() === 'string';
-        // With the type `dyn`, one search of the user's groups costs 1, and so needs no size test.
-        const isOnce = whole.node.kind === 'select' && wanted.node.kind === 'const';
-        const isIn = call('@in', isTyped ? wanted.node : dyn(wanted.node), isOnce ? dyn(whole.node) : whole.node);
-        return condition(ok, and(or(isList, isString), isIn));
-      }
+  const isString = isOfType(wanted, 'string');
+  // k8s: a map just lacks a key that is not a string. Since 1.37, that of a built-in object or param fails instead.
+  const takesAnyKey = mayDiffer.value === true || (values.kind === 'computed' && values.shape === PLAIN);
+  if (isOfType(values, 'list').value === false) {
+    const hasKey = hasValue(optionalIndex(sure(values), sure(wanted)));
+    const ifNoString = takesAnyKey ? sure(literal(false)) : ERROR;
+    return guarded(isOfType(values, 'map'), branch(isString, hasKey, ifNoString));
+  }
 
-      const tested = segmentsOf(values).map((segment) => ({
-        ...segment,
-        test: asCondition(comparison('_==_', sure(wanted), sure(segment.item), mayDiffer)),
-      }));
-      return condition(
-        every(tested, ({ test }) => test.ok),
-        some(tested, ({ test }) => test.isTrue),
-      );
-    }),
+  const known = constantOf(values);
+  const isFolded = Array.isArray(known) && (known.length < 2 || wanted.node.kind === 'const');
+  const whole = values.kind === 'computed' ? values : searchedList(wanted, values);
+  if (whole && !isFolded) {
+    const isList = isOfType(whole, 'list');
+    const ok = or(isList, and(isOfType(whole, 'map'), takesAnyKey ? TRUE : isString));
+    const isTyped = wanted.shape.types.join() === 'string' && whole.shape.item().types.join() === 'string';
+    // With the type `dyn`, one search of the user's groups costs 1, and so needs no size test.
+    const isOnce = whole.node.kind === 'select' && wanted.node.kind === 'const';
+    const isIn = call('@in', isTyped ? wanted.node : dyn(wanted.node), isOnce ? dyn(whole.node) : whole.node);
+    return condition(ok, and(or(isList, isString), isIn));
+  }
+
+  const tested = segmentsOf(values).map((segment) => ({
+    ...segment,
+    test: asCondition(comparison('_==_', sure(wanted), sure(segment.item), mayDiffer)),
+  }));
+  return condition(
+    every(tested, ({ test }) => test.ok),
+    some(tested, ({ test }) => test.isTrue),
   );
 }
 
@@ -281,8 +291,6 @@ export function concatenation(left: Translated, right: Translated): Translated |
 function joinedLists(parts: readonly Symbolic[]): Symbolic {
   const isComputed = (value: Symbolic): boolean =>
     value.kind === 'choice' ? isComputed(value.yes) && isComputed(value.no) : value.kind === 'computed';
-  const hasLoop = (value: Symbolic): boolean =>
-    segmentsOf(value).some(({ steps }) => steps.some((step) => 'range' in step));
 
   if (parts.length < 2) return parts[0] ?? literal([]);
   if (!parts.every((part) => isComputed(part) && hasLoop(part)))

@@ -37,7 +37,8 @@ const CONDITIONS = ['ok', 'isTrue', 'isFalse', 'isEmpty'] as const;
 function isSame(a: Translated | undefined, b: Translated | undefined): boolean {
   if (a === b) return true;
   if (a?.value.kind !== 'computed' || b?.value.kind !== 'computed') return false;
-  const [left, right] = [a.value, b.value];
+  const left = a.value;
+  const right = b.value;
   return (
     // The shape of a constant follows from its value.
     (left.shape === right.shape || (left.node.kind === 'const' && right.node.kind === 'const')) &&

@@ -19,8 +19,8 @@ import { type Shape, scalar } from '../shapes.ts';
 import { and, either, or } from '../tree/logic.ts';
 import { arg, ident, isCall, type Node, TooComplex, TRUE, unknown } from '../tree/node.ts';
 import { ABSENT, content, hasValue, index, optionalIndex, present } from './access.ts';
-import { formatted } from './format.ts';
-import { called } from './functions.ts';
+import { translateFormat } from './format.ts';
+import { translateCall } from './functions.ts';
 import { ofLastItem } from './last-item.ts';
 import { hasSizeZero, isOfType, onlyIf } from './lists.ts';
 import { macro } from './macros.ts';
@@ -103,7 +103,7 @@ export function translator(
   };
 
   // Reads a name, and records that for reuse.ts. A name without a value, such as `namespaceObject`, is unsupported.
-  const named = (name: string): Translated => {
+  const readName = (name: string): Translated => {
     const value = valueFor(name);
     current.reads.set(name, value);
     if (!value)
@@ -119,35 +119,36 @@ export function translator(
     current.steps++;
     const inner = (part: Node): Translated => translate(part, scope);
     try {
-      if (tree.kind === 'ident') return scope.get(tree.name) ?? named(tree.name);
-      if (tree.kind !== 'loop') return translateOperation(tree, inner, evaluator);
-
-      const range = inner(arg(tree));
-      const ofLast = ofLastItem(tree);
-      // No key of a map is the last index, so there the loop is true.
-      if (ofLast)
-        return guarded(
-          range.ok,
-          branch(isOfType(range.value, 'list'), inner(ofLast), condition(isOfType(range.value, 'map'), TRUE)),
-        );
-
-      const bodies = tree.args.slice(1).map((body) => (values: readonly Translated[]) => {
-        const bound = values.map((value, at) => [tree.variables?.[at] ?? '', value] as const);
-        return translate(body, new Map([...scope, ...bound]));
-      });
-      const result = macro(tree, range, bodies, evaluator.dialect);
-      if (!['exists', 'all'].includes(tree.name) || !mayPanic(arg(tree, 1))) return result;
-      // `exists` and `all` absorb the error of an item, but not a panic. `map` fails if any item does, so its `ok` says
-      // that no item fails.
-      return guarded(
-        unlessPanicked(macro({ ...tree, name: 'map' }, range, bodies, evaluator.dialect).ok, tree),
-        result,
-      );
+      if (tree.kind === 'ident') return scope.get(tree.name) ?? readName(tree.name);
+      return tree.kind === 'loop' ? translateLoop(tree, scope) : translateOperation(tree, inner, evaluator);
     } catch (error) {
       if (!(error instanceof Unsupported)) throw error;
       return { ok: unknown(error.message, tree.place), value: NONE };
     }
   };
+
+  const translateLoop = (tree: Node, scope: VariableScope): Translated => {
+    const range = translate(arg(tree), scope);
+
+    const lastItemTest = ofLastItem(tree);
+    if (lastItemTest) {
+      // No key of a map is the last index, so there the loop is true.
+      const forMap = condition(isOfType(range.value, 'map'), TRUE);
+      return guarded(range.ok, branch(isOfType(range.value, 'list'), translate(lastItemTest, scope), forMap));
+    }
+
+    const bodies = tree.args.slice(1).map((body) => (values: readonly Translated[]) => {
+      const bound = values.map((value, at) => [tree.variables?.[at] ?? '', value] as const);
+      return translate(body, new Map([...scope, ...bound]));
+    });
+    const result = macro(tree, range, bodies, evaluator.dialect);
+    if (!['exists', 'all'].includes(tree.name) || !mayPanic(arg(tree, 1))) return result;
+
+    // `exists` and `all` absorb the error of an item, but not a panic. `map` fails if any item does.
+    const noItemFails = macro({ ...tree, name: 'map' }, range, bodies, evaluator.dialect).ok;
+    return guarded(unlessPanicked(noItemFails, tree), result);
+  };
+
   return expression;
 }
 
@@ -165,7 +166,7 @@ const OPERATIONS: ReadonlyMap<string, Operation> = new Map<string, Operation>([
   ['dyn', (value) => value],
   ['_+_', concatenation],
   ['size', size],
-  ['format', (...operands) => strict(operands, ([text = NONE, values = NONE]) => formatted(text, values))],
+  ['format', (...operands) => strict(operands, ([text = NONE, values = NONE]) => translateFormat(text, values))],
   ['flatten', (lists, depth) => (depth ? undefined : flattened(lists))],
   ['value', content],
   ['hasValue', hasValue],
@@ -189,57 +190,30 @@ const fieldNames = memo<Translated>(1_000);
 
 const fieldName = (name: string): Translated => fieldNames(name, () => sure(literal(name)));
 
-/** Translates any node but a name or a loop. `inner` translates an argument. */
-function translateOperation(tree: Node, inner: (part: Node) => Translated, evaluator: Evaluator): Translated {
+/** Translates an argument of a node, with the variables of the loops around that node. */
+type TranslateArgument = (part: Node) => Translated;
+
+/** Translates any node but a name or a loop. */
+function translateOperation(tree: Node, inner: TranslateArgument, evaluator: Evaluator): Translated {
   const { kind, name, args } = tree;
-  const test = (part: Node, holds = true): Condition => signed(inner(part), holds);
 
   if (kind === 'const') return sure(constantFrom(tree));
   if (kind === 'unknown') return { ok: tree, value: NONE };
   if (kind === 'select') return index(inner(arg(tree)), fieldName(name));
   if (kind === 'has') return hasValue(optionalIndex(inner(arg(tree)), fieldName(name)));
-  if (kind === 'list' || kind === 'map') {
-    const items = args.map(inner);
-    const [ok, values] = [and(...items.map((item) => item.ok)), items.map(({ value }) => value)];
-    return guarded(ok, values.includes(NONE) ? sure(NONE) : (kind === 'list' ? listLiteral : mapLiteral)(args, values));
-  }
-
-  // `a && b` is translated as `!(!a || !b)`.
-  if (name === '_||_' || name === '_&&_') {
-    const isOr = name === '_||_';
-    const joined = (left: Condition, right: Node, at: number): Condition => {
-      if (left.isTrue.value === true) return left;
-      const both = disjunction(left, test(right, isOr));
-      return args.slice(0, at + 1).some(mayPanic) ? asCondition(guarded(unlessPanicked(left.ok, tree), both)) : both;
-    };
-    return signed(args.slice(1).reduce(joined, test(arg(tree), isOr)), isOr);
-  }
-
-  if (name === '_?_:_') {
-    const { ok, value, isTrue, isFalse } = test(arg(tree));
-    if (value.node.kind === 'const') return guarded(ok, inner(arg(tree, value.node.value ? 1 : 2)));
-    const [yes, no] = [inner(arg(tree, 1)), inner(arg(tree, 2))];
-    const result = guarded(ok, branch(value.node, yes, no));
-
-    const byBranch = (of: (branch: Translated) => Node): Node =>
-      ok.value === true ? either(value.node, of(yes), of(no)) : or(and(isTrue, of(yes)), and(isFalse, of(no)));
-    if (!result.isTrue) return { ...result, isEmpty: byBranch(hasSizeZero) };
-    return {
-      ...result,
-      isTrue: byBranch((branch) => asCondition(branch).isTrue),
-      isFalse: byBranch((branch) => asCondition(branch).isFalse),
-    };
-  }
+  if (kind === 'list' || kind === 'map') return translateLiteral(tree, inner);
+  if (name === '_||_' || name === '_&&_') return translateJunction(tree, inner);
+  if (name === '_?_:_') return translateConditional(tree, inner);
 
   const saysEmpty = args[1]?.kind === 'const' ? SIZE_TESTS[`${name} ${args[1].text}`] : undefined;
   if (saysEmpty !== undefined && arg(tree).name === 'size' && ['call', 'method'].includes(arg(tree).kind))
-    return signed(emptiness(inner(arg(arg(tree)))), saysEmpty);
+    return negatedUnless(emptiness(inner(arg(arg(tree)))), saysEmpty);
 
   // This comes before the operands, since it is the reason to report if they cannot be translated either.
   if (isExtension(name)) throw new Unsupported(`it calls \`${name}\``);
 
   const operands = args.map(inner);
-  if (name === 'or' || name === 'orValue') return fallback(name, operands, evaluator);
+  if (name === 'or' || name === 'orValue') return translateFallback(name, operands, evaluator);
   if (name === '@in' || COMPARISONS.includes(name)) {
     const [left = ERROR, right = ERROR] = operands;
     const isStrict = evaluator.minor >= DIFFERENCES.typedObjects.since;
@@ -248,15 +222,59 @@ function translateOperation(tree: Node, inner: (part: Node) => Translated, evalu
   }
   return (
     OPERATIONS.get(name)?.(...operands) ??
-    strict(operands, (values) => called(tree, values.map(materialized), evaluator))
+    strict(operands, (values) => translateCall(tree, values.map(materialized), evaluator))
   );
+}
+
+/** Translates a list or map literal, which fails if any of its items does. */
+function translateLiteral({ kind, args }: Node, inner: TranslateArgument): Translated {
+  const items = args.map(inner);
+  const ok = and(...items.map((item) => item.ok));
+  const values = items.map(({ value }) => value);
+  if (values.includes(NONE)) return guarded(ok, sure(NONE));
+
+  return guarded(ok, kind === 'list' ? listLiteral(args, values) : mapLiteral(args, values));
+}
+
+/** Translates `a || b`, and `a && b` as `!(!a || !b)`. Operands after one that always decides are not translated. */
+function translateJunction(tree: Node, inner: TranslateArgument): Translated {
+  const isOr = tree.name === '_||_';
+  const operand = (index: number): Condition => negatedUnless(inner(arg(tree, index)), isOr);
+
+  let result = operand(0);
+  for (let next = 1; next < tree.args.length && result.isTrue.value !== true; next++) {
+    const both = disjunction(result, operand(next));
+    const canPanicBefore = tree.args.slice(0, next).some(mayPanic);
+    result = canPanicBefore ? asCondition(guarded(unlessPanicked(result.ok, tree), both)) : both;
+  }
+  return negatedUnless(result, isOr);
+}
+
+/** Translates `test ? yes : no`. If the test is constant, only the side that it chooses is translated. */
+function translateConditional(tree: Node, inner: TranslateArgument): Translated {
+  const { ok, value, isTrue, isFalse } = asCondition(inner(arg(tree)));
+  if (value.node.kind === 'const') return guarded(ok, inner(arg(tree, value.node.value ? 1 : 2)));
+
+  const yes = inner(arg(tree, 1));
+  const no = inner(arg(tree, 2));
+  const result = guarded(ok, branch(value.node, yes, no));
+
+  // Derive the short forms of `Translated` from those of the sides. Only a bool has `isTrue`.
+  const ofChosenSide = (test: (side: Translated) => Node): Node =>
+    ok.value === true ? either(value.node, test(yes), test(no)) : or(and(isTrue, test(yes)), and(isFalse, test(no)));
+  if (!result.isTrue) return { ...result, isEmpty: ofChosenSide(hasSizeZero) };
+  return {
+    ...result,
+    isTrue: ofChosenSide((side) => asCondition(side).isTrue),
+    isFalse: ofChosenSide((side) => asCondition(side).isFalse),
+  };
 }
 
 /**
  * Translates `optional.or(other)` and `optional.orValue(other)`. k8s: before 1.37, a target that is not an optional is
  * itself the result.
  */
-function fallback(
+function translateFallback(
   name: string,
   [optional = ERROR, other = ERROR]: readonly Translated[],
   { dialect }: Evaluator,
@@ -268,7 +286,7 @@ function fallback(
 }
 
 /** Returns an expression as a condition, negated unless `holds`. */
-function signed(result: Translated, holds: boolean): Condition {
+function negatedUnless(result: Translated, holds: boolean): Condition {
   return holds ? asCondition(result) : negation(asCondition(result));
 }
 

@@ -54,7 +54,10 @@ export interface Translated {
   /** The expression has no error, and its result is `value`. Where this is false, the nodes of `value` can fail. */
   readonly ok: Node;
   readonly value: Symbolic;
-  /** Shorter forms of `ok && value`, `ok && !value` and `ok && size(value) == 0`. */
+  /**
+   * Shorter forms of `ok && value`, `ok && !value` and `ok && size(value) == 0`. A new one must also be added to
+   * `guarded`, and to `CONDITIONS` in reuse.ts.
+   */
   readonly isTrue?: Node | undefined;
   readonly isFalse?: Node | undefined;
   readonly isEmpty?: Node | undefined;
@@ -124,7 +127,8 @@ export function branch(test: Node, yes: Translated, no: Translated): Translated 
   const value = choice(test, yes.value, no.value);
   const ok = either(test, yes.ok, no.ok);
   if (!isBool(value)) return { ok, value };
-  const [ifYes, ifNo] = [asCondition(yes), asCondition(no)];
+  const ifYes = asCondition(yes);
+  const ifNo = asCondition(no);
   const isTrue = either(test, ifYes.isTrue, ifNo.isTrue);
   return { ok, value, isTrue, isFalse: either(test, ifYes.isFalse, ifNo.isFalse) };
 }
@@ -162,6 +166,7 @@ export function condition(ok: Node, value: Node): Condition {
 /** Converts an expression for a place where CEL needs a bool. A value of any other type becomes an error. */
 export function asCondition(result: Translated): Condition {
   const { ok, value, isTrue, isFalse } = result;
+  // Without a value, `ok` is false or unknown, and so are both outcomes.
   if (value.kind === 'none') return { ok, value: computed(ok, BOOL), isTrue: ok, isFalse: ok };
   if (isBool(value)) return isTrue && isFalse ? { ok, value, isTrue, isFalse } : condition(ok, value.node);
   return asCondition(

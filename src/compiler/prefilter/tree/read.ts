@@ -48,8 +48,8 @@ export function readTree(
     const expr = resolved.get(id) as Expr;
     const place = { path, offset: parsed.offsets.get(id) };
     const inner = (part: Expr): Node => read(part, scope);
-    const marked = (part: Expr, isOptional: boolean): Node => (isOptional ? call('?_', inner(part)) : inner(part));
-    const made = (kind: NodeParts['kind'], name: string, args: readonly Node[] = [], overload?: string): Node =>
+    const readElement = (part: Expr, isOptional: boolean): Node => (isOptional ? call('?_', inner(part)) : inner(part));
+    const placedNode = (kind: NodeParts['kind'], name: string, args: readonly Node[] = [], overload?: string): Node =>
       node({ kind, name, args, overload, place });
 
     const macro = parsed.macros.get(id);
@@ -63,15 +63,16 @@ export function readTree(
 
     switch (expr.kind) {
       case 'const':
-        return hasLiteral(expr.value) ? constant(expr.value) : made('ident', unparse({ ...parsed, expr }));
+        return hasLiteral(expr.value) ? constant(expr.value) : placedNode('ident', unparse({ ...parsed, expr }));
       case 'ident':
         // k8s: a name whose value is a type is the name of a type, also where a loop binds it
-        return (checked.types.get(id)?.kind !== 'type' && scope.get(expr.name)) || made('ident', expr.name);
+        if (checked.types.get(id)?.kind === 'type') return placedNode('ident', expr.name);
+        return scope.get(expr.name) ?? placedNode('ident', expr.name);
 
       case 'select': {
         const of = inner(expr.operand);
-        if (of.text !== 'variables') return made(expr.test ? 'has' : 'select', expr.field, [of]);
-        const variable = made('ident', `variables.${expr.field}`);
+        if (of.text !== 'variables') return placedNode(expr.test ? 'has' : 'select', expr.field, [of]);
+        const variable = placedNode('ident', `variables.${expr.field}`);
         // k8s: `has(variables.x)` evaluates the variable. It fails where that does, and is true elsewhere.
         return expr.test ? call('_>_', call('size', list(variable)), constant(0)) : variable;
       }
@@ -85,21 +86,21 @@ export function readTree(
         const args = (expr.target ? [expr.target, ...expr.args] : expr.args).map(inner);
         const [first, field] = args;
         if (expr.name === '_?._' && first?.text === 'variables')
-          return made('call', 'optional.of', [made('ident', `variables.${field?.value}`)]);
-        return made(expr.target ? 'method' : 'call', expr.name, args, other ? undefined : overload);
+          return placedNode('call', 'optional.of', [placedNode('ident', `variables.${field?.value}`)]);
+        return placedNode(expr.target ? 'method' : 'call', expr.name, args, other ? undefined : overload);
       }
 
       case 'list':
-        return made(
+        return placedNode(
           'list',
           '',
-          expr.elements.map((element, index) => marked(element, expr.optional.includes(index))),
+          expr.elements.map((element, index) => readElement(element, expr.optional.includes(index))),
         );
       case 'map':
-        return made(
+        return placedNode(
           'map',
           '',
-          expr.entries.flatMap(({ key, value, optional }) => [marked(key, optional), inner(value)]),
+          expr.entries.flatMap(({ key, value, optional }) => [readElement(key, optional), inner(value)]),
         );
       default:
         return unknown('it builds a struct', place);

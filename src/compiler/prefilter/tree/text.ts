@@ -74,40 +74,41 @@ export function formatNode(written: WritableNode): string {
 /** Lays out one node as CEL. For `_&&_` with the arguments `a || b` and `c`, that is `(a || b) && c`. */
 function docOf({ kind, name, args, variables = [] }: WritableNode): Doc {
   // An argument, in parentheses if its precedence is below `level`.
-  const at = (index: number, level = 0): Doc => {
+  const operand = (index: number, level = 0): Doc => {
     const part = args[index] as WritableNode['args'][number];
     return level > 0 && precedenceOf(part) < level ? parenthesisedDoc(part.text) : part.text;
   };
-  const target = (): Doc => at(0, LEVELS.member);
-  const from = (start: number): string[] => args.slice(start).map(({ text }) => text);
+  const target = (): Doc => operand(0, LEVELS.member);
+  const textsFrom = (start: number): string[] => args.slice(start).map(({ text }) => text);
 
-  // An unknown node is written as `¿(reason)`, which is not CEL, so a condition that still has one does not compile.
   if (kind === 'source') return parenthesisedDoc(name);
+  // An unknown node is written as `¿(reason)`, which is not CEL, so a condition that still has one does not compile.
   if (kind === 'unknown') return callDoc('¿', [name]);
   if (kind === 'select') return isName(name) ? fieldDoc(target(), name) : indexDoc(target(), constantText(name));
   if (kind === 'has')
     return isName(name) ? hasDoc(target(), name) : parenthesisedDoc(operatorDoc('in', [constantText(name), target()]));
-  if (kind === 'list') return listDoc(from(0));
+  if (kind === 'list') return listDoc(textsFrom(0));
   if (kind === 'map')
-    return mapDoc(args.flatMap((_, index) => (index % 2 ? [[at(index - 1), at(index)] as const] : [])));
-  if (variables.length > 0) return loopDoc(target(), name, variables, from(1));
+    return mapDoc(args.flatMap((_, index) => (index % 2 ? [[operand(index - 1), operand(index)] as const] : [])));
+  if (variables.length > 0) return loopDoc(target(), name, variables, textsFrom(1));
   if (kind === 'method' && name === 'distinct') return distinctText(args[0]?.text ?? '');
-  if (kind !== 'call') return methodDoc(target(), name, from(1));
+  if (kind !== 'call') return methodDoc(target(), name, textsFrom(1));
 
-  if (name === '?_') return ['?', at(0)];
+  if (name === '?_') return ['?', operand(0)];
+  // The field of `a.?b` is a string literal, whose quotes are cut off here.
   const field = name === '_?._' ? (args[1]?.text.slice(1, -1) ?? '') : '';
   if (field !== '' && isName(field)) return fieldDoc(target(), field, true);
-  if (['_[_]', '_[?_]', '_?._'].includes(name)) return indexDoc(target(), at(1), name !== '_[_]');
+  if (['_[_]', '_[?_]', '_?._'].includes(name)) return indexDoc(target(), operand(1), name !== '_[_]');
 
   const symbol = OPERATORS.get(name);
-  if (symbol === undefined) return callDoc(name, from(0));
-  if (symbol === '?') return operatorDoc(symbol, [at(0, LEVELS.or), at(1, LEVELS.or), at(2)]);
+  if (symbol === undefined) return callDoc(name, textsFrom(0));
+  if (symbol === '?') return operatorDoc(symbol, [operand(0, LEVELS.or), operand(1, LEVELS.or), operand(2)]);
   if (args.length === 1) return operatorDoc(symbol, [target()]);
+
+  // Operators group to the left, so a later operand of the same precedence needs parentheses: `a - (b - c)`.
   const level = operatorLevel(symbol, args.length);
-  return operatorDoc(
-    symbol,
-    args.map((_, index) => at(index, level + Math.sign(index))),
-  );
+  const operands = args.map((_, index) => operand(index, index === 0 ? level : level + 1));
+  return operatorDoc(symbol, operands);
 }
 
 /**
@@ -116,6 +117,8 @@ function docOf({ kind, name, args, variables = [] }: WritableNode): Doc {
  * k8s: the cost tracker panics when `distinct` gets an error or a value that is not a list, and no `||` absorbs a
  * panic. A filter relies on that absorption, as in `a.distinct() == b || !has(a)`. This form gives an ordinary error
  * instead: `[d][1]` is out of range.
+ *
+ * `AROUND_DISTINCT` in ../cost/calls.ts must cover the cost of this loop.
  */
 function distinctText(list: string): string {
   return `[${list}].map(d, type(d) == list ? d.distinct() : [d][1])[0]`;
