@@ -20,8 +20,8 @@ import {
 import type { Bound, EntryPlan } from './entries.ts';
 
 /**
- * The most access checks in one webhook. A check costs 350,000. All conditions of a webhook may cost 2,500,000, of
- * which a prefilter can take 1,000,000.
+ * The most access checks in one webhook. In CEL's cost units, a check costs 350,000. All conditions of a webhook may
+ * cost 2,500,000, of which a prefilter can take 1,000,000. Each carried check also doubles the number of variants.
  */
 const MOST_CHECKS = 4;
 
@@ -48,7 +48,8 @@ export function planByAccess(
 
 /**
  * Returns the CEL of the checks whose answers an entry's webhooks carry. All policies of the entry have the same
- * checks, so the first one stands for all. Checks beyond `MOST_CHECKS` are left out.
+ * checks, so the first one stands for all. Checks beyond `MOST_CHECKS` are left out. The entry's `checks.access` count
+ * towards that limit: they are match conditions of its policies that call `authorizer`, and the webhook has them too.
  *
  * The order must stay that of `carriedChecksOf`, because the function reads the answers in the URL by position.
  */

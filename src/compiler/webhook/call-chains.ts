@@ -41,8 +41,8 @@ export function heaviestChains<Call extends PossibleCall>(calls: readonly Call[]
   const chains = distinctRequests(calls.map(({ rules }) => rules)).map(({ request, matches }) => {
     const possible = withoutAlternatives(calls.filter((_, index) => matches[index]));
     // An object without a namespace matches every selector.
-    const met = request.scope === 'Cluster' ? possible : heaviestInOneNamespace(possible);
-    return { request, calls: calls.filter((call) => met.includes(call)), weight: chainWeight(met) };
+    const chain = request.scope === 'Cluster' ? possible : heaviestInOneNamespace(possible);
+    return { request, calls: calls.filter((call) => chain.includes(call)), weight: chainWeight(chain) };
   });
   return chains.sort((a, b) => b.weight - a.weight);
 }
@@ -75,8 +75,8 @@ function distinctRequests(webhooks: readonly (readonly Rule[])[]): readonly Matc
  * come first, because they make the best example.
  */
 function kindsOfRequests(rules: readonly Rule[]): readonly Rule[] {
-  const distinct = (some: readonly Rule[]): readonly Rule[] =>
-    groupsOf(some, (rule) => JSON.stringify(rule)).map(([rule]) => rule);
+  const distinct = (list: readonly Rule[]): readonly Rule[] =>
+    groupsOf(list, (rule) => JSON.stringify(rule)).map(([rule]) => rule);
   const singles = distinct(distinct(rules.map((rule) => ({ ...rule, apiVersions: ['*'] }))).flatMap(singleRules));
 
   // One rule for `pods` of all groups and one for all resources of `apps` meet in a request that neither names.
@@ -123,10 +123,8 @@ function heaviestInOneNamespace<Call extends PossibleCall>(calls: readonly Call[
     search(chosen, undecided);
   };
 
-  search(
-    [],
-    groupsOf(calls, ({ namespaces }) => JSON.stringify(namespaces)),
-  );
+  const bySelector = groupsOf(calls, ({ namespaces }) => JSON.stringify(namespaces));
+  search([], bySelector);
   return best;
 }
 

@@ -30,7 +30,7 @@ export function ruleText(rule: NamedRule, exactly: boolean): string {
     ...among('request.resource.group', groups),
     ...(exactly ? among('request.resource.version', apiVersions) : []),
     ...resourceTexts(resources),
-    ...(scope === 'Namespaced' ? [IS_NAMESPACED] : scope === 'Cluster' ? [`!(${IS_NAMESPACED})`] : []),
+    scopeText(scope),
     nameText(resourceNames),
   ]);
 }
@@ -38,6 +38,11 @@ export function ruleText(rule: NamedRule, exactly: boolean): string {
 /** The object is in a namespace. A Namespace is not, although `request.namespace` is then its own name. */
 const IS_NAMESPACED =
   "has(request.namespace) && !(request.resource.group == '' && request.resource.resource == 'namespaces')";
+
+function scopeText(scope: string): string {
+  if (scope === 'Namespaced') return IS_NAMESPACED;
+  return scope === 'Cluster' ? `!(${IS_NAMESPACED})` : 'true';
+}
 
 /**
  * Writes the test for a rule's `resources`, with one alternative for each subresource. Returns one text, or an empty
@@ -78,8 +83,11 @@ export function nameText(names: readonly string[]): string {
 export function namespaceText(requirements: readonly LabelSelectorRequirement[]): string {
   const texts = requirements.flatMap(({ operator, values = [] }) => {
     const [isNamed = 'true'] = among('request.namespace', values);
-    if (operator === 'Exists') return [];
-    return operator === 'In' ? [isNamed] : operator === 'NotIn' ? [`!(${isNamed})`] : ['false'];
+    if (operator === 'In') return [isNamed];
+    if (operator === 'NotIn') return [`!(${isNamed})`];
+
+    // Every namespace has the label with its name, so `Exists` always holds, and `DoesNotExist` never does.
+    return operator === 'Exists' ? [] : ['false'];
   });
   return anyOf(['!has(request.namespace)', allOf(texts)]);
 }

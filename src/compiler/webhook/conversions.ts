@@ -71,19 +71,19 @@ export function planByConversions(
   planEntries: (bound: readonly Bound[]) => readonly EntryPlan[],
   words: typeof CONVERSION_WORDS = CONVERSION_WORDS,
 ): readonly EntryPlan[] {
-  const [first, ...finer] = words;
   const plans = planEntries(bound);
   const overlaps = plans.flatMap((plan) => overlapsIn(plan.bound, customResources));
-  if (!first || (!mustDivide && overlaps.length === 0)) return plans;
+  const [coarsest, ...finer] = words;
+  if (!coarsest || (!mustDivide && overlaps.length === 0)) return plans;
 
-  const [word, digestOf] = first;
+  const [word, digestOf] = coarsest;
   const isSeparated = ([ofFirstRule, ofOtherRule]: Overlap): boolean =>
     new Set([...ofFirstRule, ...ofOtherRule].map(({ policy }) => digestOf(policy))).size > 1;
   if (!mustDivide && !overlaps.some(isSeparated))
     return planByConversions(bound, customResources, false, planEntries, finer);
 
-  return [...groupBy(bound, ({ policy }) => digestOf(policy))].flatMap(([digest, own]) =>
-    planByConversions(own, customResources, false, planEntries, finer).map((plan) => ({
+  return [...groupBy(bound, ({ policy }) => digestOf(policy))].flatMap(([digest, group]) =>
+    planByConversions(group, customResources, false, planEntries, finer).map((plan) => ({
       ...plan,
       scope: { ...plan.scope, [word]: digest },
     })),
@@ -126,14 +126,11 @@ export function inPolicyOrder(
     );
 
   // Whether the merged rules lack this rule, or put a later rule of the same binding, with another conversion, first.
-  const isOvertaken = ({ rule }: Term, index: number, terms: readonly Term[]): boolean =>
-    terms
-      .slice(index + 1)
-      .some(
-        (later) =>
-          needOtherConversions(rule, later.rule, customResources) &&
-          (placeOf(rule) < 0 || placeOf(later.rule) < placeOf(rule)),
-      );
+  const isOvertaken = ({ rule }: Term, index: number, terms: readonly Term[]): boolean => {
+    const laterTerms = terms.slice(index + 1);
+    const conflicting = laterTerms.filter((later) => needOtherConversions(rule, later.rule, customResources));
+    return conflicting.some((later) => placeOf(rule) < 0 || placeOf(later.rule) < placeOf(rule));
+  };
 
   const leading = bound.flatMap(({ terms }) => (terms.some(isOvertaken) ? terms.map(({ rule }) => rule) : []));
   return groupsOf([...leading, ...merged], (rule) => JSON.stringify(rule)).map(([rule]) => rule);

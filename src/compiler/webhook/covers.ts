@@ -2,6 +2,9 @@
  * Checks whether a cluster's installed webhooks (a stored routing, see routing.ts) are sufficient for other policies
  * than those they were made for, such as a new revision. If they are not, the cluster needs a sync first.
  *
+ * A `Bound` is a policy with one of its bindings. Its *terms* (terms.ts) describe the requests that it matches, and its
+ * *checks* (entries.ts) are its requirements on namespace labels and on the user's rights.
+ *
  * In doubt a binding counts as not covered. A wrong "no" costs a sync, but a wrong "yes" lets requests bypass a policy.
  */
 import type { CompiledPolicies, Phase } from '#engine/policy';
@@ -31,11 +34,14 @@ export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies):
   const misplaced = new Set(routing.keepsOrder && misplacedIn(routing, compiled));
 
   // Whether the entry's prefilter was made for the binding, and the entry sends the requests of each of its terms.
-  const getsRequests = (entry: RoutingEntry, { binding, terms }: Bound): boolean =>
-    !filteredOut.get(entry)?.has(binding.name) &&
-    (entry.share ? termsOfShare(terms, entry.share) : terms).every(
-      (term) => storedTerms.get(entry)?.has(comparableJson(term)) || sendsAsItsOwn(entry, term, compiled),
+  const getsRequests = (entry: RoutingEntry, { binding, terms }: Bound): boolean => {
+    if (filteredOut.get(entry)?.has(binding.name)) return false;
+
+    const neededTerms = entry.share ? termsOfShare(terms, entry.share) : terms;
+    return neededTerms.every(
+      (term) => storedTerms.get(entry)?.has(comparableJson(term)) || sendsWithSameConversion(entry, term, compiled),
     );
+  };
 
   const isCovered = (phase: Phase, bound: Bound): boolean => {
     const entries = byBinding.get(`${phase} ${bound.binding.name}`) ?? [];
@@ -99,15 +105,15 @@ function suitsBinding({ checks, webhook }: RoutingEntry, bound: Bound): boolean 
  */
 function fitsShares(entries: readonly RoutingEntry[], bound: Bound): boolean {
   const call = entries[0]?.share?.call;
-  const isAlike = ({ share, webhook }: RoutingEntry): boolean =>
+  const hasSameCallAndFailurePolicy = ({ share, webhook }: RoutingEntry): boolean =>
     share?.call === call && webhook.failurePolicy === bound.failurePolicy;
 
-  const first = entries.filter(({ share }) => !share?.repeats);
+  const firstPass = entries.filter(({ share }) => !share?.repeats);
   const reinvoked = entries.filter(({ webhook }) => webhook.reinvocationPolicy === 'IfNeeded');
   const isReinvokedRightly =
     bound.reinvocationPolicy === 'IfNeeded' ? reachAllRequests(reinvoked, bound) : reinvoked.length === 0;
 
-  return entries.every(isAlike) && reachAllRequests(first, bound) && isReinvokedRightly;
+  return entries.every(hasSameCallAndFailurePolicy) && reachAllRequests(firstPass, bound) && isReinvokedRightly;
 }
 
 /** Whether the entries leave out no namespace of the binding, nor its objects without a namespace. */
@@ -120,17 +126,20 @@ function reachAllRequests(entries: readonly RoutingEntry[], { terms, checks }: B
   if (hasTerms('Namespaced') && !isCoveredBySelectors(checks.namespace, selectors)) return false;
   if (!hasTerms('Cluster')) return true;
 
-  // That entry takes its selectors as true. For a Namespace, they depend on its labels.
   const [entry] = entriesFor('Cluster');
-  const isTakenAsTrue = entry?.name.split('.').includes(`checked-${digestOf(checks)}`);
-  return entry !== undefined && !(isTakenAsTrue && terms.some(({ rule }) => mayMatchNamespaces(rule)));
+  if (!entry) return false;
+
+  // With `checked-<digest>` in the entry's name, the function takes that namespace selector as matched. That is right
+  // for every object without a namespace, except for a Namespace, which is matched by its own labels.
+  const isTakenAsMatched = entry.name.split('.').includes(`checked-${digestOf(checks)}`);
+  return !(isTakenAsMatched && terms.some(({ rule }) => mayMatchNamespaces(rule)));
 }
 
 /**
  * Whether an entry sends a term's requests, converted as they would be for that term alone. A rule for `v1` of all
  * groups sends an Event of `events.k8s.io`, but does not convert it for a policy of core Events.
  */
-function sendsAsItsOwn(entry: RoutingEntry, term: Term, { customResources }: CompiledPolicies): boolean {
+function sendsWithSameConversion(entry: RoutingEntry, term: Term, { customResources }: CompiledPolicies): boolean {
   return sends(entry, term) && !entry.terms.some(({ rule }) => needOtherConversions(rule, term.rule, customResources));
 }
 

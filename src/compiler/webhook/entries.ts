@@ -6,6 +6,9 @@
  * different values in one of the webhook's fields, or the function would have to ask the cluster for something that the
  * API server can check for a separate entry (`Checks`).
  *
+ * A binding's *checks* are those two things: its requirements on the labels of the namespace, and its match conditions
+ * that ask `authorizer`. They are not the glossary's named validations. `digestOf` gives `''` if there are none.
+ *
  * layout.ts calls `planEntries`, and plain-entry.ts turns each plan into a webhook. The function never sees a plan: it
  * selects the bindings again from the entry's name in the URL (`policiesOfEntry` in src/engine/webhook/entry.ts). So a
  * plan's `scope` must describe the bindings in its `bound`, and no binding of another entry.
@@ -68,6 +71,9 @@ export interface EntrySettings {
  */
 export const MOST_CHECKED = 8;
 
+/** With a prefilter, the most selectors of `Deny` bindings that get an entry. docs/reference/limits.md states it. */
+export const MOST_DENY_SELECTORS = 64;
+
 /** The checks of an entry for which the API server checks nothing. */
 export const UNCHECKED: Checks = { namespace: [], access: [] };
 
@@ -98,8 +104,9 @@ function boundPolicies(
       binding,
       terms: bindingTerms(policy, binding, excluded),
       checks: checksOf(policy, binding, lacks),
+      // `classOf` gives the failure policy and the reinvocation policy.
       ...classOf(policy, lacks),
-      ...(failClosed ? {} : { failurePolicy: 'Ignore' as const }),
+      ...(!failClosed && { failurePolicy: 'Ignore' as const }),
     })),
   );
 }
@@ -117,26 +124,30 @@ export function planEntries(bound: readonly Bound[], preferred: readonly string[
   );
   const groups = classes.map((policyClass) => ({
     ...policyClass,
-    own: bound.filter(
+    members: bound.filter(
       ({ failurePolicy, reinvocationPolicy }) =>
         failurePolicy === policyClass.failurePolicy && reinvocationPolicy === policyClass.reinvocationPolicy,
     ),
   }));
 
-  // A scope names a field only if it tells entries apart.
-  const used = groups.filter(({ own }) => own.length > 0);
-  return used.flatMap(({ own, failurePolicy, reinvocationPolicy }) =>
-    byChecks(own, preferred).map(({ scope, ...part }) => ({
-      ...part,
+  const used = groups.filter(({ members }) => members.length > 0);
+
+  return used.flatMap(({ members, failurePolicy, reinvocationPolicy }) => {
+    // A scope names a field only if it tells entries apart.
+    const failurePoliciesDiffer = used.some((other) => other.failurePolicy !== failurePolicy);
+    const reinvocationsDiffer = used.some((other) => other.reinvocationPolicy !== reinvocationPolicy);
+    const classScope = {
+      ...(failurePoliciesDiffer && { failurePolicy }),
+      ...(reinvocationsDiffer && { reinvocationPolicy }),
+    };
+
+    return planByChecks(members, preferred).map(({ scope, ...plan }) => ({
+      ...plan,
       failurePolicy,
       reinvocationPolicy,
-      scope: {
-        ...(used.some((other) => other.failurePolicy !== failurePolicy) ? { failurePolicy } : {}),
-        ...(used.some((other) => other.reinvocationPolicy !== reinvocationPolicy) ? { reinvocationPolicy } : {}),
-        ...scope,
-      },
-    })),
-  );
+      scope: { ...classScope, ...scope },
+    }));
+  });
 }
 
 type PartialPlan = Pick<EntryPlan, 'scope' | 'checks' | 'bound'>;
@@ -144,17 +155,17 @@ type PartialPlan = Pick<EntryPlan, 'scope' | 'checks' | 'bound'>;
 /** Bindings with the same checks. */
 interface CheckGroup {
   readonly digest: string;
-  readonly own: readonly Bound[];
+  readonly members: readonly Bound[];
 }
 
 /**
  * Makes one entry for each group that `separateGroups` chooses, and before them one for the rest. The API server makes
  * the checks of the rest only if that is a single group.
  */
-function byChecks(bound: readonly Bound[], preferred: readonly string[]): readonly PartialPlan[] {
+function planByChecks(bound: readonly Bound[], preferred: readonly string[]): readonly PartialPlan[] {
   const groups = [...groupBy(bound, ({ checks }) => digestOf(checks))]
-    .map(([digest, own]): CheckGroup => ({ digest, own }))
-    .sort((a, b) => Number(b.digest === '') - Number(a.digest === '') || b.own.length - a.own.length || byDigest(a, b));
+    .map(([digest, members]): CheckGroup => ({ digest, members }))
+    .sort(uncheckedThenLargest);
   const separate = separateGroups(groups, preferred).toSorted(byDigest);
   const remaining = groups.filter((group) => !separate.includes(group));
 
@@ -165,19 +176,23 @@ function byChecks(bound: readonly Bound[], preferred: readonly string[]): readon
       ...(separate.length > 0 && { not: separate.map(({ digest }) => digest) }),
       ...(isChecked && { checked: [first.digest] }),
     },
-    checks: isChecked ? sharedChecks(first.own) : UNCHECKED,
-    bound: remaining.flatMap(({ own }) => own),
+    checks: isChecked ? sharedChecks(first.members) : UNCHECKED,
+    bound: remaining.flatMap(({ members }) => members),
   };
 
   return [
     ...(first ? [ofRemaining] : []),
-    ...separate.map(({ digest, own }) => ({ scope: { only: digest }, checks: sharedChecks(own), bound: own })),
+    ...separate.map(({ digest, members }) => ({
+      scope: { only: digest },
+      checks: sharedChecks(members),
+      bound: members,
+    })),
   ];
 }
 
 /**
- * Chooses the groups that get an entry of their own: all but the first. If there are too many, it chooses the preferred
- * ones, skips the first of the others, and fills up with the next ones.
+ * Chooses the groups that get an entry of their own: all but the first, which stays in the entry for the rest. If there
+ * are too many, it chooses the preferred ones, leaves the first other group in that entry, and fills up with the next.
  *
  * `groups` must start with the group without checks, if there is one, and continue from largest to smallest.
  */
@@ -185,8 +200,12 @@ function separateGroups(groups: readonly CheckGroup[], preferred: readonly strin
   if (groups.length <= MOST_CHECKED) return groups.slice(1);
 
   const chosen = groups.filter(({ digest }) => preferred.includes(digest));
-  const others = groups.filter((group) => !chosen.includes(group));
-  return [...chosen, ...others.slice(1, Math.max(1, MOST_CHECKED - chosen.length))];
+  const notPreferred = groups.filter((group) => !chosen.includes(group));
+  return [...chosen, ...notPreferred.slice(1, Math.max(1, MOST_CHECKED - chosen.length))];
+}
+
+function uncheckedThenLargest(a: CheckGroup, b: CheckGroup): number {
+  return Number(b.digest === '') - Number(a.digest === '') || b.members.length - a.members.length || byDigest(a, b);
 }
 
 function byDigest(a: CheckGroup, b: CheckGroup): number {

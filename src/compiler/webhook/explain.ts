@@ -76,7 +76,7 @@ export function explainWebhooks(
           configuration: metadata.name,
           webhook: webhook.name,
           phase,
-          ...(neverSent(request) ?? explain(webhook, { request, namespace, equivalents })),
+          ...(neverSent(request) ?? explainWebhook(webhook, { request, namespace, equivalents })),
         })),
       ),
   );
@@ -91,7 +91,7 @@ export interface Selection extends Partial<Pick<Webhook, 'matchPolicy' | 'namesp
 
 /** Whether the API server may call a webhook for a request in a namespace that has no labels but its name. */
 export function mayBeCalled(webhook: Selection, request: AdmissionRequest): boolean {
-  const { outcome } = neverSent(request) ?? explain(webhook, { request, namespace: {}, equivalents: [] });
+  const { outcome } = neverSent(request) ?? explainWebhook(webhook, { request, namespace: {}, equivalents: [] });
   return outcome !== 'skipped';
 }
 
@@ -117,7 +117,7 @@ interface MatchContext {
 }
 
 /** Decides the outcome for one webhook. It tests the rules, then the selectors, and then the match conditions. */
-function explain(webhook: Selection, context: MatchContext): EntryOutcome {
+function explainWebhook(webhook: Selection, context: MatchContext): EntryOutcome {
   const { rules = [] } = webhook;
   if (rules.length === 0) return skippedBy('rules', 'a webhook without rules is never called');
 
@@ -142,25 +142,25 @@ function stepsOf(webhook: Selection, rules: readonly NamedRule[], request: Admis
   const { resource, subResource, requestResource = resource, operation, namespace } = request;
   const name = `\`${requestResource.resource}${subResource ? `/${subResource}` : ''}\` of \`${apiVersionOf(requestResource)}\``;
 
-  const all = { matchPolicy, namespaceSelector: {}, objectSelector: {}, resourceRules: rules };
+  const rulesOnly = { matchPolicy, namespaceSelector: {}, objectSelector: {}, resourceRules: rules };
   const anyScope = rules.map((rule) => ({ ...rule, scope: '*' }));
   const anyOperation = anyScope.map((rule) => ({ ...rule, operations: ['*'] }));
   return [
-    { field: 'rules', resources: { ...all, resourceRules: anyOperation }, message: `no rule covers ${name}` },
+    { field: 'rules', resources: { ...rulesOnly, resourceRules: anyOperation }, message: `no rule covers ${name}` },
     {
       field: 'operations',
-      resources: { ...all, resourceRules: anyScope },
+      resources: { ...rulesOnly, resourceRules: anyScope },
       message: `no rule covers ${operation} of ${name}`,
     },
-    { field: 'scope', resources: all, message: `the rules for ${name} have another scope` },
+    { field: 'scope', resources: rulesOnly, message: `the rules for ${name} have another scope` },
     {
       field: 'namespaceSelector',
-      resources: { ...all, namespaceSelector },
+      resources: { ...rulesOnly, namespaceSelector },
       message: `the labels of namespace \`${namespace}\` do not match`,
     },
     {
       field: 'objectSelector',
-      resources: { ...all, objectSelector },
+      resources: { ...rulesOnly, objectSelector },
       message: 'neither the labels of the object nor those of the old object match',
     },
   ];
@@ -176,10 +176,13 @@ function explainConditions({ failurePolicy, matchConditions = [] }: Selection, c
     name,
     result: askEngine(EVERYTHING, expression, context),
   }));
+
   for (const { field, name, result } of results) {
     if (result !== 'no') continue;
     return skippedBy(field, name?.startsWith(PREFILTER) ? FILTERED[failurePolicy ?? 'Fail'] : `\`${name}\` is false`);
   }
+
+  // No condition is false. The first one that fails, or that only the cluster can decide, gives the outcome.
   for (const { field, name, result } of results) {
     if (typeof result === 'string') continue;
     const reason = { field, message: `\`${name}\`: ${result.message}` };
@@ -214,6 +217,8 @@ function askEngine(resources: MatchResources, condition: string | undefined, con
 
   const { status } = answer.verdict;
   if (!status) return 'no';
+
+  // The engine words a denial as the API server does: `… denied request: <message>`.
   const message = status.message?.split(' denied request: ').at(-1) ?? '';
   return message === MATCHED ? 'yes' : { kind: 'error', message };
 }
@@ -258,19 +263,16 @@ export function refusingPolicies(
   const closed = configurations
     .flatMap((configuration) => (configuration.kind === kind ? (configuration.webhooks ?? []) : []))
     .filter(({ failurePolicy }) => failurePolicy !== 'Ignore');
-  return closed.flatMap(
-    (
-      { rules = [], matchPolicy = 'Equivalent', namespaceSelector = {}, objectSelector = {}, matchConditions = [] },
-      index,
-    ) =>
-      denyAll({ resourceRules: rules, matchPolicy, namespaceSelector, objectSelector }, undefined).validating.map(
-        (policy) => ({
-          ...policy,
-          name: `${phase}-${index}`,
-          matchConditions: matchConditions.map(({ name, expression }) => ({ name, expression: compile(expression) })),
-        }),
-      ),
-  );
+
+  return closed.flatMap((webhook, index) => {
+    const { rules = [], matchPolicy = 'Equivalent', namespaceSelector = {}, objectSelector = {} } = webhook;
+    const { validating } = denyAll({ resourceRules: rules, matchPolicy, namespaceSelector, objectSelector }, undefined);
+    const matchConditions = (webhook.matchConditions ?? []).map(({ name, expression }) => ({
+      name,
+      expression: compile(expression),
+    }));
+    return validating.map((policy) => ({ ...policy, name: `${phase}-${index}`, matchConditions }));
+  });
 }
 
 /** Compiles a match condition. A compile error is returned inside the expression, and is not thrown. */

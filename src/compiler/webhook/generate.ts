@@ -9,7 +9,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import type { FieldPath } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { encodeBase64, encodeUtf8, memo, memoFor } from '#engine/values';
-import type { ClientConfig, ServiceReference, WebhookConfiguration } from '#engine/webhook';
+import type { ClientConfig, ServiceReference, Webhook, WebhookConfiguration } from '#engine/webhook';
 import { CACHED_ENTRIES, type Caller, callerText, policiesOfEntry } from '#engine/webhook';
 import { accessVariants } from './access-variants.ts';
 import { nameWith } from './parts.ts';
@@ -74,8 +74,8 @@ export function webhookConfigurations(compiled: CompiledPolicies, options: Webho
 export const firstName = (name: string): string => `0-${name}`;
 
 /**
- * The name of the late mutating configuration. k8s: configurations run in the order of their names, and this one must
- * be the last.
+ * The name of the *late* mutating configuration, which sees what the webhooks of others have added (`lateMembers` in
+ * prefilter.ts). k8s: configurations run in the order of their names, and this one must be the last.
  */
 export const lateName = (name: string): string => `zzz-${name}`;
 
@@ -95,34 +95,43 @@ export function configurationsOf(
   compiled?: CompiledPolicies,
   withLate = false,
 ): readonly CommentedDocument[] {
-  const all = routing.entries.flatMap(installedWebhooks);
+  const installed = routing.entries.flatMap(installedWebhooks);
 
   const configuration = (phase: Phase, name: string, isLate?: true): CommentedDocument => {
-    const own = all.filter(({ entry, webhook }) => entry.phase === phase && webhook.isLate === isLate);
-    const webhooks = own.map(({ path, webhook: { name, isLate: _, pair, ...fields } }) => {
-      const caller = { entry: path, failsOpen: fields.failurePolicy === 'Ignore', ...(pair && { pair }) };
-      return { name, clientConfig: clientConfig(address, phase, caller), ...fields };
-    });
+    const members = installed.filter(({ entry, webhook }) => entry.phase === phase && webhook.isLate === isLate);
+    const webhooks = members.map((member) => withClientConfig(member, address));
     const metadata = { name, labels: NO_AKS_EXEMPTIONS };
     return {
       object: { apiVersion: 'admissionregistration.k8s.io/v1', kind: KINDS[phase], metadata, webhooks },
-      comments: compiled
-        ? own.map(({ entry, webhook }, index) => ({
-            path: ['webhooks', index],
-            text: commentOf({ ...entry, webhook }, compiled),
-          }))
-        : [],
+      comments: compiled ? webhookComments(members, compiled) : [],
     };
   };
 
   const { name = 'postern' } = address;
-  const late =
-    withLate || all.some(({ webhook }) => webhook.isLate) ? [configuration('mutate', lateName(name), true)] : [];
-  return [
+  const documents = [
     configuration('mutate', routing.mutateFirst ? firstName(name) : name),
     configuration('validate', name),
-    ...late,
   ];
+  if (withLate || installed.some(({ webhook }) => webhook.isLate))
+    documents.push(configuration('mutate', lateName(name), true));
+  return documents;
+}
+
+/** Adds the address to a webhook, and removes the fields that only a routing has. */
+function withClientConfig({ entry, path, webhook }: InstalledWebhook, address: WebhookAddress): Webhook {
+  const { name, isLate: _, pair, ...fields } = webhook;
+  const caller = { entry: path, failsOpen: fields.failurePolicy === 'Ignore', ...(pair && { pair }) };
+  return { name, clientConfig: clientConfig(address, entry.phase, caller), ...fields };
+}
+
+function webhookComments(
+  webhooks: readonly InstalledWebhook[],
+  compiled: CompiledPolicies,
+): CommentedDocument['comments'] {
+  return webhooks.map(({ entry, webhook }, index) => ({
+    path: ['webhooks', index],
+    text: commentOf({ ...entry, webhook }, compiled),
+  }));
 }
 
 /** One item of a configuration's `webhooks`, still without its `clientConfig`. */
@@ -181,5 +190,8 @@ function commentOf({ phase, name, webhook, parts }: RoutingEntry, compiled: Comp
   );
   const names = [...validating, ...mutating].map((policy) => policy.name).sort();
   const purpose = names.length > 0 ? `Policies: ${names.join(', ')}.` : 'For the previous revision or the canary only.';
-  return `${purpose}\nWhile postern does not answer, requests${parts ? ' that its conditions send here' : ''} are ${webhook.failurePolicy === 'Fail' ? 'refused' : 'admitted'}.`;
+
+  const requests = parts ? 'requests that its conditions send here' : 'requests';
+  const outcome = webhook.failurePolicy === 'Fail' ? 'refused' : 'admitted';
+  return `${purpose}\nWhile postern does not answer, ${requests} are ${outcome}.`;
 }

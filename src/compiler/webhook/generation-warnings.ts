@@ -46,36 +46,35 @@ export function leftOpen({ policy, failurePolicy }: Bound): readonly Diagnostic[
  */
 export function mixedVersions(bound: readonly Bound[], compiled: CompiledPolicies): readonly Diagnostic[] {
   const rules = bound.flatMap(({ policy, terms }) => terms.map(({ rule }) => ({ policy: policy.name, rule })));
-  const named = new Map(
-    rules.flatMap(({ rule }) =>
-      rule.apiGroups.flatMap((group) =>
-        rule.resources.map((entry) => {
-          const { resource } = splitResource(entry);
-          return [`${resource}.${group}`, { group, resource }] as const;
-        }),
-      ),
-    ),
-  );
+  const namedResources = rules.flatMap(({ rule }) => groupResourcePairs(rule));
+  const named = new Map(namedResources.map(([group, resource]) => [`${resource}.${group}`, { group, resource }]));
 
   // Of the wildcards, only a rule for all groups and all resources is examined, and only against others of that kind.
   return [...named.values()].flatMap(({ group, resource }) => {
-    const isWide = group === '*' && resource === '*';
-    if (!isWide && (group === '*' || resource === '*' || isAlwaysReadable(group, resource, compiled))) return [];
+    const isForEverything = group === '*' && resource === '*';
+    if (!isForEverything && (group === '*' || resource === '*' || isAlwaysReadable(group, resource, compiled)))
+      return [];
 
-    const own: NamedRule = { ...EVERYTHING, apiGroups: [group], resources: [resource] };
+    const resourceRule: NamedRule = { ...EVERYTHING, apiGroups: [group], resources: [resource] };
     const [first, ...others] = rules.filter(({ rule }) =>
-      isWide ? rule.apiGroups.includes('*') && rule.resources.includes('*') : commonRule(rule, own),
+      isForEverything ? rule.apiGroups.includes('*') && rule.resources.includes('*') : commonRule(rule, resourceRule),
     );
     const other = others.find(({ rule }) => String(rule.apiVersions) !== String(first?.rule.apiVersions));
     if (!first || !other) return [];
 
     const versions = ({ rule }: { readonly rule: Rule }): string => rule.apiVersions.join(', ');
+    const subject = isForEverything ? 'all custom resources' : `\`${resource}.${group}\``;
     return warning(
       'mixed-versions',
-      `\`${first.policy}\` and \`${other.policy}\` match different versions of ${isWide ? 'all custom resources' : `\`${resource}.${group}\``}: ${versions(first)} and ${versions(other)}. The API server sends one of them, and the request is not decided where a policy names the other one`,
+      `\`${first.policy}\` and \`${other.policy}\` match different versions of ${subject}: ${versions(first)} and ${versions(other)}. The API server sends one of them, and the request is not decided where a policy names the other one`,
       'match the same versions in both policies, or compile the CustomResourceDefinition with them',
     );
   });
+}
+
+/** Lists each combination of an API group and a resource in a rule. A subresource counts as its resource. */
+function groupResourcePairs({ apiGroups, resources }: Rule): readonly (readonly [group: string, resource: string])[] {
+  return apiGroups.flatMap((group) => resources.map((entry) => [group, splitResource(entry).resource] as const));
 }
 
 /** Whether the function can read every version that the API server may send. */
@@ -107,19 +106,16 @@ export function tooOldForPrefilter(kubernetes: string): readonly Diagnostic[] {
  * those of a canary or a rollback.
  */
 export function refusals(facts: ProviderFacts, isUrl: boolean, bound: readonly Bound[]): readonly Diagnostic[] {
-  const refused = new Map(
-    bound.flatMap((binding) => refusedRules(facts, binding)).map((warning) => [warning.message, warning]),
+  const ruleWarnings = bound.flatMap((binding) => refusedRules(facts, binding));
+  const distinct = [...new Map(ruleWarnings.map((diagnostic) => [diagnostic.message, diagnostic])).values()];
+  if (!isUrl || facts.callsUrls) return distinct;
+
+  const urlBlocked = warning(
+    'url-blocked',
+    'the control plane of this provider does not reach URLs outside of the cluster',
+    'run postern in the cluster, and give its `service`',
   );
-  return [
-    ...(isUrl && !facts.callsUrls
-      ? warning(
-          'url-blocked',
-          'the control plane of this provider does not reach URLs outside of the cluster',
-          'run postern in the cluster, and give its `service`',
-        )
-      : []),
-    ...refused.values(),
-  ];
+  return [...urlBlocked, ...distinct];
 }
 
 /**
@@ -127,14 +123,13 @@ export function refusals(facts: ProviderFacts, isUrl: boolean, bound: readonly B
  * resources (providers.ts), so the messages name it.
  */
 function refusedRules({ refusedResources }: ProviderFacts, { policy, terms }: Bound): readonly Diagnostic[] {
-  const pairs = terms.flatMap(({ rule }) =>
-    rule.apiGroups.flatMap((group) => rule.resources.map((entry) => [group, splitResource(entry).resource] as const)),
-  );
+  const pairs = terms.flatMap(({ rule }) => groupResourcePairs(rule));
   return pairs.flatMap((pair) => {
     const matched = refusedResources.filter((refused) =>
       pair.every((part, index) => part === '*' || part === refused[index]),
     );
     if (matched.length === 0) return [];
+
     const names = matched.map(([, resource]) => resource).join(', ');
     const text = `GKE Autopilot refuses webhooks and native policies for ${names}, which \`${policy.name}\` matches`;
     return pair.includes('*')

@@ -5,6 +5,9 @@
  * An entry is a set of bindings that the function evaluates in one call (entries.ts). routing.ts calls `layoutOf` once
  * for each phase, and adds the prefilters afterwards. The bindings are divided by access checks, then by API versions,
  * and then by `planEntries`. With `mutateFirst`, the files in order/ also join and sort the mutating entries.
+ *
+ * A binding's *checks* are its requirements on namespace labels and on the user's rights. The API server can make them
+ * only for a whole webhook, which is why each further selector needs a further entry.
  */
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { groupsOf, order } from '#engine/values';
@@ -13,7 +16,7 @@ import { planByAccess } from './access-variants.ts';
 import { heaviestChains } from './call-chains.ts';
 import { planByConversions } from './conversions.ts';
 import { distinctBound } from './distinct-bound.ts';
-import { type Bound, boundIn, type EntryPlan, MOST_CHECKED, planEntries } from './entries.ts';
+import { type Bound, boundIn, type EntryPlan, MOST_CHECKED, MOST_DENY_SELECTORS, planEntries } from './entries.ts';
 import { mixedVersions } from './generation-warnings.ts';
 import { joinEntries } from './order/join-entries.ts';
 import { sortEntries } from './order/sort-entries.ts';
@@ -53,7 +56,7 @@ type Grouping = (bound: readonly Bound[]) => readonly EntryPlan[];
  * With a prefilter, how many namespace selectors of `Deny` bindings get a webhook. The first number that fits is taken,
  * so the list must descend.
  */
-const DENY_SELECTOR_LIMITS = [64, 56, 48, 40, 32, 24, 16, 14, 12, 10];
+const DENY_SELECTOR_LIMITS = [MOST_DENY_SELECTORS, 56, 48, 40, 32, 24, 16, 14, 12, 10];
 
 /** Mutating entries are joined if a request could otherwise make more calls. A joined entry needs up to three. */
 const MOST_MUTATING_CALLS = 3;
@@ -91,16 +94,16 @@ function validatingLayout(
   main: CompiledPolicies,
   options: LayoutOptions,
 ): Layout {
-  const denying = denySelectors(main, options);
-  const withFirst = (count: number): Layout => layOut((bound) => planEntries(bound, denying.slice(0, count)));
+  const selectors = denySelectors(main, options);
+  const layoutPreferring = (count: number): Layout => layOut((bound) => planEntries(bound, selectors.slice(0, count)));
 
   const fewest = MOST_CHECKED - 1;
-  const limits = options.isFiltered && denying.length > fewest ? DENY_SELECTOR_LIMITS : [];
-  for (const count of new Set(limits.map((limit) => Math.min(limit, denying.length)))) {
-    const layout = withFirst(count);
+  const limits = options.isFiltered && selectors.length > fewest ? DENY_SELECTOR_LIMITS : [];
+  for (const count of new Set(limits.map((limit) => Math.min(limit, selectors.length)))) {
+    const layout = layoutPreferring(count);
     if (leavesRoomForFilters(layout.entries, options)) return layout;
   }
-  return withFirst(fewest);
+  return layoutPreferring(fewest);
 }
 
 /**
@@ -133,8 +136,8 @@ function layoutMaker(phase: Phase, views: Views, options: LayoutOptions): (group
   const isMixed = views.some((view) => mixedVersions(bound, view).length > 0);
 
   return (grouping) => {
-    const byConversions: Grouping = (some) =>
-      options.splitsVersions ? planByConversions(some, main.customResources, isMixed, grouping) : grouping(some);
+    const byConversions: Grouping = (members) =>
+      options.splitsVersions ? planByConversions(members, main.customResources, isMixed, grouping) : grouping(members);
     const grouped = options.carriesAccess ? planByAccess(bound, options.lacks, byConversions) : byConversions(bound);
 
     const plans = isSorted

@@ -11,6 +11,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import { type CompiledPolicies, exceptionsInPhase, namesPolicy, type Phase } from '#engine/policy';
 import { orNew } from '#engine/values';
 import { digestOf } from '#engine/webhook';
+import { MOST_CHECKED, MOST_DENY_SELECTORS } from './entries.ts';
 import { exceptionDigests } from './prefilter.ts';
 import type { Exactness, RoutingEntry } from './routing-entry.ts';
 import { failModeOf, isEnforcing, subjectsOf } from './subjects.ts';
@@ -70,7 +71,7 @@ export function outageOf(
   compiled: CompiledPolicies,
   native: readonly string[],
 ): Outage {
-  const lists: Record<'refusesViolators' | 'refusesAll' | 'skips', string[]> = {
+  const lists: Record<OutageEffect, string[]> = {
     refusesViolators: [],
     refusesAll: [],
     skips: [],
@@ -80,11 +81,11 @@ export function outageOf(
   for (const entry of entries) {
     const subjects = subjectsOf(entry, compiled, excluded);
     const enforcing = subjects.filter(({ binding }) => isEnforcing(binding));
+    // A prefilter with `exact` sends no warnings or audits to its closed webhook. Any other closed webhook can also
+    // refuse requests for a binding that only warns.
     for (const subject of entry.prefilter?.exact ? enforcing : subjects) {
-      const isNative = entry.phase === 'validate' && native.includes(subject.policy.name);
-      if (isClosed(entry, subject))
-        lists[isExact(entry, subject) ? 'refusesViolators' : 'refusesAll'].push(subject.binding.name);
-      else if (isEnforcing(subject.binding)) lists[isNative ? 'refusesViolators' : 'skips'].push(subject.binding.name);
+      const effect = outageEffect(entry, subject, native);
+      if (effect) lists[effect].push(subject.binding.name);
     }
     outdated.push(outdatedIn(entry, enforcing, compiled));
   }
@@ -99,7 +100,7 @@ export function outageOf(
     endedExceptions: namesUnder('endedExceptions'),
   };
 
-  const widened = WIDEST_FIRST.find((level) => entries.some(({ prefilter }) => prefilter?.exact?.widened === level));
+  const widened = widestLevel(entries);
   return {
     refusesViolators: [...new Set(lists.refusesViolators)],
     refusesAll: [...new Set(lists.refusesAll)],
@@ -107,6 +108,21 @@ export function outageOf(
     ...(Object.values(joined).some((names) => names.length > 0) && { outdated: joined }),
     ...(widened && { widened }),
   };
+}
+
+type OutageEffect = 'refusesViolators' | 'refusesAll' | 'skips';
+
+/** Chooses the list of `Outage` for a binding. There is none for one that fails open and neither denies nor patches. */
+function outageEffect(
+  entry: RoutingEntry,
+  subject: BindingSubject,
+  native: readonly string[],
+): OutageEffect | undefined {
+  if (isClosed(entry, subject)) return isExact(entry, subject) ? 'refusesViolators' : 'refusesAll';
+  if (!isEnforcing(subject.binding)) return undefined;
+
+  const isNative = entry.phase === 'validate' && native.includes(subject.policy.name);
+  return isNative ? 'refusesViolators' : 'skips';
 }
 
 /** Like `outageOf`, for one phase. A mutating and a validating binding can have the same name. */
@@ -150,8 +166,12 @@ export function denyBindingsIn(
   return { total: results.length, holding: results.filter(Boolean).length };
 }
 
-/** The levels of `Exactness.widened`. Reports name the widest one that any entry has. */
 const WIDEST_FIRST = ['policies', 'namespaces', 'containers'] as const;
+
+/** Returns the furthest that any entry has widened its exceptions, or `undefined` if all are exact. */
+function widestLevel(entries: readonly RoutingEntry[]): Exactness['widened'] {
+  return WIDEST_FIRST.find((level) => entries.some(({ prefilter }) => prefilter?.exact?.widened === level));
+}
 
 /** Whether the routing, as it is, sends the binding's requests to a webhook that fails closed. */
 function isClosed({ prefilter, webhook }: RoutingEntry, { digest }: BindingSubject): boolean {
@@ -161,7 +181,8 @@ function isClosed({ prefilter, webhook }: RoutingEntry, { digest }: BindingSubje
 /** Whether the next sync sends the binding's requests to the webhook that fails closed. */
 function shouldClose(entry: RoutingEntry, subject: BindingSubject): boolean {
   const { closes, closesIfFiltered } = failModeOf(subject, entry);
-  return (subject.digest in (entry.prefilter?.unfiltered ?? {}) ? closes : closesIfFiltered).includes('actions');
+  const isUnfiltered = subject.digest in (entry.prefilter?.unfiltered ?? {});
+  return (isUnfiltered ? closes : closesIfFiltered).includes('actions');
 }
 
 /**
@@ -183,29 +204,29 @@ function outdatedIn(entry: RoutingEntry, enforcing: readonly BindingSubject[], c
 
   // A policy that has changed to `failurePolicy: Ignore` keeps its filter. But that filter is also true where the
   // policy has an error, which no longer denies.
-  const closing = enforcing.filter((member) => isClosed(entry, member) && member.policy.failurePolicy !== 'Ignore');
+  const stillClosed = enforcing.filter((member) => isClosed(entry, member) && member.policy.failurePolicy !== 'Ignore');
 
   // An exception's digest names those of its policies that failed closed at the last sync, even if they have changed
   // since.
   const closedBindings = Object.values(exact.names);
-  const closed = (entry.phase === 'validate' ? compiled.validating : compiled.mutating).filter(({ bindings }) =>
+  const closedPolicies = (entry.phase === 'validate' ? compiled.validating : compiled.mutating).filter(({ bindings }) =>
     bindings.some(({ name }) => closedBindings.includes(name)),
   );
-  const policies = new Set(closed.map(({ name }) => name));
-  const present = exceptionDigests(exceptionsInPhase(compiled.activeExceptions ?? [], entry.phase), policies);
-  const known = new Set(exact.exceptions);
+  const policies = new Set(closedPolicies.map(({ name }) => name));
+  const currentExceptions = exceptionDigests(exceptionsInPhase(compiled.activeExceptions ?? [], entry.phase), policies);
+  const installedExceptions = new Set(exact.exceptions);
   const nameOf = (digest: string): string => digest.slice(0, digest.indexOf('/'));
 
   const stillRefused = Object.entries(exact.names).flatMap(([digest, name]) =>
-    closing.some((member) => member.digest === digest) ? [] : name,
+    stillClosed.some((member) => member.digest === digest) ? [] : name,
   );
   return {
     stillRefused,
     notYetRefused: enforcing
       .filter((member) => shouldClose(entry, member) && !isClosed(entry, member))
       .map(({ binding }) => binding.name),
-    newExceptions: [...present.keys()].filter((digest) => !known.has(digest)).map(nameOf),
-    endedExceptions: exact.exceptions.filter((digest) => !present.has(digest)).map(nameOf),
+    newExceptions: [...currentExceptions.keys()].filter((digest) => !installedExceptions.has(digest)).map(nameOf),
+    endedExceptions: exact.exceptions.filter((digest) => !currentExceptions.has(digest)).map(nameOf),
   };
 }
 
@@ -214,9 +235,7 @@ function outdatedIn(entry: RoutingEntry, enforcing: readonly BindingSubject[], c
  * cannot narrow.
  */
 export function widenedWarnings({ entries }: OutageRouting): readonly Diagnostic[] {
-  const level = WIDEST_FIRST.find((widening) =>
-    entries.some(({ prefilter }) => prefilter?.exact?.widened === widening),
-  );
+  const level = widestLevel(entries);
   if (!level) return [];
   return [
     {
@@ -259,12 +278,9 @@ export function unfilteredWarnings(
 
 const UNFILTERED_EFFECT = 'compliant requests can call the function too, and `failClosed` decides in an outage';
 
-/**
- * Writes the help for `TOO_MANY_SELECTORS`. Its numbers repeat `DENY_SELECTOR_LIMITS` in layout.ts and `MOST_CHECKED`
- * in entries.ts.
- */
+/** Writes the help for `TOO_MANY_SELECTORS`. */
 function selectorLimitText(entries: readonly RoutingEntry[]): string {
   const unshared = entries.filter(({ share }) => !share);
   const selectors = new Set(unshared.flatMap(({ checks }) => digestOf(checks) || []));
-  return `The limit is up to 64 selectors for \`Deny\` bindings, and others count only while there are fewer than 8; these webhooks have ${selectors.size}. Let bindings share selectors (docs/reference/limits.md#the-prefilter)`;
+  return `The limit is up to ${MOST_DENY_SELECTORS} selectors for \`Deny\` bindings, and others count only while there are fewer than ${MOST_CHECKED}; these webhooks have ${selectors.size}. Let bindings share selectors (docs/reference/limits.md#the-prefilter)`;
 }

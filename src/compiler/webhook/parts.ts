@@ -24,6 +24,8 @@ const BY_OTHERS: MatchCondition = { name: 'postern/not-by-the-api-server', expre
  * The prefixes of a closed webhook's name. In an outage the name is all that kubectl shows of the cause:
  * `failed calling webhook "postern-object-violates-a-policy.validation…"`. The usual name stays at the end, because the
  * keys of audit annotations begin with the webhook's name.
+ *
+ * Users search for these names, and the manual quotes them (docs/guides/fail-modes.md and others).
  */
 const CLOSED_NAMES = {
   violates: 'postern-object-violates-a-policy',
@@ -49,7 +51,9 @@ export function filteredParts(
   isExact: boolean,
 ): readonly EntryShard[] {
   const { name } = entry.webhook;
-  const prefix = CLOSED_NAMES[entry.phase === 'mutate' ? 'mutate' : isExact ? 'violates' : 'mayViolate'];
+  const validatingPrefix = isExact ? CLOSED_NAMES.violates : CLOSED_NAMES.mayViolate;
+  const prefix = entry.phase === 'mutate' ? CLOSED_NAMES.mutate : validatingPrefix;
+
   const parts = [
     ...shardParts({ name: `${prefix}.${name}`, failurePolicy: 'Fail' }, [...keptConditions(entry), BY_OTHERS], closed),
     ...shardParts({ name, failurePolicy: 'Ignore' }, keptConditions(entry), open),
@@ -59,18 +63,18 @@ export function filteredParts(
 }
 
 /**
- * Builds one webhook for each shard, with the conditions `first` before the shard's own. A shard named `pods` gets the
- * word `for-pods` in its webhook's name.
+ * Builds one webhook for each shard, with `fixedConditions` before the shard's own. A shard named `pods` gets the word
+ * `for-pods` in its webhook's name.
  */
 function shardParts(
   whole: Pick<EntryShard, 'name' | 'failurePolicy'>,
-  first: readonly MatchCondition[],
+  fixedConditions: readonly MatchCondition[],
   shards: readonly ShardFilter[],
 ): readonly EntryShard[] {
   return shards.flatMap(({ name: word, rules, conditions }) => {
     const name = word === undefined ? whole.name : nameWith(whole.name, `for-${word}`);
     const expressions = conditions.map(({ text }) => text);
-    return part({ ...whole, name, ...(rules && { rules }) }, first, expressions);
+    return part({ ...whole, name, ...(rules && { rules }) }, fixedConditions, expressions);
   });
 }
 
@@ -84,21 +88,23 @@ export function nameWith(name: string, word: string): string {
 }
 
 /**
- * Builds a webhook with the conditions `first`, followed by `expressions` under the names `postern/prefilter`,
+ * Builds a webhook with `fixedConditions`, followed by `expressions` under the names `postern/prefilter`,
  * `postern/prefilter-2` and so on. Returns an empty list if there are no expressions.
  *
  * The reader of routings in store format 3 builds their installed webhooks with this too, so these names must stay.
  */
 export function part(
   fields: Pick<EntryShard, 'name' | 'failurePolicy' | 'rules'>,
-  first: readonly MatchCondition[],
+  fixedConditions: readonly MatchCondition[],
   expressions: readonly string[],
 ): readonly EntryShard[] {
-  const own = expressions.map((expression, at) => ({
-    name: at === 0 ? PREFILTER : `${PREFILTER}-${at + 1}`,
+  const filterConditions = expressions.map((expression, index) => ({
+    name: index === 0 ? PREFILTER : `${PREFILTER}-${index + 1}`,
     expression,
   }));
-  return own.length === 0 ? [] : [{ ...fields, matchConditions: [...first, ...own] }];
+  return filterConditions.length === 0
+    ? []
+    : [{ ...fields, matchConditions: [...fixedConditions, ...filterConditions] }];
 }
 
 /**

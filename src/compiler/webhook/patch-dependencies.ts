@@ -38,10 +38,10 @@ export function patchDependencies(
     refusesViolators.includes(binding.name),
   );
 
-  const meeting = denials.flatMap((denial) =>
+  const candidates = denials.flatMap((denial) =>
     mutations.filter((mutation) => shareNamespace(mutation, denial)).map((mutation) => ({ denial, mutation })),
   );
-  return groupsOf(meeting, ({ denial, mutation }) => `${denial.policy.name} ${mutation.policy.name}`)
+  return groupsOf(candidates, ({ denial, mutation }) => `${denial.policy.name} ${mutation.policy.name}`)
     .filter((pairs) => pairs.some(({ denial, mutation }) => canRepair(mutation, denial)))
     .map(([{ denial, mutation }]) => ({ validation: denial.policy.name, mutation: mutation.policy.name }));
 }
@@ -58,12 +58,12 @@ function shareNamespace(first: Bound, second: Bound): boolean {
 /** Whether the mutation may write a field in a way that satisfies the validation. */
 function canRepair(mutation: Bound, denial: Bound): boolean {
   // INVARIANT: `boundIn` gives each phase the policies of its kind.
-  const writer = asBound(mutation) as CompiledMutatingPolicy;
-  return repairableFields(writer, asBound(denial) as CompiledValidatingPolicy).length > 0;
+  const writer = narrowedToBinding(mutation) as CompiledMutatingPolicy;
+  return repairableFields(writer, narrowedToBinding(denial) as CompiledValidatingPolicy).length > 0;
 }
 
 /** Returns the policy with its rules narrowed to those that its binding matches too. */
-function asBound({ policy, binding, terms }: Bound): BoundPolicy {
+function narrowedToBinding({ policy, binding, terms }: Bound): BoundPolicy {
   if (!policy.matchConstraints || !binding.matchResources?.resourceRules?.length) return policy;
 
   return { ...policy, matchConstraints: { ...policy.matchConstraints, resourceRules: terms.map(({ rule }) => rule) } };

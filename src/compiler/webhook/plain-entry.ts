@@ -3,6 +3,9 @@
  * that its bindings match. layout.ts calls this, and prefilter.ts may later replace the webhook with filtered ones.
  * docs/reference/webhooks.md explains each field.
  *
+ * *Terms* (terms.ts) describe the requests that the bindings match. The plan's *checks* are the namespace labels and
+ * the rights that all of them require. `carried` are access checks whose answers go into the URL (access-variants.ts).
+ *
  * The result is stored as JSON, and the routing's id is a digest of that. So even another order of fields gives every
  * cluster new webhook URLs at its next sync.
  */

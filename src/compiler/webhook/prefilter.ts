@@ -18,7 +18,7 @@ import { goJson, order } from '#engine/values';
 import { fingerprintOf, hashOf, type Pair, policiesOfEntry } from '#engine/webhook';
 import type { Dependency } from './order/inversions.ts';
 import { filteredParts } from './parts.ts';
-import { type AddressLimits, fittedFilters } from './room.ts';
+import { type AddressLimits, fittedFilters, isClosing } from './room.ts';
 import type { EntryShard, Prefilter, RoutingEntry } from './routing-entry.ts';
 import { failModeOf, filterIn, subjectsOf } from './subjects.ts';
 
@@ -92,17 +92,14 @@ function entryMembers(
     }
   }
 
-  const keyOf = ({ subject }: EntryMember): string => subject.binding.name + subject.digest;
-  return members.sort((a, b) => order(keyOf(a), keyOf(b)));
+  const sortKey = ({ subject }: EntryMember): string => subject.binding.name + subject.digest;
+  return members.sort((a, b) => order(sortKey(a), sortKey(b)));
 }
-
-/** Whether a binding's denials or patches go to the closed webhook. */
-const isClosing = (member: EntryMember): boolean => closedEffects(member).includes('actions');
 
 /** Records what a filter was made for. covers.ts and outage.ts compare that with the policies of a later time. */
 function recordOf({ members, widened }: EntryFilter<EntryMember>, exceptions: readonly CompiledException[]): Prefilter {
-  const digestsOf = (some: readonly EntryMember[]): string[] =>
-    [...new Set(some.map(({ subject }) => subject.digest))].sort();
+  const digestsOf = (subset: readonly EntryMember[]): string[] =>
+    [...new Set(subset.map(({ subject }) => subject.digest))].sort();
   const reasons = members.flatMap(({ subject, filter }) =>
     filter.obstacle ? [[subject.digest, filter.obstacle.name]] : [],
   );
@@ -132,13 +129,15 @@ export function exceptionDigests(
   exceptions: readonly CompiledException[],
   policies: ReadonlySet<string>,
 ): ReadonlyMap<string, CompiledException> {
-  return new Map(
-    exceptions.flatMap((exception) => {
-      const own = exception.policies.filter((name) => policies.has(name));
-      const scope = [own, ...scopeOfException(exception)];
-      return own.length === 0 ? [] : [[`${exception.name}/${hashOf(goJson(scope))}`, exception] as const];
-    }),
-  );
+  const byKey = new Map<string, CompiledException>();
+  for (const exception of exceptions) {
+    const namedPolicies = exception.policies.filter((name) => policies.has(name));
+    if (namedPolicies.length === 0) continue;
+
+    const digest = hashOf(goJson([namedPolicies, ...scopeOfException(exception)]));
+    byKey.set(`${exception.name}/${digest}`, exception);
+  }
+  return byKey;
 }
 
 /**
@@ -148,14 +147,16 @@ export function exceptionDigests(
  * There is none with widened exceptions. The function then denies requests that the closed webhook never sees, so each
  * call must count everything.
  */
-function webhookPair(entry: RoutingEntry, made: EntryFilter<EntryMember>, main: CompiledPolicies): Pair | undefined {
-  if (entry.phase !== 'validate' || made.closed.length === 0 || made.open.length === 0 || made.widened)
-    return undefined;
+function webhookPair(entry: RoutingEntry, filter: EntryFilter<EntryMember>, main: CompiledPolicies): Pair | undefined {
+  const hasBothWebhooks = filter.closed.length > 0 && filter.open.length > 0;
+  if (entry.phase !== 'validate' || !hasBothWebhooks || filter.widened) return undefined;
 
   const view = policiesOfEntry(main, entry.phase, entry.name);
   const closed = new Set(
-    made.members.filter((member) => closedEffects(member).length > 0).map(({ subject }) => subject.binding.name),
+    filter.members.filter((member) => closedEffects(member).length > 0).map(({ subject }) => subject.binding.name),
   );
+
+  // The bindings that can deny, but whose denials only the open webhook sends.
   const open = view.validating.flatMap((policy) =>
     policy.bindings
       .filter((binding) => canDeny(policy, binding) && !closed.has(binding.name))

@@ -46,6 +46,7 @@ export function probeWebhook(kind: ProbeKind, address: WebhookAddress): Webhook 
  */
 export function probeObject(kind: ProbeKind, question?: string): JsonObject {
   const annotations = question !== undefined && { annotations: { [question]: 'true' } };
+  // Native copies spare the probe by this name and its resource (../native/own-requests.ts).
   const metadata = { name: 'postern-probe', labels: { [LABEL]: kind }, ...annotations };
   return {
     apiVersion: 'networking.k8s.io/v1',

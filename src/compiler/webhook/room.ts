@@ -94,21 +94,22 @@ export function fittedFilters(wanted: readonly WantedFilter[], options: RoomOpti
   const ideal = idealFilters(smallestFirst, room);
   if (ideal) return ideal;
 
-  const shared = wholeFilters(smallestFirst, room);
-  const isUnfair = wanted.length > 1 && wanted.some((planned) => hasDenialWithoutRoom(planned, shared));
-  const filters = isUnfair ? denialsFirst(smallestFirst, room) : shared;
+  const shared = unshardedFilters(smallestFirst, room);
+  const isDenialCrowdedOut = wanted.length > 1 && wanted.some((planned) => hasDenialWithoutRoom(planned, shared));
+  const filters = isDenialCrowdedOut ? denialsFirst(smallestFirst, room) : shared;
 
   // Spend what is left on shards, starting with the entry that has the most bindings.
   for (const { entry, exceptions } of smallestFirst.toReversed()) {
-    const whole = filters.get(entry);
-    const split = whole && splitFilter(whole.members, exceptions, roomFor(entry, filters, room), whole.detail);
+    const unsharded = filters.get(entry);
+    const split =
+      unsharded && splitFilter(unsharded.members, exceptions, roomFor(entry, filters, room), unsharded.detail);
     if (split) filters.set(entry, split);
   }
   return filters;
 }
 
 /** Whether a binding's denials or patches go to the webhook that fails closed. */
-function isClosing(member: EntryMember): boolean {
+export function isClosing(member: EntryMember): boolean {
   return closedEffects(member).includes('actions');
 }
 
@@ -126,12 +127,13 @@ function hasDenialWithoutRoom({ entry, members }: WantedFilter, filters: Filters
 function denialsFirst(wanted: readonly WantedFilter[], room: SharedRoom): Filters {
   const onlyDenials = wanted
     .filter(({ members }) => members.some(isClosing))
-    .map((whole) => ({
-      ...whole,
-      members: whole.members.map((member) => (isClosing(member) ? member : withoutFilter(member, NO_ROOM))),
+    .map((planned) => ({
+      ...planned,
+      members: planned.members.map((member) => (isClosing(member) ? member : withoutFilter(member, NO_ROOM))),
     }));
-  const filters = wholeFilters(onlyDenials, room);
+  const filters = unshardedFilters(onlyDenials, room);
 
+  // Entries with a denial that still has no filter choose first from the room that is left.
   const lackingFirst = wanted.toSorted(
     (a, b) => Number(hasDenialWithoutRoom(b, filters)) - Number(hasDenialWithoutRoom(a, filters)),
   );
@@ -154,7 +156,7 @@ function idealFilters(wanted: readonly WantedFilter[], room: SharedRoom): Filter
 }
 
 /** Builds filters without shards. Each entry gets at most half of the spare room, and the last one all that is left. */
-function wholeFilters(wanted: readonly WantedFilter[], room: SharedRoom): Filters {
+function unshardedFilters(wanted: readonly WantedFilter[], room: SharedRoom): Filters {
   const filters: Filters = new Map();
   for (const [index, { entry, members, exceptions }] of wanted.entries()) {
     const left = roomFor(entry, filters, room);

@@ -150,7 +150,13 @@ function layoutOptionsOf(main: CompiledPolicies, settings: EntrySettings, option
 
   return {
     ...settings,
-    ...{ mutateFirst, lacksNameRanges, splitsVersions, carriesAccess, kubernetes, timeoutSeconds, caBundleLength },
+    mutateFirst,
+    lacksNameRanges,
+    splitsVersions,
+    carriesAccess,
+    kubernetes,
+    timeoutSeconds,
+    caBundleLength,
     customResources: main.customResources,
     callsService: options.callsService === true || options.service !== undefined,
     isFiltered: options.prefilter === true && !isTooOldForPrefilter(kubernetes),
@@ -168,18 +174,18 @@ function diagnosticsOf(
   main: CompiledPolicies,
   { kubernetes, provider = 'self-managed', service }: RoutingOptions,
 ): readonly Diagnostic[] {
-  const own = PHASES.flatMap((phase) => boundIn(main, phase, routing));
+  const enforced = PHASES.flatMap((phase) => boundIn(main, phase, routing));
   const planned = plans.flatMap((plan) => plan.bound);
-  const ofPrefilter = (): readonly Diagnostic[] =>
+  const prefilterWarnings = (): readonly Diagnostic[] =>
     isTooOldForPrefilter(kubernetes) ? tooOldForPrefilter(kubernetes) : unfilteredWarnings(routing, main);
 
   return [
-    ...own.flatMap(unreachable),
-    ...(routing.prefilter ? ofPrefilter() : []),
+    ...enforced.flatMap(unreachable),
+    ...(routing.prefilter ? prefilterWarnings() : []),
     ...widenedWarnings(routing),
     ...stallWarnings(routing, main, kubernetes),
     ...timeoutWarnings(routing),
-    ...(routing.failClosed ? own.flatMap(leftOpen) : []),
+    ...(routing.failClosed ? enforced.flatMap(leftOpen) : []),
     ...plans.flatMap((plan) => mixedVersions(plan.bound, main)),
     ...refusals(PROVIDERS[provider], !service, planned),
   ];

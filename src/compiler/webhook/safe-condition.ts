@@ -27,10 +27,8 @@ export function safeCondition(source: string, operations: readonly string[]): st
   if (typed?.type !== 'bool') return undefined;
 
   // INVARIANT: a path's parents are tested before it, since `has` fails without them. Sorting by length does that.
-  const tested = absentOf(
-    typed.needs.flatMap((path) => [...parentsOf(path), path]),
-    present,
-  );
+  const withParents = typed.needs.flatMap((path) => [...parentsOf(path), path]);
+  const tested = possiblyAbsent(withParents, present);
   const paths = [...new Set(tested)].sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
   return anyOf([...paths.map(absenceText), unparse(result.parsed)]);
 }
@@ -67,7 +65,7 @@ function fieldIn(fields: typeof REQUIRED, path: string): Type | undefined {
 }
 
 /** An expression that cannot fail while the paths in `needs` are present. */
-interface Typed {
+interface Inference {
   readonly type: Type;
   readonly needs: readonly string[];
 }
@@ -89,16 +87,18 @@ function presentFor(operations: readonly string[]): PresentFields {
  * Infers an expression's type, and the optional fields that it needs. Returns `undefined` if it may fail for any reason
  * other than an absent field.
  */
-function inferType(expr: Expr, present: PresentFields): Typed | undefined {
+function inferType(expr: Expr, present: PresentFields): Inference | undefined {
   const path = formatSelection(expr);
   if (path !== undefined) return fieldAt(path, present);
   if (expr.kind === 'const') return { type: constantType(expr.value), needs: [] };
-  if (expr.kind === 'list') return expr.elements.every(isText) ? { type: 'strings', needs: [] } : undefined;
+  if (expr.kind === 'list') return expr.elements.every(isStringLiteral) ? { type: 'strings', needs: [] } : undefined;
+
+  // `has(a.b)` needs `a`, but not `b`.
   if (expr.kind === 'select' && expr.test) {
     const parent = formatSelection(expr.operand);
     const type = parent && fieldAt(parent, present)?.type;
     return type === 'object' || type === 'labels'
-      ? { type: 'bool', needs: absentOf(parentsOf(`${parent}.${expr.field}`), present) }
+      ? { type: 'bool', needs: possiblyAbsent(parentsOf(`${parent}.${expr.field}`), present) }
       : undefined;
   }
 
@@ -107,19 +107,20 @@ function inferType(expr: Expr, present: PresentFields): Typed | undefined {
 }
 
 function constantType(value: unknown): Type {
-  return typeof value === 'string' ? 'string' : typeof value === 'boolean' ? 'bool' : 'other';
+  if (typeof value === 'string') return 'string';
+  return typeof value === 'boolean' ? 'bool' : 'other';
 }
 
 /** Types the reading of a path. It needs each optional field on the way. Returns `undefined` for an unknown field. */
-function fieldAt(path: string, present: PresentFields): Typed | undefined {
+function fieldAt(path: string, present: PresentFields): Inference | undefined {
   const type = fieldIn(REQUIRED, path) ?? fieldIn(OPTIONAL, path);
-  // objects can be null, which is a value like any other
+  // Reading `object` or `oldObject` itself cannot fail: if it is absent, its value is null.
   const read = path.includes('.') ? [...parentsOf(path), path] : [];
-  return type && { type, needs: absentOf(read, present) };
+  return type && { type, needs: possiblyAbsent(read, present) };
 }
 
 /** Keeps the paths that can be absent: they are optional, and not known to be present. */
-function absentOf(paths: readonly string[], present: PresentFields): readonly string[] {
+function possiblyAbsent(paths: readonly string[], present: PresentFields): readonly string[] {
   return paths.filter((path) => fieldIn(OPTIONAL, path) && !present.includes(path));
 }
 
@@ -133,13 +134,15 @@ const METHODS: Readonly<Record<string, { readonly of: Type; readonly gives: Type
 };
 
 /** Types a call of one of `METHODS`. All arguments must be string literals. */
-function methodType(name: string, target: Typed | undefined, args: readonly Expr[]): Typed | undefined {
+function methodType(name: string, target: Inference | undefined, args: readonly Expr[]): Inference | undefined {
   const method = Object.hasOwn(METHODS, name) ? METHODS[name] : undefined;
-  return method && target?.type === method.of && args.every(isText) ? { ...target, type: method.gives } : undefined;
+  return method && target?.type === method.of && args.every(isStringLiteral)
+    ? { ...target, type: method.gives }
+    : undefined;
 }
 
 /** Types an operator. The right side of `&&` or `||` can rely on the fields that the left side has tested. */
-function operatorType({ name, args }: Extract<Expr, { kind: 'call' }>, present: PresentFields): Typed | undefined {
+function operatorType({ name, args }: Extract<Expr, { kind: 'call' }>, present: PresentFields): Inference | undefined {
   const [first, second] = args;
   const left = first && inferType(first, present);
   if (!left) return undefined;
@@ -149,23 +152,28 @@ function operatorType({ name, args }: Extract<Expr, { kind: 'call' }>, present: 
   const right = inferType(second, isLogic ? [...present, ...presentIf(first, name === '_&&_')] : present);
   if (!right) return undefined;
 
-  const takes =
-    (isLogic && left.type === 'bool' && right.type === 'bool') ||
-    name === '_==_' ||
-    name === '_!=_' ||
-    (name === '@in' && left.type === 'string' && (right.type === 'strings' || right.type === 'labels'));
-  if (takes) return { type: 'bool', needs: [...left.needs, ...right.needs] };
-  return isText(second) ? optionalType(name, first, left, String(second.value), present) : undefined;
+  const joinsBools = isLogic && left.type === 'bool' && right.type === 'bool';
+  const isEquality = name === '_==_' || name === '_!=_';
+  const isMembership = name === '@in' && left.type === 'string' && ['strings', 'labels'].includes(right.type);
+  if (joinsBools || isEquality || isMembership) return { type: 'bool', needs: [...left.needs, ...right.needs] };
+
+  return isStringLiteral(second) ? optionalType(name, first, left, String(second.value), present) : undefined;
 }
 
 /** Types `a.?b` and `a[?'b']`, and also `a['b']` where `a` is an optional. */
-function optionalType(name: string, of: Expr, left: Typed, key: string, present: PresentFields): Typed | undefined {
+function optionalType(
+  name: string,
+  operand: Expr,
+  left: Inference,
+  key: string,
+  present: PresentFields,
+): Inference | undefined {
   if (!['_?._', '_[?_]', '_[_]'].includes(name)) return undefined;
   if (left.type === 'labels' || left.type === 'optional labels') return { ...left, type: 'optional string' };
-  const path = `${formatSelection(of)}.${key}`;
+  const path = `${formatSelection(operand)}.${key}`;
   const type = left.type === 'object' ? fieldIn(OPTIONAL, path) : undefined;
   if (type !== 'string' && type !== 'labels') return undefined;
-  return { type: `optional ${type}`, needs: absentOf(parentsOf(path), present) };
+  return { type: `optional ${type}`, needs: possiblyAbsent(parentsOf(path), present) };
 }
 
 /** Lists the fields that are surely present if the expression has this value: `a.b` if `has(a.b)` is true. */
@@ -178,7 +186,8 @@ function presentIf(expr: Expr, value: boolean): PresentFields {
   if (expr.name === '!_') return presentIf(first, !value);
   if (!second) return [];
   if (expr.name === (value ? '_&&_' : '_||_')) return [...presentIf(first, value), ...presentIf(second, value)];
-  if (expr.name === '@in') return value && isText(first) ? [keyed(formatSelection(second), first.value)] : [];
+  if (expr.name === '@in')
+    return value && isStringLiteral(first) ? [formatMapKey(formatSelection(second), first.value)] : [];
   const isNull = second.kind === 'const' && second.value === null;
   return isNull && expr.name === (value ? '_!=_' : '_==_') ? [formatSelection(first) ?? ''] : [];
 }
@@ -188,16 +197,18 @@ function formatSelection(expr: Expr): string | undefined {
   if (expr.kind === 'ident') return expr.name;
   if (expr.kind === 'select' && !expr.test) {
     const parent = formatSelection(expr.operand);
-    return parent && (fieldIn(OPTIONAL, parent) === 'labels' ? keyed(parent, expr.field) : `${parent}.${expr.field}`);
+    return (
+      parent && (fieldIn(OPTIONAL, parent) === 'labels' ? formatMapKey(parent, expr.field) : `${parent}.${expr.field}`)
+    );
   }
   if (expr.kind !== 'call' || expr.name !== '_[_]') return undefined;
   const [map, key] = expr.args;
   const parent = map && formatSelection(map);
-  return parent && key && isText(key) ? keyed(parent, key.value) : undefined;
+  return parent && key && isStringLiteral(key) ? formatMapKey(parent, key.value) : undefined;
 }
 
 /** Writes the path to a key of a map: `a.labels["app"]`. */
-function keyed(map: string | undefined, key: string): string {
+function formatMapKey(map: string | undefined, key: string): string {
   return `${map}[${JSON.stringify(key)}]`;
 }
 
@@ -215,6 +226,6 @@ function absenceText(path: string): string {
   return path.includes('.') ? `!has(${path})` : `${path} == null`;
 }
 
-function isText(expr: Expr): expr is Extract<Expr, { kind: 'const' }> & { readonly value: string } {
+function isStringLiteral(expr: Expr): expr is Extract<Expr, { kind: 'const' }> & { readonly value: string } {
   return expr.kind === 'const' && typeof expr.value === 'string';
 }

@@ -26,7 +26,10 @@ import { bindingTerms } from './terms.ts';
 const subjects = memoFor<readonly BindingSubject[]>(CACHED_ENTRIES);
 const knownSelectors = memoFor<BindingSubject['selectors']>();
 
-/** Returns a subject for each binding that an entry evaluates, without the checks that the entry has already made. */
+/**
+ * Returns a subject for each binding that an entry evaluates. The subjects lack the namespace selectors and access
+ * checks that the entry's webhook already tests.
+ */
 export function subjectsOf(
   { phase, name, share }: Pick<RoutingEntry, 'phase' | 'name' | 'share'>,
   compiled: CompiledPolicies,
@@ -37,6 +40,7 @@ export function subjectsOf(
   );
   if (share?.scope !== 'Cluster') return all;
 
+  // This entry gets only the objects without a namespace (order/split-requests.ts).
   return all.filter(({ selectors }) => selectors.some(({ rule }) => mayMatchClusterScoped(rule)));
 }
 
@@ -63,9 +67,14 @@ function selectorsOf(
   const terms = bindingTerms({ ...policy, matchConditions: [] }, binding, excluded);
 
   return terms.map(({ rule, namespaces, objects, conditions }) => {
-    // The condition need not repeat what the case says: the operation and, without wildcards, the group and resource.
-    const open = hasWildcard(rule) ? { ...rule, operations: ['*'] } : { ...EVERYTHING, scope: rule.scope };
-    const texts = [ruleText(open, false), ...conditions.map(({ expression }) => expression), namespaceText(namespaces)];
+    // The prefilter is compiled separately for each operation and resource (../prefilter/cases.ts). So the condition
+    // need not test the operation nor, without wildcards, the group and resource.
+    const leftToTest = hasWildcard(rule) ? { ...rule, operations: ['*'] } : { ...EVERYTHING, scope: rule.scope };
+    const texts = [
+      ruleText(leftToTest, false),
+      ...conditions.map(({ expression }) => expression),
+      namespaceText(namespaces),
+    ];
     return { rule, condition: allOf([...texts, ...objects.map(objectLabelsCondition)]) };
   });
 }
@@ -100,7 +109,8 @@ export function failModeOf(
 ): Pick<EntryMember, 'closes' | 'closesIfFiltered'> {
   const blocking: EntryMember['closes'] = isEnforcing(binding) ? ['actions', 'denial'] : ['denial'];
   const closes = webhook.failurePolicy === 'Fail' ? blocking : [];
-  return { closes, closesIfFiltered: 'validations' in policy && policy.failurePolicy !== 'Ignore' ? blocking : closes };
+  const isStrictValidation = 'validations' in policy && policy.failurePolicy !== 'Ignore';
+  return { closes, closesIfFiltered: isStrictValidation ? blocking : closes };
 }
 
 /** Whether a binding denies or patches. */

@@ -75,23 +75,24 @@ const knownTerms = memo<readonly Term[]>(1_000);
 /** Builds one term for each pair of a policy's rule and a binding's rule that have requests in common. */
 function newTerms(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): readonly Term[] {
   const matches = matchesOf(policy, binding);
-  const names = requirementsOf(...matches.map(({ namespaceSelector }) => namespaceSelector))
+  const nameRequirements = requirementsOf(...matches.map(({ namespaceSelector }) => namespaceSelector))
     .filter(({ key }) => key === NAMESPACE_NAME)
     .map((requirement) => withoutExcluded(excluded, requirement));
-  if (names.some(({ operator, values }) => operator === 'In' && values?.length === 0)) return [];
+  // An empty `In` means that the binding names only excluded namespaces. An empty `NotIn` always holds, and is dropped.
+  if (nameRequirements.some(({ operator, values }) => operator === 'In' && values?.length === 0)) return [];
 
   const shared = {
-    namespaces: names.filter(({ values }) => values?.length !== 0),
+    namespaces: nameRequirements.filter(({ values }) => values?.length !== 0),
     objects: matches
       .map(({ objectSelector }) => requirementsOf(objectSelector))
       .filter((requirements) => requirements.length > 0),
   };
 
-  const [ofPolicy, ofBinding] = matches.map(({ resourceRules = [] }) =>
+  const [policyRules = [], bindingRules = []] = matches.map(({ resourceRules = [] }) =>
     resourceRules.length === 0 ? [EVERYTHING] : resourceRules,
   );
-  return (ofPolicy ?? []).flatMap((policyRule) =>
-    (ofBinding ?? []).flatMap((bindingRule): readonly Term[] => {
+  return policyRules.flatMap((policyRule) =>
+    bindingRules.flatMap((bindingRule): readonly Term[] => {
       const both = commonRule(policyRule, bindingRule);
       const rule = both && 'mutations' in policy ? commonRule(both, MUTATED) : both;
       if (!rule) return [];

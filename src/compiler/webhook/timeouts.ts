@@ -32,18 +32,18 @@ interface Wait extends PossibleCall {
 export function timeoutWarnings(routing: TimedRouting): readonly Diagnostic[] {
   const timeout = routing.entries[0]?.webhook.timeoutSeconds ?? 0;
   const waits = waitsIn(routing.entries);
-  const longest = (some: readonly Wait[]): CallChain<Wait> | undefined => {
+  const overlongChain = (calls: readonly Wait[]): CallChain<Wait> | undefined => {
     const isTooLong = (count: number): boolean => count * timeout >= REQUEST_SECONDS;
-    if (!isTooLong(some.reduce((sum, { weight }) => sum + weight, 0))) return undefined;
+    if (!isTooLong(calls.reduce((sum, { weight }) => sum + weight, 0))) return undefined;
 
-    return heaviestChains(some).find(({ weight }) => isTooLong(weight));
+    return heaviestChains(calls).find(({ weight }) => isTooLong(weight));
   };
 
   // A webhook that fails closed ends the request at once, so only the others add up while the function hangs.
-  const hanging = longest(waits.filter(({ failsOpen }) => failsOpen));
+  const hanging = overlongChain(waits.filter(({ failsOpen }) => failsOpen));
   if (hanging) return [timeoutWarning(hangingText(hanging, timeout), hanging, routing)];
 
-  const slow = longest(waits.filter(({ isMutating }) => isMutating).map((wait) => ({ ...wait, weight: 1 })));
+  const slow = overlongChain(waits.filter(({ isMutating }) => isMutating).map((wait) => ({ ...wait, weight: 1 })));
   return slow ? [timeoutWarning(slowText(slow, timeout), slow, routing)] : [];
 }
 
@@ -62,6 +62,7 @@ function waitsIn(entries: readonly RoutingEntry[]): readonly Wait[] {
           namespaces: isMutating ? (webhook.namespaceSelector?.matchExpressions ?? []) : [],
           // k8s: the API server also reinvokes a webhook whose first call has failed.
           weight: webhook.reinvocationPolicy === 'IfNeeded' ? 2 : 1,
+          // The closed and open webhooks and the shards of one entry count as one call, and its late ones as another.
           key: isMutating ? `${index} ${webhook.isLate}` : 'validate',
           isMutating,
           failsOpen: webhook.failurePolicy === 'Ignore',

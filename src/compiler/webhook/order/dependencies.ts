@@ -18,7 +18,8 @@ import { type Footprint, footprintOf, overlap } from './footprint.ts';
 export function mustPrecede(first: Bound, second: Bound, exceptions: readonly CompiledException[]): boolean {
   if (first.policy.name >= second.policy.name || !canMeet(first, second)) return false;
 
-  const [early, late] = [footprintOf(first.policy, exceptions), footprintOf(second.policy, exceptions)];
+  const early = footprintOf(first.policy, exceptions);
+  const late = footprintOf(second.policy, exceptions);
   return affects(early, late) || affects(late, early);
 }
 

@@ -35,12 +35,12 @@ const exceptionReads = memoFor<Pick<Footprint, 'reads' | 'needs'>>();
  * `exceptions` that name the policy read.
  */
 export function footprintOf(policy: BoundPolicy, exceptions: readonly CompiledException[] = []): Footprint {
-  const own = footprints(policy, '', () => findFootprint(policy));
-  const further = exceptions
+  const ofPolicy = footprints(policy, '', () => findFootprint(policy));
+  const ofExceptions = exceptions
     .filter((exception) => namesPolicy(exception, policy))
     .map((exception) => exceptionReads(exception, '', () => findExceptionReads(exception)));
-  const all = [own, ...further];
-  return { ...own, reads: all.flatMap(({ reads }) => reads), needs: all.flatMap(({ needs }) => needs) };
+  const all = [ofPolicy, ...ofExceptions];
+  return { ...ofPolicy, reads: all.flatMap(({ reads }) => reads), needs: all.flatMap(({ needs }) => needs) };
 }
 
 /** Computes a policy's own footprint from the source of its expressions. */
@@ -49,24 +49,27 @@ function findFootprint(policy: BoundPolicy): Footprint {
   const read = readsOf(sources, policy.variables, { withAllVariables: true });
   const writes = 'mutations' in policy ? writesOf(policy) : [];
 
-  // `applied` comes from apply configurations. A JSON patch either creates an empty parent map, or writes a value.
-  const applied = writes.filter(({ patch }) => !patch).map(upToList);
+  // An apply configuration writes values and creates their parents. A JSON patch does only one of the two.
+  const appliedPaths = writes.filter(({ patch }) => !patch).map(upToList);
   const patches = writes.filter(({ patch }) => patch);
-  const parents = patches.filter(createsParent).map(({ path }) => path);
-  const patched = patches.filter((write) => !createsParent(write)).map(({ path }) => path);
-  const leftEmpty = parents.filter((parent) => !overlap([parent], patched));
-  const isNeeded = (parent: Path): boolean =>
-    !GIVEN_PARENTS.includes(parent.at(-1)) && !parents.map(String).includes(String(parent));
+  const createdParents = patches.filter(createsParent).map(({ path }) => path);
+  const patchedPaths = patches.filter((write) => !createsParent(write)).map(({ path }) => path);
 
-  // A match condition that tests a parent decides on more than its creation.
+  // A map that the policy creates and does not fill is a result in itself, so it counts as a write.
+  const leftEmpty = createdParents.filter((parent) => !overlap([parent], patchedPaths));
+  const isNeeded = (parent: Path): boolean =>
+    !GIVEN_PARENTS.includes(parent.at(-1)) && !createdParents.map(String).includes(String(parent));
+
+  // Testing a parent only in order to create it is no read. But in a match condition the test decides whether the
+  // whole policy runs, so there it is one.
   const conditions = policy.matchConditions.map(({ expression }) => expression.source);
   const matchReads = readFields(readsOf(conditions, policy.variables), []).map(String);
-  const onlyCreated = parents.filter((parent) => !matchReads.includes(String(parent)));
+  const onlyCreated = createdParents.filter((parent) => !matchReads.includes(String(parent)));
 
   return {
     reads: readFields(read, onlyCreated),
-    writes: [...applied, ...patched, ...leftEmpty].flatMap(withDefaults),
-    creates: [...applied, ...parents],
+    writes: [...appliedPaths, ...patchedPaths, ...leftEmpty].flatMap(withDefaults),
+    creates: [...appliedPaths, ...createdParents],
     needs: [...patches.map(({ path }) => path.slice(0, -1)), ...testedParents(read)].filter(isNeeded),
   };
 }

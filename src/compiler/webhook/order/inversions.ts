@@ -11,7 +11,7 @@ import { bindingsByCall, type NamedEntry } from './calls.ts';
 import { mustPrecede, selectsByLabelOf } from './dependencies.ts';
 
 /** The part of a routing that these functions need. */
-interface Entries extends EntrySettings {
+interface RoutingOutline extends EntrySettings {
   readonly entries: readonly NamedEntry[];
 }
 
@@ -23,18 +23,18 @@ export interface Dependency {
   readonly isInverted: boolean;
 }
 
-interface Placed {
+interface MutationInCall {
   readonly bound: Bound;
   /** The index of its call. */
   readonly position: number;
 }
 
 /** Lists the pairs of mutations in different calls whose order matters, whether they run in that order or not. */
-export function dependenciesIn(routing: Entries, compiled: CompiledPolicies): readonly Dependency[] {
-  const placed = placedIn(routing, compiled);
+export function dependenciesIn(routing: RoutingOutline, compiled: CompiledPolicies): readonly Dependency[] {
+  const mutations = mutationsInCallOrder(routing, compiled);
   const { activeExceptions = [] } = compiled;
-  return placed.flatMap((first) =>
-    placed
+  return mutations.flatMap((first) =>
+    mutations
       .filter(
         (second) => first.position !== second.position && mustPrecede(first.bound, second.bound, activeExceptions),
       )
@@ -43,14 +43,14 @@ export function dependenciesIn(routing: Entries, compiled: CompiledPolicies): re
 }
 
 /** Lists the dependencies whose second mutation is called before the first. */
-export function inversionsIn(routing: Entries, compiled: CompiledPolicies): readonly Dependency[] {
+export function inversionsIn(routing: RoutingOutline, compiled: CompiledPolicies): readonly Dependency[] {
   return dependenciesIn(routing, compiled).filter(({ isInverted }) => isInverted);
 }
 
 /**
  * Lists the mutations that run at the wrong time: against the order of names, or too late for their object selectors.
  */
-export function misplacedIn(routing: Entries, compiled: CompiledPolicies): readonly Bound[] {
+export function misplacedIn(routing: RoutingOutline, compiled: CompiledPolicies): readonly Bound[] {
   return [...inversionsIn(routing, compiled).map(({ second }) => second), ...lateSelectorsIn(routing, compiled)];
 }
 
@@ -61,28 +61,28 @@ export function misplacedIn(routing: Entries, compiled: CompiledPolicies): reado
  * The API server matches the object selectors of native policies before any of them runs, but that of a webhook only
  * when its turn comes. This must accept the orders that `placeAmong` in sort-entries.ts chooses.
  */
-function lateSelectorsIn(routing: Entries, compiled: CompiledPolicies): readonly Bound[] {
-  const placed = placedIn(routing, compiled);
+function lateSelectorsIn(routing: RoutingOutline, compiled: CompiledPolicies): readonly Bound[] {
+  const mutations = mutationsInCallOrder(routing, compiled);
   const { activeExceptions = [] } = compiled;
   const precedes = (first: Bound, second: Bound): boolean =>
     mustPrecede(first, second, activeExceptions) || selectsByLabelOf(first, second);
 
-  return placed.flatMap((writer) => {
-    const later = placed.filter(({ position }) => position > writer.position);
+  return mutations.flatMap((writer) => {
+    const later = mutations.filter(({ position }) => position > writer.position);
     const selecting = later.filter(({ bound }) => selectsByLabelOf(bound, writer.bound));
     if (selecting.length === 0) return [];
 
     // The calls that must follow the writer's, directly or through others.
     const following = new Set([writer.position]);
     for (const next of later)
-      if (placed.some(({ bound, position }) => following.has(position) && precedes(bound, next.bound)))
+      if (mutations.some(({ bound, position }) => following.has(position) && precedes(bound, next.bound)))
         following.add(next.position);
     return selecting.filter(({ position }) => !following.has(position)).map(({ bound }) => bound);
   });
 }
 
 /** Lists the mutations with the index of their call, in that order. It is empty if there is only one call. */
-function placedIn(routing: Entries, compiled: CompiledPolicies): readonly Placed[] {
+function mutationsInCallOrder(routing: RoutingOutline, compiled: CompiledPolicies): readonly MutationInCall[] {
   const calls = bindingsByCall(routing.entries, compiled);
   if (calls.length < 2) return [];
 

@@ -38,33 +38,35 @@ export function joinEntries(plans: readonly EntryPlan[], options: JoinOptions): 
  */
 function joinPlans(plans: readonly [EntryPlan, ...EntryPlan[]], options: JoinOptions): readonly EntryPlan[] {
   const [{ failurePolicy, scope }] = plans;
-  const mode = scope.failurePolicy && { failurePolicy };
+  // The new names have the failure policy only if the old ones did, that is, if it tells entries apart.
+  const failureScope = scope.failurePolicy && { failurePolicy };
   const bound = plans.flatMap((plan) => plan.bound);
 
   const checked = groupsOf(plans, ({ checks }) => digestOf(checks))
     .map(([{ checks }]) => checks)
     .filter((checks) => digestOf(checks) !== '');
   const splitBy = selectorsToJoin(checked, bound, options);
-  const apart = checked.filter((checks) => !splitBy.includes(checks)).map(digestOf);
-  const isApart = ({ checks }: Bound): boolean => apart.includes(digestOf(checks));
+  const separateDigests = checked.filter((checks) => !splitBy.includes(checks)).map(digestOf);
+  const staysSeparate = ({ checks }: Bound): boolean => separateDigests.includes(digestOf(checks));
 
   const joined: EntryPlan = {
-    scope: { ...mode, not: apart },
+    scope: { ...failureScope, not: separateDigests },
     failurePolicy,
     reinvocationPolicy: 'Never',
     checks: UNCHECKED,
-    bound: bound.filter((member) => !isApart(member)),
+    bound: bound.filter((member) => !staysSeparate(member)),
     splitBy,
   };
-  const others = groupsOf(bound.filter(isApart), (member) => member.reinvocationPolicy + digestOf(member.checks)).map(
-    (members): EntryPlan => {
-      const [{ reinvocationPolicy, checks }] = members;
-      const ownScope = { ...mode, reinvocationPolicy, only: digestOf(checks) };
-      return { scope: ownScope, failurePolicy, reinvocationPolicy, checks, bound: members };
-    },
-  );
+  const separatePlans = groupsOf(
+    bound.filter(staysSeparate),
+    (member) => member.reinvocationPolicy + digestOf(member.checks),
+  ).map((members): EntryPlan => {
+    const [{ reinvocationPolicy, checks }] = members;
+    const separateScope = { ...failureScope, reinvocationPolicy, only: digestOf(checks) };
+    return { scope: separateScope, failurePolicy, reinvocationPolicy, checks, bound: members };
+  });
 
-  return [joined, ...others].filter((plan) => plan.bound.length > 0);
+  return [joined, ...separatePlans].filter((plan) => plan.bound.length > 0);
 }
 
 /**
@@ -90,23 +92,24 @@ function unjoinableDigests(
 ): ReadonlySet<string> {
   // A patch can change the labels of a Namespace, and its request could then match two of the webhooks.
   const isUnstable = ({ terms }: Bound): boolean => terms.some(({ rule }) => mayMatchNamespaces(rule));
-  const ownReasons = bound.filter((member) => member.checks.access.length > 0 || isUnstable(member));
+  const unjoinable = bound.filter((member) => member.checks.access.length > 0 || isUnstable(member));
 
   // The function skips a policy's selectors only if the API server has matched those of all its bindings in the call.
+  // So if the function has to match one binding of a policy, none of that policy's bindings is joined.
   const checkedDigests = checked.map(digestOf);
-  const siblings = bound
+  const siblingChecks = bound
     .filter(({ checks }) => !checkedDigests.includes(digestOf(checks)))
     .flatMap(({ policy }) => policy.bindings.map((binding) => checksOf(policy, binding, lacks)));
 
-  return new Set([...ownReasons.map(({ checks }) => checks), ...siblings].map(digestOf));
+  return new Set([...unjoinable.map(({ checks }) => checks), ...siblingChecks].map(digestOf));
 }
 
 /** Whether the order matters between some binding with these checks and some binding with others. */
 function hasDependency(digest: string, bound: readonly Bound[], exceptions: readonly CompiledException[]): boolean {
-  const own = bound.filter(({ checks }) => digestOf(checks) === digest);
-  const others = bound.filter((member) => !own.includes(member));
+  const withChecks = bound.filter(({ checks }) => digestOf(checks) === digest);
+  const withOtherChecks = bound.filter((member) => !withChecks.includes(member));
 
-  return own.some((member) =>
-    others.some((other) => mustPrecede(member, other, exceptions) || mustPrecede(other, member, exceptions)),
+  return withChecks.some((member) =>
+    withOtherChecks.some((other) => mustPrecede(member, other, exceptions) || mustPrecede(other, member, exceptions)),
   );
 }

@@ -128,10 +128,11 @@ function planOf(slice: Slice, all: readonly Slice[]): EntryPlan {
   if (siblings.length === 1) return plan;
 
   const index = siblings.indexOf(slice);
-  const [previous, next] = [siblings[index - 1], siblings[index + 1]];
+  const previous = siblings[index - 1];
+  const next = siblings[index + 1];
   const range = {
-    ...(previous && { from: boundBetween(previous, slice) }),
-    ...(next && { before: boundBetween(slice, next) }),
+    ...(previous && { from: separatingPrefix(previous, slice) }),
+    ...(next && { before: separatingPrefix(slice, next) }),
   };
   return { ...plan, bound, scope: { ...plan.scope, range } };
 }
@@ -141,10 +142,10 @@ function planOf(slice: Slice, all: readonly Slice[]): EntryPlan {
  *
  * The result is the inclusive `from` of the upper slice, and the exclusive `before` of the lower one.
  */
-function boundBetween(lower: Slice, upper: Slice): string {
+function separatingPrefix(lower: Slice, upper: Slice): string {
   const below = lower.bound.at(-1)?.policy.name ?? '';
   const name = upper.bound[0]?.policy.name ?? '';
-  const starts = Array.from(name, (_, index) => name.slice(0, index + 1));
+  const prefixes = Array.from(name, (_, index) => name.slice(0, index + 1));
   // A word of a DNS name cannot end in a dash.
-  return starts.find((start) => start > below && !start.endsWith('-')) ?? name;
+  return prefixes.find((prefix) => prefix > below && !prefix.endsWith('-')) ?? name;
 }

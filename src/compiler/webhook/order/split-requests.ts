@@ -8,8 +8,10 @@
  *     env notin (prod)  not-<env>          a c      Never
  *                       ifneeded           c        IfNeeded
  *
- * The last webhook exists because the API server reinvokes a whole webhook, and `a` must not run again. These names
- * have only words that every function knows.
+ * In a name, `<env>` is the selector's digest. `checked-` tells the function that the API server has matched that
+ * selector, and `not-` that it must leave out the bindings which have it. Older functions know these words too.
+ *
+ * The last webhook exists because the API server reinvokes a whole webhook, and `a` must not run again.
  *
  * join-entries.ts makes the joined entries, and layout.ts calls this after it has sorted them. Each resulting entry has
  * a `Share`, which tells covers.ts and calls.ts that it belongs to one call with the others.
@@ -69,11 +71,11 @@ function sharesOf({ splitBy = [], ...plan }: EntryPlan, share: Share): readonly 
   const used = new Set(plan.bound.map(({ checks }) => digestOf(checks)));
   const selectors = splitBy.filter((checks) => used.has(digestOf(checks)));
 
-  const planFor = ({ requirements, holding }: NamespaceSet, ownShare: Share): EntryPlan => {
+  const planFor = ({ requirements, holding }: NamespaceSet, entryShare: Share): EntryPlan => {
     const failing = selectors.filter((checks) => !holding.includes(checks)).map(digestOf);
     const bound = plan.bound
       .filter(({ checks }) => !failing.includes(digestOf(checks)))
-      .map((member): Bound => ({ ...member, terms: termsOfShare(member.terms, ownShare) }))
+      .map((member): Bound => ({ ...member, terms: termsOfShare(member.terms, entryShare) }))
       .filter(({ terms }) => terms.length > 0);
 
     return {
@@ -81,7 +83,7 @@ function sharesOf({ splitBy = [], ...plan }: EntryPlan, share: Share): readonly 
       scope: { ...plan.scope, not: [...(plan.scope.not ?? []), ...failing], checked: holding.map(digestOf) },
       checks: { ...UNCHECKED, namespace: requirementsOf({ matchExpressions: requirements }) },
       bound,
-      share: ownShare,
+      share: entryShare,
     };
   };
 

@@ -21,11 +21,11 @@ export function inWebhookOrder(view: CompiledPolicies, options: RoutingOptions):
 
   // A binding that is in no call, because it matches no request, counts for the first one.
   const positions = new Map(calls.flatMap((names, position) => [...names].map((name) => [name, position] as const)));
-  const bound = calls.flatMap((_, position) =>
+  const ordered = calls.flatMap((_, position) =>
     view.mutating.flatMap((policy) => {
-      const own = policy.bindings.filter(({ name }) => (positions.get(name) ?? 0) === position);
-      return own.length > 0 ? [{ ...policy, bindings: own }] : [];
+      const bindingsInCall = policy.bindings.filter(({ name }) => (positions.get(name) ?? 0) === position);
+      return bindingsInCall.length > 0 ? [{ ...policy, bindings: bindingsInCall }] : [];
     }),
   );
-  return { ...view, mutating: [...bound, ...view.mutating.filter((policy) => policy.bindings.length === 0)] };
+  return { ...view, mutating: [...ordered, ...view.mutating.filter((policy) => policy.bindings.length === 0)] };
 }
