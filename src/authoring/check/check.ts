@@ -1,4 +1,9 @@
-/** The operation of `postern check`. */
+/**
+ * The plain `postern check`: predicts what the policies say to each object, prints a report, and returns the exit code.
+ * `--explain`, `--outage`, `--all` and `-o yaml` have operations of their own.
+ *
+ * A *skip* is the result for something that could not be judged, such as a chart that was not rendered (results.ts).
+ */
 
 import { annotation, type ExitCode, type Io } from '#authoring/output';
 import { assumptionNote } from './judge/assumed-namespace.ts';
@@ -26,32 +31,35 @@ export async function checkObjects(targets: Targets, policies: PolicySet, format
   const reporter = reporterFor(format, policies, io);
   const statuses = new Set<Status>();
   const failingSkips: Skipped[] = [];
-  const assumed = assumptionNote(io);
+  const assumptions = assumptionNote(io);
+
   for await (const results of judgeAll(targets, policies, io)) {
     for (const result of results) statuses.add(resultStatus(result));
     // Clone them: V8 may hold a string as a slice of its file's text, which would keep that text in memory.
     failingSkips.push(...structuredClone(results.filter(isSkipped).filter(failsCheck)));
-    results.forEach(assumed.add);
+    results.forEach(assumptions.add);
     reporter.add(results);
   }
 
+  // In an application's CI job, a run that could not judge its files also says which input of the job to change.
   const needsAdvice = targets.isOfApplication && (failingSkips.length > 0 || foundNothing(statuses));
   const advice = needsAdvice ? inputAdvice(failingSkips) : undefined;
   // Print the advice before the report, because GitHub shows only the first ten errors.
   if (advice && format === 'github') io.out(annotation({ level: 'error', title: 'postern', text: advice }));
 
   reporter.end();
-  assumed.end();
+  assumptions.end();
   if (foundNothing(statuses)) io.err('postern: found no Kubernetes object to check\n');
   if (advice) io.err(`postern: ${advice}\n`);
   return exitCodeFor(statuses);
 }
 
+/** Text is printed as the results come. Any other format is one document, so its results are kept until the end. */
 function reporterFor(format: string, policies: PolicySet, io: Io): Reporter {
   if (!isFormat(format)) return textReporter(io);
   const results: ObjectResult[] = [];
   return {
-    add: (more) => void results.push(...more.map((result) => reportCopy(result, policies))),
+    add: (batch) => void results.push(...batch.map((result) => reportCopy(result, policies))),
     end() {
       io.out(REPORTS[format](results, new Date(io.now()).toISOString(), policyClasses(policies)));
       printSeriousSkips(results, io);

@@ -9,8 +9,14 @@ import { nameWithPlace, skippedCount, skippedText } from './reports/text-report.
 import { exitCodeFor, formatFinding, isSkipped, type Judged, type Skipped, type Status } from './results.ts';
 import type { Targets } from './targets.ts';
 
+/** The results of one object by the old and by the new policies. */
+interface ChangedAnswer {
+  readonly was: Judged;
+  readonly now: Judged;
+}
+
 export interface SetComparison {
-  readonly changes: readonly { readonly was: Judged; readonly now: Judged }[];
+  readonly changes: readonly ChangedAnswer[];
   /** The number of objects that both sets judged. */
   readonly count: number;
   readonly skips: readonly Skipped[];
@@ -27,10 +33,10 @@ export async function comparePolicySets(
 ): Promise<SetComparison> {
   const judge = judgeBoth(await setupFor(targets, before), await setupFor(targets, after), io.err);
 
-  const changes: SetComparison['changes'][number][] = [];
+  const changes: ChangedAnswer[] = [];
   const skips: Skipped[] = [];
   let count = 0;
-  const assumed = assumptionNote(io);
+  const assumptions = assumptionNote(io);
 
   for await (const subject of targets.subjects()) {
     io.progress(`compared ${count} objects`);
@@ -39,12 +45,13 @@ export async function comparePolicySets(
     else if (isSkipped(was)) skips.push(was);
     else {
       count++;
-      assumed.add(was.assumedNamespace ? was : now);
+      assumptions.add(was.assumedNamespace ? was : now);
       if (answerLines(was).join('\n') !== answerLines(now).join('\n')) changes.push({ was, now });
     }
   }
-  assumed.end();
+  assumptions.end();
 
+  // A change counts as `denied` here only to get the exit code 1.
   const statuses = new Set<Status>(skips.map(({ severity }) => severity));
   if (count > 0) statuses.add(changes.length > 0 ? 'denied' : 'allowed');
   return { changes, count, skips, exitCode: exitCodeFor(statuses) };
@@ -66,25 +73,31 @@ function summary({ changes: { length }, count, skips }: SetComparison): string {
   return `${length} of ${plural(count, 'object')} ${length === 1 ? 'changes' : 'change'}${skippedCount(skips)}`;
 }
 
-/** The formatters of a comparison, by the value of `--output`. */
+/**
+ * The formatters of a comparison, by the value of `--output`. Users' scripts read the JSON, so its fields must keep
+ * their names.
+ */
 export const COMPARISON_REPORTS: Readonly<
   Record<'text' | 'markdown' | 'json', (comparison: SetComparison, io: Pick<Io, 'colours'>) => string>
 > = {
   text(comparison, io) {
-    const side = (sign: string, colour: 'red' | 'green', judged: Judged): string =>
+    const formatSide = (sign: string, colour: 'red' | 'green', judged: Judged): string =>
       answerLines(judged)
         .flatMap((text) => wrap(oneLine(text), 96))
         .map((line) => `${paint(io, colour, `${sign} ${line}`)}\n`)
         .join('');
     const changes = comparison.changes.map(
-      ({ was, now }) => `${nameWithPlace(now)}\n${side('-', 'red', was)}${side('+', 'green', now)}`,
+      ({ was, now }) => `${nameWithPlace(now)}\n${formatSide('-', 'red', was)}${formatSide('+', 'green', now)}`,
     );
     return `${changes.join('')}${skippedText(comparison.skips, io)}${summary(comparison)}\n`;
   },
   markdown(comparison) {
     const changes = comparison.changes.map(({ was, now }) => [[now.name], answerLines(was), answerLines(now)]);
     const skips = comparison.skips.map((skip) => [[nameWithPlace(skip)], [skip.reason]]);
-    return `**${summary(comparison)}**\n${markdownTable(['object', 'before', 'after'], changes)}${markdownTable(['skipped', 'reason'], skips)}`;
+
+    const changesTable = markdownTable(['object', 'before', 'after'], changes);
+    const skipsTable = markdownTable(['skipped', 'reason'], skips);
+    return `**${summary(comparison)}**\n${changesTable}${skipsTable}`;
   },
   json: ({ changes, count, skips }) =>
     json({

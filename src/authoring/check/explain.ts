@@ -56,39 +56,42 @@ export async function explainObjects(
 
   // Record what the policies do with each request that an object causes.
   const engine = explainerOf(policies.compiled);
-  const stories: Story[] = [];
+  const recorded: Story[] = [];
   const judge = judgeFor(await setupFor(targets, policies), io.err, {
     engine,
     watch: (answer, dependent, isRestart) => {
       const admission = answer.kind === 'undecided' ? undefined : answer;
-      stories.push({ dependent, isRestart, admission, applications: admission ? storyOf(engine, admission) : [] });
+      recorded.push({ dependent, isRestart, admission, applications: admission ? storyOf(engine, admission) : [] });
     },
   });
 
-  const believe = believingRealPods();
+  const correctByRealPods = believingRealPods();
   const rows: object[] = [];
   const statuses = new Set<Status>();
-  const assumed = assumptionNote(io);
+  const assumptions = assumptionNote(io);
 
   for await (const subject of replay ? [replay.subject] : targets.subjects()) {
     const simulated = await judge(subject);
-    const result = believe(subject, simulated);
-    // If the cluster's real Pods have refuted a finding, drop the story of the simulated Pod. The real Pods are
-    // explained as objects of their own.
-    if (result !== simulated) stories.push(...stories.splice(0).filter(({ dependent }) => dependent !== 'Pod'));
+    const result = correctByRealPods(subject, simulated);
+
+    // Take this object's stories, which empties the list for the next one. If the cluster's real Pods have refuted a
+    // finding, drop the story of the simulated Pod. The real Pods are explained as objects of their own.
+    const isRefuted = result !== simulated;
+    const stories = recorded.splice(0).filter(({ dependent }) => !(isRefuted && dependent === 'Pod'));
 
     const comparison = replay && compareReplay(replay, stories);
-    if (comparison && format === 'text') io.out(`${comparisonLines(comparison).join('\n')}\n`);
-    if (format === 'json') rows.push({ ...comparison, ...rowOf(reportCopy(result, policies), stories.splice(0)) });
-    else
-      io.out(
-        `${statuses.size === 0 ? '' : '\n\n'}${explanationLines(result, stories.splice(0), isWhole, io).join('\n')}\n`,
-      );
+    if (format === 'json') {
+      rows.push({ ...comparison, ...explanationRow(reportCopy(result, policies), stories) });
+    } else {
+      if (comparison) io.out(`${comparisonLines(comparison).join('\n')}\n`);
+      const isFirstObject = statuses.size === 0;
+      io.out(`${isFirstObject ? '' : '\n\n'}${explanationLines(result, stories, isWhole, io).join('\n')}\n`);
+    }
 
     statuses.add(resultStatus(result));
-    assumed.add(result);
+    assumptions.add(result);
   }
-  assumed.end();
+  assumptions.end();
 
   if (statuses.size === 0) throw new InputError('found no Kubernetes object to check');
   if (format === 'json') io.out(json(rows));
@@ -111,16 +114,17 @@ function explanationLines(
     : result.findings
         .filter(isOutsideOfStories)
         .map(({ policy, message }) => (policy ? `${policy}: ${message}` : message));
-  return [
-    formatTitle(result, io),
-    ...notes.map((note) => `  ${oneLine(note)}`),
-    ...stories.flatMap(({ dependent, isRestart, applications, admission }) => [
-      ...(isRestart ? ['', paint(io, 'bold', '── A restart ──')] : []),
-      ...(dependent ? ['', paint(io, 'bold', `── The ${dependent}s that it would create ──`)] : []),
-      ...storyLines(applications, isWhole, io),
-      ...(admission ? changeLines(admission, io) : []),
-    ]),
-  ];
+  const lines = [formatTitle(result, io), ...notes.map((note) => `  ${oneLine(note)}`)];
+
+  const sections = stories.flatMap(({ dependent, isRestart, applications, admission }) => {
+    const headings: string[] = [];
+    if (isRestart) headings.push('', paint(io, 'bold', '── A restart ──'));
+    if (dependent) headings.push('', paint(io, 'bold', `── The ${dependent}s that it would create ──`));
+
+    const changes = admission ? changeLines(admission, io) : [];
+    return [...headings, ...storyLines(applications, isWhole, io), ...changes];
+  });
+  return [...lines, ...sections];
 }
 
 /**
@@ -134,7 +138,8 @@ function changeLines({ original, mutated }: Admission, io: Io): readonly string[
   return ['', paint(io, 'bold', 'All changes:'), ...lines];
 }
 
-function rowOf(result: ObjectResult, stories: readonly Story[]): object {
+/** Builds an object's item in the JSON output. Users' scripts read it, so `isAboutPods` stays beside `dependent`. */
+function explanationRow(result: ObjectResult, stories: readonly Story[]): object {
   return {
     ...(isSkipped(result)
       ? skippedRow(result)

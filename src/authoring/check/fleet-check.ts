@@ -23,13 +23,13 @@ export async function inClusters<Found>(
 ): Promise<readonly InCluster<Found>[]> {
   let done = 0;
   const workIn = async (cluster: string): Promise<InCluster<Found>> => {
-    const own: Io = {
+    const clusterIo: Io = {
       ...io,
       err: (text) => io.err(`${cluster}: ${text}`),
       progress: (text) => io.progress(`${done} of ${plural(clusters.length, 'cluster')}; ${cluster}: ${text}`),
     };
     try {
-      return { cluster, found: await work(cluster, own) };
+      return { cluster, found: await work(cluster, clusterIo) };
     } catch (error) {
       if (!(error instanceof InputError)) throw error;
       return { cluster, failure: error.message };

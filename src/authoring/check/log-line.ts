@@ -1,5 +1,8 @@
 /**
  * Reads a line of the decision log, and finds the object that it is about. The line itself does not have the object.
+ *
+ * `postern check --explain --decision <line>` then judges that object again, and replay.ts compares the results. The
+ * line can come from an older function, so any field but `event` and `resource` may be missing.
  */
 
 import { readDocument, readText } from '#authoring/files';
@@ -67,10 +70,10 @@ export async function readLogLine(given: string, io: Io): Promise<LoggedReview> 
 }
 
 function loggedReview(record: JsonObject): LoggedReview {
-  const texts = <Key extends string>(object: JsonObject, ...keys: readonly Key[]) =>
+  const pickStrings = <Key extends string>(object: JsonObject, ...keys: readonly Key[]) =>
     Object.fromEntries(keys.map((key) => [key, stringAt(object, key)])) as Record<Key, string>;
   const decisions = objectsAt(record, 'decisions').map((decision) =>
-    texts(decision, 'policy', 'check', 'action', 'message'),
+    pickStrings(decision, 'policy', 'check', 'action', 'message'),
   );
   const patches = objectsAt(record, 'patches');
   const [, kind, name] = /^([^/]+)\/(.+)$/.exec(stringAt(record, 'workload')) ?? [];
@@ -86,7 +89,18 @@ function loggedReview(record: JsonObject): LoggedReview {
   ];
 
   return {
-    ...texts(record, 'resource', 'namespace', 'name', 'operation', 'digest', 'time', 'cluster', 'phase', 'result'),
+    ...pickStrings(
+      record,
+      'resource',
+      'namespace',
+      'name',
+      'operation',
+      'digest',
+      'time',
+      'cluster',
+      'phase',
+      'result',
+    ),
     ...(kind !== undefined && name !== undefined && { workload: { kind, name } }),
     ...(typeof revision === 'number' && { revision }),
     decisions,
@@ -118,16 +132,7 @@ export function loggedLines(line: LoggedReview): readonly string[] {
  * For an update, the old object comes from `--old`, or else from the cluster. Throws `InputError` if nothing fits.
  */
 export async function subjectOfLine(line: LoggedReview, targets: Targets, io: Io): Promise<ObjectToJudge> {
-  let found: ObjectToJudge | undefined;
-  for await (const document of targets.subjects()) {
-    if (isSkipped(document)) {
-      if (document.severity !== 'harmless') io.err(`${oneLine(`skipped ${document.name}: ${document.reason}`)}\n`);
-    } else if (isObjectOf(line, document.object)) {
-      found = document;
-      break;
-    } else if (line.resource === 'pods' && podOf(document.object) && (!found || isWorkloadOf(line, document.object)))
-      found = document;
-  }
+  const found = await findSubject(line, targets, io);
   if (!found) {
     const fix = 'give its manifest, since a cluster does not keep what was denied';
     throw new InputError(oneLine(`found no ${formatLoggedObject(line)} among the objects: ${fix}`));
@@ -136,15 +141,34 @@ export async function subjectOfLine(line: LoggedReview, targets: Targets, io: Io
   const { namespace, name, operation } = line;
   // The old object of a recorded request was stored, so it has its mutations already.
   const givenOld = found.previous?.stored ?? found.previous?.manifest;
-  const needsOld = operation === 'UPDATE' && found.place && isObjectOf(line, found.object);
-  const oldObject =
-    givenOld ?? (needsOld && (await targets.storedObject({ kind: stringAt(found.object, 'kind'), namespace, name })));
+  const needsStoredOld = operation === 'UPDATE' && found.place && isObjectOf(line, found.object);
+  const identity = { kind: stringAt(found.object, 'kind'), namespace, name };
+  const oldObject = givenOld ?? (needsStoredOld ? await targets.storedObject(identity) : undefined);
+
+  // The line's namespace is only a default: a `target` that the subject has already wins.
   return {
-    ...(namespace === '' ? {} : { target: { namespace, isRequired: false } }),
+    ...(namespace !== '' && { target: { namespace, isRequired: false } }),
     ...found,
     ...(oldObject && { oldObject }),
-    ...(operation === 'DELETE' ? { isDeleted: true } : {}),
+    ...(operation === 'DELETE' && { isDeleted: true }),
   };
+}
+
+/** Returns the line's own object, or else the best workload for its Pod. Prints the serious skips that it passes. */
+async function findSubject(line: LoggedReview, targets: Targets, io: Io): Promise<ObjectToJudge | undefined> {
+  let workload: ObjectToJudge | undefined;
+
+  for await (const document of targets.subjects()) {
+    if (isSkipped(document)) {
+      if (document.severity !== 'harmless') io.err(`${oneLine(`skipped ${document.name}: ${document.reason}`)}\n`);
+      continue;
+    }
+    if (isObjectOf(line, document.object)) return document;
+
+    const canStandForPod = line.resource === 'pods' && podOf(document.object);
+    if (canStandForPod && (!workload || isWorkloadOf(line, document.object))) workload = document;
+  }
+  return workload;
 }
 
 /** Whether an object is the workload of the line's Pod: by the line's `workload`, or else by the Pod's name. */
@@ -164,8 +188,8 @@ export async function storedSubjectsOfLine(
   io: Io,
 ): Promise<readonly ObjectToJudge[]> {
   const { resource, namespace, name, workload } = line;
-  const own = name.endsWith('*') ? [] : await subjectsOfLine(line, context, io);
-  if (own.length > 0 || resource !== 'pods') return own;
+  const byName = name.endsWith('*') ? [] : await subjectsOfLine(line, context, io);
+  if (byName.length > 0 || resource !== 'pods') return byName;
 
   const owner = workload ?? workloadByName({ kind: 'Pod', name: withSampleSuffix(name) });
   const known = BUILTIN_RESOURCES.find(({ kind }) => kind === owner.kind && kind !== 'Pod');
@@ -210,9 +234,9 @@ function formatLoggedObject({ resource, namespace, name }: LoggedReview): string
 function isObjectOf({ resource, namespace, name }: LoggedReview, object: JsonObject): boolean {
   const kind = parseApiVersion(stringAt(object, 'apiVersion'));
   const known = kind && builtinResource({ ...kind, kind: stringAt(object, 'kind') });
-  return (
-    (!known || resource === groupResourceText(known)) &&
-    ['', stringAt(object, 'metadata', 'name'), `${stringAt(object, 'metadata', 'generateName')}*`].includes(name) &&
-    (stringAt(object, 'metadata', 'namespace') || namespace) === namespace
-  );
+  const possibleNames = ['', stringAt(object, 'metadata', 'name'), `${stringAt(object, 'metadata', 'generateName')}*`];
+
+  const fitsResource = !known || resource === groupResourceText(known);
+  const fitsNamespace = ['', namespace].includes(stringAt(object, 'metadata', 'namespace'));
+  return fitsResource && fitsNamespace && possibleNames.includes(name);
 }

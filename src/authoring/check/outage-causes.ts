@@ -1,4 +1,7 @@
-/** Why an outage refuses an object that the function admits, and what to do about it. */
+/**
+ * Says why an *outage*, a time in which the function does not answer, refuses an object that the function admits, and
+ * what to do about it. outage.ts finds such objects, and collects the `Evidence` by judging them in other ways.
+ */
 import { someOf } from '#authoring/output';
 import { compileExpression } from '#compiler/compile';
 import { outageInPhase, outageOf, type Routing } from '#compiler/webhook';
@@ -11,7 +14,7 @@ export interface Cause {
 }
 
 /** The bindings that send compliant requests to a webhook that fails closed, by phase. */
-interface Closing {
+interface UnfilteredBindings {
   readonly mutating: readonly string[];
   readonly validating: readonly string[];
 }
@@ -22,7 +25,7 @@ export const OLD_WEBHOOKS: Cause = {
 };
 
 /** Lists the bindings for which an outage refuses all requests, and not only violators. */
-export function closingForAll(routing: Routing, compiled: CompiledPolicies): Closing {
+export function unfilteredBindings(routing: Routing, compiled: CompiledPolicies): UnfilteredBindings {
   const namesIn = (phase: Phase): readonly string[] => outageInPhase(phase, routing, compiled, []).refusesAll;
   return { mutating: namesIn('mutate'), validating: namesIn('validate') };
 }
@@ -32,10 +35,10 @@ export interface Evidence {
   /** The finding that denies the object if no mutation runs, as in an outage. */
   readonly violation: ObjectFinding | undefined;
   /** A finding that denies the object for some users, even with the mutations. */
-  readonly ofWriter: ObjectFinding | undefined;
+  readonly writerFinding: ObjectFinding | undefined;
   /** The policies whose violators an outage refuses, and whose rules and selectors match it. */
   readonly applying: readonly string[];
-  /** The bindings of `Closing.validating` whose rules and selectors match it. */
+  /** The bindings of `UnfilteredBindings.validating` whose rules and selectors match it. */
   readonly unfiltered: readonly string[];
 }
 
@@ -43,7 +46,7 @@ export interface Evidence {
  * Reduces the validating policies so that each binding that fails closed warns about every request that it selects,
  * whatever the exceptions. Judging an object by the result shows which of those bindings apply to it.
  */
-export function warningOfAll(routing: Routing, compiled: CompiledPolicies): CompiledPolicies {
+export function warningOnEveryMatch(routing: Routing, compiled: CompiledPolicies): CompiledPolicies {
   const { refusesViolators, refusesAll } = outageOf(routing, compiled, []);
   const closing = new Set([...refusesViolators, ...refusesAll]);
 
@@ -52,7 +55,13 @@ export function warningOfAll(routing: Routing, compiled: CompiledPolicies): Comp
   const validations = [{ expression: { source: 'false', code: result.code, type: result.typeText } }];
 
   const validating = compiled.validating.map(({ name, matchConstraints = {}, failurePolicy, bindings }) => ({
-    ...{ name, matchConstraints, failurePolicy, validations, matchConditions: [], variables: [], auditAnnotations: [] },
+    name,
+    matchConstraints,
+    failurePolicy,
+    validations,
+    matchConditions: [],
+    variables: [],
+    auditAnnotations: [],
     bindings: bindings
       .filter((binding) => closing.has(binding.name))
       .map(({ paramRef: _, ...binding }) => ({ ...binding, validationActions: ['Warn' as const] })),
@@ -68,8 +77,8 @@ const TOO_LARGE = 'it is too large for the prefilter to judge';
  */
 export function explainRefusal(
   refusal: ObjectFinding,
-  { violation, ofWriter, applying, unfiltered }: Evidence,
-  { hasPrefilter, mutating, validating }: Closing & { readonly hasPrefilter: boolean },
+  { violation, writerFinding, applying, unfiltered }: Evidence,
+  { hasPrefilter, mutating, validating }: UnfilteredBindings & { readonly hasPrefilter: boolean },
 ): Cause {
   if (violation)
     return {
@@ -93,12 +102,13 @@ export function explainRefusal(
     return { reason, fix: `${fix}. Each request is sent for ${names}: see \`posternNeedsPatch\` and \`postern lint\`` };
   }
 
-  if (ofWriter && applying.includes(ofWriter.policy))
+  if (writerFinding && applying.includes(writerFinding.policy))
     return {
-      reason: `its writer is not known, and ${ofWriter.policy} ${ofWriter.message}`,
+      reason: `its writer is not known, and ${writerFinding.policy} ${writerFinding.message}`,
       fix: 'check again with --as and the user who writes it',
     };
 
+  // Each closed binding is filtered. The only cause left is that the prefilter sends what is too costly to evaluate.
   if (validating.length === 0)
     return {
       reason: TOO_LARGE,

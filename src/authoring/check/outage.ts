@@ -17,11 +17,11 @@ import { failuresText, type InCluster } from './fleet-check.ts';
 import { judgeFor, type PolicySet, setupFor } from './judge/judge.ts';
 import {
   type Cause,
-  closingForAll,
   type Evidence,
   explainRefusal,
   OLD_WEBHOOKS,
-  warningOfAll,
+  unfilteredBindings,
+  warningOnEveryMatch,
 } from './outage-causes.ts';
 import { json } from './reports/reports.ts';
 import {
@@ -104,18 +104,19 @@ export async function findRefusals(
   const { compiled } = policies;
   const setup = await setupFor(targets, policies);
 
-  const quietly = (engine: Engine) => judgeFor(setup, () => undefined, { engine });
+  const silentJudge = (engine: Engine) => judgeFor(setup, () => undefined, { engine });
   const byFunction = judgeFor(setup, io.err);
   const { routing } = planRouting([compiled], options);
   // The address is never called: only the webhooks' rules, selectors and conditions are evaluated.
   const generated = configurationsOf(routing, { url: 'https://postern.invalid' }).map(({ object }) => object);
-  const afterSync = quietly(outageEngine(compiled, generated));
-  const today = installed.length > 0 ? quietly(outageEngine(compiled, installed)) : undefined;
+  const bySyncedWebhooks = silentJudge(outageEngine(compiled, generated));
+  const byInstalledWebhooks = installed.length > 0 ? silentJudge(outageEngine(compiled, installed)) : undefined;
+  const outageJudges = byInstalledWebhooks ? [bySyncedWebhooks, byInstalledWebhooks] : [bySyncedWebhooks];
 
   // These judges only help to explain a refusal.
-  const unpatched = quietly(loadEngine({ ...compiled, mutating: [] }));
-  const closing = { hasPrefilter: routing.prefilter !== undefined, ...closingForAll(routing, compiled) };
-  const selecting = once(() => quietly(loadEngine(warningOfAll(routing, compiled))));
+  const unpatched = silentJudge(loadEngine({ ...compiled, mutating: [] }));
+  const closing = { hasPrefilter: routing.prefilter !== undefined, ...unfilteredBindings(routing, compiled) };
+  const selecting = once(() => silentJudge(loadEngine(warningOnEveryMatch(routing, compiled))));
   const evidenceOf = async (subject: ObjectToJudge | Skipped, usual: Judged): Promise<Evidence> => {
     const selected = await selecting()(subject);
     const findings = isSkipped(selected) ? [] : selected.findings;
@@ -124,7 +125,7 @@ export async function findRefusals(
 
     return {
       violation: violationWithoutPatches(await unpatched(subject), usual),
-      ofWriter: usual.findings.find(({ action }) => action === 'DependsOnWriter'),
+      writerFinding: usual.findings.find(({ action }) => action === 'DependsOnWriter'),
       applying: [...new Set(policies)].filter(Boolean).sort(),
       unfiltered,
     };
@@ -138,7 +139,8 @@ export async function findRefusals(
     const asNew = await byFunction(given);
     // A policy can deny a new workload, and still admit the restart of one that exists.
     const restart = asNew.result === 'denied' && !isSkipped(given) ? restartOf(given) : undefined;
-    const [subject, usual] = restart ? [restart, await byFunction(restart)] : [given, asNew];
+    const subject = restart ?? given;
+    const usual = restart ? await byFunction(restart) : asNew;
     if (isSkipped(usual)) {
       statuses.add(resultStatus(usual));
       if (usual.severity !== 'harmless')
@@ -148,20 +150,23 @@ export async function findRefusals(
     count++;
 
     // An outage does not cause what the function itself denies. `check` without this flag lists it.
-    const judges = usual.result === 'denied' ? [] : [afterSync, ...(today ? [today] : [])];
-    const results = await Promise.all(judges.map((judge) => judge(subject)));
-    // `lasting` is a refusal by the webhooks that a sync would write, and `present` one by the installed webhooks.
-    const [lasting, present] = results.map(denialIn);
-    const refusal = lasting ?? present;
-    const isUndecided = results.some((result) => resultStatus(result) === 'undecided');
-    statuses.add(refusal ? 'denied' : isUndecided ? 'undecided' : 'allowed');
-    if (!refusal) continue;
+    const results = usual.result === 'denied' ? [] : await Promise.all(outageJudges.map((judge) => judge(subject)));
+    const [refusalAfterSync, refusalToday] = results.map(denialIn);
+    const refusal = refusalAfterSync ?? refusalToday;
+    if (!refusal) {
+      const isUndecided = results.some((result) => resultStatus(result) === 'undecided');
+      statuses.add(isUndecided ? 'undecided' : 'allowed');
+      continue;
+    }
+    statuses.add('denied');
 
     const { dependent } = refusal;
     refusals.push({
       name: usual.name,
       ...(dependent && { dependent }),
-      ...(lasting ? explainRefusal(lasting, await evidenceOf(subject, usual), closing) : OLD_WEBHOOKS),
+      ...(refusalAfterSync
+        ? explainRefusal(refusalAfterSync, await evidenceOf(subject, usual), closing)
+        : OLD_WEBHOOKS),
     });
   }
   return { checked: count, refusals, statuses };

@@ -1,6 +1,7 @@
 /**
- * Compares a line of the decision log with its replay. The log has no objects, so the two can differ, and the output
- * must never present one as the other.
+ * Compares a line of the decision log with its *replay*: `postern check --explain --decision` judges the line's object
+ * again, from a manifest or from the cluster (log-line.ts). The log has no objects, so the two can differ, and the
+ * output must never present one as the other.
  */
 import { oneLine } from '#authoring/output';
 import type { Admission } from '#authoring/simulate';
@@ -18,11 +19,12 @@ export interface Replay {
 }
 
 /** A request that the replay has made. `admission` is absent if it is undecided. */
-interface Replayed {
+interface ReplayedRequest {
   readonly dependent: string | undefined;
   readonly admission: Admission | undefined;
 }
 
+/** These fields are part of the JSON output, so they must keep their names. */
 export interface ReplayComparison {
   readonly logged: Pick<LoggedReview, 'result' | 'time' | 'cluster' | 'revision' | 'phase' | 'reasons'>;
   /** Empty if the replay agrees. */
@@ -32,7 +34,7 @@ export interface ReplayComparison {
 }
 
 /** Compares a replay with its line of the log. `requests` are those of the subject and its dependents, in order. */
-export function compareReplay(replay: Replay, requests: readonly Replayed[]): ReplayComparison {
+export function compareReplay(replay: Replay, requests: readonly ReplayedRequest[]): ReplayComparison {
   const { result, time, cluster, revision, phase, reasons } = replay.line;
   const request = requests.find(({ dependent }) => dependent === (isOfWorkload(replay) ? 'Pod' : undefined));
   return {
@@ -63,10 +65,11 @@ function isOfWorkload({ line, subject }: Replay): boolean {
   return line.resource === 'pods' && stringAt(subject.object, 'kind') !== 'Pod';
 }
 
-function differencesOf(line: LoggedReview, request: Replayed | undefined): readonly string[] {
+function differencesOf(line: LoggedReview, request: ReplayedRequest | undefined): readonly string[] {
   if (!request) return ['the request was not made again: the object was skipped, or no policy matches it'];
   if (!request.admission) return line.result === 'unavailable' ? [] : ['it cannot be decided now'];
 
+  // A line is about one phase, but the replay has run both.
   const { mutated, outcome: last } = request.admission;
   const outcome = line.phase === 'mutate' ? (mutated ?? last) : last;
   const result = outcome.verdict.allowed ? 'allowed' : 'denied';
@@ -74,7 +77,7 @@ function differencesOf(line: LoggedReview, request: Replayed | undefined): reado
   return [
     ...(line.result === '' || line.result === result ? [] : [`it was ${line.result}, and is ${result} now`]),
     ...missingDecisions(line, outcome),
-    ...(line.phase === 'mutate' ? otherPatches(line, outcome) : []),
+    ...(line.phase === 'mutate' ? patchDifferences(line, outcome) : []),
   ];
 }
 
@@ -97,7 +100,7 @@ function missingDecisions(line: LoggedReview, { decisions }: Outcome): readonly 
   return [...new Set(texts)];
 }
 
-function otherPatches({ isPatched, patchedBy }: LoggedReview, outcome: Outcome): readonly string[] {
+function patchDifferences({ isPatched, patchedBy }: LoggedReview, outcome: Outcome): readonly string[] {
   const now = policyPatches(outcome).map(({ policy }) => policy);
   // The line of an older function names no policies.
   if (isPatched && patchedBy.length === 0) return now.length === 0 ? ['it was patched, and is not now'] : [];
@@ -114,12 +117,9 @@ function otherPatches({ isPatched, patchedBy }: LoggedReview, outcome: Outcome):
 function lackedBy(replay: Replay): readonly string[] {
   const { line, subject, has } = replay;
   const isUpdate = line.operation === 'UPDATE';
-  const source = subject.place ? 'your manifest' : "the cluster's object as it is now";
 
   return [
-    isOfWorkload(replay)
-      ? `the Pod that was sent: this one is made from ${source}, without the changes of other webhooks`
-      : `the object that was sent: this is ${source}${subject.place ? '' : ', which a denied change never reached. Give the manifest too'}`,
+    lackedObjectText(replay),
     isUpdate && !subject.oldObject && 'the object before the update: give a manifest with --context, or with --old',
     !has.user && 'the user: give --as and --as-group',
     has.facts
@@ -130,4 +130,15 @@ function lackedBy(replay: Replay): readonly string[] {
     line.result === 'allowed' && 'the lines of other webhooks: one request can have several, each for some policies',
     line.result === 'unavailable' && 'the failure that kept the function from deciding',
   ].filter((text) => text !== false);
+}
+
+/** Says what the replay has judged in place of the object that the function got. */
+function lackedObjectText(replay: Replay): string {
+  const isFromFile = replay.subject.place !== undefined;
+  const source = isFromFile ? 'your manifest' : "the cluster's object as it is now";
+  if (isOfWorkload(replay))
+    return `the Pod that was sent: this one is made from ${source}, without the changes of other webhooks`;
+
+  const caveat = isFromFile ? '' : ', which a denied change never reached. Give the manifest too';
+  return `the object that was sent: this is ${source}${caveat}`;
 }

@@ -1,4 +1,10 @@
-/** What `check` finds: for each object a verdict, or the reason why it was skipped. */
+/**
+ * What `check` finds: for each object a verdict, or the reason why it was skipped. To *judge* an object is to predict
+ * what the policies would say to it.
+ *
+ * Results pass between threads, so they must stay plain data. `-o json` prints each `ObjectFinding` and `FileLine` as
+ * it is, and the values of `result` and `severity`. Users' scripts rely on those names and values.
+ */
 
 import type { ExitCode } from '#authoring/output';
 import type { DiffOperation } from '#engine/jsonpatch';
@@ -157,6 +163,7 @@ export function failsCheck({ severity }: Skipped): boolean {
   return severity === 'unchecked' || severity === 'invalid';
 }
 
+/** Tells a skip by its `reason`, so neither `Judged` nor `ObjectToJudge` may get a field of that name. */
 export function isSkipped(result: ObjectResult | ObjectToJudge): result is Skipped {
   return 'reason' in result;
 }
@@ -206,7 +213,8 @@ export function formatFinding({ policy, message, dependent }: ObjectFinding): st
 
 /** Formats an object's kind and name: `Deployment shop/web`. Without a name, it shows `generateName` and a `*`. */
 export function formatObjectName(object: JsonObject): string {
-  const [kind, namespace] = [stringAt(object, 'kind'), stringAt(object, 'metadata', 'namespace')];
+  const kind = stringAt(object, 'kind');
+  const namespace = stringAt(object, 'metadata', 'namespace');
   const name = stringAt(object, 'metadata', 'name') || `${stringAt(object, 'metadata', 'generateName')}*`;
   return `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 }
@@ -233,7 +241,7 @@ export function foundNothing(statuses: ReadonlySet<Status>): boolean {
   return [...statuses].every((status) => status === 'harmless' || status === 'warning');
 }
 
-/** The actions from the strongest to the weakest. */
+/** The actions from the strongest to the weakest. A new action needs a place here and in `verdictOfFindings`. */
 const ACTIONS: readonly ObjectFinding['action'][] = [
   'Undecided',
   'Deny',

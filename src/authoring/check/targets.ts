@@ -1,4 +1,9 @@
-/** Opens what `check` and `diff` judge: the objects of files or of a cluster, and the cluster around them. */
+/**
+ * Opens what `check` and `diff` judge: the objects of files or of a cluster, and the cluster around them.
+ *
+ * A *subject* is an object to judge. The *surroundings* are what policies can read besides it, such as namespaces and
+ * params. Files come from repository/, and a cluster's objects from stored/.
+ */
 
 import { type Io, oneLine } from '#authoring/output';
 import { boundRules, CONTEXT_KINDS, typeOf } from '#authoring/simulate';
@@ -89,7 +94,7 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
 
   const user = userOf(options.user, options.groups);
   const repository = await openRepository(options, io);
-  const before = oldObjects(await openRepository({ ...options, paths: options.old }, io), io);
+  const oldByIdentity = oldObjects(await openRepository({ ...options, paths: options.old }, io), io);
   const clusterObjects = await readClusterObjects(options, io);
   const storedObjects = new Map(clusterObjects.map((object) => [subjectIdentity({ object }), object]));
 
@@ -97,10 +102,22 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
   const previousOf = (subject: ObjectToJudge, orStored: boolean): Previous | undefined => {
     const identity = subjectIdentity(subject);
     const stored = orStored ? storedObjects.get(identity) : undefined;
-    return stored ? { stored, ...before.get(identity) } : before.get(identity);
+    return stored ? { stored, ...oldByIdentity.get(identity) } : oldByIdentity.get(identity);
   };
   const afterApply = (object: JsonObject): JsonObject =>
     appliedUpdate(object, previousOf({ object }, true) ?? {}).object;
+
+  /** Makes the subject an update, if its previous state is known. */
+  const withPreviousState = (subject: ObjectToJudge, isOfCluster: boolean): ObjectToJudge => {
+    // An object of `--cluster-objects` counts as the previous state only for a Namespace. Those files can be out of
+    // date, and a workload that they made look unchanged would not have its Pods checked.
+    const previous = previousOf(subject, subject.object['kind'] === 'Namespace');
+    const oldObject = previous?.stored ?? previous?.manifest;
+    if (!previous || !oldObject) return subject;
+
+    // An object of a cluster is whole. A manifest is merged into `previous` when it is judged.
+    return isOfCluster ? { ...subject, oldObject } : { ...subject, previous };
+  };
 
   /** A skip for each resource whose defaults `surroundings` could not read. `subjects` reports them at its end. */
   const unread = new Map<string, Skipped>();
@@ -111,19 +128,15 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
     isOfApplication: options.render === true && options.missingFacts !== undefined,
 
     async *subjects() {
-      const judged = cluster?.isOnlyContext ? undefined : cluster;
-      const all = judged ? (judged.subjects ?? subjectsInCluster(judged, namespace, sets, io)) : repository();
-      for await (const subject of all) {
-        // An object of `--cluster-objects` counts as the previous state only for a Namespace. Those files can be out of
-        // date, and a workload that they made look unchanged would not have its Pods checked.
-        const previous = isSkipped(subject) ? undefined : previousOf(subject, subject.object['kind'] === 'Namespace');
-        const oldObject = previous?.stored ?? previous?.manifest;
-        // An object of a cluster is whole, and needs no merge.
-        yield previous && oldObject ? { ...subject, ...(judged ? { oldObject } : { previous }) } : subject;
-      }
+      const judgedCluster = cluster?.isOnlyContext ? undefined : cluster;
+      const chosen = judgedCluster?.subjects;
+      const subjects = judgedCluster ? (chosen ?? subjectsInCluster(judgedCluster, namespace, sets, io)) : repository();
+      for await (const subject of subjects)
+        yield isSkipped(subject) ? subject : withPreviousState(subject, judgedCluster !== undefined);
 
-      if (!judged?.subjects) yield* unread.values();
-      else for (const { name, reason } of unread.values()) io.err(`${name}: ${reason}\n`);
+      // A caller that has chosen its objects gets only those, so these skips become notes.
+      if (chosen) for (const { name, reason } of unread.values()) io.err(`${name}: ${reason}\n`);
+      else yield* unread.values();
     },
 
     async namespaces() {
@@ -205,8 +218,10 @@ function contextIn(repository: Repository, { paramKinds, access, lookups = [] }:
     // Skip what an install does not deploy: an unused Namespace must not exempt anything. But a definition only
     // describes its kind, so it counts.
     if (document.role && document.object['kind'] !== 'CustomResourceDefinition') continue;
-    if (!kinds.includes(typeOf(document.object)) && !lookups.some(({ kind }) => kind === document.object['kind']))
-      continue;
+
+    const isLookedUp = lookups.some(({ kind }) => kind === document.object['kind']);
+    if (!kinds.includes(typeOf(document.object)) && !isLookedUp) continue;
+
     // A copy, whose strings do not keep the text of their file alive.
     objects.push(structuredClone(inItsNamespace(document)));
   }
@@ -259,6 +274,7 @@ function oldObjects(repository: Repository, io: Io): ReadonlyMap<string, Previou
   return objects;
 }
 
+/** Returns the key by which an object is found again in `--old` and `--cluster-objects`. It has the API version. */
 function subjectIdentity(subject: ObjectToJudge): string {
   const { object } = subject;
   const namespace = object['kind'] === 'Namespace' ? '' : destinationNamespace(subject);

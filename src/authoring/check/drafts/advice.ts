@@ -1,4 +1,9 @@
-/** Where a setting of a shipped policy is a better fix than the drafted exceptions. */
+/**
+ * Points out where a param of a shipped policy is a better fix than the exceptions that `--draft-exceptions` has
+ * drafted. output.ts prints each line as a YAML comment above the drafts, so it must have no line break.
+ *
+ * Shipped policies are recognised only by their names, which must be those of the catalog.
+ */
 import { groupBy } from '#engine/values';
 import type { DraftedException } from './documents.ts';
 

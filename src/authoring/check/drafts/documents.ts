@@ -1,6 +1,9 @@
 /**
  * From drafts to documents of kind Exception. Drafts that differ only in their clusters, their policies or their
  * objects become one exception, which covers exactly what they would cover together.
+ *
+ * A *draft* is what one object needs from one policy (scopes.ts). Drafts are compared as JSON, with all their fields.
+ * So a new field keeps drafts with different values apart, but it is printed only if `exceptionDocument` writes it.
  */
 import { parseCluster, type ViewRequest } from '#authoring/simulate';
 import { conditionAllowing } from '#compiler/compile/exceptions/allowed-values.ts';
@@ -15,7 +18,7 @@ export interface Draft extends DraftScope {
   readonly view: ViewRequest;
 }
 
-interface Terms {
+interface DocumentOptions {
   /** The last day: `2027-03-31`. */
   readonly expires: string;
   /** The names of the exceptions that exist, also expired ones. */
@@ -41,16 +44,20 @@ interface ExceptionNeed extends Omit<Draft, 'policy'> {
 }
 
 /** Merges the drafts, and builds an Exception for each result, with a name that is not `taken`. */
-export function exceptionsOf(drafts: readonly Draft[], { expires, taken }: Terms): readonly DraftedException[] {
+export function exceptionsOf(
+  drafts: readonly Draft[],
+  { expires, taken }: DocumentOptions,
+): readonly DraftedException[] {
   const needs = drafts.flatMap(({ policy, objects, ...draft }) => {
-    const clusters = [parseCluster(draft.view).cluster ?? []].flat();
+    const { cluster } = parseCluster(draft.view);
+    const clusters = cluster === undefined ? [] : [cluster];
     return objects.map((object): ExceptionNeed => ({ ...draft, policies: [policy], objects: [object], clusters }));
   });
 
   // Which order of merges gives fewer exceptions depends on the workloads, so try both for each namespace.
-  const merged = groupsOf(mergedIn('clusters', needs), ({ namespace }) => namespace).flatMap((ofNamespace) => {
-    const byWorkload = mergedIn('objects', mergedPolicies(ofNamespace));
-    const byPolicy = mergedPolicies(mergedIn('objects', ofNamespace));
+  const merged = groupsOf(mergeBy('clusters', needs), ({ namespace }) => namespace).flatMap((ofNamespace) => {
+    const byWorkload = mergeBy('objects', mergePolicies(ofNamespace));
+    const byPolicy = mergePolicies(mergeBy('objects', ofNamespace));
     return byWorkload.length <= byPolicy.length ? byWorkload : byPolicy;
   });
 
@@ -68,7 +75,7 @@ function equalExceptFor(
 }
 
 /** Merges the needs that differ only in this field, by concatenating its values. */
-function mergedIn(field: 'clusters' | 'objects', needs: readonly ExceptionNeed[]): readonly ExceptionNeed[] {
+function mergeBy(field: 'clusters' | 'objects', needs: readonly ExceptionNeed[]): readonly ExceptionNeed[] {
   return equalExceptFor([field], needs).map((group) => ({
     ...group[0],
     [field]: group.flatMap((need): readonly unknown[] => need[field]),
@@ -76,7 +83,7 @@ function mergedIn(field: 'clusters' | 'objects', needs: readonly ExceptionNeed[]
 }
 
 /** Merges the needs that differ only in their policies and checks, as long as that exempts nothing more. */
-function mergedPolicies(needs: readonly ExceptionNeed[]): readonly ExceptionNeed[] {
+function mergePolicies(needs: readonly ExceptionNeed[]): readonly ExceptionNeed[] {
   return equalExceptFor(['policies', 'checks', 'allChecks', 'opensAllContainers'], needs).flatMap((group) => {
     const merged: ExceptionNeed[] = [];
     for (const need of group) {
@@ -116,6 +123,7 @@ function exceptionDocument(
   expires: string,
 ): DraftedException & Record<string, unknown> {
   const { policies, checks, containers, images, clusters, namespace, objects, owner, view } = need;
+  // If `--cluster` gave labels and no name, the exception is for that group of clusters.
   const selector = clusters.length === 0 && view.cluster ? { annotations: { 'postern/clusters': view.cluster } } : {};
   const spec = {
     policies,

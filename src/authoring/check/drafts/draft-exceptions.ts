@@ -1,9 +1,16 @@
-/** Drafts exceptions for the objects that break a policy today, so that the policy can deny all others at once. */
+/**
+ * `postern check --draft-exceptions`: drafts exceptions for the objects that break a policy today, so that the policy
+ * can deny all others at once.
+ *
+ * 1. This file collects the `Violator`s: one for each failed check of an object.
+ * 2. scopes.ts turns them into *drafts*: what one object needs from one policy.
+ * 3. documents.ts merges the drafts into Exception documents, and output.ts writes those.
+ */
 
 import { type ExitCode, type Io, oneLine } from '#authoring/output';
 import type { ViewRequest } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
-import { isPattern, type NamedObject } from '#engine/policy';
+import { type CompiledValidatingPolicy, isPattern, type NamedObject } from '#engine/policy';
 import { stringAt } from '#engine/values';
 import type { Violation } from '#runtime/bundle';
 import { assumptionNote } from '../judge/assumed-namespace.ts';
@@ -25,7 +32,7 @@ import { whyNotWritable } from './faults.ts';
 import { forNextRuns } from './generated-violators.ts';
 import { canExist, exactName } from './names.ts';
 import { type DraftFiles, writeDrafts } from './output.ts';
-import { type Existing, goneViolators } from './recorded-violators.ts';
+import { goneViolators, type ObjectsByNamespace } from './recorded-violators.ts';
 import { ofAdmittedObjects, withoutRefused } from './refused-violators.ts';
 import { draftScopes } from './scopes.ts';
 
@@ -86,36 +93,38 @@ export async function draftsFor(
 
   // There are two kinds of violators: those that exist now, and those that only the records know. Of both, leave out
   // what was only ever denied. A generated name becomes a pattern, so that the exception covers the next run too.
-  const { violators: found, existing, statuses } = await survey(targets, policies, note, io);
+  const { violators: found, existing, statuses } = await surveyTargets(targets, policies, note, io);
   const records = (await options.recorded?.()) ?? [];
   const recorded = goneViolators(ofAdmittedObjects(records), existing, policies.compiled, note);
   const violators = await forNextRuns(withoutRefused(found, records, existing, note), targets, note);
   const gone = withoutRefused(recorded, records, existing, note);
 
-  for (const violator of [...violators, ...gone].filter(({ name, nameCondition }) => isPattern(name) && !nameCondition))
+  const withPatterns = [...violators, ...gone].filter(({ name, nameCondition }) => isPattern(name) && !nameCondition);
+  for (const violator of withPatterns)
     note(
       `its name is generated, so its exception has a pattern, which covers other names too: ${workloadText(violator)}`,
     );
 
-  const today = todayOf(options);
-  const reasons = [
-    [violators, `These objects broke the policy on ${today}.`],
-    [
-      gone,
-      `These objects broke the policy before ${today}, and were gone on that day. Keep those that come back, such as Helm hooks.`,
-    ],
-  ] as const;
   const owners = violators.length + gone.length > 0 ? await ownersIn(targets, options, note) : undefined;
-  const drafts = reasons.flatMap(([group, reason]) =>
+  const draftsWithReason = (group: readonly Violator[], reason: string): readonly Draft[] =>
     draftScopes(group).map((scope) => ({
       ...scope,
       reason,
       view: options.view,
       owner: options.owner ?? owners?.get(scope.namespace),
-    })),
-  );
+    }));
+
+  const today = todayOf(options);
+  const drafts = [
+    ...draftsWithReason(violators, `These objects broke the policy on ${today}.`),
+    ...draftsWithReason(
+      gone,
+      `These objects broke the policy before ${today}, and were gone on that day. Keep those that come back, such as Helm hooks.`,
+    ),
+  ];
 
   for (const line of notes) io.err(`${line}\n`);
+  // A recorded violator counts as a judged object, so that a run with only those has not "found nothing".
   return { drafts, statuses: gone.length > 0 ? new Set([...statuses, 'allowed']) : statuses };
 }
 
@@ -149,15 +158,10 @@ export function draftsOfViolators(violators: readonly Violator[], options: Draft
   const { view, owner } = options;
   const reason = `These objects broke the policy on ${todayOf(options)}.`;
   const possible = violators.filter((violator) => canExist(violator) && whyNotWritable(violator) === undefined);
-  return exceptionsOf(
-    draftScopes(possible.map((violator) => ({ ...violator, ...exactName(violator) }))).map((scope) => ({
-      ...scope,
-      reason,
-      view,
-      owner,
-    })),
-    options,
-  );
+
+  const scopes = draftScopes(possible.map((violator) => ({ ...violator, ...exactName(violator) })));
+  const drafts = scopes.map((scope) => ({ ...scope, reason, view, owner }));
+  return exceptionsOf(drafts, options);
 }
 
 function todayOf({ view }: DraftOptions): string {
@@ -166,13 +170,18 @@ function todayOf({ view }: DraftOptions): string {
 
 interface Survey {
   readonly violators: readonly Violator[];
-  readonly existing: Existing;
+  readonly existing: ObjectsByNamespace;
   readonly statuses: ReadonlySet<Status>;
 }
 
 /** Judges the targets, and collects their violators, their statuses, and the objects that exist in each namespace. */
-async function survey(targets: Targets, policies: PolicySet, note: (line: string) => void, io: Io): Promise<Survey> {
-  const assumed = assumptionNote(io);
+async function surveyTargets(
+  targets: Targets,
+  policies: PolicySet,
+  note: (line: string) => void,
+  io: Io,
+): Promise<Survey> {
+  const assumptions = assumptionNote(io);
   const violators: Violator[] = [];
   const existing = new Map<string, NamedObject[]>();
   const statuses = new Set<Status>();
@@ -185,22 +194,22 @@ async function survey(targets: Targets, policies: PolicySet, note: (line: string
       if (exitCodeFor(new Set([status, 'allowed'])) > 1) note(`not judged, so it gets no exception: ${result.name}`);
       if (isSkipped(result)) continue;
 
-      assumed.add(result);
+      assumptions.add(result);
       for (const { policy } of result.findings.filter(({ action }) => action === 'DependsOnWriter'))
         note(
           `${policy} depends on the writer, and an exception would admit every user, so it gets none: ${result.name}`,
         );
-      violators.push(...exceptable(result, policies, note));
+      violators.push(...violatorsToExcept(result, policies, note));
 
       const { object } = result.subject;
       const namespace = stringAt(object, 'metadata', 'namespace');
-      const others = existing.get(namespace) ?? [];
-      others.push({ kind: stringAt(object, 'kind'), name: stringAt(object, 'metadata', 'name') });
-      existing.set(namespace, others);
+      const inNamespace = existing.get(namespace) ?? [];
+      inNamespace.push({ kind: stringAt(object, 'kind'), name: stringAt(object, 'metadata', 'name') });
+      existing.set(namespace, inNamespace);
     }
   }
 
-  assumed.end();
+  assumptions.end();
   return { violators, existing, statuses };
 }
 
@@ -208,22 +217,31 @@ async function survey(targets: Targets, policies: PolicySet, note: (line: string
  * Returns the violators of a result that should get an exception. If a violator of a validating policy gets none,
  * `note` is told why.
  */
-function exceptable(
-  { name, violators = [], isBootstrapped }: Judged,
-  { compiled }: PolicySet,
-  note: (line: string) => void,
-): readonly Violator[] {
-  return violators.filter((violator) => {
+function violatorsToExcept(result: Judged, { compiled }: PolicySet, note: (line: string) => void): readonly Violator[] {
+  return (result.violators ?? []).filter((violator) => {
     const policy = compiled.validating.find((candidate) => candidate.name === violator.policy);
     if (!policy) return false;
-    const fault = whyNotWritable(violator);
-    // An exception would let anybody who may edit such a role give it any right.
-    if (isBootstrapped) note(`Kubernetes' own roles and bindings get no exception from ${policy.name}`);
-    else if (violator.name === '') note(`without a name, so it gets no exception from ${policy.name}: ${name}`);
-    else if (fault !== undefined) note(`${fault}, so it gets no exception from ${policy.name}: ${name}`);
-    else if (violator.check === undefined && policy.validations.length > 1)
-      note(`${policy.name} fails with an error outside of its checks, so it gets no exception: ${name}`);
-    else return true;
-    return false;
+
+    const reason = whyNoException(violator, policy, result);
+    if (reason !== undefined) note(reason);
+    return reason === undefined;
   });
+}
+
+/** Returns the note that says why a violator gets no exception, or `undefined` if it gets one. */
+function whyNoException(
+  violator: Violator,
+  policy: CompiledValidatingPolicy,
+  { name, isBootstrapped }: Judged,
+): string | undefined {
+  // An exception would let anybody who may edit such a role give it any right.
+  if (isBootstrapped) return `Kubernetes' own roles and bindings get no exception from ${policy.name}`;
+  if (violator.name === '') return `without a name, so it gets no exception from ${policy.name}: ${name}`;
+
+  const fault = whyNotWritable(violator);
+  if (fault !== undefined) return `${fault}, so it gets no exception from ${policy.name}: ${name}`;
+
+  if (violator.check === undefined && policy.validations.length > 1)
+    return `${policy.name} fails with an error outside of its checks, so it gets no exception: ${name}`;
+  return undefined;
 }

@@ -1,4 +1,7 @@
-/** Finds the containers that make a check fail, by validating the object again with some of its containers left out. */
+/**
+ * Finds the containers that make a check fail, so that a drafted exception names only those. It runs *trials*: it
+ * validates the object again with some of its containers left out.
+ */
 import { containerReader } from '#compiler/compile/exceptions/container-reads.ts';
 import {
   type CompiledPolicies,
@@ -40,7 +43,7 @@ export function failingContainers(
   { validating }: CompiledPolicies,
   revalidate: Revalidate,
 ): (failure: Failure) => Promise<readonly string[] | undefined> {
-  const all = containerNames(object);
+  const allNames = containerNames(object);
   const trials = new Map<string, Promise<Outcome | undefined>>();
 
   const passesWithout = async (names: readonly string[], failure: Failure): Promise<boolean> => {
@@ -54,13 +57,14 @@ export function failingContainers(
 
   return async (failure) => {
     const policy = validating.find(({ name }) => name === failure.policy);
-    if (!policy || !readsContainers(policy, failure.check) || !(await passesWithout(all, failure))) return undefined;
+    if (!policy || !readsContainers(policy, failure.check)) return undefined;
+    if (!(await passesWithout(allNames, failure))) return undefined;
 
     // Try each container alone.
     const failing: string[] = [];
-    for (const name of all) {
-      const others = all.filter((other) => other !== name);
-      if (!(await passesWithout(others, failure))) failing.push(name);
+    for (const name of allNames) {
+      const otherNames = allNames.filter((other) => other !== name);
+      if (!(await passesWithout(otherNames, failure))) failing.push(name);
     }
 
     // Confirm that the check passes once the failing containers are gone.
@@ -86,9 +90,7 @@ export function hasPassed(trial: Outcome | undefined, { policy, check }: Failure
 
 /** Whether a check's expression reads containers. Without `check`, whether any check of the policy does. */
 export function readsContainers(policy: CompiledValidatingPolicy, check: string | undefined): boolean {
-  return policy.validations.some(
-    (validation) =>
-      (check ?? checkOf(validation)) === checkOf(validation) &&
-      containerReader(policy)(validation.expression.source).length > 0,
-  );
+  return policy.validations
+    .filter((validation) => check === undefined || checkOf(validation) === check)
+    .some(({ expression }) => containerReader(policy)(expression.source).length > 0);
 }

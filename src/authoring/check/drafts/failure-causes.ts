@@ -1,4 +1,10 @@
-/** What in an object makes a check fail, so that a draft can be limited to that. */
+/**
+ * Finds what in an object makes a check fail, so that a drafted exception can be limited to that: to some containers,
+ * to their images, and to the values in its `allow`.
+ *
+ * The check's CEL text suggests the candidates. For containers and values, the object is then validated again without
+ * them. The result becomes part of a `Violator`, which scopes.ts turns into the exception's limits.
+ */
 import { listsReadBy } from '#compiler/compile/exceptions/allowed-values.ts';
 import { withVariables } from '#compiler/compile/expressions/with-variables.ts';
 import { type CompiledPolicies, checkOf, checksOf, containersIn } from '#engine/policy';
@@ -35,13 +41,13 @@ export function failureCauses(
     const containers = await containersOf(failure);
     const images = containers && READS_IMAGE.test(text) ? repositoriesOf(object, containers) : undefined;
 
+    // `lists` are the keys of `allow` whose fields the check reads, such as `capabilities` or `hostPaths`.
     const lists = listsReadBy(text);
-    const values = spec &&
-      lists.length > 0 && {
-        spec,
-        lists,
-        areOnlyCause: hasPassed(await revalidate((given) => withoutListed(given, lists, containers)), failure),
-      };
+    let values: Values | undefined;
+    if (spec && lists.length > 0) {
+      const trial = await revalidate((given) => withoutListed(given, lists, containers));
+      values = { spec, lists, areOnlyCause: hasPassed(trial, failure) };
+    }
 
     return {
       allChecks: checksOf(policy),

@@ -1,17 +1,18 @@
 /**
  * Finds the violators that no exception could name, so that each draft compiles. A custom resource or a file can hold
- * any value.
+ * any value. So a limit that the compiler puts on an exception's fields (compiler/compile/exceptions) needs a test here
+ * too, if a draft copies that field from the object.
  */
 
 import type { Violator } from '../results.ts';
-import { impossibleName } from './names.ts';
+import { impossibleName, KIND_NAME } from './names.ts';
 import { allowedFor } from './values.ts';
 
 const MAX_PORT = 65_535;
 
 /** Returns why no exception can be written for a violator, as the start of a sentence. `undefined` if one can. */
 export function whyNotWritable({ kind, namespace, containers = [], values }: Violator): string | undefined {
-  if (!/^[A-Z][\w-]*$/.test(kind)) return `no kind can be named \`${kind}\``;
+  if (!KIND_NAME.test(kind)) return `no kind can be named \`${kind}\``;
   if (namespace !== '' && impossibleName('namespace', [namespace]) !== undefined)
     return `no namespace can be named \`${namespace}\``;
 

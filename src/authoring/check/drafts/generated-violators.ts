@@ -1,4 +1,6 @@
 /**
+ * Gives drafted exceptions a name pattern where the violator's name is generated.
+ *
  * A CI system makes an object with a new name for each run, and that object owns the Pods. An exception for the next
  * run needs a pattern, and only the object and its owners tell which part of the name changes.
  */
@@ -49,7 +51,7 @@ export async function forNextRuns(
 }
 
 /**
- * Returns a pattern that also matches the workload's name in later runs, or `undefined` if none is known. For the
+ * Returns a name or pattern that also matches the workload in later runs, or `undefined` if none is known. For the
  * TaskRun `build-x7k2p-image` of the PipelineRun `build-x7k2p`, that is `build-*-image`. It follows at most
  * `ownersLeft` owners.
  */
@@ -69,9 +71,11 @@ async function lastingName(
   const reference = controllerOf(object) ?? objectsAt(object, 'metadata', 'ownerReferences')[0];
   if (!reference || ownersLeft === 0) return name;
 
+  // The owner helps only if its name is part of this one.
   const owner = { ...workload, kind: stringAt(reference, 'kind'), name: stringAt(reference, 'name') };
   if (!canExist(owner) || !name.includes(owner.name)) return prefix ? name : undefined;
 
+  // Put the owner's pattern in place of its name, unless that looks generated and has no known pattern.
   const ownerName = await lastingName(owner, targets, ownersLeft - 1);
   if (ownerName === undefined && GENERATED.test(owner.name)) return undefined;
   return name.replace(owner.name, ownerName ?? owner.name).replace(TIME_SUFFIX, '-*');

@@ -1,4 +1,11 @@
-/** The drafts of one file as an ExceptionList, which has their common fields once. */
+/**
+ * Writes the drafted exceptions of one file as an ExceptionList, which has their common fields once:
+ *
+ *   shared: { namespaces: [shop], owner: team-a, … }
+ *   items: [{ name: latest-tag.shop, policies: [latest-tag], objects: […] }, …]
+ *
+ * An item gets each field of `shared` that it does not set itself.
+ */
 import { groupsOf } from '#engine/values';
 import type { DraftedException } from './documents.ts';
 
@@ -15,15 +22,7 @@ const REQUIRED_FIELDS: readonly string[] = ['reason', 'owner', 'expires'];
  * first draft, because all drafts of one command have the same.
  */
 export function exceptionList(drafts: readonly DraftedException[]): object {
-  const fields = drafts.flatMap(({ spec }) => Object.entries(spec));
-  const shared = [...SCOPE_FIELDS, ...REQUIRED_FIELDS].flatMap((name) => {
-    const alike = groupsOf(
-      fields.filter(([field]) => field === name),
-      (entry) => JSON.stringify(entry),
-    );
-    const [commonest] = alike.toSorted((a, b) => b.length - a.length);
-    return commonest && (REQUIRED_FIELDS.includes(name) || commonest.length === drafts.length) ? [commonest[0]] : [];
-  });
+  const shared = sharedFields(drafts);
 
   const sharedTexts = new Set(shared.map((entry) => JSON.stringify(entry)));
   const byWorkload = groupsOf(drafts, ({ spec }) => JSON.stringify([spec.namespaces, spec.objects])).flat();
@@ -39,4 +38,22 @@ export function exceptionList(drafts: readonly DraftedException[]): object {
     ...(annotations && { metadata: { annotations } }),
   };
   return { ...head, shared: Object.fromEntries(shared), items };
+}
+
+type SpecField = readonly [name: string, value: unknown];
+
+/** Chooses the fields for `shared`, each with its most frequent value. */
+function sharedFields(drafts: readonly DraftedException[]): readonly SpecField[] {
+  const fields = drafts.flatMap(({ spec }) => Object.entries(spec));
+  const shared: SpecField[] = [];
+
+  for (const name of [...SCOPE_FIELDS, ...REQUIRED_FIELDS]) {
+    const occurrences = fields.filter(([field]) => field === name);
+    const byValue = groupsOf(occurrences, (field) => JSON.stringify(field));
+    const [mostFrequent] = byValue.toSorted((a, b) => b.length - a.length);
+    if (!mostFrequent) continue;
+
+    if (REQUIRED_FIELDS.includes(name) || mostFrequent.length === drafts.length) shared.push(mostFrequent[0]);
+  }
+  return shared;
 }

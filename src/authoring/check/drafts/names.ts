@@ -4,7 +4,7 @@
  * or a record can say anything.
  */
 import { literalText } from '#compiler/cel-text';
-import { ofName } from '#compiler/compile/warnings/name-faults.ts';
+import { ofName as nameFaults } from '#compiler/compile/warnings/name-faults.ts';
 import type { NamedObject } from '#engine/policy';
 
 export interface DraftName extends NamedObject {
@@ -31,12 +31,14 @@ export function generatedNames(kind: string, prefix: string): DraftName {
   return { kind, name, nameCondition: `object.metadata.name.startsWith(${literalText(prefix)})` };
 }
 
+export const KIND_NAME = /^[A-Z][\w-]*$/;
+
 /** Whether an API server could store an object of this kind and name. */
 export function canExist({ kind, name }: NamedObject): boolean {
-  return /^[A-Z][\w-]*$/.test(kind) && name !== '' && ofName(kind, name, []).length === 0;
+  return KIND_NAME.test(kind) && name !== '' && nameFaults(kind, name, []).length === 0;
 }
 
 /** The first of the names that no namespace or container can have. */
 export function impossibleName(what: 'namespace' | 'container', names: readonly string[]): string | undefined {
-  return names.find((name) => ofName(what, name, []).length > 0);
+  return names.find((name) => nameFaults(what, name, []).length > 0);
 }

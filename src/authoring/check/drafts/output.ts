@@ -26,9 +26,11 @@ export async function writeDrafts(
   io: Io,
 ): Promise<void> {
   const advice = [...paramAdvice(drafts)];
-  const withAdvice = (some: readonly DraftedException[]): string => {
-    const own = advice.filter(([, concerned]) => concerned.some((draft) => some.includes(draft)));
-    return own.map(([line]) => `# ${line}\n`).join('') + draftsText(files ? [exceptionList(some)] : some);
+  const withAdvice = (group: readonly DraftedException[]): string => {
+    const relevant = advice.filter(([, concerned]) => concerned.some((draft) => group.includes(draft)));
+    const comments = relevant.map(([line]) => `# ${line}\n`).join('');
+    // A file gets one ExceptionList, and standard output a document for each exception.
+    return comments + draftsText(files ? [exceptionList(group)] : group);
   };
 
   if (files) {
@@ -50,12 +52,8 @@ export function draftsText(drafts: readonly object[]): string {
  */
 function fileStem({ spec }: DraftedException, { isByOwner }: DraftFiles): string {
   const name = isByOwner ? spec.owner : (spec.namespaces?.[0] ?? 'cluster-scoped');
-  return (
-    name
-      .toLowerCase()
-      .match(/[\p{L}\p{N}]+/gu)
-      ?.join('-') ?? 'exceptions'
-  );
+  const words = name.toLowerCase().match(/[\p{L}\p{N}]+/gu);
+  return words?.join('-') ?? 'exceptions';
 }
 
 /**

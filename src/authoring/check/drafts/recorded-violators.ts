@@ -19,7 +19,7 @@ import { dependsOnWriter } from '../stored/writers.ts';
 import { canExist, exactName, impossibleName } from './names.ts';
 
 /** The objects of each namespace that the cluster has now; the key of cluster-scoped ones is empty. */
-export type Existing = ReadonlyMap<string, readonly NamedObject[]>;
+export type ObjectsByNamespace = ReadonlyMap<string, readonly NamedObject[]>;
 
 /**
  * Turns the records of objects that the cluster no longer has into violators. `note` gets a line for each record that
@@ -27,7 +27,7 @@ export type Existing = ReadonlyMap<string, readonly NamedObject[]>;
  */
 export function goneViolators(
   records: readonly Violation[],
-  existing: Existing,
+  existing: ObjectsByNamespace,
   compiled: CompiledPolicies,
   note: (line: string) => void,
 ): readonly Violator[] {
@@ -41,6 +41,7 @@ export function goneViolators(
     // Leave out what still exists, is excepted already, or belongs to a policy or a check that is gone.
     const policy = validating.find((candidate) => candidate.name === record.policy && candidate.bindings.length > 0);
     if (!policy || isNamedAfter(existing.get(namespace) ?? [], resource, name)) return [];
+
     const check = record.check ?? checkByMessage(policy, record.message);
     const isExcepted = activeExceptions.some((exception) =>
       exemptsByName(exception, { policy: policy.name, check, namespace, resource, name }),
@@ -48,7 +49,8 @@ export function goneViolators(
     if (isExcepted || (check !== undefined && !checksOf(policy).includes(check))) return [];
 
     // Say why an exception cannot be drafted, or is wider than usual.
-    const [served, subject] = [kinds.get(record.resource), `${record.resource} ${namespace && `${namespace}/`}${name}`];
+    const served = kinds.get(record.resource);
+    const subject = `${record.resource} ${namespace && `${namespace}/`}${name}`;
     if (dependsOnWriter(compiled, { policy: policy.name, ...(check && { check }) })) {
       note(`recorded, but ${policy.name} depends on the writer, so it gets no exception: ${subject}`);
       return [];
@@ -68,8 +70,14 @@ export function goneViolators(
     return [{ policy: policy.name, ...(check === undefined ? {} : { check }), namespace, resource, kind, name }];
   });
 
-  // An object that is named after another gone one is taken to belong to it. So the Pod `migrate-x2k9z` gets the
-  // exception of the Job `migrate`.
+  return namedAfterWorkloads(gone);
+}
+
+/**
+ * Gives each violator the kind and name that its exception must have. An object that is named after another gone one
+ * is taken to belong to it. So the Pod `migrate-x2k9z` gets the exception of the Job `migrate`.
+ */
+function namedAfterWorkloads(gone: readonly (Violator & { readonly resource: string })[]): readonly Violator[] {
   const owners = gone.filter(({ kind }) => kind !== 'Pod');
   return gone.map(({ resource, ...violator }) => {
     const owner = owners.find(
@@ -107,7 +115,7 @@ function wasStored({ action, operation, resource }: Violation): boolean {
 }
 
 /**
- * Finds a violation's check by its message, for the records of functions that did not write the check yet. Returns
+ * Finds a violation's check by its message, for the records of older functions, which do not name the check. Returns
  * `undefined` unless the policy has several validations, and exactly one has that message.
  */
 function checkByMessage({ validations }: CompiledValidatingPolicy, message: string): string | undefined {

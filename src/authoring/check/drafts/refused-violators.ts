@@ -9,7 +9,7 @@ import { groupBy, groupsOf } from '#engine/values';
 import type { Violation } from '#runtime/bundle';
 import type { Violator } from '../results.ts';
 import { workloadText } from '../stored/workloads.ts';
-import type { Existing } from './recorded-violators.ts';
+import type { ObjectsByNamespace } from './recorded-violators.ts';
 
 /**
  * Drops the records of the objects that were never stored. A warning does not prove that its object was, because one
@@ -35,7 +35,7 @@ export function ofAdmittedObjects(records: readonly Violation[]): readonly Viola
 export function withoutRefused(
   violators: readonly Violator[],
   records: readonly Violation[],
-  existing: Existing,
+  existing: ObjectsByNamespace,
   note: (line: string) => void,
 ): readonly Violator[] {
   const ofPods = records.filter(({ resource }) => resource === 'pods');

@@ -38,43 +38,42 @@ export interface DraftScope extends ExceptionLimits {
  * on that of the violators.
  */
 export function draftScopes(violators: readonly Violator[]): readonly DraftScope[] {
-  const ofObjects = grouped(violators, (violator) => [
+  const ofObjects = sortedGroups(violators, (violator) => [
     violator.policy,
     violator.namespace,
     violator.kind,
     violator.name,
     violator.nameCondition,
   ]);
+  const scopes = ofObjects.flatMap(scopesOfObject);
+
   // Grouping and flattening again only sorts. Scopes are merged later, by `exceptionsOf`.
-  return grouped(ofObjects.flatMap(needsOf), ({ policy, namespace, checks, containers }) => [
-    policy,
-    namespace,
-    checks,
-    containers,
-  ]).flat();
+  return sortedGroups(scopes, (scope) => [scope.policy, scope.namespace, scope.checks, scope.containers]).flat();
 }
 
 /**
  * Returns what one object needs from one policy: a scope for each distinct set of limits, with the checks that share
  * it. `failures` can repeat a check, because a workload fails once itself and again in each of its Pods.
  */
-function needsOf(failures: Group<Violator>): readonly DraftScope[] {
+function scopesOfObject(failures: Group<Violator>): readonly DraftScope[] {
   const { policy, namespace, kind, name, nameCondition, allChecks } = failures[0];
-  const ofChecks = grouped(failures, ({ check }) => [check]).flatMap((ofCheck) =>
+  const ofChecks = sortedGroups(failures, ({ check }) => [check]).flatMap((ofCheck) =>
     limitsOfCheck(ofCheck).map((limits) => ({ check: ofCheck[0].check, limits })),
   );
 
-  return grouped(ofChecks, ({ limits }) => [JSON.stringify(limits)]).map((group) => {
+  return sortedGroups(ofChecks, ({ limits }) => [JSON.stringify(limits)]).map((group) => {
     const checks = group.flatMap(({ check }) => check ?? []);
+    // A failure without the name of a check needs an exception from the whole policy.
+    const areAllNamed = checks.length === group.length;
+    const failuresOfGroup = failures.filter((failure) => group.some(({ check }) => check === failure.check));
+
     return {
       policy,
       namespace,
       allChecks,
-      ...(checks.length === group.length ? { checks } : {}),
+      ...(areAllNamed && { checks }),
       ...group[0].limits,
-      opensAllContainers: failures.some(
-        (failure) => failure.opensAllContainers && group.some(({ check }) => check === failure.check),
-      ),
+      opensAllContainers: failuresOfGroup.some((failure) => failure.opensAllContainers),
       objects: [{ kind, name }],
       ...(nameCondition !== undefined && { nameCondition }),
     };
@@ -86,11 +85,9 @@ function needsOf(failures: Group<Violator>): readonly DraftScope[] {
  * each container would be allowed the values of the others.
  */
 function limitsOfCheck(failures: Group<Violator>): readonly ExceptionLimits[] {
-  const [containers, images] = (['containers', 'images'] as const).map((field) =>
-    failures.every((failure) => failure[field])
-      ? sortedDistinct(failures.flatMap((failure) => failure[field] ?? []))
-      : undefined,
-  );
+  const containers = unionOfLimits(failures, 'containers');
+  const images = unionOfLimits(failures, 'images');
+
   const values = failures.flatMap((failure) => failure.values ?? []);
   // `allow` reads a Pod's spec, so it would not admit a failing object that has none.
   if (values.length < failures.length) return [{ containers, images }];
@@ -100,16 +97,22 @@ function limitsOfCheck(failures: Group<Violator>): readonly ExceptionLimits[] {
   const shared = { images, hasOtherCauses, ...(subPaths.length > 0 && { subPaths }) };
   if (!containers) return [{ ...shared, allow: allowedFor(values, undefined) }];
 
-  const each = containers.map((name) => ({ name, allow: allowedFor(values, name) }));
-  return grouped(each, ({ allow }) => [JSON.stringify(allow)]).map((group) => ({
+  const byContainer = containers.map((name) => ({ name, allow: allowedFor(values, name) }));
+  return sortedGroups(byContainer, ({ allow }) => [JSON.stringify(allow)]).map((group) => ({
     ...shared,
     containers: group.map(({ name }) => name),
     allow: group[0].allow,
   }));
 }
 
+/** Unites the containers or images of the failures. Returns `undefined`, for no limit, if one failure has none. */
+function unionOfLimits(failures: readonly Violator[], field: 'containers' | 'images'): readonly string[] | undefined {
+  if (!failures.every((failure) => failure[field])) return undefined;
+  return sortedDistinct(failures.flatMap((failure) => failure[field] ?? []));
+}
+
 /** Groups the items that have equal keys, and sorts the groups by key. */
-function grouped<Item>(
+function sortedGroups<Item>(
   items: readonly Item[],
   keyOf: (item: Item) => readonly (string | readonly string[] | undefined)[],
 ): readonly Group<Item>[] {

@@ -1,4 +1,10 @@
-/** The values that a draft is limited to. Without that, an exception for `NET_ADMIN` would also admit `SYS_ADMIN`. */
+/**
+ * Collects the values for the `allow` of a drafted exception. Without that, an exception for `NET_ADMIN` would also
+ * admit `SYS_ADMIN`.
+ *
+ * A draft must admit its own object, so this file has to read the same fields as the code that enforces `allow`:
+ * compiler/compile/exceptions/allowed-values.ts and engine/policy/validating/pod-values.ts.
+ */
 import type { Allowed, AllowedHostPath } from '#compiler/compile/exceptions/allowed-values.ts';
 import { CONTAINER_LISTS } from '#engine/policy';
 import { groupsOf, isList, type JsonObject, objectAt, objectsAt, order, stringAt, valueAt } from '#engine/values';
@@ -20,15 +26,16 @@ export function podSpecOf(object: JsonObject | null): JsonObject | undefined {
 
 /**
  * Builds the `allow` of an exception from the values that these Pods have, such as `{capabilities: ['NET_ADMIN']}`.
- * With `name`, capabilities and host ports are only those of that container. Host paths and sysctls are always the
- * whole Pod's.
+ * With `containerName`, capabilities and host ports are only those of that container. Host paths and sysctls are always
+ * the whole Pod's.
  */
-export function allowedFor(all: readonly Values[], name: string | undefined): Allowed {
-  const lists = new Set(all.flatMap((allowed) => allowed.lists));
-  const specs = all.map(({ spec }) => spec);
+export function allowedFor(pods: readonly Values[], containerName: string | undefined): Allowed {
+  const lists = new Set(pods.flatMap((pod) => pod.lists));
+  const specs = pods.map(({ spec }) => spec);
   const containers = specs
     .flatMap(containersOf)
-    .filter((container) => name === undefined || container['name'] === name);
+    .filter((container) => containerName === undefined || container['name'] === containerName);
+
   const capabilities = containers.flatMap(
     (container) => valueAt(container, 'securityContext', 'capabilities', 'add') ?? [],
   );
@@ -36,6 +43,7 @@ export function allowedFor(all: readonly Values[], name: string | undefined): Al
     .flatMap((container) => objectsAt(container, 'ports'))
     .map((port) => Number(port['hostPort'] ?? 0));
   const sysctls = specs.flatMap((spec) => objectsAt(spec, 'securityContext', 'sysctls'));
+
   const allowed = {
     ...(lists.has('capabilities') && { capabilities: sortedDistinct(capabilities.map(String)) }),
     ...(lists.has('hostPaths') && { hostPaths: hostPathsOf(specs) }),
@@ -46,15 +54,15 @@ export function allowedFor(all: readonly Values[], name: string | undefined): Al
   // If these values are the only cause, the check still runs on all others, so an empty list can be left out.
   // Otherwise the exception skips the whole check, and only `sysctls: []`, for example, still forbids sysctls.
   const filled = Object.entries(allowed).filter(([, values]) => values.length > 0);
-  return filled.length > 0 && all.every(({ areOnlyCause }) => areOnlyCause) ? Object.fromEntries(filled) : allowed;
+  return filled.length > 0 && pods.every(({ areOnlyCause }) => areOnlyCause) ? Object.fromEntries(filled) : allowed;
 }
 
 /**
  * Lists the host paths that a container mounts with a `subPath`. `allow` cannot name a `subPath`, so the exception
  * allows more than is used, and its reason says so.
  */
-export function widenedSubPaths(all: readonly Values[]): readonly string[] {
-  const paths = all
+export function widenedSubPaths(pods: readonly Values[]): readonly string[] {
+  const paths = pods
     .filter(({ lists }) => lists.includes('hostPaths'))
     .flatMap(({ spec }) => {
       const mounts = containersOf(spec).flatMap((container) => objectsAt(container, 'volumeMounts'));

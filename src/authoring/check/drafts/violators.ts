@@ -8,32 +8,36 @@ import { canExist, type DraftName, exactName, generatedNames } from './names.ts'
  * of a Pod, and otherwise the object itself. `creator` is the owner for which a simulated controller makes the object.
  */
 export function namesToExcept(object: JsonObject, creator?: JsonObject): readonly DraftName[] {
-  const own = kindAndName(object);
-  if (!creator || own.kind !== 'PersistentVolumeClaim') {
-    const workloads = workloadsOf(object, own.kind, stringAt(object, 'metadata', 'namespace') !== '');
+  const itself = kindAndName(object);
+  const isControllersClaim = creator !== undefined && itself.kind === 'PersistentVolumeClaim';
+  if (!isControllersClaim) {
+    const workloads = workloadsOf(object, itself.kind, stringAt(object, 'metadata', 'namespace') !== '');
     // Nothing validates an owner reference, so it can name what cannot exist, such as the Job `*`.
-    return [exactName(workloads.findLast(canExist) ?? own)];
+    return [exactName(workloads.findLast(canExist) ?? itself)];
   }
 
   const owner = kindAndName(creator);
+  // A claim that a Pod owns is an ephemeral volume, which the exception for that Pod's workload covers.
   if (owner.kind === 'Pod') return namesToExcept(creator);
+
   // A StatefulSet's claim is named `<template>-<set>-<ordinal>`. With a dash in the template that is ambiguous, so the
   // exception must name the claim too. See `claimPattern` in the engine.
-  const template = own.name.slice(0, own.name.lastIndexOf(`-${owner.name}-`));
-  return (template.includes('-') ? [owner, own] : [owner]).map(exactName);
+  const template = itself.name.slice(0, itself.name.lastIndexOf(`-${owner.name}-`));
+  return (template.includes('-') ? [owner, itself] : [owner]).map(exactName);
 }
 
 /**
  * If the violator is the object itself and its name is generated, replaces the name with a pattern such as `migrate-*`,
  * because the next object gets another name. If the object has neither a name nor a `generateName`, the name is empty.
  */
-export function withGeneratedName<One extends DraftName>(violator: One, object: JsonObject): One {
+export function withGeneratedName<Named extends DraftName>(violator: Named, object: JsonObject): Named {
   const { kind, name } = kindAndName(object);
   const prefix = generateNameOf(object);
-  if (violator.kind !== kind || (name !== '' && prefix === '')) return violator;
+  const hasFixedName = name !== '' && prefix === '';
+  if (violator.kind !== kind || hasFixedName) return violator;
 
   const { nameCondition: _, ...rest } = violator;
-  return { ...rest, ...(prefix === '' ? { name: '' } : generatedNames(kind, prefix)) } as One;
+  return { ...rest, ...(prefix === '' ? { name: '' } : generatedNames(kind, prefix)) } as Named;
 }
 
 /** k8s: the number of random characters that the API server adds to `generateName`, after cutting it to length. */
@@ -44,7 +48,8 @@ const RANDOM_LENGTH = 5;
  * name is not generated: an object can have both `name` and `generateName`, and then `name` wins.
  */
 export function generateNameOf(object: JsonObject): string {
-  const [name, prefix] = [stringAt(object, 'metadata', 'name'), stringAt(object, 'metadata', 'generateName')];
+  const name = stringAt(object, 'metadata', 'name');
+  const prefix = stringAt(object, 'metadata', 'generateName');
   const kept = prefix.slice(0, MAX_GENERATE_NAME);
   return name === '' || name.slice(0, -RANDOM_LENGTH) === kept ? kept : '';
 }

@@ -17,6 +17,9 @@ import {
 } from '#engine/policy';
 import { isSkipped, type ObjectResult } from '../results.ts';
 
+/** CEL that may depend on the namespace. `authorizer.requestResource` asks for rights in that of the request. */
+const READS_NAMESPACE = /namespace|requestResource/;
+
 /** The rules of the policies that can decide differently in another namespace. */
 export function namespaceSensitiveRules({
   validating,
@@ -25,12 +28,9 @@ export function namespaceSensitiveRules({
 }: CompiledPolicies): readonly NamedRule[] {
   const isSensitive = (policy: CompiledValidatingPolicy | CompiledMutatingPolicy): boolean =>
     selectsNamespaces(policy.matchConstraints) ||
-    policy.bindings.some(
-      ({ matchResources, paramRef }) =>
-        selectsNamespaces(matchResources) ||
-        (policy.paramKind?.resource?.namespaced && paramRef && !paramRef.namespace),
-    ) ||
-    expressionsOf(policy).some(({ source }) => /namespace|requestResource/.test(source)) ||
+    policy.bindings.some(({ matchResources }) => selectsNamespaces(matchResources)) ||
+    takesParamFromRequestNamespace(policy) ||
+    expressionsOf(policy).some(({ source }) => READS_NAMESPACE.test(source)) ||
     activeExceptions.some((exception) => exception.namespaces && namesPolicy(exception, policy));
   return boundRules({ validating: validating.filter(isSensitive), mutating: mutating.filter(isSensitive) });
 }
@@ -46,13 +46,21 @@ export function labelSensitiveRules({ validating, mutating }: CompiledPolicies):
   return boundRules({ validating: validating.filter(isSensitive), mutating: mutating.filter(isSensitive) });
 }
 
+function takesParamFromRequestNamespace({
+  paramKind,
+  bindings,
+}: CompiledValidatingPolicy | CompiledMutatingPolicy): boolean {
+  if (!paramKind?.resource?.namespaced) return false;
+  return bindings.some(({ paramRef }) => paramRef && !paramRef.namespace);
+}
+
 function selectsNamespaces(match: MatchResources | undefined): boolean {
   return selectedLabels(match).length > 0;
 }
 
-function selectedLabels({
-  namespaceSelector: { matchLabels = {}, matchExpressions = [] } = {},
-}: MatchResources = {}): readonly string[] {
+/** Lists the keys of the labels that a namespace selector tests. */
+function selectedLabels(match: MatchResources | undefined): readonly string[] {
+  const { matchLabels = {}, matchExpressions = [] } = match?.namespaceSelector ?? {};
   return [...Object.keys(matchLabels), ...matchExpressions.map(({ key }) => key)];
 }
 
@@ -66,14 +74,20 @@ const MOST_HINTS = 10;
  * error.
  */
 export function assumptionNote(io: Io): { add(result: ObjectResult): void; end(): void } {
-  let [count, first] = [0, ''];
+  // How many objects were assumed to be in `default`, and the name of the first.
+  let count = 0;
+  let first = '';
   const unlabelled = new Set<string>();
   const hints = new Set<string>();
 
   return {
     add(result) {
       if (isSkipped(result)) return;
-      if (result.assumedNamespace && count++ === 0) first = oneLine(result.name);
+
+      if (result.assumedNamespace) {
+        if (count === 0) first = oneLine(result.name);
+        count++;
+      }
       for (const hint of result.hints ?? []) hints.add(hint);
       if (result.assumedUnlabelled) unlabelled.add(oneLine(result.assumedUnlabelled));
     },

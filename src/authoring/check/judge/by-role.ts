@@ -1,4 +1,13 @@
-/** Adjusts the result of a document that an install does not deploy. See `Role`. */
+/**
+ * Adjusts the result of a document that an install does not deploy. Its *role* says why:
+ *
+ * - `upgrade`: a Helm chart renders it in this form only on an upgrade.
+ * - `unused`: it is in the folder of a chart or a kustomization that does not use it.
+ * - `unused-part`: the same, but it looks like a patch or like values, so nobody would apply it by itself.
+ *
+ * A *skip* is the result for what was not judged. One with the severity `harmless` never fails the check, and one with
+ * `warning` only with `--missing-facts fail`.
+ */
 import { failsCheck, formatFinding, isSkipped, type ObjectResult, type Role, skipped } from '../results.ts';
 
 const UNUSED = 'the chart or kustomization in its folder does not use it';

@@ -9,9 +9,12 @@ import { canonicalJson } from '#runtime/bundle';
 
 /** Throws when the patch does not lead from `original` to the object of the outcome. */
 export function checkPatch(original: JsonObject, { patch, object, verdict }: Outcome): void {
-  // fast-json-patch refuses every path through `__proto__`.
-  if (!verdict.allowed || !object || patch.some(({ path }) => path.includes('__proto__'))) return;
+  if (!verdict.allowed || !object) return;
   if (patch.length === 0 && object === original) return;
+  // fast-json-patch refuses every path through `__proto__`.
+  if (patch.some(({ path }) => path.includes('__proto__'))) return;
+
+  // The library changes its input in place, and does not know the engine's boxed doubles.
   const operations = structuredClone(patch.map((operation) => withBareNumbers({ ...operation })));
   const document = structuredClone(withBareNumbers(original));
   const { newDocument } = fastJsonPatch.applyPatch(document, operations as unknown as Operation[], true);

@@ -1,4 +1,7 @@
-/** A whole admission whose patch another implementation of JSON Patch checks. */
+/**
+ * Runs a request through the mutating and the validating phase, and then tests the patch with another implementation
+ * of JSON Patch. It can stand in for `admission` of `#authoring/simulate`, which has no such test.
+ */
 
 import { type Admission, type AdmissionOptions, admission as decide } from '#authoring/simulate';
 import type { AdmissionRequest } from '#engine/kubernetes';
@@ -7,10 +10,7 @@ import type { FactSource } from '#runtime/facts';
 import type { Engine } from '#runtime/review';
 import { checkPatch } from './check-patch.ts';
 
-/**
- * Runs `admission` of `#simulate`, and checks its patch. Throws for a patch that does not lead to the mutated object: a
- * bug of postern.
- */
+/** Admits a request. Throws if its patch does not lead to the mutated object, which is a bug of postern. */
 export async function admission(
   engine: Engine,
   request: AdmissionRequest,

@@ -1,4 +1,7 @@
-/** What the steps of a prediction share. `judgeFor` makes it once for all objects. */
+/**
+ * The settings and data for *judging* an object, that is, for predicting what the policies would say to it. `judgeFor`
+ * in judge.ts builds one context for all objects, so it must hold no state of a single one.
+ */
 import type { Admission, Kinds, PromiseCheck } from '#authoring/simulate';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies, Undecided } from '#engine/policy';
@@ -9,6 +12,7 @@ import type { MissingFacts } from './missing-facts.ts';
 import type { AdmitPartly } from './not-checked.ts';
 
 export interface JudgeOptions {
+  /** Replaces the engine that would be loaded from the policies, for example to trace it or to simulate an outage. */
   readonly engine?: Engine;
   /**
    * Called with each answer of the engine. The answer to a workload's restart is passed on only if it has a new finding
@@ -21,6 +25,7 @@ export interface JudgeOptions {
 
 export interface JudgeContext extends JudgeOptions {
   readonly engine: Engine;
+  /** What the simulated API server knows of kinds, in order to turn a manifest into a request. */
   readonly kinds: Kinds;
   readonly facts: FactSource;
   /** The resource rules of the policies that have a binding. */
@@ -44,8 +49,9 @@ export interface JudgeContext extends JudgeOptions {
   readonly isDraft: boolean;
   /** Leaves out the texts of errors that can quote an object, for messages that are stored or published. */
   readonly withoutDetails: boolean;
-  /** This field and `admitPartly` are set with `--missing-facts`. */
+  /** The value of `--missing-facts`. Without it, a fact that no file has is assumed not to exist. */
   readonly missingFacts: MissingFacts | undefined;
+  /** Set with `--missing-facts`. It admits a request without the bindings that lack a fact. */
   readonly admitPartly: AdmitPartly | undefined;
 }
 

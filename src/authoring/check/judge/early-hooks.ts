@@ -1,4 +1,7 @@
 /**
+ * Finds the violations that a hook causes only on a first install. judge.ts judges such a hook a second time, in the
+ * cluster from `clusterBeforeHook`, and merges the two results with `withHookWarnings`.
+ *
  * Helm runs a `pre-install` hook before it creates the other objects of the chart, and so does Argo CD with a `PreSync`
  * hook. A policy that looks one of them up, such as the NetworkPolicy, then finds nothing. The files do not say whether
  * the cluster has those objects from an earlier release, so this is a warning.

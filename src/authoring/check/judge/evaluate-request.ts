@@ -1,4 +1,10 @@
-/** Runs one simulated request through the engine, and turns its decisions into findings. */
+/**
+ * Runs one simulated request through the engine, and turns its decisions into findings. judge-object.ts chooses the
+ * requests of an object, and merges their answers.
+ *
+ * A *dependent* is an object that a controller would create, such as a Deployment's Pod. The *writer* is the user who
+ * sends the request.
+ */
 import { admission, combined, couldMatch, RequestError, submit } from '#authoring/simulate';
 import type { DiffOperation } from '#engine/jsonpatch';
 import type { AdmissionRequest, NamedRule } from '#engine/kubernetes';
@@ -62,37 +68,38 @@ export interface RequestOrigin {
 }
 
 /**
- * Evaluates one request, and turns the engine's decisions into findings. `test` describes the request in the form that
- * `submit` takes: `object`, `oldObject`, `user` and so on.
+ * Evaluates one request, and turns the engine's decisions into findings. `description` has the form that `submit`
+ * takes, which is that of a test case: `object`, `oldObject`, `user` and so on.
  *
  * If the API server would refuse the object before any policy sees it, the answer has a `refusal` and one finding with
  * the action `Error`.
  */
 export async function evaluateRequest(
-  test: JsonObject,
+  description: JsonObject,
   origin: RequestOrigin,
   context: JudgeContext,
 ): Promise<RequestAnswer> {
-  const dependent = origin.creator && stringAt(test, 'object', 'kind');
-  const about = dependent === undefined ? { isAboutPods: false } : { isAboutPods: dependent === 'Pod', dependent };
+  const dependent = origin.creator && stringAt(description, 'object', 'kind');
+  const dependentFields =
+    dependent === undefined ? { isAboutPods: false } : { isAboutPods: dependent === 'Pod', dependent };
 
   try {
-    return await evaluateSubmission(submit(test, context.kinds), origin, about, context);
+    return await evaluateSubmission(submit(description, context.kinds), origin, dependentFields, context);
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     const message = context.withoutDetails ? NOT_DECODED : error.message;
-    return { findings: [{ policy: '', action: 'Error', message, ...about }], refusal: message };
+    return { findings: [{ policy: '', action: 'Error', message, ...dependentFields }], refusal: message };
   }
 }
 
 /**
- * Admits one request, and returns its findings, its patch and the object that would be stored. `about` says whether the
- * request is for a dependent, and becomes part of each finding.
+ * Admits one request, and returns its findings, its patch and the object that would be stored. `dependentFields` says
+ * whether the request is for a dependent, and becomes part of each finding.
  */
 async function evaluateSubmission(
   submission: ReturnType<typeof submit>,
   { creator, isStored, isWriterUnknown }: RequestOrigin,
-  about: Pick<ObjectFinding, 'isAboutPods' | 'dependent'>,
+  dependentFields: Pick<ObjectFinding, 'isAboutPods' | 'dependent'>,
   context: JudgeContext,
 ): Promise<RequestAnswer> {
   const { engine, facts, watch, withoutDetails, compiled, isDraft, brokenPromises } = context;
@@ -100,19 +107,20 @@ async function evaluateSubmission(
 
   const partial = await context.admitPartly?.(submission, facts);
   const result = partial?.result ?? (await admission(engine, request, facts, submission));
-  watch?.(result, about.dependent);
+  watch?.(result, dependentFields.dependent);
 
-  const isOfWriter = (decision: Decision): boolean =>
+  const isWriterDependent = (decision: Decision): boolean =>
     isWriterUnknown &&
     isUncovered(decision) &&
     (dependsOnWriter(compiled, decision) || isExceptedForSomebody(compiled, decision, request));
+
   const findingsOf = (decisions: readonly Decision[], { undecided = [] }: Outcome): readonly RequestFinding[] => {
     // The engine turns a binding that it cannot decide, and that could not deny, into an ignored error. For plain files
     // that error is the finding. For a stored object it is replaced by `Undecided`, and with `--missing-facts` by the
     // `NotChecked` findings of `partial`.
     const gaps = isStored || partial ? undecided : [];
     const decided = decidedOnly(decisions, gaps).map((decision) =>
-      toFinding(decision, withoutDetails, isOfWriter(decision)),
+      toFinding(decision, withoutDetails, isWriterDependent(decision)),
     );
     return [...decided, ...(partial?.gaps ?? gaps.map(skippedFinding))];
   };
@@ -121,24 +129,28 @@ async function evaluateSubmission(
     // If `--missing-facts` has left bindings out, they are reported as not checked, and not as undecided.
     const ofRequest =
       partial && result.skipped ? partial.gaps : undecidedFindings(result, (rest) => findingsOf(rest.decisions, rest));
-    const findings = ofRequest.map((finding) => ({ ...finding, ...about }));
+    const findings = ofRequest.map((finding) => ({ ...finding, ...dependentFields }));
     return { findings, partial, stored: request.object };
   }
 
   const { patch, verdict, decisions } = combined(result);
-  const findings = findingsOf(decisions, result.outcome).map((finding): ObjectFinding => Object.assign(finding, about));
+  const findings = findingsOf(decisions, result.outcome).map(
+    (finding): ObjectFinding => Object.assign(finding, dependentFields),
+  );
 
   // It is an error if a mutating policy patches the object although its variable `posternNeedsPatch` is false.
-  for (const broken of patch.length > 0 ? await brokenPromises(request, facts) : [])
-    findings.push({ ...broken, action: 'Error', ...about });
+  if (patch.length > 0) {
+    for (const broken of await brokenPromises(request, facts))
+      findings.push({ ...broken, action: 'Error', ...dependentFields });
+  }
 
   const stored = result.validated ?? request.object;
-  const toExcept = isDraft ? decisions.filter((decision) => isUncovered(decision) && !isOfWriter(decision)) : [];
+  const toExcept = isDraft ? decisions.filter((decision) => isUncovered(decision) && !isWriterDependent(decision)) : [];
   const isMatchedBy = (rules: readonly NamedRule[]): boolean =>
     namespaceOfRequest(request) !== '' && couldMatch(rules, request.resource.group, request.resource.resource);
 
   return {
-    findings: [...findings, ...imageFindings(verdict).map((finding) => ({ ...finding, ...about }))],
+    findings: [...findings, ...imageFindings(verdict).map((finding) => ({ ...finding, ...dependentFields }))],
     violators: isDraft ? await findViolators(toExcept, { request, stored: stored ?? null, creator }, context) : [],
     hints: droppedWarningHints(decisions),
     partial,
@@ -148,19 +160,19 @@ async function evaluateSubmission(
     dependsOnLabels: isMatchedBy(context.labelSensitiveRules),
     stored,
     patch: result.allowed ? patch : [],
-    dependent: about.dependent,
+    dependent: dependentFields.dependent,
   };
 }
 
 /**
- * Turns a decision of the engine into a finding. With `isOfWriter`, another user could pass the check, so the decision
- * does not count as a violation.
+ * Turns a decision of the engine into a finding. With `isWriterDependent`, another user could pass the check, so the
+ * decision does not count as a violation.
  */
-function toFinding(decision: Decision, withoutDetails: boolean, isOfWriter: boolean): RequestFinding {
+function toFinding(decision: Decision, withoutDetails: boolean, isWriterDependent: boolean): RequestFinding {
   const { detail, ...finding } = decision;
   const message = withoutDetails ? publishedMessage(decision) : (detail ?? finding.message);
 
-  return isOfWriter
+  return isWriterDependent
     ? { ...finding, action: 'DependsOnWriter', message: `depends on the writer: ${message}` }
     : { ...finding, message };
 }

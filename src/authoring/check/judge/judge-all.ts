@@ -21,7 +21,7 @@ interface Batch {
   isDone: boolean;
 }
 
-const BATCH = 25;
+const BATCH_SIZE = 25;
 /** How many batches a thread may hold, so that it has work while the main thread is busy. */
 const PER_THREAD = 3;
 /** How many batches may wait for an earlier one before reading pauses. */
@@ -52,27 +52,31 @@ export async function* judgeAll(
   const judge = judgeFor(setup, io.err);
   // Lets a cluster's real Pods refute findings about simulated ones. It must see all results in their order, so it runs
   // here and not in the threads.
-  const believe = believingRealPods();
+  const correctByRealPods = believingRealPods();
 
+  // The facts of a running cluster or of registries cannot be sent to a thread.
+  const mostThreads = setup.facts || setup.images ? 0 : parallelism.threads;
   const threads: Thread[] = [];
   const waiting: Batch[] = [];
   const nextResults = async (): Promise<readonly ObjectResult[]> => {
     const { subjects = [], results = [] } = waiting.shift() ?? {};
-    return (await results).map((result, index) => believe(subjects[index], result));
+    return (await results).map((result, index) => correctByRealPods(subjects[index], result));
   };
 
   let count = 0;
   try {
     for await (const batch of batchesOf(targets)) {
       io.progress(`checked ${count} objects`);
-      // The facts of a running cluster or of registries cannot be sent to a thread.
-      while (count >= parallelism.after && threads.length < parallelism.threads && !setup.facts && !setup.images)
-        threads.push(startThread(setup, io));
+      while (count >= parallelism.after && threads.length < mostThreads) threads.push(startThread(setup, io));
       count += batch.length;
 
       const thread = threads.find((candidate) => candidate.pending() < PER_THREAD);
-      const here = (): Promise<readonly ObjectResult[]> => judgeEach(judge, batch);
-      const entry = { subjects: batch, results: thread ? thread.judge(batch).catch(here) : here(), isDone: false };
+      const onMainThread = (): Promise<readonly ObjectResult[]> => judgeEach(judge, batch);
+      const entry = {
+        subjects: batch,
+        results: thread ? thread.judge(batch).catch(onMainThread) : onMainThread(),
+        isDone: false,
+      };
       const finish = (): void => {
         entry.isDone = true;
       };
@@ -91,6 +95,9 @@ export async function* judgeAll(
 
 async function* batchesOf(targets: Targets): AsyncGenerator<readonly (ObjectToJudge | Skipped)[]> {
   const batch: (ObjectToJudge | Skipped)[] = [];
-  for await (const subject of targets.subjects()) if (batch.push(subject) === BATCH) yield batch.splice(0);
+  for await (const subject of targets.subjects()) {
+    batch.push(subject);
+    if (batch.length === BATCH_SIZE) yield batch.splice(0);
+  }
   yield batch;
 }

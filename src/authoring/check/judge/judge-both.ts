@@ -1,5 +1,8 @@
 /**
  * Judges each object by two sets of policies. Used by `diff`, `upgrade-check`, a plan's impact and a shadow's audit.
+ *
+ * A workload is also judged by its *dependents*, the objects that controllers would create for it, such as a simulated
+ * Pod.
  */
 import { combined } from '#authoring/simulate';
 import { stringifyJson } from '#engine/values';
@@ -23,20 +26,24 @@ export function judgeBoth(
   after: Setup,
   note: (text: string) => void,
 ): (subject: ObjectToJudge | Skipped) => Promise<BothResults> {
-  const [byBefore, byAfter] = [withPatches(before, () => undefined), withPatches(after, note)];
+  const byBefore = patchRecordingJudge(before, () => undefined);
+  const byAfter = patchRecordingJudge(after, note);
   // These let a cluster's real Pods refute findings about simulated ones. Each remembers the results of one setup.
-  const [believeBefore, believeAfter] = [believingRealPods(), believingRealPods()];
+  const correctBefore = believingRealPods();
+  const correctAfter = believingRealPods();
 
   return async (subject) => {
-    const [was, now] = [await byBefore(subject), await byAfter(subject)];
+    const was = await byBefore(subject);
+    const now = await byAfter(subject);
     const paths = new Set([...was.patch.keys(), ...now.patch.keys()]);
     const patched = [...paths].filter((path) => was.patch.get(path) !== now.patch.get(path));
 
     // The cluster's real Pods have the patches of `before`. So they cannot refute a finding that a simulated Pod gets
     // only with other patches.
-    const believed = believeAfter(subject, now.result);
+    const correctedWas = correctBefore(subject, was.result);
+    const correctedNow = correctAfter(subject, now.result);
     const isCausedByPatches = patched.length > 0 && hasNewFinding(was.result, now.result);
-    return { was: believeBefore(subject, was.result), now: isCausedByPatches ? now.result : believed, patched };
+    return { was: correctedWas, now: isCausedByPatches ? now.result : correctedNow, patched };
   };
 }
 
@@ -48,22 +55,29 @@ function hasNewFinding(was: ObjectResult, now: ObjectResult): boolean {
 }
 
 /** Creates a judge that also collects the patches. `patch` maps `<kind> <path>` to the JSON of the operations there. */
-function withPatches(
+function patchRecordingJudge(
   setup: Setup,
   note: (text: string) => void,
 ): (subject: ObjectToJudge | Skipped) => Promise<{ result: ObjectResult; patch: ReadonlyMap<string, string> }> {
-  let [patch, kind] = [new Map<string, string>(), ''];
+  // Both belong to the subject that is being judged, and are reset for the next.
+  let patch = new Map<string, string>();
+  let kind = '';
+
   const judge = judgeFor(setup, note, {
-    watch(answer, dependent = kind) {
-      for (const operation of answer.kind === 'admission' ? combined(answer).patch : []) {
+    watch(answer, dependent) {
+      if (answer.kind !== 'admission') return;
+
+      for (const operation of combined(answer).patch) {
         // A creation and a restart can patch the same path.
-        const key = `${dependent} ${operation.path}`;
+        const key = `${dependent ?? kind} ${operation.path}`;
         patch.set(key, `${patch.get(key) ?? ''}${stringifyJson(operation)}`);
       }
     },
   });
+
   return async (subject) => {
-    [patch, kind] = [new Map(), isSkipped(subject) ? '' : String(subject.object['kind'])];
+    patch = new Map();
+    kind = isSkipped(subject) ? '' : String(subject.object['kind']);
     return { result: await judge(subject), patch };
   };
 }

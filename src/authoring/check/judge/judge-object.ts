@@ -1,4 +1,9 @@
-/** Decides which requests an object causes, and merges the answers to them into one result. */
+/**
+ * Decides which requests an object causes, and merges the answers to them into one result.
+ *
+ * A *dependent* is an object that a controller would create for it, such as the ReplicaSet and the Pod of a Deployment.
+ * A *stored* object was read from a cluster, and not from a file. Its *writer* is the user who sends its request.
+ */
 import { type Admission, couldMatch, createsAnew, dependentsOf, resourceOfObject } from '#authoring/simulate';
 import type { Undecided } from '#engine/policy';
 import { type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/values';
@@ -17,7 +22,7 @@ import { knownWriter } from '../stored/writers.ts';
 import { appliedUpdate } from './applied-update.ts';
 import { type JudgeContext, quiet } from './context.ts';
 import { evaluateRequest, type RequestAnswer, type RequestOrigin } from './evaluate-request.ts';
-import { withoutGuess } from './not-checked.ts';
+import { notCheckedIfUncertain } from './not-checked.ts';
 
 /**
  * Judges one object. It evaluates up to three kinds of request, and merges their findings:
@@ -32,36 +37,55 @@ export async function judgeObject(given: ObjectToJudge, context: JudgeContext): 
 
   // If the manifest is applied to an existing object, work out the update that the API server would get.
   const previous = given.oldObject ? undefined : given.previous;
-  const creation = previous && (await ofEarlierCreation(given, context));
+  const creation = previous && (await evaluateEarlierCreation(given, context));
   const { object, oldObject } = previous ? appliedUpdate(given.object, previous, creation?.mutated) : given;
   const change = isDeleted ? { oldObject: object } : { object, ...(oldObject ? { oldObject } : {}) };
 
-  // Choose the user who sends the request: that of `--as`, or else for a stored object the one that it shows.
   const isStored = resource !== undefined;
-  const known = isStored && context.user === undefined ? knownWriter(object) : undefined;
-  const user = known ?? context.user;
-  // An exception holds for every writer, so a draft must not rely on the user of `--as` either.
-  const isWriterUnknown = !known && (context.isDraft || ((isStored || !!context.missingFacts) && user === undefined));
+  const { user, isWriterUnknown } = chooseWriter(object, isStored, context);
 
-  const test = { ...(user && { user }), ...change, ...(resource && { resource }) };
-  const own = await evaluateRequest(test, { isStored, isWriterUnknown }, context);
+  const request = { ...(user && { user }), ...change, ...(resource && { resource }) };
+  const objectAnswer = await evaluateRequest(request, { isStored, isWriterUnknown }, context);
   // A placeholder such as `${REPLICAS}` may be why the object cannot be decoded, so that is not counted as a denial.
-  if (own.refusal !== undefined && /"\$\{\w/.test(stringifyJson(object)))
-    return skipped('unchecked', `it has variables to substitute, and ${own.refusal}`, place, formatObjectName(object));
+  if (objectAnswer.refusal !== undefined && /"\$\{\w/.test(stringifyJson(object)))
+    return skipped(
+      'unchecked',
+      `it has variables to substitute, and ${objectAnswer.refusal}`,
+      place,
+      formatObjectName(object),
+    );
 
   // Dependents are judged unless an update makes controllers create nothing. The result of `appliedUpdate` has defaults
   // only in part, which would look like a change. So in that case, compare both objects with their defaults.
-  const [before, after] = object === given.object ? [oldObject, object] : [own.oldObject, own.stored];
-  const owner = before && after && !createsAnew(before, after) ? undefined : own.stored;
-  const answers: [RequestAnswer, ...RequestAnswer[]] = [own, ...(await ofDependents(owner, isStored, context))];
+  const isMerged = object !== given.object;
+  const before = isMerged ? objectAnswer.oldObject : oldObject;
+  const after = isMerged ? objectAnswer.stored : object;
+  const createsDependents = !before || !after || createsAnew(before, after);
+  const owner = createsDependents ? objectAnswer.stored : undefined;
+  const answers: [RequestAnswer, ...RequestAnswer[]] = [
+    objectAnswer,
+    ...(await evaluateDependents(owner, isStored, context)),
+  ];
 
   const restart = restartOf(given);
-  if (restart && matchesRestart(context.rules, resource ?? '') && own.refusal === undefined) {
-    const update = { ...test, object: restart.object, oldObject: restart.oldObject ?? object };
-    answers.push(await ofRestart(update, { isStored, isWriterUnknown }, own, context));
+  if (restart && matchesRestart(context.rules, resource ?? '') && objectAnswer.refusal === undefined) {
+    const update = { ...request, object: restart.object, oldObject: restart.oldObject ?? object };
+    answers.push(await evaluateRestart(update, { isStored, isWriterUnknown }, objectAnswer, context));
   }
 
   return combineAnswers(given, { object, answers, creation }, context);
+}
+
+/** Chooses the user who sends the request: that of `--as`, or else for a stored object the one that it shows. */
+function chooseWriter(object: JsonObject, isStored: boolean, { user, isDraft, missingFacts }: JudgeContext) {
+  const inferred = isStored && user === undefined ? knownWriter(object) : undefined;
+  if (inferred) return { user: inferred, isWriterUnknown: false };
+
+  // An exception holds for every writer, so a draft must not rely on the user of `--as` either.
+  if (isDraft) return { user, isWriterUnknown: true };
+
+  // Without `--missing-facts`, a file is judged as if the placeholder user were the real one.
+  return { user, isWriterUnknown: user === undefined && (isStored || missingFacts !== undefined) };
 }
 
 interface ObjectEvaluation {
@@ -69,7 +93,7 @@ interface ObjectEvaluation {
   readonly object: JsonObject;
   /** The first is for the object itself. Each owner comes before its dependents. */
   readonly answers: readonly [RequestAnswer, ...RequestAnswer[]];
-  /** The answer of `ofEarlierCreation`, if the previous manifest's creation was simulated. */
+  /** The answer of `evaluateEarlierCreation`, if the previous manifest's creation was simulated. */
   readonly creation: RequestAnswer | undefined;
 }
 
@@ -79,9 +103,9 @@ function combineAnswers(
   { object, answers, creation }: ObjectEvaluation,
   context: JudgeContext,
 ): ObjectResult {
-  const findings = findingsIn(answers, creation, context);
+  const findings = mergeFindings(answers, creation, context);
   const { place } = given;
-  const [own] = answers;
+  const [objectAnswer] = answers;
 
   const { name = '', namespace = '', uid = '' } = objectAt(given.object, 'metadata') ?? {};
   const reference = {
@@ -89,12 +113,15 @@ function combineAnswers(
     kind: stringAt(object, 'kind'),
     metadata: { name, namespace, uid },
   };
+  const subject = { object: reference, ...(place && { place }) };
+
+  const isNamespaceAssumed = !namespace && answers.some((answer) => answer.dependsOnNamespace);
   const isUnlabelled =
     !context.missingFacts &&
     namespace !== '' &&
     !context.knowsLabels(String(namespace)) &&
     answers.some((answer) => answer.dependsOnLabels);
-  const subject = { object: reference, ...(place ? { place } : {}) };
+
   const dependentPatches = answers.flatMap(({ dependent, patch }) =>
     dependent && patch?.length ? [{ dependent, patch }] : [],
   );
@@ -108,11 +135,11 @@ function combineAnswers(
     violators: answers
       .flatMap(({ violators = [] }) => violators)
       .map((violator) => withGeneratedName(violator, object)),
-    ...(isBootstrapped(object) ? { isBootstrapped: true } : {}),
-    ...(!namespace && answers.some((answer) => answer.dependsOnNamespace) ? { assumedNamespace: 'default' } : {}),
-    ...(isUnlabelled ? { assumedUnlabelled: String(namespace) } : {}),
+    ...(isBootstrapped(object) && { isBootstrapped: true }),
+    ...(isNamespaceAssumed && { assumedNamespace: 'default' }),
+    ...(isUnlabelled && { assumedUnlabelled: String(namespace) }),
     ...(hints.length > 0 && { hints }),
-    patch: own.patch ?? [],
+    patch: objectAnswer.patch ?? [],
     ...(dependentPatches.length > 0 && { dependentPatches }),
   };
 }
@@ -121,19 +148,19 @@ function combineAnswers(
  * Simulates the creation of the previous manifest, to learn how mutations changed it. Returns `undefined` if there is
  * no such manifest or no mutating policy, or if the stored object is known, which has its mutations already.
  */
-async function ofEarlierCreation(
+async function evaluateEarlierCreation(
   { object, previous }: ObjectToJudge,
   context: JudgeContext,
 ): Promise<RequestAnswer | undefined> {
   const { compiled, user } = context;
   if (!previous?.manifest || previous.stored || compiled.mutating.length === 0) return undefined;
 
-  const test = {
+  const request = {
     ...(user && { user }),
     object: previous.manifest,
     namespace: stringAt(object, 'metadata', 'namespace'),
   };
-  return evaluateRequest(test, { isStored: false, isWriterUnknown: false }, { ...quiet(context), isDraft: false });
+  return evaluateRequest(request, { isStored: false, isWriterUnknown: false }, { ...quiet(context), isDraft: false });
 }
 
 /**
@@ -143,7 +170,7 @@ async function ofEarlierCreation(
  * owner affects its dependents too, so `answers` must list each owner before its dependents. A mutation that was
  * skipped in the earlier `creation` affects all answers.
  */
-function findingsIn(
+function mergeFindings(
   answers: readonly RequestAnswer[],
   creation: RequestAnswer | undefined,
   { missingFacts, compiled }: JudgeContext,
@@ -154,7 +181,8 @@ function findingsIn(
   const skippedMutations = [...(creation?.partial?.skippedMutations ?? [])];
   for (const { findings, partial } of answers) {
     skippedMutations.push(...(partial?.skippedMutations ?? []));
-    for (const finding of strongest(findings)) certain.push(withoutGuess(finding, partial, skippedMutations, compiled));
+    for (const finding of strongest(findings))
+      certain.push(notCheckedIfUncertain(finding, partial, skippedMutations, compiled));
   }
 
   // "Not checked" for a dependent adds nothing if the same check is already known to deny.
@@ -173,15 +201,15 @@ function findingsIn(
  * Evaluates the restart of a stored workload, and keeps only the findings that `created`, the answer to its creation,
  * lacks. The Pods are not evaluated again, because they are the same.
  */
-async function ofRestart(
-  test: JsonObject,
+async function evaluateRestart(
+  request: JsonObject,
   origin: RequestOrigin,
   created: RequestAnswer,
   context: JudgeContext,
 ): Promise<RequestAnswer> {
   // Hold the engine's answers back from `watch` until it is known whether the restart adds anything.
-  const seen: (Admission | Undecided)[] = [];
-  const answer = await evaluateRequest(test, origin, { ...context, watch: (verdict) => seen.push(verdict) });
+  const heldBack: (Admission | Undecided)[] = [];
+  const answer = await evaluateRequest(request, origin, { ...context, watch: (verdict) => heldBack.push(verdict) });
 
   const isKnown = (finding: ObjectFinding): boolean =>
     created.findings.some(
@@ -192,7 +220,7 @@ async function ofRestart(
     .map((finding) => ({ ...finding, message: `on a restart: ${finding.message}` }));
 
   if (findings.length > 0 || answer.patch?.length)
-    for (const verdict of seen) context.watch?.(verdict, undefined, true);
+    for (const verdict of heldBack) context.watch?.(verdict, undefined, true);
   return { ...answer, findings };
 }
 
@@ -200,7 +228,7 @@ async function ofRestart(
  * Evaluates the creation of each dependent of `owner`, recursively: for a Deployment, its ReplicaSet and then a Pod. A
  * dependent that no rule could match is not evaluated, but its own dependents are still visited.
  */
-async function ofDependents(
+async function evaluateDependents(
   owner: JsonObject | null | undefined,
   isStored: boolean,
   context: JudgeContext,
@@ -213,7 +241,7 @@ async function ofDependents(
     const answer = couldMatch(resource === 'replicasets' ? context.replicaSetRules : context.rules, group, resource)
       ? await evaluateRequest({ object, user }, { creator: owner, isStored, isWriterUnknown: false }, context)
       : { findings: [], stored: object };
-    answers.push(answer, ...(await ofDependents(answer.stored, isStored, context)));
+    answers.push(answer, ...(await evaluateDependents(answer.stored, isStored, context)));
   }
   return answers;
 }

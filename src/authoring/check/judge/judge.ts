@@ -53,7 +53,10 @@ export interface PolicySet {
 
 export type Judge = (subject: ObjectToJudge | Skipped) => Promise<ObjectResult>;
 
-/** Everything besides the object itself that its result depends on: the policies, the cluster and the user. */
+/**
+ * Everything besides the object itself that its result depends on: the policies, the cluster and the user. It is sent
+ * to worker threads, so apart from `facts` and `images` it must be plain data.
+ */
 export interface Setup extends Required<PolicySet>, Surroundings {
   readonly user: Targets['user'];
 }
@@ -63,8 +66,15 @@ export async function setupFor(
   targets: Targets,
   { compiled, objects = [], isDraft = false, withoutDetails = false }: PolicySet,
 ): Promise<Setup> {
-  const around = await targets.surroundings(compiled);
-  return { ...around, compiled, isDraft, withoutDetails, objects: [...objects, ...around.objects], user: targets.user };
+  const surroundings = await targets.surroundings(compiled);
+  return {
+    ...surroundings,
+    compiled,
+    isDraft,
+    withoutDetails,
+    objects: [...objects, ...surroundings.objects],
+    user: targets.user,
+  };
 }
 
 /**
@@ -73,42 +83,29 @@ export async function setupFor(
  *
  * `note` gets warnings about unknown fields, as lines for standard error.
  */
-export function judgeFor(
-  {
-    compiled,
-    objects,
-    facts,
-    images,
-    missingFacts,
-    clusterObjects = [],
-    user,
-    isDraft,
-    withoutDetails,
-    isInventory,
-  }: Setup,
-  note: (text: string) => void,
-  { engine = (isInventory ? leftOutEngine : loadEngine)(compiled), watch }: JudgeOptions = {},
-): Judge {
+export function judgeFor(setup: Setup, note: (text: string) => void, options: JudgeOptions = {}): Judge {
+  const { compiled, objects, facts, images, missingFacts, clusterObjects = [], user, isDraft, withoutDetails } = setup;
+  const engine = options.engine ?? (setup.isInventory ? leftOutEngine(compiled) : loadEngine(compiled));
   const simulation = simulate(compiled, objects);
 
-  const fate = simulation.kinds.keepsUnknownFields
+  const unknownFieldEffect = simulation.kinds.keepsUnknownFields
     ? `Kubernetes 1.${simulation.kinds.minor} is newer than postern knows, so the policies see it`
     : 'the API server drops it';
   const onUnknownField = (manifest: JsonObject, warning: string): void =>
-    note(`${oneLine(`${formatObjectName(manifest)}: ${warning}`)}: ${fate}\n`);
+    note(`${oneLine(`${formatObjectName(manifest)}: ${warning}`)}: ${unknownFieldEffect}\n`);
 
   const withImages = (source: FactSource): FactSource => (images ? { ...source, images } : source);
-  const ofFiles = (snapshot: Snapshot): FactSource => {
+  const factsOfFiles = (snapshot: Snapshot): FactSource => {
     const assumed = withImages(assumedCluster(snapshot));
     return missingFacts ? knownFacts(assumed, snapshot, clusterObjects) : assumed;
   };
 
   const context: JudgeContext = {
     engine,
-    watch,
+    watch: options.watch,
     withoutDetails,
     kinds: { ...simulation.kinds, onUnknownField },
-    facts: facts ? withImages(facts) : ofFiles(simulation.snapshot),
+    facts: facts ? withImages(facts) : factsOfFiles(simulation.snapshot),
     missingFacts,
     admitPartly:
       missingFacts && partialAdmitter(compiled, engine, partlyKnownNamespaces(simulation.snapshot, clusterObjects)),
@@ -124,15 +121,16 @@ export function judgeFor(
   };
 
   const judgeAsDeployed: Judge = async (given) => {
-    const subject = isSkipped(given) ? given : placed(given, context);
+    const subject = isSkipped(given) ? given : withTargetNamespace(given, context);
     if (isSkipped(subject)) return subject;
 
-    const result = await (facts || missingFacts ? judgeObject : judgeWithHints)(subject, context);
+    const assumesAbsence = !facts && !missingFacts;
+    const result = assumesAbsence ? await judgeWithHints(subject, context) : await judgeObject(subject, context);
 
     // An early hook of Helm or Argo CD is judged a second time, without the objects that are created after it.
     const before = facts ? undefined : clusterBeforeHook(subject, simulation.snapshot);
     if (!before) return result;
-    return withHookWarnings(result, await judgeObject(subject, { ...quiet(context), facts: ofFiles(before) }));
+    return withHookWarnings(result, await judgeObject(subject, { ...quiet(context), facts: factsOfFiles(before) }));
   };
 
   return async (given) => {
@@ -158,7 +156,10 @@ export async function judgeEach(
  * Returns `Skipped` if the object cannot be judged: for example, its kind is unknown, SOPS has encrypted it, or its
  * namespace conflicts with `--namespace`.
  */
-function placed(subject: ObjectToJudge, { kinds, rules, compiled }: JudgeContext): ObjectToJudge | Skipped {
+function withTargetNamespace(
+  subject: ObjectToJudge,
+  { kinds, rules, compiled }: JudgeContext,
+): ObjectToJudge | Skipped {
   const { object, place, target } = subject;
   if (subject.resource !== undefined) return subject;
   const skip = (severity: Skipped['severity'], reason: string): Skipped =>

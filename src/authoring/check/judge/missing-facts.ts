@@ -47,18 +47,18 @@ function objectGap(need: ParamNeed | ObjectNeed): FactGap {
   const [, group] = /^(.+)\//.exec(apiVersion) ?? [];
   const parsed = 'selector' in need && need.selector ? parseSelector(need.selector) : undefined;
   const selector = parsed && !('error' in parsed) ? selectorText(parsed) : '';
-  const everywhere = 'namespaced' in need && need.namespaced ? ['-A'] : [];
+
+  const query = [group ? `${resource}.${group}` : resource];
+  if (name) query.push(name);
+  if (selector) query.push('-l', selector);
+  if (namespace) query.push('-n', namespace);
+  else if ('namespaced' in need && need.namespaced) query.push('-A');
+
+  if (name) return { what: `the ${kind} ${namespace ? `${namespace}/` : ''}${name}`, query, isList: false };
   return {
-    what: name
-      ? `the ${kind} ${namespace ? `${namespace}/` : ''}${name}`
-      : `the ${resource} of ${namespace ? `the namespace ${namespace}` : 'the cluster'}`,
-    query: [
-      group ? `${resource}.${group}` : resource,
-      ...(name ? [name] : []),
-      ...(selector ? ['-l', selector] : []),
-      ...(namespace ? ['-n', namespace] : everywhere),
-    ],
-    isList: !name,
+    what: `the ${resource} of ${namespace ? `the namespace ${namespace}` : 'the cluster'}`,
+    query,
+    isList: true,
   };
 }
 
@@ -128,13 +128,13 @@ export function knownFacts(assumed: FactSource, snapshot: Snapshot, ofCluster: r
   const hasNamespace = (name: string): boolean => snapshot.namespaces?.has(name) === true;
   const hasRoles = ofCluster.some((object) => CONTEXT_KINDS.access.some((kind) => kind === typeOf(object)));
   // The lists that count as complete: `<kind> <namespace>`, with an empty namespace for a list across all of them.
-  const listed = new Set(
+  const completeLists = new Set(
     ofCluster.flatMap((object) =>
       ['', stringAt(object, 'metadata', 'namespace')].map((place) => `${object['kind']} ${place}`),
     ),
   );
   const lacksObjects = (need: ObjectNeed, fact: Fact<readonly JsonObject[]> | undefined): boolean =>
-    need.verb === 'get' ? hasNoObjects(fact) : !listed.has(`${need.kind} ${need.namespace ?? ''}`);
+    need.verb === 'get' ? hasNoObjects(fact) : !completeLists.has(`${need.kind} ${need.namespace ?? ''}`);
 
   return {
     images: assumed.images,
@@ -143,8 +143,10 @@ export function knownFacts(assumed: FactSource, snapshot: Snapshot, ofCluster: r
     atHand: (name) => (name && hasNamespace(name) && assumed.atHand?.(name)) || NO_FACTS,
     async answer(needs) {
       const facts = await assumed.answer(hasRoles ? needs : { ...needs, access: [] });
-      const [namespaces, params] = [new Map(facts.namespaces), new Map(facts.params)];
-      const [objects, access] = [new Map(facts.objects), new Map(facts.access)];
+      const namespaces = new Map(facts.namespaces);
+      const params = new Map(facts.params);
+      const objects = new Map(facts.objects);
+      const access = new Map(facts.access);
 
       for (const name of needs.namespaces)
         if (!hasNamespace(name)) namespaces.set(name, missingFact(namespaceGap(name)));
@@ -177,7 +179,7 @@ export function recordAbsences(assumed: FactSource, { validating, mutating }: Co
       .filter(({ paramKind }) => paramKind?.kind === need.kind)
       .filter(({ bindings }) => bindings.some(({ paramRef }) => paramRef && paramRef.name === need.name))
       .map(({ name }) => name);
-  const objectorsTo = (need: ObjectNeed, findings: readonly ObjectFinding[]): readonly string[] =>
+  const policiesWithFindings = (need: ObjectNeed, findings: readonly ObjectFinding[]): readonly string[] =>
     validating
       .filter(({ lookups }) => lookups?.some(({ kind }) => kind === need.kind))
       .map(({ name }) => name)
@@ -199,7 +201,7 @@ export function recordAbsences(assumed: FactSource, { validating, mutating }: Co
           .flatMap((need) => hintsFor(need, readersOf(need))),
         ...objects
           .filter(({ key }) => hasNoObjects(facts.objects?.get(key)))
-          .flatMap((need) => hintsFor(need, objectorsTo(need, findings))),
+          .flatMap((need) => hintsFor(need, policiesWithFindings(need, findings))),
       ]);
       return [...new Set(lines)];
     },

@@ -54,7 +54,7 @@ export function partialAdmitter(
     const object = result.kind === 'undecided' ? null : (result.validated ?? null);
     const partial: PartialAdmission = {
       result,
-      gaps: skipped.mutate.map((binding) => gapOf(binding.policy, binding.cause.message)),
+      gaps: skipped.mutate.map((binding) => notCheckedFinding(binding.policy, binding.cause.message)),
       skippedMutations: skipped.mutate.map(({ policy }) => policy),
       isCreation: request.operation === 'CREATE',
       object,
@@ -72,15 +72,18 @@ export function partialAdmitter(
     // A skipped binding is reported if the trial could not decide it either, or if it objects in the trial.
     const ofSkipped = skipped.validate.flatMap((binding) => {
       const { policy, cause } = binding;
-      if (!ifSelected || trial.skipped.validate.some(isSameBinding(binding))) return [gapOf(policy, cause.message)];
-      return objections.filter(isSameBinding(binding)).map((objection) => gapOf(policy, cause.message, objection));
+      if (!ifSelected || trial.skipped.validate.some(isSameBinding(binding)))
+        return [notCheckedFinding(policy, cause.message)];
+      return objections
+        .filter(isSameBinding(binding))
+        .map((objection) => notCheckedFinding(policy, cause.message, objection));
     });
 
     // A binding that objects only in the trial did not select the namespace, but might with the cluster's labels.
     const reported = [...skipped.validate, ...result.outcome.decisions];
     const unreported = objections.filter((objection) => !reported.some(isSameBinding(objection)));
     const ofUnselected = partlyKnown
-      ? unreported.map((objection) => gapOf(objection.policy, partlyKnown.cause, objection))
+      ? unreported.map((objection) => notCheckedFinding(objection.policy, partlyKnown.cause, objection))
       : [];
 
     return { ...partial, gaps: [...partial.gaps, ...ofSkipped, ...ofUnselected] };
@@ -93,7 +96,7 @@ function isSameBinding({ policy, binding }: Skipped | Decision): (other: Skipped
 }
 
 /** Builds a `NotChecked` finding. `objection` is what the policy would say if it applied. */
-function gapOf(policy: string, cause: string, objection?: Decision): RequestFinding {
+function notCheckedFinding(policy: string, cause: string, objection?: Decision): RequestFinding {
   const condition = objection ? `. If the policy applies: ${objection.detail ?? objection.message}` : '';
   return { policy, action: 'NotChecked', message: `not checked: ${cause}${condition}` };
 }
@@ -107,9 +110,13 @@ function skippingUndecided(engine: Engine): { lenient: Engine; skipped: Record<P
   const admit: Engine['admit'] = (phase, ...rest) => {
     const answer = engine.admit(phase, ...rest);
     if (answer.kind === 'needs') return answer;
-    const outcome = answer.kind === 'outcome' ? answer : answer.partial;
-    skipped[phase] = outcome?.undecided ?? (answer.kind === 'undecided' ? (answer.skipped ?? []) : []);
-    return outcome ?? answer;
+    if (answer.kind === 'outcome') {
+      skipped[phase] = answer.undecided ?? [];
+      return answer;
+    }
+
+    skipped[phase] = answer.partial?.undecided ?? answer.skipped ?? [];
+    return answer.partial ?? answer;
   };
   return { lenient: { admit }, skipped };
 }
@@ -138,14 +145,14 @@ function selectingOnlyBy(labels: readonly string[], compiled: CompiledPolicies):
  * Turns a finding into `NotChecked` if a missing fact could remove it. That is so if it depends on the unknown user, or
  * if it is a denial that one of `skippedMutations` could have prevented. Any other finding is returned unchanged.
  */
-export function withoutGuess(
+export function notCheckedIfUncertain(
   finding: ObjectFinding,
   request: ValidatedRequest | undefined,
   skippedMutations: readonly string[],
   compiled: CompiledPolicies,
 ): ObjectFinding {
   const { action, message } = finding;
-  const notChecked = (reason: string): ObjectFinding => ({ ...finding, ...gapOf(finding.policy, reason) });
+  const notChecked = (reason: string): ObjectFinding => ({ ...finding, ...notCheckedFinding(finding.policy, reason) });
   if (action === 'DependsOnWriter') return notChecked(`give --as the user who applies the object. It ${message}`);
   if (action !== 'Deny' || !request) return finding;
 

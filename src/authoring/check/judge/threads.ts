@@ -1,6 +1,9 @@
 /**
  * Both ends of a worker thread that judges objects. The thread runs `postern.mjs`, the command itself, and no script of
  * its own, because users copy only that one file.
+ *
+ * The command calls `runJudgeThread` when it starts in a worker. Replies have no ids, so the worker must answer the
+ * batches in their order. judge-all.ts judges a batch itself if its thread fails.
  */
 
 import { on } from 'node:events';
@@ -24,26 +27,29 @@ type JudgeReply = string | readonly ObjectResult[];
 /** Starts a worker that judges batches with this setup. The setup must be plain data, without `facts` or `images`. */
 export function startThread(setup: Setup, io: Io): Thread {
   const worker = new Worker(new URL('postern.mjs', io.built), {
+    // Cloning loses the Kubernetes version that `compiled` decides by, so it is sent beside it, and restored below.
     workerData: { ...setup, ...statedVersion(setup.compiled) },
   });
-  const open: { resolve(results: readonly ObjectResult[]): void; reject(error: unknown): void }[] = [];
+
+  const unanswered: { resolve(results: readonly ObjectResult[]): void; reject(error: unknown): void }[] = [];
   let failure: unknown;
   worker.on('message', (reply: JudgeReply) => {
     if (typeof reply === 'string') io.err(reply);
-    else open.shift()?.resolve(reply);
+    else unanswered.shift()?.resolve(reply);
   });
   worker.on('error', (error) => {
     failure = error;
-    for (const { reject } of open.splice(0)) reject(error);
+    for (const { reject } of unanswered.splice(0)) reject(error);
   });
+
   return {
     judge: (batch) =>
       new Promise((resolve, reject) => {
         if (failure) return reject(failure);
-        open.push({ resolve, reject });
+        unanswered.push({ resolve, reject });
         worker.postMessage(batch);
       }),
-    pending: () => open.length,
+    pending: () => unanswered.length,
     stop: () => worker.terminate(),
   };
 }

@@ -1,4 +1,7 @@
-/** The findings for what the engine could not decide. */
+/**
+ * Builds the findings for what the engine could not decide, for example because a fact was missing. They have the
+ * action `Undecided`, which gives `check` the exit code 3.
+ */
 import { type Decision, type Outcome, UnaskedRegistry, type Undecided } from '#engine/policy';
 import type { ObjectFinding } from '../results.ts';
 import { LeftOutValue } from '../stored/left-out-engine.ts';
@@ -18,8 +21,12 @@ export function undecidedFindings(
   { message, skipped = [], partial }: Undecided,
   findingsOf: (outcome: Outcome) => readonly RequestFinding[],
 ): readonly RequestFinding[] {
-  if (!partial || !skipped.every(({ cause }) => cause instanceof UnaskedRegistry || cause instanceof LeftOutValue))
-    return [{ policy: '', action: 'Undecided', message }];
+  const areAllExpected = skipped.every(
+    ({ cause }) => cause instanceof UnaskedRegistry || cause instanceof LeftOutValue,
+  );
+  // `partial` is the outcome of the bindings that were decided.
+  if (!partial || !areAllExpected) return [{ policy: '', action: 'Undecided', message }];
+
   return [...skipped.map(skippedFinding), ...findingsOf(partial)];
 }
 

@@ -1,4 +1,7 @@
-/** Advice for an application's CI job: which input of the Action or of GitLab's job removes the skips that fail it. */
+/**
+ * Writes the advice for an application's CI job that fails because documents were skipped, and so not judged. It names
+ * the inputs of postern's GitHub Action and GitLab job, such as `path`, and not the command's flags.
+ */
 import { dirname } from 'node:path';
 import { oneLine, plural, someOf } from '#authoring/output';
 import type { Skipped } from '../results.ts';
@@ -14,13 +17,16 @@ export function inputAdvice(skips: readonly Skipped[]): string {
   const files = withoutDuplicates(skips.map(({ place, name }) => place?.kustomization ?? place?.file ?? name));
   const places = withoutDuplicates(files.map((file) => (dirname(file) === '.' ? file : dirname(file))));
   const namespaces = withoutDuplicates(skips.flatMap(({ otherNamespace }) => otherNamespace ?? []));
+
+  // A failed rendering is recognised by its text: ../repository/render.ts begins it with the command, and then quotes
+  // Helm's own error.
   const charts = skips.filter(({ reason }) => reason.startsWith('`helm template'));
   const lacksDependencies = ({ reason }: Skipped): boolean => reason.includes('missing in charts/');
 
   const fixes = [
     namespaces.length > 0 && `set \`namespace\` to the one that they name (${someOf(namespaces, 'namespaces')})`,
     charts.some(lacksDependencies) && 'name the chart in `build-dependencies`',
-    !charts.every(lacksDependencies) && 'give the chart its `values`',
+    charts.some((chart) => !lacksDependencies(chart)) && 'give the chart its `values`',
   ].filter(Boolean);
 
   return oneLine(

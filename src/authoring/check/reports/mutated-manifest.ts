@@ -1,5 +1,6 @@
 /**
- * A manifest with the changes of the policies, and without the defaults of the API server.
+ * Builds what `postern check -o yaml` prints: a manifest with the changes of the policies, and without the defaults of
+ * the API server.
  *
  * The patch does not fit the manifest, because it is made for the object with defaults. For example, it adds
  * `/spec/tolerations/2` to a Pod whose manifest has no tolerations. So this is a three-way merge.
@@ -74,10 +75,8 @@ function mergeObjects(written: JsonObject, before: JsonObject, after: JsonObject
   });
 
   const merged = Object.fromEntries(entries);
-  newFields.set(
-    merged,
-    Object.keys(merged).filter((name) => !Object.hasOwn(written, name)),
-  );
+  const addedNames = Object.keys(merged).filter((name) => !Object.hasOwn(written, name));
+  newFields.set(merged, addedNames);
   return merged;
 }
 

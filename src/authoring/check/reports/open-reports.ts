@@ -1,4 +1,7 @@
-/** Results as objects of the OpenReports API and of its predecessor, each small enough for `kubectl apply`. */
+/**
+ * Writes results as objects of the OpenReports API, or of its predecessor wgpolicyk8s.io, each small enough for
+ * `kubectl apply`. Dashboards such as Policy Reporter read them.
+ */
 import { createHash } from 'node:crypto';
 import { cutUtf8, goJson, type JsonObject, objectAt, stringAt, utf8Length } from '#engine/values';
 import { formatFinding, isFailure, isSkipped, type ObjectFinding, type ObjectResult } from '../results.ts';
@@ -35,24 +38,28 @@ export function openReports(
 ): JsonObject {
   const timestamp = { seconds: Math.floor(Date.parse(time) / 1000), nanos: 0 };
   const byNamespace = new Map<string, ReportDraft[]>();
-  const partFor = (namespace: string, bytes: number): ReportDraft => {
-    const parts = byNamespace.get(namespace) ?? [];
-    const last = parts.at(-1);
-    const part = last && last.bytes + bytes <= MAX_REPORT_BYTES ? last : { results: [], bytes: 0, pass: 0 };
-    if (part !== last) byNamespace.set(namespace, [...parts, part]);
-    part.bytes += bytes;
-    return part;
+
+  /** Reserves `bytes` in the namespace's last report, or in a new one if they do not fit, and returns that report. */
+  const reserveInReport = (namespace: string, bytes: number): ReportDraft => {
+    const reports = byNamespace.get(namespace) ?? [];
+    let report = reports.at(-1);
+    if (!report || report.bytes + bytes > MAX_REPORT_BYTES) {
+      report = { results: [], bytes: 0, pass: 0 };
+      byNamespace.set(namespace, [...reports, report]);
+    }
+    report.bytes += bytes;
+    return report;
   };
 
   for (const result of all) {
     const namespace = isSkipped(result) ? '' : stringAt(result.subject.object, 'metadata', 'namespace');
     const entries = reportEntries(result, classes).map((entry) => ({ source: 'postern', ...entry, timestamp }));
-    if (entries.length === 0) partFor(namespace, 0).pass++;
-    for (const entry of entries) partFor(namespace, utf8Length(goJson(entry)) + 1).results.push(entry);
+    if (entries.length === 0) reserveInReport(namespace, 0).pass++;
+    for (const entry of entries) reserveInReport(namespace, utf8Length(goJson(entry)) + 1).results.push(entry);
   }
 
-  const items = [...byNamespace].flatMap(([namespace, parts]) =>
-    parts.map(({ results, pass }, index) => {
+  const items = [...byNamespace].flatMap(([namespace, reports]) =>
+    reports.map(({ results, pass }, index) => {
       const count = (result: string): number => results.filter((entry) => stringAt(entry, 'result') === result).length;
       const name = index === 0 ? 'postern' : `postern-${index + 1}`;
       return {
@@ -82,7 +89,9 @@ function reportEntries(result: ObjectResult, classes: PolicyClasses): readonly J
 
 /**
  * Converts a finding into an item of a report's `results`, without `source` and `timestamp`. Of `object` it uses only
- * the type, name, namespace and uid.
+ * the type, name, namespace and uid. The reports that the sender keeps in a cluster have these items too.
+ *
+ * `resultID` is a digest of `identity`. A change there makes every existing result look new to a dashboard.
  */
 export function reportEntry(object: JsonObject, finding: ObjectFinding, classes: PolicyClasses): JsonObject {
   const { severity = '', category, helpUrl } = classes.get(finding.policy) ?? {};
@@ -110,6 +119,7 @@ function resultIn(finding: ObjectFinding): string {
 
 function referenceTo(object: JsonObject): JsonObject {
   const { name = '', namespace, uid } = objectAt(object, 'metadata') ?? {};
-  const [apiVersion, kind] = [stringAt(object, 'apiVersion'), stringAt(object, 'kind')];
+  const apiVersion = stringAt(object, 'apiVersion');
+  const kind = stringAt(object, 'kind');
   return { apiVersion, kind, name, ...(namespace ? { namespace } : {}), ...(uid ? { uid } : {}) };
 }

@@ -1,4 +1,7 @@
-/** What a report says of a policy beside its name. */
+/**
+ * Collects each policy's *class*: the severity, category and link for help that OpenReports show beside its name
+ * (open-reports.ts). It has no effect on a verdict.
+ */
 import { classesIn } from '#compiler/compile';
 import type { PolicySet } from '../judge/judge.ts';
 

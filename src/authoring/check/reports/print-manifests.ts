@@ -30,6 +30,8 @@ import { withChangedFields } from './updated-fields.ts';
 export async function printManifests(targets: Targets, policies: PolicySet, io: Io): Promise<ExitCode> {
   const setup = await setupFor(targets, policies);
   const defaulting = defaultingOf(setup);
+
+  // The judge reports each request of a subject here. Those of the objects that controllers would create are ignored.
   const admissions: Admission[] = [];
   const judge = judgeFor(setup, io.err, {
     watch(answer, dependent) {
@@ -47,22 +49,24 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
     return isSkipped(result) ? judge(subject) : result;
   };
 
-  const tryOut = silentAdmitter(setup);
+  const admitSilently = silentAdmitter(setup);
   const reporter = textReporter({ ...io, out: io.err, colours: io.errorColours });
-  const assumed = assumptionNote(io);
+  const assumptions = assumptionNote(io);
   const statuses = new Set<Status>();
   const manifests: JsonObject[] = [];
+
   for await (const subject of targets.subjects()) {
     const result = await judgeAsApplied(subject);
     reporter.add([result]);
-    assumed.add(result);
+    assumptions.add(result);
     statuses.add(resultStatus(result));
 
+    // Empty the list for the next subject. What a chart renders only on an upgrade is judged, but not printed.
     const admission = admissions.splice(0).pop();
     if (isSkipped(subject) || isSkipped(result) || subject.role === 'upgrade') continue;
 
     const { before, after } = subject.previous
-      ? await changeOfUpdate(subject, subject.previous, admission, tryOut)
+      ? await changeOfUpdate(subject, subject.previous, admission, admitSilently)
       : changeIn(admission);
     const manifest = inJudgedNamespace(subject.object, result);
     manifests.push(
@@ -70,7 +74,7 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
     );
   }
   reporter.end();
-  assumed.end();
+  assumptions.end();
 
   const code = exitCodeFor(statuses);
   if (code === 0) io.out(writeYaml(manifests.map((object) => ({ object: withBareNumbers(object), comments: [] }))));
@@ -119,13 +123,13 @@ async function changeOfUpdate(
   { previous: _, ...subject }: ObjectToJudge,
   { stored, manifest }: Previous,
   update: Admission | undefined,
-  tryOut: Admitter,
+  admitSilently: Admitter,
 ): Promise<ObjectChange> {
   const merged = changeIn(update);
-  const alone = changeIn(await tryOut({ ...subject, oldObject: stored ?? manifest ?? subject.object }));
+  const alone = changeIn(await admitSilently({ ...subject, oldObject: stored ?? manifest ?? subject.object }));
   if (!alone.before || !merged.after) return alone;
 
-  const creation = changeIn(manifest && !stored ? await tryOut({ ...subject, object: manifest }) : undefined);
+  const creation = changeIn(manifest && !stored ? await admitSilently({ ...subject, object: manifest }) : undefined);
   return { before: alone.before, after: withChangedFields(alone.before, merged.after, [merged, alone, creation]) };
 }
 

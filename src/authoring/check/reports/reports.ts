@@ -15,6 +15,7 @@ import {
   isFailure,
   isSkipped,
   type Judged,
+  type ObjectFinding,
   type ObjectResult,
   type Skipped,
 } from '../results.ts';
@@ -93,8 +94,10 @@ function junitCase(result: ObjectResult): JunitCase {
   return { group: name.split(' ')[0] ?? '', name, place: result.subject.place, failures };
 }
 
+/** One finding or skip, in the form that the formats `github`, `codequality` and `sarif` share. */
 interface Message {
   readonly name: string;
+  /** The policy's name, or `skipped`. Empty for a finding that is about no policy. */
   readonly rule: string;
   readonly level: 'error' | 'warning' | 'note';
   readonly text: string;
@@ -120,10 +123,15 @@ function resultMessages(result: ObjectResult): readonly Message[] {
   return result.findings.map((finding) => ({
     name,
     rule: finding.policy,
-    level: isFailure(finding) ? 'error' : ['Warn', 'NotChecked'].includes(finding.action) ? 'warning' : 'note',
+    level: findingLevel(finding),
     text: `${name}: ${formatFinding(finding)}${renderedBy(result.subject.place)}`,
     place: result.subject.place,
   }));
+}
+
+function findingLevel(finding: ObjectFinding): Message['level'] {
+  if (isFailure(finding)) return 'error';
+  return ['Warn', 'NotChecked'].includes(finding.action) ? 'warning' : 'note';
 }
 
 function isHarmless(result: ObjectResult): boolean {

@@ -21,6 +21,7 @@ export interface Reporter {
   end(): void;
 }
 
+/** The colour of each verdict. The summary lists the verdicts in this order. */
 const COLOURS = {
   denied: 'red',
   undecided: 'red',
@@ -38,22 +39,23 @@ const INDENT = ' '.repeat(11);
  * and a summary.
  */
 export function textReporter(io: Io): Reporter {
-  const results = new Map<string, number>();
-  const policies = new Map<string, Counts>();
+  const verdictCounts = new Map<string, number>();
+  const policyCounts = new Map<string, Counts>();
   const skips: Skipped[] = [];
-  const changes = new Map<string, number>();
+  const changeCounts = new Map<string, number>();
   let count = 0;
 
   return {
-    add(more) {
-      skips.push(...structuredClone(more.filter(isSkipped)));
+    add(batch) {
+      // Clone them: V8 may hold a string as a slice of its file's text, which would keep that text in memory.
+      skips.push(...structuredClone(batch.filter(isSkipped)));
 
-      const judged = more.filter((result) => result.result !== 'skipped');
+      const judged = batch.filter((result) => result.result !== 'skipped');
       count += judged.length;
       for (const result of judged) {
-        results.set(result.result, (results.get(result.result) ?? 0) + 1);
-        countFindings(result, policies);
-        for (const change of changeLabels(result)) changes.set(change, (changes.get(change) ?? 0) + 1);
+        verdictCounts.set(result.result, (verdictCounts.get(result.result) ?? 0) + 1);
+        countFindings(result, policyCounts);
+        for (const change of changeLabels(result)) changeCounts.set(change, (changeCounts.get(change) ?? 0) + 1);
       }
 
       const text = judged.map((result) => findingsText(result, io)).join('');
@@ -62,15 +64,17 @@ export function textReporter(io: Io): Reporter {
     end() {
       io.out(skippedText(skips, io));
 
-      const rows = [...policies.keys()]
+      const rows = [...policyCounts.keys()]
         .sort()
-        .map((name) => [name || '(none)', ...(policies.get(name) ?? []).map(String)]);
+        .map((name) => [name || '(none)', ...(policyCounts.get(name) ?? []).map(String)]);
       if (rows.length > 0) io.out(`\n${table([['POLICY', 'DENIES', 'WARNS', 'AUDITS'], ...rows])}\n`);
 
-      const parts = Object.keys(COLOURS).flatMap((word) => (results.has(word) ? [`${results.get(word)} ${word}`] : []));
-      const changed = [...changes.keys()]
+      const parts = Object.keys(COLOURS).flatMap((word) =>
+        verdictCounts.has(word) ? [`${verdictCounts.get(word)} ${word}`] : [],
+      );
+      const changed = [...changeCounts.keys()]
         .sort()
-        .map((change) => `; ${changes.get(change)} ${change}`)
+        .map((change) => `; ${changeCounts.get(change)} ${change}`)
         .join('');
       io.out(
         `${plural(count, 'object')}: ${parts.join(', ') || 'nothing was judged'}${changed}${skippedCount(skips)}\n`,
@@ -87,12 +91,10 @@ function changeLabels({ patch = [], dependentPatches = [] }: Judged): ReadonlySe
 
 /** Formats an object's title and its findings. Empty for an object without findings. */
 export function findingsText(result: Judged, io: Io): string {
-  const lines = result.findings.flatMap((finding) =>
-    wrap(
-      oneLine(`${formatFinding(finding)}${finding.check ? ` [${finding.check}]` : ''}${markOf(finding, result)}`),
-      88,
-    ),
-  );
+  const lines = result.findings.flatMap((finding) => {
+    const check = finding.check ? ` [${finding.check}]` : '';
+    return wrap(oneLine(`${formatFinding(finding)}${check}${markOf(finding, result)}`), 88);
+  });
   if (lines.length > 0 && result.assumedNamespace)
     lines.push(paint(io, 'dim', `(assumed namespace: ${result.assumedNamespace})`));
   return lines.length === 0 ? '' : `${formatTitle(result, io)}\n${INDENT}${lines.join(`\n${INDENT}`)}\n`;
@@ -102,7 +104,8 @@ export function findingsText(result: Judged, io: Io): string {
 function markOf({ ignored, action }: ObjectFinding, { result }: Judged): string {
   if (ignored) return ' (ignored)';
   if (result !== 'denied') return '';
-  return action === 'Warn' ? ' (warning)' : action === 'Audit' ? ' (audit)' : '';
+  if (action === 'Warn') return ' (warning)';
+  return action === 'Audit' ? ' (audit)' : '';
 }
 
 /** The number of objects that a policy denies, warns about and audits. */
@@ -112,16 +115,20 @@ const WITHOUT_VERDICT: readonly ObjectFinding['action'][] = ['Undecided', 'Depen
 
 /** Adds an object to the counts of `policies`. It counts at most once for each policy and column. */
 function countFindings({ findings }: Judged, policies: Map<string, Counts>): void {
-  const seen = [new Set<string>(), new Set<string>(), new Set<string>()] as const;
-  for (const finding of findings) {
-    const { policy, action, ignored } = finding;
+  for (const [policy, ofPolicy] of groupBy(findings, (finding) => finding.policy)) {
+    const counted = ofPolicy.filter(({ action, ignored }) => !ignored && !WITHOUT_VERDICT.includes(action));
+
+    // A policy gets its row even if none of its findings counts.
     const counts = policies.get(policy) ?? [0, 0, 0];
-    const column = isFailure(finding) ? 0 : action === 'Warn' ? 1 : 2;
+    for (const column of new Set(counted.map(columnOf))) counts[column]++;
     policies.set(policy, counts);
-    if (ignored || WITHOUT_VERDICT.includes(action) || seen[column].has(policy)) continue;
-    seen[column].add(policy);
-    counts[column]++;
   }
+}
+
+/** Returns the index in `Counts` for a finding. */
+function columnOf(finding: ObjectFinding): 0 | 1 | 2 {
+  if (isFailure(finding)) return 0;
+  return finding.action === 'Warn' ? 1 : 2;
 }
 
 /** Formats the first line of a result: `denied     Deployment shop/web  web.yaml:1`. */

@@ -1,5 +1,5 @@
 /**
- * Which fields of an updated object belong in its printed manifest.
+ * Chooses which fields of an updated object belong in the manifest that `postern check -o yaml` prints.
  *
  * An update is merged into the stored object, which has the changes of earlier mutations already. So the update's own
  * patch can be empty, although the manifest lacks those changes, and applying it would remove them.
@@ -13,7 +13,12 @@ export interface ValueChange {
   readonly after: Json | undefined;
 }
 
-/** Returns `base` with the values of `stored` at each field that one of `changes` has touched. */
+/**
+ * Returns `base` with the values of `stored` at each field that one of `changes` has touched. `base` is the manifest
+ * with its defaults, and `stored` is what the cluster would store after the update.
+ *
+ * If `stored` has the labels `team` and `debug`, and a mutation has written only `team`, the result gains only `team`.
+ */
 export function withChangedFields(base: JsonObject, stored: JsonObject, changes: readonly ValueChange[]): JsonObject {
   const names = [...new Set([...Object.keys(base), ...Object.keys(stored)])];
 
@@ -25,6 +30,7 @@ export function withChangedFields(base: JsonObject, stored: JsonObject, changes:
   return Object.fromEntries(entries);
 }
 
+/** Like `withChangedFields`, for any value. A touched list is taken whole, unless its items can be matched by name. */
 function changedValue(
   base: Json | undefined,
   stored: Json | undefined,

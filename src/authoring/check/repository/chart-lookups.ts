@@ -1,4 +1,7 @@
-/** Without a cluster, Helm's `lookup` finds nothing. So a chart can deploy objects that its output lacks. */
+/**
+ * Reports the templates of a Helm chart that call `lookup`. Without a cluster it finds nothing, so the chart can deploy
+ * objects that its rendered output lacks, and that `check` never sees.
+ */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { filesAt, openText } from '#authoring/files';
@@ -7,6 +10,7 @@ import { InputError } from '#engine/diagnostics';
 import { type Skipped, skipped } from '../results.ts';
 import { occursIn } from './documents.ts';
 
+/** Matches a call, as in `{{ lookup "v1" …`, `(lookup $version …` or `if lookup .Api …`, but not the word in prose. */
 const CALLS_LOOKUP = /(?:\{\{-?|[(=]|\b(?:if|with|range))\s*lookup\s+["`$.(]/;
 
 const REASON =

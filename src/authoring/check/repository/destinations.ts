@@ -1,4 +1,7 @@
-/** Matches the deliveries of Flux and Argo CD (see gitops.ts) to the local files, to learn each object's namespace. */
+/**
+ * Matches the *deliveries* of Flux and Argo CD to the local files, to learn each object's namespace. A delivery says
+ * which folder or chart is deployed to which namespace (gitops.ts).
+ */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join, resolve, sep } from 'node:path';
@@ -9,7 +12,7 @@ import { formatObjectName, type ObjectToJudge, type Skipped, skipped } from '../
 import type { Delivery } from './gitops.ts';
 
 /** A delivery with the place of its files on this machine. */
-export interface Located extends Delivery {
+export interface LocatedDelivery extends Delivery {
   /** The absolute path of what it delivers. Absent if that is in a registry or another repository, or is not found. */
   readonly folder: string | undefined;
 }
@@ -21,11 +24,11 @@ export interface Located extends Delivery {
  * counts as this repository's, unless another delivery's URL is known to be this repository's and this one has another.
  * The root always exists, so for the root the URL must be known.
  */
-export async function locateDeliveries(deliveries: readonly Delivery[]): Promise<readonly Located[]> {
+export async function locateDeliveries(deliveries: readonly Delivery[]): Promise<readonly LocatedDelivery[]> {
   const urls = [...new Set(deliveries.map(({ url }) => repositoryOf(url)))].filter(Boolean);
   const bootstrapped = deliveries.flatMap(({ isBootstrap, url }) => (isBootstrap ? [repositoryOf(url)] : []));
 
-  const located: Located[] = [];
+  const located: LocatedDelivery[] = [];
   for (const delivery of deliveries) {
     const { by, path, url, isBootstrap } = delivery;
     const above = withParents(dirname(resolve(by.place?.file ?? '-')));
@@ -33,9 +36,11 @@ export async function locateDeliveries(deliveries: readonly Delivery[]): Promise
 
     // Decide whether the delivery is from this repository, by Flux's bootstrap URL and by Git's remotes.
     const known = [...bootstrapped, ...(await remotesOf(checkout))];
-    const own = urls.filter((other) => known.includes(other));
+    const urlsOfThisRepository = urls.filter((other) => known.includes(other));
+    const isKnownToBeHere = isBootstrap || urlsOfThisRepository.includes(repositoryOf(url));
+    const isInDoubt = url === '' || urlsOfThisRepository.length === 0;
     const isRoot = /^[./]*$/.test(path ?? '');
-    const isHere = isBootstrap || own.includes(repositoryOf(url)) || (!isRoot && (url === '' || own.length === 0));
+    const isHere = isKnownToBeHere || (isInDoubt && !isRoot);
 
     // Try the file's parent folders inside the checkout as the root, beginning with the checkout and the working
     // folder.
@@ -70,13 +75,13 @@ function repositoryOf(url: string): string {
  * rendered, a package's resources get its deliveries too. Otherwise they come with its output.
  */
 export function deliveriesByFile(
-  deliveries: readonly Located[],
+  deliveries: readonly LocatedDelivery[],
   files: readonly string[],
   packages: readonly Package[],
   isRendered: boolean,
-): ReadonlyMap<string, readonly Located[]> {
+): ReadonlyMap<string, readonly LocatedDelivery[]> {
   const byFolder = new Map(packages.map((source) => [source.folder, source]));
-  const found = new Map<string, readonly Located[]>();
+  const found = new Map<string, readonly LocatedDelivery[]>();
 
   for (const delivery of deliveries) {
     const { folder, isRecursive } = delivery;
@@ -84,11 +89,10 @@ export function deliveriesByFile(
 
     const prefix = join(folder, sep);
     const isInside = (path: string): boolean => `${path}${sep}`.startsWith(prefix);
-    const reached = new Set(
-      files
-        .filter((file) => (isRecursive ? isInside(file) : dirname(file) === folder))
-        .map((file) => withParents(file).findLast((path) => byFolder.has(path) && isInside(path)) ?? file),
-    );
+    const outermostPackageOf = (file: string): string | undefined =>
+      withParents(file).findLast((path) => byFolder.has(path) && isInside(path));
+    const deliveredFiles = files.filter((file) => (isRecursive ? isInside(file) : dirname(file) === folder));
+    const reached = new Set(deliveredFiles.map((file) => outermostPackageOf(file) ?? file));
 
     // The loop also visits what it adds.
     for (const path of reached) {
@@ -131,7 +135,7 @@ export function delivered(subject: ObjectToJudge, deliveries: readonly Delivery[
  * output is exempt. `rendered` has the absolute paths of the `Chart.yaml` files that were rendered.
  */
 export async function unrenderedCharts(
-  deliveries: readonly Located[],
+  deliveries: readonly LocatedDelivery[],
   rendered: ReadonlySet<string>,
 ): Promise<readonly Skipped[]> {
   const skips: Skipped[] = [];
@@ -151,7 +155,7 @@ export async function unrenderedCharts(
  * Returns a warning for each delivery that changes its objects in a way that `check` does not apply, or whose path was
  * not found in this repository.
  */
-export function unappliedChanges(deliveries: readonly Located[]): readonly Skipped[] {
+export function unappliedChanges(deliveries: readonly LocatedDelivery[]): readonly Skipped[] {
   return deliveries.flatMap(({ by, folder, path, chart, unapplied = [] }) => {
     const isElsewhere = path !== undefined && folder === undefined && chart === undefined;
     const gaps = [

@@ -1,4 +1,8 @@
-/** Sorts the documents of one file into objects to judge, and what is skipped. */
+/**
+ * Sorts the YAML or JSON documents of one file into objects to judge, and *skips*. A skip that is `invalid` or
+ * `unchecked` fails the check, and a `harmless` one does not. So a manifest that is mistaken for harmless passes CI
+ * without any policy seeing it.
+ */
 
 import { basename } from 'node:path';
 import { type DocumentText, DocumentTooLarge, type ReadValue, readValues, splitDocuments } from '#compiler/manifest';
@@ -37,7 +41,9 @@ export function* documentsIn(input: TextInput, wanted?: RegExp): Generator<Objec
       for (const read of readValues(document)) {
         const value = read.kind === 'value' ? read.value : null;
         const place = placeOf?.(document.text, value) ?? { file, line: origin === 'rendered' ? 1 : read.line };
-        yield read.kind === 'value' ? classified(value, place, input) : faulty(read, document, input, place);
+        yield read.kind === 'value'
+          ? classifyDocument(value, place, input)
+          : skipOfUnparsable(read, document, input, place);
         if (isToolTemplate(value, file)) yield skipped('warning', CANNOT_RENDER, place);
       }
 
@@ -67,7 +73,7 @@ export function occursIn(chunks: Iterable<string>, pattern: RegExp): boolean {
 /**
  * Builds the skip for a document that cannot be parsed. It is harmless if it was not named and looks like no object.
  */
-function faulty(
+function skipOfUnparsable(
   { message, line, column }: Extract<ReadValue, { kind: 'fault' }>,
   { text }: DocumentText,
   { origin }: TextInput,
@@ -106,7 +112,7 @@ function looksLikeValues(document: JsonObject, file: string): boolean {
 }
 
 /** Decides whether a document is an object to judge, an invalid one, or not meant for Kubernetes at all. */
-function classified(value: Json, place: FileLine, { origin }: TextInput): ObjectToJudge | Skipped {
+function classifyDocument(value: Json, place: FileLine, { origin }: TextInput): ObjectToJudge | Skipped {
   if (!isObject(value)) {
     return isList(value) && value.some((item: Json) => stringAt(item, 'kind') !== '' && objectAt(item, 'metadata'))
       ? skipped('invalid', 'kubectl does not read an array of objects; make them the `items` of a `List`', place)
@@ -115,13 +121,14 @@ function classified(value: Json, place: FileLine, { origin }: TextInput): Object
   if (origin === 'discovered' && (isToolSettings(value) || looksLikeValues(value, place.file)))
     return skipped('harmless', NO_OBJECT, place);
 
-  const [apiVersion, kind] = [stringAt(value, 'apiVersion'), stringAt(value, 'kind')];
+  const apiVersion = stringAt(value, 'apiVersion');
+  const kind = stringAt(value, 'kind');
   // The configuration files of many tools have a kind too.
-  const isMeantForApi =
-    (Object.hasOwn(value, 'metadata') && ['apiVersion', 'kind', 'spec'].some((field) => Object.hasOwn(value, field))) ||
-    (apiVersion !== '' && Object.hasOwn(value, 'spec')) ||
-    isBuiltin(kind);
+  const has = (field: string): boolean => Object.hasOwn(value, field);
+  const hasMetadataAndMore = has('metadata') && ['apiVersion', 'kind', 'spec'].some(has);
+  const isMeantForApi = hasMetadataAndMore || (apiVersion !== '' && has('spec')) || isBuiltin(kind);
   if (!isMeantForApi) return skipped('harmless', NO_OBJECT, place);
+
   if (apiVersion !== '' && kind !== '') return { object: value, place };
   return skipped('invalid', `the object has no \`${kind === '' ? 'kind' : 'apiVersion'}\``, place);
 }

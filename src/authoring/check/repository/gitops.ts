@@ -1,4 +1,7 @@
-/** Reads from the objects of Flux and Argo CD which folder or chart is deployed to which namespace. */
+/**
+ * Reads from the objects of Flux and Argo CD which folder or chart is deployed to which namespace. destinations.ts then
+ * matches that to the local files, and warns of each field in `unapplied`.
+ */
 import { dns1123Label, dns1123Subdomain } from '#engine/kubernetes';
 import { type Json, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 import type { ObjectToJudge } from '../results.ts';
@@ -64,6 +67,7 @@ export const GITOPS_GROUPS = /toolkit\.fluxcd\.io|argoproj\.io/;
 
 type Reader = (by: ObjectToJudge, repositories: readonly JsonObject[]) => readonly Delivery[];
 
+/** The readers by `<group>/<kind>`. A new group must also match `GITOPS_GROUPS`, or its documents are never parsed. */
 const READERS: Readonly<Record<string, Reader>> = {
   'kustomize.toolkit.fluxcd.io/Kustomization': (by, repositories) => [
     {
@@ -106,14 +110,16 @@ function helmRelease(by: ObjectToJudge, repositories: readonly JsonObject[]): re
   const spec = objectAt(by.object, 'spec');
   const source = objectAt(spec, 'chart', 'spec');
   const chart = stringAt(source, 'chart') || stringAt(spec, 'chartRef', 'name');
-  const usual = [stringAt(spec, 'targetNamespace'), stringAt(by.object, 'metadata', 'name')].filter(Boolean).join('-');
+  const defaultRelease = [stringAt(spec, 'targetNamespace'), stringAt(by.object, 'metadata', 'name')]
+    .filter(Boolean)
+    .join('-');
   return [
     {
       by,
       ...fluxSource(objectAt(source, 'sourceRef'), repositories),
       path: stringAt(source, 'sourceRef', 'kind') === 'GitRepository' ? chart : undefined,
       chart,
-      release: validName(stringAt(spec, 'releaseName') || usual, dns1123Subdomain),
+      release: validName(stringAt(spec, 'releaseName') || defaultRelease, dns1123Subdomain),
       hasValues: Object.keys({ ...spec, ...source }).some((field) => /^values|^postRenderers$/.test(field)),
       namespace: validName(stringAt(spec, 'targetNamespace') || stringAt(by.object, 'metadata', 'namespace')),
     },
@@ -136,23 +142,27 @@ function application(by: ObjectToJudge, spec: JsonObject | undefined): readonly 
   if (objectAt(spec, 'sourceHydrator'))
     return [{ by, url: '', path: undefined, chart: undefined, namespace: undefined, unapplied: ['sourceHydrator'] }];
 
-  const several = objectsAt(spec, 'sources');
-  return (several.length > 0 ? several : [objectAt(spec, 'source')]).flatMap((source) => {
-    const [chart, path] = [stringAt(source, 'chart'), stringAt(source, 'path')];
+  const sources = objectsAt(spec, 'sources');
+  const effectiveSources = sources.length > 0 ? sources : [objectAt(spec, 'source')];
+
+  return effectiveSources.flatMap((source) => {
+    const chart = stringAt(source, 'chart');
+    const path = stringAt(source, 'path');
     if (chart === '' && path === '') return [];
-    const forced = stringAt(source, 'kustomize', 'namespace');
+
+    const kustomizeNamespace = stringAt(source, 'kustomize', 'namespace');
     return {
       by,
       url: stringAt(source, 'repoURL'),
       path: chart === '' ? path : undefined,
       chart: chart || (objectAt(source, 'helm') ? path : undefined),
       hasValues: Object.keys(objectAt(source, 'helm') ?? {}).some((field) => /^value|parameters$/i.test(field)),
-      namespace: validName(forced || stringAt(spec, 'destination', 'namespace')),
+      namespace: validName(kustomizeNamespace || stringAt(spec, 'destination', 'namespace')),
       release: validName(
         stringAt(source, 'helm', 'releaseName') || stringAt(by.object, 'metadata', 'name'),
         dns1123Subdomain,
       ),
-      overrides: forced !== '',
+      overrides: kustomizeNamespace !== '',
       isRecursive: valueAt(source, 'directory', 'recurse') === true,
       unapplied: argoChanges(source),
     };
@@ -167,7 +177,7 @@ function argoChanges(source: JsonObject | undefined): readonly string[] {
   return [...ofKustomize.map((field) => `kustomize.${field}`), ...(objectAt(source, 'plugin') ? ['plugin'] : [])];
 }
 
-/** Lists the names of an object's fields, except empty ones such as `patches: []`. */
+/** Lists the fields whose value is a map, list or string that is not empty. So `patches: []` does not count. */
 function filledFields(object: JsonObject = {}): readonly string[] {
   return Object.entries(object).flatMap(([field, value]) => (Object.keys(value ?? {}).length > 0 ? field : []));
 }

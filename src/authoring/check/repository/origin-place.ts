@@ -24,6 +24,7 @@ export async function originPlaces(kustomization: Package, file: string, io: Io)
   return (_document, object) => places?.get(manifestIdentity(object));
 }
 
+/** Renders the kustomization with origin annotations, and maps each object's `manifestIdentity` to its place. */
 async function readPlaces(kustomization: Package, file: string, io: Io): Promise<ReadonlyMap<string, FileLine>> {
   const folder = await realpath(kustomization.folder);
   const wrapper = await realpath(await mkdtemp(join(tmpdir(), 'postern-origins-')));
@@ -36,6 +37,7 @@ async function readPlaces(kustomization: Package, file: string, io: Io): Promise
     for (const [path, rendered] of groupBy(objectHeadsIn({ file, chunks, origin: 'rendered' }), localOrigin)) {
       if (path === '') continue;
 
+      // `path` is relative to the wrapper. The report needs it in the same form as `file`.
       const source = join(dirname(file), relative(folder, resolve(wrapper, path)));
       const written = [...objectHeadsIn({ file: source, chunks: await openText(source, io), origin: 'named' })];
       const lines = new Map(written.map(({ object, place }) => [manifestIdentity(object), place?.line]));
@@ -72,11 +74,11 @@ function localOrigin({ object }: ObjectToJudge): string {
  */
 function lineOfRenamed(rendered: Json, written: readonly ObjectToJudge[]): number {
   const nameOf = (object: Json): string => stringAt(object, 'metadata', 'name');
-  const [kind, name] = [stringAt(rendered, 'kind'), nameOf(rendered)];
+  const kind = stringAt(rendered, 'kind');
+  const name = nameOf(rendered);
   const candidates = written.filter(({ object }) => object['kind'] === kind && name.includes(nameOf(object)));
-  return (
-    candidates.sort((left, right) => nameOf(right.object).length - nameOf(left.object).length)[0]?.place?.line ?? 1
-  );
+  const [longest] = candidates.sort((left, right) => nameOf(right.object).length - nameOf(left.object).length);
+  return longest?.place?.line ?? 1;
 }
 
 function manifestIdentity(object: Json): string {

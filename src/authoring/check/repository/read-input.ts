@@ -1,11 +1,17 @@
-/** Decides whether one file of a repository is read, rendered or skipped, and does that. */
+/**
+ * Decides whether one file of a repository is read, rendered or skipped, and does that.
+ *
+ * A *package* is a Helm chart or a kustomization. One file defines it (Chart.yaml, kustomization.yaml), and it owns its
+ * templates and patches. A *delivery* is Flux or Argo CD deploying a folder or chart (gitops.ts). A `harmless` skip
+ * does not fail the check, but an `unchecked` or `invalid` one does.
+ */
 
 import { resolve } from 'node:path';
 import { type FoundFile, openText, type Package, renderCommand, withParents } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type Skipped, skipped } from '../results.ts';
-import type { Located } from './destinations.ts';
+import type { LocatedDelivery } from './destinations.ts';
 import { type RenderedInput, renderedInput } from './rendered-input.ts';
 import type { RepositoryOptions, Survey } from './survey.ts';
 import { type RoleFinder, unusedRoles } from './unused-files.ts';
@@ -13,7 +19,7 @@ import { type RoleFinder, unusedRoles } from './unused-files.ts';
 /** The text of a file or of a rendered package, ready to be parsed. */
 export interface FileInput extends RenderedInput {
   /** The deliveries of Flux or Argo CD that deploy it. */
-  readonly deliveries: readonly Located[];
+  readonly deliveries: readonly LocatedDelivery[];
   /** Set for a file in the folder of a package that does not use it. */
   readonly roleOf?: RoleFinder | undefined;
 }
@@ -29,7 +35,7 @@ const ONLY_AS_PART = 'judged only as a part of the kustomization that includes i
  */
 export async function readInput(
   { path: file, isDiscovered }: FoundFile,
-  deliveries: readonly Located[],
+  deliveries: readonly LocatedDelivery[],
   survey: Survey,
   options: RepositoryOptions,
   io: Io,
@@ -37,33 +43,36 @@ export async function readInput(
   io.progress(`reading ${file}`);
   const { packages, present, valuesFiles, roots, included, named, byFolder } = survey;
   const owner = packages.ownerOf(file);
-  const defined = packages.definedBy(file);
+  const definedPackage = packages.definedBy(file);
   const [delivery] = deliveries;
 
   try {
-    // A template, a patch or a values file is not a manifest by itself.
-    if (owner && !present.includes(owner)) return unrendered(owner, file, `${PART[owner.kind]}: run`);
-    if (owner) return harmless(PART[owner.kind], file);
-    if (valuesFiles.has(resolve(file))) return harmless(PART.chart, file);
+    // A template, a patch or a values file is not a manifest by itself. If its package is among the checked files, the
+    // result for that package covers it.
+    if (owner && !present.includes(owner)) return unrenderedSkip(owner, file, `${PART[owner.kind]}: run`);
+    if (owner) return harmlessSkip(PART[owner.kind], file);
+    if (valuesFiles.has(resolve(file))) return harmlessSkip(PART.chart, file);
 
-    // A package is rendered if it is a root of the plan, or if Flux or Argo CD deploys it.
-    if (defined && (roots.includes(defined) || (delivery && !defined.isLibrary))) {
+    // A package is rendered if `--render` has chosen it (`renderPlan`), or if Flux or Argo CD deploys it.
+    if (definedPackage && (roots.includes(definedPackage) || (delivery && !definedPackage.isLibrary))) {
       const namespace = delivery?.namespace ?? options.namespace;
       const release = delivery?.release ?? options.release;
-      return { ...(await renderedInput(defined, file, { ...options, namespace, release }, io)), deliveries };
+      return { ...(await renderedInput(definedPackage, file, { ...options, namespace, release }, io)), deliveries };
     }
 
     // The output of another package has this file's objects. Say so only if the user has named this kustomization.
-    if (included.has(resolve(file)) && (defined || !delivery))
-      return defined && named.has(defined.folder) ? harmless(ONLY_AS_PART, file) : undefined;
+    if (included.has(resolve(file)) && (definedPackage || !delivery))
+      return definedPackage && named.has(definedPackage.folder) ? harmlessSkip(ONLY_AS_PART, file) : undefined;
 
-    if (defined) return skipOfPackage(defined, file, survey, options);
+    if (definedPackage) return skipOfPackage(definedPackage, file, survey, options);
 
     // Anything else is a plain manifest.
     const origin = isDiscovered ? 'discovered' : 'named';
     return { file, deliveries, origin, roleOf: unusedRoles(file, byFolder, named), chunks: await openText(file, io) };
   } catch (error) {
-    if (!(error instanceof InputError) || (!isDiscovered && !defined)) throw error;
+    // A manifest that the user has named must be readable. Any other failure is reported, and the check goes on.
+    const isNamedManifest = !isDiscovered && !definedPackage;
+    if (!(error instanceof InputError) || isNamedManifest) throw error;
     return skipped('invalid', error.message, { file, line: 1 });
   }
 }
@@ -80,18 +89,18 @@ function skipOfPackage(
 ): Skipped {
   const { kind, folder } = source;
   if (source.isPlain && source.resources.every((resource) => atHand.has(resource)))
-    return harmless(`a ${kind} that adds and changes no object`, file);
+    return harmlessSkip(`a ${kind} that adds and changes no object`, file);
 
   const isInUnusedComponent = !named.has(folder) && withParents(folder).some((above) => byFolder.get(above)?.isLibrary);
-  if (isInUnusedComponent) return harmless('a component that no kustomization uses', file);
+  if (isInUnusedComponent) return harmlessSkip('a component that no kustomization uses', file);
 
-  return unrendered(source, file, `a ${kind}: ${render ? 'run' : 'use --render, or'}`);
+  return unrenderedSkip(source, file, `a ${kind}: ${render ? 'run' : 'use --render, or'}`);
 }
 
-function harmless(reason: string, file: string): Skipped {
+function harmlessSkip(reason: string, file: string): Skipped {
   return skipped('harmless', reason, { file, line: 1 });
 }
 
-function unrendered(source: Package, file: string, advice: string): Skipped {
+function unrenderedSkip(source: Package, file: string, advice: string): Skipped {
   return skipped('unchecked', `${advice} \`${renderCommand(source)} | postern check -\``, { file, line: 1 });
 }

@@ -1,4 +1,4 @@
-/** Renders kustomizations and charts with the user's own kubectl and helm. */
+/** Renders *packages*, that is kustomizations and Helm charts, with the user's own kubectl and helm. */
 import { execFile } from 'node:child_process';
 import { resolve as absolute } from 'node:path';
 import { MAX_INPUT_BYTES, type Package, renderArguments, renderCommand, textChunks } from '#authoring/files';
@@ -48,27 +48,15 @@ export interface ChartOptions {
   readonly kubernetes?: string | undefined;
 }
 
+type RenderOptions = ChartOptions & { readonly isUpgrade?: boolean };
+
 /**
  * Runs `helm template` or kustomize on a package, and returns its output in chunks. The options apply only to a chart.
  * Rejects with `InputError` if the program is missing, fails, or takes longer than `TIMEOUT_MS`.
  */
-export function render(
-  source: Package,
-  { namespace, release, values = [], kubernetes, isUpgrade }: ChartOptions & { readonly isUpgrade?: boolean },
-  io: Io,
-): Promise<Iterable<string>> {
+export function render(source: Package, chartOptions: RenderOptions, io: Io): Promise<Iterable<string>> {
   const [program, ...args] = renderArguments(source);
-  const flags =
-    source.kind === 'chart'
-      ? [
-          `--namespace=${namespace || 'default'}`,
-          ...(release ? [`--name-template=${release}`] : []),
-          ...values.map(valuesFlag),
-          ...(kubernetes ? [`--kube-version=${kubernetes}.0`] : []),
-          `--api-versions=${[...BUILTIN_APIS].join(',')}`,
-          ...(isUpgrade ? ['--is-upgrade'] : []),
-        ]
-      : [];
+  const flags = source.kind === 'chart' ? helmFlags(chartOptions) : [];
 
   const options = {
     env: toolEnvironment(io.env),
@@ -79,16 +67,30 @@ export function render(
   return new Promise((resolve, reject) => {
     execFile(program, [...args, ...flags], options, (error, stdout, stderr) => {
       if (!error) return resolve(textChunks(stdout, source.file));
-      const said = error.killed ? `no result in ${TIMEOUT_MS / 1000} s` : stderr.toString().trim() || error.message;
-      const cause = error.code === 'ENOENT' ? `${program} is not installed` : said;
-      reject(new InputError(`\`${renderCommand(source)}\` failed: ${cause}${helmAdvice(source, said)}`));
+
+      const errorText = error.killed
+        ? `no result in ${TIMEOUT_MS / 1000} s`
+        : stderr.toString().trim() || error.message;
+      const cause = error.code === 'ENOENT' ? `${program} is not installed` : errorText;
+      // ../reports/input-advice.ts recognises a failed chart by the command at the start of this message.
+      reject(new InputError(`\`${renderCommand(source)}\` failed: ${cause}${helmAdvice(source, errorText)}`));
     }).stdin?.end();
   });
 }
 
+function helmFlags({ namespace, release, values = [], kubernetes, isUpgrade }: RenderOptions): readonly string[] {
+  const flags = [`--namespace=${namespace || 'default'}`];
+  if (release) flags.push(`--name-template=${release}`);
+  flags.push(...values.map(valuesFlag));
+  if (kubernetes) flags.push(`--kube-version=${kubernetes}.0`);
+  flags.push(`--api-versions=${[...BUILTIN_APIS].join(',')}`);
+  if (isUpgrade) flags.push('--is-upgrade');
+  return flags;
+}
+
 /** Tells the user what to run if kustomize asks for `--enable-helm`, a flag that `check` does not have. */
-function helmAdvice(source: Package, said: string): string {
-  if (source.kind !== 'kustomization' || !said.includes('--enable-helm')) return '';
+function helmAdvice(source: Package, errorText: string): string {
+  if (source.kind !== 'kustomization' || !errorText.includes('--enable-helm')) return '';
 
   const [program, ...args] = renderArguments(source);
   const command = shellCommand([program, ...args.toSpliced(1, 0, '--enable-helm')]);

@@ -1,4 +1,7 @@
-/** The output of a chart or a kustomization, with the places of its objects. */
+/**
+ * Renders a Helm chart or a kustomization for `check`, and finds the *places* of its objects: the file and line where
+ * each is written, to which the report points.
+ */
 import { existsSync } from 'node:fs';
 import type { Package } from '#authoring/files';
 import type { Io } from '#authoring/output';
@@ -29,7 +32,7 @@ export async function renderedInput(
 ): Promise<RenderedInput> {
   const rendering = render(source, options, io);
   const places = source.kind === 'chart' ? templatePlaces(file) : originPlaces(source, file, io);
-  // Also after a failure, the temporary kustomization must be gone before the command ends.
+  // `originPlaces` makes a temporary folder. Wait until it has removed that, even if the rendering has failed.
   await Promise.allSettled([rendering, places]);
 
   const install: TextInput = { file, origin: 'rendered', chunks: await rendering, placeOf: await places };
@@ -53,7 +56,8 @@ async function upgradeOf(
   io: Io,
 ): Promise<readonly (ObjectToJudge | Skipped)[]> {
   const paths = [...chart.parts, ...(options.values ?? [])].filter((path) => existsSync(path));
-  if (!(await canTellUpgrades(paths, io).catch(() => true))) return [];
+  const mayDiffer = await canTellUpgrades(paths, io).catch(() => true);
+  if (!mayDiffer) return [];
 
   const upgrade = await render(chart, { ...options, isUpgrade: true }, io);
   const chunks = await upgradeDocuments(install.chunks, upgrade, () => render(chart, options, io));
@@ -66,7 +70,7 @@ async function upgradeOf(
   return [...documentsIn({ ...install, chunks })].map((document) => {
     if (isSkipped(document)) return { ...document, role: 'upgrade' };
 
-    // Helm creates a hook anew each time.
+    // An upgrade updates the installed object. But Helm creates a hook anew each time.
     const isHook = stringAt(document.object, 'metadata', 'annotations', 'helm.sh/hook') !== '';
     const manifest = isHook ? undefined : installed.get(formatObjectName(document.object));
     return { ...document, role: 'upgrade', ...(manifest && { previous: { manifest } }) };

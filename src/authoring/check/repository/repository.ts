@@ -1,4 +1,11 @@
-/** The objects of a repository: its manifests, and what its kustomizations and charts render. */
+/**
+ * Reads the objects of a repository: its manifests, and what its kustomizations and charts render.
+ *
+ * 1. survey.ts finds the files.
+ * 2. read-input.ts turns each into an `Input`: a text to parse, or a skip, which is the one with a `reason`.
+ * 3. gitops.ts and destinations.ts find the *deliveries*: which files Flux or Argo CD deploy to which namespace.
+ * 4. documents.ts parses the texts, one document at a time.
+ */
 
 import { basename, resolve } from 'node:path';
 import { excluding, type FoundFile } from '#authoring/files';
@@ -8,7 +15,7 @@ import { chartLookups } from './chart-lookups.ts';
 import {
   delivered,
   deliveriesByFile,
-  type Located,
+  type LocatedDelivery,
   locateDeliveries,
   unappliedChanges,
   unrenderedCharts,
@@ -25,7 +32,7 @@ import { type RepositoryOptions, type Survey, surveyRepository } from './survey.
  */
 export type Repository = (kinds?: readonly string[]) => Iterable<ObjectToJudge | Skipped>;
 
-type ReadFile = (file: FoundFile, deliveries?: readonly Located[]) => Promise<Input | undefined>;
+type ReadFile = (file: FoundFile, deliveries?: readonly LocatedDelivery[]) => Promise<Input | undefined>;
 
 /**
  * Finds the files of `paths`, and with `render` renders their charts and kustomizations. Throws `InputError` for a path
@@ -37,9 +44,7 @@ export async function openRepository(options: RepositoryOptions, io: Io): Promis
   const isExcluded = excluding(options.exclude);
 
   return function* (kinds) {
-    // Parse only documents whose text could have a wanted kind. A document can also spell that with an escape or a tag.
-    const names = kinds?.map((kind) => basename(kind).replace(/\W/g, '.'));
-    const wanted = names && new RegExp([...names, String.raw`\\[xuU\r\n]|!!|!<`].join('|'));
+    const wanted = kinds && patternForKinds(kinds);
 
     for (const input of inputs) {
       if ('reason' in input) {
@@ -62,6 +67,15 @@ export async function openRepository(options: RepositoryOptions, io: Io): Promis
   };
 }
 
+/**
+ * Builds a pattern for the text of documents that could have one of these kinds, so that no others are parsed. YAML can
+ * also spell a kind with an escape or a tag, so any document with one of those matches too.
+ */
+function patternForKinds(kinds: readonly string[]): RegExp {
+  const names = kinds.map((kind) => basename(kind).replace(/\W/g, '.'));
+  return new RegExp([...names, String.raw`\\[xuU\r\n]|!!|!<`].join('|'));
+}
+
 /** The document once for each namespace that it is applied to. `namespace` is that of the command line. */
 function withDestinations(
   document: ObjectToJudge | Skipped,
@@ -69,6 +83,7 @@ function withDestinations(
   namespace: string | undefined,
 ): readonly (ObjectToJudge | Skipped)[] {
   const isOfGitOps = deliveries.length > 0 || (!isSkipped(document) && isOfGitOpsTool(document.object));
+  // A role marks a file that the chart or kustomization beside it does not use. Flux or Argo CD may still deploy it.
   const role = roleOf?.(document);
   const subject = role && !isOfGitOps ? { ...document, role } : document;
   if (isSkipped(subject)) return [subject];
@@ -87,13 +102,13 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
   const read: ReadFile = (file, deliveries = []) => readInput(file, deliveries, survey, options, io);
 
   // Charts and overlays can hold the objects of Flux and Argo CD, so these are known only after a first rendering.
-  const first = new Map<FoundFile, Input | undefined>();
-  for (const file of survey.files) first.set(file, await read(file));
-  const deliveries = await locateDeliveries(deliveriesIn(gitOpsObjects(first.values())));
+  const firstPass = new Map<FoundFile, Input | undefined>();
+  for (const file of survey.files) firstPass.set(file, await read(file));
+  const deliveries = await locateDeliveries(deliveriesIn(gitOpsObjects(firstPass.values())));
 
   const paths = survey.paths.filter((path) => path !== resolve('-'));
   const byFile = deliveriesByFile(deliveries, paths, survey.present, options.render ?? false);
-  const inputs = await withDeliveries(first, byFile, survey, read);
+  const inputs = await withDeliveries(firstPass, byFile, survey, read);
 
   return [...survey.skips, ...inputs, ...(await renderingGaps(inputs, deliveries, survey, options, io))];
 }
@@ -102,13 +117,13 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
  * Adds the deliveries to the inputs. A chart is rendered again for each namespace and release that it is deployed as.
  */
 async function withDeliveries(
-  first: ReadonlyMap<FoundFile, Input | undefined>,
-  byFile: ReadonlyMap<string, readonly Located[]>,
+  firstPass: ReadonlyMap<FoundFile, Input | undefined>,
+  byFile: ReadonlyMap<string, readonly LocatedDelivery[]>,
   { packages }: Survey,
   read: ReadFile,
 ): Promise<readonly Input[]> {
   const inputs: (Input | undefined)[] = [];
-  for (const [file, input] of first) {
+  for (const [file, input] of firstPass) {
     const deliveries = byFile.get(resolve(file.path));
     if (!deliveries || (input && 'reason' in input)) {
       inputs.push(input);
@@ -125,7 +140,7 @@ async function withDeliveries(
 /** Returns the skips for what could not be rendered as it is deployed. */
 async function renderingGaps(
   inputs: readonly Input[],
-  deliveries: readonly Located[],
+  deliveries: readonly LocatedDelivery[],
   { files, packages, templates }: Survey,
   { exclude }: RepositoryOptions,
   io: Io,

@@ -22,7 +22,10 @@ export interface RepositoryOptions extends ChartOptions {
   readonly render?: boolean;
 }
 
-/** What a repository has, by its file names and package definitions. A "package" is a chart or a kustomization. */
+/**
+ * What a repository has, by its file names and package definitions. A "package" is a chart or a kustomization. From
+ * `renderPlan` come `roots`, the packages to render, and `included`, the paths that their output covers.
+ */
 export interface Survey extends ReturnType<typeof renderPlan> {
   /** The files to read. */
   readonly files: readonly FoundFile[];
@@ -56,6 +59,7 @@ const FILE_NAMES = new RegExp(`${MANIFESTS.source}|${TEMPLATE_NAMES.source}`);
  */
 export async function surveyRepository(options: RepositoryOptions): Promise<Survey> {
   const skips: Skipped[] = [];
+  // Also records a skip for each folder of dependencies, so that the report shows what was left out.
   const ignores = (file: string): boolean => {
     if (basename(file) === 'node_modules') skips.push(skipped('harmless', 'packages of npm', { file, line: 1 }));
     const isGoVendor = basename(file) === 'vendor' && existsSync(resolve(file, 'modules.txt'));
@@ -67,9 +71,9 @@ export async function surveyRepository(options: RepositoryOptions): Promise<Surv
   const candidates = await findManifests(options.paths, options.exclude, ignores, FILE_NAMES);
   const isTemplate = ({ path, isDiscovered }: FoundFile): boolean => isDiscovered && TEMPLATE_NAMES.test(path);
   const found = candidates.filter((file) => !isTemplate(file));
-  const own = await ownOutputAmong(found);
-  for (const file of own) skips.push(skipped('harmless', OWN_OUTPUT, { file, line: 1 }));
-  const files = found.filter(({ path }) => !own.has(path));
+  const posternOutput = await ownOutputAmong(found);
+  for (const file of posternOutput) skips.push(skipped('harmless', OWN_OUTPUT, { file, line: 1 }));
+  const files = found.filter(({ path }) => !posternOutput.has(path));
 
   // Find the charts and kustomizations, and choose those to render.
   const packages = await findPackages(files.map(({ path }) => path));
@@ -77,7 +81,7 @@ export async function surveyRepository(options: RepositoryOptions): Promise<Surv
   const toRender = options.render ? present : [];
 
   const paths = found.map(({ path }) => resolve(path));
-  const ownFolders = [...own].map((file) => resolve(file, '..'));
+  const outputFolders = [...posternOutput].map((file) => resolve(file, '..'));
   return {
     files,
     paths,
@@ -89,6 +93,6 @@ export async function surveyRepository(options: RepositoryOptions): Promise<Surv
     byFolder: new Map(toRender.map((source) => [source.folder, source])),
     named: new Set(options.paths.map((path) => resolve(path))),
     valuesFiles: new Set(options.values?.map((path) => resolve(path))),
-    atHand: new Set([...paths, ...present.map(({ folder }) => folder), ...ownFolders]),
+    atHand: new Set([...paths, ...present.map(({ folder }) => folder), ...outputFolders]),
   };
 }

@@ -1,4 +1,8 @@
-/** A chart or a kustomization counts by what it renders. This finds the other files in its folder. */
+/**
+ * Finds the files in the folder of a *package* (a chart or a kustomization) that the package does not use. Only what
+ * it renders is deployed, so their documents get the *role* `unused`, or `unused-part` if they look like a patch.
+ * ../judge/by-role.ts then reports them as skipped, and at most warns of a violation.
+ */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { type Package, withParents } from '#authoring/files';
@@ -36,11 +40,12 @@ export function unusedRoles(
 
   // A package in the root of a repository does not own all its folders.
   const isInRoot = folder === resolve() || existsSync(join(folder, '.git'));
-  const byPlace = isInRoot && dirname(path) !== folder ? undefined : 'unused';
+  const isInSubfolder = dirname(path) !== folder;
+  const roleByLocation = isInRoot && isInSubfolder ? undefined : 'unused';
 
   // A name like `patch.yaml` gives the role `unused-part` only to a document that could not be applied by itself. A
   // whole object in such a file is treated like any other.
   const isNamedLikePart = PART_FILE.test(basename(inner)) || PART_FOLDER.test(dirname(inner));
-  return (document) =>
-    isNamedLikePart && (isSkipped(document) || !isWholeObject(document.object)) ? 'unused-part' : byPlace;
+  if (!isNamedLikePart) return () => roleByLocation;
+  return (document) => (isSkipped(document) || !isWholeObject(document.object) ? 'unused-part' : roleByLocation);
 }

@@ -1,4 +1,7 @@
-/** Finds what a chart renders only on an upgrade. Every merge after the first causes an upgrade. */
+/**
+ * Finds what a Helm chart renders only on an upgrade, so that `check` judges that too. `helm template` shows an
+ * install, but every deployment after the first is an upgrade.
+ */
 import { filesAt, openText } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { splitDocuments } from '#compiler/manifest';
@@ -40,6 +43,7 @@ export async function upgradeDocuments(
     .flatMap(keyedLines)
     .filter(({ line }) => !installedLines.has(line));
   const randomFields = new Set(randomLines.map(({ field }) => field));
+
   const stableText = (document: string): string =>
     keyedLines(document)
       .map(({ line, field }) => (randomFields.has(field) ? field : line))

@@ -1,4 +1,8 @@
-/** Tells an object that a cluster would accept from a patch, which has only the fields that it changes. */
+/**
+ * Tells an object that a cluster would accept from a patch, which has only the fields that it changes. unused-files.ts
+ * asks this for files with names like `patch.yaml`, and a patch's violations are not reported. So list only fields that
+ * every valid object has.
+ */
 import { isList, isObject, type Json, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 
 /** By kind: fields that the API server requires. Patches of other kinds cannot be told from objects. */

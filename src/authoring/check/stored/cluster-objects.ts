@@ -72,8 +72,10 @@ export async function* objectsInCluster(
 ): AsyncGenerator<Listed> {
   const { served, unavailable } = await client.resources();
   for (const name of unavailable) {
-    const isNeededBy = (some: readonly NamedRule[]): boolean =>
-      some.some(({ apiGroups = [] }) => apiGroups.some((group) => group === '*' || name.startsWith(`${group}/`)));
+    const isNeededBy = (candidateRules: readonly NamedRule[]): boolean =>
+      candidateRules.some(({ apiGroups = [] }) =>
+        apiGroups.some((group) => group === '*' || name.startsWith(`${group}/`)),
+      );
     yield { name, error: new InputError('this API of the cluster does not answer'), isNeededBy };
   }
 
@@ -81,15 +83,19 @@ export async function* objectsInCluster(
   for (const resource of served) {
     if (namespace && !resource.namespaced) continue;
     const isWorkload = withWorkloads === true && WORKLOAD_RESOURCES.includes(groupResourceText(resource));
-    const isNeededBy = (some: readonly NamedRule[]): boolean =>
-      couldMatch(some, resource.group, resource.resource) || (isWorkload && matchesDependents(some));
+    const isNeededBy = (candidateRules: readonly NamedRule[]): boolean =>
+      couldMatch(candidateRules, resource.group, resource.resource) ||
+      (isWorkload && matchesDependents(candidateRules));
     if (!isNeededBy(rules)) continue;
+
     for await (const found of objectsInVersion(client, resource, rules, namespace)) {
-      if (found instanceof InputError) yield { name: groupResourceText(resource), error: found, isNeededBy };
-      else {
-        const object = representative(withoutDebugContainers(found));
-        yield { toJudge: object && { object, resource: resource.resource } };
+      if (found instanceof InputError) {
+        yield { name: groupResourceText(resource), error: found, isNeededBy };
+        continue;
       }
+
+      const object = representative(withoutDebugContainers(found));
+      yield { toJudge: object && { object, resource: resource.resource } };
     }
   }
 }
@@ -111,13 +117,16 @@ async function* objectsInVersion(
   rules: readonly NamedRule[],
   namespace: string | undefined,
 ): AsyncGenerator<JsonObject | InputError> {
-  const named = rules
+  const versionsByRule = rules
     .filter((rule) => couldMatch([rule], served.group, served.resource))
     .map(({ apiVersions = [] }) => apiVersions);
-  const suitsAll = (version: string): boolean => named.every((some) => some.includes(version) || some.includes('*'));
-  const isPreferred = served.version === undefined || suitsAll(served.version);
+  const suitsAll = (version: string): boolean =>
+    versionsByRule.every((versions) => versions.includes(version) || versions.includes('*'));
+  const keepsPreferred = served.version === undefined || suitsAll(served.version);
+  const otherVersions = keepsPreferred ? [] : new Set(versionsByRule.flat().filter(suitsAll));
 
-  for (const version of isPreferred ? [] : new Set(named.flat().filter(suitsAll))) {
+  // If the first page of a version fails, the cluster probably does not serve it, so try the next.
+  for (const version of otherVersions) {
     const objects = listInPages(client, { ...served, version }, namespace);
     const first = await objects.next();
     if (first.done) return;

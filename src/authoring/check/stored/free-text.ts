@@ -66,7 +66,10 @@ export function withoutFreeText(object: JsonObject, { resource, fields, replace 
    * and `holder` is the type of the map or struct that contains it.
    */
   const visit = (value: Json, original: Json, path: Path, type?: NativeType, holder?: NativeType): Json => {
-    if (isLeftOut(value)) return isListed(path) ? original : isObject(value) ? { [LEFT_OUT]: '' } : LEFT_OUT;
+    if (isLeftOut(value)) {
+      if (isListed(path)) return original;
+      return isObject(value) ? { [LEFT_OUT]: '' } : LEFT_OUT;
+    }
     if (typeof value === 'string')
       return value === '' || isIdentifier(path, type, holder) || isListed(path) ? value : replace(value, path);
 
@@ -91,10 +94,13 @@ export function withoutFreeText(object: JsonObject, { resource, fields, replace 
 
 /** Whether the string at `path` is safe to keep. `type` is `undefined` where no built-in type describes the field. */
 function isIdentifier(path: Path, type: NativeType | undefined, holder: NativeType | undefined): boolean {
-  const [parent = '', key = ''] = [path.at(-2), path.at(-1)];
+  const parent = path.at(-2) ?? '';
+  const key = path.at(-1) ?? '';
+
   // In a custom resource, `name` is the usual key of a list, which a mutation needs in order to merge.
   if (!type)
     return key === 'name' || parent === 'matchLabels' || (path.length === 1 && ['apiVersion', 'kind'].includes(key));
+
   // Keep a quantity, a time or bytes such as a certificate. With a placeholder there, the object could not be decoded.
   if (type.kind !== 'string') return type.kind !== 'raw';
   if (LABEL_HOLDERS.includes(parent)) return true;

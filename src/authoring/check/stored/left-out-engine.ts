@@ -22,8 +22,8 @@ export class LeftOutValue extends CannotDecide {}
 type OnRead = (placeholder: unknown, field: string) => unknown;
 
 /** Set while an expression runs. */
-let running: OnRead | undefined;
-const guarded = new WeakSet<object>();
+let activeOnRead: OnRead | undefined;
+const withGetters = new WeakSet<object>();
 
 /** The default `OnRead`: makes the binding undecided, and says which field to add to `inventoryFields`. */
 export function refuseRead(_placeholder: unknown, field: string): never {
@@ -38,15 +38,16 @@ export function refuseRead(_placeholder: unknown, field: string): never {
  */
 export function leftOutEngine(compiled: CompiledPolicies, onRead: OnRead = refuseRead): Engine {
   const set = loadPolicies(compiled, {
+    // The engine calls this around each expression. `slots` are its inputs, such as `object` and `params`.
     around(slots, evaluate) {
       // An expression can read a variable, which runs another one.
-      const outer = running;
-      for (const slot of slots) guard(slot, []);
-      running = onRead;
+      const outer = activeOnRead;
+      for (const slot of slots) installGetters(slot, []);
+      activeOnRead = onRead;
       try {
         return evaluate();
       } finally {
-        running = outer;
+        activeOnRead = outer;
       }
     },
   });
@@ -58,12 +59,12 @@ export function leftOutEngine(compiled: CompiledPolicies, onRead: OnRead = refus
  * Replaces each placeholder in `data` with a getter. It changes the objects in place, because the engine recognises the
  * request's lists and maps by their identity. `lastKeys` has the last two keys of the path to `data`.
  */
-function guard(data: unknown, lastKeys: readonly string[]): void {
-  if (!(isList(data) || isObject(data)) || guarded.has(data)) return;
-  guarded.add(data);
+function installGetters(data: unknown, lastKeys: readonly string[]): void {
+  if (!(isList(data) || isObject(data)) || withGetters.has(data)) return;
+  withGetters.add(data);
   for (const [key, value] of Object.entries(data)) {
     const keys = isList(data) ? lastKeys : [...lastKeys.slice(-1), key];
-    if (!isLeftOut(value)) guard(value, keys);
-    else Object.defineProperty(data, key, { get: () => (running ? running(value, keys.join('.')) : value) });
+    if (!isLeftOut(value)) installGetters(value, keys);
+    else Object.defineProperty(data, key, { get: () => (activeOnRead ? activeOnRead(value, keys.join('.')) : value) });
   }
 }

@@ -5,7 +5,10 @@
 import { InputError } from '#engine/diagnostics';
 import { isList, isObject, type Json, type JsonObject, stringAt, stringifyJson } from '#engine/values';
 
-/** The placeholder. It is also a valid key of a ConfigMap, so that the object can still be decoded as its kind. */
+/**
+ * The placeholder. It is also a valid key of a ConfigMap, so that the object can still be decoded as its kind. Stored
+ * inventories have this text, and commands of other releases read them, so it must not change.
+ */
 export const LEFT_OUT = 'postern-left-out';
 
 /** Whether a value is a placeholder: a string that begins with `LEFT_OUT`, or a map with that key. */
@@ -22,11 +25,11 @@ function hasLeftOut(value: Json | undefined): boolean {
  * of their own. `command` also covers the command of a probe.
  */
 const PRIVATE_FIELDS: ReadonlyMap<string, (value: Json) => Json> = new Map([
-  ['env', withoutValues],
-  ['httpHeaders', withoutValues],
-  ['args', blanked],
-  ['command', blanked],
-  ['annotations', withoutCopies],
+  ['env', redactVariables],
+  ['httpHeaders', redactVariables],
+  ['args', redactAll],
+  ['command', redactAll],
+  ['annotations', redactManifestCopies],
 ]);
 
 /**
@@ -37,7 +40,7 @@ const PRIVATE_FIELDS: ReadonlyMap<string, (value: Json) => Json> = new Map([
  * `resource` is as kubectl names it: `pods`, `deployments.apps`.
  */
 export function withoutPrivateValues(object: JsonObject, resource: string): JsonObject {
-  const kept = withoutFields(object) as JsonObject;
+  const kept = redactPrivateFields(object) as JsonObject;
   // The status of a Pod can quote the last lines of a container's log. A new Pod has no status.
   if (resource === 'pods' && kept['status']) return { ...kept, status: { phase: stringAt(kept, 'status', 'phase') } };
   if (resource !== 'configmaps') return kept;
@@ -57,13 +60,17 @@ export function refuseLeftOut(object: JsonObject, resource: string): void {
 }
 
 /** Redacts the fields of `PRIVATE_FIELDS` at any depth. */
-function withoutFields(value: Json): Json {
-  if (isList(value)) return value.map(withoutFields);
+function redactPrivateFields(value: Json): Json {
+  if (isList(value)) return value.map(redactPrivateFields);
   if (!isObject(value)) return value;
-  // A label named `env` is not a variable, and selectors need it.
-  return mapValues(value, (inner, field) =>
-    LABEL_FIELDS.includes(field) ? inner : (PRIVATE_FIELDS.get(field) ?? withoutFields)(inner),
-  );
+
+  return mapValues(value, (inner, field) => {
+    // A label named `env` is not a variable, and selectors need it.
+    if (LABEL_FIELDS.includes(field)) return inner;
+
+    const redact = PRIVATE_FIELDS.get(field) ?? redactPrivateFields;
+    return redact(inner);
+  });
 }
 
 const LABEL_FIELDS: readonly string[] = ['labels', 'matchLabels', 'nodeSelector', 'selector'];
@@ -72,19 +79,19 @@ const LABEL_FIELDS: readonly string[] = ['labels', 'matchLabels', 'nodeSelector'
  * Redacts environment variables or HTTP headers. A list of `{name, value}` keeps each `name` and `valueFrom`. In any
  * other form, such as a map or `A=b`, all values are replaced.
  */
-function withoutValues(variables: Json): Json {
-  if (!isList(variables)) return blanked(variables);
+function redactVariables(variables: Json): Json {
+  if (!isList(variables)) return redactAll(variables);
   return variables.map((variable) =>
     isObject(variable)
-      ? mapValues(variable, (value, field) => (['name', 'valueFrom'].includes(field) ? value : blanked(value)))
-      : blanked(variable),
+      ? mapValues(variable, (value, field) => (['name', 'valueFrom'].includes(field) ? value : redactAll(value)))
+      : redactAll(variable),
   );
 }
 
 /** Replaces each string, number and boolean with the placeholder. Lists, keys and `null` stay. */
-function blanked(value: Json): Json {
-  if (isList(value)) return value.map(blanked);
-  if (isObject(value)) return mapValues(value, blanked);
+function redactAll(value: Json): Json {
+  if (isList(value)) return value.map(redactAll);
+  if (isObject(value)) return mapValues(value, redactAll);
   return value === null ? value : LEFT_OUT;
 }
 
@@ -93,7 +100,7 @@ const COPY_KEY = /applied|original/i;
 const COPY_VALUE = /^\s*[[{].*"(?:kind|spec|data|env|args|command)"\s*:/s;
 
 /** Replaces the annotations that look like a copy of a manifest, since that would repeat the private values. */
-function withoutCopies(annotations: Json): Json {
+function redactManifestCopies(annotations: Json): Json {
   if (!isObject(annotations)) return annotations;
   return mapValues(annotations, (value, key) =>
     COPY_KEY.test(key) || COPY_VALUE.test(String(value)) ? LEFT_OUT : value,

@@ -22,6 +22,8 @@ type PolicyCheck = Pick<ObjectFinding, 'policy' | 'check'>;
 /**
  * Creates a filter for the results of one cluster. It drops each finding about a simulated Pod that no real Pod of the
  * workload has. Pass it the results of Pods first: it remembers their owners and failed checks, but not the Pods.
+ *
+ * If it drops nothing, it returns the very same result, so callers can compare by identity.
  */
 export function believingRealPods(): (
   subject: ObjectToJudge | Skipped | undefined,
@@ -88,6 +90,7 @@ function runsPresentTemplate(workload: JsonObject): boolean {
   const generation = Number(valueAt(workload, 'metadata', 'generation'));
   const observed = Number(valueAt(workload, 'status', 'observedGeneration'));
   const counter = UPDATED_PODS.get(kind);
+  // Without a status that counts them, the Pods are known to be current only if the spec was never changed.
   if (counter === undefined || !observed) return generation === 1;
   return observed === generation && Number(valueAt(workload, 'status', counter)) > 0;
 }

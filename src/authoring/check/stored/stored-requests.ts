@@ -56,14 +56,18 @@ export function matchesRestart(rules: readonly NamedRule[], resource: string): b
  */
 export function unjudgedRequests(rules: readonly NamedRule[]): readonly string[] {
   const created = rules.filter((rule) => isFor(rule, 'CREATE')).flatMap(({ resources = [] }) => resources);
-  const texts = rules.flatMap((rule) =>
-    (rule.resources ?? []).flatMap((resource) => {
-      if (resource === 'pods/ephemeralcontainers' && created.includes('pods')) return [];
-      if (resource.includes('/')) return resource;
-      const isRestarted = RESTARTABLE.includes(resource) && couldMatch([rule], 'apps', resource);
-      const operations = isRestarted || created.includes(resource) ? ['DELETE'] : ['UPDATE', 'DELETE'];
-      return operations.filter((operation) => isFor(rule, operation)).map((operation) => `${operation} ${resource}`);
-    }),
+  const requests = rules.flatMap((rule) =>
+    (rule.resources ?? []).flatMap((resource) => unjudgedOfResource(rule, resource, created)),
   );
-  return [...new Set(texts)];
+  return [...new Set(requests)];
+}
+
+/** Like `unjudgedRequests`, for one resource of a rule. `created` has the resources whose creation is matched. */
+function unjudgedOfResource(rule: NamedRule, resource: string, created: readonly string[]): readonly string[] {
+  if (resource === 'pods/ephemeralcontainers' && created.includes('pods')) return [];
+  if (resource.includes('/')) return [resource];
+
+  const isRestarted = RESTARTABLE.includes(resource) && couldMatch([rule], 'apps', resource);
+  const operations = isRestarted || created.includes(resource) ? ['DELETE'] : ['UPDATE', 'DELETE'];
+  return operations.filter((operation) => isFor(rule, operation)).map((operation) => `${operation} ${resource}`);
 }

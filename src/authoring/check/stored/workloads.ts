@@ -42,18 +42,24 @@ export function representatives(): (object: JsonObject) => JsonObject | undefine
 
 /** The workload of a Pod, a ReplicaSet or a Job. Any other object stands for itself. */
 export function workloadOf(object: JsonObject): Workload {
-  const [apiVersion, kind] = [stringAt(object, 'apiVersion'), stringAt(object, 'kind')];
+  const apiVersion = stringAt(object, 'apiVersion');
+  const kind = stringAt(object, 'kind');
   const namespace = stringAt(object, 'metadata', 'namespace');
   const controller = controllerOf(object);
-  const isPart = kind === 'Pod' || (['ReplicaSet', 'Job'].includes(kind) && CREATES.has(stringAt(controller, 'kind')));
-  const top = isPart ? workloadsOf(object, kind, true).at(-1) : undefined;
-  if (!top) return { apiVersion, kind, namespace, name: stringAt(object, 'metadata', 'name') };
-  // A Deployment and a CronJob are in the API of what they create.
-  const ofTop = top.kind === 'Rollout' ? 'argoproj.io/v1alpha1' : stringAt(controller, 'apiVersion');
-  return { apiVersion: ofTop, kind: top.kind, namespace, name: top.name };
+
+  // `CREATES` maps the kind of a controller to the kinds that it creates. `workloadsOf` lists the outermost owner last.
+  const canHaveWorkload =
+    kind === 'Pod' || (['ReplicaSet', 'Job'].includes(kind) && CREATES.has(stringAt(controller, 'kind')));
+  const workload = canHaveWorkload ? workloadsOf(object, kind, true).at(-1) : undefined;
+  if (!workload) return { apiVersion, kind, namespace, name: stringAt(object, 'metadata', 'name') };
+
+  // The workload can be the controller's own owner. A Deployment and a CronJob have the API version of what they
+  // create, but Argo's Rollout does not.
+  const workloadApiVersion = workload.kind === 'Rollout' ? 'argoproj.io/v1alpha1' : stringAt(controller, 'apiVersion');
+  return { apiVersion: workloadApiVersion, kind: workload.kind, namespace, name: workload.name };
 }
 
-/** Formats a workload for messages: `Deployment shop/web`. */
+/** Formats a workload: `Deployment shop/web`. The text is also used as a key, so it must tell workloads apart. */
 export function workloadText({ kind, namespace, name }: Omit<Workload, 'apiVersion'>): string {
   return `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 }
@@ -68,7 +74,8 @@ export function controllerOf(object: JsonObject): JsonObject | undefined {
  * not be judged, because its workload is.
  */
 function isHistory(object: JsonObject): boolean {
-  const [kind, owner] = [stringAt(object, 'kind'), stringAt(controllerOf(object), 'kind')];
+  const kind = stringAt(object, 'kind');
+  const owner = stringAt(controllerOf(object), 'kind');
   if (!CREATES.get(owner)?.includes(kind)) return false;
   if (kind === 'ReplicaSet') return valueAt(object, 'spec', 'replicas') === 0;
   if (kind === 'Pod') return ['Succeeded', 'Failed'].includes(stringAt(object, 'status', 'phase'));

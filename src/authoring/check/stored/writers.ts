@@ -81,15 +81,18 @@ export function dependsOnWriter(
     .map(({ expression }) => withVariables(expression.source, policy))
     .filter((text) => READS_WRITER.test(text));
   if (conditions.length === 0) return false;
+  // A validation that reads no object, such as `false`, forbids the request to whoever the conditions select.
   if (!validations.every((text) => READS_OBJECTS.test(text))) return true;
 
   // Only match conditions read the user. They matter if they could exempt somebody besides Kubernetes and providers.
-  const own = params.filter(({ kind }) => kind === policy.paramKind?.kind);
-  const hasUnknownParams = own.length === 0 && policy.bindings.some(({ paramRef }) => paramRef);
+  const policyParams = params.filter(({ kind }) => kind === policy.paramKind?.kind);
+  const hasUnknownParams = policyParams.length === 0 && policy.bindings.some(({ paramRef }) => paramRef);
   return conditions.some((text) => {
     if (READS_OBJECTS.test(text) || /\bauthorizer\b/.test(text) || namesSomebody(text)) return true;
+
+    // A param exempts somebody if a field that the condition names, such as `exemptUsers`, has a value.
     const words = new Set(text.match(/[\w-]+/g));
-    return words.has('params') && (hasUnknownParams || own.some((param) => hasValueAt(param, words)));
+    return words.has('params') && (hasUnknownParams || policyParams.some((param) => hasValueAt(param, words)));
   });
 }
 
