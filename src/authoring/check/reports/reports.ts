@@ -142,22 +142,38 @@ const QUALITY_SEVERITIES = { error: 'major', warning: 'minor', note: 'info' } as
 
 /**
  * Formats GitLab's Code Quality report. GitLab tells new findings from old ones by their fingerprint, so the
- * fingerprint leaves out the line number.
+ * fingerprint leaves out the line number, and must stay the same between releases.
+ *
+ * GitLab also shows each fingerprint only once. A file can have equal findings, as for two Jobs with one
+ * `generateName`, so each after the first also gets its number hashed in.
  */
 function codeQuality(all: readonly ObjectResult[]): string {
   const messages = all.filter((result) => !isHarmless(result)).flatMap(resultMessages);
+
+  const occurrences = new Map<string, number>();
+  const nextFingerprint = (path: string, text: string): string => {
+    const digest = sha256(`${path}\n${text}`);
+    const occurrence = (occurrences.get(digest) ?? 0) + 1;
+    occurrences.set(digest, occurrence);
+    return occurrence === 1 ? digest : sha256(`${digest} ${occurrence}`);
+  };
+
   return json(
     messages.map(({ name, rule, level, text, place }) => {
       const path = place?.file.replaceAll(sep, '/').replace(/^\.\//, '') ?? name;
       return {
         description: text,
         check_name: rule || 'postern',
-        fingerprint: createHash('sha256').update(`${path}\n${text}`).digest('hex'),
+        fingerprint: nextFingerprint(path, text),
         severity: QUALITY_SEVERITIES[level],
         location: { path, lines: { begin: place?.line ?? 1 } },
       };
     }),
   );
+}
+
+function sha256(text: string): string {
+  return createHash('sha256').update(text).digest('hex');
 }
 
 /** SARIF 2.1.0, for code scanning. Harmless skips are notifications, which open no alert. */
