@@ -7,7 +7,7 @@
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { boundIn } from './entries.ts';
 import { unreachable } from './generation-warnings.ts';
-import { outageOf } from './outage.ts';
+import { outageInPhase } from './outage.ts';
 import type { Routing } from './routing.ts';
 import { isEnforcing } from './subjects.ts';
 
@@ -27,7 +27,7 @@ export function replacementBy(name: string, phase: Phase, compiled: CompiledPoli
   );
 
   // No policy counts as native here: the question is what an outage does once the original is gone.
-  const { skips } = outageOf(routing, compiled, []);
+  const { skips } = outageInPhase(phase, routing, compiled, []);
   return {
     obstacle:
       enforcing.length === 0
