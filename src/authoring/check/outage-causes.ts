@@ -4,8 +4,8 @@
  */
 import { someOf } from '#authoring/output';
 import { compileExpression } from '#compiler/compile';
-import { outageInPhase, outageOf, type Routing } from '#compiler/webhook';
-import type { CompiledPolicies, Phase } from '#engine/policy';
+import { outageInPhase, type Routing } from '#compiler/webhook';
+import type { CompiledMutatingPolicy, CompiledPolicies, Phase } from '#engine/policy';
 import type { ObjectFinding } from './results.ts';
 
 export interface Cause {
@@ -14,10 +14,7 @@ export interface Cause {
 }
 
 /** The bindings that send compliant requests to a webhook that fails closed, by phase. */
-interface UnfilteredBindings {
-  readonly mutating: readonly string[];
-  readonly validating: readonly string[];
-}
+type UnfilteredBindings = Readonly<Record<Phase, readonly string[]>>;
 
 export const OLD_WEBHOOKS: Cause = {
   reason: "the cluster's webhooks were made for other policies or exceptions than these",
@@ -27,58 +24,75 @@ export const OLD_WEBHOOKS: Cause = {
 /** Lists the bindings for which an outage refuses all requests, and not only violators. */
 export function unfilteredBindings(routing: Routing, compiled: CompiledPolicies): UnfilteredBindings {
   const namesIn = (phase: Phase): readonly string[] => outageInPhase(phase, routing, compiled, []).refusesAll;
-  return { mutating: namesIn('mutate'), validating: namesIn('validate') };
+  return { mutate: namesIn('mutate'), validate: namesIn('validate') };
 }
 
 /** What `explainRefusal` needs to know of an object that an outage refuses. */
 export interface Evidence {
+  /** The phase of the webhook that refuses it. `applying` and `unfiltered` are about that phase. */
+  readonly phase: Phase;
   /** The finding that denies the object if no mutation runs, as in an outage. */
   readonly violation: ObjectFinding | undefined;
   /** A finding that denies the object for some users, even with the mutations. */
   readonly writerFinding: ObjectFinding | undefined;
   /** The policies whose violators an outage refuses, and whose rules and selectors match it. */
   readonly applying: readonly string[];
-  /** The bindings of `UnfilteredBindings.validating` whose rules and selectors match it. */
+  /** Those of the `UnfilteredBindings` that match it. */
   readonly unfiltered: readonly string[];
 }
 
 /**
- * Reduces the validating policies so that each binding that fails closed warns about every request that it selects,
- * whatever the exceptions. Judging an object by the result shows which of those bindings apply to it.
+ * Turns the policies of a phase into validations, so that each binding that fails closed warns about every request that
+ * it matches, whatever the exceptions. Judging an object by the result shows which of those bindings apply to it.
  */
-export function warningOnEveryMatch(routing: Routing, compiled: CompiledPolicies): CompiledPolicies {
-  const { refusesViolators, refusesAll } = outageOf(routing, compiled, []);
+export function warningOnEveryMatch(phase: Phase, routing: Routing, compiled: CompiledPolicies): CompiledPolicies {
+  const { refusesViolators, refusesAll } = outageInPhase(phase, routing, compiled, []);
   const closing = new Set([...refusesViolators, ...refusesAll]);
 
   const result = compileExpression('false', 'validation', { params: false, variables: [] });
   if (!result.ok) throw new Error(result.error);
   const validations = [{ expression: { source: 'false', code: result.code, type: result.typeText } }];
 
-  const validating = compiled.validating.map(({ name, matchConstraints = {}, failurePolicy, bindings }) => ({
-    name,
-    matchConstraints,
-    failurePolicy,
+  const policies = phase === 'mutate' ? compiled.mutating : compiled.validating;
+  const validating = policies.map((policy) => ({
+    name: policy.name,
+    matchConstraints: policy.matchConstraints ?? {},
+    failurePolicy: policy.failurePolicy,
     validations,
-    matchConditions: [],
+    // The result has no params, so it cannot keep conditions that may read them.
+    matchConditions: 'mutations' in policy && !policy.paramKind ? conditionsInPrefilter(policy, routing) : [],
     variables: [],
     auditAnnotations: [],
-    bindings: bindings
+    bindings: policy.bindings
       .filter((binding) => closing.has(binding.name))
       .map(({ paramRef: _, ...binding }) => ({ ...binding, validationActions: ['Warn' as const] })),
   }));
   return { ...compiled, validating, mutating: [], exceptions: [], activeExceptions: [] };
 }
 
+/**
+ * Returns a mutation's match conditions if the prefilter tests them exactly, and otherwise none: a request can then be
+ * sent although one of them is false.
+ */
+function conditionsInPrefilter(
+  { bindings, matchConditions }: CompiledMutatingPolicy,
+  { entries }: Routing,
+): CompiledMutatingPolicy['matchConditions'] {
+  const filteredBindings = entries.flatMap(({ phase, prefilter }) => {
+    if (phase !== 'mutate' || !prefilter?.exact) return [];
+    return Object.entries(prefilter.exact.names).flatMap(([digest, name]) =>
+      digest in prefilter.unfiltered ? [] : name,
+    );
+  });
+  return bindings.every(({ name }) => filteredBindings.includes(name)) ? matchConditions : [];
+}
+
 const TOO_LARGE = 'it is too large for the prefilter to judge';
 
-/**
- * Explains why an outage refuses an object, and how to fix that. The first cause that fits wins. `refusal` is the
- * finding of the policy that stands for a webhook, whose name begins with the webhook's phase.
- */
+/** Explains why an outage refuses an object, and how to fix that. The first cause that fits wins. */
 export function explainRefusal(
-  refusal: ObjectFinding,
-  { violation, writerFinding, applying, unfiltered }: Evidence,
-  { hasPrefilter, mutating, validating }: UnfilteredBindings & { readonly hasPrefilter: boolean },
+  { phase, violation, writerFinding, applying, unfiltered }: Evidence,
+  { hasPrefilter, ...allUnfiltered }: UnfilteredBindings & { readonly hasPrefilter: boolean },
 ): Cause {
   if (violation)
     return {
@@ -92,13 +106,21 @@ export function explainRefusal(
       fix: 'set `prefilter: true`, or unset `failClosed`',
     };
 
-  if (refusal.policy.startsWith('mutate')) {
+  // If a binding's selectors did not fit into the webhook's conditions, it also gets requests that it does not select.
+  // So if no binding selects this object, any of them can be the cause.
+  const suspects = unfiltered.length > 0 ? unfiltered : allUnfiltered[phase];
+
+  if (phase === 'mutate') {
     const reason = 'a mutating policy must see it, and `failClosed` is set';
     const fix =
       'write what the patch adds into the manifest (`postern check --explain` shows it), or unset `failClosed`';
-    if (mutating.length === 0)
+    if (suspects.length === 0)
       return { reason, fix: `${fix}. If no policy changes the object, ${TOO_LARGE}: make it smaller` };
-    const names = someOf(mutating, 'bindings');
+
+    // Only mutations with `posternNeedsPatch` match the object, so there is no binding to name.
+    if (unfiltered.length === 0 && applying.length > 0) return { reason, fix };
+
+    const names = someOf(suspects, 'bindings');
     return { reason, fix: `${fix}. Each request is sent for ${names}: see \`posternNeedsPatch\` and \`postern lint\`` };
   }
 
@@ -109,15 +131,12 @@ export function explainRefusal(
     };
 
   // Each closed binding is filtered. The only cause left is that the prefilter sends what is too costly to evaluate.
-  if (validating.length === 0)
+  if (suspects.length === 0)
     return {
       reason: TOO_LARGE,
       fix: `make it smaller, or give the workload an exception without \`checks\` or \`containers\` for these policies: ${applying.join(', ')}`,
     };
 
-  // If a binding's selectors did not fit into the webhook's conditions, it also gets requests that it does not select.
-  // So if no binding selects this object, any of them can be the cause.
-  const suspects = unfiltered.length > 0 ? unfiltered : validating;
   return {
     reason: `only the function can decide it: \`failClosed\` is set, and the prefilter cannot judge ${someOf(suspects, 'bindings')}`,
     fix: '`postern lint` says why; give such a policy `failurePolicy: Ignore`, or unset `failClosed`',

@@ -116,14 +116,17 @@ export async function findRefusals(
   // These judges only help to explain a refusal.
   const unpatched = silentJudge(loadEngine({ ...compiled, mutating: [] }));
   const closing = { hasPrefilter: routing.prefilter !== undefined, ...unfilteredBindings(routing, compiled) };
-  const selecting = once(() => silentJudge(loadEngine(warningOnEveryMatch(routing, compiled))));
-  const evidenceOf = async (subject: ObjectToJudge | Skipped, usual: Judged): Promise<Evidence> => {
-    const selected = await selecting()(subject);
-    const findings = isSkipped(selected) ? [] : selected.findings;
-    const unfiltered = closing.validating.filter((name) => findings.some(({ binding }) => binding === name));
+  const matchJudge = (phase: Phase) =>
+    once(() => silentJudge(loadEngine(warningOnEveryMatch(phase, routing, compiled))));
+  const matchJudges = { mutate: matchJudge('mutate'), validate: matchJudge('validate') };
+  const evidenceOf = async (phase: Phase, subject: ObjectToJudge | Skipped, usual: Judged): Promise<Evidence> => {
+    const matches = await matchJudges[phase]()(subject);
+    const findings = isSkipped(matches) ? [] : matches.findings;
+    const unfiltered = closing[phase].filter((name) => findings.some(({ binding }) => binding === name));
     const policies = findings.filter(({ binding = '' }) => !unfiltered.includes(binding)).map(({ policy }) => policy);
 
     return {
+      phase,
       violation: violationWithoutPatches(await unpatched(subject), usual),
       writerFinding: usual.findings.find(({ action }) => action === 'DependsOnWriter'),
       applying: [...new Set(policies)].filter(Boolean).sort(),
@@ -160,14 +163,11 @@ export async function findRefusals(
     }
     statuses.add('denied');
 
+    const cause = refusalAfterSync
+      ? explainRefusal(await evidenceOf(phaseOfRefusal(refusalAfterSync), subject, usual), closing)
+      : OLD_WEBHOOKS;
     const { dependent } = refusal;
-    refusals.push({
-      name: usual.name,
-      ...(dependent && { dependent }),
-      ...(refusalAfterSync
-        ? explainRefusal(refusalAfterSync, await evidenceOf(subject, usual), closing)
-        : OLD_WEBHOOKS),
-    });
+    refusals.push({ name: usual.name, ...(dependent && { dependent }), ...cause });
   }
   return { checked: count, refusals, statuses };
 }
@@ -181,6 +181,11 @@ function outageEngine(compiled: CompiledPolicies, configurations: readonly Webho
     loadEngine({ ...compiled, mutating: [], validating: refusingPolicies(configurations, phase) });
   const engines = { mutate: engineOf('mutate'), validate: engineOf('validate') };
   return { admit: (phase, request, facts, work) => engines[phase].admit('validate', request, facts, work) };
+}
+
+/** Returns the phase of the webhook behind a finding of `outageEngine`, whose policies are named `<phase>-<number>`. */
+function phaseOfRefusal({ policy }: ObjectFinding): Phase {
+  return policy.startsWith('mutate') ? 'mutate' : 'validate';
 }
 
 function denialIn(result: ObjectResult): ObjectFinding | undefined {

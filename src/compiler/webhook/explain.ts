@@ -253,7 +253,7 @@ function denyAll(matchConstraints: MatchResources, condition: string | undefined
 
 /**
  * Models an outage as policies: for each webhook of a phase that fails closed, one that denies whatever the webhook
- * gets. They are named `<phase>-<number>`.
+ * gets. They are named `<phase>-<number>`, and `check --outage` reads the phase from that name.
  */
 export function refusingPolicies(
   configurations: readonly WebhookConfiguration[],

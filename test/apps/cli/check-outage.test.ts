@@ -166,3 +166,33 @@ it.each([
   });
   expect(out).toContain(cause);
 });
+
+/** A mutation without `posternNeedsPatch`, for which each request that it matches is sent. */
+function alwaysSent(name, spec = {}, bindingSpec = {}) {
+  const [mutation, binding] = addsTeam('true');
+  return [
+    { ...mutation, metadata: { name }, spec: { ...mutation.spec, variables: undefined, ...spec } },
+    { ...binding, metadata: { name }, spec: { policyName: name, ...bindingSpec } },
+  ];
+}
+const ifNamed = (name) => ({ matchConditions: [{ name: 'name', expression: `object.metadata.name == '${name}'` }] });
+
+it.each([
+  ['one that is always sent', alwaysSent('for-web', ifNamed('web')), /Each request is sent for for-web: /],
+  ['one that says when it patches', addsTeam(`!(${HAS_TEAM})`), /or unset `failClosed`$/],
+])('under failClosed, --outage names no mutation that does not match, beside %s', async (_, matching, fix) => {
+  const folder = await folderWith([
+    ...matching,
+    ...alwaysSent('by-resource', FOR_SERVICES),
+    ...alwaysSent('by-label', {}, { matchResources: { objectSelector: { matchLabels: { app: 'other' } } } }),
+    ...alwaysSent('by-condition', ifNamed('other')),
+  ]);
+  const clusters = { prod: { failClosed: true, prefilter: true, kubernetes: '1.36' } };
+  await writeFile(
+    join(folder, 'postern.yaml'),
+    JSON.stringify({ store: 'store', policies: ['policy.yaml'], clusters }),
+  );
+
+  const { out } = await run(['check', '-', '-C', folder, '--cluster', 'prod', '--outage', '-o', 'json'], [pod('web')]);
+  expect(JSON.parse(out).refusals).toMatchObject([{ name: 'Pod shop/web', fix: expect.stringMatching(fix) }]);
+});
