@@ -4,7 +4,7 @@
  *
  * Users read these fields (docs/reference/interfaces.md), and `platform-metrics.ts` derives metrics from the events.
  */
-import type { Decision, ExceptedMutation } from '#engine/policy';
+import { type Decision, type ExceptedMutation, keepingNote } from '#engine/policy';
 import type { PolicyPatch } from '#runtime/review';
 import type { Waited } from './waits.ts';
 
@@ -139,14 +139,19 @@ export function cutText(text: string): string {
   return text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}…` : text;
 }
 
-/** Formats a record as one line of JSON, with `now` as its first field, `time`. Long texts are cut. */
+/**
+ * Formats a record as one line of JSON, with `now` as its first field, `time`. Long texts are cut, but keep a note such
+ * as "(allowed by exception …)" at their end.
+ */
 export function logLine(record: LogRecord, now: number): string {
   const timed = { time: new Date(now).toISOString(), ...record };
 
   // A replacer makes `stringify` several times slower, and a short line has nothing to cut.
   const line = JSON.stringify(timed);
   if (line.length <= MAX_TEXT) return line;
-  return JSON.stringify(timed, (_key, value: unknown) => (typeof value === 'string' ? cutText(value) : value));
+  return JSON.stringify(timed, (_key, value: unknown) =>
+    typeof value === 'string' && value.length > MAX_TEXT ? keepingNote(value, cutText) : value,
+  );
 }
 
 export function stackOf(error: unknown): string {
