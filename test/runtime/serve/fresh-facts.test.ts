@@ -11,7 +11,7 @@ import {
   toBytes,
 } from '#runtime/bundle';
 import { build, mutation, object, policy, withParam } from '../../support/fixtures/manifests.ts';
-import { putDocument } from '../../support/fixtures/served.ts';
+import { putCluster, putDocument, TOKEN } from '../../support/fixtures/served.ts';
 import { changingCluster } from './changing-cluster.ts';
 
 const HAS_TIER = "'tier' in namespaceObject.metadata.labels";
@@ -267,4 +267,21 @@ it('a shadow decides by the snapshot that the verdict has used', async () => {
 
   expect(decide).toHaveBeenLastCalledWith(expect.objectContaining({ digest: bundle.digest }));
   expect(cluster.logs.filter(({ event }) => event === 'shadow')).toEqual([]);
+});
+
+it('a suspended policy decides by the snapshot that the verdict has used', async () => {
+  const notGold = policy('not-gold', "namespaceObject.metadata.labels[?'tier'].orValue('') != 'gold'");
+  const cluster = await changingCluster([TIER, notGold]);
+  const suspension = { policy: 'not-gold', since: '2027-01-01T00:00:00Z', until: '2027-01-02T00:00:00Z' };
+  const facts = { source: 'snapshot', maxAgeSeconds: 300 };
+  await putCluster(cluster.bucket, 'prod', [TOKEN], { cluster: 5, facts, connection: { suspensions: [suspension] } });
+  cluster.app = cluster.startInstance();
+  await cluster.app.warm();
+
+  // Only the second snapshot has the label to which the suspended policy objects.
+  cluster.sendAfter(1_100, LABELLED);
+  expect(await cluster.ask()).toMatchObject({
+    allowed: true,
+    warnings: [expect.stringMatching(/'not-gold'.*suspended until/)],
+  });
 });
