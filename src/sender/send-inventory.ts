@@ -12,7 +12,7 @@ import { type JsonObject, stringifyJson } from '#engine/values';
 import { type AuditReader, auditScope, type Fleet, iso } from '#fleet/operations/for-sender.ts';
 import { canonicalJson, FIRST_FORMAT, inventoryKey } from '#runtime/bundle';
 import { FactError } from '#runtime/facts';
-import { cutterFor, queriesOf } from '#snapshots';
+import { cutterFor, queriesOf, sharedQueriesOf } from '#snapshots';
 import { listingOnce } from './listing-once.ts';
 import { type ReadTexts, readTexts } from './read-texts.ts';
 
@@ -51,18 +51,19 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
 
   const rules = sets.flatMap(storedRules);
   const { served, unavailable } = await reader.resources();
-  const entry = entryWriter();
+  const scope = auditScope(sets);
+  const writeEntry = entryWriter();
   const texts = await readTexts(reader, sets, provider, fields);
-  const writeFacts = async (write: typeof entry): Promise<readonly string[]> => {
-    const written: string[] = [];
-    for (const query of queriesOf(auditScope(sets)))
-      written.push(await write({ query: canonicalJson(query) }, redactedFacts(reader, query, texts)));
-    return written;
+  const writeFacts = async (write: WriteEntry, queries: readonly Query[]): Promise<readonly InventoryEntry[]> => {
+    const entries: InventoryEntry[] = [];
+    for (const query of queries)
+      entries.push(await write({ query: canonicalJson(query) }, redactedFacts(reader, query, texts)));
+    return entries;
   };
 
   // This first pass only reserves room for the facts. Which of their texts the policies read is known only after the
   // objects have been judged, so the facts are rendered again below.
-  await writeFacts(entry);
+  await writeFacts(writeEntry, queriesOf(scope));
 
   // A resource that is not in `ALWAYS`, and that no rule could match, is named without its objects.
   const resources: string[] = [];
@@ -70,12 +71,16 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
   for (const candidate of [...served.filter(isAlways), ...served.filter((other) => !isAlways(other))]) {
     if (signal?.aborted) return;
     const isKept = isAlways(candidate) || couldMatch(rules, candidate.group, candidate.resource);
-    resources.push(
-      isKept ? await entry(candidate, redactedObjects(reader, candidate, rules, texts)) : JSON.stringify(candidate),
-    );
+    const entry = isKept ? await writeEntry(candidate, redactedObjects(reader, candidate, rules, texts)) : undefined;
+    resources.push(entry?.json ?? JSON.stringify(candidate));
   }
 
-  const facts = await writeFacts(entryWriter());
+  // For look-ups that differ only in their fields, a command asks with one shared query. Those lists repeat objects, so
+  // they get only the room that is left. One that fails is left out, and the command then tries `resources`.
+  const singleLists = await writeFacts(entryWriter(), queriesOf(scope));
+  const sharedLists = await writeFacts(writeEntry, sharedQueriesOf(scope));
+  const facts = [...singleLists, ...sharedLists.filter(({ isFailure }) => !isFailure)].map(({ json }) => json);
+
   // The format and the time must come first, in this order, or the function's store routes refuse the document
   // (`runtime/serve/store-routes/check-document.ts`).
   const head = JSON.stringify({ inventory: FIRST_FORMAT.inventories, time, kubernetes, unavailable });
@@ -88,13 +93,21 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
     throw new InputError(`somebody else stored an inventory of \`${name}\` at the same time`);
 }
 
+/** One item of an inventory's `facts` or `resources`. */
+interface InventoryEntry {
+  readonly json: string;
+  readonly isFailure: boolean;
+}
+
+type WriteEntry = (fields: object, objects: AsyncIterable<JsonObject>) => Promise<InventoryEntry>;
+
 /**
  * Returns a function that renders one entry of the inventory: the JSON of `fields` with their `objects`, or with a
  * `failure` if those cannot be listed or do not fit. All entries of one writer share `MAX_LENGTH`.
  *
  * Each object becomes text at once, which takes far less memory.
  */
-function entryWriter(): (fields: object, objects: AsyncIterable<JsonObject>) => Promise<string> {
+function entryWriter(): WriteEntry {
   let total = 0;
   return async (fields, objects) => {
     const texts: string[] = [];
@@ -109,10 +122,10 @@ function entryWriter(): (fields: object, objects: AsyncIterable<JsonObject>) => 
       }
     } catch (error) {
       if (!(error instanceof InputError || error instanceof FactError)) throw error;
-      return JSON.stringify({ ...fields, failure: error.message });
+      return { json: JSON.stringify({ ...fields, failure: error.message }), isFailure: true };
     }
     total += length;
-    return `${JSON.stringify(fields).slice(0, -1)},"objects":[${texts}]}`;
+    return { json: `${JSON.stringify(fields).slice(0, -1)},"objects":[${texts}]}`, isFailure: false };
   };
 }
 

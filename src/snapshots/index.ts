@@ -12,6 +12,7 @@
  */
 export { isServed } from './contents.ts';
 export { directReader } from './listing.ts';
+export { sharedQueriesOf } from './lists.ts';
 export { type Mirrors, startMirrors } from './mirrors.ts';
 export { findNamespaces, mayBeAbsent, namedNamespaces } from './named-namespaces.ts';
 export { cutterFor, listsNamespaces, queriesOf, RBAC_GROUP } from './queries.ts';

@@ -59,6 +59,16 @@ export function listsOf(scope: FactsScope): readonly FactList[] {
 }
 
 /**
+ * Returns the queries that serve several look-ups at once, with the fields of all. `listsOf` asks for these in place of
+ * the look-ups' own queries, which `queriesOf` returns.
+ */
+export function sharedQueriesOf(scope: FactsScope): readonly Query[] {
+  return lookupLists(scope)
+    .filter(({ parts }) => parts.length > 1)
+    .map(({ query }) => query);
+}
+
+/**
  * Builds the list of namespaces. If no policy reads them, it keeps only names and creation times: params in each
  * request's namespace need only to know which namespaces exist.
  */

@@ -27,7 +27,7 @@ export function cutterFor({ resource, lookup, name, selector }: Query): (object:
 }
 
 /**
- * One query for each list of the scope.
+ * Returns one query for each entry of the scope, also for look-ups that share a list in `lists.ts`.
  *
  * An inventory stores each list under the JSON of its query. A command, possibly of another release, finds it only by
  * an equal query from `lists.ts` (`fleet/operations/audit/inventory-reader.ts`).

@@ -70,6 +70,18 @@ it('has only the fields that a published look-up reads, and decides by them', as
   expect([rowsOf(impact), impact.complete]).toEqual([['denies settings'], true]);
 });
 
+it('answers published look-ups that differ only in their fields', async () => {
+  const bySubdomain = policy('q', "resource.List('v1', 'pods', 'shop').items.all(one, !has(one.spec.subdomain))");
+  const byHostname = (action) => looksUpPods('!has(one.spec.hostname)', action);
+  const spec = { hostname: 'a', containers: [{ name: 'a', image: 'a:1' }] };
+  world.cluster('prod').put({ ...object('Pod', 'bare', 'shop'), spec });
+  await world.sync([BASE, bySubdomain, byHostname('Warn')]);
+  await send();
+
+  const impact = await plan([...bySubdomain, ...byHostname('Deny')]);
+  expect({ rows: rowsOf(impact), complete: impact.complete }).toEqual({ rows: ['denies settings'], complete: true });
+});
+
 it('has each template once, and no private value', async () => {
   const text = String(gunzipSync((await world.store.get(inventoryKey('prod'))).bytes));
   const names = JSON.parse(text).resources.flatMap(({ objects = [] }) =>
