@@ -28,7 +28,7 @@ interface AccessRule {
 
 const DECISIONS: ReadonlySet<string> = new Set(['Allow', 'Deny', 'NoOpinion']);
 /** The members that a rule can match by equality. `questionOf` must give a value for each. */
-const MEMBERS = [
+const MATCHED_MEMBERS = [
   'user',
   'verb',
   'apiGroup',
@@ -42,7 +42,7 @@ const MEMBERS = [
   'labelSelector',
 ];
 /** The other members that a rule may have. */
-const OTHERS = ['groups', 'decision', 'reason', 'error'];
+const OTHER_MEMBERS = ['groups', 'decision', 'reason', 'error'];
 
 /** Checks and reads the `access` section of a document of facts. Throws `FactError` if it is malformed. */
 export function readAccessRules(value: Json): AccessRules {
@@ -51,12 +51,12 @@ export function readAccessRules(value: Json): AccessRules {
   if (!Array.isArray(rules)) throw malformed('`access.rules` is not a list');
 
   const decision = own(value, 'default');
+  const defaultAnswer = decision !== undefined && {
+    decision: readDecision(decision, 'access.default'),
+    ...optionalText(value, 'reason', 'access'),
+  };
   return {
-    ...(decision === undefined
-      ? {}
-      : {
-          default: { decision: readDecision(decision, 'access.default'), ...optionalText(value, 'reason', 'access') },
-        }),
+    ...(defaultAnswer && { default: defaultAnswer }),
     rules: rules.map((rule: Json, index) => readRule(rule, `access.rules[${index}]`)),
   };
 }
@@ -71,7 +71,7 @@ export function decideAccess(access: AccessRules, need: AccessNeed): AccessAnswe
   return access.rules.find(fits)?.answer ?? access.default;
 }
 
-/** Flattens an access check into the `MEMBERS`, with `''` for each that it lacks. */
+/** Flattens an access check into the `MATCHED_MEMBERS`, with `''` for each that it lacks. */
 function questionOf({ user, verb, path = '', resource }: AccessNeed): Readonly<Record<string, string>> {
   return {
     user: user.username ?? '',
@@ -92,11 +92,12 @@ function questionOf({ user, verb, path = '', resource }: AccessNeed): Readonly<R
 function readRule(value: Json, place: string): AccessRule {
   if (!isObject(value)) throw malformed(`\`${place}\` is not an object`);
   for (const key of Object.keys(value)) {
-    if (!MEMBERS.includes(key) && !OTHERS.includes(key)) throw malformed(`unknown member \`${key}\` in \`${place}\``);
+    if (!MATCHED_MEMBERS.includes(key) && !OTHER_MEMBERS.includes(key))
+      throw malformed(`unknown member \`${key}\` in \`${place}\``);
   }
 
   const members = new Map<string, string>();
-  for (const key of MEMBERS) {
+  for (const key of MATCHED_MEMBERS) {
     const text = own(value, key);
     if (text === undefined) continue;
     if (typeof text !== 'string') throw malformed(`\`${place}.${key}\` is not a string`);

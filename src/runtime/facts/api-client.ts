@@ -52,16 +52,22 @@ export function askWithin(callApi: CallApi, timeLeft: () => number): Ask {
   return (call) =>
     withRetries(() => callApi({ ...call, timeoutMs: timeLeft() }), { ...API_RETRIES, timeLeft }).catch(
       (error: unknown) => {
-        const why = error instanceof Error ? error.message : '';
-        if (error instanceof ReplyTooLong)
-          throw new FactError('too-large', `cannot read ${withoutQuery(call.path)}: ${why}`, error);
-        if (isTlsFailure(codeOf(error))) {
-          const message = `the API of the cluster has a certificate that is not trusted (${why}): \`postern sync\` renews its authority`;
-          throw new FactError('untrusted', message, error);
-        }
-        throw new FactError('unavailable', `the API of the cluster does not answer: ${why}`, error);
+        throw toFactError(error, call.path);
       },
     );
+}
+
+/** Classifies the error of a call. It stays the `cause`, by which `live-lookups.ts` knows a page that is too long. */
+function toFactError(error: unknown, path: string): FactError {
+  const why = error instanceof Error ? error.message : '';
+  if (error instanceof ReplyTooLong)
+    return new FactError('too-large', `cannot read ${withoutQuery(path)}: ${why}`, error);
+
+  if (isTlsFailure(codeOf(error))) {
+    const message = `the API of the cluster has a certificate that is not trusted (${why}): \`postern sync\` renews its authority`;
+    return new FactError('untrusted', message, error);
+  }
+  return new FactError('unavailable', `the API of the cluster does not answer: ${why}`, error);
 }
 
 function codeOf(error: unknown): unknown {

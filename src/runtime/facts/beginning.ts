@@ -4,6 +4,9 @@
  *
  * It relies on the order of the members: a stored snapshot must begin with `time`, `facts` and, if it has one, `base`,
  * without spaces, as in `{"time":"…","facts":8,"base":{"slot":0,…`. `changes.ts` explains bases and slots.
+ *
+ * `snapshots/write-whole.ts` and `write-changes.ts` write that order. The store routes pass only the first 100
+ * characters (`BEGINNING_LENGTH` in `serve/store-routes/check-document.ts`).
  */
 
 export interface SnapshotBeginning {

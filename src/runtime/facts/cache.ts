@@ -29,10 +29,10 @@ const ENTRY_BYTES = 400;
 export function createCache<T>(maxBytes: number, now: () => number): Cache<T> {
   const entries = new Map<string, FactCacheEntry<T>>();
   const isFresh = ({ since, lifetimeMs }: FactCacheEntry<T>): boolean => timeSince(since, now()) < lifetimeMs;
-  let used = 0;
+  let usedBytes = 0;
 
   const remove = (key: string): void => {
-    used -= entries.get(key)?.bytes ?? 0;
+    usedBytes -= entries.get(key)?.bytes ?? 0;
     entries.delete(key);
   };
 
@@ -43,18 +43,20 @@ export function createCache<T>(maxBytes: number, now: () => number): Cache<T> {
     },
     set(key, value, lifetimeMs, valueBytes) {
       remove(key);
+
+      // The JSON serves to measure and to copy. A character can take two bytes in memory.
       const text = JSON.stringify(valueBytes === undefined ? [key, value] : [key]);
       const bytes = ENTRY_BYTES + 2 * text.length + (valueBytes ?? 0);
       if (bytes > maxBytes / 4) return;
 
       // Copies, because a slice of a string keeps the whole request body in memory.
-      const [ownKey, ownValue = value] = JSON.parse(text) as [string, T?];
-      entries.set(ownKey, { value: ownValue, since: now(), lifetimeMs, bytes });
-      used += bytes;
+      const [keyCopy, storedValue = value] = JSON.parse(text) as [string, T?];
+      entries.set(keyCopy, { value: storedValue, since: now(), lifetimeMs, bytes });
+      usedBytes += bytes;
 
       // Evict from the oldest on, until the cache fits and its oldest entry is fresh.
       for (const [oldest, entry] of entries) {
-        if (used <= maxBytes && isFresh(entry)) break;
+        if (usedBytes <= maxBytes && isFresh(entry)) break;
         remove(oldest);
       }
     },

@@ -24,6 +24,7 @@ const BASE = v.strictObject({ slot: v.picklist([0, 1]), digest: v.string() });
 /** Names a base: its slot in the store, and the digest by which a reader checks that the slot still has it. */
 export type BaseReference = Read<typeof BASE>;
 
+/** `snapshots/write-changes.ts` writes this. Released functions refuse an unknown member, except inside `sender`. */
 const CHANGES = v.strictObject({
   time: v.pipe(v.string(), v.isoTimestamp()),
   facts: v.literal(8),

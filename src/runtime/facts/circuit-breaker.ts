@@ -11,6 +11,8 @@ import type { CallApi } from './api-client.ts';
 const TRIAL_CALLS = 2;
 /** A call that fails sooner than this says nothing about its resource. */
 const LEAST_TIMEOUT_MS = 1_000;
+/** A call that fails after this share of its timeout counts as timed out, because timers are not exact. */
+const TIMEOUT_SHARE = 0.9;
 
 /**
  * Wraps `callApi` in a circuit breaker for each resource. A resource counts as silent once a call has got no byte in
@@ -23,8 +25,9 @@ export function withCircuitBreaker(callApi: CallApi, now: () => number): CallApi
   return async (call) => {
     const resource = resourceOf(call.path);
     const trials = silent.get(resource);
-    if (trials !== undefined && trials >= TRIAL_CALLS) throw new Error(`the last calls for ${resource} have timed out`);
-    if (trials !== undefined) silent.set(resource, trials + 1);
+    const isTrial = trials !== undefined;
+    if (isTrial && trials >= TRIAL_CALLS) throw new Error(`the last calls for ${resource} have timed out`);
+    if (isTrial) silent.set(resource, trials + 1);
 
     const startedAt = now();
     let isAnswered = false;
@@ -40,11 +43,11 @@ export function withCircuitBreaker(callApi: CallApi, now: () => number): CallApi
     } finally {
       // Any answer ends the silence. Otherwise a trial call gives its place back, and a first timeout marks the
       // resource as silent.
-      const hasTimedOut = now() - startedAt >= Math.max(call.timeoutMs * 0.9, LEAST_TIMEOUT_MS);
-      const running = silent.get(resource);
+      const hasTimedOut = now() - startedAt >= Math.max(call.timeoutMs * TIMEOUT_SHARE, LEAST_TIMEOUT_MS);
+      const runningTrials = silent.get(resource);
       if (isAnswered) silent.delete(resource);
-      else if (running !== undefined) silent.set(resource, trials === undefined ? running : Math.max(0, running - 1));
-      else if (hasTimedOut) silent.set(resource, 0);
+      else if (runningTrials !== undefined && isTrial) silent.set(resource, Math.max(0, runningTrials - 1));
+      else if (runningTrials === undefined && hasTimedOut) silent.set(resource, 0);
     }
   };
 }

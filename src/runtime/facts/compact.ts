@@ -21,6 +21,11 @@ type Objects = readonly JsonObject[];
 /** The large parts of a snapshot. */
 type Tables = Pick<Snapshot, 'namespaces' | 'created' | 'rbac' | 'params' | 'objects'>;
 
+/** These sections exist only in the shards. `sections.ts` names the others. */
+const CREATED_SECTION = 'created';
+const ROLES_SECTION = 'roles';
+const BINDINGS_SECTION = 'bindings';
+
 export interface PackedTables {
   readonly shards: PackedShards;
   /** The characters of JSON of each list that is in the shards, by its section. */
@@ -58,6 +63,7 @@ const ITEMS_PER_TEXT = 500;
  * equal for two snapshots that differ only in their time and their sender's note.
  */
 export function* tableTexts({ namespaces, created, rbac, params, objects, scope }: Snapshot): Generator<string> {
+  // The flags tell a missing section from an empty one.
   const flags = [namespaces, created, rbac, objects, scope, rbac?.otherAuthorizers].map(Boolean);
   const lists: readonly (readonly [string, readonly unknown[]])[] = [
     ['flags', flags],
@@ -116,9 +122,9 @@ export function packTables(whole: Snapshot, length: number): PackedTables {
   const creationTimes = Array.from(created ?? [], ([name, time]) => [name, time || 0] as const);
   const allBindings = ['clusterrolebindings', 'rolebindings'].flatMap((name) => rbac?.lists.get(name) ?? []);
   addAll(NAMESPACES_SECTION, namespaces);
-  addAll('created', creationTimes);
-  addAll('roles', rbac?.roles);
-  addAll('bindings', groupBy(allBindings, metadataNamespace));
+  addAll(CREATED_SECTION, creationTimes);
+  addAll(ROLES_SECTION, rbac?.roles);
+  addAll(BINDINGS_SECTION, groupBy(allBindings, metadataNamespace));
 
   const kept = {
     params: new Map(withoutNote(params).map(([type, list]) => [type, shardList(paramsSection(type), list)])),
@@ -150,12 +156,12 @@ export function openTables(packed: PackedTables, onGrowth: (length: number) => v
   const shards = readShards(packed.shards);
   const { shardedList, unpackedLength, indexBytes } = shardedLists(shards, packed.lengths, onGrowth);
 
-  const roles = mapOf<JsonObject>(shards, 'roles');
-  const bindings = mapOf<Objects>(shards, 'bindings');
+  const roles = mapOf<JsonObject>(shards, ROLES_SECTION);
+  const bindings = mapOf<Objects>(shards, BINDINGS_SECTION);
   const tables: Tables = {
     ...kept,
     ...(hasNamespaces && { namespaces: mapOf<JsonObject>(shards, NAMESPACES_SECTION) }),
-    ...(hasCreated && { created: mapOf<number>(shards, 'created') }),
+    ...(hasCreated && { created: mapOf<number>(shards, CREATED_SECTION) }),
     ...(rbac && { rbac: { ...rbac, lists: new Map(), roles, bindings } }),
   };
 

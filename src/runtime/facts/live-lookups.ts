@@ -46,11 +46,10 @@ export async function lookUpAll(
   // Read once for each group. If that fails, all of its needs get the same fact.
   const answers = [...groups.values()].map(async (group) => {
     const [first] = group;
-    const reading = first.verb === 'get' ? getOne(ask, first) : listFor(ask, first, group, isLate);
+    const reading = first.verb === 'get' ? getByName(ask, first) : listFor(ask, first, group, isLate);
     return reading.catch(async (error: unknown) => {
-      const fact = await (error instanceof NoSuchPath ? unserved(ask, first, error) : Promise.reject(error)).catch(
-        unknownFact,
-      );
+      const explaining = error instanceof NoSuchPath ? absentIfUnserved(ask, first, error) : Promise.reject(error);
+      const fact = await explaining.catch(unknownFact);
       return group.map(({ key }) => [key, fact] as const);
     });
   });
@@ -60,7 +59,7 @@ export async function lookUpAll(
 type Answers = readonly (readonly [key: string, fact: LookupFact])[];
 
 /** Gets the object that a need names, cut down to the fields that policies read. */
-async function getOne(ask: Ask, need: ObjectNeed): Promise<Answers> {
+async function getByName(ask: Ask, need: ObjectNeed): Promise<Answers> {
   const object = await getObject(ask, `${collectionPath(need)}/${encodeURIComponent(need.name ?? '')}`, need.kind);
   return [[need.key, object ? { kind: 'found', value: [projection(need)(object)] } : { kind: 'absent' }]];
 }
@@ -75,22 +74,23 @@ async function listFor(
   isLate: () => boolean,
 ): Promise<Answers> {
   /** The needs that are still within their limits, each with its objects so far. */
-  const open = new Map(needs.map((need) => [need, { project: projection(need), value: [] as JsonObject[] }]));
+  const collecting = new Map(needs.map((need) => [need, { project: projection(need), value: [] as JsonObject[] }]));
   const failed: Answers[number][] = [];
 
   for await (const items of pagesOf(ask, listing, isLate)) {
-    for (const [need, { project, value }] of open) {
+    for (const [need, { project, value }] of collecting) {
       try {
         for (const item of need.where ? objectsWhere(items, need.where) : items) value.push(project(item));
       } catch (error) {
         failed.push([need.key, unknownFact(error)]);
-        open.delete(need);
+        collecting.delete(need);
       }
     }
-    if (open.size === 0) break;
+    if (collecting.size === 0) break;
   }
 
-  return [...failed, ...[...open].map(([{ key }, { value }]) => [key, { kind: 'found', value }] as const)];
+  const found: Answers = [...collecting].map(([{ key }, { value }]) => [key, { kind: 'found', value }]);
+  return [...failed, ...found];
 }
 
 /** Yields the objects of a listing page by page. After a page that is too long, it goes on with small pages. */
@@ -137,7 +137,11 @@ export function tooSlow(need: ObjectNeed): FactError {
  * such object can exist, and the fact is absent. In every other case objects may exist that the function cannot see,
  * and this rejects with `FactError`.
  */
-async function unserved(ask: Ask, { apiVersion, resource }: ObjectNeed, notFound: NoSuchPath): Promise<LookupFact> {
+async function absentIfUnserved(
+  ask: Ask,
+  { apiVersion, resource }: ObjectNeed,
+  notFound: NoSuchPath,
+): Promise<LookupFact> {
   const served = await versionsServing(ask, apiVersion, resource).catch((error: unknown) => {
     throw error instanceof FactError ? notFound : error;
   });

@@ -15,7 +15,7 @@ import {
   NO_FACTS,
   type ParamNeed,
 } from '#engine/policy';
-import { type JsonObject, objectsAt, stringAt, stringifyJson, timeSince, valueAt } from '#engine/values';
+import { type Json, type JsonObject, objectsAt, stringAt, stringifyJson, timeSince, valueAt } from '#engine/values';
 import {
   type Ask,
   askWithin,
@@ -41,6 +41,12 @@ const CACHE_MS = 5_000;
 /** A timer can fire a little before the clock has reached its time. */
 const TIMER_SLACK_MS = 10;
 
+type CachedKind = 'namespace' | 'param' | 'access';
+
+function cacheKey(kind: CachedKind, key: string): string {
+  return `${kind} ${key}`;
+}
+
 export function createLiveCache(now: () => number): LiveCache {
   return createCache(CACHE_BYTES, now);
 }
@@ -62,6 +68,7 @@ export function liveSource(callApi: CallApi, cache: LiveCache, now: () => number
     let bytes = 0;
     const fact = await read(async (call) => {
       const reply = await ask(call);
+      // Estimate the fact's memory, for the cache's limit.
       bytes += 2 * reply.text.length;
       return reply;
     });
@@ -70,14 +77,14 @@ export function liveSource(callApi: CallApi, cache: LiveCache, now: () => number
   };
 
   /** Answers needs of one `kind` through the cache, by their keys. A `FactError` becomes an unknown fact. */
-  const each = async <Need, T>(
+  const answerAll = async <Need, T>(
     needs: readonly Need[],
     keyOf: (need: Need) => string,
     read: (ask: Ask, need: Need) => Promise<Fact<T>>,
-    kind: string,
+    kind: CachedKind,
   ): Promise<ReadonlyMap<string, Fact<T>>> => {
     const entries = needs.map(async (need) => {
-      const fact = await cached(`${kind} ${keyOf(need)}`, (counted) => read(counted, need)).catch(unknownFact);
+      const fact = await cached(cacheKey(kind, keyOf(need)), (counted) => read(counted, need)).catch(unknownFact);
       return [keyOf(need), fact] as const;
     });
     return new Map(await Promise.all(entries));
@@ -85,16 +92,16 @@ export function liveSource(callApi: CallApi, cache: LiveCache, now: () => number
 
   return {
     atHand: (namespace) => {
-      const fact = namespace === undefined ? undefined : cache.get(`namespace ${namespace}`);
-      return fact && namespace !== undefined
-        ? { ...NO_FACTS, namespaces: new Map([[namespace, fact as Fact<JsonObject>]]) }
-        : NO_FACTS;
+      if (namespace === undefined) return NO_FACTS;
+
+      const fact = cache.get(cacheKey('namespace', namespace)) as Fact<JsonObject> | undefined;
+      return fact ? { ...NO_FACTS, namespaces: new Map([[namespace, fact]]) } : NO_FACTS;
     },
     async answer(needs: Needs): Promise<Facts> {
       const [namespaces, params, access, objects] = await Promise.all([
-        each(needs.namespaces, String, getNamespace, 'namespace'),
-        each(needs.params, ({ key }) => key, getParams, 'param'),
-        each(needs.access, ({ key }) => key, reviewAccess, 'access'),
+        answerAll(needs.namespaces, String, getNamespace, 'namespace'),
+        answerAll(needs.params, ({ key }) => key, getParams, 'param'),
+        answerAll(needs.access, ({ key }) => key, reviewAccess, 'access'),
         lookUpAll(ask, needs.objects ?? [], () => now() + TIMER_SLACK_MS >= deadline),
       ]);
 
@@ -169,10 +176,15 @@ async function reviewAccess(ask: Ask, { user, verb, path, resource }: AccessNeed
   if (typeof valueAt(result, 'allowed') !== 'boolean')
     throw new FactError('unavailable', 'the answer of the cluster to an access review has no decision');
 
-  const is = (key: string): boolean => valueAt(result, key) === true;
-  const [reason, error] = [stringAt(result, 'reason'), stringAt(result, 'evaluationError')];
-  const decision = is('allowed') ? 'Allow' : is('denied') ? 'Deny' : 'NoOpinion';
-  return { kind: 'found', value: { decision, reason, ...(error === '' ? {} : { error }) } };
+  const reason = stringAt(result, 'reason');
+  const error = stringAt(result, 'evaluationError');
+  return { kind: 'found', value: { decision: accessDecision(result), reason, ...(error === '' ? {} : { error }) } };
+}
+
+/** Reads the decision from the `status` of a SubjectAccessReview. */
+function accessDecision(status: Json | undefined): AccessAnswer['decision'] {
+  if (valueAt(status, 'allowed') === true) return 'Allow';
+  return valueAt(status, 'denied') === true ? 'Deny' : 'NoOpinion';
 }
 
 /** Builds the `resourceAttributes` of a SubjectAccessReview. */

@@ -32,7 +32,7 @@ export function indexNamespaces(
 ): NamespaceIndex {
   const names: string[] = [];
   const hashes: number[] = [];
-  const places: number[] = [];
+  const nameIndexes: number[] = [];
 
   for (const [namespace, objects] of groups) {
     const values = objects.flatMap((object) => textsAt(object, path));
@@ -40,31 +40,32 @@ export function indexNamespaces(
     const keys = new Set(match === 'host' ? [...values, ...values.flatMap(domainsOf)] : values);
     for (const key of keys) {
       hashes.push(fnv1a(key));
-      places.push(names.length);
+      nameIndexes.push(names.length);
     }
     names.push(namespace);
   }
-  return buildNamespaceIndex(names, Uint32Array.from(hashes), Uint32Array.from(places), match === 'host');
+  return buildNamespaceIndex(names, Uint32Array.from(hashes), Uint32Array.from(nameIndexes), match === 'host');
 }
 
 /**
- * Builds the index from two parallel arrays: `hashes[i]` is the hash of a value in the namespace `names[places[i]]`.
+ * Builds the index from two parallel arrays: `hashes[i]` is the hash of a value in the namespace
+ * `names[nameIndexes[i]]`. As a separate function, its closure cannot keep the caller's larger arrays in memory.
  */
 function buildNamespaceIndex(
   names: readonly string[],
   hashes: Uint32Array,
-  places: Uint32Array,
+  nameIndexes: Uint32Array,
   isOfHosts: boolean,
 ): NamespaceIndex {
   return {
-    bytes: hashes.byteLength + places.byteLength + BYTES_PER_NAMESPACE * names.length,
+    bytes: hashes.byteLength + nameIndexes.byteLength + BYTES_PER_NAMESPACE * names.length,
 
     namespacesWith(values) {
       const wanted = new Set((isOfHosts ? values.flatMap(keysOfHost) : values).map(fnv1a));
       const found = new Set<string>();
       for (const hash of wanted) {
         for (let at = hashes.indexOf(hash); at >= 0; at = hashes.indexOf(hash, at + 1))
-          found.add(names[places[at] ?? 0] ?? '');
+          found.add(names[nameIndexes[at] ?? 0] ?? '');
       }
       return found;
     },

@@ -73,8 +73,13 @@ export function joinNarrowings(scopes: readonly NarrowableScope[]): Narrowing | 
 /** Whether `outer` keeps all that `inner` does, of the parts that `inner` has. */
 export function keepsAllOf(outer: NarrowableScope, inner: NarrowableScope): boolean {
   return narrowableParts(inner).every((part) => {
-    const [kept, needed] = [outer.narrowing?.[part], inner.narrowing?.[part]];
-    return kept === undefined || needed?.every((item) => kept.includes(item));
+    const kept = outer.narrowing?.[part];
+    const needed = inner.narrowing?.[part];
+
+    // `undefined` stands for the whole part.
+    if (kept === undefined) return true;
+    if (needed === undefined) return false;
+    return needed.every((item) => kept.includes(item));
   });
 }
 
@@ -109,6 +114,8 @@ export function withoutVolatileFields(object: JsonObject, kept: readonly string[
 
   const without = (map: JsonObject, prefix: string): JsonObject => {
     const isKept = (key: string): boolean => !VOLATILE_FIELDS.includes(prefix + key) || kept.includes(prefix + key);
+
+    // A key with a dot only looks like one of those paths, such as a top-level field named `metadata.generation`.
     return Object.fromEntries(Object.entries(map).filter(([key]) => key.includes('.') || isKept(key)));
   };
   return { ...without(object, ''), metadata: without(objectAt(object, 'metadata') ?? {}, 'metadata.') };

@@ -21,8 +21,13 @@ export interface PieceParser {
 /** The size of a piece in characters. A piece ends with the first item that reaches this. */
 const PIECE_LENGTH = 32_000;
 
-const [QUOTE, BACKSLASH, COMMA] = [0x22, 0x5c, 0x2c];
-const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
+const QUOTE = 0x22; // "
+const BACKSLASH = 0x5c; // \
+const COMMA = 0x2c; // ,
+const OPEN_LIST = 0x5b; // [
+const CLOSE_LIST = 0x5d; // ]
+const OPEN_OBJECT = 0x7b; // {
+const CLOSE_OBJECT = 0x7d; // }
 
 /** Creates a parser for one document. It only finds where to cut the text, and leaves the parsing to `parseJson`. */
 export function createPieceParser(): PieceParser {
@@ -50,9 +55,12 @@ export function createPieceParser(): PieceParser {
     /** Consumes and returns the text up to the index `end`, with what is pending. The character at `end` is dropped. */
     const take = (end: number): string => {
       const taken = pending + text.slice(start, end);
-      [pending, start] = ['', end + 1];
+      pending = '';
+      start = end + 1;
       return taken;
     };
+    /** Whether this index directly follows the `[` of the list that is being read. */
+    const isAtListStart = (at: number): boolean => at === start && pending === '' && items.length === 0;
 
     for (let at = 0; at < text.length; at++) {
       const code = text.charCodeAt(at);
@@ -63,10 +71,11 @@ export function createPieceParser(): PieceParser {
       } else if (code === QUOTE) {
         isInString = true;
       } else if (depth === 0) {
+        // Outside a list, all text up to the next `[` belongs to the outline.
         if (code !== OPEN_LIST) continue;
         outline += take(at);
         depth = 1;
-      } else if (code === OPEN_LIST && depth === 1 && at === start && pending === '' && items.length === 0) {
+      } else if (code === OPEN_LIST && depth === 1 && isAtListStart(at)) {
         // A list of lists belongs to the outline, because one of its lists can be most of the document.
         outline += `[${take(at)}`;
       } else if (code === OPEN_LIST || code === OPEN_OBJECT) {
@@ -79,8 +88,10 @@ export function createPieceParser(): PieceParser {
       } else if (code === CLOSE_LIST) {
         // The list ends: parse its last piece, and put its number into the outline.
         parsePiece(take(at), items.length === 0);
-        outline += `[${lists.push(items) - 1}]`;
-        [items, depth] = [[], 0];
+        outline += `[${lists.length}]`;
+        lists.push(items);
+        items = [];
+        depth = 0;
       }
     }
     pending += text.slice(start);

@@ -44,7 +44,9 @@ export function tooLarge({ resource }: Pick<CompiledLookup, 'resource'>, why: st
  */
 export function projection(lookup: CompiledLookup, limits = LIVE_LIMITS): (object: JsonObject) => JsonObject {
   const project = fieldsOfLookup(lookup);
-  let [count, length] = [0, 0];
+  let count = 0;
+  let length = 0;
+
   return (object) => {
     const kept = project(object);
     try {
@@ -82,10 +84,9 @@ function projector(paths: Paths): (value: Json) => Json {
   const children = new Map<string, (value: Json) => Json>();
   /** Returns the projector for the value under a key, which is built on first use. */
   const child = (key: string): ((value: Json) => Json) => {
-    const made =
-      children.get(key) ?? projector(paths.flatMap(([step, ...tail]) => (step === key || step === '*' ? [tail] : [])));
-    children.set(key, made);
-    return made;
+    const projectChild = children.get(key) ?? projector(pathsBelow(paths, key));
+    children.set(key, projectChild);
+    return projectChild;
   };
 
   return (value) => {
@@ -94,4 +95,9 @@ function projector(paths: Paths): (value: Json) => Json {
     const entries = Object.entries(value).filter(([key]) => steps.has(key) || steps.has('*'));
     return Object.fromEntries(entries.map(([key, item]) => [key, child(steps.has(key) ? key : '*')(item)]));
   };
+}
+
+/** Returns the rest of each path that leads through `key`: `['spec', 'ports']` gives `['ports']` for `spec`. */
+function pathsBelow(paths: Paths, key: string): Paths {
+  return paths.filter(([step]) => step === key || step === '*').map((path) => path.slice(1));
 }

@@ -1,6 +1,9 @@
 /**
  * Answers policies' `authorizer` checks from the roles and bindings in a snapshot, for `snapshot.ts`. It reimplements
  * Kubernetes' RBAC authorizer. Policies can read an answer's `reason`, so its wording follows Kubernetes too.
+ *
+ * A snapshot has only the name, namespace, `rules`, `roleRef` and `subjects` of these objects. To read another field
+ * here, senders must first keep it (`withOnlyAccessFields` in `snapshots/queries.ts`).
  */
 import type { AccessAnswer, AccessNeed } from '#engine/policy';
 import { goQuote, groupBy, isList, isObject, type Json, type JsonObject, own, stringAt } from '#engine/values';
@@ -72,13 +75,13 @@ export function decideByRbac(rbac: Rbac, need: AccessNeed): AccessAnswer | undef
   if (groups.includes('system:masters')) return { decision: 'Allow', reason: '' };
 
   // Try the ClusterRoleBindings, and then the RoleBindings of the request's namespace.
-  const missing: string[] = [];
+  const missingRoles: string[] = [];
   for (const namespace of new Set(['', need.resource?.namespace ?? ''])) {
     for (const binding of rbac.bindings.get(namespace) ?? []) {
       const subject = listAt(binding, 'subjects').find((candidate) => isSubject(candidate, need, namespace));
       if (!subject) continue;
       const role = roleOf(rbac, binding, namespace);
-      if (typeof role === 'string') missing.push(role);
+      if (typeof role === 'string') missingRoles.push(role);
       else if (listAt(role, 'rules').some((rule) => allows(rule, need)))
         return { decision: 'Allow', reason: `RBAC: allowed by ${describeGrant(binding, subject, namespace)}` };
     }
@@ -87,13 +90,14 @@ export function decideByRbac(rbac: Rbac, need: AccessNeed): AccessAnswer | undef
   // Nodes have an authorizer of their own.
   if (rbac.otherAuthorizers || groups.includes('system:nodes')) return undefined;
 
-  // The reason names the roles that the user is bound to, but that do not exist.
-  const [first = '', ...others] = [...new Set(missing)];
-  if (first === '') return { decision: 'NoOpinion', reason: '' };
-  return {
-    decision: 'NoOpinion',
-    reason: `RBAC: ${others.length === 0 ? first : `[${[first, ...others].join(', ')}]`}`,
-  };
+  return { decision: 'NoOpinion', reason: missingRolesReason(missingRoles) };
+}
+
+/** Joins the errors about roles that the user is bound to, but that do not exist. k8s: several get brackets. */
+function missingRolesReason(errors: readonly string[]): string {
+  const distinct = [...new Set(errors)];
+  if (distinct.length === 0) return '';
+  return distinct.length === 1 ? `RBAC: ${distinct[0]}` : `RBAC: [${distinct.join(', ')}]`;
 }
 
 /** The role of a binding, or the error when it does not exist. */
@@ -110,25 +114,27 @@ function isSubject(subject: JsonObject, { user }: AccessNeed, namespace: string)
   const kind = stringAt(subject, 'kind');
   if (kind === 'User') return user.username === name;
   if (kind === 'Group') return (user.groups ?? []).includes(name);
-  const of = stringAt(subject, 'namespace') || namespace;
-  return kind === 'ServiceAccount' && of !== '' && user.username === `system:serviceaccount:${of}:${name}`;
+  if (kind !== 'ServiceAccount') return false;
+
+  const accountNamespace = stringAt(subject, 'namespace') || namespace;
+  return accountNamespace !== '' && user.username === `system:serviceaccount:${accountNamespace}:${name}`;
 }
 
 /** Words the binding that allowed a request: `RoleBinding "edit/shop" of ClusterRole "edit" to User "ann"`. */
 function describeGrant(binding: JsonObject, subject: JsonObject, namespace: string): string {
   const name = stringAt(binding, 'metadata', 'name');
-  const what =
+  const bindingText =
     namespace === '' ? `ClusterRoleBinding ${goQuote(name)}` : `RoleBinding ${goQuote(`${name}/${namespace}`)}`;
   const role = `${stringAt(binding, 'roleRef', 'kind')} ${goQuote(stringAt(binding, 'roleRef', 'name'))}`;
   const kind = stringAt(subject, 'kind');
-  const of = kind === 'ServiceAccount' ? `/${stringAt(subject, 'namespace') || namespace}` : '';
-  return `${what} of ${role} to ${kind} ${goQuote(`${stringAt(subject, 'name')}${of}`)}`;
+  const namespaceSuffix = kind === 'ServiceAccount' ? `/${stringAt(subject, 'namespace') || namespace}` : '';
+  return `${bindingText} of ${role} to ${kind} ${goQuote(`${stringAt(subject, 'name')}${namespaceSuffix}`)}`;
 }
 
 /** Whether a rule covers a question. k8s: pkg/apis/rbac/v1/evaluation_helpers.go. */
 function allows(rule: JsonObject, { verb, path = '', resource }: AccessNeed): boolean {
   const has = (key: string, ...values: readonly string[]): boolean => {
-    const list = textsAt(rule, key);
+    const list = stringsAt(rule, key);
     return list.includes('*') || values.some((value) => list.includes(value));
   };
 
@@ -136,13 +142,13 @@ function allows(rule: JsonObject, { verb, path = '', resource }: AccessNeed): bo
 
   // A check without a resource is for a URL path, such as `/healthz`.
   if (!resource) {
-    return textsAt(rule, 'nonResourceURLs').some(
+    return stringsAt(rule, 'nonResourceURLs').some(
       (url) => url === '*' || url === path || (url.endsWith('*') && path.startsWith(url.replace(/\*+$/, ''))),
     );
   }
 
   const { group, name, subresource } = resource;
-  const names = textsAt(rule, 'resourceNames');
+  const names = stringsAt(rule, 'resourceNames');
   const resources = subresource ? [`${resource.resource}/${subresource}`, `*/${subresource}`] : [resource.resource];
   return has('apiGroups', group) && has('resources', ...resources) && (names.length === 0 || names.includes(name));
 }
@@ -152,7 +158,7 @@ function listAt(object: JsonObject, key: string): readonly JsonObject[] {
   return isList(list) ? list.filter(isObject) : [];
 }
 
-function textsAt(object: JsonObject, key: string): readonly string[] {
+function stringsAt(object: JsonObject, key: string): readonly string[] {
   const list = own(object, key);
   return isList(list) ? list.map(String) : [];
 }

@@ -50,7 +50,7 @@ export function paramScopeOf(
 
   const { namespaced } = resource;
   const place = namespaced && paramRef.namespace ? { namespace: paramRef.namespace } : {};
-  return { apiVersion, kind, resource: resource.name, namespaced, ...place, ...whichOf(paramRef) };
+  return { apiVersion, kind, resource: resource.name, namespaced, ...place, ...nameOrSelector(paramRef) };
 }
 
 /** Builds the need that asks for all params of one entry of a scope. */
@@ -63,10 +63,11 @@ export function paramNeedOf(scope: ParamScope): ParamNeed {
 
 /** Joins scopes into one that holds them all. It has no duplicates, and is sorted, so their order does not matter. */
 export function joinScopes(scopes: readonly FactsScope[]): FactsScope {
+  // Entries are compared and sorted by their JSON. A snapshot has its look-ups' lists in the order of its scope.
   const params = new Map(scopes.flatMap((scope) => scope.params).map((param) => [JSON.stringify(param), param]));
-  const lookups = new Set(
-    scopes.flatMap((scope) => scope.lookups ?? []).map((lookup) => JSON.stringify(lookup, Object.keys(lookup).sort())),
-  );
+  const jsonWithSortedKeys = (lookup: CompiledLookup): string => JSON.stringify(lookup, Object.keys(lookup).sort());
+  const lookups = new Set(scopes.flatMap((scope) => scope.lookups ?? []).map(jsonWithSortedKeys));
+
   const narrowing = joinNarrowings(scopes);
   return {
     namespaces: scopes.some(({ namespaces }) => namespaces),
@@ -83,7 +84,7 @@ export function holdsScope(outer: FactsScope, inner: FactsScope): boolean {
     (outer.namespaces || !inner.namespaces) &&
     (outer.access || !inner.access) &&
     keepsAllOf(outer, inner) &&
-    inner.params.every((param) => outer.params.some((other) => holds(other, param))) &&
+    inner.params.every((param) => outer.params.some((other) => holdsParam(other, param))) &&
     (inner.lookups ?? []).every((lookup) => outer.lookups?.some((other) => holdsLookup(other, lookup)))
   );
 }
@@ -91,11 +92,11 @@ export function holdsScope(outer: FactsScope, inner: FactsScope): boolean {
 /** Whether `outer` can answer `inner`: the same resource and verb, no fewer objects, and all its fields. */
 export function holdsLookup(outer: CompiledLookup, inner: CompiledLookup): boolean {
   const fields = new Set(outer.fields.map((path) => JSON.stringify(path)));
-  return (
-    (['apiVersion', 'resource', 'verb'] as const).every((part) => outer[part] === inner[part]) &&
-    (['namespace', 'name'] as const).every((part) => outer[part] === undefined || outer[part] === inner[part]) &&
-    inner.fields.every((path) => fields.has(JSON.stringify(path)))
-  );
+  const isSameRead =
+    outer.apiVersion === inner.apiVersion && outer.resource === inner.resource && outer.verb === inner.verb;
+  const coversNamespace = outer.namespace === undefined || outer.namespace === inner.namespace;
+  const coversName = outer.name === undefined || outer.name === inner.name;
+  return isSameRead && coversNamespace && coversName && inner.fields.every((path) => fields.has(JSON.stringify(path)));
 }
 
 /** Formats a look-up for people: `list ingresses (networking.k8s.io/v1) in all namespaces`. */
@@ -110,8 +111,8 @@ export function isEmptyScope({ namespaces, access, params, lookups }: FactsScope
 
 /** Returns the scope's entries for params that cover a need. It is empty if those params were not looked for. */
 export function scopesFor({ params }: FactsScope, { selector, ...need }: ParamNeed): readonly ParamScope[] {
-  const asked = { ...need, ...whichOf({ ...need, ...(selector ? { selector } : {}) }) };
-  return params.filter((param) => holds(param, asked));
+  const asked = { ...need, ...nameOrSelector({ ...need, ...(selector ? { selector } : {}) }) };
+  return params.filter((param) => holdsParam(param, asked));
 }
 
 export function isSecret({ apiVersion, kind }: { readonly apiVersion?: unknown; readonly kind?: unknown }): boolean {
@@ -119,7 +120,7 @@ export function isSecret({ apiVersion, kind }: { readonly apiVersion?: unknown; 
 }
 
 /** Whether `outer` covers these params. Its namespace may be wider, but the name or selector must be the same. */
-function holds(outer: ParamScope, inner: Omit<ParamScope, 'namespaced'>): boolean {
+function holdsParam(outer: ParamScope, inner: Omit<ParamScope, 'namespaced'>): boolean {
   return (
     outer.apiVersion === inner.apiVersion &&
     outer.kind === inner.kind &&
@@ -129,8 +130,11 @@ function holds(outer: ParamScope, inner: Omit<ParamScope, 'namespaced'>): boolea
   );
 }
 
-/** Returns the name, or else the selector as text. That is sorted by key, because `holds` compares the texts. */
-function whichOf({ name, selector }: Pick<ParamNeed, 'name' | 'selector'>): Pick<ParamScope, 'name' | 'selector'> {
+/** Returns the name, or else the selector as text. That is sorted by key, because `holdsParam` compares the texts. */
+function nameOrSelector({
+  name,
+  selector,
+}: Pick<ParamNeed, 'name' | 'selector'>): Pick<ParamScope, 'name' | 'selector'> {
   if (name) return { name };
   const parsed = parseSelector(selector ?? {});
   // INVARIANT: the compiler refuses a selector that does not parse.

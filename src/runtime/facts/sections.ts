@@ -24,9 +24,13 @@ export interface SectionChanges {
   readonly byKey: ReadonlyMap<string, JsonObject | undefined>;
 }
 
-/** Returns an object's key: `<namespace>/<name>`, or the name alone. Lists are sorted by it. */
+/**
+ * Returns an object's key: `<namespace>/<name>`, or the name alone. Lists are sorted by it. It is part of the store
+ * format too: documents of changes name deleted objects by it.
+ */
 export function objectKey(object: JsonObject): string {
-  const [namespace, name] = [stringAt(object, 'metadata', 'namespace'), stringAt(object, 'metadata', 'name')];
+  const namespace = stringAt(object, 'metadata', 'namespace');
+  const name = stringAt(object, 'metadata', 'name');
   return namespace === '' ? name : `${namespace}/${name}`;
 }
 

@@ -6,6 +6,9 @@
  * It is stored among the `params`, because older functions refuse a whole snapshot that has an unknown section. They
  * ignore it there, so a sender and its function can be upgraded in any order. For the same reason, these schemas ignore
  * unknown fields.
+ *
+ * So a new field must be optional, and safe to ignore. If a function that overlooks it would decide wrongly, the
+ * snapshot needs a new version, as `sources` did. `snapshots/source-states.ts` writes the states of the sources.
  */
 import * as v from 'valibot';
 import type { Read } from '#engine/schema';

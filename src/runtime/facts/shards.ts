@@ -46,13 +46,13 @@ const MAX_VALUE_LENGTH = 4 * SHARD_LENGTH;
  * The shards that were unpacked last, shared by all snapshots. A review goes back and forth between its namespace, the
  * ClusterRoleBindings and some roles.
  */
-const unpacked = new Map<Shard, string>();
+const unpackedShards = new Map<Shard, string>();
 const MAX_UNPACKED_SHARDS = 8;
 
 /** Compresses the entries into shards. `length`, about the characters of all their JSON, sets the number of shards. */
 export function packShards(entries: Iterable<ShardEntry>, length: number): PackedShards {
-  const sorted = Array.from({ length: Math.ceil(length / SHARD_LENGTH) }, (): ShardEntry[] => []);
-  for (const entry of entries) sorted[fnv1a(entry[1]) % sorted.length]?.push(entry);
+  const entriesByShard = Array.from({ length: Math.ceil(length / SHARD_LENGTH) }, (): ShardEntry[] => []);
+  for (const entry of entries) entriesByShard[shardIndex(entry[1], entriesByShard.length)]?.push(entry);
 
   const large: ShardEntry[] = [];
   const lengths = new Map<string, number>();
@@ -72,7 +72,7 @@ export function packShards(entries: Iterable<ShardEntry>, length: number): Packe
     return prefixOf(section, group) + text;
   };
 
-  const shards = sorted.map((shard): Shard => {
+  const shards = entriesByShard.map((shard): Shard => {
     const bytes = new TextEncoder().encode(`${shard.map(lineOf).join('')}\n`);
     return { packed: deflateSync(bytes, { level: 1 }), size: bytes.byteLength };
   });
@@ -101,13 +101,13 @@ export function jsonLength(value: Json): number {
   return value.reduce((sum: number, item) => sum + stringifyJson(item).length + 1, 1);
 }
 
-/** Opens packed shards for reading. It must choose a group's shard by the same hash as `packShards`. */
+/** Opens packed shards for reading. */
 export function readShards({ shards, large }: PackedShards): Shards {
   return {
     packedBytes: shards.reduce((sum, { packed }) => sum + packed.byteLength, 0),
 
     get(section, group) {
-      const text = unpackShard(shards[fnv1a(group) % shards.length] as Shard);
+      const text = unpackShard(shards[shardIndex(group, shards.length)] as Shard);
       const prefix = prefixOf(section, group);
       const start = text.indexOf(prefix);
       if (start < 0) return large.find((entry) => entry[0] === section && entry[1] === group)?.[2];
@@ -128,6 +128,10 @@ export function readShards({ shards, large }: PackedShards): Shards {
   };
 }
 
+function shardIndex(group: string, shardCount: number): number {
+  return fnv1a(group) % shardCount;
+}
+
 /** Builds the start of a value's line. JSON escapes tabs and line breaks, so no name or value can look like it. */
 function prefixOf(section: string, group: string): string {
   return `\n${JSON.stringify(section)}\t${JSON.stringify(group)}\t`;
@@ -136,10 +140,11 @@ function prefixOf(section: string, group: string): string {
 /** Unpacks a shard, or takes it from the cache. When the cache is full, the shard that entered it first is dropped. */
 function unpackShard(shard: Shard): string {
   const text =
-    unpacked.get(shard) ?? new TextDecoder().decode(inflateSync(shard.packed, { out: new Uint8Array(shard.size) }));
-  unpacked.set(shard, text);
+    unpackedShards.get(shard) ??
+    new TextDecoder().decode(inflateSync(shard.packed, { out: new Uint8Array(shard.size) }));
+  unpackedShards.set(shard, text);
 
-  const [oldest = shard] = unpacked.keys();
-  if (unpacked.size > MAX_UNPACKED_SHARDS) unpacked.delete(oldest);
+  const [oldest = shard] = unpackedShards.keys();
+  if (unpackedShards.size > MAX_UNPACKED_SHARDS) unpackedShards.delete(oldest);
   return text;
 }

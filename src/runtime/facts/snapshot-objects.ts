@@ -49,13 +49,13 @@ export function objectsIn(snapshot: Sections, need: ObjectNeed): Fact<readonly J
   const fits = (object: JsonObject, field: 'name' | 'namespace'): boolean =>
     need[field] === undefined || stringAt(object, 'metadata', field) === need[field];
 
-  const found = snapshot.scope ? candidatesInScope(snapshot, need) : writtenCandidates(snapshot, need);
+  const found = snapshot.scope ? candidatesInScope(snapshot, need) : candidatesWithoutScope(snapshot, need);
   const value = found.filter((object) => fits(object, 'name') && fits(object, 'namespace'));
 
   // Fail only a look-up that has found an object which the sender marked as too deeply nested.
   const { tooDeep } = stateOfSource(snapshot.sender, lookupSource(need)) ?? {};
-  const deep = tooDeep && value.map(objectKey).find((key) => tooDeep.includes(key));
-  if (deep) throw tooLarge(need, `\`${deep}\` nests more than ${MAX_NESTING} levels deep`);
+  const tooDeepKey = tooDeep && value.map(objectKey).find((key) => tooDeep.includes(key));
+  if (tooDeepKey) throw tooLarge(need, `\`${tooDeepKey}\` nests more than ${MAX_NESTING} levels deep`);
 
   return value.length > 0 ? { kind: 'found', value } : { kind: 'absent' };
 }
@@ -71,7 +71,7 @@ function candidates(list: readonly JsonObject[], need: ObjectNeed): readonly Jso
 }
 
 /** Builds the error for a look-up without a list: `too-large` if the sender left it out, or else `not-covered`. */
-function notHeld({ params }: Sections, need: ObjectNeed): FactError {
+function missingListError({ params }: Sections, need: ObjectNeed): FactError {
   const name = stringAt(oversizedEntry(need), 'metadata', 'name');
   if (params.get(OVERSIZED)?.some((entry) => stringAt(entry, 'metadata', 'name') === name))
     return tooLarge(need, 'the cluster has more of them than fit into a snapshot');
@@ -84,16 +84,16 @@ type Lists = readonly (readonly JsonObject[])[];
 function candidatesInScope(snapshot: Sections, need: ObjectNeed): readonly JsonObject[] {
   const index = snapshot.scope?.lookups?.findIndex((lookup) => holdsLookup(lookup, need)) ?? -1;
   const list = snapshot.shardedList?.(objectsSection(index), need.namespace, need.where) ?? snapshot.objects?.[index];
-  if (!list) throw notHeld(snapshot, need);
+  if (!list) throw missingListError(snapshot, need);
 
   refuseLeftOut(snapshot.sender, lookupSource(need), need.namespace === undefined ? undefined : [need.namespace]);
   return selectWithChanges(list, snapshot.changes?.get(objectsSection(index)), (objects) => candidates(objects, need));
 }
 
 /** Finds the candidates in a snapshot without a scope, such as one that is written by hand. */
-function writtenCandidates(snapshot: Sections, need: ObjectNeed): readonly JsonObject[] {
-  const lists = writtenLists(snapshot, need);
-  if (lists.length === 0) throw notHeld(snapshot, need);
+function candidatesWithoutScope(snapshot: Sections, need: ObjectNeed): readonly JsonObject[] {
+  const lists = listsOfKind(snapshot, need);
+  if (lists.length === 0) throw missingListError(snapshot, need);
   return lists.flatMap((list) => candidates(list, need));
 }
 
@@ -104,7 +104,7 @@ const namespaceLists = new WeakMap<object, readonly JsonObject[]>();
  * Returns the lists that hold the need's kind. In files and tests, looked-up objects are among the params. Those in
  * another version of the same API group count too, and are not converted.
  */
-function writtenLists({ params, namespaces }: Sections, { apiVersion, kind }: ObjectNeed): Lists {
+function listsOfKind({ params, namespaces }: Sections, { apiVersion, kind }: ObjectNeed): Lists {
   if (apiVersion === 'v1' && kind === 'Namespace' && namespaces) {
     const list = namespaceLists.get(namespaces) ?? [...namespaces.values()];
     namespaceLists.set(namespaces, list);

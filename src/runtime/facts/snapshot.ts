@@ -16,6 +16,9 @@
  * - Version 3 adds `objects`, for look-ups.
  * - Version 8 has the same sections. Its sender's note names `sources` that are old or incomplete, which older readers
  *   would overlook.
+ *
+ * `snapshots/document.ts` writes these documents. Released functions refuse an unknown version or member, so a writer
+ * may use a new one only after its readers have said that they know it (`snapshots/writer.ts`).
  */
 
 import { labelsOf, parseSelector, selectorMatches } from '#engine/kubernetes';
@@ -89,7 +92,7 @@ export function readSnapshot(document: Json): Snapshot {
   if (version !== 1 && version !== 2 && version !== 3 && version !== 8)
     throw malformed(`\`facts\` must be 1, 2, 3 or 8, its version, not \`${String(version)}\``);
 
-  const known = [
+  const knownMembers = [
     'facts',
     'time',
     'namespaces',
@@ -99,7 +102,8 @@ export function readSnapshot(document: Json): Snapshot {
     ...(version >= 2 ? ['scope', 'created', 'secrets'] : []),
     ...(version >= 3 ? ['objects'] : []),
   ];
-  for (const key of Object.keys(document)) if (!known.includes(key)) throw malformed(`unknown member \`${key}\``);
+  for (const key of Object.keys(document))
+    if (!knownMembers.includes(key)) throw malformed(`unknown member \`${key}\``);
 
   const time = readTime(own(document, 'time'));
   const namespaces = own(document, 'namespaces');
@@ -134,45 +138,46 @@ export class NotInSnapshot extends FactError {
 
 /** Answers all of a review's needs from the snapshot. Throws `FactError` when the snapshot cannot know one. */
 export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
-  const { namespaces, time, sender } = snapshot;
-  /** Wraps a value as a fact. A missing one is absent in a snapshot without a time, and throws in one with a time. */
-  const found = <T>(value: T | undefined, what: string, right?: AccessNeed): Fact<T> => {
-    if (value !== undefined) return { kind: 'found', value };
-    if (time === undefined) return { kind: 'absent' };
-    const taken = new Date(time).toISOString();
-    throw new NotInSnapshot(`${what} is not in the cluster's facts of ${taken}: push newer ones`, right);
-  };
-
   return {
-    namespaces: new Map(
-      needs.namespaces.map((name) => {
-        // What was left out for its size is named by its namespace, or by `''` if it has none.
-        refuseLeftOut(sender, NAMESPACES_SOURCE, [name, '']);
-        return [name, found(covered(namespaces, 'namespaces').get(name), `namespace \`${name}\``)];
-      }),
-    ),
-    params: new Map(
-      needs.params.map((need) => {
-        refuseLeftOut(sender, paramSource(need), [need.namespace ?? '']);
-        const params = findParams(snapshot, need);
-        if ('error' in params) return [need.key, params.error];
-        if (!params.objects && hasLookedFor(snapshot, need)) return [need.key, { kind: 'absent' }];
-        return [need.key, found(params.objects, `${need.kind} \`${need.name ?? '*'}\``)];
-      }),
-    ),
+    namespaces: new Map(needs.namespaces.map((name) => [name, namespaceFact(snapshot, name)])),
+    params: new Map(needs.params.map((need) => [need.key, paramFact(snapshot, need)])),
     ...(needs.objects && { objects: new Map(needs.objects.map((need) => [need.key, objectsIn(snapshot, need)])) }),
-    access: new Map(
-      needs.access.map((need) => [
-        need.key,
-        found(accessIn(snapshot, need), `access to ${need.verb} ${need.resource?.resource ?? 'a URL path'}`, need),
-      ]),
-    ),
+    access: new Map(needs.access.map((need) => [need.key, accessFact(snapshot, need)])),
   };
+}
+
+function namespaceFact(snapshot: Snapshot, name: string): Fact<JsonObject> {
+  // What was left out for its size is named by its namespace, or by `''` if it has none.
+  refuseLeftOut(snapshot.sender, NAMESPACES_SOURCE, [name, '']);
+  return toFact(snapshot, requireCovered(snapshot.namespaces, 'namespaces').get(name), `namespace \`${name}\``);
+}
+
+function paramFact(snapshot: Snapshot, need: ParamNeed): Fact<readonly JsonObject[]> {
+  refuseLeftOut(snapshot.sender, paramSource(need), [need.namespace ?? '']);
+
+  const params = findParams(snapshot, need);
+  if ('error' in params) return params.error;
+  if (!params.objects && hasLookedFor(snapshot, need)) return { kind: 'absent' };
+  return toFact(snapshot, params.objects, `${need.kind} \`${need.name ?? '*'}\``);
+}
+
+function accessFact(snapshot: Snapshot, need: AccessNeed): Fact<AccessAnswer> {
+  const what = `access to ${need.verb} ${need.resource?.resource ?? 'a URL path'}`;
+  return toFact(snapshot, accessIn(snapshot, need), what, need);
+}
+
+/** Wraps a value as a fact. A missing one is absent in a snapshot without a time, and throws in one with a time. */
+function toFact<T>({ time }: Snapshot, value: T | undefined, what: string, right?: AccessNeed): Fact<T> {
+  if (value !== undefined) return { kind: 'found', value };
+  if (time === undefined) return { kind: 'absent' };
+
+  const taken = new Date(time).toISOString();
+  throw new NotInSnapshot(`${what} is not in the cluster's facts of ${taken}: push newer ones`, right);
 }
 
 /** Answers an access question by RBAC, or by the access rules if the snapshot has no RBAC. `undefined` if unknown. */
 function accessIn({ rbac, access, sender }: Snapshot, need: AccessNeed): AccessAnswer | undefined {
-  if (!rbac) return decideAccess(covered(access, 'access rules'), need);
+  if (!rbac) return decideAccess(requireCovered(access, 'access rules'), need);
 
   // Roles only add rights, so roles that were left out for their size cannot undo an "Allow".
   const answer = decideByRbac(rbac, need);
@@ -210,7 +215,7 @@ function hasLookedFor({ scope, created, namespaces }: Snapshot, need: ParamNeed)
 }
 
 /** Returns a section, or throws a `not-covered` error if the snapshot lacks it. */
-function covered<T>(section: T | undefined, what: string): T {
+function requireCovered<T>(section: T | undefined, what: string): T {
   if (section === undefined) throw new FactError('not-covered', `the cluster's facts hold no ${what}`);
   return section;
 }
@@ -234,27 +239,31 @@ function findParams(
 
   // Throw unless the scope has these params.
   if (snapshot.scope)
-    covered(scopesFor(snapshot.scope, need)[0], `${kind} ${name === undefined ? 'of this selector' : `\`${name}\``}`);
+    requireCovered(
+      scopesFor(snapshot.scope, need)[0],
+      `${kind} ${name === undefined ? 'of this selector' : `\`${name}\``}`,
+    );
   if (fromNameList(snapshot.params.get(UNSERVED_KINDS))?.includes(`${apiVersion}/${kind}`))
     return { error: unservedKind(need) };
 
   const type = `${apiVersion}/${kind}`;
 
   // Take the params of this kind in the namespace, with the changes since the base.
-  const here = selectWithChanges(
-    snapshot.shardedList?.(paramsSection(type), namespace) ?? covered(snapshot.params.get(type), `\`${type}\` objects`),
+  const candidates = selectWithChanges(
+    snapshot.shardedList?.(paramsSection(type), namespace) ??
+      requireCovered(snapshot.params.get(type), `\`${type}\` objects`),
     snapshot.changes?.get(paramsSection(type)),
     (objects) => inNamespace(objects, namespace),
   );
 
   if (name !== undefined) {
-    const named = here.find((object) => stringAt(object, 'metadata', 'name') === name);
+    const named = candidates.find((object) => stringAt(object, 'metadata', 'name') === name);
     return { objects: named && [named] };
   }
 
   const parsed = parseSelector(selector ?? {});
   if ('error' in parsed) return { error: { kind: 'error', message: parsed.error } };
-  const selected = here.filter((object) => selectorMatches(parsed, labelsOf(object)));
+  const selected = candidates.filter((object) => selectorMatches(parsed, labelsOf(object)));
   return { objects: selected.length > 0 ? selected : undefined };
 }
 

@@ -6,8 +6,16 @@
  * `ERR_SSL_…`.
  */
 export function isTlsFailure(code: unknown): code is string {
-  return typeof code === 'string' && TLS_CODE.test(code);
+  return typeof code === 'string' && (TLS_CODE_PATTERN.test(code) || OTHER_TLS_CODES.includes(code));
 }
 
-const TLS_CODE =
-  /CERT|CRL|^ERR_(?:TLS|SSL)_(?!HANDSHAKE_TIMEOUT)|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$|^PATH_LENGTH_EXCEEDED$|^HOSTNAME_MISMATCH$|^UNSPECIFIED$|^EPROTO$/;
+/** Matches codes such as `CERT_HAS_EXPIRED`. A handshake that times out is an outage, so it is left out. */
+const TLS_CODE_PATTERN = /CERT|CRL|^ERR_(?:TLS|SSL)_(?!HANDSHAKE_TIMEOUT)|^UNABLE_TO_/;
+const OTHER_TLS_CODES = [
+  'INVALID_CA',
+  'INVALID_PURPOSE',
+  'PATH_LENGTH_EXCEEDED',
+  'HOSTNAME_MISMATCH',
+  'UNSPECIFIED',
+  'EPROTO',
+];

@@ -9,7 +9,7 @@ import { type ValueFilter, valueText } from '#engine/policy';
 import { groupBy, isList, isObject, type Json, type JsonObject, own } from '#engine/values';
 
 /** The index of one field. */
-interface Index {
+interface FieldIndex {
   /** For each value, the positions in the list of the objects that have it. */
   readonly positions: ReadonlyMap<string, readonly number[]>;
   /**
@@ -27,14 +27,16 @@ interface Index {
  * For each kind of match, expands the values that are asked for into those to fetch from the index. The result may have
  * repeats, and values that no object has.
  */
-const MATCHES: Readonly<Record<ValueFilter['match'], (asked: readonly string[], index: Index) => readonly string[]>> = {
+const MATCHES: Readonly<
+  Record<ValueFilter['match'], (asked: readonly string[], index: FieldIndex) => readonly string[]>
+> = {
   equal: (asked) => asked,
-  host: (asked, index) => asked.flatMap((host) => overlapping(host, index)),
+  host: (asked, index) => asked.flatMap((host) => overlappingHosts(host, index)),
   wildcards: withSameBeginning,
 };
 
 /** By list, then by field. INVARIANT: a list does not change once it has been looked up. */
-const indexes = new WeakMap<readonly JsonObject[], Map<string, Index>>();
+const indexes = new WeakMap<readonly JsonObject[], Map<string, FieldIndex>>();
 
 /** The objects that pass a filter, in the order of the list. */
 export function objectsWhere(objects: readonly JsonObject[], filter: ValueFilter): readonly JsonObject[] {
@@ -45,15 +47,15 @@ export function objectsWhere(objects: readonly JsonObject[], filter: ValueFilter
 }
 
 /** Returns the index of a list for one field, which is built on first use. */
-function valueIndex(objects: readonly JsonObject[], path: readonly string[]): Index {
-  const byField = indexes.get(objects) ?? new Map<string, Index>();
+function valueIndex(objects: readonly JsonObject[], path: readonly string[]): FieldIndex {
+  const byField = indexes.get(objects) ?? new Map<string, FieldIndex>();
   const field = JSON.stringify(path);
   const index = byField.get(field) ?? { positions: positionsOf(objects, path) };
   indexes.set(objects, byField.set(field, index));
   return index;
 }
 
-function positionsOf(objects: readonly JsonObject[], path: readonly string[]): Index['positions'] {
+function positionsOf(objects: readonly JsonObject[], path: readonly string[]): FieldIndex['positions'] {
   const positions = new Map<string, number[]>();
   for (const [position, object] of objects.entries()) {
     for (const text of textsAt(object, path)) {
@@ -92,13 +94,13 @@ export function domainsOf(host: string): readonly string[] {
  * Returns the values that stand for some of the same hosts: the name itself, the wildcards above it, and for a wildcard
  * all names below it. `*.example.com` gives itself, `*.com`, and each indexed value that ends in `.example.com`.
  */
-function overlapping(host: string, index: Index): readonly string[] {
+function overlappingHosts(host: string, index: FieldIndex): readonly string[] {
   const above = domainsOf(host).map((domain) => `*${domain}`);
   return [host, ...above, ...(host.startsWith('*.') ? endingIn(host.slice(1), index) : [])];
 }
 
 /** Returns the indexed values that end in `suffix`. */
-function endingIn(suffix: string, index: Index): readonly string[] {
+function endingIn(suffix: string, index: FieldIndex): readonly string[] {
   index.backwards ??= [...index.positions.keys()].map(reversed).sort();
   return startingWith(reversed(suffix), index.backwards).map(reversed);
 }
@@ -122,25 +124,25 @@ function fixedBeginning(value: string): string | undefined {
  * - for an asked pattern such as `web-*`, each indexed value that begins with `web-`;
  * - each indexed pattern whose fixed beginning starts an asked value, such as `w*` for `web-1`.
  */
-function withSameBeginning(asked: readonly string[], index: Index): readonly string[] {
+function withSameBeginning(asked: readonly string[], index: FieldIndex): readonly string[] {
   index.patterns ??= patternsIn(index);
 
   const beginnings = new Set(asked.flatMap((value) => fixedBeginning(value) ?? []));
-  const covered = [...beginnings].flatMap((beginning) => {
+  const matchedValues = [...beginnings].flatMap((beginning) => {
     index.sorted ??= [...index.positions.keys()].sort();
     return startingWith(beginning, index.sorted);
   });
 
-  const covering = new Set<readonly string[]>();
+  const matchingPatterns = new Set<readonly string[]>();
   for (const value of asked)
     for (let length = Math.min(value.length, MAX_BEGINNING); length >= 0; length--) {
       const patterns = index.patterns.get(value.slice(0, length));
-      if (patterns) covering.add(patterns);
+      if (patterns) matchingPatterns.add(patterns);
     }
-  return [...asked, ...covered, ...[...covering].flat()];
+  return [...asked, ...matchedValues, ...[...matchingPatterns].flat()];
 }
 
-function patternsIn({ positions }: Index): ReadonlyMap<string, readonly string[]> {
+function patternsIn({ positions }: FieldIndex): ReadonlyMap<string, readonly string[]> {
   const patterns = [...positions.keys()].filter((value) => fixedBeginning(value) !== undefined);
   return groupBy(patterns, (value) => fixedBeginning(value) ?? '');
 }
@@ -154,7 +156,8 @@ function startingWith(prefix: string, sorted: readonly string[]): readonly strin
 
 /** Binary search for the first string that fails the test. All strings that pass must come before those that fail. */
 function firstFailing(sorted: readonly string[], test: (text: string) => boolean): number {
-  let [low, high] = [0, sorted.length];
+  let low = 0;
+  let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (test(sorted[middle] ?? '')) low = middle + 1;
