@@ -1,6 +1,9 @@
 /**
  * A large snapshot is stored as a base and a document of changes (see `runtime/facts/changes.ts`). This file decides
  * whether a writer can keep its base, and stores the next one.
+ *
+ * The base is a whole snapshot, under one of two keys of the store: its "slot". `write-changes.ts` chooses the slot,
+ * and says when that is safe to overwrite.
  */
 import { stringifyJson, timeSince } from '#engine/values';
 import { type BundleStore, digestOf, factsBaseKey } from '#runtime/bundle';
@@ -15,6 +18,7 @@ import type { ObjectTable } from './table.ts';
 export interface Base {
   readonly reference: BaseReference;
   readonly etag: string;
+  /** The mirrors' own tables, not copies. Their `changed` has the keys that differ from this base. */
   readonly tables: readonly ObjectTable[];
   /** The result of `outlineOf` when the base was stored. */
   readonly outline: string;
@@ -23,7 +27,7 @@ export interface Base {
   readonly size: number;
   readonly packedSize: number;
   /** Bytes of JSON of all documents of changes that were sent for it. */
-  spent: number;
+  sentChangesBytes: number;
   /** When the store was last seen to have it, in milliseconds since the epoch. */
   checkedAt: number;
 }
@@ -58,14 +62,14 @@ export function isBaseOf(base: Base, layout: Layout, { sealed }: SealedDraft): b
  * does. With a base of 10 MB and changes of 2 kB, that is after 100 changes, and a change then costs 200 kB on average.
  */
 export function isWorthSending(changes: Packed, base: Base): boolean {
-  return base.spent + changes.size <= base.size && changes.size <= base.size * MAX_CHANGES_SHARE;
+  return base.sentChangesBytes + changes.size <= base.size && changes.size <= base.size * MAX_CHANGES_SHARE;
 }
 
 /**
  * Whether the store still has `base`. Within `CHECK_MS` of the last check it says yes without asking. Updates
  * `base.checkedAt`. Rejects with `StoreError`.
  */
-export async function isStored(store: BundleStore, name: string, base: Base, now: number): Promise<boolean> {
+export async function isBaseStored(store: BundleStore, name: string, base: Base, now: number): Promise<boolean> {
   if (timeSince(base.checkedAt, now) < CHECK_MS) return true;
 
   const key = factsBaseKey(name, base.reference.slot);
@@ -117,7 +121,7 @@ export async function storeBase(
     sealed,
     size: packed.size,
     packedSize: packed.bytes.byteLength,
-    spent: 0,
+    sentChangesBytes: 0,
     checkedAt: now,
   };
 }

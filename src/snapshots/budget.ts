@@ -1,10 +1,16 @@
 /**
  * Keeps the tables of a snapshot within its size limits. The largest namespace is left out first, so that a limit hits
  * whoever exceeds it.
+ *
+ * Nothing is dropped silently: the table notes the namespace in `leftOut`, the snapshot names it, and a review that
+ * needs those objects gets a `too-large` error. A "part" is the entry of the scope that a table serves (`lists.ts`).
  */
 import { SNAPSHOT_LIMITS } from '#cluster-client';
 import type { ListPart } from './lists.ts';
 import type { ObjectTable } from './table.ts';
+
+/** A group that all requests can read is dropped last, unless it takes this share of the limit or more. */
+const MAX_SPARED_SHARE = 1 / 4;
 
 /** A limit in bytes of JSON, shared by all tables that are being filled or kept. */
 export class Budget {
@@ -45,7 +51,7 @@ export function tableBytes(tables: readonly ObjectTable[]): number {
  * Shrinks the tables in place until together they have at most `maxBytes` of JSON.
  *
  * It drops one group at a time, the largest first. A group is the objects of one namespace in one table. Groups that
- * all requests can read go last, unless they take a quarter of the limit or more.
+ * all requests can read go last, unless they take `MAX_SPARED_SHARE` of the limit or more.
  */
 export function shrinkTo(tables: readonly ObjectTable[], maxBytes: number): void {
   let excess = tableBytes(tables) - maxBytes;
@@ -55,7 +61,7 @@ export function shrinkTo(tables: readonly ObjectTable[], maxBytes: number): void
   // spared group gets a negative rank, which sorts it after all others.
   const groups = tables.flatMap((table) =>
     table.sizes().map(({ namespace, bytes }) => {
-      const isSpared = isReadByAll(table, namespace) && bytes < maxBytes / 4;
+      const isSpared = isReadByAll(table, namespace) && bytes < maxBytes * MAX_SPARED_SHARE;
       return { table, namespace, bytes, rank: isSpared ? bytes - maxBytes : bytes };
     }),
   );

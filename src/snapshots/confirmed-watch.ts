@@ -9,6 +9,10 @@
  *
  * The version of etcd moves with each change of any resource, so the watch of a list that never changes may never reach
  * it. If such a list is slow to read, the version of the watch cache is accepted after a second without a change.
+ *
+ * A "version" is a `resourceVersion`. The watch cache is the API server's copy of a resource, which can lag behind
+ * etcd: `delivery.ask('cached')` asks for its version, and `ask('stored')` for that of etcd. A bookmark is a watch
+ * event that carries only a version.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventsSince, type PodApi, presentVersion, readerOf } from '#cluster-client';
@@ -45,9 +49,9 @@ const QUIET_MS = 1_000;
  */
 export async function watchConfirmed(api: PodApi, path: string, options: ConfirmedWatchOptions): Promise<void> {
   const { listedVersion, now, seconds, isQuickToList } = options;
-  const end = new AbortController();
-  const { signal } = end;
-  const stop = (): void => end.abort();
+  const controller = new AbortController();
+  const { signal } = controller;
+  const stop = (): void => controller.abort();
   options.signal.throwIfAborted();
   options.signal.addEventListener('abort', stop);
 
@@ -55,29 +59,34 @@ export async function watchConfirmed(api: PodApi, path: string, options: Confirm
     listedVersion,
     now,
     askVersion: (kind) => presentVersion(readerOf(api, signal), path, kind),
-    onConfirmed: (time, agoMs) => signal.aborted || options.onConfirmed(time, agoMs),
+    onConfirmed(time, agoMs) {
+      if (!signal.aborted) options.onConfirmed(time, agoMs);
+    },
   });
-  let changes = 0;
-  let regularTurn: NodeJS.Timeout | undefined;
+  const isAwaitingVersion = (): boolean => delivery.awaitedForMs() !== undefined;
+  let changeCount = 0;
+  let confirmationTimer: NodeJS.Timeout | undefined;
 
   /** Schedules this watch's confirmation (first row of the table above). It is skipped if one is still awaited. */
-  const scheduleRegularTurn = (): void => {
-    const ask = (): unknown => delivery.awaitedForMs() === undefined && delivery.ask('cached');
-    clearTimeout(regularTurn);
-    regularTurn = setTimeout(ask, seconds * 1000 * ASKING_SHARE).unref();
+  const scheduleConfirmation = (): void => {
+    const ask = (): void => {
+      if (!isAwaitingVersion()) void delivery.ask('cached');
+    };
+    clearTimeout(confirmationTimer);
+    confirmationTimer = setTimeout(ask, seconds * 1000 * ASKING_SHARE).unref();
   };
 
   /** Confirms the list against etcd (second row of the table above). */
   const confirmNow = async (hastenBookmark: () => void): Promise<void> => {
     if (await delivery.ask('stored')) return;
-    if (isQuickToList) return end.abort(new ListAgain());
+    if (isQuickToList) return controller.abort(new ListAgain());
 
     // Listing again would be slow. Switch to a short watch, which brings a bookmark sooner, and settle for the version
     // of the watch cache if the list stays quiet.
-    const changesBefore = changes;
+    const changesBefore = changeCount;
     hastenBookmark();
     await sleep(QUIET_MS, undefined, { ref: false });
-    if (changes === changesBefore && delivery.awaitedForMs() !== undefined) await delivery.ask('cached');
+    if (changeCount === changesBefore && isAwaitingVersion()) await delivery.ask('cached');
   };
 
   const events = eventsSince(api, path, listedVersion, {
@@ -85,26 +94,29 @@ export async function watchConfirmed(api: PodApi, path: string, options: Confirm
     seconds,
     onDelivered: delivery.onDelivered,
     onOpen(hastenBookmark) {
-      scheduleRegularTurn();
-      options.onOpen(() => void (signal.aborted || confirmNow(hastenBookmark)));
+      scheduleConfirmation();
+      options.onOpen(() => {
+        if (!signal.aborted) void confirmNow(hastenBookmark);
+      });
     },
     onEnd() {
       options.onEnd();
       // A version that has been awaited for the length of a whole watch may never come, so list again.
       if ((delivery.awaitedForMs() ?? 0) >= seconds * 1000) throw new ListAgain();
-      scheduleRegularTurn();
+      scheduleConfirmation();
     },
   });
 
   try {
     for await (const { type, object } of events) {
-      changes += 1;
+      changeCount += 1;
       options.onChange(object, type === 'DELETED');
     }
   } catch (error) {
+    // If `confirmNow` has aborted the watch, pass on its reason, so that the mirror does not count a failure.
     throw signal.reason instanceof ListAgain ? signal.reason : error;
   } finally {
-    clearTimeout(regularTurn);
+    clearTimeout(confirmationTimer);
     options.signal.removeEventListener('abort', stop);
     stop();
   }

@@ -1,4 +1,9 @@
-/** Turns the states of the lists into the contents of a snapshot, and decides which errors mean "no objects". */
+/**
+ * Turns the states of the lists into the contents of a snapshot, and decides which errors mean "no objects".
+ *
+ * It runs between the listing (`listing.ts`, `mirror.ts`) and `merge.ts`. The difference matters to reviews: an empty
+ * table says that the objects do not exist, whereas after an error their last known state stays in use.
+ */
 import { hasCode } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { parseApiVersion } from '#engine/kubernetes';
@@ -39,13 +44,13 @@ export class StillListing extends InputError {}
  * Two errors become an empty table: `forbidden` in a namespace that does not exist, and `not-served` for a kind of
  * params, or for a looked-up resource that the cluster has in no version.
  *
- * `named` says which namespaces of the scope the cluster has, as far as that is known. `now` is in milliseconds since
- * the epoch.
+ * `namespaceExists` says which namespaces of the scope the cluster has, as far as that is known. `now` is in
+ * milliseconds since the epoch.
  */
 export async function contentsOf(
   states: readonly ListState[],
   lister: Lister,
-  named: ReadonlyMap<string, boolean | undefined>,
+  namespaceExists: ReadonlyMap<string, boolean | undefined>,
   now: number,
 ): Promise<readonly Content[]> {
   const contents = states.flatMap(({ list, tables, confirmedAt, error, failedAt = now }) =>
@@ -55,7 +60,7 @@ export async function contentsOf(
 
       // A missing namespace has no Role for the sender, so its list is forbidden. Treating that as a failure would
       // admit what `parameterNotFoundAction: Deny` denies.
-      if (hasCode(error, 'forbidden') && named.get(list.query.namespace ?? '') === false) return empty;
+      if (hasCode(error, 'forbidden') && namespaceExists.get(list.query.namespace ?? '') === false) return empty;
 
       // A looked-up resource that is served only in another version may have objects, so that stays a failure.
       if (hasCode(error, 'not-served')) {
@@ -98,6 +103,9 @@ export async function isServed(client: Lister, lookup: CompiledLookup): Promise<
 
 /**
  * Whether a retry would fail in the same way: a right or a resource definition is missing, or the list is too large.
+ *
+ * Such an error gets no grace period (`send.ts`, `mirror-failure.ts`), and counts as an answer of the API server. For
+ * readers before store format 8, its list is dropped in place of marking all facts as old (`inOlderForm`).
  */
 export function isLasting(error: Error): boolean {
   return hasCode(error, 'forbidden', 'not-served') || isTooLarge(error);

@@ -4,6 +4,9 @@
  *
  * The end of a watch proves nothing. The API server ends one on time also with changes in its queue. A bookmark alone
  * is not enough either: a watch that is at the newest version gets none.
+ *
+ * For example, at 12:00:05 the list has version 900, and the watch is at 880. Once the watch reaches 900, the list is
+ * confirmed for 12:00:05: the time of the question, not that of the answer.
  */
 import type { VersionKind } from '#cluster-client';
 
@@ -65,6 +68,9 @@ export function createDeliveryCheck({ listedVersion, askVersion, now, onConfirme
     async ask(kind) {
       const question: VersionQuestion = { time: now(), startedAt: performance.now() };
       awaited = question;
+
+      // If the call fails, the question stays open without a version. Unless a later one replaces it,
+      // `confirmed-watch.ts` sees it in `awaitedForMs`, and lists again.
       question.version = await askVersion(kind).catch(() => undefined);
 
       confirmIfReached();

@@ -1,4 +1,11 @@
-/** Renders the JSON of a snapshot, and of its changes. It reuses the JSON texts that the tables hold. */
+/**
+ * Renders the JSON of a snapshot, and of its changes. It reuses the JSON texts that the tables hold.
+ *
+ * `layoutOf` assigns the tables to sections, and `wholeText` or `changesText` renders those.
+ * `runtime/facts/snapshot.ts` and `changes.ts` read the result, also in functions of older releases. They refuse an
+ * unknown top-level member, but ignore an unknown kind in `params`. So new information goes there, under a made-up kind
+ * (`notesOf`).
+ */
 import type { CompiledLookup } from '#engine/policy';
 import { groupBy, type JsonObject, order, stringAt } from '#engine/values';
 import {
@@ -54,15 +61,15 @@ const SECRETS_SECTION = paramsSection('v1/Secret');
  * RBAC is kept only if all of its lists have one.
  */
 export function layoutOf({ scope, contents, otherAuthorizers, named }: SnapshotDraft): Layout {
-  const known = contents.flatMap(({ table }) => table ?? []);
-  const subjects = known.map(({ part }) => part.subject);
+  const knownTables = contents.flatMap(({ table }) => table ?? []);
+  const subjects = knownTables.map(({ part }) => part.subject);
   const params = subjects.flatMap((subject) => (subject.kind === 'params' ? [subject.param] : []));
   const lookups = subjects.flatMap((subject) => (subject.kind === 'lookup' ? [subject.lookup] : []));
   const access = subjects.filter(({ kind }) => kind === 'rbac').length === RBAC_RESOURCES.length;
   const namespaces = scope.namespaces && subjects.some(({ kind }) => kind === 'namespaces');
 
-  const kept = known.filter(({ part }) => access || part.subject.kind !== 'rbac');
-  const sections = new Map<string, readonly ObjectTable[]>(groupBy(kept, (table) => sectionOf(table, lookups)));
+  const keptTables = knownTables.filter(({ part }) => access || part.subject.kind !== 'rbac');
+  const sections = new Map<string, readonly ObjectTable[]>(groupBy(keptTables, (table) => sectionOf(table, lookups)));
 
   // A kind of params that could not be read still gets an empty section. The returned scope leaves it out, so readers
   // do not take that for "no such params".
@@ -136,23 +143,26 @@ export interface WholeOptions {
 export function wholeText(layout: Layout, { head, notes = {} }: WholeOptions): Pieces {
   const { scope, sections, otherAuthorizers } = layout;
   const { narrowing: _, ...storedScope } = scope;
-  const textOf = (section: string): Pieces =>
+  const sectionText = (section: string): Pieces =>
     sortedText(sections.get(section)?.flatMap((table) => [...table.entries()]) ?? []);
 
   const prefix = paramsSection('');
   const params: JsonMembers = [...sections.keys()]
     .filter((section) => section.startsWith(prefix) && section !== SECRETS_SECTION)
-    .map((section) => [section.slice(prefix.length), textOf(section)]);
-  const rbac: JsonMembers = RBAC_RESOURCES.map((resource) => [resource, textOf(rbacSection(resource))]);
-  const objects = (scope.lookups ?? []).map((_, index) => textOf(objectsSection(index)));
+    .map((section) => [section.slice(prefix.length), sectionText(section)]);
+  const rbac: JsonMembers = RBAC_RESOURCES.map((resource) => [resource, sectionText(rbacSection(resource))]);
+  const objects = (scope.lookups ?? []).map((_, index) => sectionText(objectsSection(index)));
 
   // Version 1 knows neither what was looked for, nor which namespaces exist.
   const isFirstVersion = head['facts'] === 1;
+  // Readers require `objects` from version 3 on, so version 8 has it even without look-ups.
+  const needsObjects = scope.lookups !== undefined || head['facts'] === 8;
+
   const members: [string, Pieces][] = [...jsonMembers(head)];
   if (!isFirstVersion) members.push(...jsonMembers({ scope: storedScope, created: createdOf(layout) }));
-  if (scope.namespaces) members.push(['namespaces', textOf(NAMESPACES_SECTION)]);
+  if (scope.namespaces) members.push(['namespaces', sectionText(NAMESPACES_SECTION)]);
   members.push(['params', joinMembers([...params, ...jsonMembers({ ...layout.notes, ...notes })])]);
-  if (scope.lookups || head['facts'] === 8) members.push(['objects', listText(objects)]);
+  if (needsObjects) members.push(['objects', listText(objects)]);
   if (scope.access) members.push(['rbac', joinMembers([...rbac, ...jsonMembers({ otherAuthorizers })])]);
   return joinMembers(members);
 }
@@ -173,16 +183,24 @@ export function changesText({ sections }: Layout, head: JsonObject): Pieces {
   const changed = [...sections].filter(
     ([section, tables]) => section !== SECRETS_SECTION && tables.some((table) => table.changed.size > 0),
   );
-  const changes: JsonMembers = changed.map(([section, tables]) => {
-    const keys = [...new Set(tables.flatMap((table) => [...table.changed]))].sort(order);
-    const texts = keys.map((key) => tables.findLast((table) => table.get(key) !== undefined)?.get(key));
-
-    const put = listText(texts.flatMap((text) => (text === undefined ? [] : [[text]])));
-    const deleted = keys.filter((_, index) => texts[index] === undefined);
-    return [section, joinMembers([['put', put], ...jsonMembers({ deleted })])];
-  });
+  const changes: JsonMembers = changed.map(([section, tables]) => [section, sectionChangesText(tables)]);
 
   return joinMembers([...jsonMembers(head), ['changes', joinMembers(changes)]]);
+}
+
+/** Renders the changes of one section: `{"put": [<object>, …], "deleted": ["shop/web", …]}`. */
+function sectionChangesText(tables: readonly ObjectTable[]): Pieces {
+  const changedKeys = new Set(tables.flatMap((table) => [...table.changed]));
+  const put: Pieces[] = [];
+  const deleted: string[] = [];
+
+  for (const key of [...changedKeys].sort(order)) {
+    // As in `sortedText`, the last table with the key wins.
+    const text = tables.findLast((table) => table.get(key) !== undefined)?.get(key);
+    if (text === undefined) deleted.push(key);
+    else put.push([text]);
+  }
+  return joinMembers([['put', listText(put)], ...jsonMembers({ deleted })]);
 }
 
 /** Renders objects as a JSON list, sorted by key. Of two with the same key, the later one is kept. */

@@ -1,4 +1,10 @@
-/** Reads the last state of a list from the stored snapshot. A fact that cannot be renewed is old, not absent. */
+/**
+ * Reads the last state of a list back from the stored snapshot, for `merge.ts`. A writer that cannot list some objects
+ * stores those again with their earlier time, so that reviews see them as old, and not as absent.
+ *
+ * This is the inverse of `document.ts` and `source-states.ts`. What they store of a part (one entry of the scope, see
+ * `lists.ts`) must be restored here, or the next snapshot loses it.
+ */
 import { labelsOf, parseSelectorText, selectorMatches } from '#engine/kubernetes';
 import { type JsonObject, stringAt } from '#engine/values';
 import {
@@ -34,10 +40,12 @@ export function lastStateOf({ part }: Content, scope: FactsScope, stored: Snapsh
   if (!stored.scope) return undefined;
 
   const needed = scopeOfSubject(subject, scope);
-  const text = isOfSecrets(part) ? stored.sealedSecrets : undefined;
+
   // Ask only whether the snapshot was made for these objects. How much it kept of each is compared below.
-  const isHeld = holdsScope({ ...stored.scope, narrowing: {} }, needed);
-  const objects = isHeld && (text === undefined ? storedObjectsOf(subject, stored) : []);
+  if (!holdsScope({ ...stored.scope, narrowing: {} }, needed)) return undefined;
+
+  const sealedText = isOfSecrets(part) ? stored.sealedSecrets : undefined;
+  const objects = sealedText === undefined ? storedObjectsOf(subject, stored) : [];
   if (!objects) return undefined;
 
   // A new policy can ask for more annotations than were kept. The other policies must not lose the last state for that,
@@ -56,7 +64,7 @@ export function lastStateOf({ part }: Content, scope: FactsScope, stored: Snapsh
     confirmedAt: confirmedAt ? Date.parse(confirmedAt) : (stored.time ?? 0),
     ...(isUnserved && { isUnserved }),
     ...(isNarrower && { narrowing }),
-    ...(text !== undefined && { sealed: { text, scope: stored.scope } }),
+    ...(sealedText !== undefined && { sealed: { text: sealedText, scope: stored.scope } }),
   };
 }
 

@@ -1,4 +1,7 @@
-/** The limits of a stored snapshot, and how near it is to them. */
+/**
+ * Says how near a snapshot is to its size limits, so that users are warned in time. It enforces none of them:
+ * `budget.ts` and `pack.ts` do.
+ */
 import { SNAPSHOT_LIMITS } from '#cluster-client';
 import { groupBy } from '#engine/values';
 import type { SnapshotUsage } from '#runtime/facts';
@@ -31,22 +34,22 @@ export function usageOf(
   const lookups = tables.filter(isOfLookup);
   const rows = [
     {
-      of: tables,
+      tables,
       share: tableBytes(tables) / limits.read,
       limit: `the ${sizeText(limits.read)} that the function reads`,
     },
     {
-      of: tables,
+      tables,
       share: packedBytes / limits.packed,
       limit: `the ${sizeText(limits.packed)} that it may have in gzip`,
     },
     {
-      of: tables,
+      tables,
       share: tableBytes(tables) / limits.held,
       limit: `the ${sizeText(limits.held)} that fit into its sender's \`pod.resources.limits.memory\``,
     },
     {
-      of: lookups,
+      tables: lookups,
       share: tableBytes(lookups) / SNAPSHOT_LIMITS.length,
       limit: `the ${sizeText(SNAPSHOT_LIMITS.length)} for all look-ups`,
     },
@@ -56,17 +59,18 @@ export function usageOf(
   const percent = Math.floor(nearest.share * 100);
   return percent < NOTICE_PERCENT
     ? undefined
-    : { percent, limit: nearest.limit, largestSource: largestSourceOf(nearest.of) };
+    : { percent, limit: nearest.limit, largestSource: largestSourceOf(nearest.tables) };
 }
 
 function largestSourceOf(tables: readonly ObjectTable[]): string {
-  const sizes = [...groupBy(tables, ({ part }) => part.source)].map(([name, all]) => ({
+  const sizes = [...groupBy(tables, ({ part }) => part.source)].map(([name, ofSource]) => ({
     name,
-    bytes: tableBytes(all),
+    bytes: tableBytes(ofSource),
   }));
   return sizes.sort((a, b) => b.bytes - a.bytes)[0]?.name ?? '';
 }
 
+/** Formats a limit in the unit in which it is defined: `12 MB` for whole millions, and otherwise as in `64 MiB`. */
 function sizeText(bytes: number): string {
   return bytes % 1e6 === 0 ? `${bytes / 1e6} MB` : `${Math.round(bytes / 2 ** 20)} MiB`;
 }

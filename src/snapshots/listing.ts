@@ -1,4 +1,9 @@
-/** Reads lists from the API server into tables, once and without a watch. */
+/**
+ * Reads lists from the API server into tables, once and without a watch.
+ *
+ * Commands and audits read through `directReader`. A sender's mirrors implement the same `ListReader` (`mirrors.ts`),
+ * and use `tablesOf` for their listings. A list has one "part" for each entry of the scope that it serves (`lists.ts`).
+ */
 import type { ClusterClient } from '#cluster-client';
 import type { JsonObject } from '#engine/values';
 import { MAX_BUNDLE_BYTES } from '#runtime/bundle';
@@ -63,7 +68,10 @@ export function directReader(lister: Lister, now: () => number, maxBytes = MAX_B
   return {
     maxBytes,
     async read(lists) {
-      const [confirmedAt, budget] = [now(), new Budget(maxBytes)];
+      // Take the time before the first request: a listing may lack any change that comes after it began.
+      const confirmedAt = now();
+      const budget = new Budget(maxBytes);
+
       const read = (list: FactList): Promise<ListState> =>
         tablesOf(list, pagesOf(list), budget).then(
           (tables) => ({ list, tables, confirmedAt }),
@@ -74,9 +82,9 @@ export function directReader(lister: Lister, now: () => number, maxBytes = MAX_B
         );
 
       // List the namespaces first. A param counts as absent only if it was looked for after its namespace existed.
-      const [first, ...others] = lists;
+      const [first, ...laterLists] = lists;
       if (first?.parts[0]?.subject.kind !== 'namespaces') return Promise.all(lists.map(read));
-      return [await read(first), ...(await Promise.all(others.map(read)))];
+      return [await read(first), ...(await Promise.all(laterLists.map(read)))];
     },
   };
 }

@@ -20,7 +20,7 @@ import {
   withOnlyAnnotations,
   withoutVolatileFields,
 } from '#runtime/facts';
-import { decisive, listsNamespaces, lookupQuery, paramQuery, rbacQuery } from './queries.ts';
+import { listsNamespaces, lookupQuery, paramQuery, rbacQuery, withOnlyAccessFields } from './queries.ts';
 
 /** One entry of a scope. */
 export type ScopeEntry =
@@ -41,14 +41,22 @@ export interface ListPart {
 
 /** One list to read from the API server, and the entries of the scope that it serves. */
 export interface FactList {
-  /** Equal for two lists that keep the same fields of the same objects. Mirrors are reused by it. */
+  /**
+   * Equal for two lists that keep the same fields of the same objects. A running mirror is reused by this id, with its
+   * first `query` and `cut`. So the id must include each input of those two.
+   */
   readonly id: string;
   readonly query: Query;
   /** More than one for look-ups that differ only in their fields. */
   readonly parts: readonly ListPart[];
 }
 
-/** Returns the lists that a scope needs. That of the namespaces, if any, is first, which `directReader` relies on. */
+/**
+ * Returns the lists that a scope needs. That of the namespaces, if any, is first, which `directReader` relies on.
+ *
+ * An inventory can stand in for the API server, and finds a list by its exact query. So each query here must also come
+ * from `queriesOf` or `sharedQueriesOf`, by which the sender fills the inventory.
+ */
 export function listsOf(scope: FactsScope): readonly FactList[] {
   return [
     ...(listsNamespaces(scope) ? [namespaceList(scope)] : []),
@@ -73,7 +81,8 @@ export function sharedQueriesOf(scope: FactsScope): readonly Query[] {
  * request's namespace need only to know which namespaces exist.
  */
 function namespaceList({ namespaces, narrowing }: FactsScope): FactList {
-  const [annotations, fields] = [narrowing?.['namespaces'], narrowing?.['namespaceFields']];
+  const annotations = narrowing?.['namespaces'];
+  const fields = narrowing?.['namespaceFields'];
   const cut: ListPart['cut'] = namespaces
     ? (object) => withoutVolatileFields(withOnlyAnnotations(withoutManagedFields(object), annotations), fields)
     : nameAndAge;
@@ -91,7 +100,8 @@ function nameAndAge(namespace: JsonObject): JsonObject {
 }
 
 function paramList(param: ParamScope, { narrowing }: FactsScope): FactList {
-  const [annotations, fields] = [narrowing?.['params'], narrowing?.['paramFields']];
+  const annotations = narrowing?.['params'];
+  const fields = narrowing?.['paramFields'];
   const cut: ListPart['cut'] = (object) => withoutVolatileFields(withOnlyAnnotations(object, annotations), fields);
 
   return {
@@ -127,6 +137,6 @@ function rbacList(resource: string): FactList {
   return {
     id: resource,
     query: rbacQuery(resource),
-    parts: [{ subject: { kind: 'rbac', resource }, source: RBAC_SOURCE, cut: decisive }],
+    parts: [{ subject: { kind: 'rbac', resource }, source: RBAC_SOURCE, cut: withOnlyAccessFields }],
   };
 }

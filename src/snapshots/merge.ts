@@ -10,6 +10,9 @@
  *
  * The rule compares only times of one machine, and no `resourceVersion`. So it holds for clocks that differ, and for a
  * cluster that was rebuilt.
+ *
+ * The choice is made for each "part": one entry of the scope (`lists.ts`). A part that ends without a table is
+ * "unread": the snapshot leaves it out of its scope, so a binding that needs it is undecided.
  */
 import { hasCode } from '#cluster-client';
 import { once } from '#engine/values';
@@ -49,7 +52,7 @@ export interface Merger {
 /**
  * What a writer remembers of each part. A mirror keeps its `ListPart` objects from turn to turn, so they are the keys.
  */
-interface Memory {
+interface MergeMemory {
   /** What this writer last stored. With it, the stored snapshot is read only once for a list that keeps failing. */
   lastStates: WeakMap<ListPart, LastState | undefined>;
   /** The `confirmedAt` of the last table that this writer could use. */
@@ -57,13 +60,13 @@ interface Memory {
 }
 
 /** All that the choice for a part depends on. */
-interface Turn extends MergeInput, Pick<Predecessor, 'foundAt'> {
-  readonly memory: Memory;
+interface MergeContext extends MergeInput, Pick<Predecessor, 'foundAt'> {
+  readonly memory: MergeMemory;
 }
 
 /** Creates the merger of one writer. It remembers what that writer has found and stored in earlier turns. */
 export function createMerger(): Merger {
-  const memory: Memory = { lastStates: new WeakMap(), confirmations: new WeakMap() };
+  const memory: MergeMemory = { lastStates: new WeakMap(), confirmations: new WeakMap() };
   let predecessor = NO_PREDECESSOR;
 
   return {
@@ -90,7 +93,7 @@ export function createMerger(): Merger {
 }
 
 /** Returns what to store for one part. Without a table, the part counts as unread. */
-async function mergeContent(content: Content, turn: Turn): Promise<Content> {
+async function mergeContent(content: Content, turn: MergeContext): Promise<Content> {
   const { part, error, confirmedAt } = content;
   const unread = { part, error, confirmedAt };
   const isForbidden = hasCode(error, 'forbidden');
@@ -105,12 +108,12 @@ async function mergeContent(content: Content, turn: Turn): Promise<Content> {
 }
 
 /** Applies the rule at the top of this file to one part. Returns `undefined` if nothing is known of it. */
-async function chooseState(content: Content, turn: Turn): Promise<LastState | undefined> {
+async function chooseState(content: Content, turn: MergeContext): Promise<LastState | undefined> {
   const { memory, foundAt, scope } = turn;
 
   // The writer's own table wins if it was confirmed since the writer found the stored snapshot.
-  const own = takeOwnState(content, memory);
-  if (own && own.confirmedAt >= foundAt) return own;
+  const listedState = takeListedState(content, memory);
+  if (listedState && listedState.confirmedAt >= foundAt) return listedState;
 
   // Otherwise the last state stays. The writer remembers it, unless somebody else has stored a snapshot since.
   if (memory.lastStates.has(content.part)) return memory.lastStates.get(content.part);
@@ -118,7 +121,7 @@ async function chooseState(content: Content, turn: Turn): Promise<LastState | un
   if (snapshot) return lastStateOf(content, scope, snapshot);
 
   // The store has no usable snapshot, so an unconfirmed table replaces nothing.
-  return own;
+  return listedState;
 }
 
 /**
@@ -128,12 +131,15 @@ async function chooseState(content: Content, turn: Turn): Promise<LastState | un
  * For example, once a namespace is confirmed to be gone, its list counts as empty. But the failing mirror still has the
  * old objects, and they must not come back.
  */
-function takeOwnState({ part, error, ...own }: Content, { confirmations }: Memory): LastState | undefined {
-  const isOutdated = error !== undefined && own.confirmedAt < (confirmations.get(part) ?? 0);
-  if (!own.table || isOutdated) return undefined;
+function takeListedState(
+  { part, error, ...listedState }: Content,
+  { confirmations }: MergeMemory,
+): LastState | undefined {
+  const isOutdated = error !== undefined && listedState.confirmedAt < (confirmations.get(part) ?? 0);
+  if (!listedState.table || isOutdated) return undefined;
 
-  confirmations.set(part, own.confirmedAt);
-  return own;
+  confirmations.set(part, listedState.confirmedAt);
+  return listedState;
 }
 
 /** Whether a scope asks for the part's objects. Its narrowing, which says what is kept of them, is ignored. */
@@ -148,8 +154,10 @@ export function isNeededBy({ narrowing: _, ...scope }: FactsScope, { subject }: 
  * forbidden, and "no objects" is true only of the namespace that is gone.
  */
 function mayHaveLostNamespace({ subject }: ListPart, state: LastState | undefined): boolean {
-  const entry = subject.kind === 'params' ? subject.param : subject.kind === 'lookup' ? subject.lookup : undefined;
-  return mayBeAbsent(entry?.namespace) && state?.table?.bytes === 0 && state.table.leftOut.size === 0;
+  const isEmpty = state?.table?.bytes === 0 && state.table.leftOut.size === 0;
+  if (subject.kind === 'params') return isEmpty && mayBeAbsent(subject.param.namespace);
+  if (subject.kind === 'lookup') return isEmpty && mayBeAbsent(subject.lookup.namespace);
+  return false;
 }
 
 /**

@@ -1,4 +1,10 @@
-/** Tracks whether a mirror is failing, and decides when its users learn of that. One lost connection stays hidden. */
+/**
+ * Tracks whether a mirror is failing, and decides when its users learn of that. One lost connection stays hidden.
+ *
+ * A "lasting" error would come again on a retry, such as a missing right (`isLasting`), and shows at once. Any other is
+ * "passing". To "announce" a failure is to call `onChange`: the sender then makes a snapshot, which reads
+ * `visibleError` and marks the source as old.
+ */
 import { isBrokenConnection } from '#runtime/retry';
 import { isLasting } from './contents.ts';
 
@@ -48,13 +54,16 @@ export interface MirrorFailure {
 export function createMirrorFailure(options: MirrorFailureOptions): MirrorFailure {
   const { graceMs, now, hasCopy, onFailure, onChange } = options;
   let failure: Failure | undefined;
+  const showsAtOnce = (error: Error): boolean => isLasting(error) || !hasCopy();
 
   return {
     current: () => failure,
 
     visibleError() {
-      const isPastGrace = failure && performance.now() - failure.since >= graceMs;
-      return failure && (isPastGrace || isLasting(failure.error) || !hasCopy()) ? failure.error : undefined;
+      if (!failure) return undefined;
+
+      const isPastGrace = performance.now() - failure.since >= graceMs;
+      return isPastGrace || showsAtOnce(failure.error) ? failure.error : undefined;
     },
 
     record(error) {
@@ -63,7 +72,8 @@ export function createMirrorFailure(options: MirrorFailureOptions): MirrorFailur
       onFailure(failure.at);
       if (!isNew) return;
 
-      if (isLasting(error) || !hasCopy()) onChange();
+      // A timer can fire a little early, and `visibleError` must show the error by then: hence the extra millisecond.
+      if (showsAtOnce(error)) onChange();
       else setTimeout(() => failure && onChange(), graceMs + 1).unref();
     },
 

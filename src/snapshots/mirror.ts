@@ -5,19 +5,23 @@
  * Unlike the reflector, it lists again after any watch that ends early. The reflector resumes its watch after an API
  * server was down. If etcd was restored meanwhile, that watch starts from a version that the server has not reached,
  * and stays silent.
+ *
+ * The copy is "confirmed" for a time once it is proved to have every change before that time: by a listing that began
+ * then, or by its watch (`confirmed-watch.ts`). `merge.ts` trusts that time, so it must never be set without such
+ * proof. An error is "lasting" if a retry would fail in the same way, as for a missing right (`isLasting`).
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type PodApi, pagesOf, pathOf, readerOf, StatusError, WatchEnded } from '#cluster-client';
+import { type PodApi, pagesOf, pathOf, readerOf } from '#cluster-client';
 import { type JsonObject, timeSince } from '#engine/values';
-import { backoffMs, isBrokenConnection, retryAfterOf } from '#runtime/retry';
 import type { Budget } from './budget.ts';
-import { awaitedConfirmation } from './confirmation.ts';
+import { type AwaitedConfirmation, awaitedConfirmation, type ConfirmedTime, confirmedTime } from './confirmation.ts';
 import { ListAgain, watchConfirmed } from './confirmed-watch.ts';
 import { isLasting } from './contents.ts';
 import { type ListState, tablesOf } from './listing.ts';
 import type { FactList } from './lists.ts';
-import { createMirrorFailure } from './mirror-failure.ts';
+import { type Attempts, isOrdinaryEnd, pauseAfter } from './mirror-backoff.ts';
+import { createMirrorFailure, type MirrorFailure } from './mirror-failure.ts';
 import type { ObjectTable } from './table.ts';
 
 export interface MirrorTimes {
@@ -53,14 +57,6 @@ export const MIRROR_TIMES: MirrorTimes = {
   quickListingMs: 1_000,
 };
 
-/** While listings or watches fail, the pause doubles up to this multiple of `retryMs`: 30 seconds, as in client-go. */
-const MAX_BACKOFF = 15;
-/**
- * The lower multiple for listings that fail because the API server is unreachable, or for a lasting reason such as a
- * missing right. Such a retry costs the server nothing, and reviews wait for the copy.
- */
-const MAX_CHEAP_BACKOFF = 4;
-
 export interface Mirror {
   /** Resolves when the first listing has ended or failed, or after `firstListingMs`. */
   readonly started: Promise<void>;
@@ -94,39 +90,41 @@ interface Listing {
   readonly isNews: boolean;
 }
 
+/** What the steps of one mirror share. `listAndWatch` and `recover` take turns, and only they change the state. */
+interface RunningMirror extends MirrorOptions {
+  readonly api: PodApi;
+  readonly list: FactList;
+  readonly times: MirrorTimes;
+  readonly confirmedAt: ConfirmedTime;
+  readonly confirmation: AwaitedConfirmation;
+  readonly failure: MirrorFailure;
+  readonly attempts: Attempts;
+  /** Resolves `Mirror.started`. */
+  readonly endStart: () => void;
+
+  /** The copy: one table for each part of the list. Absent until a listing has succeeded. */
+  tables: readonly ObjectTable[] | undefined;
+  isWatching: boolean;
+  /** The list is being read again although its watch worked. */
+  isRelisting: boolean;
+  /** During a watch, asks for a confirmation. After a lasting error, ends the pause before the next listing. */
+  askNow: () => void;
+}
+
 /**
  * Starts a mirror of `list`. It lists, watches and retries in the background until `options.signal` aborts, and then
  * releases its tables from the budget. An error of the API server is never thrown: it shows in `state()`.
- *
- * The loop is `listAndWatch`, then `recover`, and again. Only one of them runs at a time, and each leaves the variables
- * below for the other.
  */
 export function startMirror(api: PodApi, list: FactList, options: MirrorOptions): Mirror {
-  const { onChange, budget, signal, now, times = MIRROR_TIMES } = options;
-  /** The copy: one table for each part of the list. Absent until a listing has succeeded. */
-  let tables: readonly ObjectTable[] | undefined;
-  const confirmed = confirmedTime(now);
-  let isWatching = false;
-  /** Counts listings for the backoff. A watch that runs until its timeout resets it to 1. */
-  let listings = 0;
-  /** Listings in a row that have not succeeded. */
-  let failedListings = 0;
-
-  /** The list is being read again although its watch worked. */
-  let isRelisting = false;
-
-  /**
-   * Hurries the mirror. While it watches, this asks for a confirmation. After a lasting error, such as a missing right,
-   * it ends the pause before the next listing.
-   */
-  let askNow = (): void => undefined;
+  const { onChange, now, times = MIRROR_TIMES } = options;
+  const confirmedAt = confirmedTime(now);
   const confirmation = awaitedConfirmation(times.confirmMs, onChange);
-
   const { started, endStart } = startWait(times.firstListingMs);
+
   const failure = createMirrorFailure({
     graceMs: times.graceMs,
     now,
-    hasCopy: () => tables !== undefined,
+    hasCopy: () => mirror.tables !== undefined,
     // A failure is an answer too, so it releases whoever waits for the mirror.
     onFailure(time) {
       confirmation.onAnswer(time);
@@ -135,156 +133,163 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     onChange,
   });
 
-  /** Reads the whole list into the tables, and then watches it. It ends only by rejecting. */
-  const listAndWatch = async (): Promise<void> => {
-    const [listedAt, startedAt] = [now(), performance.now()];
-
-    // The listing counts as failed until its last page is read.
-    failedListings += 1;
-    const path = await pathOf(api, list.query);
-
-    let version = '';
-    async function* pages(): AsyncGenerator<readonly JsonObject[]> {
-      for await (const { objects, resourceVersion } of pagesOf(readerOf(api, signal), path)) {
-        version = resourceVersion;
-        // With more listings, the watches keep breaking, and a page does not show that this has stopped.
-        if (listings <= 1) failure.onPage();
-        yield objects;
-      }
-    }
-    const listed = await tablesOf(list, pages(), budget);
-    failedListings = 0;
-    if (!isRelisting) listings += 1;
-
-    // Update the existing tables in place. Their users know them by identity, so only the differences count as changes.
-    const changed = listed.filter((table, index) => tables?.[index]?.replaceBy(table));
-    tables ??= listed;
-    confirmed.set(listedAt, startedAt);
-    budget.count(tables);
-
-    const isQuickToList = performance.now() - startedAt < times.quickListingMs;
-    await watch(tables, path, { version, listedAt, isQuickToList, isNews: !isRelisting || changed.length > 0 });
+  const mirror: RunningMirror = {
+    ...options,
+    api,
+    list,
+    times,
+    confirmedAt,
+    confirmation,
+    failure,
+    endStart,
+    attempts: { listings: 0, failedListings: 0 },
+    tables: undefined,
+    isWatching: false,
+    isRelisting: false,
+    askNow: () => undefined,
   };
-
-  /** Applies the changes that follow `listing` to the tables. It ends only by rejecting. */
-  const watch = (into: readonly ObjectTable[], path: string, listing: Listing): Promise<void> =>
-    watchConfirmed(api, path, {
-      listedVersion: listing.version,
-      isQuickToList: listing.isQuickToList,
-      seconds: times.watchSeconds,
-      signal,
-      now,
-
-      // The failure is cleared when the watch opens, not when the listing ends. Otherwise an account that may list but
-      // not watch would have a copy that counts as working for a moment, again and again.
-      onOpen(confirmNow) {
-        isWatching = true;
-        failure.clear();
-        askNow = confirmNow;
-
-        confirmation.onAnswer(confirmed.get());
-        if (confirmation.isAwaited()) confirmNow();
-        endStart();
-        if (listing.isNews) onChange();
-      },
-
-      onChange(object, isDeleted) {
-        const changed = into.filter((table) => table.put(object, isDeleted));
-        if (changed.length === 0) return;
-        budget.enforce();
-        onChange();
-      },
-
-      onConfirmed(time, agoMs) {
-        confirmed.set(time, performance.now() - agoMs);
-        confirmation.onAnswer(confirmed.get());
-      },
-
-      onEnd() {
-        listings = 1;
-
-        // Only a new listing shows whether the namespaces that were left out fit again.
-        const isIncomplete = into.some(({ leftOut }) => leftOut.size > 0);
-        if (isIncomplete && timeSince(listing.listedAt, now()) >= times.tooLargeRetryMs) throw new ListAgain();
-      },
-    });
-
-  /** Handles the error that ended a listing or a watch. Resolves when the next listing should begin. */
-  const recover = async (error: Error): Promise<void> => {
-    const wasWatching = isWatching;
-    isWatching = false;
-
-    // A listing that failed halfway has left its own tables in the budget. Count the copy again in their place.
-    budget.release(list.parts);
-    budget.count(tables ?? []);
-
-    // If an ordinary error ends a watch, list again at once. It counts as a failure only if it happens again before a
-    // watch has run its full time.
-    const isOrdinary = isOrdinaryEnd(error);
-    isRelisting = error instanceof ListAgain;
-    if (isRelisting || (isOrdinary && wasWatching && listings === 1)) return;
-    failure.record(error);
-
-    // Back off. After a lasting error, a request for a confirmation ends the pause early.
-    const pause = pauseAfter(error, { listings, failedListings }, times.retryMs);
-    const asked = new Promise<void>((resolve) => {
-      if (isLasting(error)) askNow = resolve;
-    });
-    await Promise.race([asked, sleep(pause, undefined, { signal }).catch(() => undefined)]);
-  };
-
-  const run = async (): Promise<void> => {
-    while (!signal.aborted) await listAndWatch().catch(recover);
-    budget.release(list.parts);
-    endStart();
-  };
-  void run();
+  void runUntilAborted(mirror);
 
   return {
     started,
-    isWatching: () => isWatching,
-
-    async confirm(since) {
-      const failing = failure.current();
-      // A list that the server fails to give keeps its backoff, and reports by itself when it works again.
-      if (failing && !isLasting(failing.error)) return;
-      if ((failing?.at ?? confirmed.get()) < since) await confirmation.waitFor(since, askNow);
-    },
-
+    isWatching: () => mirror.isWatching,
+    confirm: (since) => confirmSince(mirror, since),
     state() {
       const error = failure.visibleError();
-      return { list, tables, confirmedAt: confirmed.get(), error, failedAt: failure.current()?.at };
+      return { list, tables: mirror.tables, confirmedAt: confirmedAt.get(), error, failedAt: failure.current()?.at };
     },
   };
 }
 
-/** The moment before which the tables have every change. */
-interface ConfirmedTime {
-  /** Returns the moment in milliseconds since the epoch. It never lies in the future. */
-  get(): number;
-  /** Notes the moment by both clocks: in milliseconds since the epoch, and by `performance.now()`. */
-  set(time: number, monotonicTime: number): void;
+async function runUntilAborted(mirror: RunningMirror): Promise<void> {
+  while (!mirror.signal.aborted) await listAndWatch(mirror).catch((error: Error) => recover(mirror, error));
+
+  mirror.budget.release(mirror.list.parts);
+  mirror.endStart();
 }
 
-/**
- * Keeps the time at which a copy was last confirmed, beginning with the present.
- *
- * After the clock was set back, the noted time can lie in the future, and would pass for a fresh confirmation. It is
- * then recomputed from the monotonic clock.
- */
-function confirmedTime(now: () => number): ConfirmedTime {
-  let confirmed = { time: now(), monotonicTime: performance.now() };
+/** Reads the whole list into the tables, and then watches it. It ends only by rejecting. */
+async function listAndWatch(mirror: RunningMirror): Promise<void> {
+  const { api, list, budget, signal, now, times, attempts } = mirror;
+  const listedAt = now();
+  const monotonicStart = performance.now();
 
-  return {
-    get() {
-      const { time, monotonicTime } = confirmed;
-      if (time > now()) confirmed = { monotonicTime, time: now() - Math.ceil(performance.now() - monotonicTime) };
-      return confirmed.time;
+  // The listing counts as failed until its last page is read.
+  attempts.failedListings += 1;
+  const path = await pathOf(api, list.query);
+
+  let version = '';
+  async function* pages(): AsyncGenerator<readonly JsonObject[]> {
+    for await (const { objects, resourceVersion } of pagesOf(readerOf(api, signal), path)) {
+      version = resourceVersion;
+      // A page shows that the connection is back, but not that a watch will last.
+      const keepsLosingWatches = attempts.listings > 1;
+      if (!keepsLosingWatches) mirror.failure.onPage();
+      yield objects;
+    }
+  }
+  const listed = await tablesOf(list, pages(), budget);
+  attempts.failedListings = 0;
+  if (!mirror.isRelisting) attempts.listings += 1;
+
+  // Update the existing tables in place. Writers know them by identity, so only the differences count as changes.
+  const changedTables = listed.filter((table, index) => mirror.tables?.[index]?.replaceBy(table));
+  mirror.tables ??= listed;
+  mirror.confirmedAt.set(listedAt, monotonicStart);
+  budget.count(mirror.tables);
+
+  const isQuickToList = performance.now() - monotonicStart < times.quickListingMs;
+  const isNews = !mirror.isRelisting || changedTables.length > 0;
+  await watchInto(mirror, mirror.tables, path, { version, listedAt, isQuickToList, isNews });
+}
+
+/** Applies the changes that follow `listing` to the tables. It ends only by rejecting. */
+function watchInto(
+  mirror: RunningMirror,
+  tables: readonly ObjectTable[],
+  path: string,
+  listing: Listing,
+): Promise<void> {
+  const { api, budget, signal, now, times, confirmedAt, confirmation } = mirror;
+
+  return watchConfirmed(api, path, {
+    listedVersion: listing.version,
+    isQuickToList: listing.isQuickToList,
+    seconds: times.watchSeconds,
+    signal,
+    now,
+
+    // The failure is cleared when the watch opens, not when the listing ends. Otherwise an account that may list but
+    // not watch would have a copy that counts as working for a moment, again and again.
+    onOpen(confirmNow) {
+      mirror.isWatching = true;
+      mirror.failure.clear();
+      mirror.askNow = confirmNow;
+
+      // The listing is a confirmation. If a snapshot waits for a later one, ask for that.
+      confirmation.onAnswer(confirmedAt.get());
+      if (confirmation.isAwaited()) confirmNow();
+
+      mirror.endStart();
+      if (listing.isNews) mirror.onChange();
     },
-    set(time, monotonicTime) {
-      confirmed = { time, monotonicTime };
+
+    onChange(object, isDeleted) {
+      const changedTables = tables.filter((table) => table.put(object, isDeleted));
+      if (changedTables.length === 0) return;
+
+      budget.enforce();
+      mirror.onChange();
     },
-  };
+
+    onConfirmed(time, agoMs) {
+      confirmedAt.set(time, performance.now() - agoMs);
+      confirmation.onAnswer(confirmedAt.get());
+    },
+
+    onEnd() {
+      mirror.attempts.listings = 1;
+
+      // Only a new listing shows whether the namespaces that were left out fit again.
+      const isIncomplete = tables.some(({ leftOut }) => leftOut.size > 0);
+      if (isIncomplete && timeSince(listing.listedAt, now()) >= times.tooLargeRetryMs) throw new ListAgain();
+    },
+  });
+}
+
+/** Handles the error that ended a listing or a watch. Resolves when the next listing should begin. */
+async function recover(mirror: RunningMirror, error: Error): Promise<void> {
+  const { list, budget, signal, times, attempts } = mirror;
+  const wasWatching = mirror.isWatching;
+  mirror.isWatching = false;
+
+  // A listing that failed halfway has left its own tables in the budget. Count the copy again in their place.
+  budget.release(list.parts);
+  budget.count(mirror.tables ?? []);
+
+  // If an ordinary error ends a watch, list again at once. It counts as a failure only if it happens again before a
+  // watch has run its full time.
+  const isFirstLostWatch = isOrdinaryEnd(error) && wasWatching && attempts.listings === 1;
+  mirror.isRelisting = error instanceof ListAgain;
+  if (mirror.isRelisting || isFirstLostWatch) return;
+  mirror.failure.record(error);
+
+  // Back off. After a lasting error, a request for a confirmation ends the pause early.
+  const pauseMs = pauseAfter(error, attempts, times.retryMs);
+  const asked = new Promise<void>((resolve) => {
+    if (isLasting(error)) mirror.askNow = resolve;
+  });
+  await Promise.race([asked, sleep(pauseMs, undefined, { signal }).catch(() => undefined)]);
+}
+
+/** Waits for an answer of the API server dated `since` or later (`Mirror.confirm`). A lasting error is an answer. */
+async function confirmSince(mirror: RunningMirror, since: number): Promise<void> {
+  // After any other error the mirror keeps its backoff, and calls `onChange` when it works again.
+  const failure = mirror.failure.current();
+  if (failure && !isLasting(failure.error)) return;
+
+  const answeredAt = failure?.at ?? mirror.confirmedAt.get();
+  if (answeredAt < since) await mirror.confirmation.waitFor(since, mirror.askNow);
 }
 
 /**
@@ -298,25 +303,4 @@ function startWait(timeoutMs: number): { readonly started: Promise<void>; readon
     setTimeout(resolve, timeoutMs).unref();
   });
   return { started, endStart };
-}
-
-/** Whether an error is one that a healthy cluster has too: a restart, a cut connection, or an expired version. */
-function isOrdinaryEnd(error: Error): boolean {
-  const isExpired = error instanceof StatusError && error.status === 410;
-  return error instanceof WatchEnded || isExpired || isBrokenConnection(error);
-}
-
-/**
- * Returns the milliseconds to wait after `error` before the next listing. The pause begins at `retryMs`, and doubles
- * with each of the `failedListings` in a row. If there is none, it was the watch that failed, and the pause doubles
- * with each of the `listings` since a watch last ran its full time. A `Retry-After` of the server counts too.
- */
-function pauseAfter(
-  error: Error,
-  { listings, failedListings }: { readonly listings: number; readonly failedListings: number },
-  retryMs: number,
-): number {
-  const isCheap = failedListings > 0 && (isBrokenConnection(error) || isLasting(error));
-  const backoff = { firstMs: retryMs, longestMs: retryMs * (isCheap ? MAX_CHEAP_BACKOFF : MAX_BACKOFF) };
-  return backoffMs(backoff, failedListings || listings, retryAfterOf(error));
 }

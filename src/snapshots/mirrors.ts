@@ -1,4 +1,7 @@
-/** All mirrors of a sender. With them, a snapshot costs the API server nothing. */
+/**
+ * Starts and stops the mirrors of a sender: one for each list that its snapshots need (`mirror.ts`). A snapshot is then
+ * made from memory, without listing anything again.
+ */
 import { type ClusterClient, ClusterError, KUBE_SYSTEM, type PodApi, type Query } from '#cluster-client';
 import { objectAt } from '#engine/values';
 import { Budget } from './budget.ts';
@@ -14,7 +17,10 @@ export interface Mirrors extends ListReader {
    * object's `name` and `deletionTimestamp`. `watch` ignores its query, and reports the changes of all mirrors.
    */
   readonly client: ClusterClient;
-  /** Stops each mirror that was not used since the last call. */
+  /**
+   * Stops each mirror that was not read since the last call. Call it only after a send that succeeded: one that failed
+   * may not have reached all its lists.
+   */
   dropUnused(): void;
   /** Whether each mirror is either watching or reports an error, so that any change of a working list is noticed. */
   isWatching(): boolean;
@@ -32,7 +38,7 @@ export function startMirrors(api: PodApi, direct: ClusterClient, options: Mirror
   const { signal, maxBytes } = options;
   const budget = new Budget(maxBytes);
   const mirrors = new Map<string, Mirror & { readonly stop: AbortController }>();
-  const used = new Set<string>();
+  const usedIds = new Set<string>();
   const listeners = new Set<() => void>();
 
   const onChange = (): void => {
@@ -41,14 +47,14 @@ export function startMirrors(api: PodApi, direct: ClusterClient, options: Mirror
 
   const dropUnused = (): void => {
     for (const [id, { stop }] of mirrors) {
-      if (used.has(id)) continue;
+      if (usedIds.has(id)) continue;
       stop.abort();
       mirrors.delete(id);
     }
-    used.clear();
+    usedIds.clear();
   };
   signal.addEventListener('abort', () => {
-    used.clear();
+    usedIds.clear();
     dropUnused();
   });
 
@@ -61,15 +67,16 @@ export function startMirrors(api: PodApi, direct: ClusterClient, options: Mirror
       ...startMirror(api, list, { ...options, budget, onChange, signal: stop.signal }),
     };
     mirrors.set(list.id, mirror);
-    used.add(list.id);
+    usedIds.add(list.id);
     return mirror;
   };
 
+  /** Lists from a mirror. After a failure that may pass, it returns the last copy. It throws if there is none. */
   const list: ClusterClient['list'] = async (query) => {
     // Read the namespace kube-system directly: the account may not watch it, and its uid never changes.
     if (query === KUBE_SYSTEM) return direct.list(query);
 
-    const mirror = mirrorOf(plainList(query));
+    const mirror = mirrorOf(namesOnlyList(query));
     await mirror.started;
     const { tables: [table] = [], error } = mirror.state();
     if (!table || (error && isLasting(error)))
@@ -77,14 +84,15 @@ export function startMirrors(api: PodApi, direct: ClusterClient, options: Mirror
     return [...table.entries()].map(([, text]) => fromByteText(text));
   };
 
+  /** Calls `listener` at once, and after each change of any mirror. Resolves when `until` aborts. */
   const watch: ClusterClient['watch'] = (_, listener, until) =>
     new Promise((resolve) => {
       // Wrap the listener, so that each watch has its own entry in the set even if several pass the same function.
-      const own = (): void => listener();
-      listeners.add(own);
-      own();
+      const subscription = (): void => listener();
+      listeners.add(subscription);
+      subscription();
       until.addEventListener('abort', () => {
-        listeners.delete(own);
+        listeners.delete(subscription);
         resolve();
       });
     });
@@ -106,7 +114,7 @@ export function startMirrors(api: PodApi, direct: ClusterClient, options: Mirror
  * Builds a list that keeps only the names of the objects, and whether they are being deleted. It goes into no snapshot,
  * so its `subject` is only a stand-in, whatever the resource.
  */
-function plainList(query: Query): FactList {
+function namesOnlyList(query: Query): FactList {
   const cut: FactList['parts'][number]['cut'] = (object) => {
     const { name = '', deletionTimestamp = '' } = objectAt(object, 'metadata') ?? {};
     return { metadata: { name, deletionTimestamp } };

@@ -1,4 +1,9 @@
-/** The namespaces that params and look-ups name. One cluster of a fleet can have them, and another not. */
+/**
+ * The namespaces that params and look-ups name. One cluster of a fleet can have them, and another not.
+ *
+ * The sender's right to list in such a namespace is a Role inside it. So where the namespace is missing, the list is
+ * forbidden, and `contents.ts` needs `findNamespaces` to tell that from a right that was lost.
+ */
 import { type ClusterClient, hasCode } from '#cluster-client';
 import { type JsonObject, stringAt } from '#engine/values';
 import type { FactsScope } from '#runtime/facts';
@@ -30,8 +35,10 @@ export async function findNamespaces(
   const searches = names.map((name) =>
     client.list({ resource: 'namespaces', name }).then(
       (found) => [name, found.some(isLive)] as const,
-      (error: unknown) =>
-        isLenient || hasCode(error, 'forbidden') ? ([name, undefined] as const) : Promise.reject(error),
+      (error: unknown) => {
+        if (isLenient || hasCode(error, 'forbidden')) return [name, undefined] as const;
+        return Promise.reject(error);
+      },
     ),
   );
   return new Map<string, boolean | undefined>(await Promise.all(searches));

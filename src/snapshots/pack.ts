@@ -1,4 +1,9 @@
-/** Makes the bytes of a whole snapshot, within its limits. */
+/**
+ * Gzips the documents of a snapshot, and shrinks one that exceeds its limits.
+ *
+ * It is synchronous on purpose. Mirrors change their tables during any `await`, and a document's objects must agree
+ * with its note of what was left out.
+ */
 import { gzipSync } from 'node:zlib';
 import { shrinkTo, tableBytes } from './budget.ts';
 import { type Layout, type Pieces, toBuffer } from './document.ts';

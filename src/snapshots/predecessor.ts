@@ -1,4 +1,15 @@
-/** Tracks which snapshot the store has, and since when a writer knows it. `merge.ts` says why that matters. */
+/**
+ * Tracks which snapshot the store has, and since when a writer knows it. A writer is a sender or a command, and a
+ * "turn" is one attempt to store a snapshot. Each field of `Predecessor` guards against one way of going back in time:
+ *
+ * - `foundAt`: another writer's snapshot may have newer objects, so `merge.ts` replaces them only with a list that the
+ *   API server has confirmed since.
+ * - `isRival`: a sender that has lost its API server leaves the snapshot of its replacement alone for a while
+ *   (`send.ts`).
+ * - `latestTime`: running functions refuse a snapshot that is dated before theirs, so the next one is dated after this.
+ *
+ * A `StoredHead` has the stored snapshot's etag and time. That time is `NaN` if there is none, hence `head.time || 0`.
+ */
 import { MAX_SKEW_MS } from '#runtime/serve';
 import type { StoredHead } from './stored.ts';
 

@@ -1,4 +1,7 @@
-/** What a scope asks the API server for. */
+/**
+ * Builds the queries by which the facts of a scope are listed. `lists.ts` adds what a snapshot keeps of each list.
+ * Inventories use these queries directly, and reduce the objects with `cutterFor`.
+ */
 import { type Query, SNAPSHOT_LIMITS, withoutManagedFields } from '#cluster-client';
 import type { CompiledLookup } from '#engine/policy';
 import { isObject, type JsonObject, own } from '#engine/values';
@@ -16,14 +19,14 @@ export function lookupQuery(lookup: CompiledLookup, { narrowing }: FactsScope): 
 }
 
 /**
- * Returns a function that drops from an object of this query what no snapshot holds. That function throws `FactError`
- * for a looked-up object that is too large.
+ * Returns a function that reduces an object of this query for an inventory. That function throws `FactError` for a
+ * looked-up object that nests too deeply. Snapshots do not use it: they have `ListPart.cut`.
  */
 export function cutterFor({ resource, lookup, name, selector }: Query): (object: JsonObject) => JsonObject {
   if (lookup) return projection(lookup, { ...SNAPSHOT_LIMITS, length: Number.POSITIVE_INFINITY });
   // A query with a name or a selector is for params, which stay whole.
   if (name !== undefined || selector !== undefined) return (object) => object;
-  return resource.endsWith(RBAC_GROUP) ? decisive : withoutManagedFields;
+  return resource.endsWith(RBAC_GROUP) ? withOnlyAccessFields : withoutManagedFields;
 }
 
 /**
@@ -47,9 +50,9 @@ export function listsNamespaces({ namespaces, params }: FactsScope): boolean {
 }
 
 /** Builds the query for params. Outside the core group the resource is fully qualified, as in `deployments.v1.apps`. */
-export function paramQuery({ apiVersion, resource, kind: _, namespaced: __, ...which }: ParamScope): Query {
+export function paramQuery({ apiVersion, resource, kind: _, namespaced: __, ...filters }: ParamScope): Query {
   const [group, version] = apiVersion.split('/');
-  return { resource: version === undefined ? resource : `${resource}.${version}.${group}`, ...which };
+  return { resource: version === undefined ? resource : `${resource}.${version}.${group}`, ...filters };
 }
 
 function rbacQueries({ access }: FactsScope): readonly Query[] {
@@ -61,16 +64,15 @@ export function rbacQuery(resource: string): Query {
 }
 
 /** The fields of roles and bindings that decide who may do what. */
-const DECISIVE = ['rules', 'roleRef', 'subjects'];
+const ACCESS_FIELDS = ['rules', 'roleRef', 'subjects'];
 
 /** Reduces a role or a binding to its name, its namespace and the fields that decide about access. */
-export function decisive(object: JsonObject): JsonObject {
+export function withOnlyAccessFields(object: JsonObject): JsonObject {
   const metadata = own(object, 'metadata');
   const { name = '', namespace } = isObject(metadata) ? metadata : {};
+  const presentFields = ACCESS_FIELDS.filter((key) => own(object, key) !== undefined);
   return {
     metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
-    ...Object.fromEntries(
-      DECISIVE.flatMap((key) => (own(object, key) === undefined ? [] : [[key, own(object, key) ?? null]])),
-    ),
+    ...Object.fromEntries(presentFields.map((key) => [key, own(object, key) ?? null])),
   };
 }

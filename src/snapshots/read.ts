@@ -31,10 +31,16 @@ export async function readFacts(
   provider: Provider,
   maxBytes?: number,
 ): Promise<ReadFacts> {
+  // The document has no time, so the clock is fixed at 0. No source then counts as old, only as failed or incomplete.
   const states = await directReader(lister, () => 0, maxBytes).read(listsOf(scope));
   const contents = await contentsOf(states, lister, new Map(), 0);
-  const layout = layoutOf({ scope, contents, otherAuthorizers: provider !== 'self-managed', named: new Map() });
 
+  // A managed cluster can also ask its provider's IAM, so a right that RBAC does not grant is unknown there.
+  const otherAuthorizers = provider !== 'self-managed';
+  const layout = layoutOf({ scope, contents, otherAuthorizers, named: new Map() });
+
+  // Render it as a writer would, so that policies see the same facts as in a review. `wholeText` leaves Secrets out, so
+  // they are added as a further entry of `params`.
   const sources = sourceStates(contents, 0);
   const secrets = plainSecrets(contents);
   const notes = {

@@ -25,18 +25,19 @@ export type SealDraft = (draft: SnapshotDraft, sealingKey: string | undefined) =
  * the Secrets and the key stay the same.
  */
 export function draftSealer(): SealDraft {
-  let last: { readonly digest: string; readonly sealed: SealedDraft['sealed'] } | undefined;
+  let lastSealing: { readonly digest: string; readonly sealed: SealedDraft['sealed'] } | undefined;
 
   return async (draft, sealingKey) => {
-    const copied = draft.contents.find(({ sealed }) => sealed)?.sealed;
-    if (copied) return { ...draft, sealed: { secrets: copied.text } };
+    const storedSealing = draft.contents.find(({ sealed }) => sealed)?.sealed;
+    if (storedSealing) return { ...draft, sealed: { secrets: storedSealing.text } };
 
     const plain = plainSecrets(draft.contents);
     if (plain === undefined || sealingKey === undefined) return { ...draft, sealed: {} };
 
     const digest = createHash('sha256').update(sealingKey).update(plain).digest('hex');
-    if (last?.digest !== digest) last = { digest, sealed: Object.freeze({ secrets: await seal(sealingKey, plain) }) };
-    return { ...draft, sealed: last.sealed };
+    if (lastSealing?.digest !== digest)
+      lastSealing = { digest, sealed: Object.freeze({ secrets: await seal(sealingKey, plain) }) };
+    return { ...draft, sealed: lastSealing.sealed };
   };
 }
 

@@ -1,4 +1,10 @@
-/** Sends one snapshot: reads the cluster's lists, merges them with the stored snapshot, and stores the result. */
+/**
+ * Sends one snapshot: reads the cluster's lists, merges them with the stored snapshot, and stores the result.
+ *
+ * The caller must read `target.head`, the stored snapshot's etag and time, before each call. The write is conditional
+ * on that etag. An error of a list is "lasting" if a retry would fail in the same way (`isLasting`), and otherwise "may
+ * pass".
+ */
 import { InputError } from '#engine/diagnostics';
 import type { FactsScope } from '#runtime/facts';
 import { type Content, contentsOf, isLasting } from './contents.ts';
@@ -63,11 +69,12 @@ export function createSendSnapshot(): SendSnapshot {
     const { foundAt, isRival, latestTime } = merger.onFound(target.head, target.now);
 
     const listed = await contentsOf(await reader.read(listsOf(scope), foundAt), lister, named, target.now);
-    if (!isPastGrace && listed.some(({ error }) => error && !isLasting(error))) throw new ListFailure(listed);
+    if (!isPastGrace && listed.some(hasPassingError)) throw new ListFailure(listed);
 
     // A sender that is cut off from the API server yields to another writer. It could only repeat the facts of its
     // healthy replacement, and would mark them as old.
-    if (isRival && target.now - foundAt < RIVAL_MS && isCutOff(listed, foundAt)) {
+    const hasActiveRival = isRival && target.now - foundAt < RIVAL_MS;
+    if (hasActiveRival && isCutOff(listed, foundAt)) {
       const causes = failureMessages(listed).join('; ') || 'the API server confirms no list';
       throw new InputError(`${causes}; the newer snapshot of another writer stays`);
     }
@@ -78,14 +85,19 @@ export function createSendSnapshot(): SendSnapshot {
     const { head, contents } = await write(draft, { ...target, head: { ...target.head, time: latestTime } });
     if (head) merger.onStored(head, draft.contents);
 
-    const isStored = head !== undefined;
-    const matters = contents.some(({ part, error }) => error && (isNeededBy(newest, part) || !isLasting(error)));
+    // A sync removes the rights to lists that only older routings need, so a lasting error of those is expected.
+    const failsNeededList = contents.some(({ part, error }) => error && isNeededBy(newest, part));
+    const reportsFailures = failsNeededList || contents.some(hasPassingError);
     return {
-      isStored,
+      isStored: head !== undefined,
       scope: layoutOf({ ...draft, contents }).scope,
-      failures: matters ? failureMessages(contents) : [],
+      failures: reportsFailures ? failureMessages(contents) : [],
     };
   };
+}
+
+function hasPassingError({ error }: Content): boolean {
+  return error !== undefined && !isLasting(error);
 }
 
 /**

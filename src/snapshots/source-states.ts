@@ -1,4 +1,12 @@
-/** Describes the sources that are old or incomplete, for store format 8 and for the formats before it. */
+/**
+ * Describes the sources that are old or incomplete, for store format 8 and for the formats before it.
+ *
+ * A source, such as "ConfigMap params (v1)", can consist of several `Content`s: one for each entry of the scope. Its
+ * state goes into the sender's note, whose schema is in `runtime/facts/sender-note.ts`. The function reads it in
+ * `runtime/serve/decide/old-facts.ts`, and the next writer in `last-state.ts`.
+ *
+ * An error is "lasting" if a retry would fail in the same way, as for a missing right (`isLasting`).
+ */
 import { InputError } from '#engine/diagnostics';
 import { groupBy, MAX_NESTING, order } from '#engine/values';
 import { FactError, type SourceState, tooLarge } from '#runtime/facts';
@@ -33,34 +41,39 @@ function isBehind({ table, error, confirmedAt }: Content, now: number): boolean 
 
 /** Describes each source that is old, failing or incomplete, for the sender's note. Empty if there is none. */
 export function sourceStates(contents: readonly Content[], now: number): readonly SourceState[] {
-  const states = [...groupBy(contents, ({ part }) => part.source)].map(([name, all]): SourceState => {
-    const tables = all.flatMap(({ table }) => table ?? []);
-    const behind = all.filter((content) => isBehind(content, now));
-    const confirmedAt = Math.min(...behind.map((content) => content.confirmedAt));
-
-    // A lasting error counts only with an old table: a new right that was not applied yet is no fault of its source.
-    const failing = behind.length > 0 ? behind : all.filter(({ error }) => error && !isLasting(error));
-    const failure = failing.find(({ error }) => error && !(error instanceof StillListing))?.error;
-
-    const largestOf = new Map(tables.flatMap(({ leftOut }) => [...leftOut]));
-    const leftOut = [...largestOf]
-      .sort(([a], [b]) => order(a, b))
-      .map(([namespace, largest]) => ({ namespace, largest }));
-    const tooDeep = [...new Set(tables.flatMap((table) => [...table.tooDeep]))].sort(order);
-    const narrowing = all.find((content) => content.narrowing)?.narrowing;
-
-    return {
-      name,
-      ...(behind.length > 0 && { confirmedAt: new Date(confirmedAt).toISOString() }),
-      ...(failure && { failure: failure.message.slice(0, MAX_CAUSE) }),
-      ...(leftOut.length > 0 && { leftOut }),
-      ...(tooDeep.length > 0 && { tooDeep }),
-      ...(narrowing && { narrowing }),
-    };
-  });
+  const states = [...groupBy(contents, ({ part }) => part.source)].map(([name, ofSource]) =>
+    describeSource(name, ofSource, now),
+  );
 
   // A state that has only its `name` has nothing to report.
   return states.filter((state) => Object.keys(state).length > 1);
+}
+
+/** Sums up the contents of one source. A field with nothing to report must be absent, not empty. */
+function describeSource(name: string, ofSource: readonly Content[], now: number): SourceState {
+  const tables = ofSource.flatMap(({ table }) => table ?? []);
+  const behind = ofSource.filter((content) => isBehind(content, now));
+  const confirmedAt = Math.min(...behind.map((content) => content.confirmedAt));
+
+  // A lasting error counts only with an old table: a new right that was not applied yet is no fault of its source.
+  const failing = behind.length > 0 ? behind : ofSource.filter(({ error }) => error && !isLasting(error));
+  const failure = failing.find(({ error }) => error && !(error instanceof StillListing))?.error;
+
+  const largestOf = new Map(tables.flatMap(({ leftOut }) => [...leftOut]));
+  const leftOut = [...largestOf]
+    .sort(([a], [b]) => order(a, b))
+    .map(([namespace, largest]) => ({ namespace, largest }));
+  const tooDeep = [...new Set(tables.flatMap((table) => [...table.tooDeep]))].sort(order);
+  const narrowing = ofSource.find((content) => content.narrowing)?.narrowing;
+
+  return {
+    name,
+    ...(behind.length > 0 && { confirmedAt: new Date(confirmedAt).toISOString() }),
+    ...(failure && { failure: failure.message.slice(0, MAX_CAUSE) }),
+    ...(leftOut.length > 0 && { leftOut }),
+    ...(tooDeep.length > 0 && { tooDeep }),
+    ...(narrowing && { narrowing }),
+  };
 }
 
 /**
@@ -94,24 +107,33 @@ export interface OlderForm {
 }
 
 /** Reduces the contents to what readers before format 8 understand. `now` is in milliseconds since the epoch. */
-export function inOlderForm(all: readonly Content[], now: number): OlderForm {
-  const contents = all.map((content): Content => {
-    const { part, error, confirmedAt } = content;
-    const lasting = error && isLasting(error) ? error : part.subject.kind === 'lookup' && gapIn(content);
-    return lasting || content.narrowing ? { part, error: lasting || error, confirmedAt } : content;
-  });
-
-  // Collect the reasons why the whole snapshot must count as old: failures that may pass, and tables that are too old.
-  const passing = contents.flatMap(({ part, table, error, confirmedAt }) => {
-    if (error && !isLasting(error) && !(error instanceof StillListing)) return [error.message];
-
-    // A snapshot is dated after the one before, so its time may not show that a last state is old.
-    const isOld = table !== undefined && now - confirmedAt > FACTS_MAX_AGE_SECONDS * 1000;
-    return isOld ? [error?.message ?? `the API server has not confirmed the source "${part.source}"`] : [];
-  });
+export function inOlderForm(original: readonly Content[], now: number): OlderForm {
+  const contents = original.map(withoutMisleadingTable);
+  const reasons = contents.flatMap((content) => whySnapshotIsOld(content, now) ?? []);
   return {
     contents,
     isTooLarge: contents.some((content) => gapIn(content) !== undefined),
-    failure: passing.length > 0 ? new InputError([...new Set(passing)].join('; ')) : undefined,
+    failure: reasons.length > 0 ? new InputError([...new Set(reasons)].join('; ')) : undefined,
   };
+}
+
+/** Drops a table that an older reader would take for current and complete (see `OlderForm.contents`). */
+function withoutMisleadingTable(content: Content): Content {
+  const { part, error, confirmedAt } = content;
+  if (error && isLasting(error)) return { part, error, confirmedAt };
+
+  const gap = part.subject.kind === 'lookup' ? gapIn(content) : undefined;
+  if (gap) return { part, error: gap, confirmedAt };
+
+  return content.narrowing ? { part, error, confirmedAt } : content;
+}
+
+/** Says why this content makes the whole snapshot old for an older reader; `undefined` if it does not. */
+function whySnapshotIsOld({ part, table, error, confirmedAt }: Content, now: number): string | undefined {
+  if (error && !isLasting(error) && !(error instanceof StillListing)) return error.message;
+
+  // A snapshot is dated after the one before, so its time may not show that a last state is old.
+  const isOld = table !== undefined && now - confirmedAt > FACTS_MAX_AGE_SECONDS * 1000;
+  if (!isOld) return undefined;
+  return error?.message ?? `the API server has not confirmed the source "${part.source}"`;
 }

@@ -1,4 +1,10 @@
-/** Reads and replaces the snapshot that the store has for a cluster. */
+/**
+ * Reads and replaces the snapshot that the store has for a cluster.
+ *
+ * The document under `facts/<cluster>.json.gz` is a whole snapshot, or the changes to a base in one of two slots. Its
+ * "head" is its etag and its first members, and has nothing to do with the store's `head.json`. Each write is
+ * conditional, because senders and commands can write at the same time. `name` is always the cluster's.
+ */
 import { constants, gunzipSync, gzipSync } from 'node:zlib';
 import { type Json, type JsonObject, parseJson, stringifyJson } from '#engine/values';
 import {
@@ -20,6 +26,11 @@ export interface StoredHead extends SnapshotBeginning {
   /** Absent if the store has no snapshot. */
   readonly etag?: string | undefined;
 }
+
+/** Ends the line of signatures. */
+const NEWLINE = 0x0a;
+/** With this in place of a key, Secrets stay sealed. */
+const NO_UNSEALING_KEY = '';
 
 /** How many bytes of gzip to unpack for a `SnapshotBeginning`. The Huffman tables before it take fewer than 300. */
 const PACKED_BEGINNING = 1_024;
@@ -48,7 +59,7 @@ export async function putHead(
 
 /** Unpacks only the start of a stored document, after its signature line if it has one. `''` if that is not gzip. */
 function beginningOf(stored: Uint8Array): string {
-  const start = isSigned(stored) ? stored.indexOf(0x0a) + 1 : 0;
+  const start = isSigned(stored) ? stored.indexOf(NEWLINE) + 1 : 0;
   try {
     const packed = stored.subarray(start, start + PACKED_BEGINNING);
     return gunzipSync(packed, { finishFlush: constants.Z_SYNC_FLUSH }).toString();
@@ -94,12 +105,12 @@ export async function readStored(store: BundleStore, name: string, cluster: Clus
   const got = await store.get(factsKey(name), options);
   if (got.kind !== 'object') return undefined;
 
-  const stored = await decodeSnapshot(got.bytes, '', parseWithZlib);
+  const stored = await decodeSnapshot(got.bytes, NO_UNSEALING_KEY, parseWithZlib);
   if (!('base' in stored)) return stored;
 
   const found = await store.get(factsBaseKey(name, stored.base.slot), options);
-  const isNamed = found.kind === 'object' && (await digestOf(found.bytes)) === stored.base.digest;
-  const base = isNamed ? await decodeSnapshot(found.bytes, '', parseWithZlib) : undefined;
+  const hasExpectedDigest = found.kind === 'object' && (await digestOf(found.bytes)) === stored.base.digest;
+  const base = hasExpectedDigest ? await decodeSnapshot(found.bytes, NO_UNSEALING_KEY, parseWithZlib) : undefined;
   if (!base || 'base' in base) throw new BundleError('missing', 'the store lacks the base of its snapshot');
   return snapshotWithChanges(base, stored);
 }

@@ -1,6 +1,10 @@
 /**
  * A table holds the objects of one part of a snapshot, as JSON texts. It knows its size in each namespace, and which
  * objects have changed since the last base.
+ *
+ * A "part" is one entry of the scope, such as the ConfigMaps that one binding reads (`lists.ts`). A listing or a mirror
+ * fills the table, `budget.ts` shrinks it, and `document.ts` renders it. Each method that adds, changes or drops an
+ * object must update `bytes`, and add the key to `changed`: a large snapshot uploads only those keys.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isNestedWithin, type JsonObject, objectAt, parseJson, stringifyJson } from '#engine/values';
@@ -69,28 +73,31 @@ export class ObjectTable {
     if (this.leftOut.has(namespace)) return false;
 
     const group = this.#groups.get(namespace) ?? { bytes: 0, texts: new Map<string, ByteText>() };
-    const [before, text] = [group.texts.get(key), kept && toByteText(kept)];
+    const before = group.texts.get(key);
+    const text = kept && toByteText(kept);
     if (text === before) return false;
 
     // Copy the key. V8 may hold it as a slice of the response page, which would keep that whole page in memory.
-    const ownKey = structuredClone(key);
+    const keyCopy = structuredClone(key);
     if (text === undefined) group.texts.delete(key);
-    else group.texts.set(ownKey, text);
-    if (kept && !isNestedWithin(kept)) this.tooDeep.add(ownKey);
+    else group.texts.set(keyCopy, text);
+    if (kept && !isNestedWithin(kept)) this.tooDeep.add(keyCopy);
     else this.tooDeep.delete(key);
-    this.changed.add(ownKey);
+    this.changed.add(keyCopy);
 
     const growth = (text?.length ?? 0) - (before?.length ?? 0);
     group.bytes += growth;
     this.bytes += growth;
+
+    // `namespace` is a slice of the original key, so take the group's name from the copy.
     if (group.texts.size === 0) this.#groups.delete(namespace);
-    else this.#groups.set(this.#namespaceOf(ownKey), group);
+    else this.#groups.set(this.#namespaceOf(keyCopy), group);
     return true;
   }
 
   /** Returns the text of an object by its `objectKey`, such as `shop/web`. Never returns a Secret. */
   get(key: string): ByteText | undefined {
-    return this.holdsSecrets ? undefined : this.#textOf(key);
+    return this.holdsSecrets ? undefined : this.#findText(key);
   }
 
   entries(): Iterable<TableEntry> {
@@ -125,8 +132,8 @@ export class ObjectTable {
   /** Takes the contents of a new listing. Only what differs counts as changed. Returns whether anything does. */
   replaceBy(listed: ObjectTable): boolean {
     const differing: string[] = [];
-    for (const [key] of this.#allEntries()) if (listed.#textOf(key) === undefined) differing.push(key);
-    for (const [key, text] of listed.#allEntries()) if (this.#textOf(key) !== text) differing.push(key);
+    for (const [key] of this.#allEntries()) if (listed.#findText(key) === undefined) differing.push(key);
+    for (const [key, text] of listed.#allEntries()) if (this.#findText(key) !== text) differing.push(key);
     for (const key of differing) this.changed.add(key);
     const isChanged = differing.length > 0 || !isDeepStrictEqual(this.leftOut, listed.leftOut);
 
@@ -137,7 +144,7 @@ export class ObjectTable {
     return isChanged;
   }
 
-  #textOf(key: string): ByteText | undefined {
+  #findText(key: string): ByteText | undefined {
     return this.#groups.get(this.#namespaceOf(key))?.texts.get(key);
   }
 

@@ -1,4 +1,7 @@
-/** Where a snapshot goes, and who reads it there. */
+/**
+ * What the writers of a snapshot share (`write-whole.ts`, `write-changes.ts`): where it goes and who reads it, its
+ * time, and its sender's note. `fleet/operations/facts/send.ts` builds a new `SnapshotTarget` for each attempt.
+ */
 import type { BundleStore } from '#runtime/bundle';
 import type { SenderNote } from '#runtime/facts';
 import { MAX_SKEW_MS } from '#runtime/serve';
@@ -54,7 +57,10 @@ export interface WriteResult {
  * time that is `MAX_SKEW_MS` or more in the future is ignored, because no tolerated clock can have it.
  */
 export function snapshotTime(confirmedAt: number, { head, now }: SnapshotTarget): string {
-  return new Date(Math.max(confirmedAt, head.time < now + MAX_SKEW_MS ? head.time + 1 : 0)).toISOString();
+  // Without a stored snapshot, `head.time` is `NaN`, and the comparison is false.
+  const isStoredTimePlausible = head.time < now + MAX_SKEW_MS;
+  const earliest = isStoredTimePlausible ? head.time + 1 : 0;
+  return new Date(Math.max(confirmedAt, earliest)).toISOString();
 }
 
 /**

@@ -7,9 +7,16 @@
  * So a writer overwrites only a base that it saw **before** it last replaced the snapshot. That write has changed the
  * snapshot's etag, so the other writer's pending write will fail. For the same reason, a writer never names a base that
  * it stored before another writer's snapshot.
+ *
+ * For example, the stored changes name slot 0, and this writer did not store them:
+ *
+ * - If slot 1 is empty, it stores a base there, and then changes that name it.
+ * - If slot 1 is filled, it notes both etags and stores one whole document. In its next turn it may use a slot.
+ *
+ * "Head" here means the document under the snapshot's own key (`StoredHead`), and not the store's `head.json`.
  */
 import { FIRST_FORMAT } from '#runtime/bundle';
-import { type Base, isBaseOf, isStored, isWorthSending, readSlots, type SlotEtags, storeBase } from './base.ts';
+import { type Base, isBaseOf, isBaseStored, isWorthSending, readSlots, type SlotEtags, storeBase } from './base.ts';
 import { changesText, type Layout, layoutOf, versionOf, wholeText } from './document.ts';
 import { type SnapshotLimits, usageOf } from './limits.ts';
 import { excessOf, type Packed, pack, packWithin, tablesIn } from './pack.ts';
@@ -47,8 +54,8 @@ export function changesWriter(): ChangesWriter {
     base = undefined;
     for (const { changed } of tablesIn(layout)) changed.clear();
 
-    const start = { time, facts: versionOf(layout), ...sealed };
-    const packed = packWithin(tablesIn(layout), limits, () => wholeText(layout, { head: start }));
+    const firstMembers = { time, facts: versionOf(layout), ...sealed };
+    const packed = packWithin(tablesIn(layout), limits, () => wholeText(layout, { head: firstMembers }));
 
     const slot = otherSlot(target);
     base = await storeBase(store, name, { slot, etag: slotEtags[slot], layout, sealed, packed }, now);
@@ -65,19 +72,25 @@ export function changesWriter(): ChangesWriter {
     const changesSince = ({ reference, packedSize }: Base): Packed => {
       const usage = usageOf(tablesIn(layout), packedSize, limits);
       const sender = { ...noteOf(draft, target), ...(usage && { usage }) };
+
+      // `time`, `facts` and `base` must come first, in this order (`runtime/facts/beginning.ts`).
       return pack(changesText(layout, { time, facts: FIRST_FORMAT.sourceStates, base: reference, sender }));
     };
 
     // Keep the base if the changes can express all that differs, are cheaper than a new base, and fit the limits.
-    const last = base;
-    const sinceLast = last && isBaseOf(last, layout, draft) ? changesSince(last) : undefined;
-    const isKept = last && sinceLast && isWorthSending(sinceLast, last) && excessOf(sinceLast, limits) === 0;
+    const lastBase = base;
+    const changesSinceLast = lastBase && isBaseOf(lastBase, layout, draft) ? changesSince(lastBase) : undefined;
+    const keepsBase =
+      lastBase &&
+      changesSinceLast &&
+      isWorthSending(changesSinceLast, lastBase) &&
+      excessOf(changesSinceLast, limits) === 0;
 
-    const used = isKept ? last : await renewBase(draft, layout, time, target, limits);
-    if (!used) return { head: undefined, contents };
+    const usedBase = keepsBase ? lastBase : await renewBase(draft, layout, time, target, limits);
+    if (!usedBase) return { head: undefined, contents };
 
-    const changes = isKept ? sinceLast : changesSince(used);
-    used.spent += changes.size;
+    const changes = keepsBase ? changesSinceLast : changesSince(usedBase);
+    usedBase.sentChangesBytes += changes.size;
     return { head: await putHead(target, changes.bytes), contents };
   };
 
@@ -90,9 +103,10 @@ export function changesWriter(): ChangesWriter {
       const { store, name, head, now } = target;
       // If the snapshot or its base is not the one that this writer stored, forget the base, and look at both slots.
       const isOwnHead = headEtag !== undefined && head.etag === headEtag;
-      const isSoleWriter = isOwnHead && (!base || (await isStored(store, name, base, now)));
+      const isSoleWriter = isOwnHead && (!base || (await isBaseStored(store, name, base, now)));
       if (!isSoleWriter) {
-        [base, headEtag] = [undefined, undefined];
+        base = undefined;
+        headEtag = undefined;
         slotEtags = await readSlots(store, name, slotEtags);
       }
 

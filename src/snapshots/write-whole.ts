@@ -1,4 +1,12 @@
-/** Stores a snapshot as one document. */
+/**
+ * Stores a snapshot as one document, in one of two forms. `writer.ts` chooses by the store format that the readers
+ * know.
+ *
+ * From format 8 on, the sender's note (`runtime/facts/sender-note.ts`) can say that a single source is old or
+ * incomplete. Older readers can only be told that the whole snapshot is old, or too large.
+ *
+ * A document must begin with `time`, and then `facts`, which is its version (`runtime/facts/beginning.ts`).
+ */
 
 import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
@@ -24,15 +32,13 @@ export async function writeWhole(
   const layout = layoutOf(draft);
   const time = snapshotTime(commonTime(draft.contents, target.now), target);
 
-  const packWith = (more: SenderNote): Packed =>
-    packWithin(tablesIn(layout), limits, () => {
-      const note = { ...noteOf(draft, target), ...more };
-      return textWithNote(
-        layout,
-        { time, facts: note.sources ? FIRST_FORMAT.sourceStates : versionOf(layout), ...draft.sealed },
-        note,
-      );
-    });
+  // Build the note anew in each rendering: `packWithin` may have left out a namespace, which the note must name.
+  const render = (usageNote: SenderNote): Pieces => {
+    const note = { ...noteOf(draft, target), ...usageNote };
+    const version = note.sources ? FIRST_FORMAT.sourceStates : versionOf(layout);
+    return textWithNote(layout, { time, facts: version, ...draft.sealed }, note);
+  };
+  const packWith = (usageNote: SenderNote): Packed => packWithin(tablesIn(layout), limits, () => render(usageNote));
   const { bytes } = withUsage(packWith({}), layout, limits, packWith);
 
   return { head: await putHead(target, bytes), contents: draft.contents };
@@ -52,14 +58,15 @@ export async function writeOlder(
   // No `await` may come between this and the packing: a mirror could leave out a namespace meanwhile.
   const { contents, isTooLarge, failure } = inOlderForm(draft.contents, now);
   const layout = layoutOf({ ...draft, contents });
-  const time = snapshotTime(
-    Math.min(now, ...contents.map((content) => (content.table ? content.confirmedAt : now))),
-    target,
-  );
-  const note = failure ? { failure: failure.message.slice(0, MAX_CAUSE) } : delayMs === undefined ? {} : { delayMs };
 
-  const start = { time, facts: isFirstFormat ? 1 : versionOf(layout), ...draft.sealed };
-  const packWith = (more: SenderNote): Packed => pack(textWithNote(layout, start, { ...note, ...more }));
+  // This form has one time for all sources, so take that of the oldest table.
+  const confirmations = contents.filter(({ table }) => table).map(({ confirmedAt }) => confirmedAt);
+  const time = snapshotTime(Math.min(now, ...confirmations), target);
+  const note = olderNote(failure, delayMs);
+
+  const firstMembers = { time, facts: isFirstFormat ? 1 : versionOf(layout), ...draft.sealed };
+  const packWith = (usageNote: SenderNote): Packed =>
+    pack(textWithNote(layout, firstMembers, { ...note, ...usageNote }));
   const packed = isTooLarge ? undefined : withUsage(packWith({}), layout, limits, packWith);
 
   // Store a marker, because users of the cluster can make a snapshot large on purpose. If nothing were stored, that
@@ -69,6 +76,12 @@ export async function writeOlder(
     throw new InputError(TOO_LARGE_MESSAGE);
   }
   return { head: await putHead(target, packed.bytes), contents };
+}
+
+/** Builds the note for readers before format 8. A sender that fails promises no `delayMs`. */
+function olderNote(failure: Error | undefined, delayMs: number | undefined): SenderNote {
+  if (failure) return { failure: failure.message.slice(0, MAX_CAUSE) };
+  return delayMs === undefined ? {} : { delayMs };
 }
 
 function textWithNote(layout: Layout, head: JsonObject, note: SenderNote): Pieces {
@@ -84,7 +97,7 @@ function withUsage(
   packed: Packed,
   layout: Layout,
   limits: SnapshotLimits,
-  packWith: (more: SenderNote) => Packed,
+  packWith: (usageNote: SenderNote) => Packed,
 ): Packed {
   const usage = usageOf(tablesIn(layout), packed.bytes.byteLength, limits);
   return usage ? packWith({ usage }) : packed;

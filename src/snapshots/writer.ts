@@ -6,6 +6,9 @@
  * | is small, current and whole | one document of version 2 or 3 | the same |
  * | has a source that is old or incomplete | one document of version 8 | `inOlderForm` |
  * | is large | a base and its changes, if it comes from mirrors | one document |
+ *
+ * The readers are the function and its local copies, which can be of an older release than this writer. "Format" is the
+ * store format that they know, and "version" is the snapshot's own member `facts`.
  */
 import { MAX_BUNDLE_BYTES } from '#runtime/bundle';
 import { shrinkTo, tableBytes } from './budget.ts';
@@ -33,9 +36,10 @@ export function snapshotWriter(): WriteSnapshot {
   return async (draft, target) => {
     const tables = draft.contents.flatMap(({ table }) => table ?? []);
     const isLarge = tableBytes(tables) >= LARGE_BYTES;
-    const isUsual = !isLarge && sourceStates(draft.contents, target.now).length === 0;
+    const suitsAllReaders = !isLarge && sourceStates(draft.contents, target.now).length === 0;
 
-    const readers = isUsual || target.isFirstFormat ? undefined : await target.readers();
+    // Asking the readers can cost a call of the function. Without their answer, `writeOlder` is used, which all read.
+    const readers = suitsAllReaders || target.isFirstFormat ? undefined : await target.readers();
     const limits = { ...target.limits, read: readers?.maxBytes ?? MAX_BUNDLE_BYTES };
     if (readers?.knowFormat8) shrinkTo(tables, limits.read);
 
