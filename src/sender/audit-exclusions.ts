@@ -8,23 +8,26 @@ import type { ScanRequest } from '#fleet/operations/for-sender.ts';
 import type { DeclaredCluster } from '#fleet/project';
 
 /**
- * Builds the scan's filters. `excluded` are the namespaces that admission leaves out.
+ * Builds the scan's filters, which return true for a workload to keep. `admissionExcludes` are the namespaces that the
+ * webhooks leave out.
  *
- * Findings are filtered by `auditExcludes`, whose `namespaces` default to `excluded`. The changes of a shadow are about
- * admission, so they are filtered only by `excluded`.
+ * - `findings` are filtered by `auditExcludes`. Its `namespaces`, if set, replace `admissionExcludes`.
+ * - `changes` are the workloads that a shadow would decide otherwise. That is about admission, so only
+ *   `admissionExcludes` applies.
  */
-export function keptBy(
+export function auditFilters(
   { namespaces, objects = [] }: NonNullable<DeclaredCluster['auditExcludes']>,
-  excluded: readonly string[],
+  admissionExcludes: readonly string[],
 ): ScanRequest['keeps'] {
+  const isExcludedObject = (workload: Workload): boolean =>
+    objects.some(
+      ({ kind, name, namespace = '*' }) =>
+        kind === workload.kind && matchesName(name, workload.name) && matchesName(namespace, workload.namespace),
+    );
+
   return {
-    findings: (workload) =>
-      !isInNamespaces(namespaces ?? excluded, workload) &&
-      !objects.some(
-        ({ kind, name, namespace = '*' }) =>
-          kind === workload.kind && matchesName(name, workload.name) && matchesName(namespace, workload.namespace),
-      ),
-    changes: (workload) => !isInNamespaces(excluded, workload),
+    findings: (workload) => !isInNamespaces(namespaces ?? admissionExcludes, workload) && !isExcludedObject(workload),
+    changes: (workload) => !isInNamespaces(admissionExcludes, workload),
   };
 }
 

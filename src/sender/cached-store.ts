@@ -15,17 +15,23 @@ import { type BundleStore, clusterKey, factsKey, type GetResult, type PutResult,
  */
 const SHARED_READ_MS = 500;
 
-/** Wraps `store` in the cache. `store` must hold the documents with their signatures. `now` gives milliseconds. */
+/**
+ * Wraps `store` in the cache. `now` gives milliseconds.
+ *
+ * Put it below `signedStore`, so that cached bytes have their signatures and are verified like any others. A cached
+ * read ignores its options, such as `ifNoneMatch`. So do not cache a key that is read to learn whether the store still
+ * has it, such as a snapshot's base.
+ */
 export function cachedStore(store: BundleStore, cluster: string, now: () => number): BundleStore {
-  const ownKeys = [factsKey(cluster), probeKey(cluster)];
+  const cachedKeys = [factsKey(cluster), probeKey(cluster)];
   const written = new Map<string, GetResult>();
-  let shared: { readonly at: number; readonly result: Promise<GetResult> } | undefined;
+  let documentRead: { readonly at: number; readonly result: Promise<GetResult> } | undefined;
 
   const get: BundleStore['get'] = async (key, options) => {
     if (key === clusterKey(cluster)) {
-      if (!shared || timeSince(shared.at, now()) >= SHARED_READ_MS)
-        shared = { at: now(), result: store.get(key, options) };
-      return shared.result;
+      if (!documentRead || timeSince(documentRead.at, now()) >= SHARED_READ_MS)
+        documentRead = { at: now(), result: store.get(key, options) };
+      return documentRead.result;
     }
 
     const known = written.get(key);
@@ -34,7 +40,7 @@ export function cachedStore(store: BundleStore, cluster: string, now: () => numb
     const got = await store.get(key, options);
     // A sync may have written this snapshot, for a newer document of the cluster. Whoever replaces the snapshot must
     // have read that document, so drop the shared read.
-    if (key === factsKey(cluster) && got.kind === 'object') shared = undefined;
+    if (key === factsKey(cluster) && got.kind === 'object') documentRead = undefined;
     return got;
   };
 
@@ -51,7 +57,7 @@ export function cachedStore(store: BundleStore, cluster: string, now: () => numb
     // After a conflict, drop all that was kept. The other writer can be the sender of a rebuilt cluster, and only its
     // report shows that.
     if (put.kind === 'conflict') written.clear();
-    else if (ownKeys.includes(key)) written.set(key, { kind: 'object', bytes, etag: put.etag });
+    else if (cachedKeys.includes(key)) written.set(key, { kind: 'object', bytes, etag: put.etag });
     return put;
   };
 

@@ -3,6 +3,8 @@
  *
  * A backup of a cluster has the sender's key. So a sender in a copy of the cluster could replace the facts of the
  * original, whose requests would then be judged by the objects of the copy.
+ *
+ * A cluster is identified by the uid of its namespace `kube-system`, which differs in a copy.
  */
 import { type ClusterClient, hasCode } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
@@ -24,9 +26,9 @@ import { replaceReport } from './replace-report.ts';
 export class OtherCluster extends InputError {
   /** The uid of `kube-system` in the cluster where the sender runs. */
   readonly uid: string;
-  constructor(name: string, uid: string, known: string) {
+  constructor(name: string, uid: string, expectedUid: string) {
     super(
-      `this cluster has the Secrets of \`${name}\`, but is another one: its uid is ${uid}, not ${known}. Its sender stores no facts, probes or audits. In a copy, stop the sender. ${rebuiltFix(name, uid)}`,
+      `this cluster has the Secrets of \`${name}\`, but is another one: its uid is ${uid}, not ${expectedUid}. Its sender stores no facts, probes or audits. In a copy, stop the sender. ${rebuiltFix(name, uid)}`,
     );
     this.uid = uid;
   }
@@ -44,16 +46,18 @@ export async function requireOwnCluster(
   cluster: Cluster,
   client: ClusterClient,
 ): Promise<string> {
-  const { record, sender: probes } = connectionOf(name, cluster);
+  const { record, sender: sendsProbes } = connectionOf(name, cluster);
   const uid = await uidOf(client).catch((error: unknown) => {
     // Before store format 6, only a sender that probes got the right to read the uid, so others may lack it. If one
     // that probes lacks it, a restore may just not have reached its role yet, so the check is not skipped.
-    if (hasCode(error, 'forbidden') && !probes) return '';
+    if (hasCode(error, 'forbidden') && !sendsProbes) return '';
     throw error;
   });
+  if (uid === '') return uid;
+
   // The expected uid is the one that a sync has recorded, or else that of the first sender that reported.
-  const known = uid && (record.uid ?? (await firstClaim(fleet, name, cluster)));
-  if (known && known !== uid) throw new OtherCluster(name, uid, known);
+  const expectedUid = record.uid ?? (await firstClaim(fleet, name, cluster));
+  if (expectedUid && expectedUid !== uid) throw new OtherCluster(name, uid, expectedUid);
   return uid;
 }
 
@@ -65,8 +69,10 @@ export async function requireOwnCluster(
 async function firstClaim({ store, signer }: Fleet, name: string, cluster: Cluster): Promise<string | undefined> {
   const report = await readReport(store, name, cluster);
   const { uid, key } = (report instanceof Error ? undefined : report.sender) ?? {};
-  const newest = cluster.keys?.at(-1);
-  return newest !== undefined && signer?.publicKey === newest && key !== newest ? undefined : uid;
+
+  const newestKey = cluster.keys?.at(-1);
+  const signsWithNewestKey = newestKey !== undefined && signer?.publicKey === newestKey;
+  return signsWithNewestKey && key !== newestKey ? undefined : uid;
 }
 
 /**

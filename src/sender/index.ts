@@ -1,6 +1,6 @@
 /**
- * The sender: the program that runs in each cluster, as `postern facts watch`. CI and people's commands import nothing
- * from here.
+ * The sender: the program that runs in each cluster, as `postern facts watch`. Start reading at `run.ts`, which starts
+ * the three loops of `loops.ts`. Of the other parts, only `apps` may import it.
  */
 export { watchAudits, watchFacts, watchProbes } from './loops.ts';
 export { createProber } from './prober.ts';

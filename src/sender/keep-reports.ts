@@ -1,4 +1,10 @@
-/** Keeps the cluster's OpenReports objects in line with its last audit, and removes them once `reports` is off. */
+/**
+ * Keeps the cluster's OpenReports objects in line with its last audit, and removes them once `reports` is off.
+ *
+ * These are the Report and ClusterReport objects that teams read with kubectl (`namespace-reports.ts` builds them), not
+ * the sender's own report in the store. `reports` is a setting of the cluster. `send-audit.ts` calls `turn` in each
+ * pass of its loop, whether or not an audit was due.
+ */
 import { setImmediate } from 'node:timers/promises';
 import type { PolicyClasses } from '#authoring/check';
 import { type ClusterClient, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
@@ -57,7 +63,8 @@ export function createReportKeeper({ now, signal, onReports }: ReportsOptions): 
   return {
     note: (audit, classes) => plan(namespaceReports(audit, classes)),
     async turn(client, access) {
-      if (access !== 'write' && access !== lastAccess) plan(NO_REPORTS);
+      const wasTurnedOff = access !== 'write' && access !== lastAccess;
+      if (wasTurnedOff) plan(NO_REPORTS);
       lastAccess = access;
       if (!pending || timeSince(retry.at, now()) < retry.pauseMs) return;
 
@@ -65,6 +72,7 @@ export function createReportKeeper({ now, signal, onReports }: ReportsOptions): 
         if (!(error instanceof InputError)) throw error;
         return error.message;
       });
+
       const failures = retry.failures + 1;
       if (failure === undefined) pending = undefined;
       else retry = { failures, at: now(), pauseMs: backoffMs(RETRY, failures) };
@@ -93,6 +101,8 @@ async function reconcile(
   const stored = await storedReports(client).catch((error: unknown) =>
     hasCode(error, 'not-served') ? undefined : Promise.reject(error),
   );
+
+  // Without the CustomResourceDefinitions, there is nothing to remove, and nothing can be written.
   if (!stored) return wanted === NO_REPORTS ? undefined : NO_DEFINITION;
 
   let failure: string | undefined;
@@ -101,7 +111,8 @@ async function reconcile(
     await setImmediate();
     if (signal?.aborted) break;
 
-    const [report, before] = [wanted.reportOf(namespace), stored.get(namespace)];
+    const report = wanted.reportOf(namespace);
+    const before = stored.get(namespace);
     try {
       if (report && contentDigest(report) !== before?.digest) await client.apply([report]);
       else if (!report && before) await client.delete([before.reference]);

@@ -1,4 +1,9 @@
-/** Holds an inventory's lists of facts in memory, so that it stores the very facts that the policies were run with. */
+/**
+ * Holds an inventory's lists of facts in memory, so that it stores the very facts that the policies were run with.
+ *
+ * `send-inventory.ts` reads each list several times: to learn which texts the policies read, and to render it. It makes
+ * a new wrapper for each inventory, because a result, even a failure, is never forgotten.
+ */
 import type { Query } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, stringifyJson } from '#engine/values';
@@ -17,18 +22,19 @@ export function listingOnce(reader: AuditReader): AuditReader {
   let heldBytes = 0;
 
   const listWithinLimit = async (query: Query): Promise<readonly JsonObject[]> => {
-    let ownBytes = 0;
+    let listBytes = 0;
     const objects = await reader.list(query, (page) => {
-      ownBytes += stringifyJson(page).length;
-      if (heldBytes + ownBytes > maxFactsBytes)
+      listBytes += stringifyJson(page).length;
+      if (heldBytes + listBytes > maxFactsBytes)
         throw new InputError(`the list of ${query.resource} is too large for the memory of the sender's Pod`);
     });
-    heldBytes += ownBytes;
+    heldBytes += listBytes;
     return objects;
   };
 
   return {
     ...reader,
+    // Callers prefer `pages` where a reader has it, which would bypass this cache.
     pages: undefined,
     list(query) {
       const listed = lists.get(canonicalJson(query)) ?? listWithinLimit(query);

@@ -1,6 +1,9 @@
 /**
  * The sender's three loops, which send the snapshot, the result of a probe, and the audit. Each takes a turn at a
  * regular interval. The first two also watch objects of the cluster, and take a turn soon after a change.
+ *
+ * A "turn" is one call of a loop's `send`. `keepSending` at the end of this file is the loop, and `run.ts` starts all
+ * three. Each turn must reach `onResult`, also one with nothing to do: the Pod's liveness and readiness depend on it.
  */
 
 import { setMaxListeners } from 'node:events';
@@ -28,7 +31,7 @@ export interface WatchOptions<Result> {
 }
 
 /** What to watch after a send. */
-interface Watched {
+interface WatchPlan {
   readonly context: string;
   readonly queries: readonly Query[];
   /** Set if the result may change although no watched object does. The loop then sends again soon. */
@@ -42,7 +45,10 @@ interface AuditOptions extends WatchOptions<Audit | undefined>, Pick<ReportsOpti
   readonly maxFactsBytes?: number | undefined;
 }
 
+/** How often a pausing loop looks for a change or the signal. It makes no call for that. */
 const POLL_MS = 50;
+
+const NO_WATCHES: WatchPlan = { context: '', queries: [] };
 
 /** Sends a snapshot after each change of the facts, and every `everyMs`. Runs until the signal, and never rejects. */
 export function watchFacts(fleet: Fleet, name: string, options: WatchOptions<Sent> & SnapshotOptions): Promise<void> {
@@ -64,19 +70,20 @@ export function watchProbes(
   options: WatchOptions<SentProbe | undefined> & ProberOptions,
 ): Promise<void> {
   const { send, hasNews } = createProber(fleet, name, options);
-  let last = '';
+  let lastFingerprint = '';
 
-  const watchedAfter = (sent: SentProbe | undefined): Watched => {
-    if (!sent) return { context: '', queries: [] };
+  const watchedAfter = (sent: SentProbe | undefined): WatchPlan => {
+    if (!sent) return NO_WATCHES;
+
     const { probed, objects, preflight } = sent.proof;
     // Leave the text of a failure out of the comparison: it can differ each time.
-    const seen = JSON.stringify([
+    const fingerprint = JSON.stringify([
       probed.kind === 'answered' ? probed.report.routing : probed.kind,
       objects,
       preflight?.address,
     ]);
-    const isUnsettled = seen !== last;
-    last = seen;
+    const isUnsettled = fingerprint !== lastFingerprint;
+    lastFingerprint = fingerprint;
     return { context: sent.context, queries: WEBHOOK_RESOURCES.map((resource) => ({ resource })), isUnsettled };
   };
 
@@ -107,7 +114,7 @@ export function watchAudits(fleet: Fleet, name: string, options: AuditOptions): 
     if (isRetryDue()) retryAt = Number.POSITIVE_INFINITY;
     return audit();
   };
-  return keepSending(fleet, { ...options, onResult }, send, () => ({ context: '', queries: [] }), isRetryDue);
+  return keepSending(fleet, { ...options, onResult }, send, () => NO_WATCHES, isRetryDue);
 }
 
 /**
@@ -121,37 +128,28 @@ async function keepSending<Result>(
   fleet: Fleet,
   { everyMs, signal, onResult }: WatchOptions<Result>,
   send: (watchFailure: string | undefined) => Promise<Result>,
-  watchedAfter: (result: Result) => Watched,
+  watchedAfter: (result: Result) => WatchPlan,
   hasNews: () => boolean = () => false,
 ): Promise<void> {
-  let watching = { key: '', stop: new AbortController() };
-  let failureOfEach: readonly (() => string | undefined)[] = [];
   let isChanged = false;
-  const onChange = (): void => {
+  const watches = createWatchSet(fleet, () => {
     isChanged = true;
-  };
+  });
   let failures = 0;
   const firstTurn = fleet.now();
 
   while (!signal.aborted) {
+    // Reset it before the send, so that a change during the send causes another turn.
     isChanged = false;
     const started = fleet.now();
-    const result = await send(failureOfEach.map((failure) => failure()).find(Boolean)).catch((error: Error) => error);
+    const result = await send(watches.firstFailure()).catch((error: Error) => error);
     // The signal cuts a send short, and that is no failure of the sender.
     if (signal.aborted && result instanceof Error) break;
     onResult(result);
 
-    // Start new watches only if the queries differ. After a failed send, the old ones go on.
+    // After a failed send, the old watches go on.
     const watched = result instanceof Error ? undefined : watchedAfter(result);
-    if (watched && JSON.stringify(watched.queries) !== watching.key) {
-      watching.stop.abort();
-      watching = { key: JSON.stringify(watched.queries), stop: new AbortController() };
-      // Each watch adds a listener to the signal. Node would log more than ten as a leak.
-      setMaxListeners(0, watching.stop.signal);
-      failureOfEach = watched.queries.map((query) =>
-        keepWatching(fleet, fleet.cluster(watched.context), query, onChange, watching.stop.signal),
-      );
-    }
+    if (watched) watches.update(watched);
 
     const ended = fleet.now();
     failures = watched ? 0 : failures + 1;
@@ -163,8 +161,41 @@ async function keepSending<Result>(
       // can share a read (see `cached-store.ts`).
       untilRegularMs: everyMs - (Math.abs(started - firstTurn) % everyMs) - timeSince(started, ended),
     });
-    while (!signal.aborted && timeSince(ended, fleet.now()) < (isChanged || hasNews() ? leastMs : mostMs))
-      await fleet.sleep(POLL_MS);
+
+    const isPausing = (): boolean => timeSince(ended, fleet.now()) < (isChanged || hasNews() ? leastMs : mostMs);
+    while (!signal.aborted && isPausing()) await fleet.sleep(POLL_MS);
   }
-  watching.stop.abort();
+  watches.stop();
+}
+
+/** The running watches of one loop. */
+interface WatchSet {
+  /** Replaces all watches, unless the plan has the same queries as the last one. */
+  update(plan: WatchPlan): void;
+  /** Says why a watch keeps failing, if one does. */
+  firstFailure(): string | undefined;
+  stop(): void;
+}
+
+function createWatchSet(fleet: Fleet, onChange: () => void): WatchSet {
+  let queriesJson = '';
+  let controller = new AbortController();
+  let failureGetters: readonly (() => string | undefined)[] = [];
+
+  return {
+    update({ context, queries }) {
+      if (JSON.stringify(queries) === queriesJson) return;
+
+      controller.abort();
+      controller = new AbortController();
+      queriesJson = JSON.stringify(queries);
+
+      // Each watch adds a listener to the signal. Node would log more than ten as a leak.
+      const { signal } = controller;
+      setMaxListeners(0, signal);
+      failureGetters = queries.map((query) => keepWatching(fleet, fleet.cluster(context), query, onChange, signal));
+    },
+    firstFailure: () => failureGetters.map((getFailure) => getFailure()).find(Boolean),
+    stop: () => controller.abort(),
+  };
 }

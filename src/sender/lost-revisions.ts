@@ -3,6 +3,8 @@
  *
  * A restored bucket has valid signatures, so a new instance of the function serves its older policies, and all else in
  * the store agrees with them. The sender lives longer than an instance, and remembers the newest revision it has seen.
+ *
+ * `send-probe.ts` stores the result as `lostRevision` in the sender's report. A restart of the sender forgets it.
  */
 import type { Fleet } from '#fleet/operations/for-sender.ts';
 import { type Channel, type Cluster, isOlder, readChannel } from '#runtime/bundle';
@@ -18,20 +20,22 @@ export type FindLostRevision = (cluster: Cluster, served: number) => Promise<num
  * rejects with `StoreError` or `BundleError`.
  */
 export function lostRevisionFinder({ store }: Fleet): FindLostRevision {
-  const newest = new Map<string, Channel>();
+  const newestByChannel = new Map<string, Channel>();
   /** The channel and the served revision for which the last check found nothing lost. */
-  let settled: string | undefined;
+  let lastCleanCheck: string | undefined;
 
   return async ({ channel: name }, served) => {
-    const checked = `${name} ${served}`;
-    if (checked === settled) return undefined;
+    const checkKey = `${name} ${served}`;
+    if (checkKey === lastCleanCheck) return undefined;
 
-    const [known, present] = [newest.get(name), (await readChannel(store, name))?.channel];
+    const newestSeen = newestByChannel.get(name);
+    const present = (await readChannel(store, name))?.channel;
     if (!present) return undefined;
 
-    const isLost = known && isOlder(present, known) && present.digest !== known.digest;
-    settled = isLost ? undefined : checked;
-    if (!known || !isOlder(present, known)) newest.set(name, present);
-    return isLost ? known.revision : undefined;
+    // An older revision with the same bundle enforces the same policies, so nothing is lost.
+    const isLost = newestSeen && isOlder(present, newestSeen) && present.digest !== newestSeen.digest;
+    lastCleanCheck = isLost ? undefined : checkKey;
+    if (!newestSeen || !isOlder(present, newestSeen)) newestByChannel.set(name, present);
+    return isLost ? newestSeen.revision : undefined;
   };
 }

@@ -1,8 +1,11 @@
-/** How many facts fit into the sender's Pod. */
+/**
+ * Computes how many facts fit into the sender's Pod. `run.ts` gives that budget to the mirrors, and to each audit.
+ * Beyond it, the largest namespaces are left out (`snapshots/budget.ts`).
+ */
 import { totalmem } from 'node:os';
 import { MAX_BUNDLE_BYTES } from '#runtime/bundle';
 
-/** The limit in the sender's Deployment, unless `pod.resources` has another. */
+/** The sender's memory limit unless `pod.resources` has another. It must match `fleet/operations/pods/sender.ts`. */
 const DEFAULT_LIMIT_BYTES = 512 * 2 ** 20;
 /**
  * The bytes of memory to allow for each byte of the facts' JSON. The facts can be in memory several times at once: in
@@ -18,5 +21,8 @@ const BYTES_PER_FACT_BYTE = 16;
  */
 export function factsBudget(limitBytes: number = process.constrainedMemory() ?? 0): number {
   const isKnown = limitBytes > 0 && limitBytes < totalmem();
-  return Math.min(MAX_BUNDLE_BYTES, Math.max(isKnown ? limitBytes : 0, DEFAULT_LIMIT_BYTES) / BYTES_PER_FACT_BYTE);
+  const memoryBytes = isKnown ? Math.max(limitBytes, DEFAULT_LIMIT_BYTES) : DEFAULT_LIMIT_BYTES;
+
+  // No function reads a larger snapshot, however much memory the sender has.
+  return Math.min(MAX_BUNDLE_BYTES, memoryBytes / BYTES_PER_FACT_BYTE);
 }

@@ -1,6 +1,10 @@
 /**
  * Turns an audit into OpenReports objects: one Report for each namespace with findings, and a ClusterReport for objects
  * without a namespace.
+ *
+ * `keep-reports.ts` applies a report only if its `contentDigest` differs from that of the cluster's. So a field that
+ * changes with each audit must stay out of the digest, and a change outside `summary` and `results`, such as a new
+ * label, does not by itself update existing reports.
  */
 import { createHash } from 'node:crypto';
 import { type PolicyClasses, reportEntry } from '#authoring/check';
@@ -63,16 +67,16 @@ export function namespaceReports(
       if (entries.length + gapNotes.length === 0) return undefined;
 
       const kept = withinLimit(entries);
-      const rest = entries.length - kept.length;
-      const cutNotes = rest > 0 ? [`${rest} more results do not fit into this report`] : [];
-      const notes = [...cutNotes, ...gapNotes].map((message) => ({ ...skipOf(message, namespace), ...stamp }));
-      return report(namespace, [...kept, ...notes], [...entries, ...notes]);
+      const omitted = entries.length - kept.length;
+      const cutNotes = omitted > 0 ? [`${omitted} more results do not fit into this report`] : [];
+      const notes = [...cutNotes, ...gapNotes].map((message) => ({ ...noteResult(message, namespace), ...stamp }));
+      return buildReport(namespace, [...kept, ...notes], [...entries, ...notes]);
     },
   };
 }
 
 /** Builds a note for the reader of a report, in the form of a skipped result. */
-function skipOf(message: string, namespace: string): JsonObject {
+function noteResult(message: string, namespace: string): JsonObject {
   // Without an id of its own, Policy Reporter keeps one of the equal notes of all namespaces.
   const resultID = createHash('sha256').update(`${namespace}\n${message}`).digest('hex').slice(0, 16);
   return { policy: 'skipped', result: 'skip', message, properties: { resultID } };
@@ -84,12 +88,12 @@ function skipOf(message: string, namespace: string): JsonObject {
  */
 function byImportance(a: JsonObject, b: JsonObject): number {
   const rank = (entry: JsonObject): number => RESULT_ORDER.indexOf(stringAt(entry, 'result'));
-  const keyOf = (entry: JsonObject): string => {
+  const sortKey = (entry: JsonObject): string => {
     const [resource] = objectsAt(entry, 'resources');
     const parts = [stringAt(resource, 'kind'), stringAt(resource, 'name'), stringAt(entry, 'policy')];
     return [...parts, stringAt(entry, 'properties', 'resultID')].join(' ');
   };
-  return rank(a) - rank(b) || order(keyOf(a), keyOf(b));
+  return rank(a) - rank(b) || order(sortKey(a), sortKey(b));
 }
 
 /** Returns the first entries, as many as fit into `MAX_RESULT_BYTES`. */
@@ -102,11 +106,14 @@ function withinLimit(entries: readonly JsonObject[]): readonly JsonObject[] {
 }
 
 /**
- * Builds a Report, or a ClusterReport for the namespace `''`. The summary counts `all` results, also those that did not
+ * Builds a Report, or a ClusterReport for the namespace `''`. The summary counts `allResults`, also those that did not
  * fit. `pass` is 0, because an audit does not count what passes.
  */
-function report(namespace: string, results: readonly JsonObject[], all: readonly JsonObject[]): JsonObject {
-  const counts = RESULT_ORDER.map((result) => [result, all.filter((entry) => entry['result'] === result).length]);
+function buildReport(namespace: string, results: readonly JsonObject[], allResults: readonly JsonObject[]): JsonObject {
+  const counts = RESULT_ORDER.map((result) => [
+    result,
+    allResults.filter((entry) => entry['result'] === result).length,
+  ]);
   return {
     apiVersion: `${REPORTS_GROUP}/v1alpha1`,
     kind: namespace === '' ? 'ClusterReport' : 'Report',

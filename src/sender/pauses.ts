@@ -1,4 +1,4 @@
-/** How long a loop of the sender waits between two turns. */
+/** Computes how long a loop of the sender (`loops.ts`) waits between two turns. A turn is one attempt to send. */
 import { StoreError } from '#runtime/bundle';
 import { type Backoff, backoffMs, retryAfterOf } from '#runtime/retry';
 import { OtherCluster } from './identity.ts';
@@ -6,6 +6,9 @@ import { OtherCluster } from './identity.ts';
 /**
  * The shortest pause between two turns, because R2 takes one write a second for a key. It counts from the end of a
  * turn. Counted from the start, the write after a slow one would come too early.
+ *
+ * It is part of the `delayMs` that a snapshot promises (`send-snapshot.ts`), so a longer pause makes denials wait
+ * longer. `SHARED_READ_MS` in `cached-store.ts` must stay below it.
  */
 export const LEAST_PAUSE_MS = 1_000;
 
@@ -35,9 +38,10 @@ export function pausesAfter(turn: LoopTurn): { readonly leastMs: number; readonl
     return { leastMs: LEAST_PAUSE_MS, mostMs };
   }
 
-  // The first two retries both get the shortest backoff. Together they span `GRACE_MS`, so the second can store the
-  // snapshot with the failing source marked as old. Only then does the pause grow.
+  // The first two retries both get the shortest backoff. Together they span the time for which a failing list is
+  // hidden (`GRACE_MS` in `fleet/operations/facts/send.ts`), so the second can store its source as old.
   const mostMs = backoffMs(AFTER_FAILURES, failures - 1, retryAfterOf(error));
+
   // A change in the cluster cuts the backoff short, because it shows that the API server is back. It says nothing about
   // the store, so if the store is down, the whole backoff applies.
   const isStoreDown = error instanceof StoreError && error.code === 'unavailable';

@@ -1,6 +1,10 @@
 /**
  * Finds out which snapshot formats the function and the local copies read. A sender writes a newer format only when all
  * of them do.
+ *
+ * Only one step matters: whether they know store format 8 (`FIRST_FORMAT.sourceStates`). An older reader refuses such a
+ * snapshot, so a wrong "yes" cuts it off from new facts. A wrong "no" only makes `snapshots/writer.ts` use the older
+ * form.
  */
 
 import { timeSince } from '#engine/values';
@@ -35,10 +39,10 @@ export interface ReaderWatch {
 export function watchReaders(fleet: Fleet, name: string): ReaderWatch {
   let answer: { readonly readers: Readers | undefined; readonly at: number } | undefined;
   /** From this time on, all Pods behind a Service count as new. */
-  let newFrom: number | undefined;
-  let hasMetOlder = false;
+  let allPodsUpgradedAt: number | undefined;
+  let hasMetOlderPod = false;
 
-  const ofFunction = async (): Promise<Readers | undefined> => {
+  const askFunction = async (): Promise<Readers | undefined> => {
     if (answer?.readers && timeSince(answer.at, fleet.now()) < ANSWER_MS) return answer.readers;
     // If the call fails, keep the last answer.
     answer = { readers: (await formatsOf(fleet)) ?? answer?.readers, at: fleet.now() };
@@ -47,18 +51,21 @@ export function watchReaders(fleet: Fleet, name: string): ReaderWatch {
 
   return {
     async readers(cluster) {
-      if (connectionOf(name, cluster).service === undefined) return ofFunction();
-      if (newFrom === undefined || fleet.now() < newFrom) return undefined;
+      if (connectionOf(name, cluster).service === undefined) return askFunction();
+      if (allPodsUpgradedAt === undefined || fleet.now() < allPodsUpgradedAt) return undefined;
 
       // The local copy decides this cluster's reviews, so the function's size limit does not count. But the function's
       // store routes check a joined cluster's snapshot, so there it must know the format too.
-      return { knowFormat8: !cluster.keys || (await ofFunction())?.knowFormat8 === true };
+      return { knowFormat8: !cluster.keys || (await askFunction())?.knowFormat8 === true };
     },
 
     onProbe(format = 0) {
-      hasMetOlder ||= format < FIRST_FORMAT.sourceStates;
-      if (format < FIRST_FORMAT.sourceStates) newFrom = undefined;
-      else newFrom ??= fleet.now() + (hasMetOlder ? ROLLOUT_MS : START_MS);
+      if (format < FIRST_FORMAT.sourceStates) {
+        hasMetOlderPod = true;
+        allPodsUpgradedAt = undefined;
+      } else {
+        allPodsUpgradedAt ??= fleet.now() + (hasMetOlderPod ? ROLLOUT_MS : START_MS);
+      }
     },
 
     forget() {

@@ -1,8 +1,11 @@
-/** Stores a small report of the sender. */
+/** Stores a small document of the sender: its report with the last probe, or the notice that the cluster has a copy. */
 import { InputError } from '#engine/diagnostics';
 import { type BundleStore, gzip, toBytes } from '#runtime/bundle';
 
-/** Somebody else has written a report since this sender read it. */
+/**
+ * Somebody else has written a report since this sender read it. `prober.ts` retries once after this error, and builds
+ * the report anew, because the other writer may be a copy of the cluster.
+ */
 export class ReportConflict extends InputError {}
 
 /**
@@ -11,6 +14,9 @@ export class ReportConflict extends InputError {}
  */
 export async function replaceReport(store: BundleStore, key: string, json: string): Promise<void> {
   const bytes = gzip(toBytes(json));
+
+  // Only the etag is needed. A check of the signature would refuse a report of an earlier key, which could then never
+  // be replaced.
   const got = await store.get(key, { isUnverified: true });
   const put = await (got.kind === 'object' ? store.putIfMatch(key, bytes, got.etag) : store.putIfAbsent(key, bytes));
   if (put.kind === 'conflict') throw new ReportConflict(`another sender writes \`${key}\` at the same time`);

@@ -42,6 +42,8 @@ export async function runSender(run: SenderRun, io: Io): Promise<void> {
   while (session) {
     const stop = new AbortController();
     const loops = runLoops(session, { ...run, signal: stop.signal }, readiness);
+
+    // The old loops run until the new settings are open. They must end before new ones start, or both would write.
     session = await nextSession(session.settings, run, readiness, io);
     stop.abort();
     await loops;
@@ -55,7 +57,10 @@ async function nextSession(
   readiness: Readiness,
   io: Io,
 ): Promise<Session | undefined> {
-  while (await sleep(SETTINGS_MS, true, { signal: run.signal }).catch(() => false)) {
+  /** Resolves to false if the signal has ended the pause. */
+  const pause = (): Promise<boolean> => sleep(SETTINGS_MS, true, { signal: run.signal }).catch(() => false);
+
+  while (await pause()) {
     try {
       // `isWorking` says whether the signing key is still accepted. The job `reports` writes to the cluster and not to
       // the store, so its failure says nothing about the key.
@@ -76,6 +81,8 @@ async function nextSession(
 async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, readiness: Readiness): Promise<void> {
   const { name, context, everyMs, signal } = run;
   const options = { context, everyMs, signal };
+
+  // Only a sender in a Pod has `api`, and so mirrors. The empty context is the Pod's own cluster.
   const mirrors = api && startMirrors(api, fleet.cluster(''), { signal, now: fleet.now, maxBytes: factsBudget() });
   const readerWatch = watchReaders(fleet, name);
 
@@ -87,8 +94,10 @@ async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, r
       readerWatch,
       onResult(result) {
         run.onSnapshot(result);
-        readiness.note('snapshot', result instanceof Error ? result.message : result.failures.join('; ') || undefined);
-        if (!(result instanceof Error)) mirrors?.dropUnused();
+        if (result instanceof Error) return readiness.note('snapshot', result.message);
+
+        readiness.note('snapshot', result.failures.join('; ') || undefined);
+        mirrors?.dropUnused();
       },
     }),
     watchProbes(fleet, name, {
@@ -108,7 +117,8 @@ async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, r
       onResult: run.onAudit,
       onReports(failure) {
         run.onReports(failure);
-        readiness.note('reports', failure, true);
+        const staysReady = true;
+        readiness.note('reports', failure, staysReady);
       },
       onFailure: (failure) => readiness.note('audit', failure?.message, failure?.lacksOnlyRights),
     }),

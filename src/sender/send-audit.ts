@@ -1,4 +1,9 @@
-/** Audits the sender's own cluster when that is due, and stores the findings, and the inventory if it has one. */
+/**
+ * Audits the sender's own cluster when that is due, and stores the findings, and the inventory if it has one.
+ *
+ * `createAuditor` decides when, and `sendAudit` does the work. A "gap" is something that an audit could not read, such
+ * as a forbidden resource. An audit with gaps is stored all the same, and names them.
+ */
 
 import { policyClasses, storedRules } from '#authoring/check';
 import { timeSince } from '#engine/values';
@@ -31,7 +36,7 @@ import {
 } from '#fleet/operations/for-sender.ts';
 import { auditKey, type Channel, type Cluster, canonicalJson } from '#runtime/bundle';
 import { backoffMs } from '#runtime/retry';
-import { keptBy } from './audit-exclusions.ts';
+import { auditFilters } from './audit-exclusions.ts';
 import { requireOwnCluster } from './identity.ts';
 import { createReportKeeper, type ReportKeeper, type ReportsOptions } from './keep-reports.ts';
 import { sendInventory } from './send-inventory.ts';
@@ -101,30 +106,20 @@ export function createAuditor(
     const connection = connectionOf(name, cluster);
     if (!isAudited(connection)) return void onOutcome?.(undefined);
 
-    // Decide whether an audit is due. A change of any of these inputs makes it due at once.
+    // Decide whether an audit is due.
     const { channel } = await existingChannel(fleet.store, cluster.channel);
-    const { ownerLabel } = connection.record;
-    const inputs = canonicalJson([
-      channel.revision,
-      auditViews(name, cluster, channel),
-      ownerLabel,
-      cluster.kubernetes,
-      connection.inventory,
-      connection.inventoryFields,
-      connection.auditExcludes,
-      connection.reports,
-    ]);
+    const inputs = auditInputs(name, cluster, channel);
     const isLate = timeSince(last.at, fleet.now()) >= pauseMs;
     const isDue = inputs !== last.inputs || isLate || fleet.now() >= exceptedUntil;
     if (!isDue) return undefined;
+
     pauseMs = AUDIT_INTERVAL_MS;
     exceptedUntil = Number.POSITIVE_INFINITY;
-
     last = { inputs, at: fleet.now(), failures: inputs === last.inputs ? last.failures : 0 };
 
     // Each audit gets a new archive, or the sender would keep every bundle that it has ever read.
-    const own = { ...fleet, archive: createArchive(fleet.store) };
-    const audit = await sendAudit(own, name, cluster, channel, contextIn(cluster), {
+    const auditFleet = { ...fleet, archive: createArchive(fleet.store) };
+    const audit = await sendAudit(auditFleet, name, cluster, channel, contextIn(cluster), {
       reports,
       signal,
       maxFactsBytes,
@@ -134,13 +129,10 @@ export function createAuditor(
       throw error;
     });
 
-    // Report the missing rights, except those that only a shadow needs, and plan the next audit.
-    const forbidden = audit?.gaps
-      .filter(({ code, isOfShadow }) => code === 'forbidden' && !isOfShadow)
-      .map(({ reason }) => reason);
-    if (forbidden)
-      onOutcome?.(forbidden.length > 0 ? { message: forbidden.join('; '), lacksOnlyRights: true } : undefined);
-    if (audit?.gaps.some(({ code }) => code === 'forbidden' || code === 'failed')) planRetry();
+    if (audit) onOutcome?.(missingRights(audit));
+
+    // Plan the next audit.
+    if (audit?.gaps.some(isWorthRetrying)) planRetry();
     else last = { ...last, failures: 0 };
     if (audit) exceptedUntil = firstEndOfExceptions(audit.time, audit.findings);
     return audit;
@@ -158,6 +150,42 @@ export function createAuditor(
 }
 
 /**
+ * Serializes the policies' revision and the settings that shape an audit. A change of this text makes one due at once.
+ * A setting that is missing here takes effect only with the next audit, up to an hour later.
+ */
+function auditInputs(name: string, cluster: Cluster, channel: Channel): string {
+  const connection = connectionOf(name, cluster);
+  return canonicalJson([
+    channel.revision,
+    auditViews(name, cluster, channel),
+    connection.record.ownerLabel,
+    cluster.kubernetes,
+    connection.inventory,
+    connection.inventoryFields,
+    connection.auditExcludes,
+    connection.reports,
+  ]);
+}
+
+/** Describes the lists that an audit was forbidden to read, except those that only a shadow needs. */
+function missingRights({ gaps }: Audit): AuditFailure | undefined {
+  const reasons = gaps
+    .filter(({ code, isOfShadow }) => code === 'forbidden' && !isOfShadow)
+    .map(({ reason }) => reason);
+  return reasons.length > 0 ? { message: reasons.join('; '), lacksOnlyRights: true } : undefined;
+}
+
+function isWorthRetrying({ code }: AuditGap): boolean {
+  return code === 'forbidden' || code === 'failed';
+}
+
+interface SendAuditOptions {
+  readonly reports: ReportKeeper;
+  readonly signal: AbortSignal | undefined;
+  readonly maxFactsBytes: number | undefined;
+}
+
+/**
  * Runs one audit and stores it. Then it hands the audit to `reports` and stores the inventory, each if it is turned on.
  * If the signal cuts the scan short, it stores nothing and resolves to `undefined`.
  */
@@ -167,15 +195,7 @@ async function sendAudit(
   cluster: Cluster,
   channel: Channel,
   context: string,
-  {
-    reports,
-    signal,
-    maxFactsBytes,
-  }: {
-    readonly reports: ReportKeeper;
-    readonly signal: AbortSignal | undefined;
-    readonly maxFactsBytes: number | undefined;
-  },
+  { reports, signal, maxFactsBytes }: SendAuditOptions,
 ): Promise<Audit | undefined> {
   const { store, now } = fleet;
   await requireOwnCluster(fleet, name, cluster, fleet.cluster(context));
@@ -204,17 +224,18 @@ async function sendAudit(
 
   // Read the facts that they need. If there are gaps, a second read without the shadow shows which are its alone.
   const reader = auditReader(fleet, context, maxFactsBytes);
-  const read = (some: typeof sets) =>
-    readSurroundings(reader, some, provider, record.ownerLabel ?? DEFAULT_OWNER_LABEL);
-  const all = await read(sets);
-  const around = next && all.gaps.length > 0 ? withShadowGaps(all, await read([present])) : all;
+  const read = (policySets: typeof sets) =>
+    readSurroundings(reader, policySets, provider, record.ownerLabel ?? DEFAULT_OWNER_LABEL);
+  const forAllSets = await read(sets);
+  const surroundings =
+    next && forAllSets.gaps.length > 0 ? withShadowGaps(forAllSets, await read([present])) : forAllSets;
 
-  const { changes, ...found } = await scanCluster(reader, around, {
+  const { changes, ...found } = await scanCluster(reader, surroundings, {
     present,
     next,
     rules: sets.flatMap(storedRules),
     enforcedRules: storedRules(present),
-    keeps: excludes && keptBy(excludes, views.present.excluded),
+    keeps: excludes && auditFilters(excludes, views.present.excluded),
     mostFindings: MOST_FINDINGS,
     onProgress(objects) {
       fleet.progress(`audited ${objects} objects`);
@@ -227,17 +248,18 @@ async function sendAudit(
 
   // A forbidden resource is a gap only if the audit's role should allow it. A rule for all resources also matches those
   // of any operator, and no role can grant them all without granting the Secrets.
-  const isPromised = ({ code, what }: AuditGap): boolean =>
+  const isReportedGap = ({ code, what }: AuditGap): boolean =>
     code !== 'forbidden' || what === 'facts' || isInAuditRole(sets, what);
-  const scan = { ...found, gaps: found.gaps.filter(isPromised) };
+  const scan = { ...found, gaps: found.gaps.filter(isReportedGap) };
 
   const time = iso(started);
   const trend = nextHistory(history, { time, ...scan });
   // Keep the owners of deleted namespaces while the history still counts them, so that a team's trend includes them.
   const counted = new Set(trend.namespaces);
-  const gone = (formerOwners ?? []).filter(
-    ([namespace]) => counted.has(namespace) && !around.namespaces.has(namespace),
+  const ownersOfDeleted = (formerOwners ?? []).filter(
+    ([namespace]) => counted.has(namespace) && !surroundings.namespaces.has(namespace),
   );
+
   // `time` must stay first: see `storeAudit`.
   const audit: Audit = {
     time,
@@ -245,11 +267,12 @@ async function sendAudit(
     view: views.present,
     ...(excludes && { excludes }),
     ...scan,
-    owners: [...gone, ...around.owners],
+    owners: [...ownersOfDeleted, ...surroundings.owners],
     ...(views.shadow && { shadow: { view: views.shadow, changes } }),
     history: trend,
   };
   await storeAudit(store, name, audit, etag);
+
   if (hasReports) reports.note(audit, policyClasses({ compiled: present }));
   if (inventory)
     await sendInventory(fleet, name, { reader, sets, kubernetes: version.kubernetes, provider, fields, signal });

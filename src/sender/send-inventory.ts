@@ -1,4 +1,11 @@
-/** Stores a cluster's inventory: its workloads and what the policies read, without their private values. */
+/**
+ * Stores a cluster's inventory: its workloads and what the policies read, without their private values.
+ *
+ * It runs after each audit. `--impact` reads the result in place of the cluster
+ * (`fleet/operations/audit/inventory-reader.ts`), possibly with another release. The document has `facts`, with a list
+ * for each query that the policies need, and `resources`, with the objects to judge. The objects leave the cluster, so
+ * each must pass `redactedFacts` or `redactedObjects`.
+ */
 import { setImmediate } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { objectsInCluster, PLUGIN_RESOURCES, refuseLeftOut, storedRules } from '#authoring/check';
@@ -14,7 +21,7 @@ import { canonicalJson, FIRST_FORMAT, inventoryKey } from '#runtime/bundle';
 import { FactError } from '#runtime/facts';
 import { cutterFor, queriesOf, sharedQueriesOf } from '#snapshots';
 import { listingOnce } from './listing-once.ts';
-import { type ReadTexts, readTexts } from './read-texts.ts';
+import { readTexts, type TextRedactor } from './read-texts.ts';
 
 /**
  * The limit for an inventory's objects, in characters of JSON. The sender holds them in memory. Gzipped, they stay
@@ -26,7 +33,11 @@ const MAX_LENGTH = 24_000_000;
  * The resources that every inventory has, because any pull request can add a policy for them. Pod Security also matches
  * PodTemplates. They are listed first, so that the size limit hits other resources.
  */
-const ALWAYS: readonly string[] = [...PLUGIN_RESOURCES.map(groupResourceText), ...WORKLOAD_RESOURCES, 'podtemplates'];
+const ALWAYS_LISTED: readonly string[] = [
+  ...PLUGIN_RESOURCES.map(groupResourceText),
+  ...WORKLOAD_RESOURCES,
+  'podtemplates',
+];
 
 export interface InventoryRequest {
   readonly reader: AuditReader;
@@ -46,7 +57,8 @@ export interface InventoryRequest {
 export async function sendInventory({ store, now }: Fleet, name: string, request: InventoryRequest): Promise<void> {
   const { sets, kubernetes, provider, fields, signal } = request;
   const reader = listingOnce(request.reader);
-  const [time, key] = [iso(now()), inventoryKey(name)];
+  const time = iso(now());
+  const key = inventoryKey(name);
   const before = await store.get(key, { isUnverified: true });
 
   const rules = sets.flatMap(storedRules);
@@ -65,12 +77,13 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
   // objects have been judged, so the facts are rendered again below.
   await writeFacts(writeEntry, queriesOf(scope));
 
-  // A resource that is not in `ALWAYS`, and that no rule could match, is named without its objects.
+  // A resource that is not in `ALWAYS_LISTED`, and that no rule could match, is named without its objects.
   const resources: string[] = [];
-  const isAlways = (resource: ServedResource): boolean => ALWAYS.includes(groupResourceText(resource));
-  for (const candidate of [...served.filter(isAlways), ...served.filter((other) => !isAlways(other))]) {
+  const isAlwaysListed = (resource: ServedResource): boolean => ALWAYS_LISTED.includes(groupResourceText(resource));
+  const byPriority = [...served.filter(isAlwaysListed), ...served.filter((resource) => !isAlwaysListed(resource))];
+  for (const candidate of byPriority) {
     if (signal?.aborted) return;
-    const isKept = isAlways(candidate) || couldMatch(rules, candidate.group, candidate.resource);
+    const isKept = isAlwaysListed(candidate) || couldMatch(rules, candidate.group, candidate.resource);
     const entry = isKept ? await writeEntry(candidate, redactedObjects(reader, candidate, rules, texts)) : undefined;
     resources.push(entry?.json ?? JSON.stringify(candidate));
   }
@@ -86,6 +99,7 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
   const head = JSON.stringify({ inventory: FIRST_FORMAT.inventories, time, kubernetes, unavailable });
   // The entries are JSON texts already. So drop the head's closing brace, and splice them in, joined by commas.
   const bytes = new Uint8Array(gzipSync(`${head.slice(0, -1)},"facts":[${facts}],"resources":[${resources}]}`));
+
   const put = await (before.kind === 'object'
     ? store.putIfMatch(key, bytes, before.etag)
     : store.putIfAbsent(key, bytes));
@@ -130,7 +144,7 @@ function entryWriter(): WriteEntry {
 }
 
 /** Yields the facts of one query, redacted. A look-up is cut to the fields that it reads, so its free text stays. */
-async function* redactedFacts(reader: AuditReader, query: Query, texts: ReadTexts): AsyncGenerator<JsonObject> {
+async function* redactedFacts(reader: AuditReader, query: Query, texts: TextRedactor): AsyncGenerator<JsonObject> {
   const cut = cutterFor(query);
   for (const object of await reader.list(query)) {
     const kept = cut(query.lookup ? object : texts.redacted(object, query.resource));
@@ -147,12 +161,12 @@ async function* redactedObjects(
   reader: AuditReader,
   served: ServedResource,
   rules: readonly NamedRule[],
-  texts: ReadTexts,
+  texts: TextRedactor,
 ): AsyncGenerator<JsonObject> {
   // Show `objectsInCluster` only this resource, and add a rule that matches all, so that it is listed in any case.
-  const alone = { page: reader.page, resources: async () => ({ served: [served], unavailable: [] }) };
-  const any = { operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*'] };
-  for await (const listed of objectsInCluster(alone, [...rules, any], { byTemplate: true })) {
+  const singleResourceReader = { page: reader.page, resources: async () => ({ served: [served], unavailable: [] }) };
+  const matchAllRule = { operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*'] };
+  for await (const listed of objectsInCluster(singleResourceReader, [...rules, matchAllRule], { byTemplate: true })) {
     if ('error' in listed) throw listed.error;
     if (!listed.toJudge) continue;
     // Yield to the event loop: the sender must go on sending snapshots meanwhile.

@@ -1,4 +1,10 @@
-/** Probes the sender's own cluster, and stores what it saw. */
+/**
+ * Probes the sender's own cluster, and stores what it saw.
+ *
+ * The sender's report, `probes/<cluster>.json.gz`, has two parts: `proof` is the probe's result with what is installed
+ * in the cluster, and `sender` is the sender's own status. Commands without access to the cluster go by this report.
+ * Anything that can quote a webhook's URL must pass `withoutTokens`.
+ */
 
 import type { ClusterClient } from '#cluster-client';
 import { type JsonObject, objectAt, stringAt, timeSince } from '#engine/values';
@@ -58,7 +64,7 @@ export async function sendProbe(
   // LimitRanges matter only if postern sees another webhook's sidecar before that has got their defaults.
   const limitRanges =
     seesFreshSidecars(neighbours, installed) && (await defaultingLimitRanges(client).catch(() => undefined));
-  const objects = [...installed.configurations.map(asObject), ...(await nativeObjectsIn(client))].map(essential);
+  const objects = [...installed.configurations.map(asObject), ...(await nativeObjectsIn(client))].map(reportedFields);
 
   const probed = await probeCluster(client, 'installed', PROBE_FORMAT);
   // A new field also needs a place in `runtime/report-schemas/probe.ts`. Readers drop what that schema does not name.
@@ -98,20 +104,24 @@ export async function sendStatus(
 ): Promise<void> {
   const cluster = await existingCluster(fleet.store, name);
   const client = fleet.cluster(givenContext ?? contextOf(fleet.project, name, cluster));
-  const uid = await requireOwnCluster(fleet, name, cluster, client).catch((error: Error) => error);
-  if (uid instanceof OtherCluster) return storeCopyNotice(fleet, name, cluster, { uid: uid.uid });
+  const uidOrError = await requireOwnCluster(fleet, name, cluster, client).catch((error: Error) => error);
+  if (uidOrError instanceof OtherCluster) return storeCopyNotice(fleet, name, cluster, { uid: uidOrError.uid });
 
   const last = await lastReport(fleet, name, cluster);
-  if (typeof uid === 'string') {
+  if (typeof uidOrError === 'string') {
+    const uid = uidOrError;
     // Drop the last probe if it was made in another cluster.
     const proof = uid === '' || last.proof?.uid === uid ? last.proof : undefined;
     return storeReport(fleet, name, cluster, last, { proof, sender: senderStatus(fleet, uid, failures) });
   }
 
-  // `uid` is an error, so the sender cannot tell which cluster it runs in. That is worth reporting, unless a recent
-  // probe shows that another sender is still at work.
-  if (last.proof && timeSince(Date.parse(last.proof.time), fleet.now()) < TWO_REPORTS_MS) throw uid;
-  const sender = senderStatus(fleet, last.sender?.uid ?? '', { probe: uid.message, ...failures });
+  // The sender cannot tell which cluster it runs in. That is worth reporting, unless a recent probe shows that another
+  // sender is still at work.
+  const hasRecentProbe = last.proof && timeSince(Date.parse(last.proof.time), fleet.now()) < TWO_REPORTS_MS;
+  if (hasRecentProbe) throw uidOrError;
+
+  // Without its own uid, it cannot tell whether `last` came from a copy either. So `storeReport` gets an empty one.
+  const sender = senderStatus(fleet, last.sender?.uid ?? '', { probe: uidOrError.message, ...failures });
   await storeReport(fleet, name, cluster, {}, { ...last, sender });
 }
 
@@ -173,7 +183,7 @@ function senderStatus({ now, signer }: Fleet, uid: string, failures: SenderStatu
  * Reduces an object for the report. It drops the status, all metadata but name, labels and annotations, and the
  * annotation in which kubectl keeps a copy of the whole object.
  */
-function essential({ status: _, ...object }: JsonObject): JsonObject {
+function reportedFields({ status: _, ...object }: JsonObject): JsonObject {
   const labels = objectAt(object, 'metadata', 'labels') ?? {};
   const { 'kubectl.kubernetes.io/last-applied-configuration': __, ...annotations } =
     objectAt(object, 'metadata', 'annotations') ?? {};
@@ -181,8 +191,8 @@ function essential({ status: _, ...object }: JsonObject): JsonObject {
 }
 
 /** Replaces each token in a URL path with its digest, because whoever may read the store must not learn a token. */
-function withoutTokens<Part>(part: Part, { tokens }: Installed): Part {
+function withoutTokens<Value>(value: Value, { tokens }: Installed): Value {
   const hide = (text: string, token: string): string => text.replaceAll(`/${token}/`, `/${tokenDigest(token)}/`);
   // INVARIANT: only the insides of strings change
-  return JSON.parse(tokens.reduce(hide, JSON.stringify(part))) as Part;
+  return JSON.parse(tokens.reduce(hide, JSON.stringify(value))) as Value;
 }

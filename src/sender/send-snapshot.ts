@@ -1,4 +1,12 @@
-/** The sender's snapshots. Each says how soon a change follows it, and which of its sources are old. */
+/**
+ * One turn of the snapshot loop. `sendFacts` lists and stores, as it does for commands. This file adds what only a
+ * running sender knows from its earlier turns:
+ *
+ * - `delayMs`: how soon a change of the cluster reaches the store. A review that a fact denies waits about that long
+ *   for a newer snapshot (`runtime/serve/review/fresh-facts.ts`).
+ * - `isPastGrace`: whether lists have failed for `GRACE_MS`. Until then, a failure that may pass stores nothing. After
+ *   that, the snapshot is stored with those sources marked as old.
+ */
 
 import { timeSince } from '#engine/values';
 import { type Fleet, GRACE_MS, type Sent, sendFacts, sendFactsOnce } from '#fleet/operations/for-sender.ts';
@@ -53,6 +61,7 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
       failingSince = sent.failures.length > 0 ? (failingSince ?? started) : undefined;
       return sent;
     } catch (error) {
+      // The function may have been rolled back, and refuse this format, so ask it again. No list is to blame for that.
       if (error instanceof StoreError) readerWatch.forget();
       else failingSince ??= started;
       throw error;

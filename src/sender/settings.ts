@@ -24,7 +24,10 @@ export interface SenderTarget {
 }
 
 export interface SenderSettings {
-  /** A fingerprint of the settings, by which the sender notices a change. */
+  /**
+   * A fingerprint of the settings. `run.ts` reads them every few seconds, and calls `open` again only if this differs.
+   * So it must cover all that `open` uses and that can change.
+   */
   readonly id: string;
   /** The public key that signs. */
   readonly key: string | undefined;
@@ -49,7 +52,8 @@ export async function readSenderSettings(target: SenderTarget, io: Io, keyInUse?
   const project = await target.readProject();
   const keyPath = io.env['POSTERN_CLUSTER_KEY'];
   const joined = keyPath ? await throughFunction(project, target.name, keyPath, io, keyInUse) : undefined;
-  const signer = joined?.signer ?? (project.publicKeys.length === 0 ? undefined : await findSigner(project, io, true));
+  const isSignedProject = project.publicKeys.length > 0;
+  const signer = joined?.signer ?? (isSignedProject ? await findSigner(project, io, true) : undefined);
   const api = target.context === '' ? podApi(io.env) : undefined;
   return {
     id: JSON.stringify([project, joined?.certificate, signer?.publicKey]),
@@ -79,7 +83,7 @@ function rememberingUid(client: ClusterClient): ClusterClient {
 }
 
 /** How a sender with its own cluster key reaches the store: through the function. */
-interface Joined {
+interface FunctionAccess {
   readonly store: BundleStore;
   readonly signer: Signer;
   /** The certificate to trust for the function's URL, if the project has one. */
@@ -96,7 +100,7 @@ async function throughFunction(
   keyPath: string,
   { now }: Io,
   keyInUse: KeyInUse | undefined,
-): Promise<Joined> {
+): Promise<FunctionAccess> {
   if (project.publicKeys.length === 0)
     throw new InputError(`${PROJECT_FILE} has no \`publicKeys\`, so nothing that the function sends can be trusted`);
 
@@ -114,21 +118,21 @@ async function throughFunction(
   const [newest, previous] = await readClusterKeys(keyPath).catch(({ message }: Error) => {
     throw new InputError(message);
   });
-  // `inUse` is set only while the sender signs with the previous key. It stays on that if the function does not answer.
-  const inUse = previous?.publicKey === keyInUse?.key ? previous : undefined;
+
   // Stop asking the function once the newest key works. The Secret keeps the previous key after a rotation, and to ask
   // at each read of the settings would take 17,000 calls a day.
-  const isSettled = !previous || (keyInUse?.key === newest.publicKey && keyInUse.isWorking);
-  const fallback = isSettled
-    ? undefined
-    : await storeOf(newest)
-        .get(clusterKey(cluster))
-        .then(
-          () => undefined,
-          (error: unknown) => (error instanceof StoreError && error.code === 'denied' ? previous : inUse),
-        );
+  const isNewestWorking = keyInUse?.key === newest.publicKey && keyInUse.isWorking;
+  let signer = newest;
+  if (previous && !isNewestWorking) {
+    try {
+      await storeOf(newest).get(clusterKey(cluster));
+    } catch (error) {
+      const isNewestDenied = error instanceof StoreError && error.code === 'denied';
+      const isPreviousInUse = previous.publicKey === keyInUse?.key;
+      if (isNewestDenied || isPreviousInUse) signer = previous;
+    }
+  }
 
-  const signer = fallback ?? newest;
   const store = cachedStore(storeOf(signer), cluster, now);
   return { store: signedStore(store, { trusted: project.publicKeys, signer }), signer, certificate };
 }
