@@ -27,6 +27,7 @@ export interface App {
   flush(): Promise<void>;
 }
 
+/** Installed webhooks call this path (`reviewPath` in `fleet/operations`), so it must keep working in each release. */
 const REVIEW_PATH = '/v1/clusters/:cluster/:token/:phase{validate|mutate}';
 
 /** Creates the application with its own `Instance`, which has the clusters' states and the metrics. */

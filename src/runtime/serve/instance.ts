@@ -3,11 +3,11 @@
  * all steps of a review share it.
  */
 import { type Clusters, createClusters } from './clusters/clusters.ts';
-import { createTokenAlarm } from './http/token-alarm.ts';
 import { type AppOptions, REFRESH_SECONDS } from './options.ts';
 import type { Platform } from './platform.ts';
 import { createMetrics, type Metrics } from './telemetry/metrics.ts';
 import { withFailureLog } from './telemetry/store-failures.ts';
+import { createThrottledCounter } from './telemetry/throttled-counter.ts';
 import { createViolationLog, type ViolationLog } from './telemetry/violation-log.ts';
 
 /** The options with their defaults filled in, and the state that lasts from one request to the next. */
@@ -33,11 +33,11 @@ export function createInstance(options: AppOptions): Instance {
   const { clusters: expectedClusters = [], refreshSeconds = REFRESH_SECONDS } = options;
   const metrics = createMetrics();
 
-  // Count each cache miss, and log them at most once a minute. The alarm serves only as a rate limiter here.
-  const missAlarm = createTokenAlarm(now, (_, count) => log({ event: 'cache-misses', count }));
+  // Count each cache miss, and log them at most once a minute.
+  const missCounter = createThrottledCounter(now, (_, count) => log({ event: 'cache-misses', count }));
   decider.onCacheMiss?.(() => {
     metrics.missedCache();
-    missAlarm.rejected('');
+    missCounter.count('');
   });
 
   const clusters = createClusters({

@@ -11,10 +11,10 @@ import type { LoadOnce } from './shared-load.ts';
 
 export interface Cache {
   /**
-   * Reads a bundle into the decider, unless it is loaded. With `isChecked`, every part of it must be able to run.
+   * Reads a bundle into the decider, unless it is loaded. With `mustCheck`, every part of it must be able to run.
    * Rejects with `StoreError` or `BundleError`.
    */
-  loadBundle(digest: string, isChecked: boolean, signal: AbortSignal): Promise<void>;
+  loadBundle(digest: string, mustCheck: boolean, signal: AbortSignal): Promise<void>;
   /** Hands a snapshot's bytes to the decider, and touches its id. */
   readonly loadFacts: Decider['loadFacts'];
   /** Keeps a bundle or snapshot for `LONGEST_REVIEW_MS` from now, even if no cluster's state names it. */
@@ -46,9 +46,9 @@ export function createCache(store: BundleStore, decider: Decider, now: () => num
   return {
     touch,
 
-    async loadBundle(digest, isChecked, signal) {
-      const load = async (own: AbortSignal): Promise<void> => {
-        const got = await store.get(bundleKey(digest), { maxBytes: MAX_BUNDLE_BYTES, signal: own });
+    async loadBundle(digest, mustCheck, signal) {
+      const load = async (loadSignal: AbortSignal): Promise<void> => {
+        const got = await store.get(bundleKey(digest), { maxBytes: MAX_BUNDLE_BYTES, signal: loadSignal });
         if (got.kind !== 'object') throw new BundleError('missing', `the store has no bundle ${digest}`);
         touch(digest);
         await decider.loadBundle(digest, got.bytes);
@@ -58,7 +58,7 @@ export function createCache(store: BundleStore, decider: Decider, now: () => num
       // Touch a bundle that is already loaded, so that it is not evicted before a cluster holds it.
       if (loaded.has(digest)) touch(digest);
       else await loadOnce(digest, signal, load);
-      if (isChecked) await decider.checkBundle(digest);
+      if (mustCheck) await decider.checkBundle(digest);
     },
 
     loadFacts(id, bytes) {

@@ -1,22 +1,29 @@
-/** Runs the checks of clusters, and knows which are under way, so that requests can join one or leave it to another. */
+/**
+ * Runs the checks of clusters for `clusters.ts`, and knows which are under way, so that a request can join one or leave
+ * it to another.
+ *
+ * A "check" reads a cluster's documents, bundles and snapshot from the store (`read-cluster.ts`), and makes the result
+ * its state (`held-states.ts`). The "head" is the store's `head.json`. While that is unchanged, it confirms a state
+ * without a check (`head-watch.ts`).
+ */
 import { timeSince } from '#engine/values';
 import type { BundleStore, Channel } from '#runtime/bundle';
 import type { Cache } from './cache.ts';
 import { followsHead, type HeadWatch } from './head-watch.ts';
 import type { HeldStates } from './held-states.ts';
-import type { Lookups } from './lookups.ts';
 import { type ReadContext, readClusterState } from './read-cluster.ts';
 import { LONGEST_WAIT_MS, reserveWaitMs } from './reserve-wait.ts';
 import type { RoutingUse } from './routing-use.ts';
 import { CHECK_TIMEOUT_MS } from './shared-load.ts';
 import { type ClusterState, isFailing, mainServing, type Stored } from './state.ts';
+import type { UnknownNameLimit } from './unknown-names.ts';
 
 interface CheckParts {
   readonly store: BundleStore;
   readonly cache: Cache;
   readonly head: HeadWatch;
   readonly states: HeldStates;
-  readonly lookups: Lookups;
+  readonly unknownNames: UnknownNameLimit;
   readonly routingUse: RoutingUse;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
@@ -75,13 +82,18 @@ export function createChecks(parts: CheckParts): Checks {
     timeSince(checking.get(name)?.since ?? Number.NEGATIVE_INFINITY, now()) < CHECK_TIMEOUT_MS;
 
   /**
-   * Whether the running check began without a review, as at an instance's start, and would use the reserve too late.
+   * Whether a review with this deadline needs a check of its own. A check without a deadline, as at an instance's
+   * start, waits `LONGEST_WAIT_MS` for the store before it falls back on the reserve. A review may have less time. That
+   * matters only while the cluster has no bundle, because later checks never use the reserve.
    */
-  const isTooPatient = (name: string, deadline: number | undefined): boolean => {
+  const wouldUseReserveTooLate = (name: string, deadline: number | undefined): boolean => {
     const running = checking.get(name);
     if (!running || running.deadline !== undefined) return false;
     if (deadline === undefined || mainServing(states.peek(name))) return false;
-    return running.since + LONGEST_WAIT_MS > now() + reserveWaitMs(deadline - now());
+
+    const runningFallsBackAt = running.since + LONGEST_WAIT_MS;
+    const mustFallBackAt = now() + reserveWaitMs(deadline - now());
+    return runningFallsBackAt > mustFallBackAt;
   };
 
   return {
@@ -91,7 +103,7 @@ export function createChecks(parts: CheckParts): Checks {
     begin(name, signal, limits = {}) {
       const { deadline } = limits;
       const running = checking.get(name)?.done;
-      if (running && isChecking(name) && !isTooPatient(name, deadline)) return running;
+      if (running && isChecking(name) && !wouldUseReserveTooLate(name, deadline)) return running;
 
       const done = runCheck(name, signal, limits).finally(() => checking.delete(name));
       const hasLimits = limits.documentsSignal !== undefined;
@@ -108,7 +120,7 @@ type RunCheck = (name: string, signal: AbortSignal, limits: CheckLimits) => Prom
  * check that fails after it was superseded is neither kept nor reported.
  */
 function checkRunner(parts: CheckParts): RunCheck {
-  const { store, cache, head, states, lookups, routingUse, now, refreshMs, onChecked } = parts;
+  const { store, cache, head, states, unknownNames, routingUse, now, refreshMs, onChecked } = parts;
   const channels = new Map<string, Stored<Channel>>();
 
   return async (name, signal, limits) => {
@@ -116,7 +128,7 @@ function checkRunner(parts: CheckParts): RunCheck {
     const before = states.peek(name);
     // A local copy may read only its own channel, so it does not guess one.
     const isFirst = states.isEmpty() && store.cluster === undefined;
-    const reading = {
+    const context = {
       store,
       cache,
       now,
@@ -129,13 +141,15 @@ function checkRunner(parts: CheckParts): RunCheck {
     };
 
     // Read the head alongside the documents, so that it can vouch for them later.
-    const watching = followsHead(before) && head.refresh(refreshMs / 2, signals.documentsSignal ?? signal);
-    const read = await readClusterState(reading, name, before, signal);
+    const headRead = followsHead(before) && head.refresh(refreshMs / 2, signals.documentsSignal ?? signal);
+    const read = await readClusterState(context, name, before, signal);
     if (isSuperseded?.() && isFailing(read)) return states.peek(name) ?? read;
 
     const after = states.keep(name, read);
-    await watching;
-    if (after.document && !before?.document) lookups.refund();
+    await headRead;
+
+    // The cluster exists, so its name does not count against the limit for unknown ones.
+    if (after.document && !before?.document) unknownNames.refund();
     onChecked(name, before, after);
     return after;
   };

@@ -22,13 +22,13 @@ import { createCache } from './cache.ts';
 import { type Checks, createChecks } from './checks.ts';
 import { createHeadWatch, followsHead, type HeadWatch } from './head-watch.ts';
 import { createHeldStates, type HeldStates } from './held-states.ts';
-import { createLookups, type Lookups } from './lookups.ts';
 import { patienceFor } from './patience.ts';
 import { createRefresh, type Refresh } from './refresh.ts';
 import { createRoutingUse, type RoutingUse } from './routing-use.ts';
 import { CHECK_TIMEOUT_MS, type LoadInTurn, polledLoads, sharedLoads } from './shared-load.ts';
 import { type ClusterState, clusterOf, isFailing, mainServing, type RoutingId } from './state.ts';
-import { ageOf, isPausing, stalenessOf } from './state-age.ts';
+import { ageOf, isInBackoff, stalenessOf } from './state-age.ts';
+import { createUnknownNameLimit, type UnknownNameLimit } from './unknown-names.ts';
 
 export interface ClustersOptions {
   readonly store: BundleStore;
@@ -67,7 +67,7 @@ export interface Clusters extends Pick<Refresh, 'recentFacts'> {
    * Returns the state with `routing` loaded, unless that is unknown or cannot be loaded. It can read the store, so call
    * it only after the caller's token was verified.
    */
-  through(name: string, routing: RoutingId, budgetMs: number): Promise<ClusterState>;
+  withRouting(name: string, routing: RoutingId, budgetMs: number): Promise<ClusterState>;
   /** Whether a check now would spare later requests the wait. */
   isDueSoon(name: string): boolean;
   /** Checks the store. Never rejects. */
@@ -84,7 +84,7 @@ interface ClustersParts extends Pick<ClustersOptions, 'now' | 'refreshSeconds' |
   readonly checks: Checks;
   readonly head: HeadWatch;
   readonly confirm: Refresh['confirm'];
-  readonly lookups: Lookups;
+  readonly unknownNames: UnknownNameLimit;
   readonly routingUse: RoutingUse;
   readonly loadInTurn: LoadInTurn;
 }
@@ -95,12 +95,12 @@ const HEDGE_MS = 100;
 const WIND_UP_MS = 20;
 
 /** If more than this many recent routings of a cluster are not loaded, a new unlisted one waits for the next check. */
-const MAX_MISSES = 4;
+const MAX_UNLOADED_ROUTINGS = 4;
 /** An unknown token or routing makes the function look at the store again, but not more often than this. */
 export const RECHECK_SECONDS = 1;
 
 /**
- * Creates an instance's view of the clusters in a store. It begins empty and has no timer: it reads the store only when
+ * Creates an instance's record of a store's clusters. It begins empty and has no timer: it reads the store only when
  * one of its methods is called.
  *
  * It must be the only one to call `decider.retain`, because it remembers which bundles the decider has loaded.
@@ -114,7 +114,7 @@ export function createClusters(options: ClustersOptions): Clusters {
   const loadInTurn: LoadInTurn = shareReads ? async (_, __, load) => void (await load()) : polledLoads(options.sleep);
 
   // What the instance remembers between requests.
-  const lookups = createLookups(store, now, refreshMs, loadOnce);
+  const unknownNames = createUnknownNameLimit(store, now, refreshMs, loadOnce);
   const cache = createCache(store, decider, now, loadOnce);
   const routingUse = createRoutingUse(now);
   const head = createHeadWatch(store, now, loadOnce);
@@ -142,7 +142,7 @@ export function createClusters(options: ClustersOptions): Clusters {
     cache,
     head,
     states,
-    lookups,
+    unknownNames,
     routingUse,
     now,
     refreshMs,
@@ -154,9 +154,9 @@ export function createClusters(options: ClustersOptions): Clusters {
   });
 
   const settings = { now, refreshSeconds, refreshMs, shareReads, expected };
-  const parts: ClustersParts = { ...settings, states, checks, head, confirm, lookups, routingUse, loadInTurn };
+  const parts: ClustersParts = { ...settings, states, checks, head, confirm, unknownNames, routingUse, loadInTurn };
   return {
-    through: (name, routing, budgetMs) => stateWithRouting(parts, name, routing, budgetMs),
+    withRouting: (name, routing, budgetMs) => stateWithRouting(parts, name, routing, budgetMs),
     recentFacts,
     peek: states.peek,
     current: (name, budgetMs, ageSeconds) => currentState(parts, name, budgetMs, ageSeconds),
@@ -170,7 +170,7 @@ export function createClusters(options: ClustersOptions): Clusters {
  * Returns the state to answer from (`Clusters.current`): the held one if it is fresh, a renewed one if it is old, and
  * the result of a check if nothing can answer yet.
  *
- * Only the last case rejects: with `DeadlineError` after `budgetMs`, or with `TooManyLookups` for an unknown name.
+ * Only the last case rejects: with `DeadlineError` after `budgetMs`, or with `TooManyUnknownNames` for an unknown name.
  */
 async function currentState(
   parts: ClustersParts,
@@ -178,11 +178,11 @@ async function currentState(
   budgetMs: number,
   ageSeconds: number | undefined,
 ): Promise<ClusterState> {
-  const { states, checks, lookups, loadInTurn, now, refreshSeconds, refreshMs, shareReads, expected } = parts;
+  const { states, checks, unknownNames, loadInTurn, now, refreshSeconds, refreshMs, shareReads, expected } = parts;
   const held = states.peek(name);
-  const isFresh =
-    held && (ageSeconds === undefined ? stalenessOf(held, now) <= refreshMs : ageOf(held, now) <= ageSeconds * 1000);
-  if (held && (isFresh || isPausing(held, refreshSeconds, now))) return held;
+  const isFresh = (state: ClusterState): boolean =>
+    ageSeconds === undefined ? stalenessOf(state, now) <= refreshMs : ageOf(state, now) <= ageSeconds * 1000;
+  if (held && (isFresh(held) || isInBackoff(held, refreshSeconds, now))) return held;
 
   if (held && mainServing(held)) {
     // While the store fails, one request looks after it and the others go on.
@@ -193,21 +193,24 @@ async function currentState(
   // Without a state to fall back on, the request waits for the store.
   const signal = after(budgetMs);
   const deadline = now() + budgetMs;
-  if (!held?.document && !expected.includes(name)) await lookups.take(name, signal);
+  if (!held?.document && !expected.includes(name)) await unknownNames.take(name, signal);
 
   const check = (): Promise<ClusterState> => {
     // Other requests can join a shared check, so it must not end with this one.
     const checkSignal = shareReads ? AbortSignal.timeout(CHECK_TIMEOUT_MS) : signal;
     return withDeadline(checks.begin(name, checkSignal, { deadline }), signal);
   };
+
   let checked: ClusterState | undefined;
   await loadInTurn(`cluster ${name}`, budgetMs / 4, async () => {
     checked = await check();
   });
 
-  // If this request has only waited for another one's check, that can have failed for its own deadline.
+  if (checked) return checked;
+
+  // This request has only waited for another one's check, which can have failed for its own deadline.
   const latest = states.peek(name);
-  return checked ?? (latest && mainServing(latest) ? latest : check());
+  return latest && mainServing(latest) ? latest : check();
 }
 
 /**
@@ -225,16 +228,19 @@ async function renewState(
 ): Promise<ClusterState> {
   const { documentsMs, snapshotMs } = patienceFor(held, budgetMs, refreshMs, now());
   const startedAt = now();
-  const until = (totalMs: number): AbortSignal => after(totalMs - Math.max(0, now() - startedAt));
+  /** Returns a signal that aborts `totalMs` after this renewal began. */
+  const signalAt = (totalMs: number): AbortSignal => after(totalMs - Math.max(0, now() - startedAt));
   let isConfirmed = false;
 
   const check = (): Promise<ClusterState> => {
-    const signals = { documentsSignal: until(documentsMs), snapshotSignal: until(snapshotMs) };
-    // A check that began after a response has its own, longer timeout.
-    const isInBackground = shareReads && checks.isChecking(name) && !checks.hasLimits(name);
-    const overdue = isInBackground ? signals.documentsSignal : until(budgetMs + WIND_UP_MS);
+    const signals = { documentsSignal: signalAt(documentsMs), snapshotSignal: signalAt(snapshotMs) };
 
-    const done = checks.begin(name, until(budgetMs), { ...signals, isSuperseded: () => isConfirmed });
+    // `begin` may join a check that began after a response. That ignores these signals, so stop waiting for it when the
+    // documents are due. A review's own check ends by itself within the budget.
+    const isInBackground = shareReads && checks.isChecking(name) && !checks.hasLimits(name);
+    const overdue = isInBackground ? signals.documentsSignal : signalAt(budgetMs + WIND_UP_MS);
+
+    const done = checks.begin(name, signalAt(budgetMs), { ...signals, isSuperseded: () => isConfirmed });
     return abortable(done, overdue).catch(() => states.peek(name) ?? held);
   };
   if (!mayConfirm) return check();
@@ -242,7 +248,9 @@ async function renewState(
   // Try the head first, which is cheaper. If it is slow or confirms nothing, race it against a full check.
   const confirming = confirm(name, refreshMs, budgetMs / 4, snapshotMs);
   await abortable(confirming, after(HEDGE_MS)).catch(() => undefined);
-  if (timeSince(head.confirmedAt(held) ?? 0, now()) <= refreshMs) return (await confirming) ?? check();
+  const hasHeadConfirmed = timeSince(head.confirmedAt(held) ?? 0, now()) <= refreshMs;
+  // Only snapshots can then be outstanding, and a full check would not read this cluster's any faster.
+  if (hasHeadConfirmed) return (await confirming) ?? check();
 
   const checked = check();
   const confirmed = confirming.then((state) => {
@@ -253,8 +261,8 @@ async function renewState(
 }
 
 /**
- * Records that `routing` has called, and returns the state with its bundle loaded (`Clusters.through`). The state lacks
- * the routing if that is unknown or cannot be loaded.
+ * Records that `routing` has called, and returns the state with its bundle loaded (`Clusters.withRouting`). The state
+ * lacks the routing if that is unknown or cannot be loaded.
  *
  * It waits for the store for half of `budgetMs` at most, and then rejects with `DeadlineError`.
  */
@@ -266,14 +274,15 @@ async function stateWithRouting(
 ): Promise<ClusterState> {
   const state = states.peek(name) ?? {};
   const isNew = routingUse.add(name, routing);
-  if (state.serving?.has(routing) || (!isNew && isPausing(state, refreshSeconds, now))) return state;
+  if (state.serving?.has(routing) || (!isNew && isInBackoff(state, refreshSeconds, now))) return state;
 
   // A routing that is not listed can be retired, or newer than the state. But it can also be made up, so it must not
   // cost a read each time.
   const isListed = routing === undefined || clusterOf(state)?.routings?.some((pin) => pin.routing === routing);
   const isRecent = !checks.isChecking(name) && ageOf(state, now) <= RECHECK_SECONDS * 1000;
-  const misses = routingUse.recent(name).filter((called) => !state.serving?.has(called)).length;
-  if (!isListed && isRecent && (!isNew || misses > MAX_MISSES)) return state;
+  const unloadedRoutings = routingUse.recent(name).filter((called) => !state.serving?.has(called)).length;
+  const deservesExtraRead = isNew && unloadedRoutings <= MAX_UNLOADED_ROUTINGS;
+  if (!isListed && isRecent && !deservesExtraRead) return state;
 
   const signal = after(budgetMs / 2);
   const deadline = now() + budgetMs / 2;
@@ -290,7 +299,7 @@ function isDueSoon({ states, checks, now, refreshSeconds, refreshMs }: ClustersP
   return (
     state !== undefined &&
     stalenessOf(state, now) > refreshMs / 2 &&
-    !isPausing(state, refreshSeconds, now) &&
+    !isInBackoff(state, refreshSeconds, now) &&
     !checks.isChecking(name)
   );
 }

@@ -33,9 +33,18 @@ export function followsHead(state: ClusterState | undefined): boolean {
   return clusterOf(state)?.routings !== undefined && state?.channel?.value.pins !== undefined;
 }
 
+/** The head had this etag at least from `since` to `until`. */
+interface KnownHead {
+  readonly etag: string;
+  /** When the first read with this etag ended. */
+  readonly since: number;
+  /** When the last one began. */
+  readonly until: number;
+}
+
 export function createHeadWatch(store: Pick<BundleStore, 'get'>, now: () => number, loadOnce: LoadOnce): HeadWatch {
-  /** `since`: when the first read with this etag ended. `until`: when the last one began. */
-  let head: { readonly etag: string; readonly since: number; readonly until: number } | undefined;
+  /** `undefined` if the store has no head, or the last read has failed. */
+  let head: KnownHead | undefined;
   let readAt = Number.NEGATIVE_INFINITY;
 
   const read = async (signal: AbortSignal): Promise<void> => {
@@ -57,8 +66,8 @@ export function createHeadWatch(store: Pick<BundleStore, 'get'>, now: () => numb
 
     confirmedAt(state) {
       const { checkedAt = 0 } = state;
-      if (!head || !followsHead(state) || isFailing(state) || timeSince(checkedAt, now()) > FULL_CHECK_MS)
-        return undefined;
+      if (!head || !followsHead(state) || isFailing(state)) return undefined;
+      if (timeSince(checkedAt, now()) > FULL_CHECK_MS) return undefined;
 
       // Writers may change documents for `HEAD_SETTLE_MS` after the head. So it vouches only for documents that were
       // read at least that long after its etag was first seen.

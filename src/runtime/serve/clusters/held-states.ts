@@ -1,9 +1,15 @@
-/** Holds the state in use of each cluster, and decides whether one that was just read replaces it. */
+/**
+ * Holds the state in use of each cluster, and decides whether one that was just read replaces it.
+ *
+ * Each new state goes through `keep`: the result of a check, which reads all of a cluster's documents (`checks.ts`),
+ * and that of a partial refresh (`refresh.ts`, `prefetch.ts`). Those overlap and end in any order, so `keep` is what
+ * stops a slow read from bringing back an older token, revision or snapshot.
+ */
 import { timeSince } from '#engine/values';
 import { refusalText } from '../decide/old-facts.ts';
 import type { Cache } from './cache.ts';
 import { newerFacts } from './newer-facts.ts';
-import { type ClusterState, heldBy } from './state.ts';
+import { type ClusterState, objectIdsOf } from './state.ts';
 import { ageOf } from './state-age.ts';
 
 interface HeldStatesOptions {
@@ -48,25 +54,26 @@ export function createHeldStates(cache: Cache, options: HeldStatesOptions): Held
   const keep: HeldStates['keep'] = (name, read, isEvicted = false) => {
     const held = peek(name);
     // INVARIANT: checks of one cluster may overlap; the one that began last has the newest state.
-    if (held && (ageOf(held, now) < ageOf(read, now) || isBehind(read, held, now))) return held;
+    if (held && (ageOf(held, now) < ageOf(read, now) || hasOlderDocument(read, held, now))) return held;
 
     const facts = read.facts && newerFacts(isEvicted ? undefined : held?.facts, read.facts, now());
     const state = facts && facts !== read.facts ? { ...read, facts } : read;
     if (facts?.refused && facts.refused.etag !== held?.facts?.refused?.etag)
       options.onRefusal?.(name, refusalText(facts.refused.time));
 
+    // Deleting first also moves a name that stays unknown to the end of the order.
+    unknown.delete(name);
     if (state.document) {
-      unknown.delete(name);
       known.set(name, state);
     } else {
-      unknown.delete(name);
       unknown.set(name, state);
       for (const oldest of unknown.keys()) if (unknown.size > MAX_UNKNOWN) unknown.delete(oldest);
     }
 
-    // Free the bundles and snapshots that no cluster holds any more.
-    for (const id of heldBy(held)) if (!heldBy(state).includes(id)) cache.touch(id);
-    cache.evict(() => [...known.values()].flatMap(heldBy));
+    // Running reviews may still need what the old state named. `touch` keeps that for a while, and `evict` frees what
+    // was given up earlier.
+    for (const id of objectIdsOf(held)) if (!objectIdsOf(state).includes(id)) cache.touch(id);
+    cache.evict(() => [...known.values()].flatMap(objectIdsOf));
     return state;
   };
 
@@ -77,7 +84,7 @@ export function createHeldStates(cache: Cache, options: HeldStatesOptions): Held
  * Whether `held` has another document than `state`, and has read it later. `ageOf` cannot tell: a failed check has no
  * `checkedAt` of its own, but it can have read a document with other tokens.
  */
-function isBehind(state: ClusterState, held: ClusterState, now: () => number): boolean {
+function hasOlderDocument(state: ClusterState, held: ClusterState, now: () => number): boolean {
   return (
     state.document?.etag !== held.document?.etag &&
     timeSince(held.documentReadAt ?? 0, now()) < timeSince(state.documentReadAt ?? 0, now())

@@ -4,7 +4,7 @@
  * The store can go back: it is restored from a backup, or a sender of 0.7.0 that has lost its API server overwrites its
  * replacement's snapshot. And of two reads that overlap, the older one can end last.
  *
- * `clusters.ts` passes each result of `read-facts.ts` through this before it goes into a cluster's state.
+ * `held-states.ts` passes each result of `read-facts.ts` through this before it goes into a cluster's state.
  */
 import { timeSince } from '#engine/values';
 import type { KeptSource } from '../decide/fact-sources.ts';
@@ -21,6 +21,9 @@ const TOLERANCE_MS = 1_000;
  *
  * A snapshot that is dated before the held one is not used, and is noted as `refused`. A later one is used, but for
  * each source in which it is further behind, the earlier snapshot is `kept`. `now` is in milliseconds since the epoch.
+ *
+ * For example, the held snapshot is of 12:00. The new one is of 12:01, but says that its namespaces were last confirmed
+ * at 11:50. Reviews then take the namespaces from the held snapshot, and all else from the new one.
  */
 export function newerFacts(held: FactsState | undefined, read: FactsState, now: number): FactsState {
   const { id, time, etag = '', maxAgeSeconds } = read;
@@ -38,8 +41,8 @@ export function newerFacts(held: FactsState | undefined, read: FactsState, now: 
   const { readAt = now } = held;
   if (held.hasWrongTime || readAt > now + TOLERANCE_MS) {
     if (id !== held.id) return { ...read, readAt: now };
-    const { refused: _, ...same } = read;
-    return { ...same, readAt: Math.min(readAt, now), hasWrongTime: true };
+    const { refused: _, ...withoutRefusal } = read;
+    return { ...withoutRefusal, readAt: Math.min(readAt, now), hasWrongTime: true };
   }
 
   // The same snapshot again: keep when it first came, and the earlier sources that are kept with it.
@@ -54,7 +57,7 @@ export function newerFacts(held: FactsState | undefined, read: FactsState, now: 
 
   // Take the later snapshot, but keep the held state of each source that was confirmed more recently there.
   const kept = [...(read.behind ?? [])].flatMap(([name, confirmedAt]) => {
-    const source = sourceIn(held, name, heldTime);
+    const source = heldSource(held, name, heldTime);
     return source.confirmedAt > confirmedAt + TOLERANCE_MS ? [source] : [];
   });
   return { ...read, readAt: now, kept };
@@ -63,7 +66,12 @@ export function newerFacts(held: FactsState | undefined, read: FactsState, now: 
 /**
  * Returns which snapshot has the held state of a source, and when that was confirmed. `time` dates the held snapshot.
  */
-function sourceIn({ id = '', baseId, kept, behind }: FactsState, name: string, time: number): KeptSource {
-  const own = { name, id, ...(baseId && { baseId }), confirmedAt: Math.min(time, behind?.get(name) ?? time) };
-  return kept?.find((source) => source.name === name) ?? own;
+function heldSource({ id = '', baseId, kept, behind }: FactsState, name: string, time: number): KeptSource {
+  const inHeldSnapshot = {
+    name,
+    id,
+    ...(baseId && { baseId }),
+    confirmedAt: Math.min(time, behind?.get(name) ?? time),
+  };
+  return kept?.find((source) => source.name === name) ?? inHeldSnapshot;
 }

@@ -33,7 +33,7 @@ export interface PrefetchParts {
   readonly maxReads?: number | undefined;
   readonly states: ReadonlyMap<string, ClusterState>;
   /**
-   * Takes a state into use unless the held one is newer, and returns the one in use (see `clusters.ts`). With
+   * Takes a state into use unless the held one is newer, and returns the one in use (`held-states.ts`). With
    * `isEvicted`, the held snapshot was evicted from memory, so an older one may replace it.
    */
   readonly keep: (name: string, state: ClusterState, isEvicted?: boolean) => ClusterState;
@@ -59,7 +59,7 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
     timeSince(state.confirmedAt ?? state.checkedAt ?? 0, now()) < ACTIVE_PERIODS * refreshMs;
 
   /** Reads one cluster's snapshot, and keeps it unless another read has replaced the facts meanwhile. */
-  const read = async (name: string, held: ClusterState, signal: AbortSignal): Promise<void> => {
+  const refreshSnapshot = async (name: string, held: ClusterState, signal: AbortSignal): Promise<void> => {
     const cluster = clusterOf(held);
     const factsReadAt = now();
 
@@ -74,11 +74,14 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
     if (needsBase) return;
 
     const latest = states.get(name);
-    if (facts && latest?.facts === held.facts) keep(name, { ...latest, facts, ...(!facts.failure && { factsReadAt }) });
+    if (!facts || latest?.facts !== held.facts) return;
+
+    // A failed read gets no `factsReadAt`, so that the snapshot stays due.
+    keep(name, { ...latest, facts, ...(!facts.failure && { factsReadAt }) });
   };
 
   /** Refreshes the snapshots of these clusters, and waits at most `budgetMs` for that. */
-  const run = async (names: readonly string[], budgetMs: number): Promise<void> => {
+  const refreshSnapshots = async (names: readonly string[], budgetMs: number): Promise<void> => {
     const signal = after(budgetMs);
 
     // For many clusters, one listing tells which snapshots have changed.
@@ -92,11 +95,12 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
     for (const name of names) {
       const state = states.get(name) ?? {};
       const { etag, size = 0, refused } = state.facts ?? {};
-      if (etag && !refused && etag === etags?.get(factsKey(name))) {
+      const isUnchanged = etag && !refused && etag === etags?.get(factsKey(name));
+      if (isUnchanged) {
         keep(name, { ...state, facts: { ...state.facts, seenInStoreAt: listedAt }, factsReadAt: listedAt });
       } else if (reads.length < maxReads && bytes + size <= MAX_BYTES) {
         bytes += size;
-        reads.push(read(name, state, signal));
+        reads.push(refreshSnapshot(name, state, signal));
       }
     }
 
@@ -106,7 +110,7 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
   return (caller, maxAgeMs, budgetMs) => {
     if (timeSince(startedAt, now()) <= maxAgeMs) return undefined;
     startedAt = now();
-    const names = [...states].flatMap(([name, state]) => (name !== caller && isCandidate(state) ? name : []));
-    return names.length > 0 ? run(names, budgetMs) : undefined;
+    const names = [...states].filter(([name, state]) => name !== caller && isCandidate(state)).map(([name]) => name);
+    return names.length > 0 ? refreshSnapshots(names, budgetMs) : undefined;
   };
 }

@@ -66,12 +66,14 @@ export interface ReadContext {
  * and then the bundles and the snapshot that they name.
  */
 export async function readClusterState(
-  reading: ReadContext,
+  context: ReadContext,
   name: string,
   before: ClusterState | undefined,
   signal: AbortSignal,
 ): Promise<ClusterState> {
-  const { now, cache, channels, deadline, documentsSignal = signal, snapshotSignal = signal } = reading;
+  const { now, cache, channels, deadline, documentsSignal = signal, snapshotSignal = signal } = context;
+
+  // The `catch` below returns `state`, so what a step has put there stays in use even if a later step fails.
   let state = before ?? {};
   let checkedAt = now();
   let failure = state.failure;
@@ -79,10 +81,11 @@ export async function readClusterState(
 
   // Only an instance that has nothing to serve may use the reserve.
   const source = mainServing(state)
-    ? reading.store
-    : readsWithReserve(reading.store, now, deadline ?? Number.POSITIVE_INFINITY);
+    ? context.store
+    : readsWithReserve(context.store, now, deadline ?? Number.POSITIVE_INFINITY);
 
-  // Note when a read is answered from the reserve. The state is then only as fresh as that, and counts as failing.
+  // Note when a read is answered from the reserve. The state is then only as fresh as that, and counts as failing,
+  // because `isFailing` asks whether `failure.at` is at or after `checkedAt`.
   const store: Pick<BundleStore, 'get'> = {
     get: async (key, options) => {
       const got = await source.get(key, options);
@@ -104,9 +107,10 @@ export async function readClusterState(
   try {
     // The channel is most likely the one of the last check, or the usual one: both documents come in one round trip.
     // Only the first check guesses, because anybody can ask for clusters that do not exist.
-    const guess = state.channel?.name ?? (reading.isFirst ? USUAL_CHANNEL : undefined);
-    const guessed = guess && readChannel(guess, documentsSignal);
-    if (guessed) guessed.catch(() => undefined);
+    const guessedName = state.channel?.name ?? (context.isFirst ? USUAL_CHANNEL : undefined);
+    const guessedChannelRead = guessedName && readChannel(guessedName, documentsSignal);
+    // Nobody awaits a wrong guess, so its failure must not become an unhandled rejection.
+    if (guessedChannelRead) guessedChannelRead.catch(() => undefined);
 
     // Read the cluster's document.
     const document = await readIfChanged(store, clusterKey(name), state.document, decodeCluster, documentsSignal);
@@ -125,20 +129,21 @@ export async function readClusterState(
 
     // Start reading the snapshot, and meanwhile get the channel.
     const channelName = document.value.channel;
-    const reads = readFacts({ store, cache, now }, name, document.value, state.facts, snapshotSignal);
-    const isGuessed = guess === channelName;
-    const channel = await (isGuessed ? guessed : readChannel(channelName, signal));
+    const factsRead = readFacts({ store, cache, now }, name, document.value, state.facts, snapshotSignal);
+    const isGuessed = guessedName === channelName;
+    const channel = await (isGuessed ? guessedChannelRead : readChannel(channelName, signal));
     if (!channel) throw new BundleError('missing', `the channel \`${channelName}\` does not exist`);
     refuseOlder(`the channel \`${channelName}\``, isGuessed ? state.channel?.value : undefined, channel.value);
 
     // Load the bundle of each routing in use.
     const cluster = document.value;
     const serving = new Map<RoutingId, Serving>();
-
-    // `mainServing` is the first entry of `serving`, so keep the order of `reading.routings`.
     const errors: unknown[] = [];
-    // The newest routing is loaded before it calls, so that the switch to it does not depend on the store.
-    for (const routing of new Set([...reading.routings, cluster.routings?.at(-1)?.routing])) {
+
+    // `mainServing` is the first entry of `serving`, so keep the order of `context.routings`. The newest routing is
+    // loaded before it calls, so that the switch to it does not depend on the store.
+    const newestRouting = cluster.routings?.at(-1)?.routing;
+    for (const routing of new Set([...context.routings, newestRouting])) {
       const held = state.serving?.get(routing);
       const served =
         servedFor(channel.value, name, cluster, routing) ??
@@ -146,19 +151,21 @@ export async function readClusterState(
           errors.push(error);
           return held;
         }));
-      const loaded = served && (await load(reading, served, held, errors, signal));
+      const loaded = served && (await loadServing(context, served, held, errors, signal));
       if (loaded) serving.set(routing, loaded);
     }
 
     // Keep what has loaded, and note what has failed.
-    const facts = await reads;
+    const facts = await factsRead;
     const fatal = errors.find((error) => !(error instanceof ShadowError));
+
     // If the new revision never ran, keep the earlier channel. The new one may then be undone by restoring the revision
     // before it, which `refuseOlder` would otherwise refuse.
     const hasNeverRun = fatal && ![...serving.values()].some(({ revision }) => revision === channel.value.revision);
-    const current = hasNeverRun && state.channel ? state.channel : { ...channel, name: channelName };
+    const channelInUse = hasNeverRun && state.channel ? state.channel : { ...channel, name: channelName };
+
     // New facts count too, even if a bundle cannot be loaded.
-    state = { ...state, channel: current, serving, ...(facts ? { facts } : {}) };
+    state = { ...state, channel: channelInUse, serving, ...(facts ? { facts } : {}) };
     if (fatal) throw fatal;
 
     if (isFromReserve) state = { ...state, reserveRevision: (mainServing(state) ?? channel.value).revision };
@@ -181,7 +188,7 @@ class ShadowError extends Error {}
  * Loads the bundles that a routing should serve: the main one, a shadow, and during a switch the one before. If the
  * main one fails, it returns `held`. That failure, or a shadow's, is added to `errors`.
  */
-async function load(
+async function loadServing(
   { cache, now, refreshMs, deadline }: ReadContext,
   served: Served,
   held: Serving | undefined,
@@ -192,33 +199,33 @@ async function load(
   const isNew = held?.digest !== digest;
   // A running bundle is replaced only by one that was checked to run completely. The check is skipped for a first
   // bundle that a request waits for, since it replaces nothing.
-  const isChecked = held !== undefined || deadline === undefined;
+  const mustCheck = held !== undefined || deadline === undefined;
   const isRelabelled = canonicalJson(held?.labels ?? {}) !== canonicalJson(labels ?? {});
 
   // Shortly after a change, the earlier bundle still answers, so that all instances switch together (`servedAt`).
-  const isSwitching =
-    before && (isNew || isRelabelled || held?.before) && servedAt(served, now(), refreshMs) === before;
+  const hasChanged = isNew || isRelabelled || held?.before !== undefined;
+  const isSwitching = before && hasChanged && servedAt(served, now(), refreshMs) === before;
 
-  const [main, ofShadow, ofBefore] = await Promise.allSettled([
-    isNew && cache.loadBundle(digest, isChecked, signal),
+  const [mainLoad, shadowLoad, beforeLoad] = await Promise.allSettled([
+    isNew && cache.loadBundle(digest, mustCheck, signal),
     shadow !== undefined && shadow !== held?.shadow && cache.loadBundle(shadow, false, signal),
     isSwitching && cache.loadBundle(before.digest, false, signal),
   ]);
 
-  if (main.status === 'rejected') {
-    errors.push(main.reason);
+  if (mainLoad.status === 'rejected') {
+    errors.push(mainLoad.reason);
     return held;
   }
-  if (ofShadow.status === 'rejected')
-    errors.push(new ShadowError(`the shadow is not compared: ${ofShadow.reason.message}`));
+  if (shadowLoad.status === 'rejected')
+    errors.push(new ShadowError(`the shadow is not compared: ${shadowLoad.reason.message}`));
 
   return {
     revision,
     digest,
     ...(labels && { labels }),
     loadedAt: held && !isNew ? held.loadedAt : now(),
-    ...(shadow !== undefined && ofShadow.status === 'fulfilled' ? { shadow } : {}),
-    ...(isSwitching && ofBefore.status === 'fulfilled' ? { before: { ...(labels && { labels }), ...before } } : {}),
+    ...(shadow !== undefined && shadowLoad.status === 'fulfilled' ? { shadow } : {}),
+    ...(isSwitching && beforeLoad.status === 'fulfilled' ? { before: { ...(labels && { labels }), ...before } } : {}),
   };
 }
 

@@ -19,6 +19,15 @@ import { type BaseReference, MAX_PACKED_FACTS_BYTES } from '#runtime/facts';
 import type { Cache } from './cache.ts';
 import type { FactsState } from './state.ts';
 
+/** Begins the `failure` of a read that has thrown. The cause follows. */
+export const UNREADABLE_FACTS_PREFIX = "the cluster's facts cannot be read: ";
+
+interface FactsReadContext {
+  readonly store: Pick<BundleStore, 'get'>;
+  readonly cache: Cache;
+  readonly now: () => number;
+}
+
 /**
  * Loads the facts that the cluster's document asks for: its snapshot, or only the address for live facts.
  *
@@ -26,11 +35,7 @@ import type { FactsState } from './state.ts';
  * from `before` with a `failure`, except that it drops them if the new snapshot is too large.
  */
 export async function readFacts(
-  {
-    store,
-    cache,
-    now,
-  }: { readonly store: Pick<BundleStore, 'get'>; readonly cache: Cache; readonly now: () => number },
+  { store, cache, now }: FactsReadContext,
   name: string,
   cluster: Cluster,
   before: FactsState | undefined,
@@ -42,7 +47,7 @@ export async function readFacts(
 
   // Keep what describes the held snapshot, and drop what this read determines anew.
   const { failure: _, maxAgeSeconds: __, live: ___, isTooLarge: ____, ...held } = before ?? {};
-  const limit = facts.maxAgeSeconds === undefined ? {} : { maxAgeSeconds: facts.maxAgeSeconds };
+  const ageLimit = facts.maxAgeSeconds === undefined ? {} : { maxAgeSeconds: facts.maxAgeSeconds };
   const options = { trusted: snapshotSigners(cluster), maxBytes: MAX_PACKED_FACTS_BYTES, signal };
 
   /**
@@ -62,15 +67,17 @@ export async function readFacts(
 
   try {
     const seenInStoreAt = now();
+
+    // A snapshot that was refused for its date is not downloaded again either.
     const got = await store.get(factsKey(name), {
       ...(held.etag && { ifNoneMatch: held.refused?.etag ?? held.etag }),
       ...options,
     });
 
     // If the store still has a snapshot that was refused, it has not been seen to have the held one.
-    if (got.kind === 'unchanged') return { ...held, ...limit, ...(!held.refused && { seenInStoreAt }) };
+    if (got.kind === 'unchanged') return { ...held, ...ageLimit, ...(!held.refused && { seenInStoreAt }) };
     if (got.kind === 'missing')
-      return { ...held, ...limit, failure: "the store has no snapshot of the cluster's facts" };
+      return { ...held, ...ageLimit, failure: "the store has no snapshot of the cluster's facts" };
 
     // An id must begin with the cluster's name and a space (`clusterOfId` in `decide/object-cache.ts`).
     const id = `${name} ${got.etag}`;
@@ -85,16 +92,14 @@ export async function readFacts(
       ...(behind && { behind }),
       ...(got.reserve && { isFromReserve: true }),
       ...(time === undefined ? {} : { time }),
-      ...limit,
+      ...ageLimit,
     };
   } catch (error) {
     const why = error instanceof Error ? error.message : '';
     const isTooLarge = (error instanceof BundleError || error instanceof StoreError) && error.code === 'too-large';
-
-    // `review/late-facts.ts` strips this prefix by its exact text.
-    const failure = `the cluster's facts cannot be read: ${why}`;
+    const failure = UNREADABLE_FACTS_PREFIX + why;
 
     // Users can make the snapshot too large on purpose. The last one that fitted would admit what they have done since.
-    return isTooLarge ? { ...limit, failure, isTooLarge } : { ...held, ...limit, failure };
+    return isTooLarge ? { ...ageLimit, failure, isTooLarge } : { ...held, ...ageLimit, failure };
   }
 }

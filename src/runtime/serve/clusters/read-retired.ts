@@ -16,7 +16,7 @@ import {
   type Served,
   servedFor,
 } from '#runtime/bundle';
-import { holdsScope, joinScopes } from '#runtime/facts';
+import { type FactsScope, holdsScope, joinScopes } from '#runtime/facts';
 
 /**
  * Returns what a retired routing serves. That is its pinned revision, unless there is none, it was withdrawn, or it
@@ -40,9 +40,16 @@ export async function readRetired(
     if (got.kind !== 'object') continue;
 
     const { pin } = decodeRetired(got.bytes);
-    const hasFacts = !pin?.facts || holdsScope(joinScopes(routings.flatMap(({ facts }) => facts ?? [])), pin.facts);
-    if (pin && hasFacts && !channel.withdrawn?.includes(pin.digest)) return pin;
+    if (pin && hasFactsFor(pin, cluster) && !channel.withdrawn?.includes(pin.digest)) return pin;
     return servedFor(channel, name, cluster, routings.at(-1)?.routing);
   }
   return undefined;
+}
+
+/** Whether the facts that are collected for the cluster's present routings include all that a pin's policies read. */
+function hasFactsFor(pin: { readonly facts?: FactsScope }, { routings = [] }: Cluster): boolean {
+  if (!pin.facts) return true;
+
+  const collected = joinScopes(routings.flatMap(({ facts }) => facts ?? []));
+  return holdsScope(collected, pin.facts);
 }

@@ -28,6 +28,7 @@ export interface SnapshotRead {
 }
 
 export interface RefreshParts extends PrefetchParts {
+  /** Concurrent reads are merged by `loadOnce` where requests may share a promise, and elsewhere by `loadInTurn`. */
   readonly loadOnce: LoadOnce;
   readonly loadInTurn: LoadInTurn;
   /** Returns a cluster's present state, without I/O. */
@@ -57,7 +58,8 @@ export function createRefresh(parts: RefreshParts): Refresh {
   const isStoreDown = (name: string): boolean => {
     const state = peek(name) ?? {};
     const sinceAnswerMs = timeSince(state.facts?.seenInStoreAt ?? 0, now());
-    return isFailing(state) || timeSince(timedOutAt.get(name) ?? Number.NEGATIVE_INFINITY, now()) < sinceAnswerMs;
+    const sinceTimeoutMs = timeSince(timedOutAt.get(name) ?? Number.NEGATIVE_INFINITY, now());
+    return isFailing(state) || sinceTimeoutMs < sinceAnswerMs;
   };
 
   /** Reads a cluster's snapshot alone, and keeps it unless a later read or another document has come meanwhile. */
@@ -84,7 +86,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
   /** Runs `loadSnapshot`, shared by concurrent callers. After a failure the state stays as it is, and grows older. */
   const readSnapshot = (name: string, signal: AbortSignal, isEvicted = false): Promise<void> => {
     const key = `facts ${name} ${isEvicted}`;
-    return loadOnce(key, signal, (own) => loadSnapshot(name, isEvicted, own)).catch(() => undefined);
+    return loadOnce(key, signal, (loadSignal) => loadSnapshot(name, isEvicted, loadSignal)).catch(() => undefined);
   };
 
   return {
@@ -104,6 +106,8 @@ export function createRefresh(parts: RefreshParts): Refresh {
       await Promise.all([head.refresh(allowedAgeMs, signal), ownSnapshot, otherSnapshots]);
 
       const latest = peek(name);
+
+      // Ask the head again: the read may have shown that it has changed.
       const confirmedAt = latest && head.confirmedAt(latest);
       if (confirmedAt === undefined) return undefined;
 

@@ -50,21 +50,21 @@ export function polledLoads(sleep: (milliseconds: number) => Promise<unknown>): 
   const loading = new Map<string, { hasEnded: boolean }>();
 
   return async (id, waitMs, load) => {
-    const other = loading.get(id);
+    const runningLoad = loading.get(id);
     // The pauses are counted, because the clock can stand still.
-    for (let left = Math.min(waitMs, LONGEST_POLL_MS); other && left > 0; left -= POLL_MS) {
+    for (let leftMs = Math.min(waitMs, LONGEST_POLL_MS); runningLoad && leftMs > 0; leftMs -= POLL_MS) {
       await sleep(POLL_MS);
-      if (other.hasEnded) return;
+      if (runningLoad.hasEnded) return;
     }
 
     // No other load is under way, or it has taken too long.
-    const own = { hasEnded: false };
-    loading.set(id, own);
+    const newLoad = { hasEnded: false };
+    loading.set(id, newLoad);
     try {
       await load();
     } finally {
-      own.hasEnded = true;
-      if (loading.get(id) === own) loading.delete(id);
+      newLoad.hasEnded = true;
+      if (loading.get(id) === newLoad) loading.delete(id);
     }
   };
 }

@@ -1,6 +1,10 @@
 /**
  * How old a cluster's state is, and whether it waits after a failure. `now` gives milliseconds since the epoch. A time
  * that lies in the future, because the clock was set back, counts as infinitely long ago.
+ *
+ * A state is renewed by a check, which reads the cluster's documents, or more cheaply by seeing that the store's
+ * `head.json` is unchanged (`head-watch.ts`). Use `stalenessOf` to ask whether a state may answer a review. Use `ageOf`
+ * where the documents themselves must have been read, as after an unknown token.
  */
 import { timeSince } from '#engine/values';
 import { type ClusterState, freshAt, isFailing } from './state.ts';
@@ -19,9 +23,9 @@ export function stalenessOf(state: ClusterState, now: () => number): number {
 }
 
 /** Whether a failing state is in its backoff: 1, 2, 4, … seconds after each failure, `refreshSeconds` at most. */
-export function isPausing(state: ClusterState, refreshSeconds: number, now: () => number): boolean {
-  return (
-    isFailing(state) &&
-    timeSince(state.failure.at, now()) < 1000 * Math.min(refreshSeconds, 2 ** (state.failure.count - 1))
-  );
+export function isInBackoff(state: ClusterState, refreshSeconds: number, now: () => number): boolean {
+  if (!isFailing(state)) return false;
+
+  const backoffSeconds = Math.min(refreshSeconds, 2 ** (state.failure.count - 1));
+  return timeSince(state.failure.at, now()) < 1000 * backoffSeconds;
 }

@@ -6,7 +6,7 @@
  * another one. All times are in milliseconds since the epoch.
  */
 import type { Channel, Cluster, RemovedCluster, Served } from '#runtime/bundle';
-import { type FactsReference, idsOf } from '../decide/fact-sources.ts';
+import { type FactsReference, snapshotIdsOf } from '../decide/fact-sources.ts';
 
 /** The id of a routing, which is one version of a cluster's webhook configurations. `undefined` if a URL has none. */
 export type RoutingId = string | undefined;
@@ -79,17 +79,20 @@ export function servedAt(served: Served, time: number, refreshMs: number): Serve
   return before && Math.abs(time - Date.parse(before.movedAt)) <= refreshMs ? before : served;
 }
 
-/** Ids of the bundles and the snapshot that a cluster uses. */
-export function heldBy(state: ClusterState | undefined): readonly string[] {
+/**
+ * Returns the ids of all bundles and snapshots that a state names. The decider soon forgets any other (`cache.ts`), so
+ * a new field that names one must be added here.
+ */
+export function objectIdsOf(state: ClusterState | undefined): readonly string[] {
   const bundles = [...(state?.serving?.values() ?? [])].flatMap(({ digest, shadow, before }) => [
     digest,
     shadow,
     before?.digest,
   ]);
-  return [...bundles, ...idsOf(state?.facts)].filter((id) => id !== undefined);
+  return [...bundles, ...snapshotIdsOf(state?.facts)].filter((id) => id !== undefined);
 }
 
-/** When the snapshot was last looked at; infinite for a cluster that has none. */
+/** When the store was last asked for the snapshot. Infinite for a cluster that uses none, so that it is never due. */
 export function factsCheckedAt({ facts, checkedAt = 0, factsReadAt = 0 }: ClusterState): number {
   return facts && !facts.live ? Math.max(checkedAt, factsReadAt) : Number.POSITIVE_INFINITY;
 }

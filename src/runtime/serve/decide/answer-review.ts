@@ -103,7 +103,7 @@ export interface ReviewAnswer {
  * `failurePolicy`: with `Ignore`, users could get anything admitted by making it large. Without `head`, no response can
  * be encoded, and there is only the rejection.
  */
-export function tooMuch(head: ReviewHead | undefined, rejection: Rejection): ReviewAnswer {
+export function denyAsExcessive(head: ReviewHead | undefined, rejection: Rejection): ReviewAnswer {
   return { rejection, ...(head ? { body: encodeDenial(head, rejection) } : {}) };
 }
 
@@ -111,17 +111,18 @@ export function tooMuch(head: ReviewHead | undefined, rejection: Rejection): Rev
 export async function answerReview(input: ReviewQuestion): Promise<ReviewAnswer> {
   const { text, engine, phase, work, source, images, onNeeds, bySnapshot, carriedAccess } = input;
   const review = decodeReview(text);
-  if (review.kind === 'rejection') return review.code === 413 ? tooMuch(headOf(text), review) : { rejection: review };
+  if (review.kind === 'rejection')
+    return review.code === 413 ? denyAsExcessive(headOf(text), review) : { rejection: review };
 
   const { request } = review;
   const question = { engine, phase, work, source, images, onNeeds, request, access: carriedAccess?.(request) };
-  const writer = input.listsMatches && { username: request.userInfo.username };
-  if (!bySnapshot) return Object.assign(encodeAnswer(input, review, await decide(question)), writer);
+  const requester = input.listsMatches && { username: request.userInfo.username };
+  if (!bySnapshot) return Object.assign(encodeAnswer(input, review, await decide(question)), requester);
 
   const { result, snapshot, ...use } = await bySnapshot(question);
   const answer = encodeAnswer(input, review, result);
   if (snapshot && answer.subject) Object.assign(answer.subject, { snapshot });
-  return Object.assign(answer, writer, use);
+  return Object.assign(answer, requester, use);
 }
 
 /** Encodes a decision as the response, and collects what the log says of it. */
@@ -129,12 +130,12 @@ function encodeAnswer(input: ReviewQuestion, review: Review, decided: FinalOutco
   const { listsMatches, failsOpen = false, phase } = input;
   const subject = requestSubject(review.request);
   /** Returns an outcome's fields for the log. */
-  const reported = (outcome: Outcome): Partial<ReviewSubject> =>
-    outcomeFields(review.request, withOwnDecisions(input, review.request, outcome), input.policyWords);
+  const logFieldsOf = (outcome: Outcome): Partial<ReviewSubject> =>
+    outcomeFields(review.request, withDecisionsOfThisCall(input, review.request, outcome), input.policyWords);
 
   // Only an undecided result has a `kind`.
   if ('kind' in decided) {
-    if (!isDenial(decided)) return answerUndecided(review, decided, failsOpen, subject, reported);
+    if (!isDenial(decided)) return answerUndecided(review, decided, failsOpen, subject, logFieldsOf);
 
     // As with any denial, the user also gets the warnings of the other policies.
     const head = { apiVersion: review.apiVersion, uid: review.request.uid };
@@ -148,9 +149,10 @@ function encodeAnswer(input: ReviewQuestion, review: Review, decided: FinalOutco
   }
 
   const { outcome, rounds } = decided;
-  const context = phase === 'validate' && !outcome.verdict.allowed && input.denialContext?.(review.request);
-  const result = reported(outcome);
-  const verdict = withPatchesAnnotation(shownVerdict(outcome, context || undefined), result);
+  const isDeniedByValidation = phase === 'validate' && !outcome.verdict.allowed;
+  const context = isDeniedByValidation ? input.denialContext?.(review.request) : undefined;
+  const result = logFieldsOf(outcome);
+  const verdict = withPatchesAnnotation(shownVerdict(outcome, context), result);
   return {
     body: encodeReview(review, { patch: outcome.patch, verdict }),
     subject: Object.assign(subject, result, { rounds }),
@@ -180,8 +182,11 @@ function shownVerdict(outcome: Outcome, denial: DenialContext | undefined): Outc
   return { ...verdict, rawWarnings: quietWarnings({ real: verdict.rawWarnings, excepted }) };
 }
 
-/** Leaves out the decisions that the other call of a pair reports. */
-function withOwnDecisions(
+/**
+ * Leaves out the decisions that the other call of a pair reports. With the prefilter, one request can come through both
+ * a webhook that fails closed and one that fails open, and would be logged twice. The response is not affected.
+ */
+function withDecisionsOfThisCall(
   { pair, fingerprint, failsOpen = false }: ReviewQuestion,
   { userInfo: { username } }: AdmissionRequest,
   outcome: Outcome,
@@ -206,16 +211,9 @@ function answerUndecided(
   { message, skipped = [], partial }: Undecided,
   failsOpen: boolean,
   subject: ReviewSubject,
-  reported: (outcome: Outcome) => Partial<ReviewSubject>,
+  logFieldsOf: (outcome: Outcome) => Partial<ReviewSubject>,
 ): ReviewAnswer {
-  const named = skipped
-    .slice(0, MOST_NAMED)
-    .map(
-      ({ policy, binding, cause }) =>
-        `policy '${policy}'${binding === undefined ? '' : ` with binding '${binding}'`} was not decided: ${cause.message}`,
-    );
-  const more = skipped.length > MOST_NAMED ? [`${skipped.length - MOST_NAMED} more were not decided`] : [];
-  const undecided = cutText([...named, ...more].join('; ') || message);
+  const undecided = cutText(describeSkipped(skipped) || message);
 
   if (!failsOpen || !partial)
     return { rejection: reject(500, undecided), subject: { ...subject, ...workloadIn(review.request), undecided } };
@@ -226,11 +224,22 @@ function answerUndecided(
     rawWarnings: [`postern: ${undecided}`, ...quietWarnings(sortedWarnings(partial))],
     auditAnnotations: { ...auditAnnotations, undecided },
   };
-  const result = reported(partial);
+  const result = logFieldsOf(partial);
   return {
     body: encodeReview(review, { ...partial, verdict: withPatchesAnnotation(verdict, result) }),
     subject: { ...subject, ...result, undecided },
   };
+}
+
+/** Says which bindings were not decided, and why. Empty if there are none. */
+function describeSkipped(skipped: NonNullable<Undecided['skipped']>): string {
+  const texts = skipped.slice(0, MOST_NAMED).map(({ policy, binding, cause }) => {
+    const withBinding = binding === undefined ? '' : ` with binding '${binding}'`;
+    return `policy '${policy}'${withBinding} was not decided: ${cause.message}`;
+  });
+
+  if (skipped.length > MOST_NAMED) texts.push(`${skipped.length - MOST_NAMED} more were not decided`);
+  return texts.join('; ');
 }
 
 /** Returns the names of the policies that applied: those of which more than the match conditions was evaluated. */

@@ -12,7 +12,7 @@ import { type JsonObject, parseJson } from '#engine/values';
 import type { FactSource, ImageSource } from '#runtime/facts';
 import { headOf, reject } from '#runtime/review';
 import { Waits } from '../telemetry/waits.ts';
-import { answerReview, type ReviewAnswer, type ReviewQuestion, tooMuch } from './answer-review.ts';
+import { answerReview, denyAsExcessive, type ReviewAnswer, type ReviewQuestion } from './answer-review.ts';
 
 /** What the main thread has fetched for a review, by the keys of the needs. */
 export interface FetchedFacts {
@@ -51,11 +51,11 @@ export async function withDeferredFacts(
   const waits = new Waits(Date.now);
 
   for (let imageRounds = 0; imageRounds < MAX_IMAGE_ROUNDS; ) {
-    const answered = await decide({ images, objects });
-    waits.add(answered.waited);
-    if (!answered.deferred) return waits.addedTo(answered);
+    const result = await decide({ images, objects });
+    waits.add(result.waited);
+    if (!result.deferred) return waits.addedTo(result);
 
-    const { images: imageNeeds = [], objects: objectNeeds = [] } = answered.deferred;
+    const { images: imageNeeds = [], objects: objectNeeds = [] } = result.deferred;
     if (imageNeeds.length > 0) imageRounds++;
 
     // Fetch all needs in parallel. `fetchers.images` answers in the order of its needs.
@@ -68,7 +68,7 @@ export async function withDeferredFacts(
   }
 
   const rejection = reject(413, `the policies still ask about images after ${MAX_IMAGE_ROUNDS} rounds`);
-  return waits.addedTo(tooMuch(headOf(text), rejection));
+  return waits.addedTo(denyAsExcessive(headOf(text), rejection));
 }
 
 /** Ends a decision that needs something from the main thread. */
@@ -81,18 +81,21 @@ class Deferral extends Error {
  * `deferred`.
  */
 export function deferringAnswerer(): (question: ReviewQuestion, fetched: FetchedFacts) => Promise<ReviewAnswer> {
-  const parsed = listParser();
+  const parseList = listParser();
   /** Wraps a source, so that the engine has the fetched lists from its first round on. */
   const withObjects = (source: FactSource, objects: ReadonlyMap<string, Fact<string>>): FactSource => ({
     ...source,
     atHand: (namespace) => ({
       ...(source.atHand?.(namespace) ?? NO_FACTS),
-      objects: new Map([...objects].map(([key, fact]) => [key, parsed(fact)])),
+      objects: new Map([...objects].map(([key, fact]) => [key, parseList(fact)])),
     }),
   });
 
   return (question, fetched) => {
     const { source, images: cache } = question;
+
+    // Stop the decision for images, and for look-ups if the main thread makes them. The decider gets all other facts
+    // itself.
     const onNeeds = ({ images, objects }: Needs): void => {
       const needs = { ...(images && { images }), ...(objects && fetched.objects && { objects }) };
       if (needs.images || needs.objects) throw Object.assign(new Deferral(), { needs });

@@ -27,11 +27,12 @@ export function denialContexts(
 
 /** The resource rules of the policies that can deny in another webhook. */
 function rulesOfOtherEntries(view: CompiledPolicies, ofEntry: CompiledPolicies): readonly NamedRule[] {
-  const own = new Set(ofEntry.validating.flatMap(({ bindings }) => bindings.map(({ name }) => name)));
+  const entryBindings = new Set(ofEntry.validating.flatMap(({ bindings }) => bindings.map(({ name }) => name)));
+  const deniesElsewhere = ({ bindings }: CompiledPolicies['validating'][number]): boolean =>
+    bindings.some(({ name, validationActions }) => !entryBindings.has(name) && validationActions.includes('Deny'));
+
   return view.validating
-    .filter(({ bindings }) =>
-      bindings.some((binding) => !own.has(binding.name) && binding.validationActions.includes('Deny')),
-    )
+    .filter(deniesElsewhere)
     .flatMap(({ matchConstraints }) => matchConstraints?.resourceRules ?? []);
 }
 

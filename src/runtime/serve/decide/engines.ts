@@ -92,6 +92,9 @@ export function enginesOf(compiled: CompiledPolicies, load: LoadPolicies): Engin
         const policies = entry === '' ? view : policiesOfEntry(view, phase, entry);
         // The webhooks were made for all policies, so their entries and fingerprints must not see a suspension.
         const running = suspended ? runningPolicies(policies, suspended, onlyPolicy) : policies;
+
+        // Load the policies once for all views that have them. `withDataOf` then adds this view's params and
+        // exceptions.
         const shared = sharedEngines(`${key} ${policiesId}`, () =>
           load(running, { lazy: true, stopsAtDenial, ...(version && { version }) }),
         );
@@ -157,7 +160,7 @@ function isStrict({ validating, mutating }: CompiledPolicies, phase: Phase, skip
   if ('mutations' in policy) return true;
 
   return policy.bindings
-    .filter(({ name }) => name === (skipped.binding ?? name))
+    .filter(({ name }) => skipped.binding === undefined || name === skipped.binding)
     .some(
       (binding) => binding.validationActions.includes('Deny') || binding.paramRef?.parameterNotFoundAction === 'Deny',
     );

@@ -47,60 +47,60 @@ function isBulky(entry: CachedObject, shares: MemoryShares): boolean {
 }
 
 /**
- * Evicts until the entries fit into their shares, but spares what the last review has used. `all` has the least
+ * Evicts until the entries fit into their shares, but spares what the last review has used. `entries` has the least
  * recently used entry first. `growth` is the bytes of heap that one of them is about to take in addition.
  */
-export function evict(all: readonly CachedObject[], shares: MemoryShares, growth = 0): void {
+export function evict(entries: readonly CachedObject[], shares: MemoryShares, growth = 0): void {
   // A review that reads a document of changes needs its base too, so one more entry is spared.
-  const hasAddition = all.slice(-ALWAYS_KEPT).some(({ decoded }) => decoded?.isAddition);
-  const candidates = all.slice(0, -(ALWAYS_KEPT + (hasAddition ? 1 : 0)));
+  const hasAddition = entries.slice(-ALWAYS_KEPT).some(({ decoded }) => decoded?.isAddition);
+  const candidates = entries.slice(0, -(ALWAYS_KEPT + (hasAddition ? 1 : 0)));
 
   // Drop bulky snapshots first, because they can be decoded again in their compact form.
-  dropBulky(all, candidates, shares, growth);
+  dropBulky(entries, candidates, shares, growth);
 
   // Then drop other decoded forms. A bulky snapshot that is in use must not push out all that is small already, so it
   // does not count here.
   const smallBytesOf = (entry: CachedObject): number => (isBulky(entry, shares) ? 0 : heapBytesOf(entry));
-  freeUntil({ all, sizeOf: smallBytesOf, limit: shares.decoded }, candidates, dropDecoded);
+  freeUntil({ entries, sizeOf: smallBytesOf, limit: shares.decoded }, candidates, dropDecoded);
 
   // Last, free memory outside the heap. Compact snapshots go first, since they still work without their stored bytes. A
   // snapshot that loses both forms must be read again.
-  const buffers = { all, sizeOf: bufferBytesOf, limit: shares.compressed };
+  const buffers = { entries, sizeOf: bufferBytesOf, limit: shares.compressed };
   const snapshots = candidates.filter(({ isEvictable }) => isEvictable);
   freeUntil(buffers, snapshots.filter(isCompact), dropBytes);
   freeUntil(buffers, snapshots, dropAll);
 }
 
 /** Drops bulky snapshots until `heapBytes` more fit. It spares none, because two large ones can exhaust a Worker. */
-export function makeRoomIn(all: readonly CachedObject[], shares: MemoryShares, heapBytes: number): void {
-  dropBulky(all, all, shares, heapBytes);
+export function makeRoomIn(entries: readonly CachedObject[], shares: MemoryShares, heapBytes: number): void {
+  dropBulky(entries, entries, shares, heapBytes);
 }
 
 /** Drops the decoded forms of bulky `candidates`, in order, until the heap's share has `room` bytes free. */
 function dropBulky(
-  all: readonly CachedObject[],
+  entries: readonly CachedObject[],
   candidates: readonly CachedObject[],
   shares: MemoryShares,
   room: number,
 ): void {
   const bulky = candidates.filter((entry) => isBulky(entry, shares));
-  freeUntil({ all, sizeOf: heapBytesOf, limit: shares.decoded - room }, bulky, dropDecoded);
+  freeUntil({ entries, sizeOf: heapBytesOf, limit: shares.decoded - room }, bulky, dropDecoded);
 }
 
-/** The sizes of `all` together may have `limit` bytes. */
+/** The sizes of `entries` together may have `limit` bytes. */
 interface Budget {
-  readonly all: readonly CachedObject[];
+  readonly entries: readonly CachedObject[];
   readonly sizeOf: (entry: CachedObject) => number;
   readonly limit: number;
 }
 
 /** Applies `drop` to one victim after the other, until the budget holds. */
 function freeUntil(
-  { all, sizeOf, limit }: Budget,
+  { entries, sizeOf, limit }: Budget,
   victims: readonly CachedObject[],
   drop: (entry: CachedObject) => void,
 ): void {
-  let excess = all.reduce((sum, entry) => sum + sizeOf(entry), 0) - limit;
+  let excess = entries.reduce((sum, entry) => sum + sizeOf(entry), 0) - limit;
   for (const victim of victims) {
     if (excess <= 0) return;
     const before = sizeOf(victim);

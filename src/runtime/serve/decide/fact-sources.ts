@@ -61,7 +61,7 @@ export interface KeptSource extends Pick<FactsReference, 'id' | 'baseId'> {
 }
 
 /** Returns the ids of all snapshots and bases that a review with these facts can need. */
-export function idsOf(facts: FactsReference | undefined): readonly string[] {
+export function snapshotIdsOf(facts: FactsReference | undefined): readonly string[] {
   const snapshots = facts ? [...(facts.kept ?? []), facts] : [];
   return snapshots.flatMap(({ baseId, id }) => [baseId, id]).filter((id) => id !== undefined);
 }
@@ -101,14 +101,18 @@ export async function decodeSnapshot(
   // Secrets are sealed. Without the key, the other facts still count.
   const sealed = stringAt(document, 'secrets');
   const secrets = sealed === '' ? undefined : await unseal(unsealingKey, sealed).then(parseJson, () => undefined);
-  const snapshot = readSnapshot(
-    secrets && isObject(document)
-      ? { ...document, params: { ...objectAt(document, 'params'), 'v1/Secret': secrets } }
-      : document,
-  );
+  const snapshot = readSnapshot(secrets ? withSecretParams(document, secrets) : document);
 
   if (snapshot.time === undefined) throw new FactError('unavailable', 'they do not say their `time`');
-  return sealed === '' || secrets ? snapshot : { ...snapshot, sealedSecrets: sealed };
+
+  // A writer has no key. It gets the sealed text, to store that again if it cannot list the Secrets.
+  const staysSealed = sealed !== '' && !secrets;
+  return staysSealed ? { ...snapshot, sealedSecrets: sealed } : snapshot;
+}
+
+function withSecretParams(document: Json, secrets: Json): Json {
+  if (!isObject(document)) return document;
+  return { ...document, params: { ...objectAt(document, 'params'), 'v1/Secret': secrets } };
 }
 
 export interface LiveWatchers {

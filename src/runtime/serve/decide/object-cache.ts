@@ -17,10 +17,10 @@ import type { MemoryShares } from './memory.ts';
 type Bytes = Uint8Array<ArrayBuffer>;
 
 /** A decoded object, with the memory that it takes. */
-export interface Decoded<T> extends Weight {
+export interface DecodedObject<T> extends Weight {
   readonly value: T;
   /** Set for a compact form. Returns the compact form of a later version if that can share this one's memory. */
-  readonly renew?: (later: T) => Promise<Decoded<T> | undefined>;
+  readonly renew?: (later: T) => Promise<DecodedObject<T> | undefined>;
 }
 
 /** What the cache tells a kind about the object to decode. */
@@ -29,7 +29,7 @@ export interface DecodeContext<T> {
   /** How often this object has lost its decoded form. */
   readonly evictions: number;
   /** The `renew` of this cluster's most recently used compact snapshot, if it has one. */
-  readonly renew: Decoded<T>['renew'];
+  readonly renew: DecodedObject<T>['renew'];
   /** Call it before decoding takes much of the heap. It evicts bulky snapshots, also the one that was used last. */
   readonly makeRoom: (heapBytes: number) => void;
   /** Call it when the decoded object grows later, with the bytes that its `heapBytes` does not count yet. */
@@ -37,7 +37,7 @@ export interface DecodeContext<T> {
 }
 
 export interface ObjectKind<T> {
-  decode(bytes: Bytes, context: DecodeContext<T>): Promise<Decoded<T>>;
+  decode(bytes: Bytes, context: DecodeContext<T>): Promise<DecodedObject<T>>;
   /** Whether the stored bytes may be evicted. */
   readonly isEvictable: boolean;
 }
@@ -66,7 +66,7 @@ export interface ObjectCache {
   onMiss(listener: () => void): void;
 }
 
-type CacheEntry = CachedObject<Decoded<unknown>>;
+type CacheEntry = CachedObject<DecodedObject<unknown>>;
 
 /** How long an object waits for its turn to be decoded. No API server waits longer for a review. */
 const LONGEST_WAIT_MS = 30_000;
@@ -80,11 +80,11 @@ export function clusterOfId(id: string): string {
 export function createObjectCache(shares: MemoryShares, now: () => number): ObjectCache {
   /** The least recently used first. */
   const entries = new Map<string, CacheEntry>();
-  const room = createMemoryBudget(shares.decoding, now);
+  const decodingBudget = createMemoryBudget(shares.decoding, now);
   let reportMiss = (): void => undefined;
 
   /** Moves an entry to the most recently used end, and returns it. With `entry`, it stores that under the id. */
-  const use = (id: string, entry = entries.get(id)): CacheEntry | undefined => {
+  const markUsed = (id: string, entry = entries.get(id)): CacheEntry | undefined => {
     entries.delete(id);
     if (entry) entries.set(id, entry);
     return entry;
@@ -94,7 +94,7 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
   const onGrowth = (heapBytes: number): void => evict([...entries.values()], shares, heapBytes);
 
   /** Finds the most recently used compact snapshot of the cluster that `id` belongs to. */
-  const compactVersionOf = (id: string): Decoded<unknown> | undefined => {
+  const compactVersionOf = (id: string): DecodedObject<unknown> | undefined => {
     const prefix = `${clusterOfId(id)} `;
     return [...entries].findLast(([other, entry]) => other.startsWith(prefix) && isCompact(entry))?.[1].decoded;
   };
@@ -104,26 +104,30 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
     const decodeOnce = async (id: string, bytes: Bytes): Promise<T> => {
       // Another request may have decoded it meanwhile. INVARIANT: an id names its content.
       const { decoded: known, decodings = 0 } = entries.get(id) ?? {};
-      const renew = compactVersionOf(id)?.renew as Decoded<T>['renew'];
+      const renew = compactVersionOf(id)?.renew as DecodedObject<T>['renew'];
       const context = { id, evictions: decodings, renew, makeRoom, onGrowth };
-      const decoded = known ?? ((await decode(bytes, context)) as Decoded<unknown>);
+      const decoded = known ?? ((await decode(bytes, context)) as DecodedObject<unknown>);
+
+      // A second decoding is expected, since that is when a snapshot gets its compact form.
       if (!known && decodings > 1) reportMiss();
 
-      use(id, { bytes, decoded, isEvictable, decodings: decodings + (known ? 0 : 1) });
+      markUsed(id, { bytes, decoded, isEvictable, decodings: decodings + (known ? 0 : 1) });
       evict([...entries.values()], shares);
       return decoded.value as T;
     };
 
     /** Decodes an object once the budget for concurrent decoding has room for its JSON. */
     const load = async (id: string, bytes: Bytes): Promise<T> => {
-      const loaded = await room.reserve(id, unpackedSize(bytes), now() + LONGEST_WAIT_MS, () => decodeOnce(id, bytes));
+      const loaded = await decodingBudget.reserve(id, unpackedSize(bytes), now() + LONGEST_WAIT_MS, () =>
+        decodeOnce(id, bytes),
+      );
       if (loaded === undefined) throw new DeadlineError('too much is being decoded at the same time');
       return loaded;
     };
 
     return {
       add: load,
-      peek: (id) => use(id)?.decoded?.value as T | undefined,
+      peek: (id) => markUsed(id)?.decoded?.value as T | undefined,
       async restore(id) {
         const bytes = entries.get(id)?.bytes;
         return bytes && load(id, bytes);

@@ -12,7 +12,7 @@ import type { CompactTables } from '#runtime/facts/compact.ts';
 import type { LoadPolicies } from '#runtime/review';
 import { type Engines, enginesOf } from './engines.ts';
 import { decodeSnapshot, parseAtOnce, parseInPieces } from './fact-sources.ts';
-import { clusterOfId, type Decoded, type ObjectKind } from './object-cache.ts';
+import { clusterOfId, type DecodedObject, type ObjectKind } from './object-cache.ts';
 
 /** Bytes in the heap for one byte of JSON. Policies become programs, and the rest stays plain objects. */
 const POLICY_EXPANSION = 8;
@@ -33,15 +33,15 @@ export function bundleKind(load: LoadPolicies): ObjectKind<Engines> {
   };
 }
 
-type StoredFacts = Snapshot | SnapshotChanges;
+type SnapshotOrChanges = Snapshot | SnapshotChanges;
 
 /** Bytes of JSON. The text of a larger snapshot can take a good part of a Worker's heap. */
 const LARGE_BYTES = 3_000_000;
 
 /** Tells the cache how to decode snapshots, and when to compact them. `unsealingKey`, in PEM, opens the Secrets. */
-export function snapshotKind(unsealingKey: string | undefined): ObjectKind<StoredFacts> {
+export function snapshotKind(unsealingKey: string | undefined): ObjectKind<SnapshotOrChanges> {
   /** The clusters whose reviews keep most of a snapshot decoded in any case. Compacting theirs would only cost time. */
-  const readWhole = new Set<string>();
+  const uncompactedClusters = new Set<string>();
 
   return {
     isEvictable: true,
@@ -51,7 +51,7 @@ export function snapshotKind(unsealingKey: string | undefined): ObjectKind<Store
 
       // Compact after 1, 2, 4, 8, … evictions. Compacting costs more than decoding, so if even the compact form keeps
       // being evicted, it is tried less and less often.
-      const isToCompact = Number.isInteger(Math.log2(evictions)) && !readWhole.has(cluster);
+      const isToCompact = Number.isInteger(Math.log2(evictions)) && !uncompactedClusters.has(cluster);
       const isLarge = size > LARGE_BYTES;
       if (isLarge) makeRoom(DATA_EXPANSION * size);
 
@@ -68,8 +68,11 @@ export function snapshotKind(unsealingKey: string | undefined): ObjectKind<Store
 
       // Imported late: its compression library builds tables when loaded, which a cold start must not wait for.
       const { packTables, openTables } = await import('#runtime/facts/compact.ts');
-      const tables = openTables(packTables(value, size), growthWatcher({ cluster, size, readWhole, onGrowth }));
-      if (tables.unpackedLength() > size / 2) readWhole.add(cluster);
+      const tables = openTables(
+        packTables(value, size),
+        growthWatcher({ cluster, size, uncompactedClusters, onGrowth }),
+      );
+      if (tables.unpackedLength() > size / 2) uncompactedClusters.add(cluster);
       return compactForm(tables, tables.snapshotOf(value), await digestOfTables(value));
     },
   };
@@ -86,7 +89,7 @@ interface Growth {
   readonly cluster: string;
   /** Bytes of the snapshot's JSON. */
   readonly size: number;
-  readonly readWhole: Set<string>;
+  readonly uncompactedClusters: Set<string>;
   readonly onGrowth: (heapBytes: number) => void;
 }
 
@@ -94,15 +97,15 @@ interface Growth {
  * Returns the callback for a compact snapshot that is about to unpack `length` characters of JSON. It makes room in the
  * cache, and stops compacting the cluster's snapshots if that is more than half of this one.
  */
-function growthWatcher({ cluster, size, readWhole, onGrowth }: Growth): (length: number) => void {
+function growthWatcher({ cluster, size, uncompactedClusters, onGrowth }: Growth): (length: number) => void {
   return (length) => {
-    if (length > size / 2) readWhole.add(cluster);
+    if (length > size / 2) uncompactedClusters.add(cluster);
     onGrowth(DATA_EXPANSION * length);
   };
 }
 
 /** Builds the cache's form of a compact snapshot. A later snapshot whose tables have the same `digest` shares them. */
-function compactForm(tables: CompactTables, value: Snapshot, digest: string): Decoded<StoredFacts> {
+function compactForm(tables: CompactTables, value: Snapshot, digest: string): DecodedObject<SnapshotOrChanges> {
   return {
     value,
     packedBytes: tables.packedBytes,

@@ -85,7 +85,12 @@ export function refusalText(time: number): string {
   return `${REFUSED_SNAPSHOT}, because its date ${new Date(time).toISOString()} is before that of the one in use`;
 }
 
-/** Builds the `stale` error for a request that an old source must not decide. */
+/**
+ * Builds the `stale` error for a request that an old source must not decide.
+ *
+ * Keep the source's name in double quotes. A probe reports this text, and commands of any release find the source in it
+ * by them (`fleet/operations/state/source-problems.ts`).
+ */
 export function oldSourceError({ name, failure, failsAlone }: OldSource, maxAgeSeconds: number | undefined): FactError {
   const cause =
     failure === undefined
@@ -99,8 +104,12 @@ export function oldSourceError({ name, failure, failsAlone }: OldSource, maxAgeS
 export function withOldAbsences(facts: Facts, needs: Needs, oldOf: (source: string) => OldSource | undefined): Facts {
   const params = new Map(facts.params);
   for (const need of needs.params) {
-    const [fact, old] = [params.get(need.key), oldOf(paramSource(need))];
-    if (!old || (fact?.kind !== 'absent' && fact?.kind !== 'error')) continue;
+    const fact = params.get(need.key);
+    const old = oldOf(paramSource(need));
+
+    // An `error` can be out of date too: the cluster may serve that kind by now.
+    const isMissing = fact?.kind === 'absent' || fact?.kind === 'error';
+    if (!old || !isMissing) continue;
 
     const doubt = `its param is not in the last state of the source "${old.name}", which is ${ageText(old.ageMs)} old`;
     params.set(need.key, { ...fact, doubt });

@@ -48,8 +48,10 @@ export async function answerProbe(
   const review = decodeReview(text);
   if (review.kind === 'rejection') return { rejection: review };
 
-  const failures = scope && (await failuresOf(source, sampleOf(scope, namespace)));
+  const failures = scope && (await describeFailures(source, sampleNeeds(scope, namespace)));
   const facts = failures && refused ? withRefusal(failures, refused.time) : failures;
+
+  // The store format is reported only to a probe that asks for it in its object.
   const format = text.includes(PROBE_FORMAT) && { format: DOCUMENT_FORMAT };
   const warnings = [...probeWarnings({ ...report, ...facts, ...format }), ...registryWarnings(registries)];
   return {
@@ -73,12 +75,12 @@ function withRefusal(failures: FactFailures, time: number): FactFailures {
  * Asks for each need alone, and describes the failures with their sources. If there are several sources and all fail,
  * the cause is the cluster's, and is said once.
  */
-async function failuresOf(facts: FactSource | undefined, needs: Needs): Promise<FactFailures> {
+async function describeFailures(facts: FactSource | undefined, needs: Needs): Promise<FactFailures> {
   if (!facts) return { facts: 'the cluster has no facts' };
 
   const asked = separateNeeds(needs).map(async (need) => ({
     name: sourcesOf(need)[0],
-    failure: await failureOf(facts, need),
+    failure: await tryNeeds(facts, need),
   }));
   const results = await Promise.all(asked);
   const failed = results.flatMap(({ name, failure }) => (failure === undefined ? [] : [{ name, failure }]));
@@ -87,9 +89,10 @@ async function failuresOf(facts: FactSource | undefined, needs: Needs): Promise<
   if (!first) return {};
 
   const old = failed.every(({ failure }) => failure instanceof OldSourceError) && { old: true as const };
-  if (failed.length === results.length && new Set(failed.map(({ name }) => name)).size > 1)
-    return { facts: first.failure.message, ...old };
+  const failedSources = new Set(failed.map(({ name }) => name));
+  if (failed.length === results.length && failedSources.size > 1) return { facts: first.failure.message, ...old };
 
+  // Commands find a source in this text by its name in double quotes (`fleet/operations/state/source-problems.ts`).
   const texts = failed.map(({ name, failure: { message } }) =>
     message.includes(`"${name}"`) ? message : `${message} (source "${name}")`,
   );
@@ -97,7 +100,7 @@ async function failuresOf(facts: FactSource | undefined, needs: Needs): Promise<
 }
 
 /** Asks for the needs, and returns the `FactError` or the first unknown fact. An absent object is not a failure. */
-async function failureOf(source: FactSource, needs: Needs): Promise<{ readonly message: string } | undefined> {
+async function tryNeeds(source: FactSource, needs: Needs): Promise<{ readonly message: string } | undefined> {
   try {
     const { namespaces, params, access, objects } = await source.answer(needs);
     return [...namespaces.values(), ...params.values(), ...access.values(), ...(objects?.values() ?? [])].find(
@@ -110,7 +113,7 @@ async function failureOf(source: FactSource, needs: Needs): Promise<{ readonly m
 }
 
 /** Builds one need for each entry of a scope, in `namespace` where the entry names none. */
-function sampleOf({ namespaces, params, access, lookups }: FactsScope, namespace: string): Needs {
+function sampleNeeds({ namespaces, params, access, lookups }: FactsScope, namespace: string): Needs {
   // RBAC allows this group everything, so a snapshot can answer also where a cluster has other authorizers.
   const user = { username: 'postern-probe', groups: ['system:masters'] };
   return {

@@ -9,7 +9,7 @@ import type { AdmissionRequest } from '#engine/kubernetes';
 import type { Undecided } from '#engine/policy';
 import { isList, type JsonObject, objectsAt, stringAt, valueAt } from '#engine/values';
 import type { FinalOutcome } from '#runtime/review';
-import { withCause } from './unknown-rights.ts';
+import { isUndecided, withRemark } from './decision-result.ts';
 
 /** These names must agree with `fleet/operations/facts/rights.ts`, which makes the roles, bindings and accounts. */
 const ROLE = 'postern-facts';
@@ -23,11 +23,11 @@ export function grantsSenderRights({ resource, name, object }: AdmissionRequest)
   if (name !== ROLE || resource.group !== 'rbac.authorization.k8s.io' || !object) return false;
 
   if (resource.resource.endsWith('bindings'))
-    return stringAt(object, 'roleRef', 'name') === ROLE && objectsAt(object, 'subjects').every(isOwnAccount);
+    return stringAt(object, 'roleRef', 'name') === ROLE && objectsAt(object, 'subjects').every(isPosternAccount);
   return !valueAt(object, 'aggregationRule') && objectsAt(object, 'rules').every(onlyReads);
 }
 
-function isOwnAccount({ kind, namespace, name }: JsonObject): boolean {
+function isPosternAccount({ kind, namespace, name }: JsonObject): boolean {
   return ACCOUNTS.includes(`${kind} ${namespace}/${name}`);
 }
 
@@ -40,6 +40,6 @@ function onlyReads({ verbs }: JsonObject): boolean {
  * without `partial`, is returned as it is.
  */
 export function admitUndecided(result: FinalOutcome | Undecided): FinalOutcome | Undecided {
-  if (!('kind' in result) || !result.partial) return result;
-  return withCause({ outcome: result.partial, rounds: 0 }, `the sender's rights pass undecided: ${result.message}`);
+  if (!isUndecided(result) || !result.partial) return result;
+  return withRemark({ outcome: result.partial, rounds: 0 }, `the sender's rights pass undecided: ${result.message}`);
 }

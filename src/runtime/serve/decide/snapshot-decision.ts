@@ -5,10 +5,11 @@
  */
 import type { Skipped, Undecided } from '#engine/policy';
 import { decide, type FinalOutcome, isDenial, type Question } from '#runtime/review';
-import { oldSourceText } from './old-facts.ts';
+import { isUndecided, withRemark } from './decision-result.ts';
+import { type OldSource, oldSourceText } from './old-facts.ts';
 import { admitUndecided, grantsSenderRights } from './repair.ts';
 import { type StoredFacts, snapshotSource } from './snapshot-source.ts';
-import { decideWithUnknownRights, withCause } from './unknown-rights.ts';
+import { decideWithUnknownRights } from './unknown-rights.ts';
 
 /** A snapshot that is dated further ahead has the time of a wrong clock, which says nothing about what it holds. */
 const AHEAD_MS = 1_000;
@@ -64,19 +65,20 @@ export async function decideBySnapshot(
 ): Promise<SnapshotDecision> {
   const isRepair = grantsSenderRights(question.request);
   const hasLastState = !stored.reference.isFromReserve && !isRepair;
-  const source = snapshotSource(stored, ({ failure }) => hasLastState && (failsOpen || failure !== undefined));
+  const mayUseLastState = ({ failure }: OldSource): boolean => hasLastState && (failsOpen || failure !== undefined);
+  const source = snapshotSource(stored, mayUseLastState);
   const { reads } = source;
 
   // Note whether a policy denies before any fact is read. Such a denial does not depend on the snapshot, and seeing
   // that here saves most denials the second run of `deniesWithoutFacts`.
-  let isDeniedUnread = false;
+  let isDeniedBeforeFacts = false;
   const onNeeds: Question['onNeeds'] = (needs) => {
-    isDeniedUnread ||= needs.denial !== undefined && !reads.isRead;
+    isDeniedBeforeFacts ||= needs.denial !== undefined && !reads.isRead;
     question.onNeeds?.(needs);
   };
 
   let result = await decideWithUnknownRights({ ...question, source, onNeeds }, reads, isStrict);
-  if (!reads.isRead || isDeniedUnread) return { result };
+  if (!reads.isRead || isDeniedBeforeFacts) return { result };
 
   // A denial that also holds without any facts does not depend on the snapshot either.
   const isDenied = isDenial(result);
@@ -91,23 +93,34 @@ export async function decideBySnapshot(
   }
 
   // Admit the sender's own role or binding, which a webhook that fails closed would refuse as undecided.
-  if (isRepair && !isDenied && !failsOpen && !reads.lacksNamespace && !reads.isEvicted) result = admitUndecided(result);
+  // If the snapshot was evicted or lacks the namespace, reading it again can still decide the request.
+  const needsAnotherRead = reads.lacksNamespace || reads.isEvicted;
+  if (isRepair && !isDenied && !failsOpen && !needsAnotherRead) result = admitUndecided(result);
 
   // A newer snapshot is worth waiting for only if it could end a denial, or bring the request's namespace.
   const snapshot = stored.reference.etag;
-  if (!reads.isRenewed || !(isDenied || reads.lacksNamespace))
-    return { result, snapshot, snapshotUse: { isEvicted: reads.isEvicted, lag: reads.lag } };
+  const isWorthWaiting = reads.expectsNewerSnapshot && (isDenied || reads.lacksNamespace);
+  if (!isWorthWaiting) return { result, snapshot, snapshotUse: { isEvicted: reads.isEvicted, lag: reads.lag } };
 
-  // A snapshot without the request's namespace is behind, whatever its time and its sender say.
-  const { time = 0, sender } = stored.snapshot ?? {};
-  const completeUntil = time > stored.now + AHEAD_MS ? 0 : time;
-  const age = reads.lacksNamespace ? { completeUntil: 0 } : { completeUntil, delayMs: sender?.delayMs };
-  const snapshotUse = { lag: reads.lag, awaited: { ...age, isRepeatable: !question.images } };
+  const awaited = { ...freshnessOf(stored, reads.lacksNamespace), isRepeatable: !question.images };
+  const snapshotUse = { lag: reads.lag, awaited };
 
   // If the namespace is missing, a strict binding denies. Anybody who may create a namespace can get ahead of the
   // snapshot, so that must not count as an outage.
-  const strict = !isDenied && 'kind' in result ? result.skipped?.find(isStrict) : undefined;
+  const strict = !isDenied && isUndecided(result) ? result.skipped?.find(isStrict) : undefined;
   return { result: strict ? { ...result, ...namespaceDenial(question, strict) } : result, snapshot, snapshotUse };
+}
+
+/** Says up to when the snapshot has every change, and how soon its sender delivers the next one. */
+function freshnessOf(
+  { snapshot, now }: StoredFacts,
+  lacksNamespace: boolean,
+): Omit<NonNullable<SnapshotUse['awaited']>, 'isRepeatable'> {
+  // A snapshot without the request's namespace is behind, whatever its time and its sender say.
+  if (lacksNamespace) return { completeUntil: 0 };
+
+  const { time = 0, sender } = snapshot ?? {};
+  return { completeUntil: time > now + AHEAD_MS ? 0 : time, delayMs: sender?.delayMs };
 }
 
 /**
@@ -115,8 +128,8 @@ export async function decideBySnapshot(
  * keeps its patch, but counts as undecided.
  */
 function byLastState(result: FinalOutcome | Undecided, message: string): FinalOutcome | Undecided {
-  if (isDenial(result)) return withCause(result, message);
-  return 'kind' in result ? result : { kind: 'undecided', message, partial: result.outcome };
+  if (isDenial(result)) return withRemark(result, message);
+  return isUndecided(result) ? result : { kind: 'undecided', message, partial: result.outcome };
 }
 
 async function deniesWithoutFacts(question: Question): Promise<boolean> {

@@ -42,7 +42,7 @@ export interface SnapshotReads {
   /** Why the first source that has answered can be behind, although it is not old. */
   lag: string | undefined;
   /** The next snapshot can bring another answer, because a source that was read is current. */
-  isRenewed: boolean;
+  expectsNewerSnapshot: boolean;
 }
 
 export interface SnapshotSource extends FactSource {
@@ -77,14 +77,14 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
     unknownRight: undefined,
     old: undefined,
     lag: undefined,
-    isRenewed: false,
+    expectsNewerSnapshot: false,
   };
 
   // Note that a current source was read. A newer snapshot can follow, unless there is no `maxAgeSeconds`, as for a
   // file.
   const onCurrentRead = (): void => {
     reads.isRead = true;
-    reads.isRenewed = maxAgeSeconds !== undefined;
+    reads.expectsNewerSnapshot = maxAgeSeconds !== undefined;
   };
 
   return {
@@ -100,21 +100,24 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
     async answer(needs, request) {
       reads.isRead = true;
       reads.isEvicted = !snapshot && id !== undefined;
-      if (!snapshot) throw unusable(reference);
+      if (!snapshot) throw noSnapshotError(reference);
 
-      // Refuse all needs if one is of an old source that may not answer. `states` has `undefined` for the others.
-      const states = sourcesOf(needs).map(oldOf);
-      const refused = states.find((old) => old && !mayUse(old));
+      // Refuse all needs if one is of an old source that may not answer. `oldSources` has `undefined` for the others.
+      const oldSources = sourcesOf(needs).map(oldOf);
+      const refused = oldSources.find((old) => old && !mayUse(old));
       if (refused) throw oldSourceError(refused, maxAgeSeconds);
-      if (states.includes(undefined)) onCurrentRead();
+
+      const readsRenewedSource = oldSources.includes(undefined);
+      if (readsRenewedSource) onCurrentRead();
       reads.lag ??= sourcesOf(needs).map(lagOf).find(Boolean);
 
       try {
         const current = withNewNamespace(withAssumedNamespaces(snapshot, needs), request);
         const facts = kept ? answerWithKept(current, kept, needs, request) : answerFrom(current, needs);
-        reads.old ??= states.find((old) => old !== undefined);
+        reads.old ??= oldSources.find((old) => old !== undefined);
         return reads.old ? withOldAbsences(facts, needs, oldOf) : facts;
       } catch (error) {
+        // `NotInSnapshot` has a `right` for an access check that RBAC cannot judge, and none for an unknown namespace.
         // If the namespace is missing because the list of namespaces is old, report that as the cause.
         const lacksNamespace = error instanceof NotInSnapshot && !error.right;
         const oldNamespaces = lacksNamespace && oldOf(NAMESPACES_SOURCE);
@@ -131,7 +134,7 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
           reads.unknownRight = error.right;
           reads.old ??= oldOf(RBAC_SOURCE);
         }
-        throw explained(error, snapshot, needs);
+        throw explainError(error, snapshot, needs);
       }
     },
   };
@@ -152,7 +155,9 @@ function answerWithKept(
     try {
       return answerFrom(earlier ? withNewNamespace(earlier, request) : snapshot, need);
     } catch (error) {
-      if (!(error instanceof FactError && error.code === 'not-covered') || error instanceof NotInSnapshot) throw error;
+      const isOutOfScope =
+        error instanceof FactError && error.code === 'not-covered' && !(error instanceof NotInSnapshot);
+      if (!isOutOfScope) throw error;
       return answerFrom(snapshot, need);
     }
   });
@@ -171,7 +176,7 @@ export function probeSource(stored: StoredFacts): SnapshotSource {
 }
 
 /** Builds the error that says why the instance has no snapshot to answer from. */
-function unusable({ id, failure, isTooLarge, live }: FactsReference): FactError {
+function noSnapshotError({ id, failure, isTooLarge, live }: FactsReference): FactError {
   if (live)
     return new FactError(
       'unavailable',
@@ -208,7 +213,7 @@ function withAssumedNamespaces(snapshot: Snapshot, { namespaces, params }: Needs
 }
 
 /** Rewords an error of `answerFrom` that is due to an unknown right or to unreadable Secrets. Others stay as is. */
-function explained(error: unknown, snapshot: Snapshot, needs: Needs): unknown {
+function explainError(error: unknown, snapshot: Snapshot, needs: Needs): unknown {
   if (error instanceof NotInSnapshot && error.right && snapshot.rbac)
     return new FactError('not-covered', unknownRightText(error.right));
 

@@ -6,19 +6,18 @@
  * That is not an outage: it holds for everybody who lacks the right. So the request is decided for both answers. In
  * `authorizer.….allowed() || !object.spec.hostNetwork`, a compliant Pod passes either way, and a violator is denied.
  */
-import type { AccessNeed, Facts, Skipped, Undecided } from '#engine/policy';
+import type { AccessNeed, Facts, Skipped } from '#engine/policy';
 import { stringifyJson } from '#engine/values';
-import { decide, type FinalOutcome, isDenial, type Question } from '#runtime/review';
+import { decide, isDenial, type Question } from '#runtime/review';
+import { type DecisionResult, isUndecided, withRemark } from './decision-result.ts';
 import { type SnapshotReads, unknownRightText } from './snapshot-source.ts';
 
 /** The most runs of the policies. Four unknown rights make a binary tree of 1 + 2 + 4 + 8 + 16 runs. */
 const MAX_DECISIONS = 31;
 
-type DecisionResult = FinalOutcome | Undecided;
-
 /**
  * Decides a request, and tries both answers for each right that RBAC cannot judge. It is denied if any combination
- * denies it. If the combinations give different patches, or are too many, it stays undecided or is denied (`inexact`).
+ * denies it. If the combinations give different patches, or are too many, `fallbackResult` applies.
  *
  * `reads` must be those of the question's source. `isStrict` says whether a binding denies what it cannot decide.
  */
@@ -37,35 +36,37 @@ export async function decideWithUnknownRights(
   const first = await decideWith(question.access ?? new Map());
   if (!first.right) return first.result;
 
-  // Prepare the result for when trying both answers settles nothing.
   const cause = unknownRightText(first.right);
-  const skipped = ('kind' in first.result && first.result.skipped) || [];
-  const denying = skipped.find((binding) => question.phase === 'validate' || isStrict(binding));
-  const inexact: DecisionResult = denying
-    ? {
-        ...first.result,
-        kind: 'undecided',
-        message: `policy '${denying.policy}' cannot be decided: ${cause}`,
-        isDenied: true,
-      }
-    : first.result;
+  const fallback = fallbackResult(first.result, cause, (binding) => question.phase === 'validate' || isStrict(binding));
 
   // Depth first and "no" first: that is the likely answer, so its message or its warnings are sent.
-  const open = bothAnswers(first.access, first.right);
+  const untried = bothAnswers(first.access, first.right);
   const results: DecisionResult[] = [];
-  for (let access = open.shift(), decisions = 1; access; access = open.shift(), decisions++) {
-    if (decisions === MAX_DECISIONS) return inexact;
+  for (let access = untried.shift(), decisions = 1; access; access = untried.shift(), decisions++) {
+    if (decisions === MAX_DECISIONS) return fallback;
 
     const { result, right } = await decideWith(access);
-    if (isDenial(result)) return withCause(result, cause);
+    if (isDenial(result)) return withRemark(result, cause);
 
-    if (right) open.unshift(...bothAnswers(access, right));
+    if (right) untried.unshift(...bothAnswers(access, right));
     else results.push(result);
   }
 
   // No combination denies. They must agree on the patch, and one that is undecided makes the whole result so.
-  if (new Set(results.map(patchOf)).size > 1) return inexact;
-  return results.find((result) => 'kind' in result) ?? results[0] ?? inexact;
+  if (new Set(results.map(patchOf)).size > 1) return fallback;
+  return results.find(isUndecided) ?? results[0] ?? fallback;
+}
+
+/**
+ * Returns the result for when trying both answers settles nothing. `result` is that of the run which assumed no answer.
+ * It becomes a denial if `denies` holds for one of its undecided bindings, and otherwise stays as it is.
+ */
+function fallbackResult(result: DecisionResult, cause: string, denies: (binding: Skipped) => boolean): DecisionResult {
+  const denying = isUndecided(result) ? result.skipped?.find(denies) : undefined;
+  if (!denying) return result;
+
+  const message = `policy '${denying.policy}' cannot be decided: ${cause}`;
+  return { ...result, kind: 'undecided', message, isDenied: true };
 }
 
 /** Returns two copies of the known answers: one that refuses the right, and then one that grants it. */
@@ -75,17 +76,5 @@ function bothAnswers(known: Facts['access'], { key }: AccessNeed): Facts['access
 }
 
 function patchOf(result: DecisionResult): string {
-  return stringifyJson(('kind' in result ? result.partial : result.outcome)?.patch ?? []);
-}
-
-/** Adds a remark of postern to an outcome's warnings, and to the message of a denial. An undecided result stays. */
-export function withCause(result: DecisionResult, cause: string): DecisionResult {
-  if ('kind' in result) return result;
-
-  const { outcome } = result;
-  const { verdict } = outcome;
-  const rawWarnings = [`postern: ${cause}`, ...verdict.rawWarnings];
-  const status = verdict.status && { ...verdict.status, message: `${verdict.status.message} (postern: ${cause})` };
-  // kubectl prints the details of an invalid object and not its message, while controllers log no warnings.
-  return { ...result, outcome: { ...outcome, verdict: { ...verdict, rawWarnings, ...(status && { status }) } } };
+  return stringifyJson((isUndecided(result) ? result.partial : result.outcome)?.patch ?? []);
 }

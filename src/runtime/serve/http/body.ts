@@ -23,7 +23,7 @@ export interface LargeBody {
 }
 
 /** The characters that are kept of a body that is too large, so that its denial can name the review. */
-const HEAD = 1_000;
+const HEAD_LENGTH = 1_000;
 
 /** Reads a review's body as text. Returns a 415 for another type than JSON, and a `LargeBody` beyond `maxBytes`. */
 export async function readBody(request: ReviewHttpRequest, maxBytes: number): Promise<string | Rejection | LargeBody> {
@@ -32,17 +32,17 @@ export async function readBody(request: ReviewHttpRequest, maxBytes: number): Pr
 
   const tooLarge = (text: string): LargeBody => {
     const rejection = reject(413, `the review has more than the ${maxBytes} bytes allowed`);
-    return { kind: 'large body', head: text.slice(0, HEAD), rejection };
+    return { kind: 'large body', head: text.slice(0, HEAD_LENGTH), rejection };
   };
 
   // The usual case: a known length within the limit.
-  const length = Number(request.headers.get('content-length') ?? Number.NaN);
-  if (length <= maxBytes) {
+  const declaredBytes = Number(request.headers.get('content-length') ?? Number.NaN);
+  if (declaredBytes <= maxBytes) {
     // INVARIANT: every platform's HTTP parser ends a body where its content-length says.
     const text = await request.text();
     return text.length > maxBytes ? tooLarge(text) : text;
   }
-  if (length > MAX_DRAINED_BYTES) return tooLarge('');
+  if (declaredBytes > MAX_DRAINED_BYTES) return tooLarge('');
   if (!request.body) return '';
 
   // The length is unknown (`NaN`) or too large, so read in chunks. Of a body that is too large, keep only the
@@ -51,14 +51,16 @@ export async function readBody(request: ReviewHttpRequest, maxBytes: number): Pr
   const reader = request.body.getReader();
   let text = '';
   let size = 0;
+  const isTooLarge = (): boolean => size > maxBytes || declaredBytes > maxBytes;
+
   for (;;) {
     const { done, value } = await reader.read();
-    if (done) return Math.max(size, length || 0) > maxBytes ? tooLarge(text) : text + decoder.decode();
+    if (done) return isTooLarge() ? tooLarge(text) : text + decoder.decode();
 
     size += value.byteLength;
-    if (Math.max(size, length || 0) <= maxBytes || text.length < HEAD) {
+    if (!isTooLarge() || text.length < HEAD_LENGTH) {
       text += decoder.decode(value, { stream: true });
-    } else if (Number.isNaN(length) || size > MAX_DRAINED_BYTES) {
+    } else if (Number.isNaN(declaredBytes) || size > MAX_DRAINED_BYTES) {
       reader.cancel().catch(() => undefined);
       return tooLarge(text);
     }

@@ -40,40 +40,42 @@ export function createMemoryBudget(size: number, now: () => number): MemoryBudge
   const taken = new Map<string, number>();
   let total = 0;
 
-  const count = ({ cluster, bytes }: Reservation, sign: 1 | -1): void => {
-    const own = (taken.get(cluster) ?? 0) + sign * bytes;
-    if (own === 0) taken.delete(cluster);
-    else taken.set(cluster, own);
+  const addToTotals = ({ cluster, bytes }: Reservation, sign: 1 | -1): void => {
+    const clusterBytes = (taken.get(cluster) ?? 0) + sign * bytes;
+    if (clusterBytes === 0) taken.delete(cluster);
+    else taken.set(cluster, clusterBytes);
     total += sign * bytes;
   };
 
   const release = (reservation: Reservation): void => {
-    if (reservations.delete(reservation)) count(reservation, -1);
+    if (reservations.delete(reservation)) addToTotals(reservation, -1);
   };
 
   /** Reserves `length` bytes, or returns `undefined` if the cluster would then have more than remains free. */
-  const take = (cluster: string, length: number): Reservation | undefined => {
+  const tryReserve = (cluster: string, length: number): Reservation | undefined => {
     const bytes = Math.min(length, Math.floor(size * LARGEST_SHARE));
 
     const [oldest] = reservations;
     if (oldest && timeSince(oldest.since, now()) > LONGEST_REQUEST_MS) release(oldest);
 
-    if ((taken.get(cluster) ?? 0) + bytes > size - total - bytes) return undefined;
+    const clusterBytesAfter = (taken.get(cluster) ?? 0) + bytes;
+    const freeBytesAfter = size - total - bytes;
+    if (clusterBytesAfter > freeBytesAfter) return undefined;
 
     const reservation = { cluster, bytes, since: now() };
     reservations.add(reservation);
-    count(reservation, 1);
+    addToTotals(reservation, 1);
     return reservation;
   };
 
   return {
     reserve: async (cluster, bytes, deadline, work) => {
-      let reservation = take(cluster, bytes);
+      let reservation = tryReserve(cluster, bytes);
       // The pauses are counted too, so that the wait also ends when the clock stands still or is set back.
       for (let left = deadline - now(); !reservation; left -= RETRY_MS) {
         if (left <= 0 || now() >= deadline) return undefined;
         await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-        reservation = take(cluster, bytes);
+        reservation = tryReserve(cluster, bytes);
       }
 
       try {

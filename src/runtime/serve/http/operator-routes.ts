@@ -40,7 +40,8 @@ export function addOperatorRoutes(hono: Hono, instance: Instance): void {
   hono.get('/status', withStatusToken(statusResponse));
   hono.get('/metrics', withStatusToken(metricsResponse));
 
-  // The command asks before it writes a newer format. A function that reads only format 1 answers 404 here.
+  // Commands and senders of any release ask this before they write a newer format, so fields may only be added. It
+  // needs no token. A function that reads only format 1 answers 404 here.
   hono.get('/formats', (context) =>
     jsonResponse({
       documents: DOCUMENT_FORMAT,

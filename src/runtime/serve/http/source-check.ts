@@ -5,9 +5,9 @@
 
 import { type Cluster, isInRanges } from '#runtime/bundle';
 import type { AppOptions } from '../options.ts';
+import { createThrottledCounter } from '../telemetry/throttled-counter.ts';
 import type { ReviewHttpRequest } from './body.ts';
 import { createTokenCheck } from './token.ts';
-import { createTokenAlarm } from './token-alarm.ts';
 
 interface SourceCall {
   readonly cluster: string;
@@ -30,7 +30,9 @@ export function createSourceCheck(
   const isAccepted = createTokenCheck();
   /** The address that was refused last, for the log. */
   let address = '';
-  const alarm = createTokenAlarm(now, (cluster, count) => log({ event: 'rejected-source', cluster, count, address }));
+  const refusals = createThrottledCounter(now, (cluster, count) =>
+    log({ event: 'rejected-source', cluster, count, address }),
+  );
 
   return async ({ cluster, source, request }, sources, isProbe) => {
     if (!sources || isInRanges(source, sources.ranges)) return true;
@@ -39,7 +41,7 @@ export function createSourceCheck(
     if (isProbe && (await isAccepted(token, [sources.probeToken]))) return true;
 
     address = source;
-    alarm.rejected(cluster);
+    refusals.count(cluster);
     return false;
   };
 }

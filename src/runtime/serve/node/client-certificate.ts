@@ -7,6 +7,7 @@ import type { Http2Bindings, HttpBindings } from '@hono/node-server';
 import { reject, rejectionResponse } from '#runtime/review';
 import type { App } from '../app.ts';
 
+/** Commands recognize this refusal by its status and the variable's name (`fleet/operations/observe/probe.ts`). */
 const NO_CERTIFICATE = reject(403, 'reviews need a client certificate that POSTERN_TLS_CLIENT_CA has signed');
 
 /** Reviews are POSTs. Only the store routes take a PUT, and their requests are signed. */

@@ -98,9 +98,13 @@ export function createFairQueue<Job extends QueueTicket>({ share, now }: QueueOp
   };
 }
 
-/** Returns the oldest job that is not nearly late. If all are, the loop ends on the newest, and that is returned. */
+/** Returns the oldest job that is not nearly late, or the newest if all are. */
 function nextOf<Job extends QueueTicket>(jobs: Iterable<Job>, time: number): Job | undefined {
-  let job: Job | undefined;
-  for (job of jobs) if (job.deadline - time > NEARLY_LATE * (job.deadline - job.since)) break;
-  return job;
+  let newest: Job | undefined;
+  for (const job of jobs) {
+    const hasTimeLeft = job.deadline - time > NEARLY_LATE * (job.deadline - job.since);
+    if (hasTimeLeft) return job;
+    newest = job;
+  }
+  return newest;
 }

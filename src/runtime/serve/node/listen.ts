@@ -90,6 +90,47 @@ function limitHandshakes(server: ServerType, most: number): () => void {
   };
 }
 
+/** The open connections, each with the responses that are under way on it. The one used last comes last. */
+type Connections = ReadonlyMap<Socket, ReadonlySet<ServerResponse>>;
+
+/**
+ * Tracks the connections that `event` announces, and keeps at most `maxConnections` open. The returned map stays up to
+ * date. While `isStopping`, each new response closes its connection.
+ */
+function trackConnections(
+  server: ServerType,
+  event: 'connection' | 'secureConnection',
+  maxConnections: number,
+  isStopping: () => boolean,
+): Connections {
+  const connections = new Map<Socket, Set<ServerResponse>>();
+
+  server.on(event, (socket: Socket) => {
+    connections.set(socket, new Set());
+    socket.once('close', () => connections.delete(socket));
+    if (connections.size <= maxConnections) return;
+
+    // Close the idle connection that was used least recently. If all others are busy, that is the new one.
+    for (const [candidate, responses] of connections) {
+      if (responses.size > 0) continue;
+      connections.delete(candidate);
+      candidate.destroy();
+      return;
+    }
+  });
+
+  // Note each response under its connection, and move that to the end. This must run before the app can answer.
+  server.prependListener('request', ({ socket }: { socket: Socket }, response: ServerResponse) => {
+    const responses = connections.get(socket) ?? new Set();
+    connections.delete(socket);
+    connections.set(socket, responses.add(response));
+    if (isStopping()) response.shouldKeepAlive = false;
+    response.once('close', () => responses.delete(response));
+  });
+
+  return connections;
+}
+
 /** Serves an app. Rejects when the address cannot be used. */
 export async function listen(app: Pick<App, 'fetch'>, options: ListenOptions): Promise<Listening> {
   const { host, port, tls, maxConnections = MAX_CONNECTIONS } = options;
@@ -114,32 +155,13 @@ export async function listen(app: Pick<App, 'fetch'>, options: ListenOptions): P
   }
   const closeHandshakes = tls ? limitHandshakes(server, maxConnections) : () => {};
 
-  /** Open connections with the responses that are under way on them; the one used last stands last. */
-  const connections = new Map<Socket, Set<ServerResponse>>();
   let isStopping = false;
-
-  // Beyond the limit, close the idle connection that was used least recently. If all others are busy, that is the new
-  // one.
-  server.on(tls ? 'secureConnection' : 'connection', (socket: Socket) => {
-    connections.set(socket, new Set());
-    socket.once('close', () => connections.delete(socket));
-    if (connections.size <= maxConnections) return;
-    for (const [other, responses] of connections) {
-      if (responses.size > 0) continue;
-      connections.delete(other);
-      other.destroy();
-      return;
-    }
-  });
-
-  // Note each response under its connection, and move that to the end. This must run before the app can answer.
-  server.prependListener('request', ({ socket }: { socket: Socket }, response: ServerResponse) => {
-    const responses = connections.get(socket) ?? new Set();
-    connections.delete(socket);
-    connections.set(socket, responses.add(response));
-    if (isStopping) response.shouldKeepAlive = false;
-    response.once('close', () => responses.delete(response));
-  });
+  const connections = trackConnections(
+    server,
+    tls ? 'secureConnection' : 'connection',
+    maxConnections,
+    () => isStopping,
+  );
 
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
@@ -158,29 +180,39 @@ export async function listen(app: Pick<App, 'fetch'>, options: ListenOptions): P
       if ('setSecureContext' in server) server.setSecureContext({ ...next, ...TLS });
     },
 
-    stop: (graceMs = GRACE_MS) =>
-      new Promise((resolve) => {
-        isStopping = true;
-        const cutOff = setTimeout(() => 'closeAllConnections' in server && server.closeAllConnections(), graceMs);
-        // A response that keeps its connection open would keep the server open too.
-        for (const responses of connections.values())
-          for (const response of responses) response.shouldKeepAlive = false;
-
-        /** Stops accepting, closes the idle connections, and resolves once the busy ones have ended too. */
-        const close = (): void => {
-          server.close(() => {
-            clearTimeout(cutOff);
-            resolve();
-          });
-          closeHandshakes();
-          for (const [socket, responses] of connections) if (responses.size === 0) socket.destroy();
-        };
-
-        if (connections.size === 0) return close();
-        // An API server uses its idle connections one after the other. While it does, closing the next one could cut
-        // off a review.
-        const lingering = setTimeout(close, Math.min(LINGER_MS, graceMs));
-        for (const socket of connections.keys()) socket.once('close', () => server.listening && lingering.refresh());
-      }),
+    stop(graceMs = GRACE_MS) {
+      isStopping = true;
+      return drain(server, connections, closeHandshakes, graceMs);
+    },
   };
+}
+
+/** Closes the server as `Listening.stop` describes. After `graceMs`, busy connections are closed too. */
+function drain(
+  server: ServerType,
+  connections: Connections,
+  closeHandshakes: () => void,
+  graceMs: number,
+): Promise<void> {
+  return new Promise((resolve) => {
+    const cutOff = setTimeout(() => 'closeAllConnections' in server && server.closeAllConnections(), graceMs);
+    // A response that keeps its connection open would keep the server open too.
+    for (const responses of connections.values()) for (const response of responses) response.shouldKeepAlive = false;
+
+    /** Stops accepting, closes the idle connections, and resolves once the busy ones have ended too. */
+    const close = (): void => {
+      server.close(() => {
+        clearTimeout(cutOff);
+        resolve();
+      });
+      closeHandshakes();
+      for (const [socket, responses] of connections) if (responses.size === 0) socket.destroy();
+    };
+
+    if (connections.size === 0) return close();
+    // An API server uses its idle connections one after the other. While it does, closing the next one could cut
+    // off a review.
+    const lingering = setTimeout(close, Math.min(LINGER_MS, graceMs));
+    for (const socket of connections.keys()) socket.once('close', () => server.listening && lingering.refresh());
+  });
 }

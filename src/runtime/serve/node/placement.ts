@@ -1,19 +1,23 @@
 /**
  * Chooses where the pool tries a review: in the main thread, in a worker thread, or in one after the other. Lengths are
  * characters of the request's body.
+ *
+ * The main thread is quickest, but allows a review only a few milliseconds of work, and marks one that needs more as
+ * `isCutShort`. In place of an answer, a try can give a string: `shed` if it never got its turn, and `late` if its
+ * thread did not answer in time. `pool.ts` makes HTTP errors of those.
  */
 import { orAfter } from '#runtime/facts';
 import type { ReviewAnswer } from '../decide/answer-review.ts';
 import type { ReviewTask } from '../decide/decider.ts';
 import type { QueueTicket } from './fair-queue.ts';
-import type { Unfinished } from './threads.ts';
+import type { UnfinishedReason } from './threads.ts';
 
 /** Decides a review, or says why that was not done in time. The ticket's times are those of `performance.now`. */
-export type TryReview = (task: ReviewTask, waiting: QueueTicket) => Promise<ReviewAnswer | Unfinished>;
+export type TryReview = (task: ReviewTask, ticket: QueueTicket) => Promise<ReviewAnswer | UnfinishedReason>;
 
 interface Places {
   /** Decides in the main thread under a small budget. If that runs out, the answer has `isCutShort`. */
-  readonly inMain: (task: ReviewTask, waiting: QueueTicket) => Promise<ReviewAnswer | 'shed'>;
+  readonly inMain: (task: ReviewTask, ticket: QueueTicket) => Promise<ReviewAnswer | 'shed'>;
   /** Decides in a worker thread, with the whole budget. */
   readonly inThread: TryReview;
   /** Returns the number of reviews that wait for the main thread. */
@@ -33,6 +37,8 @@ const BACKLOG = 32;
  * too.
  */
 const HEDGE_MS = 250;
+/** The most reviews of a backlog that run in or wait for each worker thread. */
+const HEDGED_PER_THREAD = 2;
 
 /**
  * Returns the function that chooses where a review is tried first, by its length, its cluster's slow reviews and the
@@ -43,60 +49,65 @@ const HEDGE_MS = 250;
  */
 export function createPlacement({ inMain, inThread, backlog, size }: Places): TryReview {
   /** The number of reviews that are in worker threads only because of a backlog. */
-  let helping = 0;
+  let hedgedReviews = 0;
   /**
    * By cluster: how many of its reviews are in threads because they exceeded the main thread's budget. With many,
    * further tries in the main thread would only delay other clusters.
    */
-  const slow = new Map<string, number>();
-  const slowOf = ({ cluster }: ReviewTask): number => slow.get(cluster) ?? 0;
+  const slowReviews = new Map<string, number>();
+  const slowReviewsOf = ({ cluster }: ReviewTask): number => slowReviews.get(cluster) ?? 0;
 
   /** Tries the main thread, and a worker if the budget runs out. A denial from the first try is never lost. */
-  const mainFirst: TryReview = async (task, waiting) => {
-    const quick = await inMain(task, waiting);
-    if (quick === 'shed' || !quick.isCutShort) return quick;
+  const mainFirst: TryReview = async (task, ticket) => {
+    const mainAnswer = await inMain(task, ticket);
+    if (mainAnswer === 'shed' || !mainAnswer.isCutShort) return mainAnswer;
 
-    slow.set(task.cluster, slowOf(task) + 1);
+    slowReviews.set(task.cluster, slowReviewsOf(task) + 1);
     try {
-      const whole = await inThread(task, waiting);
-      return isDenial(quick) && !isDenial(whole) ? quick : whole;
+      const threadAnswer = await inThread(task, ticket);
+      return isPolicyDenial(mainAnswer) && !isPolicyDenial(threadAnswer) ? mainAnswer : threadAnswer;
     } catch (error) {
       // An error in place of the denial would admit the request at a webhook that fails open.
-      if (isDenial(quick)) return quick;
+      if (isPolicyDenial(mainAnswer)) return mainAnswer;
       throw error;
     } finally {
-      slow.set(task.cluster, slowOf(task) - 1);
+      slowReviews.set(task.cluster, slowReviewsOf(task) - 1);
     }
   };
 
   /** Tries a worker. If none answers in time, it tries the main thread, unless the review is too long for that. */
-  const threadFirst: TryReview = async (task, waiting) => {
-    const whole = await inThread(task, waiting);
-    if (typeof whole !== 'string' || task.text.length > LAST_TRY_LENGTH) return whole;
+  const threadFirst: TryReview = async (task, ticket) => {
+    const threadAnswer = await inThread(task, ticket);
+    if (typeof threadAnswer !== 'string' || task.text.length > LAST_TRY_LENGTH) return threadAnswer;
 
-    const quick = await inMain(task, waiting);
-    return quick !== 'shed' && (!quick.isCutShort || isDenial(quick)) ? quick : whole;
+    const mainAnswer = await inMain(task, ticket);
+    if (mainAnswer === 'shed') return threadAnswer;
+    return !mainAnswer.isCutShort || isPolicyDenial(mainAnswer) ? mainAnswer : threadAnswer;
   };
 
   /** Gives a review to a worker, and also to the main thread if the worker has not answered after `HEDGE_MS`. */
-  const hedged: TryReview = async (task, waiting) => {
-    helping += 1;
-    const helped = inThread(task, waiting).finally(() => {
-      helping -= 1;
+  const hedged: TryReview = async (task, ticket) => {
+    hedgedReviews += 1;
+    const threadTry = inThread(task, ticket).finally(() => {
+      hedgedReviews -= 1;
     });
-    const early = await orAfter<ReviewAnswer | Unfinished | 'late'>(HEDGE_MS, helped, () => 'late');
-    return typeof early === 'string' ? mainFirst(task, waiting) : early;
+    const early = await orAfter<ReviewAnswer | UnfinishedReason | 'late'>(HEDGE_MS, threadTry, () => 'late');
+    return typeof early === 'string' ? mainFirst(task, ticket) : early;
   };
 
-  return (task, waiting) => {
-    if (task.probe && task.text.length <= QUICK_LENGTH) return mainFirst(task, waiting);
-    if (task.text.length > QUICK_LENGTH || slowOf(task) >= size) return threadFirst(task, waiting);
-    if (backlog() <= BACKLOG || helping >= 2 * size) return mainFirst(task, waiting);
-    return hedged(task, waiting);
+  return (task, ticket) => {
+    if (task.text.length > QUICK_LENGTH) return threadFirst(task, ticket);
+
+    // A probe warms up the policies where it runs, and most reviews run in the main thread.
+    if (task.probe) return mainFirst(task, ticket);
+    if (slowReviewsOf(task) >= size) return threadFirst(task, ticket);
+
+    const shouldThreadsHelp = backlog() > BACKLOG && hedgedReviews < HEDGED_PER_THREAD * size;
+    return shouldThreadsHelp ? hedged(task, ticket) : mainFirst(task, ticket);
   };
 }
 
 /** Whether a policy denies. That holds whatever the policies would say that were cut short. */
-function isDenial(answered: ReviewAnswer | Unfinished): boolean {
-  return typeof answered !== 'string' && answered.subject?.allowed === false;
+function isPolicyDenial(answer: ReviewAnswer | UnfinishedReason): boolean {
+  return typeof answer !== 'string' && answer.subject?.allowed === false;
 }

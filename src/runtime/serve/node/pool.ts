@@ -10,7 +10,7 @@ import { reject } from '#runtime/review';
 import type { ReviewAnswer } from '../decide/answer-review.ts';
 import { createDecider, type Decider, type LocalDecider, type ReviewTask } from '../decide/decider.ts';
 import { FETCH_SHARE, withDeferredFacts } from '../decide/deferred-facts.ts';
-import { idsOf, liveSources } from '../decide/fact-sources.ts';
+import { liveSources, snapshotIdsOf } from '../decide/fact-sources.ts';
 import { clusterApi } from './cluster-api.ts';
 import type { QueueTicket } from './fair-queue.ts';
 import { readLimits, sizeFor } from './limits.ts';
@@ -18,7 +18,7 @@ import { overloadDetector } from './overload.ts';
 import { createPlacement, type TryReview } from './placement.ts';
 import { sharedLookups } from './shared-lookups.ts';
 import type { Thread } from './thread-client.ts';
-import { createThreads, type Threads, timeLeft, type Unfinished } from './threads.ts';
+import { createThreads, type Threads, timeLeft, type UnfinishedReason } from './threads.ts';
 import { createTurns, type Turns } from './turns.ts';
 
 export interface PoolOptions {
@@ -53,7 +53,7 @@ const QUICK_STEPS = 300_000;
 const CHECK_MS = 30_000;
 
 /** The answer to a review that no thread has decided, by the reason. */
-const UNFINISHED: Readonly<Record<Unfinished, ReviewAnswer>> = {
+const UNFINISHED: Readonly<Record<UnfinishedReason, ReviewAnswer>> = {
   late: { rejection: reject(504, 'the deadline of the request has passed') },
   shed: { rejection: reject(429, 'the server has more requests than it can decide', 1) },
 };
@@ -83,8 +83,8 @@ export function createPool(options: PoolOptions): Pool {
   const lookups = sharedLookups(keys.connectApi && liveSources(keys.connectApi, Date.now));
   const turns = createTurns();
   const place = createPlacement({
-    inMain: (task, waiting) => decideInMain(local, turns, task, waiting),
-    inThread: (task, waiting) => decideInThread(local, threads, task, waiting),
+    inMain: (task, ticket) => decideInMain(local, turns, task, ticket),
+    inThread: (task, ticket) => decideInThread(local, threads, task, ticket),
     backlog: turns.backlog,
     size,
   });
@@ -117,17 +117,17 @@ async function decideInPool(
   task: ReviewTask,
 ): Promise<ReviewAnswer> {
   const stopsAtDenial = isOverloaded();
-  const waiting = waitingFor(task.cluster, task.budgetMs);
+  const ticket = ticketFor(task.cluster, task.budgetMs);
   const deadline = Date.now() + task.budgetMs * FETCH_SHARE;
   const fetchers = { images: local.images.source(deadline).fetch, objects: lookups(task, deadline) };
 
-  const answered = await withDeferredFacts(task.text, fetchers, async (fetched) => {
-    const placed = await place({ stopsAtDenial, fetched, ...task }, { ...waiting, since: performance.now() });
+  const answer = await withDeferredFacts(task.text, fetchers, async (fetched) => {
+    const placed = await place({ stopsAtDenial, fetched, ...task }, { ...ticket, since: performance.now() });
     return typeof placed === 'string' ? UNFINISHED[placed] : placed;
   });
 
-  const { subject } = answered;
-  return stopsAtDenial && subject ? { ...answered, subject: { overloaded: true, ...subject } } : answered;
+  const { subject } = answer;
+  return stopsAtDenial && subject ? { ...answer, subject: { overloaded: true, ...subject } } : answer;
 }
 
 /**
@@ -138,9 +138,9 @@ function decideInMain(
   local: LocalDecider,
   turns: Turns,
   task: ReviewTask,
-  waiting: QueueTicket,
+  ticket: QueueTicket,
 ): Promise<ReviewAnswer | 'shed'> {
-  return turns.run(waiting, () => local.decide({ maxSteps: QUICK_STEPS, ...task, budgetMs: timeLeft(waiting) }));
+  return turns.run(ticket, () => local.decide({ maxSteps: QUICK_STEPS, ...task, budgetMs: timeLeft(ticket) }));
 }
 
 /**
@@ -151,18 +151,18 @@ function decideInThread(
   local: LocalDecider,
   threads: Threads,
   task: ReviewTask,
-  waiting: QueueTicket,
-): Promise<ReviewAnswer | Unfinished> {
-  return threads.run(waiting, async (thread, onWait) => {
+  ticket: QueueTicket,
+): Promise<ReviewAnswer | UnfinishedReason> {
+  return threads.run(ticket, async (thread, onWait) => {
     await sendToThread(local, thread, 'loadBundle', task.digest);
-    for (const id of idsOf(task.facts)) await sendToThread(local, thread, 'loadFacts', id);
+    for (const id of snapshotIdsOf(task.facts)) await sendToThread(local, thread, 'loadFacts', id);
 
     // Do not stop at the first denial here, even in an overload. Where the work can run out, the order of the
     // policies decides the verdict, so it must be the usual one.
-    const whole = { ...task, stopsAtDenial: false, budgetMs: timeLeft(waiting) };
-    const answered = (await thread.call('decide', [whole], onWait)) as ReviewAnswer;
-    if (answered.snapshotUse?.isEvicted) for (const id of idsOf(task.facts)) thread.loaded.delete(id);
-    return answered;
+    const threadTask = { ...task, stopsAtDenial: false, budgetMs: timeLeft(ticket) };
+    const answer = (await thread.call('decide', [threadTask], onWait)) as ReviewAnswer;
+    if (answer.snapshotUse?.isEvicted) for (const id of snapshotIdsOf(task.facts)) thread.loaded.delete(id);
+    return answer;
   });
 }
 
@@ -171,7 +171,7 @@ function decideInThread(
  * if a part of the bundle cannot run, or if no thread has finished within `CHECK_MS`.
  */
 async function checkInThread(local: LocalDecider, threads: Threads, digest: string): Promise<void> {
-  const unfinished = await threads.run(waitingFor('', CHECK_MS), async (thread) => {
+  const unfinished = await threads.run(ticketFor('', CHECK_MS), async (thread) => {
     await sendToThread(local, thread, 'loadBundle', digest);
     await thread.call('checkBundle', [digest]);
   });
@@ -195,7 +195,7 @@ async function sendToThread(
 }
 
 /** Returns a ticket for a cluster's queue, with a deadline `budgetMs` from now by the clock of `performance.now`. */
-function waitingFor(cluster: string, budgetMs: number): QueueTicket {
+function ticketFor(cluster: string, budgetMs: number): QueueTicket {
   const since = performance.now();
   return { cluster, since, deadline: since + budgetMs };
 }

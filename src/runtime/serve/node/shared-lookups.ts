@@ -32,15 +32,15 @@ type SharedFacts = ReadonlyMap<string, Fact<string>>;
 /** The reads of one listing, which go one after the other. */
 interface Queue {
   /** The result of the newest read. */
-  last: Promise<SharedFacts>;
+  newestRead: Promise<SharedFacts>;
   /** The batch of the newest read, until that begins. */
-  open?: Batch | undefined;
+  openBatch?: Batch | undefined;
   /** The bytes that all its reads have received. */
   received: number;
 }
 
 /** Opens the cluster's API for one read. `onData` gets the size of each part of a response. */
-type Open = (deadline: number, onData: (bytes: number) => void) => FactSource;
+type OpenSource = (deadline: number, onData: (bytes: number) => void) => FactSource;
 
 /** The fetcher for one review, whose `deadline` is in milliseconds since the epoch; `undefined` without live facts. */
 export type SharedLookups = (task: ReviewTask, deadline: number) => Fetchers['objects'];
@@ -51,33 +51,36 @@ export function sharedLookups(sources: LiveSources | undefined): SharedLookups {
   const queues = new Map<string, Queue>();
 
   /** Adds a need to the batch that has not begun yet, or opens one behind the read under way. */
-  const join = (key: string, need: ObjectNeed, deadline: number, open: Open): Queue => {
-    const queue: Queue = queues.get(key) ?? { last: Promise.resolve(new Map()), received: 0 };
+  const join = (key: string, need: ObjectNeed, deadline: number, open: OpenSource): Queue => {
+    const queue: Queue = queues.get(key) ?? { newestRead: Promise.resolve(new Map()), received: 0 };
     queues.set(key, queue);
-    if (!queue.open) {
-      queue.open = { needs: new Map(), reviews: 0, deadline };
-      queue.last = readNext(queue, queue.open, need.verb, open).finally(() => queue.open || queues.delete(key));
+    if (!queue.openBatch) {
+      queue.openBatch = { needs: new Map(), reviews: 0, deadline };
+      queue.newestRead = readNext(queue, queue.openBatch, need.verb, open).finally(() => {
+        if (!queue.openBatch) queues.delete(key);
+      });
     }
 
-    queue.open.needs.set(need.key, need);
-    queue.open.reviews++;
-    queue.open.deadline = Math.max(queue.open.deadline, deadline);
+    queue.openBatch.needs.set(need.key, need);
+    queue.openBatch.reviews++;
+    queue.openBatch.deadline = Math.max(queue.openBatch.deadline, deadline);
     return queue;
   };
 
   return ({ cluster, facts, probe }, deadline) => {
     const live = facts?.live;
     if (!sources || !live || probe) return undefined;
-    const open: Open = (end, onData) => sources(cluster, live, end, { onData });
+    const open: OpenSource = (end, onData) => sources(cluster, live, end, { onData });
     return (need) => factBefore(deadline, join(`${cluster} ${listingKey(need)}`, need, deadline, open), need);
   };
 }
 
 /** Waits for the queue's previous read, closes the batch, and reads its needs. Found lists become JSON texts. */
-async function readNext(queue: Queue, batch: Batch, verb: ObjectNeed['verb'], open: Open): Promise<SharedFacts> {
-  await Promise.allSettled([queue.last]);
+async function readNext(queue: Queue, batch: Batch, verb: ObjectNeed['verb'], open: OpenSource): Promise<SharedFacts> {
+  // This line runs before `join` stores the new promise, so `newestRead` is still the previous read.
+  await Promise.allSettled([queue.newestRead]);
   if (verb === 'list') await gather(batch);
-  queue.open = undefined;
+  queue.openBatch = undefined;
 
   const source = open(batch.deadline, (bytes) => {
     queue.received += bytes;
@@ -105,8 +108,9 @@ async function readNext(queue: Queue, batch: Batch, verb: ObjectNeed['verb'], op
 
 /** Waits while further reviews keep joining the batch. */
 async function gather(batch: Batch): Promise<void> {
-  for (let [pauses, seen] = [0, 0]; pauses < MOST_PAUSES && seen < batch.reviews; pauses++) {
-    seen = batch.reviews;
+  let reviewsBeforePause = 0;
+  for (let pauses = 0; pauses < MOST_PAUSES && reviewsBeforePause < batch.reviews; pauses++) {
+    reviewsBeforePause = batch.reviews;
     await sleep(PAUSE_MS);
   }
 }
@@ -117,10 +121,10 @@ async function gather(batch: Batch): Promise<void> {
  * meanwhile.
  */
 function factBefore(deadline: number, queue: Queue, need: ObjectNeed): Promise<Fact<string>> {
-  const { last, received } = queue;
+  const { newestRead, received } = queue;
   const message = `the API of the cluster has not answered the look-up of ${need.resource} in time`;
   const late = (): Fact<string> =>
     queue.received - received >= LONG_LISTING_BYTES ? unknownFact(tooSlow(need)) : { kind: 'unknown', message };
-  const fact = last.then((facts) => facts.get(need.key) ?? late());
+  const fact = newestRead.then((facts) => facts.get(need.key) ?? late());
   return orAfter(deadline - Date.now(), fact, late);
 }

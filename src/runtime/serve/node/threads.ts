@@ -9,14 +9,14 @@ import type { ThreadData } from './thread.ts';
 import { startThread, type Thread, ThreadEnded } from './thread-client.ts';
 
 /** `shed`: no thread was free in time. `late`: the thread did not answer in time, or ended. */
-export type Unfinished = 'shed' | 'late';
+export type UnfinishedReason = 'shed' | 'late';
 
 export interface Threads {
   /**
    * Runs `work` when a thread is free and its cluster has the turn. `work` calls `onWait` when the thread can do
    * something else meanwhile. The ticket's times are those of `performance.now`.
    */
-  run<T>(waiting: QueueTicket, work: (thread: Thread, onWait: () => void) => Promise<T>): Promise<T | Unfinished>;
+  run<T>(ticket: QueueTicket, work: (thread: Thread, onWait: () => void) => Promise<T>): Promise<T | UnfinishedReason>;
   /** Makes all threads forget all bundles and snapshots but these. */
   retain(ids: ReadonlySet<string>): void;
   close(): Promise<void>;
@@ -50,11 +50,11 @@ export function createThreads(file: URL, size: number, data: ThreadData): Thread
   const waitingForApi = new Set<Job>();
   let isClosed = false;
 
-  const start = (): void => {
+  const addThread = (): void => {
     if (isClosed) return;
     const thread = startThread(file, data, () => {
       threads.delete(thread);
-      setTimeout(start, RESTART_MS).unref();
+      setTimeout(addThread, RESTART_MS).unref();
     });
     threads.add(thread);
     assign();
@@ -77,8 +77,8 @@ export function createThreads(file: URL, size: number, data: ThreadData): Thread
     };
 
     const onWait = (): void => {
-      const others = [...waitingForApi].filter(({ cluster }) => cluster === job.cluster);
-      if (waitingForApi.has(job) || others.length >= MAX_WAITING_FOR_API) return;
+      const waitingOfCluster = [...waitingForApi].filter(({ cluster }) => cluster === job.cluster);
+      if (waitingForApi.has(job) || waitingOfCluster.length >= MAX_WAITING_FOR_API) return;
       waitingForApi.add(job);
       release();
     };
@@ -92,13 +92,13 @@ export function createThreads(file: URL, size: number, data: ThreadData): Thread
     if (!waitingForApi.delete(job)) release();
   };
 
-  for (let index = 0; index < size; index++) start();
+  for (let index = 0; index < size; index++) addThread();
 
   return {
-    run: (waiting, work) =>
+    run: (ticket, work) =>
       new Promise((resolve, reject) => {
         const job: Job = {
-          ...waiting,
+          ...ticket,
           work: (thread, onWait) =>
             work(thread, onWait)
               .then(resolve, (error: unknown) => (error instanceof ThreadEnded ? resolve('late') : reject(error)))

@@ -11,7 +11,7 @@ export interface Turns {
    * Runs `work` in a turn of its cluster. Resolves to `shed` if it could not start within `GRACE_MS` after its
    * deadline. Times are those of `performance.now`.
    */
-  run<T>(waiting: QueueTicket, work: () => Promise<T>): Promise<T | 'shed'>;
+  run<T>(ticket: QueueTicket, work: () => Promise<T>): Promise<T | 'shed'>;
   /** The number of jobs that wait. */
   backlog(): number;
 }
@@ -22,7 +22,7 @@ const SLICE_MS = 2;
  * In a burst, a slice is extended to so many times what the sockets took before it. Otherwise TLS handshakes would
  * leave no time for answers, and each answer frees a connection that the API server can use again.
  */
-const EXTENSION = 4;
+const EXTENSION_FACTOR = 4;
 /**
  * A token bucket limits the jobs that start in extensions: it holds `BURST_JOBS`, and refills in `REFILL_MS`. In a
  * lasting overload, long slices would only make other clusters wait.
@@ -30,7 +30,7 @@ const EXTENSION = 4;
 const BURST_JOBS = 2_000;
 const REFILL_MS = 60_000;
 /** How many jobs of a cluster may be under way. There are more than a few only while they wait for its API. */
-const SHARE = 32;
+const MAX_JOBS_PER_CLUSTER = 32;
 /** How long after its deadline a job may still start. This must be less than `MARGIN_MS` in `deadline.ts`. */
 const GRACE_MS = 350;
 
@@ -39,11 +39,11 @@ interface Job extends QueueTicket {
 }
 
 export function createTurns(): Turns {
-  const queue = createFairQueue<Job>({ share: SHARE, now: () => performance.now() });
+  const queue = createFairQueue<Job>({ share: MAX_JOBS_PER_CLUSTER, now: () => performance.now() });
   let isScheduled = false;
   let slice = { start: 0, extendedMs: 0 };
   /** The tokens left in the bucket: how many jobs may still start in extensions. */
-  let credit = BURST_JOBS;
+  let tokens = BURST_JOBS;
 
   /** Plans the next slice for after the event loop has served the sockets. */
   const schedule = (): void => {
@@ -53,8 +53,11 @@ export function createTurns(): Turns {
     setImmediate(() => {
       isScheduled = false;
       const start = performance.now();
-      credit = Math.min(BURST_JOBS, credit + ((start - slice.start) / REFILL_MS) * BURST_JOBS);
-      slice = { start, extendedMs: EXTENSION * (start - since) };
+      const refill = ((start - slice.start) / REFILL_MS) * BURST_JOBS;
+      tokens = Math.min(BURST_JOBS, tokens + refill);
+
+      const socketsMs = start - since;
+      slice = { start, extendedMs: EXTENSION_FACTOR * socketsMs };
       runSlice();
     });
   };
@@ -63,10 +66,13 @@ export function createTurns(): Turns {
   const runSlice = (): void => {
     for (;;) {
       const elapsed = performance.now() - slice.start;
-      if (elapsed >= SLICE_MS && (elapsed >= slice.extendedMs || credit < 1)) break;
+      const isInExtension = elapsed >= SLICE_MS;
+      const mayExtend = elapsed < slice.extendedMs && tokens >= 1;
+      if (isInExtension && !mayExtend) break;
+
       const job = queue.take();
       if (!job) return;
-      if (elapsed >= SLICE_MS) credit -= 1;
+      if (isInExtension) tokens -= 1;
       job.start();
     }
     schedule();

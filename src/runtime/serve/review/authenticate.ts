@@ -8,9 +8,9 @@ import { RECHECK_SECONDS } from '../clusters/clusters.ts';
 import { type ClusterState, clusterOf } from '../clusters/state.ts';
 import { createSourceCheck } from '../http/source-check.ts';
 import { createTokenCheck, NO_TOKENS } from '../http/token.ts';
-import { createTokenAlarm } from '../http/token-alarm.ts';
 import type { Instance } from '../instance.ts';
 import { storeRejection } from '../telemetry/store-failures.ts';
+import { createThrottledCounter } from '../telemetry/throttled-counter.ts';
 import { isProbe, type ReviewRequest } from './review-request.ts';
 
 /** Resolves to why the caller is refused, or to `undefined`. Rejects when the cluster cannot be looked up in time. */
@@ -20,7 +20,7 @@ export type Authenticate = (review: ReviewRequest) => Promise<Rejection | undefi
 export function createAuthenticate({ clusters, metrics, log, now }: Instance): Authenticate {
   const isAccepted = createTokenCheck();
   const isFromCluster = createSourceCheck(now, log);
-  const tokenAlarm = createTokenAlarm(now, (cluster, count) => log({ event: 'rejected-token', cluster, count }));
+  const wrongTokens = createThrottledCounter(now, (cluster, count) => log({ event: 'rejected-token', cluster, count }));
 
   const hasToken = ({ document }: ClusterState, token: string): Promise<boolean> =>
     isAccepted(token, document && 'tokens' in document.value ? document.value.tokens : NO_TOKENS);
@@ -33,7 +33,7 @@ export function createAuthenticate({ clusters, metrics, log, now }: Instance): A
     if (!document && failure) return storeRejection(failure.message);
 
     metrics.refused(document ? cluster : undefined);
-    if (document) tokenAlarm.rejected(cluster);
+    if (document) wrongTokens.count(cluster);
     return NOT_FOUND;
   };
 
@@ -42,15 +42,15 @@ export function createAuthenticate({ clusters, metrics, log, now }: Instance): A
     if (!isName(cluster)) return NOT_FOUND;
 
     let state = await waits.during('store', () => clusters.current(cluster, deadline - now()));
-    let isKnown = await hasToken(state, token);
+    let hasValidToken = await hasToken(state, token);
 
     // Read the store again, unless that was just done: somebody may have rotated the token since the state was read. A
     // probe always does so, because it must report the present revision.
-    if ((!isKnown && state.document) || isProbe(review)) {
+    if ((!hasValidToken && state.document) || isProbe(review)) {
       state = await waits.during('store', () => clusters.current(cluster, deadline - now(), RECHECK_SECONDS));
-      isKnown = await hasToken(state, token);
+      hasValidToken = await hasToken(state, token);
     }
-    if (!isKnown) return refuseToken(cluster, state);
+    if (!hasValidToken) return refuseToken(cluster, state);
 
     if (await isFromCluster(review, clusterOf(state)?.sources, isProbe(review))) return undefined;
     metrics.refused(cluster);

@@ -19,9 +19,9 @@ import type { ReviewRequest } from './review-request.ts';
 
 /**
  * An admission relies on a read of the store up to this old. With the sender's pause of a second, a stricter label or
- * param then counts within three. `LATE_READ_MS` in `late-facts.ts` must be longer.
+ * param then counts within three.
  */
-const RECHECK_MS = 1_000;
+export const RECHECK_MS = 1_000;
 /** The same age for any other answer, and the usual pause between two reads of a review that waits. */
 const POLL_MS = 200;
 /** The longest wait for the next snapshot. A sender that works needs less, however long the webhook's timeout is. */
@@ -110,8 +110,8 @@ async function pollUntil(instance: Instance, review: ReviewRequest, first: Attem
   const reads = Math.min(maxSnapshotReads - 1, Math.ceil((until - now()) / POLL_MS));
 
   let attempt = first;
-  for (let left = reads; left > 0 && now() < until && awaitsSnapshot(review, attempt); left--) {
-    await sleep(Math.min((until - now()) / left, LONGEST_WAIT_MS / reads));
+  for (let readsLeft = reads; readsLeft > 0 && now() < until && awaitsSnapshot(review, attempt); readsLeft--) {
+    await sleep(Math.min((until - now()) / readsLeft, LONGEST_WAIT_MS / reads));
 
     const budgetMs = Math.max(until - now(), POLL_MS);
     attempt = await decideAgain(instance, review, attempt, { maxAgeMs: POLL_MS / 2, budgetMs });

@@ -5,17 +5,19 @@
  *
  * A source that counts as old has its own message (`decide/old-facts.ts`).
  */
+
+import { UNREADABLE_FACTS_PREFIX } from '../clusters/read-facts.ts';
 import type { ReviewAnswer } from '../decide/answer-review.ts';
 import type { FactsReference } from '../decide/fact-sources.ts';
 import { ageText } from '../decide/old-facts.ts';
 import { addWarnings } from './add-warnings.ts';
-import type { Attempt } from './fresh-facts.ts';
+import { type Attempt, RECHECK_MS } from './fresh-facts.ts';
 
 /**
- * A review warns if the store was last seen to have its snapshot longer than this before it arrived. That is half of
- * the three seconds, and the other half is the sender's. It must exceed `RECHECK_MS` in `fresh-facts.ts`.
+ * A review warns if the store was last seen to have its snapshot longer than this before it arrived. A read that is
+ * `RECHECK_MS` old is normal. With the margin, this is half of the three seconds, and the other half is the sender's.
  */
-const LATE_READ_MS = 1_500;
+const LATE_READ_MS = RECHECK_MS + 500;
 
 /**
  * Returns the answer, with a warning if this instance has not seen the store's snapshot lately, or a source lags.
@@ -51,7 +53,7 @@ function lateReadText(facts: FactsReference, arrivedAt: number, now: number): st
   return `the facts may be out of date${age}, because ${explainLateFacts(facts)}`;
 }
 
-/** Words the cause for a user. The prefix that it strips must match the `failure` of `clusters/read-facts.ts`. */
+/** Words the cause for the user who sent the request. */
 function explainLateFacts({ refused, failure }: FactsReference): string {
   if (failure === undefined && refused)
     return 'the store now has a snapshot with an earlier date, after a restore or from a wrong clock';
@@ -59,6 +61,6 @@ function explainLateFacts({ refused, failure }: FactsReference): string {
   // Cut off the provider's own message, which follows a semicolon and can name roles and hosts. Remove control
   // characters, or the API server would drop the warning.
   const [reason = 'no answer in time'] = failure?.split(';') ?? [];
-  const detail = reason.replace("the cluster's facts cannot be read: ", '').replace(/\p{Cc}+/gu, ' ');
+  const detail = reason.replace(UNREADABLE_FACTS_PREFIX, '').replace(/\p{Cc}+/gu, ' ');
   return `the function could not read a newer snapshot from the store: ${detail}`;
 }

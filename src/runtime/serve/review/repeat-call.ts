@@ -22,6 +22,8 @@ import type { ReviewRequest } from './review-request.ts';
 const MARKER_MS = 30_000;
 /** The time limit for reading and writing a marker. On S3, both together take about 50 ms. */
 const STORE_MS = 500;
+/** The shortest pause that `Retry-After` can ask for. */
+const SHORTEST_RETRY_MS = 1_000;
 
 /** Milliseconds from the first call of a review. */
 export interface Wait {
@@ -45,13 +47,13 @@ export async function waitAtCaller(
 
   // Only the sender of a cluster with its own keys goes through the function.
   const blocksSender = platform.takesOneRequest && clusterOf(clusters.peek(review.cluster))?.keys;
-  const isRepeatable = answer.snapshotUse?.awaited?.isRepeatable && longestMs > 1_000;
+  const isRepeatable = answer.snapshotUse?.awaited?.isRepeatable && longestMs > SHORTEST_RETRY_MS;
   if (!blocksSender || !isRepeatable || !store.unverified) return waitHere;
 
   // Find or store the marker. A repetition has the same body, and so the same digest.
   const digest = await digestOf(toBytes(`${review.cluster} ${review.entry} ${task.text}`));
   const signal = after(STORE_MS);
-  const marking = mark(store.unverified, digest, review.arrivedAt, signal);
+  const marking = findOrStoreMarker(store.unverified, digest, review.arrivedAt, signal);
   const marker = await review.waits.during('store', () => abortable(marking, signal)).catch(() => undefined);
 
   // If the store fails, this may be a repetition with little time left. So do not wait, and answer as decided.
@@ -82,13 +84,24 @@ interface Marker {
  * Finds or stores the marker of a call, which is the text `<digest> <time>`. Many digests share one key, so a recent
  * marker can be another review's. It is then left alone. Rejects with `StoreError`.
  */
-async function mark(store: BundleStore, digest: string, arrivedAt: number, signal: AbortSignal): Promise<Marker> {
+async function findOrStoreMarker(
+  store: BundleStore,
+  digest: string,
+  arrivedAt: number,
+  signal: AbortSignal,
+): Promise<Marker> {
   const key = waitKey(digest);
 
   const found = await store.get(key, { signal, maxBytes: 1_000 });
   const [owner, time] = found.kind === 'object' ? new TextDecoder().decode(found.bytes).split(' ') : [];
-  if (Math.abs(arrivedAt - Number(time)) < MARKER_MS)
-    return { firstCallAt: owner === digest ? Math.min(Number(time), arrivedAt) : arrivedAt, isNew: false };
+
+  // Without a marker, `markedAt` is `NaN`, and the comparison is false.
+  const markedAt = Number(time);
+  const isRecent = Math.abs(arrivedAt - markedAt) < MARKER_MS;
+  if (isRecent) {
+    const isRepetition = owner === digest;
+    return { firstCallAt: isRepetition ? Math.min(markedAt, arrivedAt) : arrivedAt, isNew: false };
+  }
 
   const bytes = toBytes(`${digest} ${arrivedAt}`);
   const put = await (found.kind === 'object'

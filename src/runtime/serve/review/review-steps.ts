@@ -9,14 +9,14 @@
  * 6. Add warnings about late facts (`late-facts.ts`), and those of suspended policies (`suspended-warnings.ts`).
  *
  * A rejection without a body becomes an HTTP error, on which a webhook that fails open admits the request. So what a
- * user can cause with one request, such as a body that is too large, is answered with a denial (`tooMuch`).
+ * user can cause with one request, such as a body that is too large, is answered with a denial (`denyAsExcessive`).
  */
 import type { Served } from '#runtime/bundle';
 import { headOf, type Rejection, reject } from '#runtime/review';
-import { TooManyLookups } from '../clusters/lookups.ts';
 import { type ClusterState, freshAt, isFailing, servedAt } from '../clusters/state.ts';
+import { TooManyUnknownNames } from '../clusters/unknown-names.ts';
 import { decisionBudgetMs } from '../deadline.ts';
-import { type ReviewAnswer, tooMuch } from '../decide/answer-review.ts';
+import { denyAsExcessive, type ReviewAnswer } from '../decide/answer-review.ts';
 import type { ReviewTask } from '../decide/decider.ts';
 import { sharesOf } from '../decide/memory.ts';
 import { hasMoreContainers, readBody } from '../http/body.ts';
@@ -56,9 +56,9 @@ export function reviewSteps(instance: Instance): AnswerReview {
     if (refusal) return { rejection: refusal };
 
     // Which revision answers the webhooks that made this call?
-    const state = await waits.during('store', () => clusters.through(cluster, routing, deadline - now()));
+    const state = await waits.during('store', () => clusters.withRouting(cluster, routing, deadline - now()));
     const serving = state.serving?.get(routing);
-    if (!serving) return { rejection: notServed(state) };
+    if (!serving) return { rejection: noBundleRejection(state) };
 
     const served = servedAt(serving, now(), refreshSeconds * 1000);
     const outdated = refuseOutdated(instance, state);
@@ -96,21 +96,21 @@ async function decideBody(
     listsMatches: instance.violations !== undefined,
     ...taskOf(review, state, served, now()),
   };
-  const decided = await decideWithFreshFacts(instance, review, task);
-  if (decided.answer.isPostponed) return decided.answer;
+  const attempt = await decideWithFreshFacts(instance, review, task);
+  if (attempt.answer.isPostponed) return attempt.answer;
 
   // Compare with the shadow before warnings are added, or those would count as a difference. Like the suspended
   // policies, it gets the facts that the verdict has used.
   const budgetMs = Math.min(LONGEST_SHADOW_MS, review.deadline - now());
   if (served.shadow !== undefined && !task.probe && budgetMs > 0)
-    await inBackground(logShadow(instance, { ...decided.task, budgetMs }, served.shadow, decided.answer));
+    await inBackground(logShadow(instance, { ...attempt.task, budgetMs }, served.shadow, attempt.answer));
 
-  const answer = withLateFactsWarning(decided, review.arrivedAt, now());
-  return task.suspensions ? withSuspendedWarnings(instance, decided.task, answer, review.deadline) : answer;
+  const answer = withLateFactsWarning(attempt, review.arrivedAt, now());
+  return task.suspensions ? withSuspendedWarnings(instance, attempt.task, answer, review.deadline) : answer;
 }
 
 /** Builds the 503 for a routing without a bundle: the last check of the store failed, or the routing is unknown. */
-function notServed(state: ClusterState): Rejection {
+function noBundleRejection(state: ClusterState): Rejection {
   if (isFailing(state)) return reject(503, `the cluster has no bundle yet: ${state.failure.message}`, 1);
   return reject(503, 'this webhook configuration is unknown: run `postern sync`', 1);
 }
@@ -143,11 +143,11 @@ function bodyBytesOf(instance: Instance, { request }: ReviewRequest): number {
 async function readReviewText(instance: Instance, { request }: ReviewRequest): Promise<string | ReviewAnswer> {
   const body = await readBody(request, maxBodyBytesOf(instance));
   if (typeof body !== 'string')
-    return body.kind === 'rejection' ? { rejection: body } : tooMuch(headOf(body.head), body.rejection);
+    return body.kind === 'rejection' ? { rejection: body } : denyAsExcessive(headOf(body.head), body.rejection);
 
   const { maxContainers = Number.POSITIVE_INFINITY } = instance.platform.limits ?? {};
   if (hasMoreContainers(body, maxContainers))
-    return tooMuch(headOf(body), reject(413, `the review has more than ${maxContainers} objects and arrays`));
+    return denyAsExcessive(headOf(body), reject(413, `the review has more than ${maxContainers} objects and arrays`));
 
   return body;
 }
@@ -169,7 +169,7 @@ async function logShadow(
 
 /** Turns an error into a rejection: 429 for too many unknown clusters, 504 for a timeout, or else a logged 500. */
 function rejectionOf({ log }: Instance, error: unknown): Rejection {
-  if (error instanceof TooManyLookups) return reject(429, error.message, 1);
+  if (error instanceof TooManyUnknownNames) return reject(429, error.message, 1);
 
   const name = error instanceof Error ? error.name : '';
   if (name === 'DeadlineError' || name === 'TimeoutError') return reject(504, 'the deadline of the request has passed');

@@ -20,9 +20,10 @@ export async function compareShadow(
 ): Promise<LogRecord | undefined> {
   if (active.subject?.overloaded) return undefined;
 
-  const other = await decider.decide({ ...task, digest: shadow });
-  if (other.subject?.overloaded) return undefined;
-  if (isSameResponse(other, active) && other.rejection?.message === active.rejection?.message) return undefined;
+  const shadowAnswer = await decider.decide({ ...task, digest: shadow });
+  if (shadowAnswer.subject?.overloaded) return undefined;
+  if (isSameResponse(active, shadowAnswer) && shadowAnswer.rejection?.message === active.rejection?.message)
+    return undefined;
 
   return {
     event: 'shadow',
@@ -30,27 +31,27 @@ export async function compareShadow(
     phase: task.phase,
     ...requestIn(active.subject),
     active: resultText(active),
-    shadow: resultText(other),
+    shadow: resultText(shadowAnswer),
   };
 }
 
 /** Whether two responses are equal. The same patch from a policy with another name does not count as a difference. */
-function isSameResponse(first: ReviewAnswer, other: ReviewAnswer): boolean {
-  if (first.body === other.body) return true;
-  if (!first.subject?.patches || !other.subject?.patches) return false;
+function isSameResponse(active: ReviewAnswer, shadowAnswer: ReviewAnswer): boolean {
+  if (active.body === shadowAnswer.body) return true;
+  if (!active.subject?.patches || !shadowAnswer.subject?.patches) return false;
 
   const withoutNames = ({ body = '{}' }: ReviewAnswer): string =>
     JSON.stringify(JSON.parse(body, (key, value: unknown) => (key === PATCHES_ANNOTATION ? undefined : value)));
-  return withoutNames(first) === withoutNames(other);
+  return withoutNames(active) === withoutNames(shadowAnswer);
 }
 
 /** Sums up an answer for the log: `allowed`, `allowed, 2 changes, 3 warnings`, `denied (Invalid)` or `undecided`. */
 function resultText({ rejection, subject }: ReviewAnswer): string {
   if (rejection || subject?.undecided !== undefined) return 'undecided';
   const { allowed, reason, operations, warnings }: Partial<ReviewSubject> = subject ?? {};
-  return [
-    allowed ? 'allowed' : `denied (${reason ?? ''})`,
-    ...(operations === undefined ? [] : [operations === 1 ? '1 change' : `${operations} changes`]),
-    ...(warnings === undefined ? [] : [warnings === 1 ? '1 warning' : `${warnings} warnings`]),
-  ].join(', ');
+
+  const parts = [allowed ? 'allowed' : `denied (${reason ?? ''})`];
+  if (operations !== undefined) parts.push(operations === 1 ? '1 change' : `${operations} changes`);
+  if (warnings !== undefined) parts.push(warnings === 1 ? '1 warning' : `${warnings} warnings`);
+  return parts.join(', ');
 }

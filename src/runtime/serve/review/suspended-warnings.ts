@@ -19,6 +19,8 @@ const LONGEST_WAIT_MS = 2_000;
 /**
  * Runs the suspended policies, and adds their warnings to `answer`, which is that of the enforced policies. Only
  * validating calls get any. `deadline` is in milliseconds since the epoch. Never rejects.
+ *
+ * Pass the `task` that gave `answer`, so that these policies see the same snapshot. They never wait for a newer one.
  */
 export async function withSuspendedWarnings(
   { decider, log, now }: Instance,
@@ -74,8 +76,8 @@ async function decideInTurn(
     const budgetMs = (end - now()) / (suspensions.length - answers.length);
     if (budgetMs <= 0) break;
 
-    const alone = await decider.decide({ ...task, onlyPolicy: suspension.policy, budgetMs });
-    answers.push({ ...alone, decisions: softenedDecisions(alone, suspension) });
+    const answer = await decider.decide({ ...task, onlyPolicy: suspension.policy, budgetMs });
+    answers.push({ ...answer, decisions: softenedDecisions(answer, suspension) });
   }
   return answers;
 }

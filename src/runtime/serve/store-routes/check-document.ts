@@ -29,7 +29,12 @@ import { auditIn, copyNoticeIn, inventoryIn, senderReportIn } from '#runtime/rep
 import { type Rejection, reject } from '#runtime/review';
 import { gunzipStart, MAX_STEP_OUTPUT } from './gunzip-start.ts';
 
-/** The most that a cluster's clock may differ from the function's. S3 allows 15 minutes, and Kerberos 5. */
+/**
+ * The most that a cluster's clock may differ from the function's. S3 allows 15 minutes, and Kerberos 5.
+ *
+ * It also limits the age of a request's signature (`routes.ts`), and writers date their snapshots by it
+ * (`snapshots/target.ts`, `snapshots/predecessor.ts`).
+ */
 export const MAX_SKEW_MS = 5 * 60_000;
 
 interface SignedKind {
@@ -42,11 +47,16 @@ interface SignedKind {
 const beginningOf = (kind: string): RegExp => new RegExp(`^\\{"${kind}":\\d+,"time":"([^"]+)"`);
 
 /** How to check each signed kind. An upload of a kind that is missing here is refused, unless it is `violations`. */
-const SIGNED: Partial<Record<ClusterRight['kind'], SignedKind>> = {
+const SIGNED_KINDS: Partial<Record<ClusterRight['kind'], SignedKind>> = {
   snapshot: {
     beginning: /^\{"time":"([^"]+)","facts":\d+[,}]/,
-    read: (document) =>
-      document['isTooLarge'] === true || (isChangesDocument(document) ? readChanges : readSnapshot)(document),
+    read(document) {
+      // The marker for a snapshot that is too large has no facts to check.
+      if (document['isTooLarge'] === true) return;
+
+      if (isChangesDocument(document)) readChanges(document);
+      else readSnapshot(document);
+    },
   },
   probe: { beginning: beginningOf('probe'), read: senderReportIn },
   copy: { beginning: beginningOf('copy'), read: copyNoticeIn },
@@ -77,7 +87,7 @@ export interface Upload {
  * Checks an upload, and resolves to its rejection, or to `undefined` if it may be stored. `charge` is called with the
  * bytes that are unpacked, for the quota. `now` is in milliseconds since the epoch.
  */
-export async function objectionTo(
+export async function checkUpload(
   upload: Upload,
   now: number,
   charge: (bytes: number) => void,
@@ -94,7 +104,7 @@ export async function objectionTo(
 }
 
 /** Checks a document's signature, size and time, the schema of a small one, and that it replaces no newer one. */
-const checkSigned: typeof objectionTo = async ({ kind, keys, key, bytes, replaced }, now, charge) => {
+const checkSigned: typeof checkUpload = async ({ kind, keys, key, bytes, replaced }, now, charge) => {
   const document = await verifiedDocument(key, bytes, keys);
 
   // Unpacking stops at the size that the document declares, which is what was charged.
@@ -108,7 +118,7 @@ const checkSigned: typeof objectionTo = async ({ kind, keys, key, bytes, replace
   const time = timeIn(kind, text);
   if (Number.isNaN(time)) return reject(400, `the ${kind} does not begin with its format and its time`);
   if (time > now + MAX_SKEW_MS) return reject(400, `the ${kind} is dated in the future`);
-  if (isParsed) SIGNED[kind]?.read(parseObject(toBytes(text), kind));
+  if (isParsed) SIGNED_KINDS[kind]?.read(parseObject(toBytes(text), kind));
 
   // Never replace a newer document.
   const storedTime = replaced ? await storedTimeOf(kind, replaced) : Number.NaN;
@@ -123,10 +133,13 @@ const checkSigned: typeof objectionTo = async ({ kind, keys, key, bytes, replace
  * Checks a batch of violations. A cluster can fill no more keys than a function can: `VIOLATION_SLOTS` for each hour,
  * and only for the present hour, give or take `MAX_SKEW_MS`.
  */
-const checkViolations: typeof objectionTo = async ({ cluster, key, bytes }, now, charge) => {
+const checkViolations: typeof checkUpload = async ({ cluster, key, bytes }, now, charge) => {
   const [, slot = ''] = /\/(\d{4})\.ndjson\.gz$/.exec(key) ?? [];
-  const isOfNow = [now - MAX_SKEW_MS, now + MAX_SKEW_MS].some((time) => violationsKey(cluster, time, slot) === key);
-  if (!isOfNow || Number(slot) >= VIOLATION_SLOTS) return reject(400, 'this is no key for violations of this hour');
+  const isOfThisHour = [now - MAX_SKEW_MS, now + MAX_SKEW_MS].some(
+    (time) => violationsKey(cluster, time, slot) === key,
+  );
+  if (!isOfThisHour || Number(slot) >= VIOLATION_SLOTS)
+    return reject(400, 'this is no key for violations of this hour');
 
   const size = unpackedSize(bytes);
   if (Math.max(size, bytes.byteLength) > MAX_VIOLATIONS_BYTES)
@@ -170,5 +183,5 @@ function storedBeginning(stored: Uint8Array<ArrayBuffer>): Promise<string> {
 
 /** Returns the time at the start of a document, in milliseconds since the epoch; `NaN` if it begins otherwise. */
 function timeIn(kind: ClusterRight['kind'], beginning: string): number {
-  return Date.parse(SIGNED[kind]?.beginning.exec(beginning)?.[1] ?? '');
+  return Date.parse(SIGNED_KINDS[kind]?.beginning.exec(beginning)?.[1] ?? '');
 }

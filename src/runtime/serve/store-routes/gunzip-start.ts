@@ -14,8 +14,13 @@ export const MAX_STEP_OUTPUT = STEP_BYTES * 1032;
  */
 export async function gunzipStart(bytes: Uint8Array<ArrayBuffer>, length: number, maxBytes?: number): Promise<string> {
   const { readable, writable } = new DecompressionStream('gzip');
-  const [reader, writer, decoder] = [readable.getReader(), writable.getWriter(), new TextDecoder()];
-  let [text, size, hasStopped] = ['', 0, false];
+  const reader = readable.getReader();
+  const writer = writable.getWriter();
+  const decoder = new TextDecoder();
+  let text = '';
+  /** The bytes that were unpacked so far. */
+  let size = 0;
+  let hasStopped = false;
 
   /** Resolves after a turn of the event loop in which the loop below has read nothing more. */
   const readerIsIdle = async (): Promise<void> => {
@@ -50,7 +55,8 @@ export async function gunzipStart(bytes: Uint8Array<ArrayBuffer>, length: number
       if (done) break;
 
       size += value.byteLength;
-      if (size > (maxBytes ?? size)) throw new BundleError('too-large', `more than ${maxBytes} bytes once unpacked`);
+      if (maxBytes !== undefined && size > maxBytes)
+        throw new BundleError('too-large', `more than ${maxBytes} bytes once unpacked`);
       if (text.length < length) text += decoder.decode(value, { stream: true });
     }
     return text.slice(0, length);

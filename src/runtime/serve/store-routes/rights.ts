@@ -37,9 +37,11 @@ export async function rightFor(store: BundleStore, claim: Claim): Promise<Cluste
 /** Finds the right whose key pattern matches `key`. `{bundle}` matches any digest here, and `namesBundle` checks it. */
 function matchingRight({ name, cluster }: Claim, key: string): ClusterRight | undefined {
   return CLUSTER_RIGHTS.find((right) => {
-    const own = right.key.replace('{cluster}', name).replace('{channel}', cluster.channel);
-    const [start = '', end] = own.split(/\{bundle\}|\*/);
-    return end === undefined ? key === start : key.startsWith(start) && key.endsWith(end);
+    const pattern = right.key.replace('{cluster}', name).replace('{channel}', cluster.channel);
+
+    // A pattern has at most one wildcard. Without one there is no suffix, and the key must be equal.
+    const [prefix = '', suffix] = pattern.split(/\{bundle\}|\*/);
+    return suffix === undefined ? key === prefix : key.startsWith(prefix) && key.endsWith(suffix);
   });
 }
 

@@ -3,8 +3,11 @@
  * reports, and its local copy fetches policies, without access to the bucket. Documents pass through with their
  * signatures. docs/reference/interfaces.md has the statuses.
  *
- * A request must be signed with one of the cluster's keys (`members.ts`), be within its quota (`quota.ts`), and name an
- * object that it has a right to (`rights.ts`). An upload is also checked (`check-document.ts`).
+ * A request must be signed with one of the cluster's keys (`cluster-documents.ts`), be within its quota (`quota.ts`),
+ * and name an object that it has a right to (`rights.ts`). An upload is also checked (`check-document.ts`).
+ *
+ * The client is `runtime/store/function.ts`, in Pods of any release, so the statuses must keep their meanings. It takes
+ * a 404 to mean that its key is not accepted, which is why a missing object is a 204.
  */
 import {
   ANSWER_HEADER,
@@ -24,14 +27,14 @@ import {
   verifyRequest,
 } from '#runtime/bundle';
 import { NOT_FOUND, type Rejection, reject, rejectionResponse } from '#runtime/review';
-import { TooManyLookups } from '../clusters/lookups.ts';
 import { CHECK_TIMEOUT_MS } from '../clusters/shared-load.ts';
+import { TooManyUnknownNames } from '../clusters/unknown-names.ts';
 import { after } from '../deadline.ts';
 import { readBodyBytes } from '../http/body.ts';
-import { createTokenAlarm } from '../http/token-alarm.ts';
 import type { AppOptions } from '../options.ts';
-import { isBaseInUse, MAX_SKEW_MS, objectionTo } from './check-document.ts';
-import { createMembers } from './members.ts';
+import { createThrottledCounter } from '../telemetry/throttled-counter.ts';
+import { checkUpload, isBaseInUse, MAX_SKEW_MS } from './check-document.ts';
+import { createClusterDocuments } from './cluster-documents.ts';
 import { createQuota, type QuotaTurn } from './quota.ts';
 import { type Claim, rightFor } from './rights.ts';
 
@@ -54,11 +57,13 @@ export function createStoreRoutes(
   { store, log, now = Date.now, platform }: AppOptions,
   unverified: BundleStore,
 ): (request: Request) => Promise<Response> {
-  const members = createMembers(store, now, platform?.sharesReads ?? false);
+  const clusterDocuments = createClusterDocuments(store, now, platform?.sharesReads ?? false);
   const takeTurn = createQuota(now);
-  /** The store's last error, for the line that `alarm` logs at most once a minute. */
+  /** The store's last error, for the line that `storeFailures` logs at most once a minute. */
   let failure = '';
-  const alarm = createTokenAlarm(now, (_, count) => log({ event: 'store-failure', count, message: failure }));
+  const storeFailures = createThrottledCounter(now, (_, count) =>
+    log({ event: 'store-failure', count, message: failure }),
+  );
 
   /**
    * Finds the right that allows a call. Without one it reads the cluster's document again: the cluster can have read a
@@ -68,8 +73,10 @@ export function createStoreRoutes(
     const { name, cluster, key, request, signal } = call;
     const claim = { name, cluster, key, access, retired: request.headers.get(RETIRED_HEADER)?.split(' ') ?? [] };
     const right = await rightFor(store, claim);
-    const newer = right ? undefined : await members.reread(name, signal);
-    return newer && newer.revision !== cluster.revision ? rightFor(store, { ...claim, cluster: newer }) : right;
+    if (right) return right;
+
+    const newer = await clusterDocuments.reread(name, signal);
+    return newer && newer.revision !== cluster.revision ? rightFor(store, { ...claim, cluster: newer }) : undefined;
   };
 
   /** Answers a GET: 200 with the object, 304 if its etag is unchanged, or 204, not 404, if there is none. */
@@ -79,9 +86,9 @@ export function createStoreRoutes(
 
     const ifNoneMatch = fromEntityTag(request.headers.get('if-none-match'));
     const got = await unverified.get(key, { ...(ifNoneMatch && { ifNoneMatch }), maxBytes: MAX_ROUTED_BYTES, signal });
-    if (got.kind !== 'object') return answer(got.kind === 'missing' ? 204 : 304);
+    if (got.kind !== 'object') return storeResponse(got.kind === 'missing' ? 204 : 304);
     turn.charge(got.bytes.byteLength);
-    return answer(200, got.etag, got.bytes);
+    return storeResponse(200, got.etag, got.bytes);
   };
 
   /** Answers a PUT, which must be conditional: 204 if it is stored, or 412 if the condition fails. */
@@ -105,16 +112,16 @@ export function createStoreRoutes(
     // Check the document, also against the one that it replaces.
     const found = etag === undefined ? undefined : await unverified.get(key, { signal });
     const replaced = found?.kind === 'object' && found.etag === etag ? found.bytes : undefined;
-    if (found && !replaced) return answer(412);
+    if (found && !replaced) return storeResponse(412);
     const upload = { kind: right.kind, cluster: name, keys: cluster.keys ?? [], key, bytes, replaced };
-    const objection = await objectionTo(upload, now(), turn.chargeUnpacking);
-    if (objection) return objection;
-    if (replaced && (await isBaseInUse(unverified, name, key, signal))) return answer(412);
+    const rejection = await checkUpload(upload, now(), turn.chargeUnpacking);
+    if (rejection) return rejection;
+    if (replaced && (await isBaseInUse(unverified, name, key, signal))) return storeResponse(412);
 
     const put = await (etag === undefined
       ? unverified.putIfAbsent(key, bytes)
       : unverified.putIfMatch(key, bytes, etag));
-    return put.kind === 'stored' ? answer(204, put.etag) : answer(412);
+    return put.kind === 'stored' ? storeResponse(204, put.etag) : storeResponse(412);
   };
 
   /** Authenticates a request, and runs it within the cluster's quota. Any unverified caller gets the same 404. */
@@ -126,7 +133,7 @@ export function createStoreRoutes(
 
     // Authenticate the cluster.
     const signal = after(CHECK_TIMEOUT_MS);
-    const cluster = await members.find(name, signal);
+    const cluster = await clusterDocuments.find(name, signal);
     const signature = await verifyRequest({ method, path, headers }, cluster?.keys ?? []);
     if (!cluster || !signature) return NOT_FOUND;
     if (Math.abs(signature.createdAt - now()) > MAX_SKEW_MS) return wrongClock(signature.createdAt, now());
@@ -147,12 +154,12 @@ export function createStoreRoutes(
    * provider's text, which follows a semicolon. The log has it.
    */
   const rejectionOf = (error: unknown): Rejection => {
-    if (error instanceof TooManyLookups) return TOO_MANY;
+    if (error instanceof TooManyUnknownNames) return TOO_MANY;
     const isTimeout = error instanceof Error && error.name === 'TimeoutError';
     if (!(error instanceof StoreError || error instanceof BundleError || isTimeout)) throw error;
     if (error instanceof StoreError && error.code === 'too-large') return reject(413, error.message);
     failure = error.message;
-    alarm.rejected('');
+    storeFailures.count('');
     return reject(503, `the function cannot use its store: ${error.message.replace(/;.*/s, '')}`, 1);
   };
 
@@ -163,7 +170,7 @@ export function createStoreRoutes(
 }
 
 /** Builds a response with `ANSWER_HEADER`, by which the client tells it from a proxy's. */
-function answer(status: number, etag?: string, body?: Uint8Array<ArrayBuffer>): Response {
+function storeResponse(status: number, etag?: string, body?: Uint8Array<ArrayBuffer>): Response {
   const headers = {
     [ANSWER_HEADER]: '1',
     'cache-control': 'no-store, no-transform',
@@ -174,7 +181,8 @@ function answer(status: number, etag?: string, body?: Uint8Array<ArrayBuffer>): 
 }
 
 function wrongClock(signedAt: number, now: number): Rejection {
-  const [theirs, ours] = [signedAt, now].map((time) => new Date(time).toISOString());
+  const theirs = new Date(signedAt).toISOString();
+  const ours = new Date(now).toISOString();
   return reject(401, `the request was signed at ${theirs}, but it is ${ours}: set the clock of the cluster's nodes`);
 }
 

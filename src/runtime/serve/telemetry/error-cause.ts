@@ -2,8 +2,8 @@
  * Words a policy's error for the log and the records, without quoting the object under review (`review-subject.ts`).
  *
  * An error's whole text, its `detail`, can have values of the object, and so secrets. The engine's `message` is only
- * its beginning. To that, this adds only what is known to be safe: fixed phrases (`KINDS`), and the path of the error
- * with each word masked that the policy's own expressions do not have.
+ * its beginning. To that, this adds only what is known to be safe: fixed phrases (`ERROR_KINDS`), and the path of the
+ * error with each word masked that the policy's own expressions do not have.
  */
 import { type CompiledPolicies, type Decision, keepingNote } from '#engine/policy';
 import { memo } from '#engine/values';
@@ -13,7 +13,7 @@ import { PATCH_CAUSE } from '#runtime/review/patch-cause.ts';
 export type PolicyWords = (policy: string) => ReadonlySet<string>;
 
 /** Matches the kinds of errors, in the API server's words. A match is logged, so no pattern may match a value. */
-const KINDS = new RegExp(
+const ERROR_KINDS = new RegExp(
   [
     PATCH_CAUSE.source,
     // JSON patches.
@@ -30,9 +30,9 @@ const KINDS = new RegExp(
 );
 
 /** A JSON Pointer, a path like `.spec.replicas`, the field of a decoding error, or a missing key. */
-const PLACE = /(?:: ["']?(?=\/)|:\s+(?=\.)|unknown field "|struct field \w*|no such key: )([^\s:'"]{1,200})/;
+const ERROR_PATH = /(?:: ["']?(?=\/)|:\s+(?=\.)|unknown field "|struct field \w*|no such key: )([^\s:'"]{1,200})/;
 /** Matches each segment of such a path. */
-const WORD = /[^/.[\]=,]+/g;
+const PATH_SEGMENT = /[^/.[\]=,]+/g;
 
 /** Matches an expression of over 600 characters, to shorten it. The log cuts a text's end, which would be the cause. */
 const LONG_EXPRESSION = /^(\[?expression '.{600}).+(' resulted in error)/s;
@@ -48,9 +48,9 @@ export function messageWithCause({ policy, message, detail }: Decision, wordsOf:
 
     // The expression can look like an error too, and ends where its error begins.
     const error = detail.slice(Math.max(0, beginning.indexOf("' resulted in error")));
-    const kinds = new Set(detail.slice(beginning.length).match(KINDS));
-    const place = maskedPlace(error, wordsOf?.(policy));
-    return [shortened, ...kinds, ...(place === undefined ? [] : [place])].join(': ');
+    const kinds = new Set(detail.slice(beginning.length).match(ERROR_KINDS));
+    const path = maskedPath(error, wordsOf?.(policy));
+    return [shortened, ...kinds, ...(path === undefined ? [] : [path])].join(': ');
   });
 }
 
@@ -58,8 +58,8 @@ export function messageWithCause({ policy, message, detail }: Decision, wordsOf:
  * Returns the path that an error names, with `*` for each word that the policy does not have: `/metadata/labels/*` for
  * a label whose key came from the object. `undefined` if there is no path, or no word would be left.
  */
-function maskedPlace(error: string, words: ReadonlySet<string> | undefined): string | undefined {
-  const masked = PLACE.exec(error)?.[1]?.replace(WORD, (word) => (words?.has(word) ? word : '*'));
+function maskedPath(error: string, words: ReadonlySet<string> | undefined): string | undefined {
+  const masked = ERROR_PATH.exec(error)?.[1]?.replace(PATH_SEGMENT, (word) => (words?.has(word) ? word : '*'));
   return masked !== undefined && /\w/.test(masked) ? masked : undefined;
 }
 

@@ -9,7 +9,7 @@ import type { PolicyPatch } from '#runtime/review';
 import type { Waited } from './waits.ts';
 
 export type LogRecord =
-  | ReviewRecord
+  | ReviewLogRecord
   | PostponedRecord
   | CheckRecord
   | ShadowRecord
@@ -65,7 +65,7 @@ export interface ReviewSubject {
   readonly rounds?: number;
 }
 
-interface ReviewRecord extends Partial<ReviewSubject> {
+interface ReviewLogRecord extends Partial<ReviewSubject> {
   readonly event: 'review';
   readonly cluster: string;
   readonly phase: string;

@@ -30,7 +30,7 @@ export interface Metrics {
   postponed(cluster: string, phase: string): void;
   /** Counts one check of the store. */
   checked(cluster: string, result: string): void;
-  /** Counts a wrong token for a cluster, or a request for an unknown cluster. */
+  /** Counts a request for an unknown cluster, or one with a wrong token. A refused address counts as the latter. */
   refused(cluster: string | undefined): void;
   /** Counts a bundle or snapshot that was decoded yet again. */
   missedCache(): void;
@@ -46,6 +46,14 @@ export interface Gauge {
 
 type Labels = Readonly<Record<string, string>>;
 
+interface HistogramSeries {
+  /** One for each of the `BUCKETS`. */
+  readonly counts: number[];
+  /** The seconds of all observations, and their number. */
+  sum: number;
+  total: number;
+}
+
 /** The most series of decisions by policy. Beyond it, new ones are counted under the policy `other`. */
 const MAX_DECISION_SERIES = 2_000;
 
@@ -60,7 +68,7 @@ export function createMetrics(): Metrics {
   const checks = new Map<string, number>();
   const refusals = new Map<string, number>();
   let cacheMisses = 0;
-  const durations = new Map<string, { counts: number[]; sum: number; total: number }>();
+  const durations = new Map<string, HistogramSeries>();
 
   return {
     answered(cluster, phase, result, seconds) {
@@ -129,23 +137,9 @@ export function createMetrics(): Metrics {
         '# HELP postern_cache_misses_total Bundles and snapshots that were decoded yet again for lack of memory.',
         '# TYPE postern_cache_misses_total counter',
         `postern_cache_misses_total ${cacheMisses}`,
-        '# HELP postern_review_duration_seconds Time from a request to its response.',
-        '# TYPE postern_review_duration_seconds histogram',
+        ...histogram('postern_review_duration_seconds', 'Time from a request to its response.', durations),
+        ...gauges.flatMap(gauge),
       ];
-
-      for (const [labels, { counts, sum, total }] of durations) {
-        BUCKETS.forEach((bound, index) => {
-          lines.push(`postern_review_duration_seconds_bucket{${labels},le="${bound}"} ${counts[index]}`);
-        });
-        lines.push(`postern_review_duration_seconds_bucket{${labels},le="+Inf"} ${total}`);
-        lines.push(`postern_review_duration_seconds_sum{${labels}} ${sum}`);
-        lines.push(`postern_review_duration_seconds_count{${labels}} ${total}`);
-      }
-
-      for (const { name, help, values } of gauges) {
-        lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} gauge`);
-        for (const { labels, value } of values) lines.push(`${name}{${labelText(labels)}} ${value}`);
-      }
       return `${lines.join('\n')}\n`;
     },
   };
@@ -160,6 +154,24 @@ function counter(name: string, help: string, counts: ReadonlyMap<string, number>
   const lines = [`# HELP ${name} ${help}`, `# TYPE ${name} counter`];
   for (const [labels, count] of counts) lines.push(`${name}{${labels}} ${count}`);
   return lines;
+}
+
+function histogram(name: string, help: string, series: ReadonlyMap<string, HistogramSeries>): string[] {
+  const lines = [`# HELP ${name} ${help}`, `# TYPE ${name} histogram`];
+  for (const [labels, { counts, sum, total }] of series) {
+    lines.push(
+      ...BUCKETS.map((bound, index) => `${name}_bucket{${labels},le="${bound}"} ${counts[index]}`),
+      `${name}_bucket{${labels},le="+Inf"} ${total}`,
+      `${name}_sum{${labels}} ${sum}`,
+      `${name}_count{${labels}} ${total}`,
+    );
+  }
+  return lines;
+}
+
+function gauge({ name, help, values }: Gauge): string[] {
+  const samples = values.map(({ labels, value }) => `${name}{${labelText(labels)}} ${value}`);
+  return [`# HELP ${name} ${help}`, `# TYPE ${name} gauge`, ...samples];
 }
 
 function labelText(labels: Labels): string {

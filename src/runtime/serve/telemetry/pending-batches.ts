@@ -1,6 +1,9 @@
 /**
  * Collects each cluster's counts and violations until `violation-log.ts` writes them, within a limit for each batch and
  * one for all batches together.
+ *
+ * A batch with "news" is written after a short pause, and one with only counts after a long one. `hasNewRecord` matters
+ * only where the platform freezes instances, as Lambda does: it makes the write happen before the response.
  */
 import { joinRecords, type Violation, type ViolationBatch } from '#runtime/bundle';
 import { createWriteAllowance, type WriteAllowance } from './write-allowance.ts';
@@ -8,7 +11,7 @@ import { createWriteAllowance, type WriteAllowance } from './write-allowance.ts'
 /** Characters of the violations in one batch, before compression. */
 const MAX_BATCH_TEXT = 200_000;
 /** Characters of the violations of all clusters. A Worker has 128 MB for everything. */
-const MAX_TEXT = 4_000_000;
+const MAX_TOTAL_TEXT = 4_000_000;
 
 /**
  * What was collected for one cluster since its last batch. A cluster keeps the same object for good, so a request may
@@ -16,8 +19,9 @@ const MAX_TEXT = 4_000_000;
  */
 export interface PendingBatch {
   reviews: number;
+  /** The violations that are only counted: they had no room, or their batch could not be written. */
   dropped: number;
-  /** By policy. One that was written before stays, with 0. */
+  /** How many reviews each policy has matched. After a write it stays with 0, so that its next match is no news. */
   readonly matched: Map<string, number>;
   /** By everything that tells violations apart. */
   violations: Map<string, Violation>;
@@ -43,9 +47,9 @@ export interface PendingBatches {
    * Adds a violation to the batch, or joins it with the one that has the same `key`. The length of the key stands for
    * its size. Without room, it is only counted as dropped.
    */
-  count(collected: PendingBatch, key: string, violation: Violation): void;
+  count(pending: PendingBatch, key: string, violation: Violation): void;
   /** Returns what was collected, frees its room, and begins the next batch in the same object. */
-  take(collected: PendingBatch): ViolationBatch;
+  take(pending: PendingBatch): ViolationBatch;
 }
 
 /**
@@ -62,38 +66,42 @@ export function createPendingBatches(now: () => number): PendingBatches {
     byCluster,
 
     open(cluster) {
-      const collected = byCluster.get(cluster) ?? nothingCollected(now);
-      byCluster.set(cluster, collected);
-      return collected;
+      const pending = byCluster.get(cluster) ?? emptyBatch(now);
+      byCluster.set(cluster, pending);
+      return pending;
     },
 
-    count(collected, key, violation) {
-      const known = collected.violations.get(key);
-      const fits = collected.textLength + key.length <= MAX_BATCH_TEXT && textLength + key.length <= MAX_TEXT;
-      if (known) collected.violations.set(key, joinRecords(known, violation));
-      else if (fits) {
-        collected.violations.set(key, violation);
-        collected.textLength += key.length;
+    count(pending, key, violation) {
+      const known = pending.violations.get(key);
+      const fits = pending.textLength + key.length <= MAX_BATCH_TEXT && textLength + key.length <= MAX_TOTAL_TEXT;
+
+      if (known) {
+        pending.violations.set(key, joinRecords(known, violation));
+      } else if (fits) {
+        pending.violations.set(key, violation);
+        pending.textLength += key.length;
         textLength += key.length;
-      } else collected.dropped += 1;
-      collected.hasNews = true;
+      } else {
+        pending.dropped += 1;
+      }
+      pending.hasNews = true;
     },
 
-    take(collected) {
-      const { reviews, dropped, matched, violations } = collected;
+    take(pending) {
+      const { reviews, dropped, matched, violations } = pending;
       const counted = new Map([...matched].filter(([, times]) => times > 0));
       for (const policy of counted.keys()) matched.set(policy, 0);
 
-      textLength -= collected.textLength;
-      const empty = {
-        reviews: 0,
-        dropped: 0,
-        violations: new Map(),
-        textLength: 0,
-        hasNews: false,
-        hasNewRecord: false,
-      };
-      Object.assign(collected, { ...empty, writtenAt: now(), awaitedUntil: Number.NEGATIVE_INFINITY });
+      textLength -= pending.textLength;
+      pending.reviews = 0;
+      pending.dropped = 0;
+      pending.violations = new Map();
+      pending.textLength = 0;
+      pending.hasNews = false;
+      pending.hasNewRecord = false;
+      pending.writtenAt = now();
+      pending.awaitedUntil = Number.NEGATIVE_INFINITY;
+
       return { reviews, dropped, matched: counted, violations: [...violations.values()] };
     },
   };
@@ -103,12 +111,12 @@ export function createPendingBatches(now: () => number): PendingBatches {
  * Carries the counts of a batch that was not written over to the next one. Its violations are lost, and count as
  * dropped. Returns their number.
  */
-export function giveBack(collected: PendingBatch, { reviews, dropped, matched, violations }: ViolationBatch): number {
+export function giveBack(pending: PendingBatch, { reviews, dropped, matched, violations }: ViolationBatch): number {
   const lost = violations.reduce((sum, violation) => sum + violation.count, 0);
-  collected.reviews += reviews;
-  collected.dropped += dropped + lost;
-  collected.hasNews ||= collected.dropped > 0;
-  for (const [policy, times] of matched) addMatches(collected, policy, times);
+  pending.reviews += reviews;
+  pending.dropped += dropped + lost;
+  pending.hasNews ||= pending.dropped > 0;
+  for (const [policy, times] of matched) addMatches(pending, policy, times);
   return lost;
 }
 
@@ -120,7 +128,7 @@ export function addMatches({ matched }: PendingBatch, policy: string, times: num
 }
 
 /** Returns the first batch of a cluster. It counts as written infinitely long ago, so it is due at once. */
-function nothingCollected(now: () => number): PendingBatch {
+function emptyBatch(now: () => number): PendingBatch {
   return {
     reviews: 0,
     dropped: 0,

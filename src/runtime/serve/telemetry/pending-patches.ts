@@ -30,7 +30,7 @@ export interface PendingPatches {
  */
 const MAX_CLUSTER_TEXT = 100_000;
 /** Characters of the patches of all clusters. */
-const MAX_TEXT = 2_000_000;
+const MAX_TOTAL_TEXT = 2_000_000;
 
 /** The records of equal reviews. Times are in milliseconds since the epoch. */
 interface Tally {
@@ -41,7 +41,7 @@ interface Tally {
 }
 
 /** What one cluster has collected since its last batch. */
-interface Pending {
+interface ClusterPatches {
   /** By `keyOfPatches`. */
   readonly tallies: Map<string, Tally>;
   /** Characters of the records' JSON. */
@@ -52,20 +52,20 @@ interface Pending {
 }
 
 export function createPendingPatches(): PendingPatches {
-  const clusters = new Map<string, Pending>();
-  const seen = createStoredRecords();
+  const clusters = new Map<string, ClusterPatches>();
+  const keysOfHour = createStoredRecords();
   let textLength = 0;
 
-  const pendingOf = (cluster: string): Pending => {
+  const pendingOf = (cluster: string): ClusterPatches => {
     const pending = clusters.get(cluster) ?? { tallies: new Map(), textLength: 0, dropped: 0, hasNews: false };
     clusters.set(cluster, pending);
     return pending;
   };
 
   /** Adds a tally if both size limits allow it, and otherwise counts its patches as dropped. */
-  const insert = (pending: Pending, key: string, tally: Tally): void => {
+  const insert = (pending: ClusterPatches, key: string, tally: Tally): void => {
     const { length } = JSON.stringify(tally.records);
-    if (pending.textLength + length > MAX_CLUSTER_TEXT || textLength + length > MAX_TEXT) {
+    if (pending.textLength + length > MAX_CLUSTER_TEXT || textLength + length > MAX_TOTAL_TEXT) {
       pending.dropped += tally.records.length * tally.count;
       return;
     }
@@ -89,8 +89,10 @@ export function createPendingPatches(): PendingPatches {
       }
 
       insert(pending, key, { records: patchesOf(review), first: time, last: time, count: 1 });
-      pending.hasNews ||= !seen.has(cluster, key, time);
-      if (pending.tallies.has(key)) seen.add(cluster, key, time);
+      pending.hasNews ||= !keysOfHour.has(cluster, key, time);
+
+      // A tally that had no room is not remembered, so that its next occurrence is news again.
+      if (pending.tallies.has(key)) keysOfHour.add(cluster, key, time);
     },
     has: (cluster) => clusters.has(cluster),
     hasNews: (cluster) => clusters.get(cluster)?.hasNews === true,

@@ -81,8 +81,8 @@ export function cloudWatchSink(
   };
 
   return (cluster, values) => {
-    const { Reviews: reviews = 0, ...others } = values;
-    if (Object.keys(others).length > 0) return emit(cluster, values);
+    const { Reviews: reviews = 0, ...otherMetrics } = values;
+    if (Object.keys(otherMetrics).length > 0) return emit(cluster, values);
 
     admitted += reviews;
     if (timeSince(writtenAt, now()) < SUM_MS) return;

@@ -57,10 +57,19 @@ export function recordPostponed(
   log(waits.addedTo({ event: 'postponed', cluster, phase, ...requestIn(subject) } as const));
 }
 
-/** Classifies an answer, for the metrics and the log's `result`. */
+/**
+ * Classifies an answer, for the metrics and the log's `result`.
+ *
+ * That result also selects the line's level (`log-level.ts`), and the metrics that alarms watch
+ * (`platform-metrics.ts`).
+ */
 function metricResult({ body, rejection, subject }: ReviewResult): MetricResult {
-  if (body === undefined)
-    return rejection && rejection.code < 500 && rejection.code !== 429 ? 'invalid' : 'unavailable';
+  if (body === undefined) {
+    // A 429 is the function's own overload, and no fault of the request.
+    const isClientError = rejection !== undefined && rejection.code < 500 && rejection.code !== 429;
+    return isClientError ? 'invalid' : 'unavailable';
+  }
+
   if (subject?.undecided !== undefined) return 'unavailable';
   return subject?.allowed ? 'allowed' : 'denied';
 }

@@ -38,18 +38,25 @@ export function violationsOf(review: ReviewRecord): readonly Uncounted<Violation
   // of a CronJob retries a denied Job under the same one.
   const request =
     named.resource === 'pods' && hasGeneratedName(named) ? { ...named, byWorkload: true as const } : named;
-  const anonymous = (message: string): string => keepingNote(message, (text) => withoutUsername(text, username));
-  const denial = review.allowed === false && ({ deniedByError: true } as const);
+  const anonymize = (message: string): string => keepingNote(message, (text) => withoutUsername(text, username));
+
+  // `Error` and `Undecided` do not say by themselves whether the request was refused, so their records get this mark.
+  const errorDenialMark = review.allowed === false && ({ deniedByError: true } as const);
 
   const strongest = new Map<string, Uncounted<Violation>>();
   if (undecided !== undefined)
-    strongest.set('', { policy: '', action: 'Undecided', message: anonymous(undecided), ...denial, ...request });
+    strongest.set('', {
+      policy: '',
+      action: 'Undecided',
+      message: anonymize(undecided),
+      ...errorDenialMark,
+      ...request,
+    });
 
   // Go from the strongest action to the weakest, so that the first record for a key is the one to keep.
   for (const action of ACTIONS) {
-    for (const { policy, binding, check, message, ignored } of decisions.filter(
-      (decision) => decision.action === action,
-    )) {
+    const ofAction = decisions.filter((decision) => decision.action === action);
+    for (const { policy, binding, check, message, ignored } of ofAction) {
       const key = JSON.stringify([policy, binding, check, message]);
       if (strongest.has(key)) continue;
 
@@ -58,8 +65,8 @@ export function violationsOf(review: ReviewRecord): readonly Uncounted<Violation
         ...(binding === undefined ? {} : { binding }),
         ...(check === undefined ? {} : { check }),
       };
-      const effect = action === 'Error' && !ignored && denial;
-      strongest.set(key, { ...source, action, message: anonymous(message), ...effect, ...request });
+      const effect = action === 'Error' && !ignored && errorDenialMark;
+      strongest.set(key, { ...source, action, message: anonymize(message), ...effect, ...request });
     }
   }
   return [...strongest.values()];

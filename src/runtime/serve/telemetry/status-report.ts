@@ -3,6 +3,9 @@
  * and its last failure. It shows only what this instance has in memory, and does not read the store.
  *
  * The arguments `now` and `startedAt` are in milliseconds since the epoch.
+ *
+ * Users' scripts and dashboards rely on the names of the fields and gauges. A cluster can have several routings in use,
+ * each with its own revision. Only one is shown: see `mainServing`.
  */
 import { type ClusterState, freshAt, mainServing } from '../clusters/state.ts';
 import { RELEASE } from '../release.ts';
@@ -39,7 +42,7 @@ function clusterStatus(state: ClusterState, now: number) {
 /** The gauges of `/metrics`. */
 export function gaugesOf(states: NamedStates, now: number): readonly Gauge[] {
   /** Returns one sample for each cluster for which `value` gives a number. */
-  const each = (value: (state: ClusterState) => number | undefined): Gauge['values'] =>
+  const samplesOf = (value: (state: ClusterState) => number | undefined): Gauge['values'] =>
     states.flatMap(([cluster, state]) => {
       const found = value(state);
       return found === undefined ? [] : [{ labels: { cluster }, value: found }];
@@ -49,7 +52,7 @@ export function gaugesOf(states: NamedStates, now: number): readonly Gauge[] {
     {
       name: 'postern_bundle_check_age_seconds',
       help: 'Time since the last successful check of the store.',
-      values: each((state) => {
+      values: samplesOf((state) => {
         const checkedAt = freshAt(state);
         return checkedAt === undefined ? undefined : (now - checkedAt) / 1000;
       }),
@@ -57,17 +60,17 @@ export function gaugesOf(states: NamedStates, now: number): readonly Gauge[] {
     {
       name: 'postern_facts_age_seconds',
       help: 'Age of the snapshot of facts that this instance has of the cluster.',
-      values: each(({ facts }) => (facts?.time === undefined ? undefined : (now - facts.time) / 1000)),
+      values: samplesOf(({ facts }) => (facts?.time === undefined ? undefined : (now - facts.time) / 1000)),
     },
     {
       name: 'postern_bundle_ready',
       help: 'Whether the cluster has a bundle.',
-      values: each((state) => (mainServing(state) ? 1 : 0)),
+      values: samplesOf((state) => (mainServing(state) ? 1 : 0)),
     },
     {
       name: 'postern_channel_revision',
       help: 'Revision of the channel that the cluster runs.',
-      values: each((state) => mainServing(state)?.revision),
+      values: samplesOf((state) => mainServing(state)?.revision),
     },
   ];
 }

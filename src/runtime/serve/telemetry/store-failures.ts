@@ -6,8 +6,8 @@ import { timeSince } from '#engine/values';
 import type { BundleStore } from '#runtime/bundle';
 import { type Rejection, reject } from '#runtime/review';
 import { CHECK_TIMEOUT_MS } from '../clusters/shared-load.ts';
-import { createTokenAlarm } from '../http/token-alarm.ts';
 import type { AppOptions } from '../options.ts';
+import { createThrottledCounter } from './throttled-counter.ts';
 
 /** A store that works answers well within this time. */
 const SLOW_READ_MS = 1_500;
@@ -27,11 +27,11 @@ function isStoreSilent(waitedMs: number): boolean {
 export function withFailureLog({ store, log, now = Date.now }: AppOptions): BundleStore {
   const { listEtags } = store;
   let message = '';
-  const alarm = createTokenAlarm(now, (_folder, count) => log({ event: 'store-failure', count, message }));
+  const failures = createThrottledCounter(now, (_folder, count) => log({ event: 'store-failure', count, message }));
 
-  const failed = (key: string, error: unknown): never => {
+  const logAndRethrow = (key: string, error: unknown): never => {
     message = error instanceof Error ? error.message : String(error);
-    alarm.rejected(key.slice(0, key.indexOf('/')));
+    failures.count(key.slice(0, key.indexOf('/')));
     throw error;
   };
 
@@ -40,12 +40,15 @@ export function withFailureLog({ store, log, now = Date.now }: AppOptions): Bund
     get(key, options) {
       const started = now();
       return store.get(key, options).catch((error: unknown) => {
-        if (options?.signal?.aborted && !isStoreSilent(timeSince(started, now()))) throw error;
-        return failed(key, error);
+        const wasCancelledEarly = options?.signal?.aborted && !isStoreSilent(timeSince(started, now()));
+        if (wasCancelledEarly) throw error;
+        return logAndRethrow(key, error);
       });
     },
-    list: (prefix) => store.list(prefix).catch((error: unknown) => failed(prefix, error)),
-    ...(listEtags && { listEtags: (prefix) => listEtags(prefix).catch((error: unknown) => failed(prefix, error)) }),
+    list: (prefix) => store.list(prefix).catch((error: unknown) => logAndRethrow(prefix, error)),
+    ...(listEtags && {
+      listEtags: (prefix) => listEtags(prefix).catch((error: unknown) => logAndRethrow(prefix, error)),
+    }),
   };
 }
 

@@ -2,6 +2,9 @@
  * Collects what policies object to, and writes it to the store in batches. Equal violations are one with a count: a
  * controller that is denied tries again and again.
  *
+ * **News** is what should reach the store soon: a violation, or a policy's first match. A batch without any has only
+ * counts, and waits for `QUIET_PAUSE_MS`.
+ *
  * **Bounds.** An instance writes every 20 seconds for a cluster, and a batch has room for some text. All instances
  * together write at most `VIOLATION_SLOTS` batches for one hour of a cluster: a batch takes a free key at random, and
  * without one it is dropped. What is dropped is counted, and a later batch has the number.
@@ -10,10 +13,9 @@
  * and only the counts of repetitions wait. That too is bounded (`write-allowance.ts`). The batch that reaches the bound
  * is marked as `throttled`, because nothing may be left to say that later records were lost.
  *
- * **Patches** go along with any batch, and only the first of its kind in an hour is news.
- * A frozen instance never writes for them during a review: without another batch
- * they wait for a call that no user waits for, such as a sender's. A batch that has no other news may take only some of
- * the hour's keys.
+ * **Patches** go along with any batch, and only the first of its kind in an hour is news. A frozen instance does not
+ * hurry for them during a review: they wait for another batch, or for a call that no user waits for, such as a sender's
+ * (`isUnhurried`). A batch that has no other news may take only some of the hour's keys.
  *
  * Only plain values are kept between requests, and each write belongs to the request that begins it: on Workers, a
  * request must not wait for a promise of another one.
@@ -111,21 +113,21 @@ export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLo
 
 /** Collects a review's matches, violations and patches for its cluster. Of a dry run, only the matches count. */
 function collectReview({ batches, patches, stored, now }: LogParts, cluster: string, review: ReviewRecord): void {
-  const collected = batches.open(cluster);
+  const pending = batches.open(cluster);
 
   for (const policy of review.matched) {
-    const isFirstMatch = addMatches(collected, policy, 1);
-    collected.hasNews ||= isFirstMatch;
-    collected.hasNewRecord ||= isFirstMatch;
+    const isFirstMatch = addMatches(pending, policy, 1);
+    pending.hasNews ||= isFirstMatch;
+    pending.hasNewRecord ||= isFirstMatch;
   }
   if (review.dryRun) return;
 
-  collected.reviews += 1;
-  collected.dropped += review.moreDecisions ?? 0;
+  pending.reviews += 1;
+  pending.dropped += review.moreDecisions ?? 0;
   for (const violation of violationsOf(review)) {
     const key = JSON.stringify(withoutGeneratedName(violation));
-    batches.count(collected, key, { time: new Date(now()).toISOString(), ...violation, count: 1 });
-    collected.hasNewRecord ||= !stored.has(cluster, key, now());
+    batches.count(pending, key, { time: new Date(now()).toISOString(), ...violation, count: 1 });
+    pending.hasNewRecord ||= !stored.has(cluster, key, now());
   }
   patches.add(cluster, review, now());
 }
@@ -136,17 +138,19 @@ function collectReview({ batches, patches, stored, now }: LogParts, cluster: str
  */
 async function writeWhenDue(parts: LogParts, cluster: string): Promise<void> {
   const { batches, patches, now, isFrozen } = parts;
-  const collected = batches.byCluster.get(cluster);
-  if (!collected) return;
+  const pending = batches.byCluster.get(cluster);
+  if (!pending) return;
 
-  const hasNews = collected.hasNews || (!isFrozen && patches.hasNews(cluster));
-  const pauseMs = untilDueMs(collected, hasNews, now);
-  if (pauseMs <= 0 || (isFrozen && isUrgent(collected))) return writeBatch(parts, cluster, collected);
-  if (isFrozen || !hasNews || collected.awaitedUntil >= now()) return;
+  const hasNews = pending.hasNews || (!isFrozen && patches.hasNews(cluster));
+  const pauseMs = untilDueMs(pending, hasNews, now);
+  if (pauseMs <= 0 || (isFrozen && isUrgent(pending))) return writeBatch(parts, cluster, pending);
 
-  collected.awaitedUntil = now() + pauseMs;
-  await elapsed(pauseMs);
-  await writeBatch(parts, cluster, collected);
+  const isAnotherRequestWaiting = pending.awaitedUntil >= now();
+  if (isFrozen || !hasNews || isAnotherRequestWaiting) return;
+
+  pending.awaitedUntil = now() + pauseMs;
+  await sleepUnreferenced(pauseMs);
+  await writeBatch(parts, cluster, pending);
 }
 
 /**
@@ -155,20 +159,20 @@ async function writeWhenDue(parts: LogParts, cluster: string): Promise<void> {
  */
 async function writeOverdue(parts: LogParts, isUnhurried: boolean): Promise<void> {
   const { batches, patches, now } = parts;
-  const overdue = [...batches.byCluster].filter(([cluster, collected]) => {
-    const hasNews = collected.hasNews || (isUnhurried && patches.hasNews(cluster));
+  const overdue = [...batches.byCluster].filter(([cluster, pending]) => {
+    const hasNews = pending.hasNews || (isUnhurried && patches.hasNews(cluster));
     const isWaiting = hasNews || (isUnhurried && patches.has(cluster));
-    return isWaiting && collected.reviews > 0 && untilDueMs(collected, hasNews, now) <= 0;
+    return isWaiting && pending.reviews > 0 && untilDueMs(pending, hasNews, now) <= 0;
   });
 
   const chosen = overdue.slice(0, MAX_CATCH_UP);
-  await Promise.all(chosen.map(([cluster, collected]) => writeBatch(parts, cluster, collected)));
+  await Promise.all(chosen.map(([cluster, pending]) => writeBatch(parts, cluster, pending)));
 }
 
 /** Writes the batch of each cluster as its last one, whether it is due or not (`ViolationLog.flush`). */
 async function writeAll(parts: LogParts): Promise<void> {
-  const pending = [...parts.batches.byCluster];
-  await Promise.all(pending.map(([cluster, collected]) => writeBatch(parts, cluster, collected, true)));
+  const batches = [...parts.batches.byCluster];
+  await Promise.all(batches.map(([cluster, pending]) => writeBatch(parts, cluster, pending, true)));
 }
 
 /**
@@ -177,18 +181,19 @@ async function writeAll(parts: LogParts): Promise<void> {
  *
  * The batch is taken before the first `await`, so a review that comes during the write belongs to the next one.
  */
-async function writeBatch(parts: LogParts, cluster: string, collected: PendingBatch, isLast = false): Promise<void> {
+async function writeBatch(parts: LogParts, cluster: string, pending: PendingBatch, isLast = false): Promise<void> {
   const { batches, patches, stored, now, isFrozen, onLoss } = parts;
-  if (collected.reviews === 0) return;
-  if (isFrozen && isUrgent(collected)) collected.allowance.spend();
+  if (pending.reviews === 0) return;
+  if (isFrozen && isUrgent(pending)) pending.allowance.spend();
 
   const time = now();
-  const keys = [...collected.violations.keys()];
-  const slots = patches.has(cluster) && !collected.hasNews && !isLast ? PATCH_SLOTS : VIOLATION_SLOTS;
+  const keys = [...pending.violations.keys()];
+  const isOnlyForPatches = patches.has(cluster) && !pending.hasNews;
+  const slots = isOnlyForPatches && !isLast ? PATCH_SLOTS : VIOLATION_SLOTS;
   const batch = {
-    ...batches.take(collected),
+    ...batches.take(pending),
     ...patches.take(cluster),
-    ...(collected.allowance.isEmpty() && { throttled: 1 }),
+    ...(pending.allowance.isEmpty() && { throttled: 1 }),
   };
   const failure = await putBatch(parts, cluster, time, batch, slots).then(
     (isStored) => (isStored ? undefined : HOUR_IS_FULL),
@@ -197,8 +202,10 @@ async function writeBatch(parts: LogParts, cluster: string, collected: PendingBa
 
   if (failure !== undefined) {
     patches.giveBack(cluster, batch);
-    onLoss(cluster, giveBack(collected, batch), failure);
-  } else if (isFrozen) for (const key of keys) stored.add(cluster, key, time);
+    onLoss(cluster, giveBack(pending, batch), failure);
+  } else if (isFrozen) {
+    for (const key of keys) stored.add(cluster, key, time);
+  }
 }
 
 /**
@@ -225,14 +232,17 @@ function untilDueMs({ writtenAt }: PendingBatch, hasNews: boolean, now: () => nu
   return (hasNews ? PAUSE_MS : QUIET_PAUSE_MS) - timeSince(writtenAt, now());
 }
 
-/** Whether a frozen instance writes before its response, ahead of the regular pace. */
+/**
+ * Whether a frozen instance writes before its response, ahead of the regular pace. It does so for a new record while
+ * any allowance is left, and for a repeated denial or error only while little of that is spent.
+ */
 function isUrgent({ hasNewRecord, allowance, violations }: PendingBatch): boolean {
   if (hasNewRecord) return !allowance.isEmpty();
   return allowance.hasSpare() && [...violations.values()].some(({ action }) => action === 'Deny' || action === 'Error');
 }
 
 /** Waits, without keeping a process alive. */
-function elapsed(milliseconds: number): Promise<void> {
+function sleepUnreferenced(milliseconds: number): Promise<void> {
   return new Promise((resolve) => {
     AbortSignal.timeout(Math.ceil(milliseconds)).addEventListener('abort', () => resolve(), { once: true });
   });

@@ -9,10 +9,12 @@ import { cutText, type ReviewSubject } from './log.ts';
 
 /** Returns the object's topmost known controller as a field to spread, or no field if it has none. */
 export function workloadIn({ object, oldObject, kind }: AdmissionRequest): Pick<ReviewSubject, 'workload'> {
-  const [controller, above] = workloadsOf(object ?? oldObject ?? null, kind.kind, true);
+  const [controller, owner] = workloadsOf(object ?? oldObject ?? null, kind.kind, true);
   if (!controller) return {};
 
-  const top = above && (above.kind !== 'CronJob' || isScheduled(controller.name)) ? above : controller;
+  // The owner is inferred from the controller's name. Any Job's name can end in a number, so check that for a CronJob.
+  const isOwnerPlausible = owner && (owner.kind !== 'CronJob' || isScheduled(controller.name));
+  const top = isOwnerPlausible ? owner : controller;
   return { workload: cutText(`${top.kind}/${top.name}`) };
 }
 

@@ -14,48 +14,53 @@ import type { LoadOnce } from './shared-load.ts';
 const MAX_LOOKUPS_PER_SECOND = 50;
 
 /** Says that too many unknown names were asked for. */
-export class TooManyLookups extends Error {
-  override readonly name = 'TooManyLookups';
+export class TooManyUnknownNames extends Error {
+  override readonly name = 'TooManyUnknownNames';
 }
 
-export interface Lookups {
-  /** Call it before reading an unknown name's document. Rejects with `TooManyLookups` if that may not be done now. */
+export interface UnknownNameLimit {
+  /** Call it before reading an unknown name's document. Rejects with `TooManyUnknownNames` beyond the limit. */
   take(name: string, signal: AbortSignal): Promise<void>;
   /** Gives a lookup back to the limit, after its name turned out to have a document. */
   refund(): void;
 }
 
 /** Creates the limit. `refreshMs` is how long a listing of the store's clusters is reused. */
-export function createLookups(store: BundleStore, now: () => number, refreshMs: number, loadOnce: LoadOnce): Lookups {
-  let left = MAX_LOOKUPS_PER_SECOND;
-  let countedAt = 0;
-  let listed: ReadonlySet<string> = new Set();
+export function createUnknownNameLimit(
+  store: BundleStore,
+  now: () => number,
+  refreshMs: number,
+  loadOnce: LoadOnce,
+): UnknownNameLimit {
+  let tokens = MAX_LOOKUPS_PER_SECOND;
+  let refilledAt = 0;
+  let listedKeys: ReadonlySet<string> = new Set();
   let listedAt = Number.NEGATIVE_INFINITY;
 
   const isListed = async (name: string, signal: AbortSignal): Promise<boolean> => {
     if (timeSince(listedAt, now()) > refreshMs) {
       await loadOnce(FOLDERS.clusters, signal, async () => {
-        listed = new Set(await store.list(FOLDERS.clusters));
+        listedKeys = new Set(await store.list(FOLDERS.clusters));
         listedAt = now();
       });
     }
-    return listed.has(clusterKey(name));
+    return listedKeys.has(clusterKey(name));
   };
 
   return {
     async take(name, signal) {
       // A token bucket. It refills steadily, and not at the start of each second, when whoever asks without pause would
       // get all lookups.
-      const returned = (Math.max(0, now() - countedAt) * MAX_LOOKUPS_PER_SECOND) / 1000;
-      left = Math.min(MAX_LOOKUPS_PER_SECOND, left + returned);
-      countedAt = now();
+      const refill = (Math.max(0, now() - refilledAt) * MAX_LOOKUPS_PER_SECOND) / 1000;
+      tokens = Math.min(MAX_LOOKUPS_PER_SECOND, tokens + refill);
+      refilledAt = now();
 
-      if (left >= 1) left -= 1;
+      if (tokens >= 1) tokens -= 1;
       else if (!(await isListed(name, signal).catch(() => false)))
-        throw new TooManyLookups('too many unknown clusters were asked for');
+        throw new TooManyUnknownNames('too many unknown clusters were asked for');
     },
     refund() {
-      left += 1;
+      tokens += 1;
     },
   };
 }

@@ -2,12 +2,12 @@
  * Finds the document of a cluster that calls the store routes. It has the public keys that verify the request, and the
  * channel and routings that decide what the cluster may read.
  *
- * Reviews cache the same documents in `clusters/clusters.ts`. The caches are apart, so neither waits for the other.
+ * Reviews cache the same documents in `clusters/clusters.ts`. The caches are separate, so neither waits for the other.
  */
 import { timeSince } from '#engine/values';
 import { type BundleStore, type Cluster, clusterKey, decodeCluster, MAX_DOCUMENT_BYTES } from '#runtime/bundle';
-import { createLookups } from '../clusters/lookups.ts';
 import { sharedLoads } from '../clusters/shared-load.ts';
+import { createUnknownNameLimit } from '../clusters/unknown-names.ts';
 
 /** How long a document is cached. So a key that was removed from it works for at most this long. */
 const MAX_AGE_MS = 1_000;
@@ -17,7 +17,7 @@ const LISTING_MS = 15_000;
 export interface ClusterDocuments {
   /**
    * Returns a cluster's document, cached for `MAX_AGE_MS`; `undefined` if the cluster is unknown or removed. Rejects
-   * with `StoreError`, `BundleError` or `TooManyLookups`.
+   * with `StoreError`, `BundleError` or `TooManyUnknownNames`.
    */
   find(name: string, signal: AbortSignal): Promise<Cluster | undefined>;
   /** Reads the cluster's document from the store, also if the cache has it. */
@@ -25,9 +25,9 @@ export interface ClusterDocuments {
 }
 
 /** Creates the cache. `shareReads` lets concurrent requests wait for one read, and must be false on Workers. */
-export function createMembers(store: BundleStore, now: () => number, shareReads: boolean): ClusterDocuments {
+export function createClusterDocuments(store: BundleStore, now: () => number, shareReads: boolean): ClusterDocuments {
   const loadOnce = sharedLoads(shareReads);
-  const lookups = createLookups(store, now, LISTING_MS, loadOnce);
+  const unknownNames = createUnknownNameLimit(store, now, LISTING_MS, loadOnce);
   /** Only names that have a document: anybody can make up others. */
   const documents = new Map<string, { readonly cluster: Cluster | undefined; readonly readAt: number }>();
 
@@ -49,9 +49,9 @@ export function createMembers(store: BundleStore, now: () => number, shareReads:
       if (known && timeSince(known.readAt, now()) < MAX_AGE_MS) return known.cluster;
 
       // A name that is not cached may be made up, so it counts against a rate limit until its document is found.
-      if (!known) await lookups.take(name, signal);
-      await loadOnce(name, signal, async (own) => void (await reread(name, own)));
-      if (!known && documents.has(name)) lookups.refund();
+      if (!known) await unknownNames.take(name, signal);
+      await loadOnce(name, signal, async (loadSignal) => void (await reread(name, loadSignal)));
+      if (!known && documents.has(name)) unknownNames.refund();
       return documents.get(name)?.cluster;
     },
   };
