@@ -79,7 +79,8 @@ const CAUSES: Readonly<Record<string, ProbeCause>> = {
   },
   'the server is currently unable to handle the request': {
     code: 'unavailable',
-    reason: 'it has no bundle for these webhooks (503)',
+    // The function has several reasons for a 503, and a platform or proxy in front of it can answer 503 too.
+    reason: 'it is unavailable, for example without its store, a bundle for these webhooks or valid settings (503)',
   },
 };
 
