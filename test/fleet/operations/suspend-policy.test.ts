@@ -278,6 +278,44 @@ describe('it says what it cannot reach:', () => {
     ]);
   });
 
+  const KEPT_COPY = expect.stringMatching(/^in prod, its native copy.* validatingadmissionpolicybinding strict`/);
+  const BOTH_NATIVE = [denying('guard', NATIVE), denying('strict', NATIVE)];
+
+  it('a native copy that a sync has kept in an outage', async () => {
+    const { world, suspend } = await night(BOTH_NATIVE);
+    world.app = undefined;
+    await world.sync(BOTH);
+    world.app = world.startFunction();
+    expect(world.cluster('prod').objects.has('ValidatingAdmissionPolicyBinding strict')).toBe(true);
+    expect((await suspend()).warnings).toEqual([KEPT_COPY]);
+
+    await world.sync(BOTH);
+    expect((await suspend()).warnings).toEqual([]);
+  });
+
+  it.each(['its files', 'its sender'])('a native copy that an export has kept in an outage, by %s', async (source) => {
+    const fleet = await exportedFleet();
+    const deliver = source === 'its sender' ? fleet.deliver : fleet.apply;
+    const suspend = async () => {
+      const machine = fleet.ci(source === 'its sender' ? { readFile: async () => undefined } : {});
+      return suspendPolicy(machine, new Map([['prod', await fleet.document()]]), 'strict', HOUR_MS);
+    };
+    await fleet.join();
+    await fleet.sync(BOTH_NATIVE);
+    await deliver();
+
+    fleet.world.app = undefined;
+    expect(await fleet.sync(BOTH)).toMatchObject({ delivered: true });
+    fleet.world.app = fleet.start();
+    await deliver();
+    expect(fleet.prod.objects.has('ValidatingAdmissionPolicyBinding strict')).toBe(true);
+    expect((await suspend()).warnings).toEqual([KEPT_COPY]);
+
+    await fleet.sync(BOTH);
+    await deliver();
+    expect((await suspend()).warnings).toEqual([]);
+  });
+
   it.each([true, false])('a local copy while the function is down (%s)', async (wantsLocalCopy) => {
     const fleet = await exportedFleet();
     await fleet.join({ wantsLocalCopy });

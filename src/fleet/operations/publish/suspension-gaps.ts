@@ -1,15 +1,21 @@
-/** Where a suspended policy can still block requests. It reads only the store. */
+/**
+ * Words the warnings about where a suspended policy can still block requests. A suspension changes only what the
+ * function answers. This file reads the store and exported files, and never a cluster.
+ */
+import { join } from 'node:path';
 import pMap from 'p-map';
 import { shellCommand } from '#authoring/output';
+import { type ObjectReference, referenceOf } from '#cluster-client';
 import { nativeCopiesOf } from '#compiler/native';
 import { outageOf } from '#compiler/webhook';
-import { viewOf } from '#engine/policy';
+import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { groupsOf, stringAt } from '#engine/values';
 import { type Cluster, FIRST_FORMAT, isInEffect, StoreError } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
-import { connectionOf, contextOf } from '../documents/connection.ts';
+import { connectionOf, contextOf, lastDeliveryOf } from '../documents/connection.ts';
 import { readReport } from '../documents/reports.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
+import { NATIVE, sharedObjectsIn } from '../gitops/folder.ts';
 import { nativePolicies } from '../objects/native-copies.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { describeSuspension, suspensionsIn } from '../rollout/suspensions.ts';
@@ -91,22 +97,62 @@ async function nativeCopyGap(
 ): Promise<string | undefined> {
   // The last sync wrote this pin and the native copies.
   const pin = cluster.routings?.at(-1);
-  if (!pin || !connectionOf(name, cluster).record.backstop) return undefined;
-
-  const compiled = await unlessLost(fleet.archive.policies(pin.digest));
-  if (!compiled) return undefined;
+  const compiled = pin && (await unlessLost(fleet.archive.policies(pin.digest)));
+  if (!pin || !compiled) return undefined;
 
   const view = viewOf(compiled, pin);
   const validating = view.validating.filter((candidate) => candidate.name === policy);
   // With several params, a policy has several copies, named `<policy>.<namespace>.<param>`.
-  const bindings = nativeCopiesOf({ ...view, validating }, cluster.kubernetes, [])
+  const wanted = nativeCopiesOf({ ...view, validating }, cluster.kubernetes, [])
     .objects.filter((object) => `${stringAt(object, 'spec', 'policyName')}.`.startsWith(`${policy}.`))
     .map((binding) => stringAt(binding, 'metadata', 'name'));
+  const areDelivered = wanted.length > 0 && connectionOf(name, cluster).record.backstop;
+  const bindings = areDelivered ? wanted : copiedBindings(view, policy, await lastKnownNatives(fleet, name, cluster));
   if (bindings.length === 0) return undefined;
 
   const kubectl = ['kubectl', '--context', contextOf(fleet.project, name, cluster)];
   const command = shellCommand([...kubectl, 'delete', 'validatingadmissionpolicybinding', ...bindings]);
-  return `its native copy still denies. \`${command}\` stops that, until a sync, Flux or Argo CD restores it`;
+  const effect = areDelivered ? 'still denies' : 'of an earlier sync may still deny';
+  return `its native copy ${effect}. \`${command}\` stops that, until a sync, Flux or Argo CD restores it`;
+}
+
+/**
+ * Lists the native objects that a cluster may have, although its revision no longer asks for them: a sync in an outage
+ * keeps a copy until the function can take its policy over.
+ *
+ * A sync that applies objects records them. An export does not, so its file and the sender's last report must tell.
+ */
+async function lastKnownNatives(fleet: Fleet, name: string, cluster: Cluster): Promise<readonly ObjectReference[]> {
+  const { sender, record } = connectionOf(name, cluster);
+  const delivery = lastDeliveryOf(fleet.project, name, cluster);
+  if (delivery.kind === 'apply') return record.native ?? [];
+
+  const exported = sharedObjectsIn(await fleet.readFile(join(delivery.folder, name, NATIVE)));
+  // A report that cannot be read must not hide the other warnings.
+  const report = sender ? await readReport(fleet.store, name, cluster).catch((error: Error) => error) : {};
+  const reported = report instanceof Error ? [] : (report.proof?.objects ?? []);
+  return [...exported, ...reported].map(referenceOf);
+}
+
+/**
+ * Returns the names of the `natives` that are copies of a policy's bindings. A copy has the name of its binding, with
+ * `.<namespace>.<param>` after it if there are several params.
+ */
+function copiedBindings(
+  { validating }: CompiledPolicies,
+  policy: string,
+  natives: readonly ObjectReference[],
+): readonly string[] {
+  // Names can have dots, so the longest match counts: `a.b` is a copy of the binding `a.b`, if there is one, not of
+  // `a`.
+  const longestFirst = validating
+    .flatMap(({ name: policyName, bindings }) => bindings.map(({ name }) => ({ name, policyName })))
+    .sort((a, b) => b.name.length - a.name.length);
+  const isOfPolicy = (copy: string): boolean =>
+    longestFirst.find(({ name }) => `${copy}.`.startsWith(`${name}.`))?.policyName === policy;
+
+  const copies = natives.filter(({ kind }) => kind === 'ValidatingAdmissionPolicyBinding').map(({ name }) => name);
+  return [...new Set(copies.filter(isOfPolicy))];
 }
 
 /**
