@@ -28,13 +28,19 @@ import { type Reply, type RequestOptions, sendRequest } from '#runtime/serve/nod
 import { type Archive, createArchive } from './bundles/archive.ts';
 import { onSignal } from './signals.ts';
 
+/**
+ * Everything through which an operation reaches the outside world. A new member needs a stand-in in
+ * test/fleet/operations/world.ts. One that writes must also be wrapped by `fenced` in documents/lease.ts, or it would
+ * go on writing after the lease is lost.
+ */
 export interface Fleet {
   readonly project: Project;
   readonly store: BundleStore;
+  /** Reads bundles and routings from `store`, and caches them. */
   readonly archive: Archive;
   /** Absent on a machine without the signing key. */
   readonly signer: Signer | undefined;
-  /** Empty on a machine without the token. */
+  /** The bearer token for the function's `/status`. Empty on a machine without it. */
   readonly statusToken: string;
   /** The user asserts that the deployed function has this version. Used only where the function cannot be asked. */
   readonly isDeployed: boolean;
@@ -76,6 +82,7 @@ export interface Fleet {
   every(milliseconds: number, tick: () => void): () => void;
   /** Runs `cleanUp` before Ctrl-C or a signal ends the process. Returns how to stop listening. */
   onSignal(cleanUp: () => Promise<unknown>): () => void;
+  /** Shows what the command is doing at the moment. Use `notify` for what the user must not miss. */
   progress(text: string): void;
   /** A line that the user must see now, also in a log. */
   notify(text: string): void;

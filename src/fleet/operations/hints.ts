@@ -79,10 +79,14 @@ export async function syncFix(
   clusters: ClusterEntries,
   { isRolledBack, followed }: FixOptions = {},
 ): Promise<string> {
-  const isOwn = followed && [...clusters].every(([, cluster]) => cluster.channel === project.channel);
-  const channel = isOwn ? followed : (await readChannel(store, project.channel).catch(() => undefined))?.channel;
+  // A sync publishes to the project's channel, so that is the one whose candidate it could end.
+  const isProjectChannel = followed && [...clusters].every(([, cluster]) => cluster.channel === project.channel);
+  const channel = isProjectChannel
+    ? followed
+    : (await readChannel(store, project.channel).catch(() => undefined))?.channel;
   const delivery = deliveryFor(project, clusters);
   const keepsChannel = channel?.candidate !== undefined || isRolledBack;
+
   // With `branch` in postern.yaml, only the CI workflow has the signing key and may write that branch.
   if (project.branch !== undefined && !keepsChannel) return 'start the workflow with the action `sync`';
   const command = syncCommand(project, delivery, ...(keepsChannel ? ['--no-publish'] : []));
@@ -109,7 +113,7 @@ export function leavingFix(name: string): string {
   return `end its token with \`postern disconnect ${name} --force\` once you have deleted its webhooks (docs/operate/teardown.md)`;
 }
 
-/** What `status` and `doctor` say of such a cluster. */
+/** What `status` and `doctor` say of an exported cluster that is no longer declared. */
 export function removedText(name: string): string {
   return `it was removed from the project; declare it again, or ${leavingFix(name)}`;
 }

@@ -1,6 +1,7 @@
 /** The two ways in which operations try again: `retry` after an error, and `poll` until a result is good enough. */
 
-interface Retrying {
+interface RetryOptions {
+  /** The most calls, counting the first. At least 1. */
   readonly attempts: number;
   readonly isRetryable: (error: unknown) => boolean;
   /** Runs between two attempts. */
@@ -8,7 +9,7 @@ interface Retrying {
 }
 
 /** Runs `work` until it succeeds. Rejects with the last attempt's error, or with the first that is not retryable. */
-export async function retry<Result>(work: () => Promise<Result>, options: Retrying): Promise<Result> {
+export async function retry<Result>(work: () => Promise<Result>, options: RetryOptions): Promise<Result> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await work();
@@ -24,7 +25,7 @@ interface Clock {
   sleep(milliseconds: number): Promise<void>;
 }
 
-interface Polling<Result> {
+interface PollOptions<Result> {
   /** How long to go on after this result, in milliseconds since the start. 0 ends the polling. */
   readonly patienceMs: (result: Result) => number;
   /** The pause doubles from 100 ms up to this. By default one second. */
@@ -33,18 +34,27 @@ interface Polling<Result> {
   readonly onWait?: (result: Result) => unknown;
 }
 
-/** Calls `look` until the patience for its result has run out, and returns that result. */
+/**
+ * Calls `check` until the patience for its latest result has run out, and returns that result, good or bad. It calls
+ * `check` at least once, and rejects if `check` or `onWait` does.
+ */
 export async function poll<Result>(
   { now, sleep }: Clock,
-  look: () => Promise<Result>,
-  { patienceMs, longestPauseMs = 1_000, onWait }: Polling<Result>,
+  check: () => Promise<Result>,
+  { patienceMs, longestPauseMs = 1_000, onWait }: PollOptions<Result>,
 ): Promise<Result> {
   const started = now();
-  for (let [sleptMs, pauseMs] = [0, 100]; ; sleptMs += pauseMs, pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
-    const result = await look();
+  let sleptMs = 0;
+  let pauseMs = 100;
+
+  for (;;) {
+    const result = await check();
     // The pauses count too, because the clock can be set back.
     if (Math.max(sleptMs, now() - started) >= patienceMs(result)) return result;
+
     await onWait?.(result);
     await sleep(pauseMs);
+    sleptMs += pauseMs;
+    pauseMs = Math.min(2 * pauseMs, longestPauseMs);
   }
 }

@@ -1,9 +1,9 @@
-/** A last step before a signal ends the process. */
+/** Lets a command clean up, such as by releasing its lease, before a signal ends the process. */
 import { orAfter } from '#runtime/facts';
 
 /** Ctrl-C, a cancelled CI job, and a closed terminal. */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** GitHub Actions sends the next signal after 7.5 seconds. */
+/** The longest wait for the clean-up. It must end before GitHub Actions sends its next signal, after 7.5 seconds. */
 const PATIENCE_MS = 5_000;
 
 /**

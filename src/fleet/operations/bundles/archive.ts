@@ -33,7 +33,10 @@ export interface LoadedView extends Required<View> {
   readonly compiled: CompiledPolicies;
 }
 
-/** A routing, and a digest of all that it was made from, this build of postern included. */
+/**
+ * A routing's id, and a digest of all that it was made from, this build of postern included. A cluster's record keeps
+ * it, so that the next sync can tell that it need not compile the same routing again.
+ */
 export interface Recipe {
   readonly routing: string;
   readonly inputs: string;
@@ -73,16 +76,16 @@ export interface Archive {
 
 export function createArchive(store: BundleStore): Archive {
   // What this command has made comes first, because it may not be stored yet.
-  const added = new Map<string, CompiledPolicies>();
-  const made = new Map<string, MadeRouting>();
+  const unstoredPolicies = new Map<string, CompiledPolicies>();
+  const madeRoutings = new Map<string, MadeRouting>();
   const storedPolicies = memoized(async (digest: string) => (await fetchBundle(store, digest)).bundle.compiled);
   const storedRouting = memoized((id: string) => fetchRouting(store, id));
-  const policies: Archive['policies'] = async (digest) => added.get(digest) ?? storedPolicies(digest);
-  const routing: Archive['routing'] = async (id) => made.get(id)?.routing ?? storedRouting(id);
+  const policies: Archive['policies'] = async (digest) => unstoredPolicies.get(digest) ?? storedPolicies(digest);
+  const routing: Archive['routing'] = async (id) => madeRoutings.get(id)?.routing ?? storedRouting(id);
 
   const makeOnce = createRoutingMaker();
   const storeOnce = memoized(async (id: string) => {
-    const unstored = made.get(id);
+    const unstored = madeRoutings.get(id);
     if (unstored) await storeRouting(store, unstored);
   });
 
@@ -102,17 +105,17 @@ export function createArchive(store: BundleStore): Archive {
   return {
     policies,
     routing,
-    addPolicies: (digest, compiled) => void added.set(digest, compiled),
+    addPolicies: (digest, compiled) => void unstoredPolicies.set(digest, compiled),
     makeRouting(...inputs) {
       const result = makeOnce(...inputs);
-      made.set(result.id, result);
+      madeRoutings.set(result.id, result);
       return result;
     },
     async storeRoutings(ids) {
-      for (const id of ids) if (made.has(id)) await storeOnce(id);
+      for (const id of ids) if (madeRoutings.has(id)) await storeOnce(id);
     },
     covers: async (id, { digest, labels = {} }) => (await unlessLost(isCovered(id, { digest, labels }))) ?? false,
-    changesSeveralEntries: async (...asked) => (await unlessLost(changes(...asked))) ?? false,
+    changesSeveralEntries: async (...args) => (await unlessLost(changes(...args))) ?? false,
   };
 }
 
@@ -137,6 +140,7 @@ function createRoutingMaker(): MakeRouting {
   };
 
   return (main, others, request, last) => {
+    // Whatever can change a routing must be in this text and in `content` above, or an outdated routing is reused.
     const text = JSON.stringify([
       RELEASE,
       main.digest,

@@ -2,13 +2,19 @@
 import type { Bundle, BundleStore } from '#runtime/bundle';
 import { BundleError, bundleKey, decodeBundle, MAX_BUNDLE_BYTES } from '#runtime/bundle';
 
+/** A decoded bundle, with its gzipped bytes as the store has them. */
 export interface OpenBundle {
   readonly bundle: Bundle;
   readonly digest: string;
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
-/** The bundle of a digest. Rejects with `StoreError` or `BundleError`. */
+/**
+ * Fetches a bundle, checks it against its digest, and decodes it. It has no cache: `Archive.policies` has one.
+ *
+ * Rejects with `BundleError` if the bundle is missing or damaged, and with `StoreError` if the store fails. Callers
+ * rely on that difference: `unlessLost` goes on after the first, and not after the second.
+ */
 export async function fetchBundle(store: BundleStore, digest: string): Promise<OpenBundle> {
   const got = await store.get(bundleKey(digest), { maxBytes: MAX_BUNDLE_BYTES });
   if (got.kind !== 'object') throw new BundleError('missing', `the store has no bundle ${digest}`);

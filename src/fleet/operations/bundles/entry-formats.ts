@@ -1,6 +1,9 @@
 /**
- * Which function can serve which webhooks. A function ignores the words of an entry's name that it does not know, and
- * so runs more policies for the call than it should.
+ * Finds out how new a function must be to serve a routing's webhooks. An entry's name is part of its webhook's URL, and
+ * tells the function which policies to run. A function ignores the words of a name that it does not know, and so runs
+ * more policies for the call than it should.
+ *
+ * A sync refuses to install such webhooks for an older function, and `status` reports a function that was rolled back.
  */
 
 import type { RoutingEntry } from '#compiler/webhook';
@@ -17,17 +20,19 @@ export interface EntryFeature {
 
 const RUNS_TWICE = 'runs some mutations twice';
 
-/** The newest first. */
+/** Keep the newest format first: `newestFeatureOf` returns the first row that matches. */
 const ENTRY_FEATURES: readonly EntryFeature[] = [
   { format: FIRST_FORMAT.nameRanges, harm: RUNS_TWICE, isUsedBy: ({ name }) => hasRange(name) },
   {
     format: FIRST_FORMAT.conversionsInMutations,
     harm: RUNS_TWICE,
+    // These words are from `engine/webhook/conversions.ts`.
     isUsedBy: ({ phase, name }) => phase === 'mutate' && /\b(?:events|rules)-/.test(name),
   },
   {
     format: FIRST_FORMAT.carriedChecksInMutations,
     harm: RUNS_TWICE,
+    // A carried check is an `authorizer` check that the API server answers itself, in a match condition.
     isUsedBy: ({ phase, carried = [] }) => phase === 'mutate' && carried.length > 0,
   },
 ];

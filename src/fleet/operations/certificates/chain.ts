@@ -37,24 +37,28 @@ export async function presentedChain(url: URL, trusted: string | undefined): Pro
   const options = {
     host,
     port: Number(url.port || 443),
+    // TLS allows no IP address as the server's name (RFC 6066).
     servername: /^[\d.]+$|:/.test(host) ? '' : host,
     timeout: TIMEOUT_MS,
   };
   const socket = await connectTls({ ...options, ...(trusted !== undefined && { ca: trusted }) });
   return new Promise((resolve, reject) => {
     socket.on('secureConnect', () => {
-      // A self-signed certificate is its own issuer, and the last one of another chain may have none.
-      const chain = new Set<DetailedPeerCertificate>();
-      for (
-        let certificate = socket.getPeerCertificate(true);
-        certificate && !chain.has(certificate);
-        certificate = certificate.issuerCertificate
-      )
-        chain.add(certificate);
-      resolve([...chain].map(({ raw }) => new X509Certificate(raw)));
+      resolve(withIssuers(socket.getPeerCertificate(true)));
       socket.end();
     });
     socket.on('timeout', () => socket.destroy(new Error(`no answer within ${TIMEOUT_MS / 1000} s`)));
     socket.on('error', reject);
   });
+}
+
+function withIssuers(leaf: DetailedPeerCertificate): readonly X509Certificate[] {
+  const chain = new Set<DetailedPeerCertificate>();
+  let certificate = leaf;
+  // A self-signed certificate is its own issuer, and the last one of another chain may have none.
+  while (certificate && !chain.has(certificate)) {
+    chain.add(certificate);
+    certificate = certificate.issuerCertificate;
+  }
+  return [...chain].map(({ raw }) => new X509Certificate(raw));
 }

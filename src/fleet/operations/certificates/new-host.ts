@@ -1,4 +1,6 @@
 /**
+ * Finds out whether the self-signed certificate must be issued again. `apps/cli/fleet/sync-certificate.ts` does that.
+ *
  * After a change of `url`, the certificate of `postern init` lacks the new host. It is then issued again with the same
  * key and subject. To Go's verifier each of the two has signed the other, so an API server that trusts either accepts
  * both. That leaves no gap, and needs none of the steps of a renewal.
@@ -25,6 +27,7 @@ export interface Reissue {
  */
 export async function neededReissue({ project, readFile }: Fleet): Promise<Reissue | undefined> {
   const { url, store, certificate: path } = project;
+  // Only a store that is a folder, and not a bucket's address, suggests that the function runs from these files.
   if (isAddress(store) || path === undefined || !url?.startsWith('https:')) return undefined;
 
   // The file has a second certificate during a renewal.

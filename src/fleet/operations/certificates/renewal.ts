@@ -34,7 +34,8 @@ const SETTLE_MS = 2_000;
 const RELOAD_MS = 8_000;
 const KEY_MODE = { mode: 0o600 };
 
-interface Files {
+interface CertificateFiles {
+  /** The certificates of `tls.crt`, in its order. */
   readonly trusted: readonly [X509Certificate, ...X509Certificate[]];
   /** Whether `tls.key` belongs to the first certificate. */
   readonly hasKey: boolean;
@@ -63,7 +64,10 @@ export async function beginRenewal(fleet: Fleet, certify: Certify): Promise<stri
   // After step 2, the newest certificate is the first of several.
   const isSwitched =
     others.length > 0 && others.every((other) => Date.parse(other.validFrom) <= Date.parse(first.validFrom));
-  if (!next && isSwitched && (hasKey || (await presented(fleet, trusted))?.raw.equals(first.raw))) return undefined;
+  if (!next && isSwitched) {
+    const isUsable = hasKey || (await presentedCertificate(fleet, trusted))?.raw.equals(first.raw);
+    if (isUsable) return undefined;
+  }
 
   if (!next) {
     const { cert, key } = await certify([...new Set([hostOf(new URL(urlOf(project))), ...hostsOf(first)])]);
@@ -74,7 +78,7 @@ export async function beginRenewal(fleet: Fleet, certify: Certify): Promise<stri
   // A sync needs a function that answers. One with an expired certificate, or one that cannot start, has nothing left
   // to lose, so switch at once.
   const isExpired = Date.parse(first.validTo) < fleet.now();
-  const isDown = !hasKey && !(await hasService(fleet)) && !(await presented(fleet, trusted));
+  const isDown = !hasKey && !(await hasService(fleet)) && !(await presentedCertificate(fleet, trusted));
   if (!isExpired && !isDown) return undefined;
   await switchToNext(fleet);
   return (await awaitPresented(fleet)) || (await hasService(fleet)) ? undefined : NOT_PRESENTED;
@@ -114,19 +118,21 @@ async function clustersWithout(
   isApplied: boolean,
 ): Promise<string | undefined> {
   const { clusters, unreadable } = await readClusters(fleet.store);
-  const [behind, unseen]: [string[], string[]] = [[], [...unreadable.keys()]];
-  const look = async ([name, cluster]: readonly [string, Cluster]): Promise<void> => {
+  const behind: string[] = [];
+  const unseen = [...unreadable.keys()];
+
+  const checkCluster = async ([name, cluster]: readonly [string, Cluster]): Promise<void> => {
     const installed = await installedIn(fleet.cluster(contextOf(fleet.project, name, cluster)), name).catch(
       async () => (await observeInStore(fleet, name, cluster)).bySender?.installed,
     );
     const entries = installed?.configurations.flatMap(({ webhooks = [] }) => webhooks);
-    const bundles = entries?.map(({ clientConfig }) => Buffer.from(clientConfig.caBundle ?? '', 'base64').toString());
+    const caBundles = entries?.map(({ clientConfig }) => Buffer.from(clientConfig.caBundle ?? '', 'base64').toString());
     // Without any entry, the context may be that of another cluster.
-    if (!bundles?.length) unseen.push(name);
-    else if (!bundles.every((pem) => certificatesIn(pem).some(({ raw }) => raw.equals(certificate.raw))))
+    if (!caBundles?.length) unseen.push(name);
+    else if (!caBundles.every((pem) => certificatesIn(pem).some(({ raw }) => raw.equals(certificate.raw))))
       behind.push(name);
   };
-  await pMap(clusters, look, IN_PARALLEL);
+  await pMap(clusters, checkCluster, IN_PARALLEL);
 
   if (behind.length > 0)
     return `${someOf(behind.sort(), 'clusters')} must first get the webhooks that trust the new certificate`;
@@ -151,7 +157,7 @@ async function switchToNext(fleet: Fleet): Promise<void> {
 async function awaitPresented(fleet: Fleet): Promise<boolean> {
   const { trusted } = await readFiles(fleet);
   const isPresented = async (): Promise<boolean> =>
-    (await presented(fleet, trusted))?.raw.equals(trusted[0].raw) === true;
+    (await presentedCertificate(fleet, trusted))?.raw.equals(trusted[0].raw) === true;
   return poll(fleet, isPresented, {
     patienceMs: (isDone) => (isDone ? 0 : RELOAD_MS),
     onWait: () => fleet.progress('waiting for the function to present the new certificate'),
@@ -159,7 +165,10 @@ async function awaitPresented(fleet: Fleet): Promise<boolean> {
 }
 
 /** Returns the certificate that the function presents, or `undefined` if it does not answer with a trusted one. */
-async function presented({ project }: Fleet, trusted: Files['trusted']): Promise<X509Certificate | undefined> {
+async function presentedCertificate(
+  { project }: Fleet,
+  trusted: CertificateFiles['trusted'],
+): Promise<X509Certificate | undefined> {
   const chain = callFromHere(project, urlOf(project), (url) => presentedChain(new URL(url), trusted.join('')));
   return (await chain.catch(() => []))[0];
 }
@@ -169,7 +178,7 @@ async function hasService({ store }: Fleet): Promise<boolean> {
   return [...(await readClusters(store)).clusters].some(([name, cluster]) => connectionOf(name, cluster).service);
 }
 
-async function readFiles({ project, readFile }: Fleet): Promise<Files> {
+async function readFiles({ project, readFile }: Fleet): Promise<CertificateFiles> {
   const [first, ...others] = certificatesIn((await readFile(secretFilePath(project, 'tls.crt'))) ?? '');
   if (!first || !isRenewable(project, [first, ...others]))
     throw new InputError(

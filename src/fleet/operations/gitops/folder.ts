@@ -1,5 +1,8 @@
 /**
  * The folder that `sync --out` writes for a cluster. It is both a kustomization and a Helm chart, and has no secret.
+ *
+ * The files' content comes from diff/files.ts. A new file must be in `ALL_FILES`, or it is neither read nor removed. A
+ * new manifest must be in `templateText` too, or Helm and Argo CD do not apply it.
  */
 
 import { join, relative } from 'node:path';

@@ -33,27 +33,27 @@ export async function checkExportFolder(
   // Look for the manifests of others in the cluster's folder. After the first export, they are only a warning.
   const hidden = await foreignManifestBelow({ ...disk, readFile }, folder);
   if (last.files[KUSTOMIZATION] !== undefined) {
-    const message = `\`${shown(hidden ?? '')}\` is not applied, because postern's ${KUSTOMIZATION} lists only postern's files`;
-    return hidden === undefined
-      ? []
-      : [{ severity: 'warning', code: 'hidden-manifest', message, help: `move it, or ${FIX}` }];
+    if (hidden === undefined) return [];
+
+    const message = `\`${displayPath(hidden)}\` is not applied, because postern's ${KUSTOMIZATION} lists only postern's files`;
+    return [{ severity: 'warning', code: 'hidden-manifest', message, help: `move it, or ${FIX}` }];
   }
   if (hidden !== undefined)
     throw new InputError(
-      `\`${shown(hidden)}\` is not postern's. A ${KUSTOMIZATION} in \`${shown(folder)}\` would hide it, and Flux would delete its objects: ${FIX}`,
+      `\`${displayPath(hidden)}\` is not postern's. A ${KUSTOMIZATION} in \`${displayPath(folder)}\` would hide it, and Flux would delete its objects: ${FIX}`,
     );
 
   // Before the first export, also refuse a place where something else would apply these files.
   const root = await fluxRootAbove(disk, folder);
   if (root !== undefined)
     throw new InputError(
-      `Flux applies everything below \`${shown(root)}\`, and would apply these files there without their token: ${FIX}`,
+      `Flux applies everything below \`${displayPath(root)}\`, and would apply these files there without their token: ${FIX}`,
     );
 
   const neighbour = (await hasKustomization(disk, out)) ? undefined : await foreignManifestIn(disk, out);
   if (neighbour !== undefined && !(await hasExport(disk, out)))
     throw new InputError(
-      `\`${shown(neighbour)}\` is not postern's, and what applies it would apply the files of all clusters too: ${FIX}`,
+      `\`${displayPath(neighbour)}\` is not postern's, and what applies it would apply the files of all clusters too: ${FIX}`,
     );
   return [];
 }
@@ -75,8 +75,10 @@ async function foreignManifestIn(disk: Disk, folder: string): Promise<string | u
     if (isFolder || !(isKustomization || /\.(ya?ml|json)$/i.test(name))) continue;
     const text = await disk.readFile(join(folder, name));
     // A file that cannot be read may be a manifest.
-    if (text === undefined || (!isOwnFile(text) && (isKustomization || /\bkind"?\s*:/.test(text))))
-      return join(folder, name);
+    if (text === undefined) return join(folder, name);
+
+    const isManifest = isKustomization || /\bkind"?\s*:/.test(text);
+    if (isManifest && !isOwnFile(text)) return join(folder, name);
   }
   return undefined;
 }
@@ -103,6 +105,6 @@ async function hasExport(disk: Disk, out: string): Promise<boolean> {
   return false;
 }
 
-function shown(path: string): string {
+function displayPath(path: string): string {
   return relative('.', path) || '.';
 }

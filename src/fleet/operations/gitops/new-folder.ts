@@ -11,27 +11,32 @@ import { lastDeliveryOf } from '../documents/connection.ts';
 import { syncCommand } from '../hints.ts';
 import type { Exported } from './folder.ts';
 
-/** Warns if a cluster has no files in `out`, although it had files elsewhere or postern.yaml names another folder. */
+/**
+ * Warns if a cluster has no files in `out`, although it had files elsewhere or postern.yaml names another folder.
+ * `before` is the cluster's stored document, and `exported` is what its folder in `out` holds before this sync.
+ */
 export function newFolderWarnings(
   project: Project,
   name: string,
   before: Cluster | undefined,
   out: string,
-  last: Exported,
+  exported: Exported,
 ): readonly Diagnostic[] {
-  if (last.chart || last.webhooks.length > 0) return [];
+  if (exported.chart || exported.webhooks.length > 0) return [];
+
   const warning = (message: string, help: string): readonly Diagnostic[] => [
     { severity: 'warning', code: 'new-folder', message: `the folder \`${out}\` is new${message}`, help },
   ];
-  const instead = (other: string): string =>
+  const fixToUse = (other: string): string =>
     `if Flux or Argo CD applies \`${other}\`, delete the new files and run ${syncCommand(project, deliveryTo(other))}`;
-  const isOther = (folder: string | undefined): folder is string =>
+  const differsFromOut = (folder: string | undefined): folder is string =>
     folder !== undefined && resolve(folder) !== resolve(out);
 
   const recorded = lastDeliveryOf(project, name, before);
   const earlier = recorded.kind === 'export' ? recorded.folder : undefined;
-  if (isOther(earlier)) return warning(`: the last sync wrote to \`${earlier}\``, instead(earlier));
-  if (isOther(project.out)) return warning(`: postern.yaml has \`${project.out}\``, instead(project.out));
+  if (differsFromOut(earlier)) return warning(`: the last sync wrote to \`${earlier}\``, fixToUse(earlier));
+  if (differsFromOut(project.out)) return warning(`: postern.yaml has \`${project.out}\``, fixToUse(project.out));
+
   // `connect` and older commands do not record a folder.
   if (earlier === undefined && before?.routings?.at(-1)?.exportedAt)
     return warning(': earlier manifests went to another place', 'check that Flux or Argo CD applies this folder');

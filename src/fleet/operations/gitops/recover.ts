@@ -17,6 +17,10 @@ import { failsClosed, installedIn } from '../objects/installed.ts';
 import { tokenDigest } from '../tokens.ts';
 import type { Exported } from './folder.ts';
 
+/**
+ * What `chartAnnotations` writes. Charts of older releases are in users' repositories, so a new field must be optional.
+ * Helm allows only strings as annotations.
+ */
 const CHART = v.object({
   annotations: v.object({
     tokenDigests: v.pipe(

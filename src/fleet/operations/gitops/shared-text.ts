@@ -31,15 +31,20 @@ type Convert = (text: string) => string;
 
 /**
  * Creates a function that returns what `convert(text)` would, but converts only once for texts that differ just in
- * `ownParts`. That has two groups: the text before a part that differs, and the part itself.
+ * `varyingParts`. That has two groups: the text before a part that differs, and the part itself.
+ *
+ * For example, `/v1/clusters/prod/` and `/v1/clusters/dev/` become the same text with a placeholder. That is converted
+ * and cached, and each cluster's part is put back into the result. The cache goes by the text alone, so a created
+ * function must always get the same `convert`.
  */
-export function sharedByClusters(ownParts: RegExp): (text: string, convert: Convert) => string {
+export function sharedByClusters(varyingParts: RegExp): (text: string, convert: Convert) => string {
   const templates = memo<readonly string[]>(MOST_TEXTS);
   return (text, convert) => {
     // `split` keeps the groups, so each third piece is a part that differs.
-    const pieces = text.split(ownParts);
+    const pieces = text.split(varyingParts);
     const common = pieces.map((piece, index) => (index % 3 === 2 ? `${PLACEHOLDER}${index}` : piece)).join('');
     const template = templates(common, () => convert(common).split(PLACEHOLDERS));
+    // Each second piece of the template is a placeholder's number, which is an index into `pieces`.
     return template.map((piece, index) => (index % 2 === 1 ? pieces[Number(piece)] : piece)).join('');
   };
 }

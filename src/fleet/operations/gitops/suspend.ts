@@ -14,7 +14,8 @@ import { webhooksIn } from './webhooks-file.ts';
 
 /**
  * Rewrites the exported files of the named clusters so that they admit everything. It needs only the files of the last
- * export: no cluster, function, store or key. A failure does not stop the others.
+ * export: no cluster, function, store or key. A failure does not stop the others. The user must still commit the files.
+ * The next export that reaches the function ends the suspension.
  */
 export async function suspendExports(
   names: readonly string[],
@@ -44,6 +45,7 @@ async function suspendExport(disk: Disk, folder: string): Promise<readonly strin
     throw new InputError(
       `\`${join(folder, WEBHOOKS)}\` is missing or damaged: check the name and --out, or restore it from Git`,
     );
+
   const native = objectsIn(await disk.readFile(join(folder, NATIVE)));
   const suspended = yamlOf(webhooks.map((configuration) => withEntries(configuration, SUSPENDED)));
   const files = {
@@ -53,6 +55,7 @@ async function suspendExport(disk: Disk, folder: string): Promise<readonly strin
     // would then apply nothing.
     [TEMPLATE]: templateText(suspended),
   };
+
   for (const [file, text] of Object.entries(files)) await disk.writeFile(join(folder, file), withHeader(text), {});
   return Object.keys(files).map((file) => `write ${relative('.', join(folder, file))}`);
 }

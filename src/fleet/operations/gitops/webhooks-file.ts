@@ -1,7 +1,9 @@
 /**
- * Reads and writes the file with a cluster's webhooks. Its expressions are nearly all of the text, and a cluster with
- * its own exceptions differs in a few of them. So each expression is converted by itself, and so is the frame around
- * them. The results are those of converting the whole.
+ * Reads and writes the file with a cluster's webhooks, with caches, because YAML is slow for a large fleet.
+ *
+ * CEL expressions are nearly all of the text, and a cluster with its own exceptions differs in a few of them. So each
+ * expression is converted and cached by itself, and so is the frame: the file with `GAP` in place of each expression.
+ * The results must equal those of `objectsIn` and `manifestText` for the whole file.
  */
 import type { CommentedDocument, WebhookConfiguration } from '#compiler/webhook';
 import { memo } from '#engine/values';
@@ -12,7 +14,7 @@ import { ADDRESS_PARTS, PLACEHOLDER, sharedByClusters } from './shared-text.ts';
 const GAP = `${PLACEHOLDER}expression`;
 /** The field as `manifestText` indents it, with all lines that are empty or indented further. No anchor or alias. */
 const EXPRESSION_FIELD = /(?<=\n) {4}expression: [^&*\n][^\n]*\n(?: {5}[^\n]*\n| *\n)*/g;
-/** A cluster has about twenty. */
+/** The size of each cache of expressions. A cluster has about twenty. */
 const MOST_EXPRESSIONS = 128;
 
 const frameAsJson = sharedByClusters(ADDRESS_PARTS);

@@ -2,10 +2,13 @@
 import { type JsonObject, stringAt } from '#engine/values';
 import { tokenDigest } from '../tokens.ts';
 
+/** The reserve's key in the ConfigMap, and so the name of the file in the Pod. */
 export const RESERVE_FILE = 'reserve.json';
+/** The ConfigMap's annotation with `CopyReserve.stamp`. */
 export const RESERVE_STAMP = 'postern/reserve';
 /**
- * A client-side apply, which is Argo CD's default, repeats the ConfigMap in an annotation.
+ * The limit for the reserve and the certificate together. A larger reserve is left out. It is far below the 1 MiB of a
+ * ConfigMap for this reason: a client-side apply, which is Argo CD's default, repeats the ConfigMap in an annotation.
  * k8s: all annotations of an object together may have 256 KiB.
  */
 export const MAX_RESERVE_BYTES: number = 240 * 1024;
@@ -20,7 +23,10 @@ export interface CopyReserve {
   readonly stamp: string;
 }
 
-/** Computes a digest of a reserve's `text` and of `source`, which describes what the text was made for. */
+/**
+ * Computes a digest of a reserve's `text` and of `source`, which describes what the text was made for. `reserveOf` in
+ * render/local-copy.ts compares it with the installed stamp, so with another formula each reserve is made again.
+ */
 export function stampOf(source: string, text: string): string {
   return tokenDigest(`${source}\n${text}`);
 }

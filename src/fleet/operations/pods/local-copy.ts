@@ -11,7 +11,7 @@ import { OWN_NAMESPACE } from '../documents/connection.ts';
 import { urlOf } from '../fleet.ts';
 import { tokenDigest } from '../tokens.ts';
 import { type CopyReserve, RESERVE_FILE, RESERVE_STAMP } from './copy-reserve.ts';
-import type { OwnPod, PodSettings } from './pod-template.ts';
+import type { BasePod, PodSettings } from './pod-template.ts';
 import { nodeAction, podTemplate, secretVolume } from './pod-template.ts';
 import { SENDER_KEY_FILE, SENDER_KEY_SECRET } from './sender.ts';
 
@@ -42,6 +42,9 @@ export interface LocalCopy {
 /**
  * Builds a local copy's account, ConfigMap, Service, NetworkPolicy, disruption budget and Deployment. Throws
  * `InputError` for a project without `url`.
+ *
+ * A new kind of object needs a right in `PLAN_RULES` (roles/rules.ts). The ConfigMap must exist even without data,
+ * because plan/present-copy.ts recognises a local copy by it.
  */
 export function localCopyManifests(copy: LocalCopy): readonly JsonObject[] {
   const { certificate, kubernetes, reserve, pod } = copy;
@@ -138,7 +141,7 @@ function spreading(labelSelector: JsonObject): JsonObject {
   };
 }
 
-function containerOf(project: Project, cluster: string, hasCertificate: boolean): OwnPod['container'] {
+function containerOf(project: Project, cluster: string, hasCertificate: boolean): BasePod['container'] {
   const variables = {
     POSTERN_STORE: urlOf(project),
     ...(hasCertificate && { POSTERN_STORE_CA: `/project/${CERTIFICATE_FILE}` }),

@@ -4,9 +4,11 @@ import type { DeclaredCluster } from '#fleet/project';
 import { OWN_NAMESPACE } from '../documents/connection.ts';
 import { mergeResources, type Resources } from './resources.ts';
 
+/** The setting `pod` of a cluster. It applies to both its sender and its local copy. */
 export type PodSettings = NonNullable<DeclaredCluster['pod']>;
 
-export interface OwnPod {
+/** The Pod of the sender or of a local copy, before the common fields and the user's settings are added. */
+export interface BasePod {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
   /** Without `containers`. */
@@ -65,9 +67,10 @@ export function priorityQuota({ priorityClassName = PRIORITY_CLASS }: PodSetting
  * postern's labels and annotations win, because the selector needs them. In everything else the setting wins. Throws
  * `InputError` if `mergeResources` does.
  */
-export function podTemplate(own: OwnPod, pod: PodSettings = {}): JsonObject {
+export function podTemplate(base: BasePod, pod: PodSettings = {}): JsonObject {
   const { tolerations, imagePullSecrets, caConfigMap, priorityClassName = PRIORITY_CLASS } = pod;
-  const { labels, annotations, spec, container } = caConfigMap === undefined ? own : withAuthorities(own, caConfigMap);
+  const { labels, annotations, spec, container } =
+    caConfigMap === undefined ? base : withAuthorities(base, caConfigMap);
   const allAnnotations = { ...pod.annotations, ...annotations };
   const affinity = { ...spec.affinity, ...pod.affinity };
   const resources = mergeResources(container.resources, pod.resources);
@@ -95,7 +98,7 @@ export function podTemplate(own: OwnPod, pod: PodSettings = {}): JsonObject {
 }
 
 /** Makes Node trust the certificates in the field `ca.crt` of a ConfigMap, besides the public authorities. */
-function withAuthorities({ spec, container, ...rest }: OwnPod, name: string): OwnPod {
+function withAuthorities({ spec, container, ...rest }: BasePod, name: string): BasePod {
   return {
     ...rest,
     spec: { ...spec, volumes: [...spec.volumes, { name: 'ca', configMap: { name } }] },

@@ -82,6 +82,8 @@ export interface Sender {
 /**
  * Builds the sender's service account, roles, ConfigMap and Deployment, and with its own keys a NetworkPolicy. Throws
  * `InputError` if the sender needs a `url` that the project lacks, or if `podTemplate` refuses its settings.
+ *
+ * A new kind or name of object needs a right in `PLAN_RULES` (roles/rules.ts).
  */
 export function senderManifests(sender: Sender): readonly JsonObject[] {
   const { account, scope, probes, audited } = sender;
@@ -249,13 +251,13 @@ function tolerationsOf({ tolerations = [] }: PodSettings = {}): NonNullable<PodS
   const isCovered = (taint: string): boolean =>
     tolerations.some(({ key, effect }) => (key || taint) === taint && (effect || 'NoExecute') === 'NoExecute');
 
-  const own = DEAD_NODE_TAINTS.filter((taint) => !isCovered(taint)).map((key) => ({
+  const shortTolerations = DEAD_NODE_TAINTS.filter((taint) => !isCovered(taint)).map((key) => ({
     key,
     operator: 'Exists' as const,
     effect: 'NoExecute' as const,
     tolerationSeconds: DEAD_NODE_SECONDS,
   }));
-  return [...tolerations, ...own];
+  return [...tolerations, ...shortTolerations];
 }
 
 /** Builds the Secret with the sender's signing key, and during a rotation also the previous key. Both are in PEM. */

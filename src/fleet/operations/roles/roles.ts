@@ -1,5 +1,5 @@
 /**
- * The Kubernetes roles for planning and for syncing.
+ * Builds the roles that `postern sync --roles` prints, for the accounts that plan and sync.
  * k8s: nobody may grant a right that they lack, except with the verbs `escalate` and `bind`, which have no limit. So
  * the role for syncing itself holds each right that it gives to the account for facts.
  */
@@ -49,7 +49,7 @@ export async function syncRoles(
   clusters: Project['clusters'],
   subjects: readonly JsonObject[],
 ): Promise<readonly JsonObject[]> {
-  const grants: Grant[] = SYNC_RULES.map((rule) => ({ rule: rule }));
+  const grants: Grant[] = SYNC_RULES.map((rule) => ({ rule }));
   for (const [name, declared] of Object.entries(clusters)) {
     const cluster = await readCluster(fleet.store, name);
     const views = [
@@ -62,15 +62,19 @@ export async function syncRoles(
       ...views.flatMap(nativeGrants),
     );
   }
+
+  return rolesGranting(grants, subjects);
+}
+
+/** Builds one bound role for each namespace of the grants, and a ClusterRole for those without. No rule repeats. */
+function rolesGranting(grants: readonly Grant[], subjects: readonly JsonObject[]): readonly JsonObject[] {
   const distinct = [...new Map(grants.map((grant) => [JSON.stringify([grant.namespace, grant.rule]), grant])).values()];
-  return [...new Set(distinct.map(({ namespace }) => namespace))].flatMap((namespace) =>
-    boundRole(
-      'postern-sync',
-      namespace,
-      distinct.filter((grant) => grant.namespace === namespace).map((grant) => grant.rule),
-      subjects,
-    ),
-  );
+  const namespaces = new Set(distinct.map(({ namespace }) => namespace));
+
+  return [...namespaces].flatMap((namespace) => {
+    const rules = distinct.filter((grant) => grant.namespace === namespace).map((grant) => grant.rule);
+    return boundRole('postern-sync', namespace, rules, subjects);
+  });
 }
 
 /**
@@ -84,8 +88,10 @@ async function publishedViews(
   cluster: Cluster | undefined,
 ): Promise<readonly CompiledPolicies[]> {
   const { channel } = (await readChannel(fleet.store, channelName)) ?? {};
+  if (!channel) return [];
+
   const views: CompiledPolicies[] = [];
-  for (const side of channel ? [channel, channel.candidate, await rollbackTarget(fleet, channelName, channel)] : []) {
+  for (const side of [channel, channel.candidate, await rollbackTarget(fleet, channelName, channel)]) {
     const compiled = side && (await unlessLost(fleet.archive.policies(side.digest)));
     if (!compiled) continue;
     const published = sideView(side, name, cluster ? firstLabels(name, cluster) : labels);
@@ -147,7 +153,8 @@ function installationGrants(
   );
 
   return [
-    ...[...objects, ...(sources.includes('snapshot') ? snapshotRoles(scope, []) : [])].flatMap(grantsIn),
+    ...objects.flatMap(grantsIn),
+    ...(sources.includes('snapshot') ? snapshotRoles(scope, []).flatMap(grantsIn) : []),
     ...[...objects.map(referenceOf), ...made].map(writeGrant),
     ...(sources.includes('live') ? [TOKEN_GRANT] : []),
     // The Secret is in one of two namespaces, and a Role needs its namespace to exist.
@@ -155,8 +162,9 @@ function installationGrants(
   ];
 }
 
+/** Returns the rules of a Role or ClusterRole, which whoever applies it must hold too. Empty for other objects. */
 function grantsIn(role: JsonObject): readonly Grant[] {
-  return objectsAt(role, 'rules').map((rule) => ({ namespace: referenceOf(role).namespace, rule: rule }));
+  return objectsAt(role, 'rules').map((rule) => ({ namespace: referenceOf(role).namespace, rule }));
 }
 
 /**
@@ -168,10 +176,10 @@ function nativeGrants(view: CompiledPolicies): readonly Grant[] {
   return view.validating.flatMap(({ paramKind }) => {
     if (!paramKind?.resource) return [];
     const { apiVersion, kind, resource } = paramKind;
-    const isRead = objects.some((object) =>
-      Object.entries({ apiVersion, kind }).every(
-        ([key, value]) => stringAt(object, 'spec', 'paramKind', key) === value,
-      ),
+    const isRead = objects.some(
+      (object) =>
+        stringAt(object, 'spec', 'paramKind', 'apiVersion') === apiVersion &&
+        stringAt(object, 'spec', 'paramKind', 'kind') === kind,
     );
     return isRead ? [{ rule: rule(groupOf(apiVersion), [resource.name], ['get']) }] : [];
   });

@@ -1,4 +1,10 @@
-/** What differs between two sets of policies, for people. */
+/**
+ * Compares two sets of policies object by object. The result is shown to people, and guards use it to refuse the loss
+ * of a policy, or the return of one that was rolled back.
+ *
+ * Objects are named like `ValidatingAdmissionPolicy a`. Revisions store these names, and `history.ts` and
+ * `sync-rows.ts` in `apps/cli/fleet` recognise them by their text.
+ */
 
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, clusterSelectorOf, withoutRootOrigin } from '#engine/policy';
@@ -17,16 +23,23 @@ export interface BundleChange {
 
 /** Lists the objects that are new, changed or gone, in the order of their kinds and names. */
 export function changesBetween(before: CompiledPolicies | undefined, after: CompiledPolicies): readonly BundleChange[] {
-  const [old, current] = [canonicalObjects(before), canonicalObjects(after)];
-  const deciding = new Set([...decidersOf(before).keys(), ...decidersOf(after).keys()]);
+  const old = canonicalObjects(before);
+  const current = canonicalObjects(after);
+  const deciding = new Set([...policiesAndBindings(before).keys(), ...policiesAndBindings(after).keys()]);
   const names = [...new Set([...old.keys(), ...current.keys()])].sort();
   return names
     .filter((name) => old.get(name) !== current.get(name))
     .map((name) => ({
-      sign: old.has(name) ? (current.has(name) ? '~' : '-') : '+',
+      sign: changeSign(old.has(name), current.has(name)),
       object: name,
       decides: deciding.has(name),
     }));
+}
+
+/** Returns the sign of something that differs between two sides. */
+export function changeSign(existedBefore: boolean, existsAfter: boolean): BundleChange['sign'] {
+  if (!existedBefore) return '+';
+  return existsAfter ? '~' : '-';
 }
 
 /** Formats a change: `+ ValidatingAdmissionPolicy a`. */
@@ -35,7 +48,7 @@ export function changeText({ sign, object }: BundleChange): string {
 }
 
 /** The policies and bindings, by their kind and name. */
-function decidersOf(policies: CompiledPolicies | undefined): ReadonlyMap<string, object> {
+function policiesAndBindings(policies: CompiledPolicies | undefined): ReadonlyMap<string, object> {
   const objects = new Map<string, object>();
   for (const [kind, list = []] of [
     ['ValidatingAdmissionPolicy', policies?.validating],
@@ -57,14 +70,14 @@ export function canonicalObjects(policies: CompiledPolicies | undefined): Readon
 }
 
 /** By kind and name: the last two objects, of the revisions before and after, each with its JSON. */
-const recentDeciders = memo<{ readonly object: object; readonly text: string }[]>(2_000);
+const recentTexts = memo<{ readonly object: object; readonly text: string }[]>(2_000);
 
 /**
  * Returns an object's canonical JSON, from a cache if possible. Each view has a shallow copy of a policy, and comparing
  * that is much faster than writing it again.
  */
-function deciderText(name: string, object: object): string {
-  const recent = recentDeciders(name, () => []);
+function cachedCanonicalJson(name: string, object: object): string {
+  const recent = recentTexts(name, () => []);
   const same = recent.findLast((known) => isShallowCopy(known.object, object));
   if (same) return same.text;
 
@@ -80,18 +93,22 @@ function isShallowCopy(original: object, copy: object): boolean {
 }
 
 function canonicalTexts(policies: CompiledPolicies): ReadonlyMap<string, string> {
-  const objects = new Map([...decidersOf(policies)].map(([name, object]) => [name, deciderText(name, object)]));
+  const objects = new Map(
+    [...policiesAndBindings(policies)].map(([name, object]) => [name, cachedCanonicalJson(name, object)]),
+  );
   for (const param of policies.params) {
     const metadata = objectAt(param, 'metadata') ?? {};
     const place = [stringAt(metadata, 'namespace'), stringAt(metadata, 'name')].filter(Boolean).join('/');
     const selector = clusterSelectorOf(param);
     objects.set(`${stringAt(param, 'kind')} ${place}${selector ? ` for ${selector}` : ''}`, canonicalJson(param));
   }
+
   // `help` is compared apart from its policy. Otherwise a new `help` of the project would change the policy's text, and
   // a policy that was rolled back would look corrected.
   for (const { name, help } of policies.validating) if (help) objects.set(`Help ${name}`, canonicalJson(help));
   for (const policy of policies.validating)
     if (policy.class) objects.set(`Severity and category of ${policy.name}`, canonicalJson(policy.class));
+
   for (const exception of policies.exceptions ?? [])
     objects.set(`Exception ${exception.name}`, canonicalJson(exception));
   // The name and the date of a trusted root verify nothing, and bundles of store format 3 lack them.
@@ -117,9 +134,10 @@ export function refuseLoss(
   { validating, mutating }: CompiledPolicies,
   allowDeletion = false,
 ): void {
-  const decides = [...validating, ...mutating].some(({ bindings }) => bindings.length > 0);
-  if (!decides)
+  const hasBinding = [...validating, ...mutating].some(({ bindings }) => bindings.length > 0);
+  if (!hasBinding)
     throw new InputError('no policy has a binding, so everything would be admitted; `--allow-any-loss` publishes that');
+
   const removed = changes.filter((change) => change.sign === '-' && change.decides).map(({ object }) => object);
   if (removed.length > 0 && !allowDeletion)
     throw new InputError(`${shortened(removed, 10).join(', ')} would be removed; \`--allow-any-loss\` publishes that`);

@@ -47,11 +47,16 @@ export async function gainsOf(
   if (before && isSameView(before, after))
     return { gains: [], loses: [], updates: [], switches: [], denials: { gained: 0, lost: 0 } };
 
-  const seen = async ({ digest, labels }: View): Promise<CompiledPolicies> =>
+  const load = async ({ digest, labels }: View): Promise<CompiledPolicies> =>
     viewOf(await archive.policies(digest), { cluster, labels, now: now() });
-  const [old, current] = [before && (await unlessLost(seen(before))), await unlessLost(seen(after))];
+  const old = before && (await unlessLost(load(before)));
+  const current = await unlessLost(load(after));
+
   const compare = (): Gains => gainsBetween(old && boundIn(old), current && boundIn(current));
-  return old && current ? gainsByOld(old, '', () => memoFor<Gains>())(current, '', compare) : compare();
+  if (!old || !current) return compare();
+
+  const gainsByCurrent = gainsByOld(old, '', () => memoFor<Gains>());
+  return gainsByCurrent(current, '', compare);
 }
 
 /** Caches comparisons by the old view, and then by the new one. Most clusters of a fleet share both. */
@@ -73,27 +78,39 @@ function boundIn(view: CompiledPolicies): CompiledPolicies {
 }
 
 function gainsBetween(old: CompiledPolicies | undefined, current: CompiledPolicies | undefined): Gains {
-  const [had, has] = [bindingActions(old), bindingActions(current)];
+  const before = bindingActions(old);
+  const after = bindingActions(current);
   const changes = current ? changesBetween(old, current) : [];
-  const others = (sign: BundleChange['sign']): readonly string[] =>
+  // Params, exceptions and the like. A policy that comes or goes is listed through its bindings.
+  const supportingObjects = (sign: BundleChange['sign']): readonly string[] =>
     changes.filter((change) => change.sign === sign && !change.decides).map(({ object }) => object);
-  const onlyIn = (some: Bindings, other: Bindings): readonly string[] =>
-    [...some]
-      .filter(([key, binding]) => other.get(key)?.action !== binding.action)
-      .map(([, binding]) => bindingText(binding.action, binding.name));
-  const deniesOnlyIn = (some: Bindings, other: Bindings): number =>
-    [...some].filter(([key, binding]) => binding.denies && !other.get(key)?.denies).length;
 
   return {
-    gains: [...onlyIn(has, had), ...others('+')],
-    loses: [...onlyIn(had, has), ...others('-')],
+    gains: [...bindingsOnlyIn(after, before), ...supportingObjects('+')],
+    loses: [...bindingsOnlyIn(before, after), ...supportingObjects('-')],
     updates: changes.filter(({ sign }) => sign === '~').map(({ object }) => object),
-    denials: { gained: deniesOnlyIn(has, had), lost: deniesOnlyIn(had, has) },
-    switches: [...has].flatMap(([key, { name, action: to, rest }]) => {
-      const { action: from = to, rest: oldRest } = had.get(key) ?? {};
-      return from === to ? [] : [{ binding: name, from, to, hasOtherChanges: rest !== oldRest }];
-    }),
+    denials: { gained: countDenialsOnlyIn(after, before), lost: countDenialsOnlyIn(before, after) },
+    switches: switchedBindings(before, after),
   };
+}
+
+/** Formats the bindings that `baseline` lacks, or has with other actions. */
+function bindingsOnlyIn(bindings: Bindings, baseline: Bindings): readonly string[] {
+  return [...bindings]
+    .filter(([key, { action }]) => baseline.get(key)?.action !== action)
+    .map(([, { action, name }]) => bindingText(action, name));
+}
+
+function countDenialsOnlyIn(bindings: Bindings, baseline: Bindings): number {
+  return [...bindings].filter(([key, { denies }]) => denies && !baseline.get(key)?.denies).length;
+}
+
+function switchedBindings(before: Bindings, after: Bindings): Gains['switches'] {
+  return [...after].flatMap(([key, { name, action, rest }]) => {
+    const old = before.get(key);
+    if (!old || old.action === action) return [];
+    return [{ binding: name, from: old.action, to: action, hasOtherChanges: rest !== old.rest }];
+  });
 }
 
 /** Formats a binding as it appears in `gains` and `loses`: `Deny binding a`. */
@@ -118,14 +135,14 @@ export async function lostDenials(
 
   const namesIn = ({ validating }: CompiledPolicies): ReadonlySet<string> =>
     new Set(validating.flatMap(({ bindings }) => bindings.map(({ name }) => name)));
-  const [all, kept] = [namesIn(current), namesIn(viewOf(current, after))];
+  const inNewBundle = namesIn(current);
+  const inNewView = namesIn(viewOf(current, after));
+
   return viewOf(old, before)
     .validating.flatMap(({ bindings }) => bindings)
-    .filter(
-      ({ name, validationActions }) =>
-        validationActions.includes('Deny') && !kept.has(name) && (orAbsent || all.has(name)),
-    )
-    .map(({ name }) => name);
+    .filter(({ validationActions }) => validationActions.includes('Deny'))
+    .map(({ name }) => name)
+    .filter((name) => !inNewView.has(name) && (orAbsent || inNewBundle.has(name)));
 }
 
 /** Throws `InputError` if a cluster would lose Deny bindings. `lost` is the result of `lostDenials`. */
@@ -150,23 +167,19 @@ type Bindings = ReadonlyMap<string, Binding>;
 
 function bindingActions(view: CompiledPolicies | undefined): Bindings {
   const { validating = [], mutating = [] } = view ?? {};
-  return new Map<string, Binding>([
-    ...validating
-      .flatMap(({ bindings }) => bindings)
-      .map(
-        ({ name, validationActions, ...rest }) =>
-          [
-            `validate ${name}`,
-            {
-              name,
-              action: validationActions.join('+'),
-              denies: validationActions.includes('Deny'),
-              rest: canonicalJson(rest),
-            },
-          ] as const,
-      ),
-    ...mutating
-      .flatMap(({ bindings }) => bindings)
-      .map(({ name }) => [`mutate ${name}`, { name, action: 'mutating' }] as const),
-  ]);
+  const byKey = new Map<string, Binding>();
+
+  for (const { name, validationActions, ...rest } of validating.flatMap(({ bindings }) => bindings)) {
+    const action = validationActions.join('+');
+    byKey.set(`validate ${name}`, {
+      name,
+      action,
+      denies: validationActions.includes('Deny'),
+      rest: canonicalJson(rest),
+    });
+  }
+  for (const { name } of mutating.flatMap(({ bindings }) => bindings))
+    byKey.set(`mutate ${name}`, { name, action: 'mutating' });
+
+  return byKey;
 }

@@ -1,4 +1,4 @@
-/** The last revisions of a channel, in terms of policies. */
+/** Reads the last revisions of a channel for `postern history`, and finds which policies each of them changed. */
 import pMap from 'p-map';
 import { type CompiledPolicies, namesPolicy } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
@@ -7,6 +7,7 @@ import { type Archive, createArchive, unlessLost } from '../bundles/archive.ts';
 import { existingChannel } from '../documents/channels.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { IN_PARALLEL } from '../fleet.ts';
+import { changeSign } from './changes.ts';
 import { type FleetSuspension, suspensionsIn } from './suspensions.ts';
 
 /**
@@ -92,6 +93,7 @@ function revisionDuring(
   return newestFirst.find(existedAt(since)) ?? newestFirst.findLast(existedAt(endedAt));
 }
 
+/** Lists the policies that a revision changed, as `+ a`. `undefined` if the revision before it could not be read. */
 async function changedPolicies(
   archive: Archive,
   previous: Channel | undefined,
@@ -101,16 +103,17 @@ async function changedPolicies(
 
   // If the channel's own bundle has stayed, a candidate may have come or gone.
   const isAboutCandidate = previous?.digest === revision.digest;
-  const textsIn = async (side: Channel) =>
-    policyTexts(await archive.policies(((isAboutCandidate && side.candidate) || side).digest));
+  const textsIn = async (side: Channel) => {
+    const { digest } = isAboutCandidate ? (side.candidate ?? side) : side;
+    return policyTexts(await archive.policies(digest));
+  };
   const before = previous ? await textsIn(previous) : new Map<string, string>();
   const after = await textsIn(revision);
 
-  const signOf = (policy: string): string => (before.has(policy) ? (after.has(policy) ? '~' : '-') : '+');
   return [...new Set([...before.keys(), ...after.keys()])]
     .sort()
     .filter((policy) => before.get(policy) !== after.get(policy))
-    .map((policy) => `${signOf(policy)} ${policy}`);
+    .map((policy) => `${changeSign(before.has(policy), after.has(policy))} ${policy}`);
 }
 
 /**

@@ -4,6 +4,7 @@ import { viewKey } from '#engine/policy';
 import { type Channel, type Cluster, digestFor, type Pin, pinFor, publishedPin, urlRoutingOf } from '#runtime/bundle';
 import type { Archive, View } from '../bundles/archive.ts';
 import { assumedRouting } from '../older-formats/routing.ts';
+import { without } from '../without.ts';
 import { isSameLabels, isSameView } from './views.ts';
 
 /** How many routings stay in a cluster's document. Older ones are retired, unless the cluster is seen to use them. */
@@ -16,15 +17,19 @@ export async function presentPins(
   name: string,
   cluster: Cluster,
 ): Promise<readonly Pin[]> {
+  // Both the channel and the cluster's document can have a pin for a routing. `pinFor` chooses between them.
   if (cluster.routings)
-    return cluster.routings.map((own) => bare((channel && pinFor(channel, name, cluster, urlRoutingOf(own))) ?? own));
+    return cluster.routings.map((stored) => {
+      const served = channel && pinFor(channel, name, cluster, urlRoutingOf(stored));
+      return normalizePin(served ?? stored);
+    });
 
   // A hand-written document has no connection. Its webhooks are hand-written too, and follow the channel without a pin.
   if (!channel || !cluster.connection) return [];
 
   // A document without routings gets one pin, for webhook URLs that name no routing.
   const known = pinFor(channel, name, cluster, undefined);
-  if (known) return [bare(known)];
+  if (known) return [normalizePin(known)];
   const digest = digestFor(channel, name);
   const routing = await assumedRouting(archive, name, cluster, digest);
   return routing === undefined ? [] : [{ routing, legacy: true, revision: channel.revision, digest }];
@@ -49,35 +54,37 @@ export interface PinTarget {
  * rollback returns to the one that it had at the restored revision.
  */
 export async function nextPin(archive: Archive, pin: Pin, target: PinTarget): Promise<Pin> {
-  const {
-    channel: { candidate },
-    movedAt,
-  } = target;
-  const { routing, shadow: _, before: kept, ...rest } = pin;
-  const { labels: old = {} } = pin;
-  const { revision, digest, labels = old } = await servedBy(archive, pin, target);
-  const isShadowed = candidate?.shadow && (await archive.covers(routing, { digest: candidate.digest, labels }));
+  const { candidate } = target.channel;
+  const { revision, digest, labels = pin.labels ?? {} } = await servedBy(archive, pin, target);
+  const isShadowed = candidate?.shadow && (await archive.covers(pin.routing, { digest: candidate.digest, labels }));
+  const before = await viewUntilSwitch(archive, pin, { digest, labels }, target.movedAt);
 
-  // If several entries of one phase change, a request could mix both views. So `before` records the old view and the
-  // time, which lets all instances switch at the same moment.
-  const before = isSameView(pin, { digest, labels })
-    ? kept
-    : (await archive.changesSeveralEntries(routing, pin, { digest, labels })) && {
-        revision: pin.revision,
-        digest: pin.digest,
-        ...(!isSameLabels(old, labels) && { labels: old }),
-        movedAt,
-      };
-
-  return bare({
-    ...rest,
-    routing,
+  return normalizePin({
+    ...without(pin, 'shadow', 'before'),
     revision,
     digest,
     labels,
     ...(isShadowed && { shadow: candidate.digest }),
     ...(before && { before }),
   });
+}
+
+/**
+ * Returns the field `before` of a pin that moves to the view `next`. If several entries of one phase change, one
+ * request could be decided partly by each view. So `before` records the old view and the time of the move, which lets
+ * all instances of the function switch at the same moment.
+ */
+async function viewUntilSwitch(
+  archive: Archive,
+  pin: Pin,
+  next: Required<View>,
+  movedAt: string,
+): Promise<Pin['before']> {
+  if (isSameView(pin, next)) return pin.before;
+  if (!(await archive.changesSeveralEntries(pin.routing, pin, next))) return undefined;
+
+  const { revision, digest, labels = {} } = pin;
+  return { revision, digest, ...(!isSameLabels(labels, next.labels) && { labels }), movedAt };
 }
 
 /** Chooses the revision, bundle and labels that a routing serves for the target. */
@@ -100,9 +107,9 @@ async function servedBy(
 
 /**
  * Normalises a pin, so that equal pins have equal JSON. It fixes the order of the fields, and drops those that only a
- * channel or a cluster's document has.
+ * channel or a cluster's document has. A new field of `Pin` is lost unless it is listed here.
  */
-function bare({ routing, legacy, revision, digest, labels = {}, shadow, before }: Pin): Pin {
+function normalizePin({ routing, legacy, revision, digest, labels = {}, shadow, before }: Pin): Pin {
   return {
     routing,
     ...(legacy ? { legacy } : {}),

@@ -87,6 +87,7 @@ export async function requirePublishedCommit(
     },
     async published(keepsTrial = false) {
       if (note.value?.id !== head.id) await replaceNote(channel, note, head);
+      // End the trial, by replacing its note with one of this commit that has no candidate.
       if (trial.value && !keepsTrial) await tried(undefined);
     },
   };
@@ -115,8 +116,12 @@ async function missingCommit(
 ): Promise<Commit | undefined> {
   const published = recorded ?? (await commitOfRevision(fleet.store, channel));
   if (published && !(await checkout.has(published).catch(refuseGitFailure))) return published;
+
+  // A checkout without a branch, as with a detached HEAD, counts as being on that of the trial.
   const { head, branch = trial?.branch } = checkout;
-  if (!trial || branch !== trial.branch || !trial.commit.ancestors.includes(head.id)) return undefined;
+  const isBehindTrial = trial && branch === trial.branch && trial.commit.ancestors.includes(head.id);
+  if (!isBehindTrial) return undefined;
+
   const { candidate } = (await readChannel(fleet.store, channel))?.channel ?? {};
   const wasDropped = trial.candidate !== undefined && trial.candidate !== candidate?.digest;
   return wasDropped ? undefined : trial.commit;

@@ -24,7 +24,7 @@ export async function readReserve(
   time: string,
 ): Promise<{ readonly reserve: Reserve; readonly clusters: readonly string[] }> {
   const objects = new Map<string, string>();
-  const raw = recorded(unsigned, objects);
+  const raw = recordingStore(unsigned, objects);
   const store = publicKeys.length === 0 ? raw : signedStore(raw, { trusted: publicKeys });
 
   const clusters: string[] = [];
@@ -54,7 +54,7 @@ export async function readReserve(
 }
 
 /** Wraps a store so that it copies each object that is read into `objects`, as stored and in base64. */
-function recorded(store: BundleStore, objects: Map<string, string>): BundleStore {
+function recordingStore(store: BundleStore, objects: Map<string, string>): BundleStore {
   const get: BundleStore['get'] = async (key, options) => {
     const got = await store.get(key, options);
     if (got.kind === 'object') objects.set(key, encodeBase64(got.bytes));
@@ -72,19 +72,28 @@ const RESERVE_NOTE = v.object({ time: v.string(), known: v.array(v.string()) });
  */
 export async function noteReserve(store: BundleStore, time: string): Promise<void> {
   const known = [...(await readClusters(store)).clusters].flatMap(([name, { tokens, routings = [] }]) =>
-    [...tokens, ...routings.map(({ routing }) => routing)].map((id) => `${name} ${id}`),
+    [...tokens, ...routings.map(({ routing }) => routing)].map((id) => noteEntry(name, id)),
   );
   await (await readNote(store, 'reserve', RESERVE_NOTE)).replace({ time, known });
+}
+
+/** Stored notes have this form. With another, each cluster would seem unknown to the reserve. */
+function noteEntry(cluster: string, id: string): string {
+  return `${cluster} ${id}`;
 }
 
 /** A warning if the last reserve cannot answer the newest webhooks of some clusters. */
 export async function reserveWarnings(store: BundleStore): Promise<readonly string[]> {
   const { value } = await readNote(store, 'reserve', RESERVE_NOTE);
   if (!value) return [];
+
   const known = new Set(value.known);
-  const names = [...(await readClusters(store)).clusters].flatMap(([name, { tokens, routings }]) =>
-    [tokens.at(-1), routings?.at(-1)?.routing].some((id) => id && !known.has(`${name} ${id}`)) ? [name] : [],
-  );
+  const names: string[] = [];
+  for (const [name, { tokens, routings }] of (await readClusters(store)).clusters) {
+    const newestIds = [tokens.at(-1), routings?.at(-1)?.routing];
+    if (newestIds.some((id) => id && !known.has(noteEntry(name, id)))) names.push(name);
+  }
+
   if (names.length === 0) return [];
   return [
     `${someOf(names, 'clusters')}: the reserve of ${value.time} does not know the newest webhooks; make a new one, and deploy the function (docs/operate/function.md#a-start-without-the-store)`,

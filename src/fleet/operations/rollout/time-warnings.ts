@@ -4,6 +4,7 @@ import type { Channel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
 
+/** An item of `exceptions` in the JSON of `status` and `sync`, so its fields must keep their names. */
 export interface EndingException {
   readonly name: string;
   readonly channel: string;

@@ -1,4 +1,7 @@
-/** A revision is a bundle and the labels by which each cluster sees it. */
+/**
+ * Works out which view a revision gives a cluster. A revision stores the clusters' labels beside its bundle, so a
+ * change of labels is published, and rolled back, like a change of policies.
+ */
 
 import { InputError } from '#engine/diagnostics';
 import type { Labels } from '#engine/kubernetes';
@@ -43,7 +46,10 @@ export function isSameLabels(first: Labels = {}, other: Labels = {}): boolean {
   return canonicalJson(first) === canonicalJson(other);
 }
 
-/** Formats labels as `env=prod,ring=1`, or as `none`. */
+/**
+ * Formats labels as `env=prod,ring=1`, or as `none`. Plans and guards compare these texts, so they must differ exactly
+ * when the labels do.
+ */
 export function labelsText(labels: Labels = {}): string {
   return (
     Object.entries(labels)
