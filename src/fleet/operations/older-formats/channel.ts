@@ -1,4 +1,11 @@
-/** A channel is written in the newest format that the deployed function is known to read. */
+/**
+ * Chooses the store format in which a channel is written, and converts the channel to it.
+ *
+ * - Formats 1 to 3 differ in the channel's own fields: 2 brought pins, and 3 labels. A channel gets the newest of these
+ *   that the deployed function is known to read.
+ * - From 4 on, the fields are the same, and `bundleFormat` says what the channel's bundles need. A channel gets such a
+ *   format only while a bundle needs it.
+ */
 
 import type { Channel, StoredChannel } from '#runtime/bundle';
 import { bundleFormatOf, FIRST_FORMAT } from '#runtime/bundle';
@@ -24,8 +31,12 @@ export async function formatFor(
 
   // From 4 on, a format only says that a bundle needs it. Writing it before that would needlessly lock out older
   // commands.
-  if (needed >= FIRST_FORMAT.bundleFormatInChannel)
-    return written && restored ? needed : requireDeployed(fleet, needed).then(() => needed);
+  if (needed >= FIRST_FORMAT.bundleFormatInChannel) {
+    // Such a rollback asks the function after its write (publish/make-move.ts).
+    const isCheckedLater = written && restored;
+    if (!isCheckedLater) await requireDeployed(fleet, needed);
+    return needed;
+  }
 
   if (found?.channel.labels) return FIRST_FORMAT.labels;
   // `--deployed` may be left over from an earlier upgrade, so it counts only for a format that is needed.
@@ -54,8 +65,10 @@ export async function oldestFormat(
   { digest, candidate, pins = [] }: Channel,
 ): Promise<number> {
   if (format < FIRST_FORMAT.bundleFormatInChannel) return format;
+
+  const pinned = pins.flatMap((pin) => [pin.digest, pin.shadow]);
   let oldest: number = FIRST_FORMAT.labels;
-  for (const bundleDigest of new Set([digest, candidate?.digest, ...pins.flatMap((pin) => [pin.digest, pin.shadow])])) {
+  for (const bundleDigest of new Set([digest, candidate?.digest, ...pinned])) {
     if (bundleDigest === undefined) continue;
     const compiled = await unlessLost(archive.policies(bundleDigest));
     oldest = Math.max(oldest, compiled ? bundleFormatOf(compiled) : format);
@@ -63,12 +76,16 @@ export async function oldestFormat(
   return oldest;
 }
 
-/** Converts a channel to a store format, by dropping the fields of later formats or by setting `bundleFormat`. */
+/**
+ * Converts a channel to a store format, by dropping the fields of later formats or by setting `bundleFormat`. A
+ * function refuses a channel with a field that it does not know, so a new field must be dropped here for older formats.
+ */
 export function inFormat(format: number, channel: Channel): Channel {
   if (format >= FIRST_FORMAT.bundleFormatInChannel)
     // The schema of a channel allows only these four values (`runtime/bundle/channel.ts`).
     return { ...channel, bundleFormat: format === 4 || format === 5 || format === 6 ? format : 8 };
   if (format === FIRST_FORMAT.labels) return channel;
+
   const { candidate, pins } = channel;
   const rest = without(channel, 'labels', 'relabels', 'rollbacks', 'withdrawn');
   // A function that reads only format 1 would add its own choice of `percent` to the clusters that are named.
@@ -77,6 +94,8 @@ export function inFormat(format: number, channel: Channel): Channel {
       ...without(rest, 'author', 'commit', 'pins'),
       ...(candidate && { candidate: without(candidate, 'labels', 'percent') }),
     };
+
+  // Format 2 has pins, but no labels anywhere.
   return {
     ...rest,
     ...(candidate && { candidate: without(candidate, 'labels') }),

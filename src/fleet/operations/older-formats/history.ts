@@ -1,7 +1,10 @@
-/** What a store before format 3 has only in the revisions of a channel. */
+/**
+ * Reconstructs from a channel's history what stores before format 3 did not record: its rollbacks, and its last commit.
+ */
 import type { Commit } from '#fleet/project';
 import { type BundleStore, type Channel, readChannel } from '#runtime/bundle';
 import { revisionIfKept } from '../documents/channels.ts';
+import { PUBLISH_REASON } from '../documents/revision-reasons.ts';
 
 /**
  * Lists the revisions that were rollbacks, since the last ordinary publication. From format 3 on, the channel has that
@@ -12,8 +15,13 @@ export async function rollbacksOf(
   name: string,
   channel: Channel | undefined,
 ): Promise<readonly number[]> {
+  if (!channel) return [];
+
   // A channel with `labels` is of format 3 or newer.
-  if (!channel || channel.labels || !(channel.restored || channel.candidate)) return channel?.rollbacks ?? [];
+  const hasList = channel.labels !== undefined;
+  const isOrdinaryPublication = !channel.restored && !channel.candidate;
+  if (hasList || isOrdinaryPublication) return channel.rollbacks ?? [];
+
   const earlier = await rollbacksOf(store, name, await revisionIfKept(store, name, channel.revision - 1));
   return channel.restored ? [...earlier, channel.revision] : earlier;
 }
@@ -25,6 +33,7 @@ export async function rollbacksOf(
  */
 export async function commitOfRevision(store: BundleStore, name: string): Promise<Commit | undefined> {
   const { reason, commit = '' } = (await readChannel(store, name))?.channel ?? {};
+  // The id can be followed by `-dirty`.
   const [id] = /^[0-9a-f]{40,64}/.exec(commit) ?? [];
-  return id && reason === 'publish' ? { id, time: 0, ancestors: [], changes: [] } : undefined;
+  return id && reason === PUBLISH_REASON ? { id, time: 0, ancestors: [], changes: [] } : undefined;
 }

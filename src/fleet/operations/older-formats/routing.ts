@@ -6,7 +6,12 @@ import type { Cluster } from '#runtime/bundle';
 import { type Archive, unlessLost } from '../bundles/archive.ts';
 import { connectionOf, routingOptionsOf } from '../documents/connection.ts';
 
-/** The id of the routing that store format 1 has for a cluster and a bundle; `undefined` when the bundle is lost. */
+/**
+ * Makes the routing that describes the webhooks of store format 1 for a cluster and a bundle, and returns its id.
+ * `undefined` if the bundle is lost. The routing is only in the `archive` until somebody calls `storeRoutings`.
+ *
+ * It decides which revisions those webhooks can serve, so it must get no option that format 1 lacked.
+ */
 export async function assumedRouting(
   archive: Archive,
   name: string,

@@ -7,6 +7,7 @@ import { InputError } from '#engine/diagnostics';
 import { FOLDERS } from '#runtime/bundle';
 import { type Fleet, requireSigner } from '../fleet.ts';
 
+/** How a signed document begins, as `signedStore` in `#runtime/bundle` writes it. */
 const SIGNED = '{"signatures":';
 
 /**

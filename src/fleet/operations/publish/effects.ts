@@ -65,16 +65,19 @@ export async function effectsOf(
     if (current && !restored && !allowRemoval)
       refuseLostDenials(name, view, await lostDenials(fleet, wantedView(current, name, first), view));
     const compiled = await unlessLost(archive.policies(shadow ?? wanted));
-    // A rollback is never refused. A routing does not cover a bundle with such params.
+    // A rollback is never refused. A routing never covers a view whose params conflict.
     if (compiled && !restored) refuseConflicts(compiled, name, labels);
     if (compiled) addWarnings(warnings, name, cluster, { ...view, compiled });
 
     // Move its pins.
     const present = await presentPins(archive, current, name, cluster);
     const target = { channel, name, wanted: view, restored, movedAt: channel.createdAt, keepsLabels: !channel.labels };
+    // `planMove` passes the stored channel itself if nothing is published.
     const pins = channel === current ? present : await Promise.all(present.map((pin) => nextPin(archive, pin, target)));
     for (const pin of pins) {
       addToGroup(groups, pin, name);
+      // A function of store format 1 ignores pins. That is harmless only if the cluster has the very webhooks which
+      // that format would make for the wanted bundle.
       needsPins ||= pin.digest !== wanted || pin.routing !== (await assumedRouting(archive, name, cluster, wanted));
     }
 
@@ -86,7 +89,8 @@ export async function effectsOf(
   }
 
   const pins = [...groups.values(), ...pinsOfUnreadable(current, unreadable)];
-  const diagnostics = [...new Map([...warnings.values()].flat().map((warning) => [warning.message, warning])).values()];
+  const byMessage = new Map([...warnings.values()].flat().map((warning) => [warning.message, warning]));
+  const diagnostics = [...byMessage.values()];
   return { pins, needsPins, ...behind, nativeCopiesDue, unreadable, diagnostics };
 }
 

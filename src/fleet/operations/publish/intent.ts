@@ -15,6 +15,7 @@ import {
 } from '#runtime/bundle';
 import { existingChannel, previousRevision, revisionOf, revisionWithoutCandidate } from '../documents/channels.ts';
 import { declaredIn } from '../documents/connection.ts';
+import { CANDIDATE_REASON, PUBLISH_REASON, promotionReason } from '../documents/revision-reasons.ts';
 import type { Fleet } from '../fleet.ts';
 import { without } from '../without.ts';
 import { type ChannelMember, labelsAfter } from './members.ts';
@@ -54,10 +55,7 @@ export type Intent = { readonly channel: string; readonly allowRemoval?: boolean
 export interface MoveTarget {
   /** The channel as it is stored now, if it exists. */
   readonly found: StoredChannel | undefined;
-  /**
-   * `reason` is stored in the revision, and is not only for people. restored-commit.ts and older-formats/history.ts
-   * recognise `publish`, and the first also `publish a candidate` and `promote from <channel> <revision>`.
-   */
+  /** The fields of the next revision. Its `restored` is the number of the revision that a rollback goes back to. */
   readonly content: Pick<Channel, 'digest' | 'labels' | 'candidate' | 'reason' | 'restored'>;
   /** In a rollback, the revision that it goes back to. */
   readonly restored?: Channel;
@@ -78,7 +76,7 @@ export async function targetOf(
 
   switch (intent.kind) {
     case 'rollback':
-      return rollbackTarget(fleet, intent);
+      return restorationTarget(fleet, intent);
     case 'relabel':
       return relabelTarget(fleet, intent, members);
     case 'promote':
@@ -90,10 +88,10 @@ export async function targetOf(
 
 type IntentTo<Kind extends Intent['kind']> = Extract<Intent, { readonly kind: Kind }>;
 
-async function rollbackTarget({ store }: Fleet, { channel: name, to }: IntentTo<'rollback'>): Promise<MoveTarget> {
+async function restorationTarget({ store }: Fleet, { channel: name, to }: IntentTo<'rollback'>): Promise<MoveTarget> {
   const found = await existingChannel(store, name);
-  const before = found.channel.candidate ? beforeCandidate : previousRevision;
-  const restored = await (to === undefined ? before(store, name, found.channel) : revisionOf(store, name, to));
+  const findDefault = found.channel.candidate ? beforeCandidate : previousRevision;
+  const restored = await (to === undefined ? findDefault(store, name, found.channel) : revisionOf(store, name, to));
 
   // A rollback restores no canary, so it must not restore the pins of one. A gap in the history does not stop it.
   const { pins = [] } = await revisionWithoutCandidate(store, name, restored).catch((error: unknown) => {
@@ -102,6 +100,7 @@ async function rollbackTarget({ store }: Fleet, { channel: name, to }: IntentTo<
   });
 
   const { digest, revision, labels = [] } = restored;
+  // If that revision was itself a rollback, note the one that it restored. A further rollback goes on from there.
   const content = { digest, labels, reason: `rollback to ${revision}`, restored: restored.restored ?? revision };
   return { found, restored: { ...restored, pins }, content };
 }
@@ -115,7 +114,7 @@ async function relabelTarget(
   const { digest, candidate } = found.channel;
 
   const labels = labelsAfter(found.channel, members, intent.clusters);
-  const kept = candidate && { candidate: withLabels(candidate, members, intent.clusters) };
+  const kept = candidate && { candidate: relabelCandidate(candidate, members, intent.clusters) };
   return { found, content: { digest, labels, ...kept, reason: 'change labels' } };
 }
 
@@ -131,7 +130,7 @@ async function promotionTarget(
     const found = await readChannel(store, name);
     const everyMember = members.map((member) => member.name);
     const labels = labelsAfter(found?.channel, members, everyMember);
-    return { found, content: { digest, labels, reason: `promote from ${from} ${revision}` } };
+    return { found, content: { digest, labels, reason: promotionReason(from, revision) } };
   }
 
   if (!candidate) throw new InputError(`the channel \`${name}\` has no candidate`);
@@ -152,8 +151,8 @@ async function publicationTarget(
 
   if (!intent.candidate) {
     const running = intent.keepsCandidate ? found?.channel.candidate : undefined;
-    const kept = running && { candidate: withLabels(running, members, intent.relabelled) };
-    return { found, content: { digest, labels, ...kept, reason: 'publish' } };
+    const kept = running && { candidate: relabelCandidate(running, members, intent.relabelled) };
+    return { found, content: { digest, labels, ...kept, reason: PUBLISH_REASON } };
   }
 
   // The bundle becomes the candidate, beside the one that the channel has.
@@ -174,13 +173,13 @@ async function publicationTarget(
       digest: found.channel.digest,
       labels: labelsAfter(found.channel, members),
       candidate,
-      reason: 'publish a candidate',
+      reason: CANDIDATE_REASON,
     },
   };
 }
 
 /** The candidate with the declared labels for the clusters in `relabelled`; by default for all. */
-function withLabels(
+function relabelCandidate(
   candidate: Candidate,
   members: readonly ChannelMember[],
   relabelled: readonly string[] = members.map(({ name }) => name),

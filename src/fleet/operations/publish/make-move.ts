@@ -1,4 +1,8 @@
-/** A publish, promotion or rollback as a whole command, under the lease. */
+/**
+ * Runs a move as a whole command: takes the lease, checks the checkout, plans, and writes. A move is what gives a
+ * channel a new revision: a publish, a promotion or a rollback. `sync` does not come through here, so a guard for all
+ * moves belongs in `planMove`.
+ */
 
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
@@ -35,7 +39,7 @@ export function makeMove(fleet: Fleet, intent: Intent, options: MoveOptions = {}
   if (intent.kind === 'rollback') return options.isDryRun ? planMove(fleet, intent) : rollBack(fleet, intent);
 
   if (options.isDryRun) return moveForward(fleet, intent, options);
-  return withLease(fleet, intent.kind, (held) => moveForward(held, intent, options));
+  return withLease(fleet, intent.kind, (leasedFleet) => moveForward(leasedFleet, intent, options));
 }
 
 async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions): Promise<MovePlan> {
@@ -81,18 +85,18 @@ async function rollBack(fleet: Fleet, intent: Rollback): Promise<MovePlan> {
   let targetRevision = intent.to;
   let written: MovePlan | undefined;
 
-  const attempt = async (held: Fleet): Promise<MovePlan> => {
+  const attempt = async (leasedFleet: Fleet): Promise<MovePlan> => {
     if (written) {
-      const stored = await readChannel(held.store, intent.channel);
+      const stored = await readChannel(leasedFleet.store, intent.channel);
       // Whoever has moved the channel since has seen the rollback.
       if (stored?.channel.revision !== written.channel.revision) return written;
     }
 
-    const plan = await planMove(held, { ...intent, to: targetRevision });
+    const plan = await planMove(leasedFleet, { ...intent, to: targetRevision });
     targetRevision = plan.restored?.revision;
-    written = { ...plan, channel: await applyMove(held, plan) };
+    written = { ...plan, channel: await applyMove(leasedFleet, plan) };
 
-    await held.requireLease();
+    await leasedFleet.requireLease();
     return written;
   };
 

@@ -19,31 +19,38 @@ export function channelMembers(
   channel: string,
   clusters: ReadonlyMap<string, Cluster>,
 ): readonly ChannelMember[] {
-  return [...new Set([...clusters.keys(), ...Object.keys(project.clusters)])].sort().flatMap((name) => {
-    const [cluster, settings] = [clusters.get(name), declaredIn(project, name)];
-    const declared =
-      settings && (settings.channel ?? project.channel) === channel ? (settings.labels ?? {}) : undefined;
-    const first = cluster?.channel === channel ? firstLabels(name, cluster) : declared;
-    return first ? [{ name, first, declared }] : [];
+  const names = [...new Set([...clusters.keys(), ...Object.keys(project.clusters)])].sort();
+
+  return names.flatMap((name) => {
+    const settings = declaredIn(project, name);
+    const isDeclaredHere = settings && (settings.channel ?? project.channel) === channel;
+    const declared = isDeclaredHere ? (settings.labels ?? {}) : undefined;
+
+    const cluster = clusters.get(name);
+    if (cluster?.channel === channel) return [{ name, first: firstLabels(name, cluster), declared }];
+    return declared ? [{ name, first: declared, declared }] : [];
   });
 }
 
 /**
  * Returns each member's labels for the next revision. Those in `relabelled` get their declared labels, and the others
- * keep what they have in `side`.
+ * keep what they have in `side`. That is the channel or its candidate, and is absent for a new channel.
  */
 export function labelsAfter(
   side: Side | undefined,
   members: readonly ChannelMember[],
   relabelled: readonly string[] = [],
 ): NonNullable<Side['labels']> {
-  return members.map(({ name, first, declared }) => ({
-    cluster: name,
-    labels: (relabelled.includes(name) && declared) || (side ? sideView(side, name, first).labels : first),
-  }));
+  return members.map(({ name, first, declared }) => {
+    if (declared && relabelled.includes(name)) return { cluster: name, labels: declared };
+    return { cluster: name, labels: side ? sideView(side, name, first).labels : first };
+  });
 }
 
-/** One line for each member with other labels: `~ labels of prod: env=prod to none`. */
+/**
+ * One line for each member with other labels: `~ labels of prod: env=prod to none`. `planMove` also decides by these
+ * lines whether labels have changed, so no change may be left out.
+ */
 export function labelChanges(before: Side, after: Side, members: readonly ChannelMember[]): readonly string[] {
   return members.flatMap(({ name, first }) => {
     const [old, current] = [before, after].map((side) => sideView(side, name, first).labels);

@@ -1,5 +1,6 @@
 /**
- * Publish, promote and rollback: one plan with every guard, and one write that changes what all clusters of a channel
+ * Plans and writes a move: a publish, promotion, rollback or change of labels, which gives a channel a new revision.
+ * `planMove` has the guards, most of which a rollback skips. One write then changes what all clusters of the channel
  * run.
  */
 
@@ -30,7 +31,7 @@ import type { Fleet } from '../fleet.ts';
 import { deliveryFor, syncCommand } from '../hints.ts';
 import { refuseLargeNativeCopies } from '../objects/native-copies.ts';
 import { formatFor, inFormat, oldestFormat } from '../older-formats/channel.ts';
-import { changesBetween, changeText, refuseLoss, shortened } from '../rollout/changes.ts';
+import { type BundleChange, changesBetween, changeText, refuseLoss, shortened } from '../rollout/changes.ts';
 import { wantedView } from '../rollout/views.ts';
 import { without } from '../without.ts';
 import { type Effects, effectsOf } from './effects.ts';
@@ -76,15 +77,16 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   const target = await targetOf(fleet, intent, stored.clusters, members);
   const { content } = target;
   const current = target.found?.channel;
-  // `changed` has the bundle and the labels to compare with the present ones. That is the candidate if there is one,
-  // unless a publish only keeps it. Otherwise it is the channel's own content.
+
+  // Compare the candidate with the present bundle and labels, unless there is none or a publish only keeps it.
   const isTrial = content.candidate !== undefined && !(intent.kind === 'publish' && intent.keepsCandidate);
-  const changed = (isTrial && content.candidate) || content;
-  const compiled = await archive.policies(changed.digest);
+  const comparedSide = (isTrial && content.candidate) || content;
+  const compiled = await archive.policies(comparedSide.digest);
   const expires = expiryOf(intent, current, fleet.now());
-  // `relabelled` describes the label changes of `changed` for people. `relabels` is always about the channel's own
-  // labels. It is stored, so that a rollback does not skip this revision for having the same bundle.
-  const relabelled = current ? labelChanges(current, changed, members) : [];
+
+  // `labelLines` are for people. `relabels` is always about the channel's own labels. It is stored, so that a rollback
+  // does not skip this revision for having the same bundle.
+  const labelLines = current ? labelChanges(current, comparedSide, members) : [];
   const relabels = current !== undefined && labelChanges(current, content, members).length > 0;
   const sync = await syncAfter(fleet, intent, target, stored);
 
@@ -107,25 +109,17 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
     };
   }
 
-  // A bundle that is lost must not keep people from publishing a new one.
-  const before = current && (await unlessLost(archive.policies(current.digest)));
-  const differences = changesBetween(before, compiled);
-  if (!target.restored) await requireCelFunctions(fleet, compiled, before);
-  const changes = [...relabelled, ...differences.map(changeText)];
-  if ((intent.kind === 'publish' || intent.kind === 'promote') && !intent.allowRemoval)
-    refuseLoss(differences, compiled, intent.allowDeletion);
+  // Run the guards.
+  const differences = await checkPolicies(fleet, intent, target, compiled);
+  const changes = [...labelLines, ...differences.map(changeText)];
   if (!target.restored)
     for (const { name, first } of members)
       await refuseLargeNativeCopies(fleet, name, stored.clusters.get(name), wantedView(content, name, first));
 
   // Make the revision.
-  const changesLabels = relabels || relabelled.length > 0;
-  const format = await formatFor(
-    fleet,
-    target,
-    stored,
-    Math.max(changesLabels ? FIRST_FORMAT.labels : 1, bundleFormatOf(compiled)),
-  );
+  const changesLabels = relabels || labelLines.length > 0;
+  const neededFormat = Math.max(changesLabels ? FIRST_FORMAT.labels : 1, bundleFormatOf(compiled));
+  const format = await formatFor(fleet, target, stored, neededFormat);
   const next: Channel = {
     revision: await nextRevision(store, intent.channel, current),
     createdAt: iso(fleet.now()),
@@ -149,6 +143,26 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
 }
 
 /**
+ * Compares the new policies with the channel's present ones, and returns the differences. Throws `InputError` if the
+ * function cannot run them, or if policies would be lost without permission. It never refuses a rollback.
+ */
+async function checkPolicies(
+  fleet: Fleet,
+  intent: Intent,
+  { found, restored }: MoveTarget,
+  compiled: CompiledPolicies,
+): Promise<readonly BundleChange[]> {
+  // A bundle that is lost must not keep people from publishing a new one.
+  const before = found && (await unlessLost(fleet.archive.policies(found.channel.digest)));
+  const differences = changesBetween(before, compiled);
+
+  if (!restored) await requireCelFunctions(fleet, compiled, before);
+  const bringsBundle = intent.kind === 'publish' || intent.kind === 'promote';
+  if (bringsBundle && !intent.allowRemoval) refuseLoss(differences, compiled, intent.allowDeletion);
+  return differences;
+}
+
+/**
  * Carries out a plan, and returns the channel. The new revision takes effect only with the last write. Throws
  * `Overtaken` if somebody else has moved the channel first.
  */
@@ -161,15 +175,18 @@ export async function applyMove(
     // Also when the channel does not move: the bundle may have been lost or damaged.
     fleet.progress(`uploading ${intent.bundle.bytes.byteLength} bytes`);
     await storeBundle(store, intent.bundle);
+    // Read it back, so that the channel never names a bundle that cannot be loaded.
     await fetchBundle(store, intent.bundle.digest);
   }
   if (isUnchanged) return channel;
 
   if (found && held.length > 0) await holdClusters(fleet, intent.channel, found.channel, held);
   await archive.storeRoutings((channel.pins ?? []).map(({ routing }) => routing));
+
   const { revision: _, createdAt, ...content } = channel;
   const now = iso(fleet.now());
-  // Instances switch a fixed time after the write, however long the plan and the upload took.
+  // Instances switch to a pin's new view a fixed time after `movedAt`. For the pins of this move, that must count from
+  // the write, however long the plan and the upload took.
   const pins = content.pins?.map((pin) =>
     pin.before?.movedAt === createdAt ? { ...pin, before: { ...pin.before, movedAt: now } } : pin,
   );
@@ -200,9 +217,10 @@ async function syncAfter(
   { content, restored }: MoveTarget,
   { clusters }: StoredClusters,
 ): Promise<string> {
-  const own =
+  const projectChannel =
     intent.channel === project.channel ? content : (await unlessLost(readChannel(store, project.channel)))?.channel;
-  return syncCommand(project, deliveryFor(project, clusters), ...(own?.candidate || restored ? ['--no-publish'] : []));
+  const flags = projectChannel?.candidate || restored ? ['--no-publish'] : [];
+  return syncCommand(project, deliveryFor(project, clusters), ...flags);
 }
 
 function refuseSecrets(compiled: CompiledPolicies): CompiledPolicies {

@@ -1,4 +1,8 @@
-/** A store format does not say which CEL functions a bundle calls, so the deployed function is asked. */
+/**
+ * Refuses to publish policies that call a CEL function which the deployed function lacks. The store format does not
+ * cover that, so this asks `/formats`. So far `isMask` is the only such CEL function. For a later one, the test must
+ * compare the Kubernetes version in that answer, and not just look for it.
+ */
 
 import { InputError } from '#engine/diagnostics';
 import { functionSince, minorOf } from '#engine/kubernetes';
@@ -32,7 +36,7 @@ export async function requireCelFunctions(
   );
 }
 
-/** Stored code names the overload of each call, in policies and in exceptions. */
+/** Searches the compiled policies and exceptions for `isMask`. Compiled code names the overload of each call. */
 function callsIsMask({ kubernetes, validating, mutating, exceptions }: CompiledPolicies): boolean {
   return (
     minorOf(kubernetes) >= functionSince('isMask') &&

@@ -14,6 +14,7 @@ import { holdingChannelName, iso } from '../documents/channels.ts';
 import { changeCluster, existingCluster } from '../documents/clusters.ts';
 import { connectionOf } from '../documents/connection.ts';
 import { readReport } from '../documents/reports.ts';
+import { promotionReason } from '../documents/revision-reasons.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { isRecent } from '../observe/by-sender.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
@@ -56,12 +57,12 @@ export async function olderReaderIn(
   const time = sender?.time ?? proof?.time;
   if (time === undefined) return undefined;
 
+  // If the webhooks call a Service, it is a server in the cluster that has answered the sender's probe.
   const answer = connection.service !== undefined && proof?.probed.kind === 'answered' && proof.probed.report;
   const server = connection.service === LOCAL_SERVICE ? 'local copy' : 'server';
-  const readers = [
-    ...((sender?.format ?? FIRST_REPORTING_FORMAT) < format ? ['sender'] : []),
-    ...(answer && (answer.format ?? LAST_UNSTATED_FORMAT) < format ? [server] : []),
-  ];
+  const readers: string[] = [];
+  if ((sender?.format ?? FIRST_REPORTING_FORMAT) < format) readers.push('sender');
+  if (answer && (answer.format ?? LAST_UNSTATED_FORMAT) < format) readers.push(server);
   if (readers.length === 0) return undefined;
   return { cluster: name, text: `the ${readers.join(' and ')} of ${name}`, isSilent: !isRecent(time, now()) };
 }
@@ -81,8 +82,8 @@ export async function readersToHold(
   if (!found || format <= channelFormatOf(found.channel)) return [];
 
   const members = [...clusters].filter(([, { channel }]) => channel === name);
-  const asked = await pMap(members, (member) => olderReaderIn(fleet, ...member, format), IN_PARALLEL);
-  const older = asked.filter((reader) => reader !== undefined);
+  const readerOfMember = await pMap(members, (member) => olderReaderIn(fleet, ...member, format), IN_PARALLEL);
+  const older = readerOfMember.filter((reader) => reader !== undefined);
 
   const reporting = older.filter(({ isSilent }) => !isSilent).map(({ text }) => text);
   if (restored || reporting.length === 0) return older;
@@ -113,8 +114,7 @@ export async function holdClusters(
     'rollbacks',
     'relabels',
   );
-  // restored-commit.ts parses this text, to follow a bundle back to its commit.
-  const reason = `promote from ${name} ${current.revision}`;
+  const reason = promotionReason(name, current.revision);
   await moveChannel(store, holding, await readChannel(store, holding), { ...content, reason }, iso(now()));
 
   for (const { cluster } of readers) {

@@ -1,4 +1,7 @@
-/** New labels for clusters of a channel whose bundle stays. */
+/**
+ * Plans a revision that changes only the labels of a channel's clusters, and keeps its bundle. A sync does that for
+ * each existing channel but the project's, because those get new policies only by `postern promote`.
+ */
 import { someOf } from '#authoring/output';
 import type { SyncDelivery } from '#fleet/project';
 import type { Channel } from '#runtime/bundle';
@@ -11,6 +14,7 @@ import { type MovePlan, planMove } from './move.ts';
 import { rolledBackIn } from './rolled-back.ts';
 
 export interface RelabelOptions {
+  /** `--allow-any-loss`: a cluster may lose Deny bindings through its new labels. */
   readonly allowRemoval?: boolean;
   /** `--republish`: gives clusters their declared labels even if a rollback took those back. */
   readonly republishes?: boolean;
@@ -21,6 +25,7 @@ export interface RelabelOptions {
 }
 
 export interface ChannelPlan {
+  /** Absent if the channel stays as it is. */
   readonly move?: MovePlan;
   /** Why the channel does not get what the repository has. */
   readonly withheld?: string;
@@ -38,7 +43,9 @@ export async function planRelabel(
   members: readonly ChannelMember[],
   { allowRemoval = false, republishes, bundle, delivery }: RelabelOptions,
 ): Promise<ChannelPlan> {
-  const [clusters, warnings]: [string[], string[]] = [[], []];
+  const clusters: string[] = [];
+  const warnings: string[] = [];
+
   for (const { name: cluster, first, declared: labels } of members) {
     const present = wantedView(channel, cluster, first);
     if (!labels || isSameLabels(present.labels, labels)) continue;
@@ -47,8 +54,8 @@ export async function planRelabel(
     // so the new label would cost the cluster its Deny bindings. It gets the label only if it would lose the same
     // bindings with the checkout's bundle too, which shows that the loss is meant.
     const lost = await lostDenials(fleet, present, { ...present, labels });
-    const meant = bundle ? await lostDenials(fleet, present, { digest: bundle.digest, labels }, true) : lost;
-    if (lost.every((binding) => meant.includes(binding))) clusters.push(cluster);
+    const lostWithCheckout = bundle ? await lostDenials(fleet, present, { digest: bundle.digest, labels }, true) : lost;
+    if (lost.every((binding) => lostWithCheckout.includes(binding))) clusters.push(cluster);
     else
       warnings.push(
         `${cluster}: it keeps its old labels until \`postern promote\` gives ${name} the selectors for the new ones`,

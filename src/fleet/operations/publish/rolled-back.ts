@@ -1,6 +1,6 @@
 /**
- * A rollback changes the store and not Git. The next sync must not undo it by accident, not even with an unrelated
- * commit.
+ * Finds the changes with which a new revision would undo a rollback. A rollback changes the store and not Git. The next
+ * sync must not undo it by accident, not even with an unrelated commit.
  */
 import type { BundleStore, Channel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
@@ -31,6 +31,7 @@ export async function rolledBackIn(
   const rollbacks = await rollbacksOf(store, name, channel);
   if (rollbacks.length === 0) return [];
 
+  // Maps the name of each object, and of each cluster's labels, to a text that can be compared.
   const contentOf = async (side: Side | undefined): Promise<ReadonlyMap<string, string> | undefined> => {
     const compiled = side && (await unlessLost(archive.policies(side.digest)));
     if (!compiled) return undefined;
@@ -42,7 +43,8 @@ export async function rolledBackIn(
   };
 
   // Find what this revision would change.
-  const [present, wanted] = [await contentOf(channel), await contentOf(next)];
+  const present = await contentOf(channel);
+  const wanted = await contentOf(next);
   const changed = [...(present?.keys() ?? []), ...(wanted?.keys() ?? [])].filter(
     (key) => present?.get(key) !== wanted?.get(key),
   );
@@ -50,15 +52,19 @@ export async function rolledBackIn(
   // Keep the changes that bring back what a rollback took away.
   const found = new Set<string>();
   for (const revision of rollbacks) {
+    // `revision` is the rollback itself, so the one before it has what was taken back.
     const before = await revisionIfKept(store, name, revision - 1);
     const restored =
       revision === channel.revision ? present : await contentOf(await revisionIfKept(store, name, revision));
     for (const side of before?.candidate ? [before, before.candidate] : [before]) {
       const withdrawn = await contentOf(side);
-      // If the withdrawn revision or its bundle is lost, any change may bring it back, so all count.
-      for (const key of changed)
-        if (!withdrawn || (withdrawn.get(key) === wanted?.get(key) && restored?.get(key) !== wanted?.get(key)))
-          found.add(key);
+      const bringsBack = (key: string): boolean => {
+        // If the withdrawn revision or its bundle is lost, any change may bring it back, so all count.
+        if (!withdrawn) return true;
+        const text = wanted?.get(key);
+        return text === withdrawn.get(key) && text !== restored?.get(key);
+      };
+      for (const key of changed.filter(bringsBack)) found.add(key);
     }
   }
   return [...found].sort();
@@ -92,8 +98,10 @@ export async function rollbackFields(
   const { channel } = found;
   const digestsOf = ({ digest, candidate }: MoveTarget['content']): readonly string[] =>
     candidate ? [digest, candidate.digest] : [digest];
+
   const earlier =
     intent.kind === 'publish' && intent.settlesRollbacks ? [] : await rollbacksOf(store, intent.channel, channel);
+
   const withdrawn = new Set([...(channel.withdrawn ?? []), ...(restored ? digestsOf(channel) : [])]);
   withdrawn.delete(content.digest);
   return {

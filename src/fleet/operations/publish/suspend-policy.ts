@@ -40,19 +40,20 @@ export interface SuspensionResult {
 const MOST_ENDED = 20;
 
 /**
- * Suspends a policy in the clusters, replacing an earlier suspension of it. `given` names the policy or one of its
+ * Suspends a policy in the clusters, replacing an earlier suspension of it. `typedName` names the policy or one of its
  * native copies. It throws `InputError` only before any change; a write that fails is reported for its cluster.
  */
 export async function suspendPolicy(
   fleet: Fleet,
   clusters: ClustersByName,
-  given: string,
+  typedName: string,
   durationMs: number,
 ): Promise<SuspensionResult> {
   requireSigner(fleet);
   const bundles = await bundlesOf(fleet, clusters);
-  const policy = policyNamed(bundles, given);
+  const policy = policyNamed(bundles, typedName);
   const nameWarnings = checkPolicyName(bundles, policy);
+  // A string is the reason why the function did not answer. That must not stop a suspension.
   const format = await formatOfFunction(fleet);
   const functionWarnings = checkFunction(fleet, format);
 
@@ -64,14 +65,14 @@ export async function suspendPolicy(
     until: formatWholeSeconds(now + durationMs),
     ...(author && { author }),
   };
-  const results = await changeEach(fleet, [...clusters.keys()], (stored) => [
-    ...ended(stored, policy, now),
+  const results = await changeClusters(fleet, [...clusters.keys()], (stored) => [
+    ...endSuspensions(stored, policy, now),
     suspension,
   ]);
 
   const warnings = [
     ...nameWarnings,
-    ...extentWarnings(bundles, policy, given),
+    ...extentWarnings(bundles, policy, typedName),
     ...functionWarnings,
     ...(typeof format === 'string' ? localCopyWarnings(clusters, 'suspension') : []),
     ...(await suspensionGaps(fleet, clusters, policy)),
@@ -80,7 +81,11 @@ export async function suspendPolicy(
 }
 
 /** Ends a suspension early, also that of a policy which was removed since. Throws `InputError` before any change. */
-export async function resumePolicy(fleet: Fleet, clusters: ClustersByName, given: string): Promise<SuspensionResult> {
+export async function resumePolicy(
+  fleet: Fleet,
+  clusters: ClustersByName,
+  typedName: string,
+): Promise<SuspensionResult> {
   requireSigner(fleet);
   const now = fleet.now();
   const withSuspension = (name: string): ClustersByName =>
@@ -88,19 +93,19 @@ export async function resumePolicy(fleet: Fleet, clusters: ClustersByName, given
       [...clusters].filter(([, { suspensions }]) => suspensions?.some((suspension) => mayHold(suspension, name, now))),
     );
 
-  let policy = given;
-  if (withSuspension(given).size === 0) {
+  let policy = typedName;
+  if (withSuspension(typedName).size === 0) {
     const bundles = await bundlesOf(fleet, clusters);
-    policy = policyNamed(bundles, given);
+    policy = policyNamed(bundles, typedName);
     checkPolicyName(bundles, policy);
   }
 
   const suspendedIn = withSuspension(policy);
-  const results = await changeEach(fleet, [...suspendedIn.keys()], (stored) => ended(stored, policy, now));
+  const results = await changeClusters(fleet, [...suspendedIn.keys()], (stored) => endSuspensions(stored, policy, now));
 
-  const ifDown = localCopyWarnings(suspendedIn, 'end');
-  const isDown = ifDown.length > 0 && typeof (await formatOfFunction(fleet)) === 'string';
-  return { policy, clusters: results, warnings: isDown ? ifDown : [] };
+  const outageWarnings = localCopyWarnings(suspendedIn, 'end');
+  const isDown = outageWarnings.length > 0 && typeof (await formatOfFunction(fleet)) === 'string';
+  return { policy, clusters: results, warnings: isDown ? outageWarnings : [] };
 }
 
 /** How far this machine's clock may be ahead of the function's. */
@@ -112,7 +117,7 @@ function mayHold(suspension: PolicySuspension, policy: string, now: number): boo
 }
 
 /** Marks the suspensions of `policy` as ended, and keeps only the newest `MOST_ENDED` of all that have ended. */
-function ended(stored: readonly PolicySuspension[], policy: string, now: number): readonly PolicySuspension[] {
+function endSuspensions(stored: readonly PolicySuspension[], policy: string, now: number): readonly PolicySuspension[] {
   const all = stored.map((suspension) =>
     mayHold(suspension, policy, now)
       ? { ...suspension, endedAt: formatWholeSeconds(Math.min(now, Date.parse(suspension.until))) }
@@ -124,12 +129,12 @@ function ended(stored: readonly PolicySuspension[], policy: string, now: number)
 }
 
 /** Changes the suspensions of each cluster. One that fails does not stop the others. */
-function changeEach(
+function changeClusters(
   { store }: Fleet,
   names: readonly string[],
   change: Parameters<typeof changeSuspensions>[2],
 ): Promise<SuspensionResult['clusters']> {
-  const changeOne = async (name: string) => {
+  const tryChange = async (name: string) => {
     try {
       await changeSuspensions(store, name, change);
       return { name };
@@ -138,7 +143,7 @@ function changeEach(
       throw error;
     }
   };
-  return pMap(names, changeOne, IN_PARALLEL);
+  return pMap(names, tryChange, IN_PARALLEL);
 }
 
 /** Reads all bundles that the clusters run or are about to run. A pending cluster has an older one than its channel. */

@@ -1,4 +1,7 @@
-/** What the name in `postern suspend --policy` stands for. */
+/**
+ * Resolves and checks the name in `postern suspend --policy`. Users copy it from a denial, so it can also be that of a
+ * native copy or of a binding.
+ */
 import { someOf } from '#authoring/output';
 import { withInlineParams } from '#compiler/native';
 import { InputError } from '#engine/diagnostics';
@@ -17,6 +20,7 @@ export function policyNamed(bundles: Bundles, name: string): string {
   if (found.some(({ validating, mutating }) => [...validating, ...mutating].some((policy) => policy.name === name)))
     return name;
 
+  // `backstop` marks a policy that asks for a native copy.
   const [copied] = found.flatMap(({ validating, params }) =>
     validating.filter(
       (policy) => policy.backstop && withInlineParams(policy, params).some((copy) => copy.name === name),
@@ -25,20 +29,24 @@ export function policyNamed(bundles: Bundles, name: string): string {
   return copied?.name ?? name;
 }
 
-/** Warns of what else a suspension of `policy` switches off, besides the denial that showed the name `given`. */
-export function extentWarnings(bundles: Bundles, policy: string, given: string): readonly string[] {
+/** Warns of what else a suspension of `policy` switches off, besides the denial that showed the name `typedName`. */
+export function extentWarnings(bundles: Bundles, policy: string, typedName: string): readonly string[] {
   const validations = bundles.flatMap((bundle) => bundle?.validating ?? []).filter(({ name }) => name === policy);
   const mutations = bundles.flatMap((bundle) => bundle?.mutating ?? []).filter(({ name }) => name === policy);
   const bindings = new Set([...validations, ...mutations].flatMap((found) => found.bindings.map(({ name }) => name)));
 
-  return [
-    given !== policy && `${given} is a native copy of ${policy}, so that whole policy is suspended`,
-    validations.length > 0 &&
-      mutations.length > 0 &&
+  const warnings: string[] = [];
+  if (typedName !== policy)
+    warnings.push(`${typedName} is a native copy of ${policy}, so that whole policy is suspended`);
+  if (validations.length > 0 && mutations.length > 0)
+    warnings.push(
       `a validating and a mutating policy have the name ${policy}, and both are suspended: the validation now admits its violators`,
-    bindings.size > 1 && `the suspension holds for all bindings of the policy: ${someOf([...bindings], 'bindings')}`,
-    mutations.length > 0 && 'objects no longer get its patch, so a validation that relies on that can deny them',
-  ].filter((warning) => warning !== false);
+    );
+  if (bindings.size > 1)
+    warnings.push(`the suspension holds for all bindings of the policy: ${someOf([...bindings], 'bindings')}`);
+  if (mutations.length > 0)
+    warnings.push('objects no longer get its patch, so a validation that relies on that can deny them');
+  return warnings;
 }
 
 /**
@@ -53,18 +61,18 @@ export function checkPolicyName(bundles: Bundles, name: string): readonly string
     return ['a bundle is missing or damaged, so the name of the policy is not checked; `postern doctor` says more'];
 
   // A denial names the binding too.
-  const ofBinding = policies.find(({ bindings }) => bindings.some((binding) => binding.name === name));
+  const policyOfBinding = policies.find(({ bindings }) => bindings.some((binding) => binding.name === name));
   throw new InputError(
-    `no policy \`${name}\` is published for these clusters; ${nameHint(name, names, ofBinding?.name)}`,
+    `no policy \`${name}\` is published for these clusters; ${nameHint(name, names, policyOfBinding?.name)}`,
   );
 }
 
-function nameHint(name: string, names: readonly string[], ofBinding: string | undefined): string {
+function nameHint(name: string, names: readonly string[], policyOfBinding: string | undefined): string {
   // An imported Kyverno policy has one policy for each rule.
   const longer = [...new Set(names)].filter((other) => other.startsWith(name)).map((other) => `\`${other}\``);
-  if (ofBinding === undefined && longer.length > 1)
+  if (policyOfBinding === undefined && longer.length > 1)
     return `these begin with that name, and each needs its own command: ${longer.join(', ')}`;
 
-  const meant = ofBinding ?? nearest(name, names);
+  const meant = policyOfBinding ?? nearest(name, names);
   return meant === undefined ? 'a denial and `postern why` name the policy' : `did you mean \`${meant}\`?`;
 }

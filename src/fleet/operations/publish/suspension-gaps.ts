@@ -32,7 +32,7 @@ export async function suspensionGaps(
   const gapsOf = async ([name, cluster]: readonly [string, Cluster]) => {
     const texts = await Promise.all([
       nativeCopyGap(fleet, name, cluster, policy),
-      ownServerGap(fleet, name, cluster),
+      olderServerGap(fleet, name, cluster),
       outageGap(fleet, name, cluster, policy),
     ]).catch((error: unknown) => {
       if (error instanceof StoreError) return [`it is not known what else can block requests: ${error.message}`];
@@ -106,6 +106,7 @@ async function nativeCopyGap(
   const wanted = nativeCopiesOf({ ...view, validating }, cluster.kubernetes, [])
     .objects.filter((object) => `${stringAt(object, 'spec', 'policyName')}.`.startsWith(`${policy}.`))
     .map((binding) => stringAt(binding, 'metadata', 'name'));
+  // `backstop` is the digest of the delivered copies, and empty if there were none.
   const areDelivered = wanted.length > 0 && connectionOf(name, cluster).record.backstop;
   const bindings = areDelivered ? wanted : copiedBindings(view, policy, await lastKnownNatives(fleet, name, cluster));
   if (bindings.length === 0) return undefined;
@@ -159,7 +160,7 @@ function copiedBindings(
  * Warns if the webhooks call a server in the cluster that is too old for suspensions, or whose version is unknown. Only
  * the sender's report tells that version.
  */
-async function ownServerGap({ store }: Fleet, name: string, cluster: Cluster): Promise<string | undefined> {
+async function olderServerGap({ store }: Fleet, name: string, cluster: Cluster): Promise<string | undefined> {
   const { service } = connectionOf(name, cluster);
   if (service === undefined) return undefined;
 
@@ -188,9 +189,8 @@ async function outageGap(
 
   // Flux or Argo CD may not have applied the newest webhooks yet.
   const { routings = [] } = cluster;
-  for (const pin of routings.filter(
-    (candidate) => candidate === routings.at(-1) || candidate.routing === record.applied,
-  )) {
+  const possiblePins = routings.filter((pin) => pin === routings.at(-1) || pin.routing === record.applied);
+  for (const pin of possiblePins) {
     const routing = await unlessLost(archive.routing(pin.routing));
     const compiled = await unlessLost(archive.policies(pin.digest));
     if (!routing || !compiled) return REFUSES_VIOLATORS;

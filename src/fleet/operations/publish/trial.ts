@@ -1,4 +1,6 @@
 /**
+ * Compares a channel's candidate with what was published while it ran.
+ *
  * A canary or a shadow is often tried from a pull request while other pull requests are merged. A merge that has
  * nothing to do with it must not end it, and neither its promotion nor its rollback may undo that merge.
  */
@@ -23,15 +25,19 @@ export async function isUnrelatedToCandidate(
 ): Promise<boolean> {
   const { candidate } = channel;
   if (!candidate || candidate.digest === digest) return false;
+
   const base = await baseOfCandidate(store, name, channel);
-  const [ofBase, ofCandidate, ofBundle] = await Promise.all(
+  const [baseObjects, candidateObjects, bundleObjects] = await Promise.all(
     [base, candidate.digest, digest].map((bundleDigest) =>
       unlessLost(archive.policies(bundleDigest).then(canonicalObjects)),
     ),
   );
-  if (!ofBase || !ofCandidate || !ofBundle) return false;
-  const tried = [...ofBase.keys(), ...ofCandidate.keys()].filter((key) => ofBase.get(key) !== ofCandidate.get(key));
-  return tried.every((key) => ofBundle.get(key) === ofBase.get(key));
+  if (!baseObjects || !candidateObjects || !bundleObjects) return false;
+
+  const changedByCandidate = [...baseObjects.keys(), ...candidateObjects.keys()].filter(
+    (key) => baseObjects.get(key) !== candidateObjects.get(key),
+  );
+  return changedByCandidate.every((key) => bundleObjects.get(key) === baseObjects.get(key));
 }
 
 /**
@@ -46,7 +52,10 @@ export async function refuseStaleCandidate(store: BundleStore, name: string): Pr
     );
 }
 
-/** The digest that the channel itself had when its candidate was published. */
+/**
+ * Returns the digest that the channel itself had when its candidate was published. It walks back to the first revision
+ * with that candidate, or as far as the history can be read.
+ */
 async function baseOfCandidate(store: BundleStore, name: string, channel: Channel): Promise<string> {
   if (!channel.candidate) return channel.digest;
   const before = await revisionIfKept(store, name, channel.revision - 1);
