@@ -13,7 +13,7 @@ import { compile, NATIVE, NOT_BAD, policy, withParam } from '../../support/fixtu
 const MAPS = policy('maps');
 const WITH_FACTS = policy('frozen', 'namespaceObject != null');
 const JOINED = { sender: true, credentials: [{ token: tokenDigest('own'), key: 'own-key' }] };
-const NO_ACCESS = { isProved: false, facts: undefined, mayLag: true };
+const NO_ACCESS = { isProved: false, facts: undefined, isExport: true };
 /** It has no store, so any read would fail. */
 const archive = createArchive();
 
@@ -42,7 +42,7 @@ function rendered({
     certificate,
     published: { before, last: before, channelName: 'stable', channel, first: {}, wanted, pins: [], restored: [] },
     observed: { kubernetes: '1.36', ...observed },
-    given: { isProved: true, facts: 'any', mayLag: false, ...given },
+    given: { isProved: true, facts: 'any', isExport: false, ...given },
     secrets: { token: 'token', tokens: [tokenDigest('token')], salt: 'salt', senderKey: 'derived-key' },
     now: 0,
     makeRouting: archive.makeRouting,

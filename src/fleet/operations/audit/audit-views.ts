@@ -15,8 +15,12 @@ import {
 import type { Fleet } from '../fleet.ts';
 import { firstLabels, sideView, wantedView } from '../rollout/views.ts';
 
-/** A bundle as one cluster enforces it. */
+/**
+ * A bundle as one cluster enforces it. A sender stores it in its audit, and commands compare that with their own as
+ * JSON. So with a new field, each audit of an older sender would count as out of date.
+ */
 export interface EnforcedView extends Required<View> {
+  /** The namespaces in which no policy applies, as names or patterns. */
   readonly excluded: readonly string[];
 }
 

@@ -1,4 +1,7 @@
-/** What other policies would change: which policies differ, and what that does to a workload. */
+/**
+ * Compares a cluster's present policies with its next ones, for `--impact` and for the audit of a shadow: which
+ * policies differ, and what that does to a workload.
+ */
 
 import { storedRules, unjudgedRequests, type Workload } from '#authoring/check';
 import { boundRules } from '#authoring/simulate';
@@ -24,8 +27,8 @@ export interface Verdicts {
   readonly patched: readonly string[];
 }
 
-/** The requests of a policy that differs for which no stored object stands: `DELETE namespaces`, `pods/exec`. */
-export interface Unjudged {
+/** The requests of a changed policy that an audit cannot try with a stored object: `DELETE namespaces`, `pods/exec`. */
+export interface UnjudgedRequests {
   readonly policy: string;
   readonly requests: readonly string[];
 }
@@ -37,31 +40,22 @@ export interface Difference {
   readonly rules: readonly NamedRule[];
   /** The names of all mutating policies. Where one is undecided, no validating policy has run. */
   readonly mutating: ReadonlySet<string>;
-  readonly unjudged: readonly Unjudged[];
+  readonly unjudged: readonly UnjudgedRequests[];
 }
 
 /** Finds the policies that differ between two views of one cluster, and the rules of the objects that they match. */
 export function differenceOf(present: CompiledPolicies, next: CompiledPolicies): Difference {
-  const [before, after] = [contentsOf(present), contentsOf(next)];
+  const before = contentsOf(present);
+  const after = contentsOf(next);
   const names = [...before.keys(), ...after.keys()];
   const changed = names.filter((name) => before.get(name) !== after.get(name));
-  const policies = new Set([...changed, ...reordered(present, next, changed)]);
+  const policies = new Set([...changed, ...reorderedMutations(present, next, changed)]);
 
-  const rules = [present, next].flatMap(({ validating, mutating }) =>
-    storedRules({
-      validating: validating.filter(({ name }) => policies.has(name)),
-      mutating: mutating.filter(({ name }) => policies.has(name)),
-    }),
-  );
+  const rules = [present, next].flatMap((view) => storedRules(pickPolicies(view, policies)));
 
   const unjudged = [...policies].sort().flatMap((policy) => {
-    const named = [present, next].flatMap(({ validating, mutating }) =>
-      boundRules({
-        validating: validating.filter(({ name }) => name === policy),
-        mutating: mutating.filter(({ name }) => name === policy),
-      }),
-    );
-    const requests = unjudgedRequests(named);
+    const policyRules = [present, next].flatMap((view) => boundRules(pickPolicies(view, new Set([policy]))));
+    const requests = unjudgedRequests(policyRules);
     return requests.length > 0 ? [{ policy, requests }] : [];
   });
 
@@ -69,8 +63,22 @@ export function differenceOf(present: CompiledPolicies, next: CompiledPolicies):
   return { policies, rules, mutating, unjudged };
 }
 
-/** The other mutations that run at another place among each other, as after a change of `mutateFirst`. */
-function reordered(present: CompiledPolicies, next: CompiledPolicies, changed: readonly string[]): readonly string[] {
+function pickPolicies(
+  { validating, mutating }: CompiledPolicies,
+  names: ReadonlySet<string>,
+): Pick<CompiledPolicies, 'validating' | 'mutating'> {
+  return {
+    validating: validating.filter(({ name }) => names.has(name)),
+    mutating: mutating.filter(({ name }) => names.has(name)),
+  };
+}
+
+/** Names the unchanged mutations whose order among each other differs, as after a change of `mutateFirst`. */
+function reorderedMutations(
+  present: CompiledPolicies,
+  next: CompiledPolicies,
+  changed: readonly string[],
+): readonly string[] {
   const [before = [], after = []] = [present, next].map(({ mutating }) =>
     mutating.filter(({ name, bindings }) => bindings.length > 0 && !changed.includes(name)).map(({ name }) => name),
   );
@@ -86,13 +94,13 @@ function contentsOf(view: CompiledPolicies): ReadonlyMap<string, string> {
   const contents = new Map<string, string>();
   for (const policy of [...validating, ...mutating].filter(({ bindings }) => bindings.length > 0)) {
     const text = canonicalJson(policy);
-    const around = {
+    const dependencies = {
       params: params.filter(({ kind }) => kind === policy.paramKind?.kind),
       exceptions: activeExceptions.filter((exception) => namesPolicy(exception, policy)),
       attestors: text.includes('images.') ? attestors : undefined,
       definitions: 'mutations' in policy ? customResources : undefined,
     };
-    contents.set(policy.name, `${contents.get(policy.name) ?? ''}${text}${canonicalJson(around)}`);
+    contents.set(policy.name, `${contents.get(policy.name) ?? ''}${text}${canonicalJson(dependencies)}`);
   }
   return contents;
 }
@@ -105,19 +113,26 @@ export function noticedEffect(
   { present, next, patched }: Verdicts,
   { policies, mutating }: Difference,
 ): Pick<WorkloadChange, 'effect' | 'reasons'> | undefined {
-  const having = (all: readonly Objection[], result: Objection['result']): readonly Objection[] =>
+  const withResult = (all: readonly Objection[], result: Objection['result']): readonly Objection[] =>
     all.filter((objection) => objection.result === result);
   const gained = (result: Objection['result']): readonly Objection[] =>
-    having(next, result).filter((objection) => !having(present, result).some((other) => isSameCheck(objection, other)));
-  const [wasDenied, isDenied] = [having(present, 'denied').length > 0, having(next, 'denied').length > 0];
-  const undecided = having([...present, ...next], 'undecided').filter(
+    withResult(next, result).filter(
+      (objection) => !withResult(present, result).some((other) => isSameCheck(objection, other)),
+    );
+
+  const wasDenied = withResult(present, 'denied').length > 0;
+  const isDenied = withResult(next, 'denied').length > 0;
+  // An undecided result counts if it can hide the change: that of a changed policy, a mutation, or the whole object.
+  const undecided = withResult([...present, ...next], 'undecided').filter(
     ({ policy }) => policy === '' || policies.has(policy) || mutating.has(policy),
   );
+
   const reasonsOf: Readonly<Record<Effect, readonly string[]>> = {
     denies: wasDenied ? [] : objectionTexts(gained('denied')),
     undecided: objectionTexts(undecided),
+    // It was denied before, and fails a further check.
     redenies: objectionTexts(gained('denied')),
-    admits: isDenied ? [] : objectionTexts(having(present, 'denied')),
+    admits: isDenied ? [] : objectionTexts(withResult(present, 'denied')),
     patches: isDenied ? [] : patched,
     warns: isDenied ? [] : objectionTexts(gained('warned')),
   };

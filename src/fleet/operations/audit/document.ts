@@ -4,11 +4,14 @@ import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
 import { auditKey, BundleError, type BundleStore, type Cluster, FIRST_FORMAT } from '#runtime/bundle';
 import { type Audit, auditIn } from '#runtime/report-schemas';
-import { reportSigners, signedReport, unusable } from '../documents/reports.ts';
+import { reportSigners, returnIfUnusable, signedReport } from '../documents/reports.ts';
 
 export type { Audit };
 
-/** The time between a sender's audits. It also audits after each new revision. */
+/**
+ * The time between a sender's audits. It also audits after each new revision. Commands count an audit as old after
+ * three intervals (standing.ts), also that of a sender of another release.
+ */
 export const AUDIT_INTERVAL_MS = 3_600_000;
 
 /**
@@ -18,7 +21,7 @@ export const AUDIT_INTERVAL_MS = 3_600_000;
 export function readAudit(store: BundleStore, name: string, cluster: Cluster): Promise<Audit | Error | undefined> {
   return signedReport(store, auditKey(name), reportSigners(name, cluster), parseAudit)
     .then((document) => document && auditIn(document))
-    .catch(unusable);
+    .catch(returnIfUnusable);
 }
 
 /**
@@ -28,10 +31,9 @@ export function readAudit(store: BundleStore, name: string, cluster: Cluster): P
  * format and its time (`runtime/serve/store-routes/check-document.ts`).
  */
 export async function storeAudit(store: BundleStore, name: string, audit: Audit, etag?: string): Promise<void> {
-  const [key, bytes] = [
-    auditKey(name),
-    new Uint8Array(gzipSync(JSON.stringify({ audit: FIRST_FORMAT.senderReports, ...audit }))),
-  ];
+  const key = auditKey(name);
+  const bytes = new Uint8Array(gzipSync(JSON.stringify({ audit: FIRST_FORMAT.senderReports, ...audit })));
+
   const put = await (etag === undefined ? store.putIfAbsent(key, bytes) : store.putIfMatch(key, bytes, etag));
   if (put.kind === 'conflict') throw new InputError(`somebody else audited the cluster \`${name}\` at the same time`);
 }

@@ -1,4 +1,7 @@
-/** What an audit keeps of a verdict: names and messages, and no part of the object. */
+/**
+ * What an audit keeps of a verdict: names and messages, and no part of the object. Stored audits have these types, so a
+ * new field also needs its place in `runtime/report-schemas/audit.ts`.
+ */
 
 import { isSkipped, NOT_DECODED, type ObjectFinding, type ObjectResult, type Workload } from '#authoring/check';
 import { keepingNote, notedExceptions } from '#engine/policy';
@@ -22,6 +25,7 @@ export interface Objection {
 
 export interface AuditFinding extends Workload, Objection {}
 
+/** Something that an audit could not read or judge, so that its findings may be incomplete. */
 export interface AuditGap {
   readonly code: (typeof GAP_CODES)[number];
   /**
@@ -45,6 +49,7 @@ export function objectionsOf(verdict: ObjectResult): readonly Objection[] {
   return verdict.findings
     .filter(({ ignored }) => !ignored)
     .map(({ policy, check = '', action, message }) => {
+      // An error without a policy means that the object itself could not be decoded.
       if (policy === '' && action === 'Error') return { policy, check, result: 'undecided', message: NOT_DECODED };
       // A message can quote an object, so the note of an exception does not count in a denial.
       const isExcepted = RESULT_OF[action] !== 'denied' && notedExceptions(message).length > 0;
@@ -110,7 +115,7 @@ export function withObjections(known: readonly Objection[], more: readonly Objec
   for (const objection of more) {
     const index = kept.findIndex((other) => isSameCheck(objection, other));
     const other = kept[index];
-    // A copy, because a string can keep the text of its whole page alive.
+    // Clone it: V8 may hold a message as a slice of the API server's response, which would keep that in memory.
     if (!other) kept.push(structuredClone(objection));
     else if (rankOf(objection) < rankOf(other)) kept[index] = structuredClone(objection);
   }

@@ -31,8 +31,11 @@ export function nextHistory(
   before: Audit['history'] | undefined,
   { time, findings, gaps }: Pick<Audit, 'time' | 'findings' | 'gaps'>,
 ): Audit['history'] {
+  // Days are in UTC, like `2026-03-01`, so they can be compared as text.
   const today = time.slice(0, 10);
   const oldest = new Date(Date.parse(time) - DAYS * DAY_MS).toISOString().slice(0, 10);
+
+  // Key the counts by namespace, since the list of namespaces changes from audit to audit.
   const earlier = (before?.days ?? [])
     .filter(({ day }) => day > oldest && day < today)
     .map(({ counts, ...day }) => ({
@@ -44,6 +47,7 @@ export function nextHistory(
   const counts = new Map([...groups].map(([namespace, { length }]) => [namespace, length]));
   const days = [...earlier, { day: today, isComplete: isComplete(gaps), counts }];
 
+  // Convert them back into lists, without the namespaces that had no violation on any day.
   const counted = days.flatMap((day) => [...day.counts].filter(([, count]) => count > 0).map(([name]) => name));
   const namespaces = [...new Set(counted)].sort();
   return {

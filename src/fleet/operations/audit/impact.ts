@@ -14,7 +14,7 @@ import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
 import { poll } from '../retry.ts';
 import { policiesIn, type Transition } from './audit-views.ts';
-import { differenceOf, type Unjudged, type WorkloadChange } from './changes.ts';
+import { differenceOf, type UnjudgedRequests, type WorkloadChange } from './changes.ts';
 import { readAudit } from './document.ts';
 import type { AuditGap } from './findings.ts';
 import { readInventory } from './inventory.ts';
@@ -42,7 +42,7 @@ export interface ClusterImpact {
   /**
    * The requests that no stored object stands for, so that no source can tell their impact. Absent if there are none.
    */
-  readonly unjudged?: readonly Unjudged[];
+  readonly unjudged?: readonly UnjudgedRequests[];
 }
 
 /** A sender looks for a new revision each minute. */
@@ -60,38 +60,52 @@ export async function fleetImpact(
   waitMs = 0,
 ): Promise<readonly ClusterImpact[]> {
   const started = fleet.now();
-  const direct = await pMap(
+  const remainingMs = (): number => waitMs - timeSince(started, fleet.now());
+
+  // Try all clusters first, so that waiting for a sender holds up none that can be read.
+  const attempts = await pMap(
     transitions,
-    async (transition) => ({ one: transition, impact: await fromCluster(fleet, transition) }),
+    async (transition) => ({ transition, direct: await fromCluster(fleet, transition) }),
     IN_PARALLEL,
   );
-  const withSender = async ({ one, impact }: (typeof direct)[number]): Promise<ClusterImpact> => {
-    const { name, cluster } = one;
-    // CI has no kubeconfig for an exported cluster, so the error of kubectl would only confuse.
-    if (!cluster && impact.source === 'none' && deliveryTo(fleet.project.out).kind === 'export')
-      return { ...impact, ...unknownImpact(name, 'it is new, so no sender has reported its objects yet') };
+  return pMap(attempts, ({ transition, direct }) => bestImpact(fleet, transition, direct, remainingMs()), IN_PARALLEL);
+}
 
-    // Turn to the sender only if this machine could not read the cluster, or may not read all of it.
-    const isBlind = impact.source === 'none' || impact.gaps.some(({ code }) => code === 'forbidden');
-    if (!isBlind || !cluster || !isAudited(connectionOf(name, cluster))) return impact;
-    const leftMs = waitMs - timeSince(started, fleet.now());
-    const found = await poll(fleet, () => fromSender(fleet, one, cluster), {
-      patienceMs: ({ source }) => (source === 'sender' ? 0 : leftMs),
-      longestPauseMs: POLL_MS,
-      onWait: () => fleet.progress(`waiting for the sender of ${name} to audit the shadow`),
-    });
+/**
+ * Returns `direct`, the result of reading the cluster, unless this machine could not read it or may not read all of it.
+ * Then it waits up to `waitMs` for the sender's audit, and after that tries the inventory.
+ */
+async function bestImpact(
+  fleet: Fleet,
+  transition: Transition,
+  direct: ClusterImpact,
+  waitMs: number,
+): Promise<ClusterImpact> {
+  const { name, cluster } = transition;
+  // CI has no kubeconfig for an exported cluster, so the error of kubectl would only confuse.
+  if (!cluster && direct.source === 'none' && deliveryTo(fleet.project.out).kind === 'export')
+    return { ...direct, ...unknownImpact(name, 'it is new, so no sender has reported its objects yet') };
 
-    const hasInventory = found.source === 'none' && connectionOf(name, cluster).inventory;
-    const stored = hasInventory ? await fromInventory(fleet, one, cluster) : found;
-    const { unjudged } = impact;
-    // If neither the audit nor the inventory tells the impact, a partial read of the cluster is better than nothing.
-    return stored.source !== 'none' || impact.source === 'none' ? { ...stored, ...(unjudged && { unjudged }) } : impact;
-  };
-  return pMap(direct, withSender, IN_PARALLEL);
+  const lacksAccess = direct.source === 'none' || direct.gaps.some(({ code }) => code === 'forbidden');
+  if (!lacksAccess || !cluster || !isAudited(connectionOf(name, cluster))) return direct;
+
+  const audited = await poll(fleet, () => fromSender(fleet, transition, cluster), {
+    patienceMs: ({ source }) => (source === 'sender' ? 0 : waitMs),
+    longestPauseMs: POLL_MS,
+    onWait: () => fleet.progress(`waiting for the sender of ${name} to audit the shadow`),
+  });
+  const usesInventory = audited.source === 'none' && connectionOf(name, cluster).inventory;
+  const stored = usesInventory ? await fromInventory(fleet, transition, cluster) : audited;
+
+  // If neither the audit nor the inventory tells the impact, a partial read of the cluster is better than nothing.
+  if (stored.source === 'none' && direct.source !== 'none') return direct;
+
+  const { unjudged } = direct;
+  return { ...stored, ...(unjudged && { unjudged }) };
 }
 
 /** Where the objects come from. `provider` is the one that was detected, if one was. */
-interface Source extends Pick<ClusterImpact, 'source' | 'auditedAt'> {
+interface ObjectSource extends Pick<ClusterImpact, 'source' | 'auditedAt'> {
   readonly reader: AuditReader;
   readonly kubernetes: string | undefined;
   readonly provider?: Provider;
@@ -113,7 +127,11 @@ function fromInventory(fleet: Fleet, transition: Transition, cluster: Cluster): 
   });
 }
 
-async function impactIn(fleet: Fleet, transition: Transition, open: () => Promise<Source>): Promise<ClusterImpact> {
+async function impactIn(
+  fleet: Fleet,
+  transition: Transition,
+  open: () => Promise<ObjectSource>,
+): Promise<ClusterImpact> {
   try {
     return await scanForImpact(fleet, transition, open);
   } catch (error) {
@@ -129,16 +147,16 @@ async function impactIn(fleet: Fleet, transition: Transition, open: () => Promis
 async function scanForImpact(
   fleet: Fleet,
   { name, cluster, ...views }: Transition,
-  open: () => Promise<Source>,
+  open: () => Promise<ObjectSource>,
 ): Promise<ClusterImpact> {
   const {
     celCosts,
-    provider: declared,
+    provider: declaredProvider,
     failClosed = false,
     mutateFirst = fleet.project.mutateFirst ?? false,
   } = fleet.project.clusters[name] ?? {};
   const known = connectionOf(name, cluster);
-  const setsFor = async (kubernetes: string | undefined) => {
+  const loadPolicies = async (kubernetes: string | undefined) => {
     const next = await policiesIn(
       fleet,
       name,
@@ -150,30 +168,41 @@ async function scanForImpact(
     return { present: present ?? { ...next, validating: [], mutating: [] }, next };
   };
 
-  const planned = await setsFor(undefined);
+  // The version of Kubernetes is known only after `open`, and is not needed to see which policies differ.
+  const planned = await loadPolicies(undefined);
   const { rules, unjudged } = differenceOf(planned.present, planned.next);
-  const head = { cluster: name, ...(unjudged.length > 0 && { unjudged }) };
-  if (rules.length === 0) return { ...head, source: 'unchanged', objects: 0, changes: [], gaps: [] };
+  const common = { cluster: name, ...(unjudged.length > 0 && { unjudged }) };
+  if (rules.length === 0) return { ...common, source: 'unchanged', objects: 0, changes: [], gaps: [] };
 
   const opened = await open().catch((error: unknown) => {
     if (error instanceof InputError) return error;
     throw error;
   });
-  if (opened instanceof InputError) return { ...unknownImpact(name, opened.message), ...head };
+  if (opened instanceof InputError) return { ...unknownImpact(name, opened.message), ...common };
   const { reader, kubernetes, provider, ...origin } = opened;
 
-  const { present, next } = await setsFor(kubernetes);
+  const { present, next } = await loadPolicies(kubernetes);
   const { ownerLabel = DEFAULT_OWNER_LABEL } = fleet.project;
-  const around = await readSurroundings(
-    reader,
-    [present, next],
-    declared ?? (cluster || !provider ? known.provider : provider),
-    ownerLabel,
-  );
-  refuseOtherUid(name, known.record.uid, around);
+  // The detected provider counts only for a cluster that is not connected yet.
+  const knownProvider = cluster ? known.provider : (provider ?? known.provider);
+  const surroundings = await readSurroundings(reader, [present, next], declaredProvider ?? knownProvider, ownerLabel);
+  refuseOtherUid(name, known.record.uid, surroundings);
+
   const onProgress = (objects: number): undefined => void fleet.progress(`impact in ${name}: ${objects} objects`);
-  const scan = await scanCluster(reader, around, { present, next, rules, mostFindings: MOST_FINDINGS, onProgress });
-  return { ...head, ...origin, objects: scan.objects, changes: owned(scan, around.owners), gaps: scan.gaps };
+  const scan = await scanCluster(reader, surroundings, {
+    present,
+    next,
+    rules,
+    mostFindings: MOST_FINDINGS,
+    onProgress,
+  });
+  return {
+    ...common,
+    ...origin,
+    objects: scan.objects,
+    changes: withOwners(scan, surroundings.owners),
+    gaps: scan.gaps,
+  };
 }
 
 /** Takes the impact from the sender's audit. That counts only if it has compared exactly these two views. */
@@ -187,10 +216,11 @@ async function fromSender(fleet: Fleet, { name, present, next }: Transition, clu
       `this machine cannot read it, and its sender has not audited this change: ${command} asks for that. With \`inventory: true\`, each plan has its impact`,
     );
   }
+
   const problem = timeProblem(audit, fleet.now());
   if (problem !== undefined) return unknownImpact(name, problem);
   const { objects, shadow, owners, gaps, time: auditedAt } = audit;
-  return { cluster: name, source: 'sender', auditedAt, objects, changes: owned(shadow, new Map(owners)), gaps };
+  return { cluster: name, source: 'sender', auditedAt, objects, changes: withOwners(shadow, new Map(owners)), gaps };
 }
 
 function unknownImpact(cluster: string, reason: string): ClusterImpact {
@@ -198,7 +228,7 @@ function unknownImpact(cluster: string, reason: string): ClusterImpact {
 }
 
 /** Adds the owner of its namespace to each change. It is empty if the namespace has none. */
-export function owned(
+export function withOwners(
   { changes }: { readonly changes: readonly WorkloadChange[] },
   owners: ReadonlyMap<string, string>,
 ): ClusterImpact['changes'] {

@@ -13,8 +13,13 @@ import { type AuditReader, refuseSecrets } from './reader.ts';
  * The inventory has only one Pod of each template, and no old revisions or runs. So it cannot answer a query for these
  * resources.
  */
-const THINNED: readonly string[] = ['pods', 'replicasets.apps', 'jobs.batch'];
+const SAMPLED_RESOURCES: readonly string[] = ['pods', 'replicasets.apps', 'jobs.batch'];
 
+/**
+ * Creates a reader over the two parts of an inventory. `resources` has the objects to judge, which `page` returns.
+ * `facts` has the sender's answers to the queries of published policies, which `list` finds by the query's JSON.
+ * Another query, as of a new policy, is answered from `resources` if they have all its objects.
+ */
 export function inventoryReader({ resources, facts, unavailable }: Inventory): AuditReader {
   const fromResources = (query: Query): readonly JsonObject[] => {
     const found = resources.find((candidate) =>
@@ -22,9 +27,12 @@ export function inventoryReader({ resources, facts, unavailable }: Inventory): A
         query.resource,
       ),
     );
-    const isAnswerable = found && !THINNED.includes(groupResourceText(found)) && query.selector === undefined;
+    const isAnswerable = found && !SAMPLED_RESOURCES.includes(groupResourceText(found)) && query.selector === undefined;
     return requireListed(isAnswerable ? found : {}, query.resource)
-      .filter((object) => has(object, 'namespace', query.namespace) && has(object, 'name', query.name))
+      .filter(
+        (object) =>
+          matchesMetadata(object, 'namespace', query.namespace) && matchesMetadata(object, 'name', query.name),
+      )
       .map(cutterFor(query));
   };
 
@@ -45,7 +53,7 @@ export function inventoryReader({ resources, facts, unavailable }: Inventory): A
 
       const objects = requireListed(found, groupResourceText(served));
       return {
-        objects: objects.filter((object) => !served.namespaced || has(object, 'namespace', namespace)),
+        objects: objects.filter((object) => !served.namespaced || matchesMetadata(object, 'namespace', namespace)),
         size: 0,
       };
     },
@@ -53,6 +61,7 @@ export function inventoryReader({ resources, facts, unavailable }: Inventory): A
     async list(query) {
       const recorded = facts.find((fact) => fact.query === canonicalJson(query));
       const objects = recorded ? requireListed(recorded, query.resource) : fromResources(query);
+      // A look-up must not decide by a value that the sender has left out as private.
       if (query.lookup) for (const object of objects) refuseLeftOut(object, query.resource);
       return objects;
     },
@@ -64,6 +73,6 @@ function requireListed({ objects, failure }: Listed, resource: string): readonly
   throw new InputError(`the inventory lacks ${resource}: ${failure ?? 'no published policy or shadow reads them'}`);
 }
 
-function has(object: JsonObject, field: string, value: string | undefined): boolean {
+function matchesMetadata(object: JsonObject, field: string, value: string | undefined): boolean {
   return value === undefined || stringAt(object, 'metadata', field) === value;
 }

@@ -2,12 +2,14 @@
 import { InputError } from '#engine/diagnostics';
 import { type BundleStore, type Cluster, inventoryKey, parseObject } from '#runtime/bundle';
 import { type Inventory, inventoryIn } from '#runtime/report-schemas';
-import { reportSigners, signedReport, unusable } from '../documents/reports.ts';
+import { reportSigners, returnIfUnusable, signedReport } from '../documents/reports.ts';
 import { timeProblem } from './standing.ts';
 
 /**
  * Reads a cluster's inventory. Rejects with `InputError` if there is none that is trusted and recent, and with
  * `StoreError` if the store does not answer. `now` is in milliseconds since the epoch.
+ *
+ * `--impact` shows an `InputError` as a gap of this cluster and goes on, so "it" in the messages is the cluster.
  */
 export async function readInventory(
   store: BundleStore,
@@ -15,13 +17,13 @@ export async function readInventory(
   cluster: Cluster,
   now: number,
 ): Promise<Inventory> {
-  const found = await signedReport(store, inventoryKey(name), reportSigners(name, cluster), (bytes) =>
-    parseObject(bytes, 'inventory'),
-  )
+  const parse = (bytes: Buffer) => parseObject(bytes, 'inventory');
+  const found = await signedReport(store, inventoryKey(name), reportSigners(name, cluster), parse)
     .then((document) => document && inventoryIn(document))
-    .catch(unusable);
+    .catch(returnIfUnusable);
   if (!found) throw new InputError('it has no inventory yet; the log of its sender says why');
   if (found instanceof Error) throw new InputError(`its inventory cannot be used: ${found.message}`);
+
   const problem = timeProblem(found, now, 'inventory');
   if (problem !== undefined) throw new InputError(problem);
   return found;

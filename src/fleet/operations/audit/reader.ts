@@ -17,39 +17,44 @@ const REQUEST_INTERVAL_MS = 200;
 
 class UnreadSecrets extends InputError {}
 
-/** Creates the reader for the cluster behind a context. It queues its requests, at most five a second. */
+/**
+ * Creates the reader for the cluster behind a context. It queues its requests, at most five a second.
+ *
+ * `page` reads the objects to judge, and refuses Secrets. `list` and `pages` read facts, of which `auditScope` has
+ * already left Secrets out.
+ */
 export function auditReader({ cluster, now, sleep }: Fleet, context: string, maxFactsBytes?: number): AuditReader {
   const client = cluster(context);
-  let turn: Promise<unknown> = Promise.resolve();
-  let lastAt = Number.NEGATIVE_INFINITY;
+  let queue: Promise<unknown> = Promise.resolve();
+  let lastRequestAt = Number.NEGATIVE_INFINITY;
 
   const wait = async (): Promise<void> => {
-    const pause = REQUEST_INTERVAL_MS - timeSince(lastAt, now());
+    const pause = REQUEST_INTERVAL_MS - timeSince(lastRequestAt, now());
     if (pause > 0) await sleep(pause);
-    lastAt = now();
+    lastRequestAt = now();
   };
 
-  const inTurn = <T>(request: () => Promise<T>): Promise<T> => {
-    const answer = turn.then(wait).then(request);
-    turn = answer.catch(() => undefined);
+  const enqueue = <T>(request: () => Promise<T>): Promise<T> => {
+    const answer = queue.then(wait).then(request);
+    queue = answer.catch(() => undefined);
     return answer;
   };
 
-  async function* pagesInTurn(pages: AsyncIterable<readonly JsonObject[]>): AsyncGenerator<readonly JsonObject[]> {
+  async function* queuedPages(pages: AsyncIterable<readonly JsonObject[]>): AsyncGenerator<readonly JsonObject[]> {
     const iterator = pages[Symbol.asyncIterator]();
-    for (let page = await inTurn(() => iterator.next()); !page.done; page = await inTurn(() => iterator.next()))
+    for (let page = await enqueue(() => iterator.next()); !page.done; page = await enqueue(() => iterator.next()))
       yield page.value;
   }
 
   const { pages } = client;
   return {
     maxFactsBytes,
-    pages: pages && ((query) => pagesInTurn(pages(query))),
-    resources: () => inTurn(() => client.resources()),
-    list: (query, onPage) => inTurn(() => client.list(query, onPage)),
+    pages: pages && ((query) => queuedPages(pages(query))),
+    resources: () => enqueue(() => client.resources()),
+    list: (query, onPage) => enqueue(() => client.list(query, onPage)),
     async page(request) {
       refuseSecrets(request.served);
-      return inTurn(() => client.page(request));
+      return enqueue(() => client.page(request));
     },
   };
 }
@@ -60,8 +65,12 @@ export function refuseSecrets({ group, resource }: ServedResource): void {
     throw new UnreadSecrets('audits read no Secret; `postern check --all` judges them with your own rights');
 }
 
-/** The gap that an error of the reader leaves. */
+/**
+ * Converts an error of the reader into a gap. The code matters: `secrets` does not make an audit incomplete, and
+ * `forbidden` makes `--impact` turn to the sender.
+ */
 export function gapOf(what: string, error: Error): AuditGap {
-  const code = error instanceof UnreadSecrets ? 'secrets' : hasCode(error, 'forbidden') ? 'forbidden' : 'failed';
-  return { code, what, reason: error.message };
+  const reason = error.message;
+  if (error instanceof UnreadSecrets) return { code: 'secrets', what, reason };
+  return { code: hasCode(error, 'forbidden') ? 'forbidden' : 'failed', what, reason };
 }

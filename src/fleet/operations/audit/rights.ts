@@ -16,10 +16,13 @@ interface Resource {
   readonly resource: string;
 }
 
-const WORKLOADS: readonly Resource[] = WORKLOAD_RESOURCES.map((name) => {
+const WORKLOADS: readonly Resource[] = WORKLOAD_RESOURCES.map(parseResource);
+
+/** Splits a name like `widgets.example.com` at its first dot. */
+function parseResource(name: string): Resource {
   const [resource = '', ...group] = name.split('.');
   return { group: group.join('.'), resource };
-});
+}
 
 /**
  * Builds the roles for auditing some views, and their bindings: the ClusterRole `name`, and Roles for the params and
@@ -34,15 +37,17 @@ export function auditRights(
   const resources = auditedResources(views, withWorkloads);
   const listing = [...groupBy(resources, ({ group }) => group)]
     .sort(([a], [b]) => order(a, b))
-    .map(([group, some]) => rule(group, [...new Set(some.map(({ resource }) => resource))].sort(), ['list']));
+    .map(([group, groupResources]) =>
+      rule(group, [...new Set(groupResources.map(({ resource }) => resource))].sort(), ['list']),
+    );
   return readingRoles(name, listing, auditScope(views), () => ['list'], subjects);
 }
 
 /** Whether the role of `auditRights` lets a resource be listed. `name` is like `widgets.example.com`. */
 export function isInAuditRole(views: readonly CompiledPolicies[], name: string): boolean {
-  const [resource = '', ...group] = name.split('.');
+  const { group, resource } = parseResource(name);
   return auditedResources(views, false).some(
-    (candidate) => ['*', resource].includes(candidate.resource) && ['*', group.join('.')].includes(candidate.group),
+    (allowed) => ['*', resource].includes(allowed.resource) && ['*', group].includes(allowed.group),
   );
 }
 
@@ -52,6 +57,7 @@ function auditedResources(views: readonly CompiledPolicies[], withWorkloads: boo
   const rules = custom.length > 0 ? views.flatMap(storedRules) : [];
   return [
     { group: '', resource: 'namespaces' },
+    // What the API server's admission plugins read, such as LimitRanges.
     ...PLUGIN_RESOURCES,
     ...(withWorkloads ? [...WORKLOADS, { group: '', resource: 'podtemplates' }] : []),
     ...(auditScope(views).access ? RBAC_RESOURCES.map((resource) => ({ group: RBAC_GROUP, resource })) : []),
@@ -67,6 +73,7 @@ function matchedBy(view: CompiledPolicies): readonly Resource[] {
   return matched(view, '', () => {
     const rules = storedRules(view);
     const all = [
+      // A rule for Pods also judges the workloads that create them.
       ...(matchesDependents(rules) ? WORKLOADS : []),
       ...BUILTIN_RESOURCES.filter(({ group, resource }) => couldMatch(rules, group, resource)),
       ...rules.flatMap(namedBy),

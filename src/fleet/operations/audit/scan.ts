@@ -66,12 +66,18 @@ const NO_VERDICTS: ScanFindings = { present: [], next: [], patched: [], unpatche
  * Lists and judges a cluster's objects, and merges the results of each workload. A resource that cannot be listed, or a
  * stop at a limit, becomes a gap. Throws `InputError` if the cluster does not say which resources it has.
  */
-export async function scanCluster(reader: AuditReader, around: AuditSurroundings, request: ScanRequest): Promise<Scan> {
+export async function scanCluster(
+  reader: AuditReader,
+  surroundings: AuditSurroundings,
+  request: ScanRequest,
+): Promise<Scan> {
   const { present, next, rules, enforcedRules, mostFindings, keeps } = request;
-  const judge = verdictsBy(present, next, around, reader);
+  const judge = createJudge(present, next, surroundings, reader);
   const workloads = new Map<string, ScanFindings>();
-  const gaps = [...around.gaps];
-  let [objects, judged, kept] = [0, 0, 0];
+  const gaps = [...surroundings.gaps];
+  let objects = 0;
+  let judged = 0;
+  let keptFindings = 0;
 
   for await (const listed of objectsInCluster(reader, rules, { withWorkloads: true, byTemplate: true })) {
     if ('error' in listed) {
@@ -81,16 +87,22 @@ export async function scanCluster(reader: AuditReader, around: AuditSurroundings
       continue;
     }
 
-    const stop = kept >= mostFindings ? `it has ${kept} findings, the most that it keeps` : request.onProgress(objects);
+    const stop =
+      keptFindings >= mostFindings
+        ? `it has ${keptFindings} findings, the most that it keeps`
+        : request.onProgress(objects);
     if (stop !== undefined) {
       gaps.push({ code: 'limit', what: 'the scan', reason: `it stopped after ${objects} objects: ${stop}` });
       break;
     }
+
     objects++;
+    // With `byTemplate`, only one of the Pods of a template is judged.
     const { toJudge } = listed;
     if (!toJudge) continue;
     const workload = workloadOf(toJudge.object);
-    if (keeps && !keeps.findings(workload) && !(next && keeps.changes(workload))) continue;
+    const isWanted = !keeps || keeps.findings(workload) || (next && keeps.changes(workload));
+    if (!isWanted) continue;
 
     // Yield to the event loop. The sender's snapshots share this thread, and one upload takes dozens of turns, so each
     // turn must be short.
@@ -103,29 +115,39 @@ export async function scanCluster(reader: AuditReader, around: AuditSurroundings
     const known = workloads.get(key) ?? NO_VERDICTS;
     const all = joinFindings(known, found);
     workloads.set(key, all);
-    kept += findingCount(all) - findingCount(known);
+    keptFindings += findingCount(all) - findingCount(known);
   }
 
+  return { objects, judged, ...listResults(workloads, request), gaps };
+}
+
+/** Turns each workload's verdicts into its findings and its change. The keys of `workloads` are their JSON. */
+function listResults(
+  workloads: ReadonlyMap<string, ScanFindings>,
+  { present, next, keeps }: ScanRequest,
+): Pick<Scan, 'findings' | 'changes'> {
   const difference = next && differenceOf(present, next);
-  const [findings, changes] = [[] as AuditFinding[], [] as WorkloadChange[]];
+  const findings: AuditFinding[] = [];
+  const changes: WorkloadChange[] = [];
+
   for (const [key, verdicts] of workloads) {
     const workload: Workload = JSON.parse(key);
     const effect = difference && noticedEffect(verdicts, difference);
     if (keeps?.findings(workload) !== false)
-      findings.push(...standingOf(verdicts).map((objection) => ({ ...workload, ...objection })));
+      findings.push(...presentObjections(verdicts).map((objection) => ({ ...workload, ...objection })));
     if (effect && keeps?.changes(workload) !== false) changes.push({ ...workload, ...effect });
   }
-  return { objects, judged, findings, changes, gaps };
+  return { findings, changes };
 }
 
 /** Returns a workload's violations under the present policies, including those that a patch would cure. */
-function standingOf({ present, unpatched }: ScanFindings): readonly Objection[] {
+function presentObjections({ present, unpatched }: ScanFindings): readonly Objection[] {
   return [...present, ...unpatched.filter((objection) => !present.some((known) => isSameCheck(known, objection)))];
 }
 
 function findingCount(found: ScanFindings): number {
   const { next, patched } = found;
-  return standingOf(found).length + next.length + patched.length;
+  return presentObjections(found).length + next.length + patched.length;
 }
 
 function joinFindings(known: ScanFindings, more: ScanFindings): ScanFindings {
@@ -138,7 +160,7 @@ function joinFindings(known: ScanFindings, more: ScanFindings): ScanFindings {
 }
 
 /** Creates the function that judges one stored object by the `present` policies and, if given, by the `next` ones. */
-function verdictsBy(
+function createJudge(
   present: CompiledPolicies,
   next: CompiledPolicies | undefined,
   { facts, objects }: AuditSurroundings,

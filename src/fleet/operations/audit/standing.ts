@@ -4,7 +4,7 @@ import { age } from '#authoring/output';
 import type { Project } from '#fleet/project';
 import { type BundleStore, type Channel, type Cluster, canonicalJson, readChannel } from '#runtime/bundle';
 import { readClusters } from '../documents/clusters.ts';
-import { connectionOf, isAudited } from '../documents/connection.ts';
+import { type Connection, connectionOf, isAudited } from '../documents/connection.ts';
 import { IN_PARALLEL } from '../fleet.ts';
 import { auditViews } from './audit-views.ts';
 import { AUDIT_INTERVAL_MS, type Audit, readAudit } from './document.ts';
@@ -18,6 +18,8 @@ import { isComplete } from './history.ts';
  * - `unusable`: the audit or the cluster's document is damaged, or has no trusted signature. It is not counted.
  * - `missing`: the cluster should be audited, and has not been.
  * - `off`: the cluster has neither `sender` nor `audit`.
+ *
+ * `report -o json` prints these names.
  */
 export type AuditState = 'current' | 'partial' | 'old' | 'unusable' | 'missing' | 'off';
 
@@ -55,14 +57,17 @@ export async function readAudits(
   const { clusters, unreadable } = await readClusters(store);
   const chosen = [...clusters].filter(isChosen);
   const audited = chosen.filter(([name, cluster]) => isAudited(connectionOf(name, cluster)));
+
   const channels = new Map<string, Channel | undefined>();
   for (const name of new Set(audited.map(([, { channel }]) => channel)))
     channels.set(name, (await readChannel(store, name))?.channel);
+
   const auditOf = async ([name, cluster]: readonly [string, Cluster]): Promise<ClusterAudit> => {
     if (!audited.some(([other]) => other === name)) return { cluster: name, state: 'off' };
     onProgress(`reading the audit of ${name}`);
     return judgeAudit(name, cluster, channels.get(cluster.channel), await readAudit(store, name, cluster), now);
   };
+
   const unconnected = Object.entries(declared)
     .filter(isChosen)
     .filter(([name, settings]) => isAudited(settings) && !clusters.has(name) && !unreadable.has(name));
@@ -85,26 +90,41 @@ function judgeAudit(
   now: number,
 ): ClusterAudit {
   const views = channel && auditViews(name, cluster, channel);
-  const head = { cluster: name, ...(views?.shadow && { lacksShadow: true as const }) };
-  if (!found) return { ...head, state: 'missing', problem: `it has no audit yet; ${LOGS}` };
-  if (found instanceof Error) return { ...head, state: 'unusable', problem: found.message };
-  const { shadow, ...rest } = { ...found, gaps: found.gaps.filter(({ isOfShadow }) => !isOfShadow) };
-  const isShadowWhole = found.gaps.every(({ isOfShadow }) => !isOfShadow);
-  const isOutdated = canonicalJson(found.view) !== canonicalJson(views?.present ?? null);
-  const hasShadow = !isOutdated && shadow && canonicalJson(shadow.view) === canonicalJson(views?.shadow ?? null);
-  const known = hasShadow
-    ? { ...(isShadowWhole ? { cluster: name } : head), audit: { ...rest, shadow } }
-    : { ...head, audit: rest };
-  const hasOtherExclusions =
-    canonicalJson(found.excludes ?? null) !== canonicalJson(connectionOf(name, cluster).auditExcludes ?? null);
-  const problem =
-    timeProblem(found, now) ??
-    (isOutdated ? `its audit is of revision ${found.revision}, and the policies have changed since` : undefined) ??
-    (hasOtherExclusions ? '`auditExcludes` has changed since its audit' : undefined) ??
-    (firstEndOfExceptions(found.time, found.findings) <= now ? 'an exception has ended since its audit' : undefined);
-  if (problem !== undefined) return { ...known, state: 'old', problem };
-  if (isComplete(found.gaps)) return { ...known, state: 'current' };
-  return { ...known, state: 'partial', problem: 'its audit lacks objects' };
+  const withoutAudit = { cluster: name, ...(views?.shadow && { lacksShadow: true as const }) };
+  if (!found) return { ...withoutAudit, state: 'missing', problem: `it has no audit yet; ${LOGS}` };
+  if (found instanceof Error) return { ...withoutAudit, state: 'unusable', problem: found.message };
+
+  const isOfPresentView = isSameJson(found.view, views?.present);
+  const enforcedGaps = found.gaps.filter(({ isOfShadow }) => !isOfShadow);
+  const { shadow, ...withoutShadow } = { ...found, gaps: enforcedGaps };
+  const keepsShadow = isOfPresentView && shadow && isSameJson(shadow.view, views?.shadow);
+  const audit = keepsShadow ? { ...withoutShadow, shadow } : withoutShadow;
+
+  const hasWholeShadow = keepsShadow && enforcedGaps.length === found.gaps.length;
+  const withAudit = hasWholeShadow ? { cluster: name, audit } : { ...withoutAudit, audit };
+
+  const { auditExcludes } = connectionOf(name, cluster);
+  const problem = timeProblem(found, now) ?? changeSinceAudit(found, isOfPresentView, auditExcludes, now);
+  if (problem !== undefined) return { ...withAudit, state: 'old', problem };
+  if (isComplete(found.gaps)) return { ...withAudit, state: 'current' };
+  return { ...withAudit, state: 'partial', problem: 'its audit lacks objects' };
+}
+
+/** Says what has changed since an audit so that its findings may no longer hold, if anything has. */
+function changeSinceAudit(
+  audit: Audit,
+  isOfPresentView: boolean,
+  excludes: Connection['auditExcludes'],
+  now: number,
+): string | undefined {
+  if (!isOfPresentView) return `its audit is of revision ${audit.revision}, and the policies have changed since`;
+  if (!isSameJson(audit.excludes, excludes)) return '`auditExcludes` has changed since its audit';
+  if (firstEndOfExceptions(audit.time, audit.findings) <= now) return 'an exception has ended since its audit';
+  return undefined;
+}
+
+function isSameJson(first: unknown, second: unknown): boolean {
+  return canonicalJson(first ?? null) === canonicalJson(second ?? null);
 }
 
 /** Why an audit or an inventory says nothing about the present, by its time alone. */

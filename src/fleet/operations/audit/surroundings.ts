@@ -24,6 +24,7 @@ export interface AuditSurroundings {
 
 /**
  * Returns the facts that an audit reads for some views: no Secrets, and all namespaces, because they name the owners.
+ * The audit's role (rights.ts) and the inventory are made from this scope too.
  */
 export function auditScope(views: readonly CompiledPolicies[]): FactsScope {
   return { ...providedScope(views.map((view) => ({ facts: scopeOf(view) }))), namespaces: true };
@@ -44,6 +45,7 @@ export async function readSurroundings(
   const objects = await pluginObjects(reader, undefined, (served, error) =>
     gaps.push(gapOf(groupResourceText(served), error)),
   );
+
   const namespaces = new Map(
     objectsAt(document, 'namespaces').map((namespace) => [stringAt(namespace, 'metadata', 'name'), namespace]),
   );

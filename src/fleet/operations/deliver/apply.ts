@@ -21,7 +21,7 @@ import { isExpired } from '../documents/channels.ts';
 import type { Fleet } from '../fleet.ts';
 import { asObject, installedIn, isVacated, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, joinReferences, refuseForeign } from '../objects/objects.ts';
-import { whenUnbound } from '../objects/suspend.ts';
+import { retryWhileDenied } from '../objects/suspend.ts';
 import type { ProbeFailure, ProbeResult } from '../observe/probe.ts';
 import { awaitServing, probeCluster, SETTLE_MS } from '../observe/probe.ts';
 import { explainFailure } from '../observe/probe-cause.ts';
@@ -35,7 +35,7 @@ import { DELIVERED_IN_OUTAGE, loosen, outageDelivery, showsOutage, unneededNativ
 import { applyNative, applyNativeAndWait, pruneNative } from './native-order.ts';
 import type { Delivery, Preparation, Verify } from './prepare.ts';
 import { applyRights, prepareFunction, withOldSources } from './prepare.ts';
-import { endRotation, isSaved, record } from './record.ts';
+import { endRotation, isSaved, updateRecord } from './record.ts';
 import { hasNewRanges, restoreRanges } from './source-ranges.ts';
 
 /**
@@ -47,49 +47,30 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
   const client = fleet.cluster(planned.connection.context);
   const actions = changeLines(planned.request, planned.changes);
   const prepared = await prepare(fleet, planned, actions.length > 0);
-  // The fallback to snapshots can bring other webhooks.
-  const plan = prepared.failure ? prepared.plan : await withFreshReserve(fleet, prepared.plan);
+  if (prepared.failure) return applyWithoutProbe(fleet, prepared, prepared.failure, actions);
+
+  // Go on with the prepared plan, because a fallback to snapshots can bring other webhooks. A new reserve changes the
+  // local copy's ConfigMap, which is among the objects of `applyRights`.
+  const plan = await withFreshReserve(fleet, prepared.plan);
   if (plan !== prepared.plan) await applyRights(fleet, plan);
   const { connection, served, nativeCopies, changes } = plan;
-  const caller = { token: plan.secrets.callerToken, routing: served.routing };
-  const explain = async (cluster: Cluster, failure: ProbeFailure): Promise<string> =>
-    failure.isFacts ? failure.reason : explainFailure(fleet, name, cluster, failure, caller);
-
-  // Step 2 has failed. In an outage of the function, changes that are safe are applied all the same. Otherwise do only
-  // what needs no probe.
-  if (prepared.failure) {
-    const reason = await explain(prepared.cluster, prepared.failure);
-    const { isPossible, advice } = outageDelivery(plan);
-    // A second probe, through the present webhooks, tells an outage from a fault of the new ones. It is skipped if its
-    // result would change neither the delivery nor the message.
-    const isOutage = (isPossible || advice !== '') && showsOutage(await probeCluster(client, 'installed'));
-    if (isPossible && isOutage) {
-      const cluster = await applyObjects(fleet, plan, prepared.cluster);
-      await pruneNative(fleet, client, unneededNative(plan, changes.native.prune));
-      await record(fleet, name, cluster, { applied: served.routing });
-      return { plan, actions, failure: `${reason}; ${DELIVERED_IN_OUTAGE}`, delivered: true };
-    }
-    const loosened = await loosen(fleet, plan, prepared.failure);
-    const restored = await restoreRanges(fleet, plan, prepared.cluster);
-    const left = loosened.length > 0 ? 'only what needs no probe was done' : 'its webhooks were left as they are';
-    return { plan, actions: loosened, failure: `${reason}${restored}; ${left}${isOutage ? advice : ''}` };
-  }
 
   // Steps 3 and 4. A source that fails but keeps its last state is only a warning.
-  const checked = await withRenewal(fleet, plan, await applyObjects(fleet, plan, prepared.cluster), () =>
+  const afterApply = await applyObjects(fleet, plan, prepared.cluster);
+  const checked = await withRenewal(fleet, plan, afterApply, () =>
     awaitServing(fleet, () => probeCluster(client, 'installed'), served),
   );
-  const failure = checked.failure?.isOld ? undefined : checked.failure;
+  const failure = checked.failure?.hasLastState ? undefined : checked.failure;
   const done = {
-    plan: checked.failure?.isOld ? withOldSources(plan, checked.failure) : plan,
+    plan: checked.failure?.hasLastState ? withOldSources(plan, checked.failure) : plan,
     actions: prepared.isRenewed || checked.isRenewed ? [...actions, RENEW_CREDENTIALS] : actions,
   };
 
-  // A policy leaves the API server only after the function has proved that it runs the revision.
+  // Step 5. A policy leaves the API server only after the function has proved that it runs the revision.
   await pruneNative(fleet, client, failure ? unneededNative(plan, changes.native.prune) : changes.native.prune);
-  if (failure) return { ...done, failure: await explain(checked.cluster, failure) };
+  if (failure) return { ...done, failure: await describeFailure(fleet, plan, checked.cluster, failure) };
 
-  const cluster = await record(fleet, name, checked.cluster, {
+  const cluster = await updateRecord(fleet, name, checked.cluster, {
     native: nativeReferences(plan),
     backstop: nativeCopies.digest,
     applied: served.routing,
@@ -101,6 +82,43 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
   if (endsRotation && !(await endRotation(fleet, name, cluster, await installedIn(client, name))))
     return { ...done, failure: 'another webhook configuration still has the old token, so that stays valid' };
   return { ...done, enforcing: served.revision };
+}
+
+/**
+ * Goes on after step 2 has failed. In an outage of the function, it applies the whole plan if that is safe. Otherwise
+ * it does only what needs no probe. `actions` are the lines of the whole plan.
+ */
+async function applyWithoutProbe(
+  fleet: Fleet,
+  { plan, cluster }: Preparation,
+  failure: ProbeFailure,
+  actions: readonly string[],
+): Promise<Delivery> {
+  const client = fleet.cluster(plan.connection.context);
+  const reason = await describeFailure(fleet, plan, cluster, failure);
+  const { isPossible, advice } = outageDelivery(plan);
+  // A second probe, through the present webhooks, tells an outage from a fault of the new ones. It is skipped if its
+  // result would change neither the delivery nor the message.
+  const isOutage = (isPossible || advice !== '') && showsOutage(await probeCluster(client, 'installed'));
+
+  if (isPossible && isOutage) {
+    const afterApply = await applyObjects(fleet, plan, cluster);
+    await pruneNative(fleet, client, unneededNative(plan, plan.changes.native.prune));
+    await updateRecord(fleet, plan.request.name, afterApply, { applied: plan.served.routing });
+    return { plan, actions, failure: `${reason}; ${DELIVERED_IN_OUTAGE}`, delivered: true };
+  }
+
+  const loosened = await loosen(fleet, plan, failure);
+  const rangesNote = await restoreRanges(fleet, plan, cluster);
+  const outcome = loosened.length > 0 ? 'only what needs no probe was done' : 'its webhooks were left as they are';
+  return { plan, actions: loosened, failure: `${reason}${rangesNote}; ${outcome}${isOutage ? advice : ''}` };
+}
+
+async function describeFailure(fleet: Fleet, plan: Plan, cluster: Cluster, failure: ProbeFailure): Promise<string> {
+  if (failure.isAboutFacts) return failure.reason;
+
+  const caller = { token: plan.secrets.callerToken, routing: plan.served.routing };
+  return explainFailure(fleet, plan.request.name, cluster, failure, caller);
 }
 
 /** Does steps 1 and 2. It skips both for a cluster that already has everything, which needs only the last probe. */
@@ -119,6 +137,7 @@ async function prepare(fleet: Fleet, plan: Plan, hasChanges: boolean): Promise<P
     !isExpired(published.channel, fleet.now()) &&
     !(await needsNewSnapshot(fleet, name, before));
   if (isSettled) return { plan, cluster: before, failure: undefined };
+
   const needsPreflight = changes.webhooks.apply.length > 0 || hasNewRanges(plan);
   return prepareFunction(fleet, plan, needsPreflight ? preflight : async () => undefined);
 }
@@ -134,12 +153,13 @@ async function applyObjects(fleet: Fleet, plan: Plan, saved: Cluster): Promise<C
   const { request, connection } = plan;
 
   // Record the objects first, so that the next sync finds them if this one is killed.
-  const cluster = await record(fleet, request.name, saved, {
+  const cluster = await updateRecord(fleet, request.name, saved, {
     native: joinReferences(nativeReferences(plan), connection.record.native),
   });
 
   await applyAdmission(fleet, plan);
-  if (connection.record.hasSender) await whenUnbound(fleet.sleep, () => applyRights(fleet, plan));
+  // The old webhooks may have refused the sender's objects in step 1. The new ones leave its namespace out.
+  if (connection.record.hasSender) await retryWhileDenied(fleet.sleep, () => applyRights(fleet, plan));
   return cluster;
 }
 
@@ -184,11 +204,11 @@ const preflight: Verify = async (fleet, { connection, address, served }) => {
   if (connection.sourceRanges) await fleet.sleep(SETTLE_MS);
 
   const { entries } = await fleet.archive.routing(served.routing);
-  const sendsRangesToServer = connection.service !== undefined && entries.some(({ name }) => hasRange(name));
+  const serverNeedsNameRanges = connection.service !== undefined && entries.some(({ name }) => hasRange(name));
   const probe = async (): Promise<ProbeResult> => {
-    const probed = await probeCluster(client, 'preflight', sendsRangesToServer ? PROBE_FORMAT : undefined);
+    const probed = await probeCluster(client, 'preflight', serverNeedsNameRanges ? PROBE_FORMAT : undefined);
     const isOlder = probed.kind === 'answered' && (probed.report.format ?? 0) < FIRST_FORMAT.nameRanges;
-    return sendsRangesToServer && isOlder ? OLDER_SERVER : probed;
+    return serverNeedsNameRanges && isOlder ? OLDER_SERVER : probed;
   };
 
   const failure = await awaitServing(fleet, probe, served);

@@ -22,6 +22,7 @@ export async function withFreshReserve({ store, now }: Fleet, plan: Plan): Promi
   if (source === undefined) return plan;
 
   const read = async (key: string): Promise<string> => {
+    // An unverified read keeps the line of signatures, which the local copy checks itself.
     const got = await store.get(key, { isUnverified: true });
     if (got.kind !== 'object') throw new StoreError('unavailable', `the store has lost \`${key}\`: sync again`);
     return Buffer.from(got.bytes).toString('base64');
@@ -39,7 +40,8 @@ export async function withFreshReserve({ store, now }: Fleet, plan: Plan): Promi
   const whole = JSON.stringify({ time: iso(now()), objects } satisfies Reserve);
   // The certificate shares the ConfigMap.
   const size = whole.length + (plan.input.certificate?.length ?? 0);
-  // An older reserve must not stay in its place: it would bring back policies that were replaced.
+  // A reserve that is too large becomes empty, and `render` warns of that. The older one must not stay in its place: it
+  // would bring back policies that were replaced.
   const text = size > MAX_RESERVE_BYTES ? '' : whole;
   return renderAgain(plan, { freshReserve: { text, stamp: stampOf(source, text) } });
 }

@@ -1,4 +1,7 @@
-/** The address, the certificate and the token with which the function asks a cluster, and their repair. */
+/**
+ * Fetches the credentials for live facts, and renews them when they stop working. They are the address, the certificate
+ * and the token with which the function calls a cluster's API.
+ */
 
 import { referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
@@ -13,6 +16,7 @@ import type { ProbeFailure } from '../observe/probe.ts';
 import type { Plan } from '../plan/plan.ts';
 
 export interface FactsCheck {
+  /** The cluster's document as it is stored after the check. Further writes must start from this one. */
   readonly cluster: Cluster;
   readonly failure: ProbeFailure | undefined;
   /** The first check failed, and passed with new credentials. */
@@ -38,21 +42,22 @@ export async function withRenewal(
   cluster: Cluster,
   check: () => Promise<ProbeFailure | undefined>,
 ): Promise<FactsCheck> {
-  const first = await check();
-  const { facts: old } = cluster;
+  const firstFailure = await check();
+  const { facts: oldCredentials } = cluster;
   const wasLive = plan.before?.facts?.source === 'live';
   // With a 403 the credentials work, and a right is missing.
-  if (!first?.isFacts || old?.source !== 'live' || !wasLive || first.factsStatus === 403)
-    return { cluster, failure: first, isRenewed: false };
+  const mayBeCredentials = firstFailure?.isAboutFacts && firstFailure.factsStatus !== 403;
+  if (!mayBeCredentials || oldCredentials?.source !== 'live' || !wasLive)
+    return { cluster, failure: firstFailure, isRenewed: false };
 
   // Get new credentials from the cluster.
-  const facts = await freshFacts(fleet, plan, first).catch((error: unknown) =>
+  const facts = await freshFacts(fleet, plan, firstFailure).catch((error: unknown) =>
     error instanceof InputError ? error : Promise.reject(error),
   );
   if (facts instanceof InputError)
     return {
       cluster,
-      failure: { ...first, reason: `${first.reason}; cannot ${RENEW_CREDENTIALS}: ${facts.message}` },
+      failure: { ...firstFailure, reason: `${firstFailure.reason}; cannot ${RENEW_CREDENTIALS}: ${facts.message}` },
       isRenewed: false,
     };
 
@@ -60,9 +65,9 @@ export async function withRenewal(
   const { name } = plan.request;
   const renewed = await changeCluster(fleet.store, name, cluster, { ...cluster, facts });
   const failure = await check();
-  if (!failure || facts.server === old.server) return { cluster: renewed, failure, isRenewed: !failure };
+  if (!failure || facts.server === oldCredentials.server) return { cluster: renewed, failure, isRenewed: !failure };
   return {
-    cluster: await changeCluster(fleet.store, name, renewed, { ...renewed, facts: old }),
+    cluster: await changeCluster(fleet.store, name, renewed, { ...renewed, facts: oldCredentials }),
     failure,
     isRenewed: false,
   };
@@ -76,7 +81,8 @@ async function freshFacts(
 ): Promise<LiveFacts> {
   // k8s: a Secret keeps its token when the cluster changes the key that signs tokens. An export writes to no cluster.
   if (factsStatus === 401 && hasAccess(request.delivery)) {
-    const [client, secrets] = [fleet.cluster(connection.context), facts.objects.filter(isSecret)];
+    const client = fleet.cluster(connection.context);
+    const secrets = facts.objects.filter(isSecret);
     await client.delete(secrets.map(referenceOf));
     await client.apply(secrets);
   }

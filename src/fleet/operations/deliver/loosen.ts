@@ -29,6 +29,7 @@ export async function loosen(fleet: Fleet, plan: Plan, { deniedBy }: ProbeCause)
   const { native } = plan.changes;
   const opened = failingOpen(plan.connection, plan.present.installed?.configurations ?? [], plan.present.routing);
   await client.apply(opened);
+
   // A native copy that an older postern made can deny the probe, which would then never pass.
   const isInTheWay = native.apply.some((object) => referenceOf(object).name === deniedBy);
   const apply = isInTheWay || plan.published.channel.restored ? native.apply : [];
@@ -46,12 +47,13 @@ export async function loosen(fleet: Fleet, plan: Plan, { deniedBy }: ProbeCause)
 export function unneededNative({ published }: Plan, prune: readonly ObjectReference[]): readonly ObjectReference[] {
   if (published.channel.restored) return prune;
   const { validating } = viewOf(published.wanted.compiled, published.wanted);
-  const kept = validating.flatMap(({ name, bindings }) => bindings.flatMap((binding) => [name, binding.name]));
+  const enforcedNames = validating.flatMap(({ name, bindings }) => bindings.flatMap((binding) => [name, binding.name]));
+
   // A policy with several params has a copy for each, named `<policy>.<namespace>.<param>`.
   return prune.filter(
     ({ kind, name }) =>
       kind.startsWith('ValidatingAdmissionPolicy') &&
-      !kept.some((policy) => name === policy || name.startsWith(`${policy}.`)),
+      !enforcedNames.some((enforced) => name === enforced || name.startsWith(`${enforced}.`)),
   );
 }
 
@@ -98,14 +100,15 @@ function changesThatNeedProbe(
   installed: Installed,
   routing: FleetRouting,
 ): readonly string[] {
+  // For an export, `installed` is from the files, which have a placeholder for the token.
   const token = hasAccess(request.delivery) ? secrets.token : tokenPlaceholder(request.credentials);
   const isSameToken =
     installed.tokens.every((inUse) => inUse === token) && before.tokens.includes(document.tokens.at(-1) ?? '');
 
-  const needed = providedScope(
-    (document.routings ?? []).filter((pin) => pin.routing === served.routing),
-    true,
-  );
+  const newestPins = (document.routings ?? []).filter((pin) => pin.routing === served.routing);
+  // With Secrets, as in `routing.facts`.
+  const needed = providedScope(newestPins, true);
+
   return [
     ...(isSameToken ? [] : [NEW_CREDENTIALS[request.credentials.kind]]),
     ...(keepsWebhooks || holdsScope(routing.facts, needed) ? [] : ['the policies that need new facts']),

@@ -13,6 +13,7 @@ import type { Fleet } from '../fleet.ts';
  */
 const SETTLE_MS = 5_000;
 
+/** Whether an object is a param watch, or a param: anything that is neither a policy nor a binding. */
 const isForParams = (reference: ObjectReference): boolean =>
   isParamWatch(reference) || !reference.kind.startsWith('ValidatingAdmissionPolicy');
 
@@ -44,9 +45,11 @@ async function inTwoSteps<Item>(
   { sleep }: Fleet,
   items: readonly Item[],
   isFirst: (item: Item) => boolean,
-  change: (some: readonly Item[]) => Promise<void>,
+  change: (batch: readonly Item[]) => Promise<void>,
 ): Promise<void> {
-  const [first, second] = [items.filter(isFirst), items.filter((item) => !isFirst(item))];
+  const first = items.filter(isFirst);
+  const second = items.filter((item) => !isFirst(item));
+
   await change(first);
   if (first.length > 0 && second.length > 0) await sleep(SETTLE_MS);
   await change(second);

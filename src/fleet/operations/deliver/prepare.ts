@@ -19,7 +19,7 @@ import { observeSnapshot } from '../observe/snapshot.ts';
 import type { Plan } from '../plan/plan.ts';
 import { needsCredentials, planCluster } from '../plan/plan.ts';
 import { liveFacts, withRenewal } from './live-facts.ts';
-import { record, saveCluster } from './record.ts';
+import { saveCluster, updateRecord } from './record.ts';
 import { retireRoutings } from './retire.ts';
 
 export interface Preparation {
@@ -28,6 +28,7 @@ export interface Preparation {
    * API.
    */
   readonly plan: Plan;
+  /** The cluster's document as it is stored by now. Further writes must start from this one. */
   readonly cluster: Cluster;
   /** Why the webhooks must not be applied yet. */
   readonly failure: ProbeFailure | undefined;
@@ -73,7 +74,7 @@ export async function prepareFunction(fleet: Fleet, plan: Plan, verify: Verify =
   // live facts before, and postern.yaml leaves the choice to postern (`detected`). With `lacksSecrets`, the failure is
   // expected, and says nothing about the API.
   const isUnreachable =
-    failure?.isFacts && !plan.lacksSecrets && facts.source === 'live' && before?.facts?.source !== 'live';
+    failure?.isAboutFacts && !plan.lacksSecrets && facts.source === 'live' && before?.facts?.source !== 'live';
   if (isUnreachable && request.facts.kind === 'detected')
     return prepareFunction(fleet, await withSnapshots(fleet, plan, failure), verify);
 
@@ -81,15 +82,18 @@ export async function prepareFunction(fleet: Fleet, plan: Plan, verify: Verify =
   let { cluster } = verified;
   if (hasAccess(request.delivery)) {
     await client.delete(changes.rights.prune);
-    cluster = await record(fleet, request.name, cluster, { rights: facts.objects.map(referenceOf) });
+    cluster = await updateRecord(fleet, request.name, cluster, { rights: facts.objects.map(referenceOf) });
   }
 
   if (failure?.code === 'needs-certificate')
     return { plan: withWarning(plan, NOT_PROBED), cluster, failure: undefined };
-  if (failure?.isOld && (await isLastStateEnough(fleet, plan, cluster)))
+  if (failure?.hasLastState && (await isLastStateEnough(fleet, plan, cluster)))
     return { plan: withOldSources(plan, failure), cluster, failure: undefined };
-  // The user was warned of the Secrets, and all other bindings work.
-  return { plan, cluster, isRenewed, failure: failure?.isFacts && plan.lacksSecrets ? undefined : failure };
+
+  // Facts are bound to be missing if bindings name Secrets that the cluster does not allow. The user was warned of
+  // that, and all other bindings work.
+  const isExpected = failure?.isAboutFacts && plan.lacksSecrets;
+  return { plan, cluster, isRenewed, failure: isExpected ? undefined : failure };
 }
 
 /**
@@ -125,6 +129,7 @@ function mayLackToken({ before, document, connection }: Plan): boolean {
 async function saveWithFacts(fleet: Fleet, plan: Plan): Promise<Cluster> {
   const { request, before, connection, document, facts, changes } = plan;
 
+  // `interim` still has the rights that only the old document needs. They are taken away once the new one is stored.
   const applying = facts.interim
     ? applyRights(fleet, plan, facts.interim)
     : fleet.cluster(connection.context).apply(changes.rights.apply);
@@ -137,6 +142,7 @@ async function saveWithFacts(fleet: Fleet, plan: Plan): Promise<Cluster> {
   const cluster = await save(fleet, plan, { ...document, ...(live && { facts: live }) });
   if (facts.interim) await applyRights(fleet, plan);
 
+  // A cluster that no longer has snapshots gets an empty one, so that its objects leave the store.
   if ([cluster, before].some((stored) => stored?.facts?.source === 'snapshot'))
     await sendFactsOnce(fleet, request.name, connection.context);
   return cluster;
@@ -170,7 +176,7 @@ async function isLastStateEnough({ store }: Fleet, { request, published }: Plan,
   return snapshot?.kind !== 'stored' || !exceedsLastState(snapshot.sources, published.wanted);
 }
 
-/** Adds the warning for a failure that `isOld`. A delivery can probe twice, so it is added only once. */
+/** Adds the warning for a failure with `hasLastState`. A delivery can probe twice, so it is added only once. */
 export function withOldSources(plan: Plan, { reason }: ProbeFailure): Plan {
   if (plan.diagnostics.some(({ code }) => code === 'old-source')) return plan;
 

@@ -1,4 +1,7 @@
-/** Writes a cluster's document. */
+/**
+ * Writes a cluster's document during a delivery. Each write raises the document's revision, and throws `InputError` if
+ * it starts from an older one. So always pass the document that the last write has returned.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Cluster } from '#runtime/bundle';
@@ -10,8 +13,8 @@ import type { Fleet } from '../fleet.ts';
 import type { Installed } from '../objects/installed.ts';
 import { without } from '../without.ts';
 
-/** Notes in a cluster's document what was done in the cluster. */
-export function record(fleet: Fleet, name: string, cluster: Cluster, changes: ClusterRecord): Promise<Cluster> {
+/** Merges `changes` into the cluster's record of what was done there, and returns the stored document. */
+export function updateRecord(fleet: Fleet, name: string, cluster: Cluster, changes: ClusterRecord): Promise<Cluster> {
   const connection = connectionOf(name, cluster);
   const next = { ...connection, record: { ...connection.record, ...changes } };
   return saveCluster(fleet, name, cluster, { ...cluster, connection: storedConnection(next) });
@@ -43,8 +46,10 @@ export async function endRotation(
   installed: Installed,
 ): Promise<boolean> {
   const tokens = cluster.tokens.slice(-1);
-  if (installed.tokenDigests.length === 0 || installed.tokenDigests.some((digest) => !tokens.includes(digest)))
-    return false;
+  const { tokenDigests } = installed;
+  const usesOnlyNewest = tokenDigests.length > 0 && tokenDigests.every((digest) => tokens.includes(digest));
+  if (!usesOnlyNewest) return false;
+
   const { isRotating: _, ...connection } = connectionOf(name, cluster);
   await changeCluster(store, name, cluster, { ...cluster, tokens, connection: storedConnection(connection) });
   return true;

@@ -25,9 +25,15 @@ export async function retireRoutings(
   { request: { name }, before, retired, hasLostRoutings }: Plan,
 ): Promise<void> {
   const { store } = fleet;
-  if (before && !(await fleet.hasPresentSignature(clusterKey(name))))
+  // The cluster's document is written after these, so its signature shows whether they have the present key's.
+  const isKeyChanged = before && !(await fleet.hasPresentSignature(clusterKey(name)));
+  if (isKeyChanged)
     await pMap(await store.list(`${FOLDERS.retired}${name}/`), (key) => signAgain(store, key), IN_PARALLEL);
+
+  // This marker tells the function that the cluster has had routings which the store no longer knows.
   if (hasLostRoutings) await replaceObject(store, retiredKey(name, LOST_ROUTINGS), encodeRetired({}));
+
+  // A retired pin is not updated when a trial ends, so it must not name a shadow.
   for (const { shadow: _, ...pin } of retired)
     await replaceObject(store, retiredKey(name, pin.routing), encodeRetired({ pin }));
 }

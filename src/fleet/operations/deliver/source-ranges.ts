@@ -1,5 +1,7 @@
 /**
- * Source ranges in a cluster's document. They count at once, so `sync` takes back those that lock the API server out.
+ * Takes back new `sourceRanges`, the addresses from which the function accepts a cluster's calls, after a failed probe.
+ * They take effect as soon as the cluster's document is stored, also for the webhooks in use. So wrong ones would lock
+ * the API server out.
  */
 
 import type { Cluster } from '#runtime/bundle';
@@ -19,6 +21,8 @@ export function hasNewRanges({ before, document }: Plan): boolean {
  */
 export async function restoreRanges(fleet: Fleet, plan: Plan, cluster: Cluster): Promise<string> {
   if (!plan.before || !hasNewRanges(plan)) return '';
+
+  // The document has the ranges twice: `sources` for the function, and `connection.sourceRanges` for the next plan.
   const { sources } = plan.before;
   const { sources: _, connection: { sourceRanges: __, ...connection } = {}, ...rest } = cluster;
   await changeCluster(fleet.store, plan.request.name, cluster, {

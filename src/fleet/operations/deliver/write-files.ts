@@ -23,7 +23,7 @@ import { withFreshReserve } from './copy-reserve.ts';
 import { DELIVERED_IN_OUTAGE, outageDelivery, showsOutage, unneededNative } from './loosen.ts';
 import type { Delivery } from './prepare.ts';
 import { prepareFunction, probeFromHere } from './prepare.ts';
-import { record, saveCluster } from './record.ts';
+import { saveCluster, updateRecord } from './record.ts';
 
 /**
  * Prepares the function for a plan, and writes the cluster's files. If the probe fails, it writes only what is safe
@@ -31,26 +31,23 @@ import { record, saveCluster } from './record.ts';
  */
 export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported): Promise<Delivery> {
   const { plan, cluster, failure } = await prepareFunction(fleet, planned);
-  // If the plan has foreseen that facts are missing, its files already allow for that.
-  if (!failure || (failure.isFacts && plan.lacksFacts))
+  // Write everything if the probe has passed, or if it lacks only facts and the plan's files already allow for that.
+  if (!failure || (failure.isAboutFacts && plan.lacksFacts))
     return writeAll(fleet, await withFreshReserve(fleet, plan), cluster);
 
   // The function cannot use the facts: render again for that state.
-  if (failure.isFacts) {
-    const written = await writeAll(
-      fleet,
-      await withFreshReserve(fleet, renderAgain(plan, { given: { ...plan.input.given, facts: stale(plan) } })),
-      cluster,
-    );
+  if (failure.isAboutFacts) {
+    const waitingPlan = renderAgain(plan, { given: { ...plan.input.given, facts: staleFacts(plan) } });
+    const written = await writeAll(fleet, await withFreshReserve(fleet, waitingPlan), cluster);
     // Webhooks that were never written just wait for their facts. Those that were written had facts before, so for them
     // it is a failure.
     return plan.connection.record.unwritten === undefined ? { ...written, failure: failure.reason } : written;
   }
 
   // The probe has failed. In an outage, changes that are safe are written all the same.
-  const [present = ''] = plan.present.installed?.routings ?? [];
+  const [exportedRouting = ''] = plan.present.installed?.routings ?? [];
   const { isPossible, advice } = outageDelivery(plan);
-  const isOutage = (isPossible || advice !== '') && showsOutage(await probeFromHere(fleet, plan, present));
+  const isOutage = (isPossible || advice !== '') && showsOutage(await probeFromHere(fleet, plan, exportedRouting));
   if (isPossible && isOutage) {
     const files = fileChanges(plan, { ...plan.present, exported }, stillNeededNative(plan, exported));
     const written = await writeAll(fleet, { ...plan, changes: { ...plan.changes, files } }, cluster);
@@ -68,7 +65,7 @@ export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported)
 }
 
 /** The facts of a plan, after the function has said that it cannot use them. */
-function stale({ input: { given } }: Plan): Preconditions['facts'] {
+function staleFacts({ input: { given } }: Plan): Preconditions['facts'] {
   return typeof given.facts === 'object' ? { ...given.facts, isStale: true } : undefined;
 }
 
@@ -82,9 +79,9 @@ async function writeAll(fleet: Fleet, plan: Plan, saved: Cluster): Promise<Deliv
   // would take a routing that is in use for unwritten, and drop it together with its facts.
   const cluster = keepsWebhooks ? saved : await noteWritten(fleet, request.name, saved);
   await writeFiles(fleet, plan, changes.files);
-  const ofSecrets = request.credentials.kind === 'derived' ? await writeSecrets(fleet, plan) : [];
-  await record(fleet, request.name, cluster, { backstop: nativeCopies.digest });
-  return { plan, actions: [...changeLines(request, changes), ...ofSecrets] };
+  const secretActions = request.credentials.kind === 'derived' ? await writeSecrets(fleet, plan) : [];
+  await updateRecord(fleet, request.name, cluster, { backstop: nativeCopies.digest });
+  return { plan, actions: [...changeLines(request, changes), ...secretActions] };
 }
 
 async function writeFiles(fleet: Fleet, { request }: Plan, files: readonly FileChange[]): Promise<void> {
@@ -110,13 +107,9 @@ function looseningFiles(plan: Plan, exported: Exported): readonly FileChange[] {
  */
 function stillNeededNative(plan: Plan, { native }: Exported): readonly JsonObject[] {
   const wanted = indexObjects(plan.nativeCopies.objects);
-  const gone = new Map(
-    native
-      .map((object) => [referenceOf(object), object] as const)
-      .filter(([reference]) => !wanted.has(referenceText(reference))),
-  );
-  const unneeded = unneededNative(plan, [...gone.keys()]);
-  return [...gone].filter(([reference]) => !unneeded.includes(reference)).map(([, object]) => object);
+  const unwanted = native.filter((object) => !wanted.has(referenceText(referenceOf(object))));
+  const deletable = new Set(unneededNative(plan, unwanted.map(referenceOf)).map(referenceText));
+  return unwanted.filter((object) => !deletable.has(referenceText(referenceOf(object))));
 }
 
 function noteWritten(fleet: Fleet, name: string, cluster: Cluster): Promise<Cluster> {
@@ -144,13 +137,15 @@ async function writeSecrets(fleet: Fleet, plan: Plan): Promise<readonly string[]
   // follows the token's.
   const keepsKey = facts.secrets.length === 0 && senderKeyOf(name, document) !== undefined;
   const { apiVersion, kind, ...metadata } = tokenSecretIn(FLUX_NAMESPACE);
-  const ofToken = {
+  const tokenSecret = {
     apiVersion,
     kind,
     metadata: { name: metadata.name, namespace: metadata.namespace },
     stringData: { [tokenVariable()]: token },
   };
-  const text = yamlOf([ofToken, ...(keepsKey ? (present.exported?.secrets.slice(1) ?? []) : facts.secrets)]);
+  const keySecrets = keepsKey ? (present.exported?.secrets.slice(1) ?? []) : facts.secrets;
+  // The token's Secret must be the first: gitops/recover.ts reads it from there.
+  const text = yamlOf([tokenSecret, ...keySecrets]);
 
   const ignore = join(dirname(path), '.gitignore');
   if ((await fleet.readFile(ignore)) !== '*\n') await fleet.writeFile(ignore, '*\n', {});

@@ -15,12 +15,12 @@ import type { ExistingObjects, ObjectChanges } from '../objects/objects.ts';
 import { actionsOf, joinReferences, marked, NO_CHANGES, objectChanges } from '../objects/objects.ts';
 import { hasUnmarkedRights } from '../objects/older-rights.ts';
 import type { ClusterRequest } from '../render/input.ts';
-import type { Wanted } from '../render/wanted.ts';
+import type { WantedState } from '../render/wanted.ts';
 import type { FileChange } from './files.ts';
 import { exportedPath, fileChanges } from './files.ts';
 import type { SettingChange } from './settings.ts';
 import { settingChanges } from './settings.ts';
-import type { ClusterTarget, Present } from './sides.ts';
+import type { ClusterTarget, PresentState } from './sides.ts';
 
 export interface Changes {
   readonly settings: readonly SettingChange[];
@@ -32,8 +32,11 @@ export interface Changes {
   readonly files: readonly FileChange[];
 }
 
-/** Lists the settings, objects and files that must change so that the cluster has what `target` says. */
-export function diff(target: ClusterTarget, present: Present): Changes {
+/**
+ * Lists the settings, objects and files that must change so that the cluster has what `target` says. An object that
+ * plan/present.ts has not read counts as missing.
+ */
+export function diff(target: ClusterTarget, present: PresentState): Changes {
   const { objects, natives, exported } = present;
   const { provider, record } = target.connection;
   const compare = (wanted: readonly JsonObject[], owned: readonly ObjectReference[]): ObjectChanges =>
@@ -47,7 +50,10 @@ export function diff(target: ClusterTarget, present: Present): Changes {
   };
 }
 
-/** One line for each change, as the plan prints it. */
+/**
+ * One line for each change, as the plan prints it. No change may be without a line: deliver/apply.ts skips its
+ * preparation for a plan that has none.
+ */
 export function changeLines(request: ClusterRequest, changes: Changes): readonly string[] {
   return [
     ...changes.settings.map(({ text }) => text),
@@ -59,22 +65,23 @@ export function changeLines(request: ClusterRequest, changes: Changes): readonly
 }
 
 /** Returns the configurations to apply: those that have webhooks. One without any is deleted instead. */
-export function wantedWebhooks({ configurations }: Pick<Wanted, 'configurations'>): readonly JsonObject[] {
+export function wantedWebhooks({ configurations }: Pick<WantedState, 'configurations'>): readonly JsonObject[] {
   return configurations.filter(({ object }) => object.webhooks?.length).map(({ object }) => asObject(object));
 }
 
 /** Names the configurations that a sync deletes unless they are wanted: all rendered ones, and the preflight. */
-export function ownedWebhooks({ configurations }: Pick<Wanted, 'configurations'>): readonly ObjectReference[] {
+export function ownedWebhooks({ configurations }: Pick<WantedState, 'configurations'>): readonly ObjectReference[] {
   return [...configurations.map(({ object }) => referenceOf(asObject(object))), PREFLIGHT_REFERENCE];
 }
 
 /** Compares the objects and Secrets of `target.facts`, such as the sender and its roles, with those in the cluster. */
 export function rightsChanges(
   target: ClusterTarget,
-  present: Present & { readonly objects: ExistingObjects },
+  present: PresentState & { readonly objects: ExistingObjects },
 ): ObjectChanges {
   const { request, facts, connection } = target;
-  const [wanted, owned] = [[...facts.secrets, ...facts.objects], connection.record.rights ?? []];
+  const wanted = [...facts.secrets, ...facts.objects];
+  const owned = connection.record.rights ?? [];
   const changes = present.hasSecrets
     ? objectChanges(present.objects, wanted, owned)
     : withAssumedSecrets(
@@ -82,8 +89,10 @@ export function rightsChanges(
         present.document,
         objectChanges(present.objects, wanted.filter(isPublic), owned.filter(isPublic)),
       );
+
   // The user applies these objects, so a sync only removes those that are no longer needed.
   if (!facts.areDelivered) return { ...NO_CHANGES, prune: changes.prune };
+  // The objects of store format 1 lack postern's annotation, so they only seem to be foreign.
   return hasUnmarkedRights(request.name, present.document) ? { ...changes, foreign: [] } : changes;
 }
 
@@ -103,9 +112,8 @@ function withAssumedSecrets(
 ): ObjectChanges {
   const isSame =
     (before?.facts?.source ?? 'none') === facts.source && senderKeyOf(name, before) === senderKeyOf(name, document);
-  return {
-    ...changes,
-    apply: [...changes.apply, ...(isSame ? [] : [...facts.secrets, ...facts.objects].filter(isSecret))],
-    prune: [...(facts.source === 'live' ? [] : (connection.record.rights ?? []).filter(isSecret)), ...changes.prune],
-  };
+  const applied = isSame ? [] : [...facts.secrets, ...facts.objects].filter(isSecret);
+  const pruned = facts.source === 'live' ? [] : (connection.record.rights ?? []).filter(isSecret);
+
+  return { ...changes, apply: [...changes.apply, ...applied], prune: [...pruned, ...changes.prune] };
 }

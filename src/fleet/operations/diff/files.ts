@@ -26,8 +26,8 @@ import { marked } from '../objects/objects.ts';
 import { failingOpen } from '../objects/suspend.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import { waitingText } from '../render/stages.ts';
-import type { Wanted } from '../render/wanted.ts';
-import type { ClusterTarget, Present } from './sides.ts';
+import type { WantedState } from '../render/wanted.ts';
+import type { ClusterTarget, PresentState } from './sides.ts';
 
 export interface FileChange {
   /** Its name in the cluster's folder. */
@@ -39,10 +39,12 @@ export interface FileChange {
 /**
  * Renders each file of a cluster's export, and returns those whose text differs. A file to delete has no text.
  * `keptNative` are native policies that must stay although they are no longer wanted.
+ *
+ * A new file must also be in `ALL_FILES` (gitops/folder.ts), and have the header by which postern recognises its files.
  */
 export function fileChanges(
   target: ClusterTarget,
-  { exported, routing }: Pick<Present, 'routing'> & { readonly exported: Exported },
+  { exported, routing }: Pick<PresentState, 'routing'> & { readonly exported: Exported },
   keptNative: readonly JsonObject[] = [],
 ): readonly FileChange[] {
   const { request, facts, nativeCopies, document, waitsFor } = target;
@@ -75,7 +77,11 @@ export function fileChanges(
  * Returns the text of webhooks.yaml when the last export's webhooks must stay. If the cluster should now fail open,
  * they are switched to that, because failing open needs neither facts nor a probe.
  */
-export function keptWebhooks({ connection }: Wanted, exported: Exported, routing: FleetRouting | undefined): string {
+export function keptWebhooks(
+  { connection }: WantedState,
+  exported: Exported,
+  routing: FleetRouting | undefined,
+): string {
   const opened = failingOpen(connection, exported.webhooks, routing);
   return opened.length > 0 ? withHeader(yamlOf(opened)) : (exported.files[WEBHOOKS] ?? '');
 }

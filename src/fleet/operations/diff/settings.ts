@@ -15,7 +15,7 @@ import { isSuspended } from '../objects/suspend.ts';
 import { timeoutOf } from '../render/configurations.ts';
 import { labelsText } from '../rollout/views.ts';
 import { tokenDigest } from '../tokens.ts';
-import type { ClusterTarget, Present } from './sides.ts';
+import type { ClusterTarget, PresentState } from './sides.ts';
 
 export interface SettingChange {
   /** For the plan: `timeout: 5 s to 10 s`. */
@@ -33,7 +33,7 @@ export interface SettingChange {
 /**
  * One side of the comparison. If `routing` is known, it wins over `connection`: it shows what the webhooks really do.
  */
-interface Side {
+interface SettingsSide {
   readonly document: Pick<Cluster, 'channel' | 'kubernetes'>;
   readonly connection: Connection;
   readonly routing: FleetRouting | undefined;
@@ -42,10 +42,11 @@ interface Side {
 }
 
 interface Setting {
-  readonly read: (side: Side) => string | undefined;
+  /** Formats the value for the plan. The setting has changed if the two sides' texts differ. */
+  readonly read: (side: SettingsSide) => string | undefined;
   /** Words `SettingChange.pending` from the old value. By default "its <name> is still <old value>". */
   readonly pending?: (old: string) => string | undefined;
-  readonly needsProbe?: (next: Side) => boolean;
+  readonly needsProbe?: (next: SettingsSide) => boolean;
 }
 
 const always = (): boolean => true;
@@ -110,7 +111,7 @@ type SettingName = keyof typeof SETTINGS;
 export const RENEW_CREDENTIALS = 'renew the credentials for live facts';
 
 /** Describes, for the plan, each setting that changes. For a new cluster, it says how that is connected. */
-export function settingChanges(target: ClusterTarget, present: Present): readonly SettingChange[] {
+export function settingChanges(target: ClusterTarget, present: PresentState): readonly SettingChange[] {
   const { request, document, connection, configurations } = target;
   const { document: before, installed, routing } = present;
   const rights = lookupChanges(lookupRights(before), lookupRights(document));
@@ -120,9 +121,9 @@ export function settingChanges(target: ClusterTarget, present: Present): readonl
   }
 
   const endpoint = installed && endpointOf(installed.configurations);
-  const old: Side = { document: before, connection: connectionOf(request.name, before), routing, endpoint };
+  const old: SettingsSide = { document: before, connection: connectionOf(request.name, before), routing, endpoint };
   const wantedEndpoint = endpoint && endpointOf(configurations.map(({ object }) => object));
-  const next: Side = { document, connection, routing: undefined, endpoint: wantedEndpoint };
+  const next: SettingsSide = { document, connection, routing: undefined, endpoint: wantedEndpoint };
 
   const losesPrefilter = (routing ?? old.connection).prefilter && !connection.prefilter;
   const effect = connection.failClosed ? 'refuses compliant requests' : 'admits violators';
@@ -138,20 +139,24 @@ export function settingChanges(target: ClusterTarget, present: Present): readonl
 }
 
 /** The changes that need no render: all but those of credentials and rights. */
-export function declaredChanges(old: Side, next: Side): readonly SettingChange[] {
+export function declaredChanges(old: SettingsSide, next: SettingsSide): readonly SettingChange[] {
   return [...tableChanges(old, next), ...namespaceChanges(old, next)];
 }
 
-/** Formats the source ranges from which the function accepts a cluster's calls, or `any` if it has none. */
+/**
+ * Formats the source ranges from which the function accepts a cluster's calls, or `any` if it has none.
+ * deliver/source-ranges.ts compares these texts to find a change, so they must not be shortened.
+ */
 export function rangesText(cluster: Cluster | undefined): string {
   return cluster?.sources?.ranges.join(',') ?? 'any';
 }
 
-function tableChanges(old: Side, next: Side): readonly SettingChange[] {
+function tableChanges(old: SettingsSide, next: SettingsSide): readonly SettingChange[] {
   // INVARIANT: these are the keys of `SETTINGS`
   return (Object.keys(SETTINGS) as SettingName[]).flatMap((setting) => {
     const { read, pending = (was) => `its ${setting} is still ${was}`, needsProbe }: Setting = SETTINGS[setting];
-    const [from, to] = [read(old) || 'none', read(next) || 'none'];
+    const from = read(old) || 'none';
+    const to = read(next) || 'none';
     if (from === to) return [];
     return [
       {
@@ -165,22 +170,24 @@ function tableChanges(old: Side, next: Side): readonly SettingChange[] {
 }
 
 /** Describes each namespace that becomes excluded, or stops being so. */
-function namespaceChanges(old: Side, next: Side): readonly SettingChange[] {
-  const was = old.routing?.excluded ?? excludedNamespacesOf(routingOptionsOf(old.connection));
-  const is = excludedNamespacesOf(routingOptionsOf(next.connection));
+function namespaceChanges(old: SettingsSide, next: SettingsSide): readonly SettingChange[] {
+  const excludedBefore = old.routing?.excluded ?? excludedNamespacesOf(routingOptionsOf(old.connection));
+  const excludedAfter = excludedNamespacesOf(routingOptionsOf(next.connection));
   const hasSender = old.connection.record.hasSender || next.connection.record.hasSender;
   // The sender's namespace comes and goes with the sender, not with a setting.
   const pending = (name: string): string | undefined =>
-    hasSender && name === OWN_NAMESPACE ? undefined : `it still excludes the namespaces ${was.join(', ') || 'none'}`;
+    hasSender && name === OWN_NAMESPACE
+      ? undefined
+      : `it still excludes the namespaces ${excludedBefore.join(', ') || 'none'}`;
   return [
-    ...is
-      .filter((namespace) => !was.includes(namespace))
+    ...excludedAfter
+      .filter((namespace) => !excludedBefore.includes(namespace))
       .map((namespace) => ({
         text: `exclude the namespace ${namespace} from all policies`,
         pending: pending(namespace),
       })),
-    ...was
-      .filter((namespace) => !is.includes(namespace))
+    ...excludedBefore
+      .filter((namespace) => !excludedAfter.includes(namespace))
       .map((namespace) => ({ text: `enforce policies in the namespace ${namespace}`, pending: pending(namespace) })),
   ];
 }
@@ -194,30 +201,33 @@ function credentialChanges(
   before: Cluster,
   old: Connection,
 ): readonly SettingChange[] {
-  const isTokenNew = !before.tokens.includes(document.tokens.at(-1) ?? '');
-  const isEndedByThisSync =
-    connection.isRotating && hasAccess(request.delivery) && request.credentials.kind === 'derived';
-  const [oldKey, newKey] = [senderKeyOf(request.name, before), senderKeyOf(request.name, document)];
-  const storeOf = ({ keys }: Cluster): string => (keys ? 'the function' : 'the bucket');
+  const texts: string[] = [];
 
-  const rows: readonly (readonly [isChanged: unknown, SettingChange])[] = [
-    [before.facts?.source === 'live' && facts.source === 'live' && !document.facts, { text: RENEW_CREDENTIALS }],
-    [(connection.isRotating && isTokenNew) || isEndedByThisSync, { text: 'rotate the token' }],
-    [
-      request.credentials.kind === 'joined' && oldKey && newKey && oldKey !== newKey && !isTokenNew,
-      { text: `replace the key of the sender with ${newKey}; a sender with another key is refused` },
-    ],
-    [
-      old.record.uid && connection.record.uid && old.record.uid !== connection.record.uid,
-      { text: `the cluster with the uid ${connection.record.uid} takes the place of ${old.record.uid}` },
-    ],
-    [old.isRotating && !connection.isRotating, { text: 'end the old token' }],
-    [
-      oldKey && facts.hasSender && storeOf(before) !== storeOf(document),
-      { text: `store of the sender: ${storeOf(before)} to ${storeOf(document)}` },
-    ],
-  ];
-  return rows.filter(([isChanged]) => isChanged).map(([, change]) => change);
+  // `render` leaves `facts` out of the document if the credentials must be fetched again.
+  if (before.facts?.source === 'live' && facts.source === 'live' && !document.facts) texts.push(RENEW_CREDENTIALS);
+
+  const isTokenNew = !before.tokens.includes(document.tokens.at(-1) ?? '');
+  const canEndRotation = hasAccess(request.delivery) && request.credentials.kind === 'derived';
+  if (connection.isRotating && (isTokenNew || canEndRotation)) texts.push('rotate the token');
+
+  const oldKey = senderKeyOf(request.name, before);
+  const newKey = senderKeyOf(request.name, document);
+  const isKeyReplaced = oldKey && newKey && oldKey !== newKey;
+  if (request.credentials.kind === 'joined' && isKeyReplaced && !isTokenNew)
+    texts.push(`replace the key of the sender with ${newKey}; a sender with another key is refused`);
+
+  const oldUid = old.record.uid;
+  const newUid = connection.record.uid;
+  if (oldUid && newUid && oldUid !== newUid)
+    texts.push(`the cluster with the uid ${newUid} takes the place of ${oldUid}`);
+
+  if (old.isRotating && !connection.isRotating) texts.push('end the old token');
+
+  const storeOf = ({ keys }: Cluster): string => (keys ? 'the function' : 'the bucket');
+  if (oldKey && facts.hasSender && storeOf(before) !== storeOf(document))
+    texts.push(`store of the sender: ${storeOf(before)} to ${storeOf(document)}`);
+
+  return texts.map((text) => ({ text }));
 }
 
 /**

@@ -1,4 +1,4 @@
-/** The two sides of a diff. */
+/** The two sides that `diff` compares: what a cluster should have, and what it has. */
 
 import type { ObjectReference } from '#cluster-client';
 import type { Cluster } from '#runtime/bundle';
@@ -8,13 +8,13 @@ import type { Installed } from '../objects/installed.ts';
 import type { ExistingObjects } from '../objects/objects.ts';
 import type { RenderInput } from '../render/input.ts';
 import { render } from '../render/render.ts';
-import type { Wanted } from '../render/wanted.ts';
+import type { WantedState } from '../render/wanted.ts';
 
 /** What a cluster should have, and what that was rendered for. */
-export type ClusterTarget = Wanted & Pick<RenderInput, 'request' | 'secrets' | 'observed'>;
+export type ClusterTarget = WantedState & Pick<RenderInput, 'request' | 'secrets' | 'observed'>;
 
 /** What a cluster has. For an export, that is what the files of the last one have. */
-export interface Present {
+export interface PresentState {
   /** Absent for a new cluster. */
   readonly document: Cluster | undefined;
   /** Absent when nobody has seen its webhooks. */
@@ -25,8 +25,11 @@ export interface Present {
   readonly objects?: ExistingObjects | undefined;
   /** Native copies that were found by their mark. A backup or a lost store leaves some that the record lacks. */
   readonly natives?: readonly ObjectReference[];
-  /** Whether `objects` has Secrets too. Whoever plans may read none. */
+  /** Whether `objects` has Secrets too. False in a dry run, whose account may not read any. */
   readonly hasSecrets?: boolean;
+  /**
+   * The files in the cluster's folder. Set only for an export: a sync writes files if it is set, and otherwise applies.
+   */
   readonly exported?: Exported | undefined;
 }
 

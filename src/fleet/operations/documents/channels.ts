@@ -59,8 +59,11 @@ export async function channelNames(store: BundleStore): Promise<readonly string[
 const KEPT_OF_NAME = 44;
 
 /**
- * Names the channel that keeps a revision for clusters which cannot read the next one: `stable.held-at-7`. The first
- * part is cut, because a name may have at most 63 characters.
+ * Names a holding channel: a copy of a revision, for clusters whose Pods cannot read the next one
+ * (publish/older-readers.ts). An example is `stable.held-at-7`. The first part is cut, because a name may have at most
+ * 63 characters.
+ *
+ * Only this suffix marks a holding channel in the store, so `isHoldingChannel` must go on recognising it.
  */
 export function holdingChannelName(name: string, revision: number): string {
   return `${name.slice(0, KEPT_OF_NAME)}.held-at-${revision}`;
@@ -125,13 +128,13 @@ export async function revisionWithoutCandidate(store: BundleStore, name: string,
 
 /** One revision that must exist. Throws `InputError`, and `StoreError` when the store does not answer. */
 export async function revisionOf(store: BundleStore, name: string, number: number): Promise<Channel> {
-  const others = `\`postern history ${name}\` lists those for --to`;
+  const hint = `\`postern history ${name}\` lists those for --to`;
   const revision = await readRevision(store, name, number).catch((error: Error) => {
     if (error instanceof StoreError && error.code === 'unavailable') throw error;
-    throw new InputError(`revision ${number} of the channel \`${name}\` cannot be read: ${error.message}; ${others}`);
+    throw new InputError(`revision ${number} of the channel \`${name}\` cannot be read: ${error.message}; ${hint}`);
   });
   if (revision) return revision;
-  throw new InputError(`the channel \`${name}\` has no revision ${number}; ${others}`);
+  throw new InputError(`the channel \`${name}\` has no revision ${number}; ${hint}`);
 }
 
 /**

@@ -1,4 +1,7 @@
-/** The documents of clusters in the store. */
+/**
+ * Reads and writes the documents of clusters, `clusters/<name>.json` in the store. A disconnected cluster's document is
+ * not deleted, but replaced with one that says `removed`.
+ */
 
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
@@ -90,10 +93,12 @@ export function changeCluster<Next extends Cluster | RemovedCluster>(
     const stored = current && unlessRemoved(current);
     if (stored?.revision !== before?.revision) throw changedMeanwhile(name);
 
+    // The caller's suspensions may be out of date, because `changeSuspensions` does not raise the revision.
     const { suspensions: _, ...content } = { suspensions: undefined, ...next };
+    const suspensions = unlessRemoved(next) && stored?.suspensions;
     return {
       ...(content as Next),
-      ...(stored?.suspensions && unlessRemoved(next) && { suspensions: stored.suspensions }),
+      ...(suspensions && { suspensions }),
       revision: (current?.revision ?? 0) + 1,
       createdAt: timeAfter(current, new Date().toISOString()),
     };

@@ -10,6 +10,10 @@ export interface ConnectionSummary extends Omit<Connection, 'facts' | 'record'> 
   readonly facts: 'none' | 'live' | 'snapshot';
 }
 
+/**
+ * Returns a cluster's stored settings, without postern's internal `record`. `status -o json` and `clusters` print the
+ * result, so each field of `Connection` becomes public output unless it is left out here and in the type.
+ */
 export function connectionSummary(name: string, cluster: Cluster): ConnectionSummary {
   return { facts: cluster.facts?.source ?? 'none', ...without(connectionOf(name, cluster), 'facts', 'record') };
 }

@@ -33,7 +33,10 @@ const REFERENCES = v.array(
   v.object({ apiVersion: v.string(), kind: v.string(), namespace: v.exactOptional(v.string()), name: v.string() }),
 );
 
-/** What commands remember about a cluster, as opposed to the settings that the user chose. */
+/**
+ * What commands remember about a cluster, as opposed to the settings that the user chose. A field keeps its value from
+ * sync to sync, unless `nextRecord` in render/connection.ts drops or replaces it.
+ */
 const RECORD = v.object({
   /** The uid of the namespace kube-system. It tells one cluster from another. */
   uid: v.exactOptional(v.string()),
@@ -109,8 +112,8 @@ const CONNECTION = v.object({
   isRotating: v.exactOptional(v.boolean()),
   record: v.optional(RECORD, {}),
 });
-type Stored = Omit<Read<typeof CONNECTION>, 'excludedPatterns'>;
-export type Connection = Stored & Required<Pick<Stored, 'context' | 'provider' | 'facts'>>;
+type StoredFields = Omit<Read<typeof CONNECTION>, 'excludedPatterns'>;
+export type Connection = StoredFields & Required<Pick<StoredFields, 'context' | 'provider' | 'facts'>>;
 
 /**
  * Reads from a cluster's document how it was last connected, and fills in defaults. Without a document, it returns only
@@ -159,7 +162,7 @@ export function isAudited({
   audit = sender,
   inventory = false,
   reports = false,
-}: Pick<Stored, 'sender' | 'audit' | 'inventory' | 'reports'>): boolean {
+}: Pick<StoredFields, 'sender' | 'audit' | 'inventory' | 'reports'>): boolean {
   return audit || inventory || reports;
 }
 
@@ -232,7 +235,7 @@ export function routingOptionsOf({
  * use them with a view that already leaves out the excluded ones.
  */
 export function orderOptionsOf(
-  { provider = 'self-managed', failClosed, mutateFirst }: Pick<Stored, 'provider' | 'failClosed' | 'mutateFirst'>,
+  { provider = 'self-managed', failClosed, mutateFirst }: Pick<StoredFields, 'provider' | 'failClosed' | 'mutateFirst'>,
   kubernetes: string | undefined,
 ): RoutingOptions {
   const carriesAccess = provider !== 'self-managed';

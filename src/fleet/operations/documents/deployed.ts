@@ -1,4 +1,7 @@
-/** A newer command must not write what the deployed function cannot read. */
+/**
+ * Checks that the deployed function can read a store format, before a command writes a document in it. A function
+ * refuses documents of a newer format than it knows, so it must be upgraded first.
+ */
 
 import { InputError } from '#engine/diagnostics';
 import { parseJson, stringAt, valueAt } from '#engine/values';
@@ -14,16 +17,22 @@ export function formatForSettings(project: Project, { prefilter = project.prefil
   return prefilter ? FIRST_FORMAT.prefilters : FIRST_FORMAT.routings;
 }
 
-/** Why the format `needed` must not be written; `undefined` when it may. */
+/**
+ * Returns the "deploy first" message if the format `needed` must not be written, and otherwise `undefined`. The
+ * function's own answer decides. Without one, `--deployed` allows it, and so does a store that has the format already.
+ */
 export async function reasonToDeploy(fleet: Fleet, needed: number): Promise<string | undefined> {
   const format = await formatOfFunction(fleet);
   if (typeof format === 'number') return format >= needed ? undefined : olderFunctionText(fleet.project);
   if (fleet.isDeployed) return undefined;
+
   const clusters = [...(await readClusters(fleet.store)).clusters.values()];
   // Without clusters nothing depends on the function. With one in this format, it has been deployed.
   if (clusters.length === 0 || clusters.some((cluster) => clusterFormatOf(cluster) >= needed)) return undefined;
+
   for (const name of new Set(clusters.map(({ channel }) => channel))) {
     const found = await readChannel(fleet.store, name);
+    // A channel that was written in this format shows the same, but only from format 3 on.
     if (found && channelFormatOf(found.channel) >= Math.max(needed, FIRST_FORMAT.labels)) return undefined;
   }
   return `deploy first: the store is of an older postern, and the function cannot be asked for its version (${format}). ${STEPS}; add --deployed if this machine cannot reach it`;

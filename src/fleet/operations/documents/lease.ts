@@ -15,11 +15,13 @@ import { type Fleet, requireSigner } from '../fleet.ts';
 import { iso } from './channels.ts';
 import { type Note, readNote } from './notes.ts';
 
+/** The note `notes/lease.json`. Commands of different releases share it, so a new field must be optional. */
 const LEASE = v.object({
   id: v.string(),
   holder: v.string(),
   command: v.string(),
   since: v.string(),
+  /** No waiter compares this with its clock. It makes each renewal change the note, and so its etag. */
   expires: v.string(),
   released: v.exactOptional(v.literal(true)),
 });
@@ -65,7 +67,7 @@ export async function withLease<Result>(
 }
 
 /** This command's side of the lease. */
-interface OwnLease {
+interface LeaseHandle {
   /** Takes the lease by replacing a note that was read. Returns false if somebody else has changed it since. */
   take(note: Note<Lease>): Promise<boolean>;
   /** Rejects with `Overtaken` unless this command holds the lease. */
@@ -80,44 +82,46 @@ interface OwnLease {
   release(): Promise<unknown>;
 }
 
-function createLease(fleet: Fleet, holder: string, command: string): OwnLease {
+function createLease(fleet: Fleet, holder: string, command: string): LeaseHandle {
   const id = crypto.randomUUID();
   let since: string | undefined;
-  let [renewedAt, isReleased] = [0, false];
+  let renewedAt = 0;
+  let isReleased = false;
 
   // Queue the writes, because the store would refuse the second of two with the same etag.
   let queue: Promise<unknown> = Promise.resolve();
-  const inTurn = <Result>(write: () => Promise<Result>): Promise<Result> => {
+  const enqueue = <Result>(write: () => Promise<Result>): Promise<Result> => {
     const result = queue.then(write);
     queue = result.catch(() => undefined);
     return result;
   };
 
   const content = (): Lease => ({ id, holder, command, since: since ?? '', expires: iso(fleet.now() + LEASE_MS) });
-  const stopped = (why: string): Overtaken =>
+  const stopError = (why: string): Overtaken =>
     new Overtaken(`this ${command} stopped, because ${why}; see \`postern status\`, then run it again`);
-  const held = async (): Promise<Note<Lease>> => {
+  const readHeldNote = async (): Promise<Note<Lease>> => {
     const note = await readLease(fleet);
     if (note.value?.id === id && !note.value.released) return note;
-    throw stopped(note.value ? `${holderText(note.value)} took over` : 'its lease is gone');
+    throw stopError(note.value ? `${holderText(note.value)} took over` : 'its lease is gone');
   };
 
   const update = (changes: Partial<Lease>): Promise<unknown> => {
     renewedAt = fleet.now();
-    return inTurn(async () => (await held()).replace({ ...content(), ...changes })).catch(() => undefined);
+    return enqueue(async () => (await readHeldNote()).replace({ ...content(), ...changes })).catch(() => undefined);
   };
   const keepUp = (): Promise<unknown> => (timeSince(renewedAt, fleet.now()) >= RENEW_MS ? update({}) : queue);
 
   return {
     take(note) {
-      if (isReleased) throw stopped('it was interrupted');
-      [since, renewedAt] = [iso(fleet.now()), fleet.now()];
-      return inTurn(() => note.replace(content()));
+      if (isReleased) throw stopError('it was interrupted');
+      since = iso(fleet.now());
+      renewedAt = fleet.now();
+      return enqueue(() => note.replace(content()));
     },
     async require() {
       await keepUp();
-      await held();
-      if (isReleased) throw stopped('it was interrupted');
+      await readHeldNote();
+      if (isReleased) throw stopError('it was interrupted');
     },
     renew: () => update({}),
     keepUp,
@@ -129,18 +133,25 @@ function createLease(fleet: Fleet, holder: string, command: string): OwnLease {
 }
 
 /** Waits until the lease is free or its holder is dead, and takes it. Rejects with `StoreError`. */
-async function acquire(fleet: Fleet, lease: OwnLease, isUrgent: boolean): Promise<void> {
-  let seen: Note<Lease> | undefined;
-  let [sleptMs, refusals] = [0, 0];
+async function acquire(fleet: Fleet, lease: LeaseHandle, isUrgent: boolean): Promise<void> {
+  let lastNote: Note<Lease> | undefined;
+  // Both count since the note last changed.
+  let sleptMs = 0;
+  let refusals = 0;
+
   for (;;) {
     const note = await readLease(fleet);
-    const { value: other } = note;
-    if (note.etag !== seen?.etag) [sleptMs, refusals] = [0, 0];
+    const { value: otherLease } = note;
+    if (note.etag !== lastNote?.etag) {
+      sleptMs = 0;
+      refusals = 0;
+    }
 
-    if (other && !other.released && !isUrgent && sleptMs < LEASE_MS) {
-      if (seen?.value?.id !== other.id)
+    const isHeld = otherLease && !otherLease.released && sleptMs < LEASE_MS;
+    if (isHeld && !isUrgent) {
+      if (lastNote?.value?.id !== otherLease.id)
         fleet.notify(
-          `waiting for ${holderText(other)}, which holds the lease; if it was killed, this takes ${LEASE_MS / 1000} seconds`,
+          `waiting for ${holderText(otherLease)}, which holds the lease; if it was killed, this takes ${LEASE_MS / 1000} seconds`,
         );
       await fleet.sleep(POLL_MS);
       sleptMs += POLL_MS;
@@ -154,7 +165,7 @@ async function acquire(fleet: Fleet, lease: OwnLease, isUrgent: boolean): Promis
       if (await lease.take(note)) return;
       refusals += 1;
     }
-    seen = note;
+    lastNote = note;
   }
 }
 
@@ -164,7 +175,7 @@ async function acquire(fleet: Fleet, lease: OwnLease, isUrgent: boolean): Promis
  * Each `store.get` first waits for a renewal that is due. Planning many clusters keeps the processor so busy that a
  * renewal in the background could take longer than the lease lasts.
  */
-function fenced(fleet: Fleet, { require: requireLease, keepUp }: OwnLease): Fleet {
+function fenced(fleet: Fleet, { require: requireLease, keepUp }: LeaseHandle): Fleet {
   const { store } = fleet;
   const checked =
     <Item>(write: (items: readonly Item[]) => Promise<void>) =>

@@ -12,6 +12,9 @@ import {
   toBytes,
 } from '#runtime/bundle';
 
+/** The store format in which notes are written. Raising it locks out older commands, which refuse a newer note. */
+const NOTE_FORMAT = 3;
+
 export interface Note<Value> {
   /** Absent when there is no note, or a damaged one. */
   readonly value: Value | undefined;
@@ -23,6 +26,8 @@ export interface Note<Value> {
 /**
  * Reads a note. The result's `replace` stores a new value, unless somebody else has written one since. Rejects with
  * `StoreError`, or with `BundleError` for a newer format.
+ *
+ * A note that does not fit `schema` counts as absent. So a new field must be optional, or stored notes are ignored.
  */
 export async function readNote<Schema extends GenericSchema<unknown, object>>(
   store: BundleStore,
@@ -36,11 +41,9 @@ export async function readNote<Schema extends GenericSchema<unknown, object>>(
     value: found && decodeNote(found.bytes, schema),
     etag: found?.etag,
     async replace(value) {
-      // 3 is the store format of the note. A command refuses a note whose format is newer than it knows.
-      const bytes = toBytes(`${JSON.stringify({ note: 3, ...value })}\n`);
-      return (
-        (await (found ? store.putIfMatch(key, bytes, found.etag) : store.putIfAbsent(key, bytes))).kind === 'stored'
-      );
+      const bytes = toBytes(`${JSON.stringify({ note: NOTE_FORMAT, ...value })}\n`);
+      const put = await (found ? store.putIfMatch(key, bytes, found.etag) : store.putIfAbsent(key, bytes));
+      return put.kind === 'stored';
     },
   };
 }

@@ -30,7 +30,7 @@ export function reportSigners(name: string, cluster: Cluster): readonly string[]
  * A handler for `catch`. Returns the error if a document is damaged, too large, not readable for this account, or
  * signed by a key that is no longer trusted. Rethrows any other error, such as that of a store which does not answer.
  */
-export function unusable(error: unknown): Error {
+export function returnIfUnusable(error: unknown): Error {
   if (error instanceof BundleError || error instanceof FactError) return error;
   if (error instanceof StoreError && error.code !== 'unavailable') return error;
   throw error;
@@ -50,11 +50,11 @@ export async function signedReport(
   return got.kind === 'object' ? parse(unpacked(key, got.bytes)) : undefined;
 }
 
-/** Reads the sender's report. Returns an empty one if there is none, and the error if it is `unusable`. */
+/** Reads the sender's report. Returns an empty one if there is none, and the error if it is unusable. */
 export function readReport(store: BundleStore, name: string, cluster: Cluster): Promise<SenderReport | Error> {
   return signedReport(store, probeKey(name), reportSigners(name, cluster), (bytes) => parseObject(bytes, 'probe'))
     .then((document) => (document ? senderReportIn(document) : {}))
-    .catch(unusable);
+    .catch(returnIfUnusable);
 }
 
 /**
@@ -65,7 +65,7 @@ export function readReport(store: BundleStore, name: string, cluster: Cluster): 
 export function readCopyNotice(store: BundleStore, name: string, cluster: Cluster): Promise<CopyNotice | undefined> {
   return signedReport(store, copyNoticeKey(name), reportSigners(name, cluster), (bytes) => parseObject(bytes, 'copy'))
     .then((document) => document && copyNoticeIn(document))
-    .catch((error: unknown) => void unusable(error));
+    .catch((error: unknown) => void returnIfUnusable(error));
 }
 
 /** A report with the webhooks of all shipped policies has 200 kB. If it fits one chunk, it need not be copied again. */

@@ -1,4 +1,6 @@
 /**
+ * Finds out whether new policies need more of a failing source than the snapshot has kept of it.
+ *
  * A source that fails keeps its last state, which was narrowed to what earlier policies read. A new policy that reads
  * more of it, such as another annotation, would conclude that this is absent. So such a policy waits until the source
  * works again. Policies that read other sources do not wait.
@@ -20,14 +22,16 @@ export function exceedsLastState(
   wanted: Viewpoint & { readonly compiled: CompiledPolicies },
 ): boolean {
   return sources.some(({ name, narrowing }) => {
+    // Without a narrowing of its own, a source holds what the snapshot's scope says.
     if (!narrowing) return false;
-    const needs = policyScopesOf(viewOf(wanted.compiled, wanted)).map(({ scope }) => partOf(scope, name));
+
+    const needs = policyScopesOf(viewOf(wanted.compiled, wanted)).map(({ scope }) => scopeOfSource(scope, name));
     return needs.some((needed) => !holdsScope({ ...needed, narrowing }, needed));
   });
 }
 
 /** Cuts a scope down to the namespaces, params and look-ups that one source provides. */
-function partOf(scope: FactsScope, source: string): FactsScope {
+function scopeOfSource(scope: FactsScope, source: string): FactsScope {
   return {
     ...scope,
     namespaces: scope.namespaces && source === NAMESPACES_SOURCE,

@@ -1,4 +1,4 @@
-/** The snapshot for a cluster whose document has store format 1. */
+/** Works out what a snapshot must hold for a cluster whose document has store format 1, and so names no routings. */
 import { type Cluster, readChannel } from '#runtime/bundle';
 import { type FactsScope, joinScopes } from '#runtime/facts';
 import type { FleetRouting } from '../bundles/routings.ts';
@@ -15,12 +15,14 @@ export async function assumedRoutings(
   cluster: Cluster,
 ): Promise<readonly FleetRouting[]> {
   const channel = (await readChannel(store, cluster.channel))?.channel;
+  // `presentPins` gives a hand-written document, which has no connection, no pin. But it needs facts too.
   const pins = await presentPins(archive, channel, name, { connection: {}, ...cluster });
   return Promise.all(pins.map(({ routing }) => archive.routing(routing)));
 }
 
 /** Widens a scope to all objects of each kind of param. Format 1 stores a kind either whole or not at all. */
 export function withWholeParams({ namespaces, access, params }: FactsScope): FactsScope {
+  // The empty selector matches all objects. `joinScopes` then removes duplicates.
   const kinds = params.map(({ namespace: _, name: __, ...kind }) => ({ ...kind, selector: '' }));
   return joinScopes([{ namespaces, access, params: kinds }]);
 }

@@ -1,4 +1,7 @@
-/** Gives the account that reads facts its own level in the API server's Priority and Fairness. */
+/**
+ * Gives the account that reads facts its own level in the API server's Priority and Fairness. Without it, a burst of
+ * requests that wait for the function can use up the seats (concurrent requests) that reading their facts needs.
+ */
 import { minorOf } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 import { FACTS_ACCOUNT } from './rights.ts';
@@ -15,7 +18,11 @@ const SHARES = 10;
 const PRECEDENCE = 1_000;
 
 const { name } = FACTS_ACCOUNT;
-const head = (kind: string): JsonObject => ({ apiVersion: `${FLOW_CONTROL_GROUP}/v1`, kind, metadata: { name } });
+const objectHeader = (kind: string): JsonObject => ({
+  apiVersion: `${FLOW_CONTROL_GROUP}/v1`,
+  kind,
+  metadata: { name },
+});
 
 /**
  * Builds the priority level, and the FlowSchema that sends the requests of `account` to it. That is the sender's
@@ -23,7 +30,7 @@ const head = (kind: string): JsonObject => ({ apiVersion: `${FLOW_CONTROL_GROUP}
  */
 export const priorityObjects = (account: string): readonly JsonObject[] => [
   {
-    ...head('PriorityLevelConfiguration'),
+    ...objectHeader('PriorityLevelConfiguration'),
     spec: {
       type: 'Limited',
       limited: {
@@ -34,7 +41,7 @@ export const priorityObjects = (account: string): readonly JsonObject[] => [
     },
   },
   {
-    ...head('FlowSchema'),
+    ...objectHeader('FlowSchema'),
     spec: {
       matchingPrecedence: PRECEDENCE,
       priorityLevelConfiguration: { name },

@@ -7,7 +7,7 @@ import { listsNamespaces, RBAC_GROUP } from '#snapshots';
 /**
  * This name is also that of the roles for facts, and of the sender's Deployment and ConfigMap. Some code repeats it as
  * text: `runtime/serve/decide/repair.ts` and `compiler/native/own-requests.ts` do, so that policies do not block a sync
- * that repairs these roles, and so do state/owner.ts and some messages.
+ * that repairs these roles, and so do some messages.
  */
 export const FACTS_ACCOUNT = { name: 'postern-facts', namespace: 'postern' } as const;
 
@@ -54,6 +54,7 @@ export function snapshotRoles(scope: FactsScope, subjects: readonly JsonObject[]
   return readingRoles(FACTS_ACCOUNT.name, rules, scope, () => verbs, subjects);
 }
 
+/** Chooses the verbs for reading a param or a look-up. Only a look-up has a `verb`. */
 type VerbsOf = (param: ParamScope & { readonly verb?: string }) => readonly string[];
 
 /**
@@ -95,7 +96,8 @@ export function boundRole(
   subjects: readonly JsonObject[],
 ): readonly JsonObject[] {
   const kind = namespace === undefined ? 'ClusterRole' : 'Role';
-  const [apiVersion, metadata] = [`${RBAC_GROUP}/v1`, { name, ...(namespace !== undefined && { namespace }) }];
+  const apiVersion = `${RBAC_GROUP}/v1`;
+  const metadata = { name, ...(namespace !== undefined && { namespace }) };
   return [
     { apiVersion, kind, metadata, rules },
     { apiVersion, kind: `${kind}Binding`, metadata, roleRef: { apiGroup: RBAC_GROUP, kind, name }, subjects },

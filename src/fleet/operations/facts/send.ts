@@ -21,13 +21,13 @@ import {
 } from '#snapshots';
 import { existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, lastDeliveryOf } from '../documents/connection.ts';
-import { unusable } from '../documents/reports.ts';
+import { returnIfUnusable } from '../documents/reports.ts';
 import type { Fleet } from '../fleet.ts';
 import { assumedRoutings, withWholeParams } from './older-snapshot.ts';
-import { askFunction } from './readers.ts';
+import { snapshotReadersOf } from './readers.ts';
 
 export interface Sent {
-  /** Empty when the cluster needs no snapshot. */
+  /** The facts that the snapshot holds, or should hold if there are `failures`. Empty when the cluster needs none. */
   readonly scope: FactsScope;
   readonly context: string;
   /** What could not be read. The rest was sent. */
@@ -75,10 +75,11 @@ export async function sendFacts(
 ): Promise<Sent> {
   const { store, project } = fleet;
   const { check, mirrors, isPastGrace = false, delayMs, send = createSendSnapshot() } = options;
-  const { readers = (cluster: Cluster) => askFunction(fleet, name, cluster) } = options;
+  const { readers = (cluster: Cluster) => snapshotReadersOf(fleet, name, cluster) } = options;
 
   for (let attempt = 1; attempt <= MOST_ATTEMPTS; attempt++) {
-    // Read the head before the scope, so that a sender with an old scope loses to a command that has sent a new one.
+    // `head` has the etag and the format of the stored snapshot; it is not `head.json`. Read it before the scope, so
+    // that the write of a sender with an old scope fails if a command has stored a snapshot with a new one meanwhile.
     const head = await readHead(store, name);
     const cluster = await existingCluster(store, name);
     const context = givenContext ?? contextOf(project, name, cluster);
@@ -95,7 +96,7 @@ export async function sendFacts(
     const isExported = lastDeliveryOf(fleet.project, name, cluster).kind === 'export';
     const named = await findNamespaces(client, isExported ? namedNamespaces(scope) : [], isPastGrace);
 
-    const stored = () => readStored(store, name, cluster).catch((error: unknown) => void unusable(error));
+    const stored = () => readStored(store, name, cluster).catch((error: unknown) => void returnIfUnusable(error));
     const reader = mirrors ?? directReader(client, fleet.now);
     const request = {
       scope,
@@ -113,6 +114,7 @@ export async function sendFacts(
       name,
       head,
       now: fleet.now(),
+      // A cluster with `keys` uploads through the function, which has a limit of its own.
       limits: { held: reader.maxBytes, packed: cluster.keys ? MAX_ROUTED_DOCUMENT_BYTES : MAX_PACKED_FACTS_BYTES },
       // If the function does not say which form it reads, keep that of the stored snapshot: the form before format 8
       // would drop the last states of failing sources. A cluster that calls a Service gets the older form all the same.
@@ -154,7 +156,7 @@ export async function sendFactsOnce(
   } catch (error) {
     if (!(error instanceof ListFailure && error.isPartial)) throw error;
 
-    const readers = await askFunction(fleet, name, await existingCluster(fleet.store, name));
+    const readers = await snapshotReadersOf(fleet, name, await existingCluster(fleet.store, name));
     if (!readers?.knowFormat8) throw error;
 
     await fleet.sleep(GRACE_MS);

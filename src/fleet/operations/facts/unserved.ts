@@ -8,12 +8,17 @@ import type { FactsScope } from '#runtime/facts';
 import { isServed } from '#snapshots';
 import { groupOf } from './rights.ts';
 
-/** One sentence for each such resource. */
+/**
+ * Returns one sentence for each such resource, for the plan and for `doctor`. A list that fails for another reason,
+ * such as a missing right, gives none.
+ */
 export async function unservedLookups(client: ClusterClient, { lookups = [] }: FactsScope): Promise<readonly string[]> {
+  // The groups with Go types are those that are built into Kubernetes.
   const custom = lookups.filter(({ apiVersion }) => !hasGoTypes(groupOf(apiVersion)));
   const byName = new Map(
     custom.map((definition) => [`${definition.resource}.${groupOf(definition.apiVersion)}`, definition]),
   );
+
   const notes = [...byName].map(async ([name, lookup]) =>
     (await isServed(client, lookup)) ? [] : [`the cluster does not serve ${name}, so look-ups of it find nothing`],
   );

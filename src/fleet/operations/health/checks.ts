@@ -1,6 +1,9 @@
-/** Checks with a line each: what it is, and how it is or how to fix it. */
+/** Runs the checks of `postern doctor`. Each gives one line: its name, and what it found or how to fix it. */
 
-/** Resolves to what it found, and rejects with what is wrong. */
+/**
+ * A name, a function, and fields to add to a finding that is `ok`. The function resolves to the message of a check that
+ * passes. It rejects with `CheckSkipped` to skip the check, and with any other error to fail it.
+ */
 export type HealthCheck = readonly [what: string, check: () => Promise<string>, marks?: Pick<HealthFinding, 'warning'>];
 
 /**
@@ -17,6 +20,11 @@ export interface HealthFinding {
 
 export function warningCheck(what: string, message: string): HealthCheck {
   return [what, async () => message, { warning: true }];
+}
+
+/** Makes a check that fails with a known error, or is skipped if that is a `CheckSkipped`. */
+export function rejectedCheck(what: string, error: unknown): HealthCheck {
+  return [what, () => Promise.reject(error)];
 }
 
 /** Thrown by an optional check that cannot run on this machine. */

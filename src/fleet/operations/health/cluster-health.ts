@@ -10,7 +10,7 @@ import { isSuspended } from '../objects/suspend.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { OutageRisks } from '../render/outage-risks.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
-import type { Unmet } from '../state/condition.ts';
+import type { UnmetCondition } from '../state/condition.ts';
 import { unmetConditions } from '../state/conditions.ts';
 import { hasOldWebhooks } from '../state/older-webhooks.ts';
 
@@ -19,7 +19,7 @@ import { hasOldWebhooks } from '../state/older-webhooks.ts';
  * (docs/reference/interfaces.md).
  */
 export interface Health extends OutageRisks {
-  readonly state: 'enforcing' | Unmet['state'];
+  readonly state: 'enforcing' | UnmetCondition['state'];
   /** The revision that answered the probe. */
   readonly revision?: number;
   /** The revision of the reserve, if the instance that answered has lately started without its store. */
@@ -27,8 +27,11 @@ export interface Health extends OutageRisks {
   /** Why it is not enforcing, and the fix. */
   readonly reason?: string;
   /** The unmet conditions. `state` and `reason` are those of the first. Absent for a cluster that is enforcing. */
-  readonly unmet?: readonly Unmet[];
-  /** Whether some webhook in the cluster fails closed. Absent if the webhooks were not read. */
+  readonly unmet?: readonly UnmetCondition[];
+  /**
+   * Whether some webhook in the cluster fails closed. Absent if the webhooks were not read. status.ts relies on that,
+   * to tell whether the cluster was reached.
+   */
   readonly failClosed?: boolean;
   /** What an outage would do. Present if the cluster's routing has a prefilter. */
   readonly outage?: ClusterOutage;
@@ -50,7 +53,7 @@ export interface Health extends OutageRisks {
 export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Health> {
   const { name, cluster, channel, outage } = state;
   const { installed, probed, reported, copy } = state.observed;
-  const seen = {
+  const observedFields = {
     ...(installed && { failClosed: failsClosed(installed.configurations) }),
     ...(reported && { sender: reported }),
     ...(copy && { copy: { uid: copy.uid, time: copy.time } }),
@@ -60,12 +63,12 @@ export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Healt
   if (installed && isSuspended(installed)) {
     // Nothing else matters while it admits everything.
     const suspension = unmet.filter(({ type }) => type === 'webhooks');
-    return { ...seen, ...summarizeUnmet(suspension), suspended: true };
+    return { ...observedFields, ...summarizeUnmet(suspension), suspended: true };
   }
 
   const needsSync = unmet.length === 0 && outage?.outdated;
   return {
-    ...seen,
+    ...observedFields,
     ...(outage && { outage }),
     ...state.risks,
     ...summarizeUnmet(unmet),
@@ -77,7 +80,7 @@ export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Healt
   };
 }
 
-function summarizeUnmet(unmet: readonly Unmet[]): Pick<Health, 'state' | 'reason' | 'unmet'> {
+function summarizeUnmet(unmet: readonly UnmetCondition[]): Pick<Health, 'state' | 'reason' | 'unmet'> {
   const [worst] = unmet;
   return worst ? { state: worst.state, reason: worst.reason, unmet } : { state: 'enforcing' };
 }

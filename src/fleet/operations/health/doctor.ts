@@ -20,8 +20,15 @@ import { presentPins } from '../rollout/pins.ts';
 import { describeEnding, endingExceptions, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { copyReminder } from '../state/identity-condition.ts';
 import { readState, type StateRequest } from '../state/read-state.ts';
-import { CheckSkipped, type HealthCheck, type HealthFinding, runChecks, warningCheck } from './checks.ts';
-import { healthOf } from './cluster-health.ts';
+import {
+  CheckSkipped,
+  type HealthCheck,
+  type HealthFinding,
+  rejectedCheck,
+  runChecks,
+  warningCheck,
+} from './checks.ts';
+import { type Health, healthOf } from './cluster-health.ts';
 import { functionChecks, trustChecks } from './function-checks.ts';
 import { lookupChecks } from './lookup-checks.ts';
 import { missingParams } from './missing-params.ts';
@@ -31,6 +38,9 @@ import { functionOutage } from './running.ts';
 import { reportedSenderChecks, senderChecks } from './sender-checks.ts';
 import { snapshotChecks } from './snapshot-checks.ts';
 import { verifyStore } from './verify.ts';
+
+/** The name of the check that passes only for a cluster that is enforcing. Users' scripts look for it. */
+const PROBE_CHECK = 'probe';
 
 export interface Diagnosis {
   readonly function: readonly HealthFinding[];
@@ -61,7 +71,7 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
     connectionOf(cluster, stored.clusters.get(cluster)).service === undefined;
   const callsUrl = names.some(usesUrl);
   const outage = callsUrl ? await functionOutage(fleet) : undefined;
-  const ofFunction = { functionOutage: outage, functionFormat: once(async () => outage ?? formatOfFunction(fleet)) };
+  const functionState = { functionOutage: outage, functionFormat: once(async () => outage ?? formatOfFunction(fleet)) };
 
   const examine = async (clusterName: string): Promise<Diagnosis['clusters'][number]> => {
     const message = project.broken?.get(clusterName);
@@ -74,24 +84,23 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
         name: clusterName,
         findings: [{ check: 'cluster', result: 'skipped', message: removedText(clusterName) }],
       };
-    const checks = await clusterChecks(fleet, clusterName, context, ofFunction).catch(
-      (error: unknown): readonly HealthCheck[] => [['store', () => Promise.reject(error)]],
-    );
+    const checks = await clusterChecks(fleet, clusterName, context, functionState).catch((error: unknown) => [
+      rejectedCheck('store', error),
+    ]);
     return { name: clusterName, findings: await runChecks(checks, (text) => progress(`${clusterName}: ${text}`)) };
   };
   const clusters = await pMap(names, examine, IN_PARALLEL);
 
-  // `probe` is the name that `clusterChecks` gives to the check of whether a cluster is enforcing.
   const isReachedByCluster = clusters.some(
     (cluster) =>
-      usesUrl(cluster.name) && cluster.findings.some(({ check, result }) => check === 'probe' && result === 'ok'),
+      usesUrl(cluster.name) && cluster.findings.some(({ check, result }) => check === PROBE_CHECK && result === 'ok'),
   );
   const checks = callsUrl ? await functionChecks(fleet, isReachedByCluster) : trustChecks(fleet);
   const channels = new Set(names.flatMap((cluster) => stored.clusters.get(cluster)?.channel ?? []));
 
   return {
     function: await runChecks(checks, progress),
-    ...(name === undefined && { store: summarized(await verifyStore(fleet)) }),
+    ...(name === undefined && { store: failuresOrSummary(await verifyStore(fleet)) }),
     exceptions: await runChecks(await exceptionChecks(fleet, channels), progress),
     clusters,
   };
@@ -110,23 +119,27 @@ async function exceptionChecks(fleet: Fleet, channels: Iterable<string>): Promis
 /**
  * Returns the failed findings, or one summary if none failed. A large fleet would otherwise have one for each cluster.
  */
-function summarized(findings: readonly HealthFinding[]): readonly HealthFinding[] {
+function failuresOrSummary(findings: readonly HealthFinding[]): readonly HealthFinding[] {
   const failed = findings.filter(({ result }) => result === 'failed');
   const message = `${plural(findings.length, 'document')} checked, with signatures and policies`;
   return failed.length > 0 ? failed : [{ check: 'store', result: 'ok', message }];
 }
 
+/**
+ * Reads a cluster's state, and returns its checks in the order in which they are printed. If this rejects, the cluster
+ * gets one failed check `store` in their place.
+ */
 async function clusterChecks(
   fleet: Fleet,
   name: string,
   givenContext: string | undefined,
-  ofFunction: Pick<StateRequest, 'functionOutage' | 'functionFormat'>,
+  functionState: Pick<StateRequest, 'functionOutage' | 'functionFormat'>,
 ): Promise<readonly HealthCheck[]> {
   const cluster = await existingCluster(fleet.store, name);
   const { channel } = await existingChannel(fleet.store, cluster.channel);
   const context = givenContext ?? contextOf(fleet.project, name, cluster);
   const client = fleet.cluster(context);
-  const state = await readState(fleet, { name, cluster, channel, client, ...ofFunction });
+  const state = await readState(fleet, { name, cluster, channel, client, ...functionState });
   const { reported, copy, version: reportedVersion } = state.observed;
 
   const version = async (): Promise<string> => {
@@ -136,21 +149,15 @@ async function clusterChecks(
     return `${server}, Kubernetes ${version}`;
   };
 
-  const { revision, reason, failClosed, outage, lacksProbe, unmet = [], ...health } = await healthOf(fleet, state);
-  const probe = async (): Promise<string> => {
-    if (health.state === 'not verified' && lacksProbe) throw new CheckSkipped(`${health.state}: ${reason}`);
-    if (health.state !== 'enforcing')
-      throw new Error(`${health.state}${revision === undefined ? '' : ` at revision ${revision}`}: ${reason}`);
-    const facts = cluster.facts ? `, with ${cluster.facts.source} facts` : '';
-    return `enforcing revision ${revision} of ${cluster.channel}${facts}, ${outage?.summary ?? `failing ${failClosed ? 'closed' : 'open'}`}${health.fix === undefined ? '' : `: ${health.fix}`}`;
-  };
-
+  const health = await healthOf(fleet, state);
+  const { unmet = [] } = health;
   const { attestors = [] } = (await unlessLost(fleet.archive.policies(digestFor(channel, name)))) ?? {};
   const roots = rootChecks(attestors, fleet.now());
+
   // The line `probe` shows the worst unmet condition. Each further one gets a line of its own.
   const conditions: readonly HealthCheck[] = [
-    ['probe', probe],
-    ...unmet.slice(1).map(({ type, reason }): HealthCheck => [`and ${type}`, () => Promise.reject(new Error(reason))]),
+    [PROBE_CHECK, async () => describeEnforcement(cluster, health)],
+    ...unmet.slice(1).map(({ type, reason }) => rejectedCheck(`and ${type}`, new Error(reason))),
     ...(copy && unmet.length === 0 ? [['copy', async () => copyReminder(name, copy.uid)] as const] : []),
     ...(health.outageWarnings ?? []).map((warning) => warningCheck('outage', warningText(warning))),
     ...snapshotChecks(state.observed),
@@ -161,17 +168,17 @@ async function clusterChecks(
     ),
   ];
 
-  // The other checks need the cluster itself.
+  // `reported` is set if this machine cannot reach the cluster. Then only what its sender reports can be checked.
+  if (reported?.isSilent) return [...conditions, ...reportedSenderChecks(state), ...roots];
   if (reported)
     return [
-      ...(reported.isSilent ? [] : [['cluster', version] as const]),
+      ['cluster', version],
       ...conditions,
-      ...(reported.isSilent
-        ? []
-        : await originalChecks(fleet, { reported: state.observed.foreign, context }, name, cluster, channel)),
+      ...(await originalChecks(fleet, { reported: state.observed.foreign, context }, name, cluster, channel)),
       ...reportedSenderChecks(state),
       ...roots,
     ];
+
   return [
     ['cluster', version],
     ...conditions,
@@ -181,6 +188,19 @@ async function clusterChecks(
     ...registryChecks(attestors, client),
     ...roots,
   ];
+}
+
+/** Says what a cluster enforces. Throws if it is not enforcing: `CheckSkipped` if its webhooks just have no probe. */
+function describeEnforcement(cluster: Cluster, health: Health): string {
+  const { state, revision, reason, failClosed, outage, lacksProbe, fix } = health;
+  if (state === 'not verified' && lacksProbe) throw new CheckSkipped(`${state}: ${reason}`);
+  if (state !== 'enforcing')
+    throw new Error(`${state}${revision === undefined ? '' : ` at revision ${revision}`}: ${reason}`);
+
+  const facts = cluster.facts ? `, with ${cluster.facts.source} facts` : '';
+  const failMode = outage?.summary ?? `failing ${failClosed ? 'closed' : 'open'}`;
+  const advice = fix === undefined ? '' : `: ${fix}`;
+  return `enforcing revision ${revision} of ${cluster.channel}${facts}, ${failMode}${advice}`;
 }
 
 /**
@@ -194,19 +214,20 @@ async function originalChecks(
   cluster: Cluster,
   channel: Channel,
 ): Promise<readonly HealthCheck[]> {
-  const check = (result: string | Error): HealthCheck => [
-    'native policy',
-    () => (result instanceof Error ? Promise.reject(result) : Promise.resolve(result)),
-  ];
+  const what = 'native policy';
   try {
     const served = (await presentPins(archive, channel, name, cluster)).at(-1);
     if (!served) throw new Error('the store does not say what the cluster runs');
     const { found, needed, unchecked } = await findOriginals(source, archive, served);
-    return [...found.map((text) => new Error(text)), ...needed, ...unchecked.map((text) => new CheckSkipped(text))].map(
-      check,
-    );
+    return [
+      ...found.map((text) => rejectedCheck(what, new Error(text))),
+      ...needed.map((text): HealthCheck => [what, async () => text]),
+      ...unchecked.map((text) => rejectedCheck(what, new CheckSkipped(text))),
+    ];
   } catch (error) {
     const { message } = error as Error;
-    return [check(new Error(`not checked whether a native policy overrules one of postern's: ${message}`))];
+    return [
+      rejectedCheck(what, new Error(`not checked whether a native policy overrules one of postern's: ${message}`)),
+    ];
   }
 }

@@ -6,7 +6,7 @@ import { isRenewable } from '../certificates/renewal.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { type Fleet, urlOf } from '../fleet.ts';
 import { deliveryFor, syncCommand } from '../hints.ts';
-import { CheckSkipped, type HealthCheck } from './checks.ts';
+import { CheckSkipped, type HealthCheck, rejectedCheck } from './checks.ts';
 import { functionOutage } from './running.ts';
 
 const REACH_FIX = 'check that the function runs, and that `url` in postern.yaml is its address';
@@ -39,27 +39,28 @@ export async function functionChecks(fleet: Fleet, isReachedByCluster: boolean):
     const skip = new CheckSkipped(
       `this machine cannot resolve ${url.hostname}, but a cluster reaches the function there`,
     );
-    return [['address', () => Promise.reject(skip)], ...trustChecks(fleet)];
+    return [rejectedCheck('address', skip), ...trustChecks(fleet)];
   }
 
   // Runs a check with the certificate that clusters trust, and adds a fix to its error. The check is skipped if this
   // machine cannot read that certificate.
-  const trusting = (check: (certificate: string | undefined) => Promise<string>) => (): Promise<string> =>
+  const withCertificate = (check: (certificate: string | undefined) => Promise<string>) => (): Promise<string> =>
     fleet.certificate().then(
       (certificate) => check(certificate).catch((error: unknown) => withFix(fleet, certificate, error)),
       ({ message }: Error) => Promise.reject(new CheckSkipped(message)),
     );
+
   const address = async (): Promise<string> => {
     if (found instanceof Error) throw new Error(`${found.message}: fix \`url\` in postern.yaml, or its DNS record`);
     return `${url.hostname} is ${found.address}`;
   };
   const chain = async (trusted: string | undefined): Promise<string> =>
-    `trusted, ${await lifetime(fleet, await presentedChain(url, trusted), trusted)}`;
+    `trusted, ${await checkExpiry(fleet, await presentedChain(url, trusted), trusted)}`;
   return [
     ['address', address],
-    ...(url.protocol === 'https:' ? [['certificate', trusting(chain)] as const] : []),
-    ['clock', trusting(() => clockState(fleet))],
-    ['latency', trusting(() => latency(fleet))],
+    ...(url.protocol === 'https:' ? [['certificate', withCertificate(chain)] as const] : []),
+    ['clock', withCertificate(() => checkClock(fleet))],
+    ['latency', withCertificate(() => measureLatency(fleet))],
   ];
 }
 
@@ -71,7 +72,7 @@ export function trustChecks(fleet: Fleet): readonly HealthCheck[] {
   const check = async (): Promise<string> => {
     const trusted = await fleet.certificate().catch(({ message }: Error) => Promise.reject(new CheckSkipped(message)));
     // During a renewal the file has two. The one that lasts longer stays.
-    return lifetime(fleet, byEnd(certificatesIn(trusted ?? '')).slice(-1), trusted);
+    return checkExpiry(fleet, sortByExpiry(certificatesIn(trusted ?? '')).slice(-1), trusted);
   };
   return fleet.project.certificate === undefined ? [] : [['certificate', check]];
 }
@@ -79,6 +80,7 @@ export function trustChecks(fleet: Fleet): readonly HealthCheck[] {
 /** A failure whose message has its fix already. */
 class ExplainedError extends Error {}
 
+/** Rethrows the error of a check, with the likely fix appended unless it has one. */
 async function withFix(fleet: Fleet, trusted: string | undefined, error: unknown): Promise<never> {
   if (error instanceof ExplainedError || error instanceof CheckSkipped) throw error;
   const { message, code = '' } = error as NodeJS.ErrnoException;
@@ -95,18 +97,23 @@ const LEAST_DAYS = 14;
  * Says in how many days a chain expires. That is when the earliest of its certificates does, which can be an authority.
  * Throws if fewer than `LEAST_DAYS` are left.
  */
-async function lifetime(fleet: Fleet, chain: readonly X509Certificate[], trusted: string | undefined): Promise<string> {
-  const [first] = byEnd(chain);
+async function checkExpiry(
+  fleet: Fleet,
+  chain: readonly X509Certificate[],
+  trusted: string | undefined,
+): Promise<string> {
+  const [first] = sortByExpiry(chain);
   if (!first) throw new ExplainedError(`the file has no certificate: ${TRUST_FIX}`);
   const days = Math.floor((Date.parse(first.validTo) - Date.now()) / DAY_MS);
   if (days >= LEAST_DAYS) return `ends in ${days} days`;
+
   const which = first === chain[0] ? 'it' : `its authority ${first.subject.replaceAll('\n', ', ')}`;
   throw new ExplainedError(
     `${which} ${days < 0 ? 'has ended' : `ends in ${days} days`}: ${await renewalFix(fleet, trusted)}`,
   );
 }
 
-function byEnd(certificates: readonly X509Certificate[]): readonly X509Certificate[] {
+function sortByExpiry(certificates: readonly X509Certificate[]): readonly X509Certificate[] {
   return certificates.toSorted((a, b) => Date.parse(a.validTo) - Date.parse(b.validTo));
 }
 
@@ -121,7 +128,7 @@ async function renewalFix({ project, store }: Fleet, trusted: string | undefined
 
 const MAX_SKEW_SECONDS = 30;
 
-async function clockState({ call, now }: Fleet): Promise<string> {
+async function checkClock({ call, now }: Fleet): Promise<string> {
   const { date } = await call('/formats');
   const seconds = Math.round((Date.parse(date) - now()) / 1000);
   if (Number.isNaN(seconds)) throw new CheckSkipped('the function does not say its time');
@@ -133,17 +140,20 @@ async function clockState({ call, now }: Fleet): Promise<string> {
 
 const CALLS = 20;
 
-async function latency(fleet: Fleet): Promise<string> {
+async function measureLatency(fleet: Fleet): Promise<string> {
   const times: number[] = [];
   for (let count = 0; count < CALLS; count++) {
     const started = performance.now();
     await fleet.call('/formats');
     times.push(performance.now() - started);
   }
+
   // A platform that is down answers quickly too, with an error.
   const outage = await functionOutage(fleet);
   if (outage !== undefined) throw new Error(outage);
+
   times.sort((left, right) => left - right);
-  const [median = 0, slowest = 0] = [times[CALLS / 2], times.at(-1)];
+  const median = times[Math.floor(CALLS / 2)] ?? 0;
+  const slowest = times.at(-1) ?? 0;
   return `median ${Math.round(median)} ms, at most ${Math.round(slowest)} ms, in ${CALLS} calls from this machine`;
 }

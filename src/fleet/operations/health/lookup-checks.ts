@@ -10,6 +10,7 @@ import type { HealthCheck } from './checks.ts';
  * be meant for other clusters.
  */
 export async function lookupChecks({ routings = [] }: Cluster, client: ClusterClient): Promise<readonly HealthCheck[]> {
+  // Only the newest routing counts. A check that resolves is shown as `ok`.
   const notes = await unservedLookups(client, providedScope(routings.slice(-1)));
   return notes.map((note) => ['look-up', async () => note]);
 }

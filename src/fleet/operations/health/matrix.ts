@@ -1,4 +1,4 @@
-/** Clusters against policies: what each policy does in each cluster of a fleet. */
+/** Builds the console's table of clusters and policies: what each policy does in each cluster of a fleet. */
 
 import pMap from 'p-map';
 import { type CompiledPolicies, namesPolicy, viewOf } from '#engine/policy';
@@ -45,7 +45,8 @@ export interface FleetMatrix extends FleetStatus {
 export async function policyMatrix(fleet: Fleet, status: FleetStatus): Promise<FleetMatrix> {
   const { clusters } = await readClusters(fleet.store);
   const rowOf = async (row: ClusterStatus): Promise<MatrixRow> => {
-    const [cluster, channel] = [clusters.get(row.name), status.channels[row.channel]];
+    const cluster = clusters.get(row.name);
+    const channel = status.channels[row.channel];
     if (!cluster || !channel || 'problem' in channel) return { ...row, cells: [] };
     const cells = (await unlessLost(cellsOf(fleet, row, cluster, channel))) ?? [];
     return { ...row, cells, commit: await unlessLost(commitOf(fleet, row, channel)) };
@@ -63,6 +64,10 @@ async function commitOf({ store }: Fleet, row: ClusterStatus, channel: Channel):
   return (await readRevision(store, row.channel, row.revision))?.commit;
 }
 
+/**
+ * Builds a cluster's cells by comparing two views. `wanted` is its channel's bundle with the labels of postern.yaml,
+ * and `served` is the bundle that it runs, with the labels of its last sync.
+ */
 async function cellsOf(fleet: Fleet, row: ClusterStatus, cluster: Cluster, channel: Channel): Promise<MatrixCell[]> {
   const { name } = row;
   const digest = digestFor(channel, name);
@@ -73,13 +78,16 @@ async function cellsOf(fleet: Fleet, row: ClusterStatus, cluster: Cluster, chann
   const served = boundPolicies(
     viewOf(await fleet.archive.policies(await servedDigest(fleet, row, cluster, channel)), viewpoint),
   );
+
   const view = wantedView(channel, name, firstLabels(name, cluster));
   const nativeCopies = await wantedNativeCopies(fleet, name, cluster, view);
-  const isDue = row.state !== 'enforcing' && (await areNativeCopiesDue(fleet, name, cluster, view));
+  const areCopiesDue = row.state !== 'enforcing' && (await areNativeCopiesDue(fleet, name, cluster, view));
+
   return [...new Map([...served, ...wanted])].map(([key, { content, ...cell }]) => {
     if (!wanted.has(key)) return { ...cell, action: 'removed', native: false, pending: true };
+
     const native = cell.action !== 'mutate' && nativeCopies.policies.includes(cell.policy);
-    const pending = content !== served.get(key)?.content || (native && isDue);
+    const pending = content !== served.get(key)?.content || (native && areCopiesDue);
     // A native copy goes on denying.
     const isSuspended = !native && row.suspensions?.some(({ policy }) => policy === cell.policy);
     return { ...cell, ...(isSuspended && { action: 'suspended' }), native, pending };
@@ -110,19 +118,21 @@ function boundPolicies({
 }: CompiledPolicies): Map<string, BoundCell> {
   const found = new Map<string, BoundCell>();
   for (const policy of [...validating, ...mutating].filter(({ bindings }) => bindings.length > 0)) {
-    const action = strongest(
+    const action = strongestAction(
       policy.bindings.flatMap((binding) => ('validationActions' in binding ? binding.validationActions : [])),
     );
     const exceptions = activeExceptions.filter(
       (exception) => (action === 'deny' || action === 'mutate') && namesPolicy(exception, policy),
     );
     const content = canonicalJson([policy, exceptions, params.filter(({ kind }) => kind === policy.paramKind?.kind)]);
-    found.set(`${action === 'mutate'} ${policy.name}`, { policy: policy.name, action, exceptions, content });
+    const phase = action === 'mutate' ? 'mutate' : 'validate';
+    found.set(`${phase} ${policy.name}`, { policy: policy.name, action, exceptions, content });
   }
   return found;
 }
 
-function strongest(actions: readonly unknown[]): MatrixCell['action'] {
+/** Picks the strongest of a policy's validation actions. A mutating policy has none. */
+function strongestAction(actions: readonly unknown[]): MatrixCell['action'] {
   if (actions.includes('Deny')) return 'deny';
   if (actions.includes('Warn')) return 'warn';
   return actions.includes('Audit') ? 'audit' : 'mutate';

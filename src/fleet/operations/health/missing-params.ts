@@ -2,7 +2,7 @@
  * Names the params that bindings cannot find. With `parameterNotFoundAction: Allow`, a typo there admits everything.
  */
 import type { ClusterClient } from '#cluster-client';
-import { type CompiledPolicies, viewOf } from '#engine/policy';
+import { type CompiledBinding, type CompiledPolicies, type CompiledValidatingPolicy, viewOf } from '#engine/policy';
 import { canonicalJson, isInEffect } from '#runtime/bundle';
 import { isSecret, type MissingParam, missingParamsIn, paramScopeOf, readSnapshot, scopeOf } from '#runtime/facts';
 import { readFacts } from '#snapshots';
@@ -32,32 +32,46 @@ export async function missingParams(
     .filter((suspension) => isInEffect(suspension, now))
     .map(({ policy }) => policy);
 
-  return [...view.validating, ...view.mutating].flatMap((policy) =>
-    policy.bindings.flatMap((binding) => {
-      const { paramKind, failurePolicy } = policy;
-      const sentence = (isError: boolean, cause: string): string => {
-        const denial = suspended.includes(policy.name)
-          ? 'will deny all that it matches once the suspension of its policy ends'
-          : 'denies all that it matches';
-        const effect = isError && failurePolicy !== 'Ignore' ? denial : 'does nothing';
-        return `the binding ${binding.name} ${effect}, because ${cause}`;
-      };
-      if (paramKind && !paramKind.resource)
-        return sentence(
-          true,
-          `no CustomResourceDefinition among the policies has its param kind, ${paramKind.kind} (${paramKind.apiVersion})`,
-        );
+  const sentences: string[] = [];
+  for (const policy of [...view.validating, ...view.mutating]) {
+    const denial = suspended.includes(policy.name)
+      ? 'will deny all that it matches once the suspension of its policy ends'
+      : 'denies all that it matches';
 
-      const scope = paramScopeOf(view, paramKind, binding.paramRef);
-      const param = scope && missing.find((candidate) => canonicalJson(candidate.scope) === canonicalJson(scope));
-      if (!param) return [];
+    for (const binding of policy.bindings) {
+      const problem = paramProblem(view, policy.paramKind, binding, missing);
+      if (!problem) continue;
 
-      return sentence(
-        param.isUnserved || binding.paramRef?.parameterNotFoundAction === 'Deny',
-        explainMissingParam(param),
-      );
-    }),
-  );
+      const effect = problem.isError && policy.failurePolicy !== 'Ignore' ? denial : 'does nothing';
+      sentences.push(`the binding ${binding.name} ${effect}, because ${problem.cause}`);
+    }
+  }
+  return sentences;
+}
+
+/**
+ * Says why a binding finds no param, if it finds none. With `isError` the policy's `failurePolicy` then decides, and
+ * otherwise the binding is skipped.
+ */
+function paramProblem(
+  view: CompiledPolicies,
+  paramKind: CompiledValidatingPolicy['paramKind'],
+  { paramRef }: CompiledBinding,
+  missing: readonly MissingParam[],
+): { readonly cause: string; readonly isError: boolean } | undefined {
+  if (paramKind && !paramKind.resource) {
+    const cause = `no CustomResourceDefinition among the policies has its param kind, ${paramKind.kind} (${paramKind.apiVersion})`;
+    return { cause, isError: true };
+  }
+
+  const scope = paramScopeOf(view, paramKind, paramRef);
+  const param = scope && missing.find((candidate) => canonicalJson(candidate.scope) === canonicalJson(scope));
+  if (!param) return undefined;
+
+  return {
+    cause: explainMissingParam(param),
+    isError: param.isUnserved || paramRef?.parameterNotFoundAction === 'Deny',
+  };
 }
 
 /** Asks the cluster which params of a view it lacks. Secrets, and what this account may not list, are not reported. */

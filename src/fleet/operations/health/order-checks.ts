@@ -1,4 +1,8 @@
-/** Names what makes a mutation give another object than a native policy would. None of it fails `doctor`. */
+/**
+ * The checks of `doctor` for the order of mutations. A native policy mutates before all webhooks, but postern is one
+ * webhook among those of other tools, its "neighbours". So the same policy can give another object. These checks warn
+ * or are skipped, and never fail.
+ */
 import { oneLine, someOf } from '#authoring/output';
 import type { ClusterReader } from '#cluster-client';
 import { viewOf } from '#engine/policy';
@@ -13,7 +17,7 @@ import {
   seesFreshSidecars,
 } from '../objects/neighbours.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
-import { CheckSkipped, type HealthCheck, warningCheck } from './checks.ts';
+import { CheckSkipped, type HealthCheck, rejectedCheck, warningCheck } from './checks.ts';
 
 /**
  * Returns warnings about the webhooks and LimitRanges that affect the result of postern's mutations. For a cluster that
@@ -24,12 +28,14 @@ export async function orderChecks(
   state: ClusterState,
   client: ClusterReader,
 ): Promise<readonly HealthCheck[]> {
-  const { installed, reported, neighbours: ofSender } = state.observed;
+  const { installed, reported, neighbours: reportedNeighbours } = state.observed;
   if (!installed || earlyConfigurations(installed).length === 0) return [];
 
-  const neighbours = reported ? ofSender : await allWebhooks(client).then(neighboursAmong, () => undefined);
+  const neighbours = reported ? reportedNeighbours : await allWebhooks(client).then(neighboursAmong, () => undefined);
   if (!neighbours)
-    return [unchecked('which webhooks mutate before postern', reported ? 'a sender of this release' : 'the cluster')];
+    return [
+      skippedCheck('which webhooks mutate before postern', reported ? 'a sender of this release' : 'the cluster'),
+    ];
 
   return [
     ...earlierWebhooks(neighbours, installed).map((text) => warningCheck('order', text)),
@@ -37,6 +43,7 @@ export async function orderChecks(
   ];
 }
 
+/** Warns if a policy can set the resources of an injected sidecar before a LimitRange has given it its defaults. */
 async function limitRangeChecks(
   { archive }: Fleet,
   { observed, wanted }: ClusterState,
@@ -47,13 +54,13 @@ async function limitRangeChecks(
   if (policies.length === 0) return [];
 
   const ranges = observed.reported ? observed.limitRanges : await defaultingLimitRanges(client).catch(() => undefined);
-  if (!ranges) return [unchecked('whether a LimitRange conflicts with a mutation', 'the right to list limitranges')];
+  if (!ranges) return [skippedCheck('whether a LimitRange conflicts with a mutation', 'the right to list limitranges')];
   if (ranges.length === 0) return [];
 
   const text = `${someOf(policies, 'policies')} can give an injected sidecar its resources before the LimitRange ${someOf(ranges, 'LimitRanges')} does, which may then refuse the Pod: set the sidecar's resources in its injector, or leave those namespaces out of the binding (docs/reference/differences.md)`;
   return [warningCheck('order', oneLine(text))];
 }
 
-function unchecked(what: string, need: string): HealthCheck {
-  return ['order', () => Promise.reject(new CheckSkipped(`not checked ${what}: that needs ${need}`))];
+function skippedCheck(what: string, need: string): HealthCheck {
+  return rejectedCheck('order', new CheckSkipped(`not checked ${what}: that needs ${need}`));
 }

@@ -9,9 +9,12 @@ import { CheckSkipped, type HealthCheck } from './checks.ts';
 
 /** One check for each registry. Only the function can try a registry: it has the credentials. */
 export function registryChecks(attestors: readonly CompiledAttestor[], client: ClusterClient): readonly HealthCheck[] {
+  // One probe asks the function to try all registries, and the checks share its answer.
   const probe = probeObject('installed', PROBE_REGISTRIES);
   const reports = once(async () => parseRegistryReports((await client.dryRun(probe)).text));
-  return [...new Set(attestors.flatMap(registriesOf))].map(
+
+  const hosts = new Set(attestors.flatMap(registriesOf));
+  return [...hosts].map(
     (host): HealthCheck => [
       'registry',
       async () => {
@@ -23,10 +26,16 @@ export function registryChecks(attestors: readonly CompiledAttestor[], client: C
   );
 }
 
-/** Returns the checks of whether the attestors' trusted roots are current. `now` is in milliseconds since the epoch. */
+/**
+ * Returns the checks of whether the attestors' trusted roots are current. `now` is in milliseconds since the epoch. A
+ * trusted root has the keys of Sigstore with which signatures are verified.
+ */
 export function rootChecks(attestors: readonly CompiledAttestor[], now: number): readonly HealthCheck[] {
   const roots = attestors.flatMap((attestor) => rootStateOf(attestor, now) ?? []);
-  return [...new Map(roots.map(({ message, state }) => [message, state]))].map(([message, state]) => [
+  // Attestors with the same message share one check.
+  const stateByMessage = new Map(roots.map(({ message, state }) => [message, state]));
+
+  return [...stateByMessage].map(([message, state]) => [
     'trusted root',
     async () => {
       if (state === 'current') return message;

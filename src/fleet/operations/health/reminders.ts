@@ -1,4 +1,7 @@
-/** What somebody has to do soon, although every cluster may be enforcing. */
+/**
+ * Words the reminders that `status` and the console show: what somebody has to do soon, although every cluster may be
+ * enforcing. They do not change whether the fleet is healthy.
+ */
 
 import { credentialsModeOf, type Project } from '#fleet/project';
 import { declaredIn } from '../documents/connection.ts';
@@ -6,7 +9,7 @@ import { ADOPT_FIX } from '../hints.ts';
 import { suspensionLines } from '../rollout/suspensions.ts';
 import { describeEnding, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { copyReminder } from '../state/identity-condition.ts';
-import type { FleetStatus } from './status.ts';
+import type { ClusterStatus, FleetStatus } from './status.ts';
 
 /** One line for each thing to do. `now` is in milliseconds since the epoch. */
 export function reminders(
@@ -18,20 +21,25 @@ export function reminders(
     ...suspensionLines(new Map(clusters.map((cluster) => [cluster.name, cluster])), now),
     ...warnings,
     ...clusters.flatMap(({ name, missingParams = [] }) => missingParams.map((text) => `${name}: ${text}`)),
-    ...clusters.flatMap(({ name, reserve }) =>
-      reserve === undefined
-        ? []
-        : [`${name}: its server started in an outage, with revision ${reserve} from its reserve`],
-    ),
-    ...clusters.flatMap(({ name, copy, unmet }) =>
-      copy && !unmet?.some(({ type }) => type === 'identity') ? [copyReminder(name, copy.uid)] : [],
-    ),
+    ...clusters.flatMap(reserveReminders),
+    ...clusters.flatMap(sharedSecretsReminders),
     ...clusters
       .filter(({ tokens }) => tokens > 1)
       .map(({ name }) => `${name} has two tokens: ${rotationFix(project, name, fix)}`),
     ...clusters.flatMap(({ name, kubernetes }) => newerVersionWarnings(kubernetes).map((text) => `${name}: ${text}`)),
     ...exceptions.map((exception) => `exception ${describeEnding(exception, now)}`),
   ];
+}
+
+function reserveReminders({ name, reserve }: ClusterStatus): readonly string[] {
+  if (reserve === undefined) return [];
+  return [`${name}: its server started in an outage, with revision ${reserve} from its reserve`];
+}
+
+/** Reminds of another cluster that has this one's Secrets, unless the condition `identity` reports that already. */
+function sharedSecretsReminders({ name, copy, unmet = [] }: ClusterStatus): readonly string[] {
+  const isReported = unmet.some(({ type }) => type === 'identity');
+  return copy && !isReported ? [copyReminder(name, copy.uid)] : [];
 }
 
 function rotationFix(project: Project, name: string, fix: string): string {

@@ -8,8 +8,9 @@ import type { Fleet } from '../fleet.ts';
  * One cluster in the instance of the function that answered. `status -o json` prints it as `running`, so its fields
  * must keep their names.
  */
-export interface Running {
+export interface RunningCluster {
   readonly revision?: number;
+  /** When the instance last checked the store with success, RFC 3339. Empty if it has not said. */
   readonly checkedAt: string;
   /** When the facts in use were read. */
   readonly factsTime: string;
@@ -21,11 +22,11 @@ export interface Running {
  * Asks the function's `/status` what it runs for each cluster, by name. A string is the reason why it could not be
  * asked.
  */
-export async function askFunction({
+export async function readFunctionStatus({
   project,
   statusToken: token,
   call,
-}: Fleet): Promise<ReadonlyMap<string, Running> | string> {
+}: Fleet): Promise<ReadonlyMap<string, RunningCluster> | string> {
   if (project.url === undefined) return 'postern.yaml has no `url`';
   if (token === '') return 'there is no status token: set POSTERN_STATUS_TOKEN';
   try {
@@ -55,14 +56,17 @@ export async function functionOutage({ project, call }: Fleet): Promise<string |
   }
 }
 
-function readRunning(cluster: JsonObject): Running {
+function readRunning(cluster: JsonObject): RunningCluster {
   const revision = valueAt(cluster, 'revision');
   const checkedAt = stringAt(cluster, 'checkedAt');
   const failedAt = stringAt(cluster, 'lastFailure', 'at');
+  // A failure is over once a later check has passed. Both times are RFC 3339 in UTC, so they compare as text.
+  const isFailing = failedAt !== '' && failedAt >= checkedAt;
+
   return {
     ...(typeof revision === 'number' ? { revision } : {}),
     checkedAt,
     factsTime: stringAt(cluster, 'facts', 'time'),
-    ...(failedAt >= checkedAt && failedAt !== '' ? { failure: stringAt(cluster, 'lastFailure', 'message') } : {}),
+    ...(isFailing ? { failure: stringAt(cluster, 'lastFailure', 'message') } : {}),
   };
 }

@@ -11,12 +11,12 @@ import { connectionOf } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import { MAX_REPORT_AGE_MS } from '../observe/by-sender.ts';
 import type { ClusterState, ObservedCluster } from '../state/cluster-state.ts';
-import { CheckSkipped, type HealthCheck } from './checks.ts';
+import { CheckSkipped, type HealthCheck, rejectedCheck } from './checks.ts';
 
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
 const DEPLOYMENT = `the Deployment ${NAMESPACE}/${NAME}`;
 
-/** Each text completes "it cannot …". `reportedFailures` has its own list of the jobs, so add a new one there too. */
+/** The jobs whose failures a sender reports, in the order in which they are printed. Each completes "it cannot …". */
 const JOBS = { snapshot: 'send its snapshot', probe: 'probe', audit: 'audit', reports: 'keep its reports' } as const;
 
 /** Returns the sender's check for a cluster that `client` reaches. Empty if it has neither snapshots nor `sender`. */
@@ -25,9 +25,11 @@ export function senderChecks(state: ClusterState, client: ClusterClient): readon
   const { store, image } = state.project;
   const hasSender = cluster.facts?.source === 'snapshot' || connectionOf(name, cluster).sender;
   if (!hasSender) return [];
-  // Only the sender knows that it cannot write reports, also one that runs outside the cluster.
-  if (!(cluster.keys || isAddress(store)))
-    return connectionOf(name, cluster).reports ? reportedSenderChecks(state) : [];
+
+  // A Pod reaches the store through the function (`keys`), or if it is a bucket. Otherwise the sender runs outside the
+  // cluster, and has no Deployment. Its report is still the only sign that it cannot write OpenReports.
+  const canRunInCluster = cluster.keys || isAddress(store);
+  if (!canRunInCluster) return connectionOf(name, cluster).reports ? reportedSenderChecks(state) : [];
 
   const access = cluster.keys
     ? `the key that \`postern join ${name}\` makes, and a way to the function`
@@ -35,6 +37,7 @@ export function senderChecks(state: ClusterState, client: ClusterClient): readon
   const check = async (): Promise<string> => {
     const failures = reportedFailures(state);
     if (failures) throw failures;
+
     const [deployment] = await client
       .get([{ apiVersion: 'apps/v1', kind: 'Deployment', ...FACTS_ACCOUNT }])
       .catch((error: Error) => Promise.reject(hasCode(error, 'forbidden') ? new CheckSkipped(error.message) : error));
@@ -43,6 +46,7 @@ export function senderChecks(state: ClusterState, client: ClusterClient): readon
         'none is deployed, since postern.yaml has no `image`: it must run elsewhere (docs/guides/facts.md#snapshots)',
       );
     if (!deployment) throw new Error(`${DEPLOYMENT} is missing: ${fix}`);
+
     if (isReady(deployment)) return `${DEPLOYMENT} is ready`;
     throw new Error(
       `${DEPLOYMENT} is not ready. It needs an \`image\` of this version that the cluster can pull, and ${access}: \`kubectl -n ${NAMESPACE} logs deployment/${NAME}\` says what is missing`,
@@ -57,7 +61,8 @@ export function senderChecks(state: ClusterState, client: ClusterClient): readon
  */
 export function reportedSenderChecks(state: ObservedCluster): readonly HealthCheck[] {
   const failures = reportedFailures(state);
-  if (failures) return [['sender', () => Promise.reject(failures)]];
+  if (failures) return [rejectedCheck('sender', failures)];
+
   const { isSilent, time } = state.observed.reported ?? {};
   return isSilent || time === undefined ? [] : [['sender', async () => `it reported ${age(time, state.now)} ago`]];
 }
@@ -68,7 +73,7 @@ export function reportedSenderChecks(state: ObservedCluster): readonly HealthChe
  */
 function reportedFailures({ observed: { sender: status }, now }: ObservedCluster): Error | undefined {
   if (!status || now - Date.parse(status.time) > MAX_REPORT_AGE_MS) return undefined;
-  const causes = (['snapshot', 'probe', 'audit', 'reports'] as const).flatMap((job) => {
+  const causes = (Object.keys(JOBS) as (keyof typeof JOBS)[]).flatMap((job) => {
     const cause = status.failures[job];
     return cause === undefined ? [] : [`it cannot ${JOBS[job]}: ${oneLine(cause)}`];
   });

@@ -28,7 +28,7 @@ import { lastRouting, readState } from '../state/read-state.ts';
 import { without } from '../without.ts';
 import { type Health, healthOf } from './cluster-health.ts';
 import { missingParams } from './missing-params.ts';
-import { askFunction, functionOutage, type Running } from './running.ts';
+import { functionOutage, type RunningCluster, readFunctionStatus } from './running.ts';
 
 export interface FleetStatus {
   readonly channels: Readonly<Record<string, Channel | { readonly problem: string }>>;
@@ -63,7 +63,7 @@ export interface ClusterStatus extends Health {
   /** Absent for a cluster that is not connected. */
   readonly connection?: ConnectionSummary;
   /** What `/status` said; absent when the instance that answered does not know the cluster. */
-  readonly running?: Running | undefined;
+  readonly running?: RunningCluster | undefined;
   /** A sentence for each binding that finds no param. Absent if there is none. */
   readonly missingParams?: readonly string[];
   /** The policies that are suspended in it now. Absent if there is none. */
@@ -87,7 +87,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
   const channels = await readChannelsOrProblems(fleet);
   const [stored, instance, outage] = await Promise.all([
     readClusters(store),
-    askFunction(fleet),
+    readFunctionStatus(fleet),
     functionOutage(fleet),
   ]);
   const functionFormat = once(async () => outage ?? formatOfFunction(fleet));
@@ -112,9 +112,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
   const hasNoFailure =
     channels.size > 0 &&
     [...channels.values()].every((channel) => !('problem' in channel)) &&
-    clusters.every(
-      ({ state, sender, copy }) => state === 'enforcing' || (state === 'not verified' && !sender?.isSilent && !copy),
-    );
+    clusters.every(hasNoKnownFault);
   const isUndecided = hasNoFailure && clusters.some((status) => status.unanswered);
   const readable = [...channels].flatMap(([name, channel]) => ('problem' in channel ? [] : [[name, channel] as const]));
 
@@ -128,6 +126,15 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     healthy: hasNoFailure && !isUndecided,
     ...(isUndecided && { undecided: true }),
   };
+}
+
+/**
+ * Whether a cluster is enforcing, or just could not be verified. A silent sender is a fault, and so is another cluster
+ * with the Secrets of an unverified one.
+ */
+function hasNoKnownFault({ state, sender, copy }: ClusterStatus): boolean {
+  if (state === 'not verified') return !sender?.isSilent && !copy;
+  return state === 'enforcing';
 }
 
 type ChannelsOrProblems = ReadonlyMap<string, FleetStatus['channels'][string]>;
@@ -146,7 +153,7 @@ interface FleetSurvey {
   /** Whether clusters are asked through kubectl. */
   readonly probes: boolean;
   readonly channels: ChannelsOrProblems;
-  readonly instance: Awaited<ReturnType<typeof askFunction>>;
+  readonly instance: Awaited<ReturnType<typeof readFunctionStatus>>;
   readonly outage: Awaited<ReturnType<typeof functionOutage>>;
   readonly functionFormat: () => Promise<number | string>;
 }
@@ -187,9 +194,11 @@ async function examineCluster(
     functionFailure: running?.failure,
     functionFormat,
   };
+  // Without a usable channel there is no state, and the channel's problem takes its place.
   const state = 'problem' in channel ? channel : await readState(fleet, { ...request, channel });
-  const found = 'problem' in state ? failing(state.problem) : await healthOf(fleet, state);
+  const health = 'problem' in state ? failing(state.problem) : await healthOf(fleet, state);
 
+  // The token of the command's own probes is not one of the cluster's.
   const tokens = isRotating ? cluster.tokens.filter((token) => token !== record.callerDigest).length : 1;
   const missing = 'problem' in state ? [] : await missingParams(fleet, state, client);
   const suspensions = cluster.suspensions?.filter((suspension) => isInEffect(suspension, fleet.now())) ?? [];
@@ -198,20 +207,20 @@ async function examineCluster(
     channel: cluster.channel,
     tokens,
     kubernetes: cluster.kubernetes,
-    failClosed: found.failClosed ?? (await lastFailMode(fleet, name, cluster)),
+    failClosed: health.failClosed ?? (await lastFailMode(fleet, name, cluster)),
     labels,
-    ...(!('problem' in channel) && (await channelShare(fleet, name, cluster, channel))),
+    ...(!('problem' in channel) && (await viewSummary(fleet, name, cluster, channel))),
     connection: connectionSummary(name, cluster),
     running,
     ...(missing.length > 0 && { missingParams: missing }),
     ...(suspensions.length > 0 && { suspensions }),
-    ...found,
-    ...(probes && unanswered(fleet, name, cluster, found)),
+    ...health,
+    ...(probes && unanswered(fleet, name, cluster, health)),
   };
 
   // A sender reports through the function. So in an outage, only the files can show a suspension.
   const problem = 'problem' in state ? undefined : state.functionProblem;
-  if (problem === undefined || !found.sender) return status;
+  if (problem === undefined || !health.sender) return status;
   return (await areFilesSuspended(fleet, name, cluster)) ? asSuspended(status, problem) : status;
 }
 
@@ -260,7 +269,7 @@ async function lastFailMode({ archive }: Fleet, name: string, cluster: Cluster):
 }
 
 /** Returns what a channel gives one cluster: its labels, whether it is in the canary, and how many bindings apply. */
-async function channelShare(
+async function viewSummary(
   { archive }: Fleet,
   name: string,
   cluster: Cluster,

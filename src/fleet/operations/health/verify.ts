@@ -1,4 +1,7 @@
-/** Reads everything in the store as a function would. */
+/**
+ * Checks the store for `postern verify` and `doctor`: reads the channels and clusters as a function would, which
+ * verifies their signatures and digests. It asks no cluster and no function, and writes nothing.
+ */
 
 import { type Channel, digestFor } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
@@ -11,9 +14,12 @@ import type { Fleet } from '../fleet.ts';
 import { observeSnapshot } from '../observe/snapshot.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { needsFacts, snapshotProblem } from '../state/facts-condition.ts';
-import { type HealthCheck, type HealthFinding, runChecks } from './checks.ts';
+import { type HealthCheck, type HealthFinding, rejectedCheck, runChecks } from './checks.ts';
 
-/** Loads each channel and each cluster with their bundles and facts, and returns one finding for each. */
+/**
+ * Loads each channel and each cluster with their bundles and facts, and returns one finding for each. A check fails by
+ * throwing. A pending cluster or an old snapshot passes here, because the cluster's conditions report those.
+ */
 export async function verifyStore({
   store,
   archive,
@@ -71,10 +77,7 @@ export async function verifyStore({
     ...(await relevantChannelNames(store)).map((name): HealthCheck => [`channel ${name}`, () => checkChannel(name)]),
     ...(await clusterNames(store)).map((name): HealthCheck => [`cluster ${name}`, () => checkCluster(name)]),
   ];
-  return runChecks(
-    checks.length > 0
-      ? checks
-      : [['store', () => Promise.reject(new Error('it has no channel: `postern sync` makes one'))]],
-    progress,
-  );
+  if (checks.length === 0)
+    checks.push(rejectedCheck('store', new Error('it has no channel: `postern sync` makes one')));
+  return runChecks(checks, progress);
 }

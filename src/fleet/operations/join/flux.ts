@@ -55,6 +55,8 @@ export const GIT_SECRET: ObjectReference = { apiVersion: 'v1', kind: 'Secret', n
 /**
  * Builds the GitRepository and the Kustomization for a cluster's folder. If one of `repositories` already reads the
  * same repository, the new source copies its address and credentials. Otherwise it uses `gitSecret`, if that exists.
+ *
+ * Only `postern join` applies these, so a change here reaches a cluster when that runs again, and not with a sync.
  */
 export function fluxObjects(
   { remote, branch, path }: ManifestSource,
@@ -63,15 +65,16 @@ export function fluxObjects(
   hasDeletionPolicy: boolean,
 ): FluxObjects {
   const address = addressOfRemote(remote);
-  const same = repositories.find(
+  const existingSource = repositories.find(
     (repository) =>
       stringAt(repository, 'metadata', 'name') !== NAME &&
       addressOfRemote(stringAt(repository, 'spec', 'url')).toLowerCase() === address.toLowerCase(),
   );
+  // A Secret for SSH has its private key in `identity`.
   const url = secretField(gitSecret, 'identity') === '' ? `https://${address}` : `ssh://git@${address}`;
-  const access = same
+  const access = existingSource
     ? Object.fromEntries(
-        Object.entries(objectAt(same, 'spec') ?? {}).filter(([field]) => ACCESS_FIELDS.includes(field)),
+        Object.entries(objectAt(existingSource, 'spec') ?? {}).filter(([field]) => ACCESS_FIELDS.includes(field)),
       )
     : { url, ...(gitSecret && { secretRef: { name: NAME } }) };
 
@@ -96,7 +99,10 @@ export function fluxObjects(
     },
   ];
 
-  return { objects: objects.map(marked), anonymousUrl: same || gitSecret ? undefined : `ssh://git@${address}` };
+  return {
+    objects: objects.map(marked),
+    anonymousUrl: existingSource || gitSecret ? undefined : `ssh://git@${address}`,
+  };
 }
 
 /**

@@ -14,7 +14,7 @@ import type { Certify } from '../certificates/renewal.ts';
 import { declaredIn, OWN_NAMESPACE } from '../documents/connection.ts';
 import { changesFor, indexObjects, namespaceObjectsFor } from '../objects/objects.ts';
 import { FLUX_NAMESPACE, secretField, TOKEN_SECRETS, tokenSecretIn } from '../objects/token-secret.ts';
-import type { Observed } from '../observe/directly.ts';
+import type { DirectObservation } from '../observe/directly.ts';
 import { observe } from '../observe/directly.ts';
 import { LOCAL_HOST, LOCAL_TLS_SECRET } from '../pods/local-copy.ts';
 import { SENDER_KEY_FILE, senderKey } from '../pods/sender.ts';
@@ -41,7 +41,7 @@ export interface JoinRequest {
 }
 
 export interface Joined extends Pick<OwnSecrets, 'isStillRotating'>, Pick<FluxObjects, 'anonymousUrl'> {
-  readonly observed: Observed;
+  readonly observed: DirectObservation;
   /** What was applied to the cluster, or must be. */
   readonly objects: readonly JsonObject[];
   /** The fields for the cluster's entry in `postern.yaml`. */
@@ -74,6 +74,7 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   const observed = await observe(client, name);
   const { installed, kubernetes, provider, uid } = observed;
 
+  // Make sure that the context is the cluster that is meant.
   const owner = await otherOwnerOf(claimantOf(project), client, name, installed);
   if (owner !== undefined && !request.takesOver)
     throw otherOwnerError(owner, `If that is your former \`url\`, sync first. ${TAKE_OVER_FIX}`);
@@ -84,6 +85,7 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
     throw new InputError(
       `the context \`${context}\` points to the cluster that is connected as \`${installed.otherName}\``,
     );
+
   // A copy from a backup has the same Secrets, so only its uid shows that the context is wrong.
   const replaces = uid && declared.uid !== uid ? declared.uid : undefined;
   if (replaces !== undefined && !request.rotates)
@@ -96,21 +98,25 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   const repositories = await fluxRepositories(client);
   const existing = indexObjects(await client.get([...TOKEN_SECRETS, KEY_SECRET, TLS_SECRET, GIT_SECRET]));
   const find = (reference: ObjectReference): JsonObject | undefined => existing.get(referenceText(reference));
-  const [ofToken] = TOKEN_SECRETS.map(find).filter((secret) => secret !== undefined);
+  const [existingToken] = TOKEN_SECRETS.map(find).filter((secret) => secret !== undefined);
   const key = find(KEY_SECRET);
+
   // A takeover must replace the token, which the former owner knows. But `ownSecrets` rotates only a complete pair of a
   // token and a key: without a key, it would keep the token and add a key. So in that case it is shown no token,
   // neither that of the Secret nor those in the webhooks' URLs (`inUse`), and makes both anew.
-  const isFresh = owner !== undefined && !key;
-  const found = isFresh ? { token: undefined, key, inUse: [] } : { token: ofToken, key, inUse: installed.tokens };
+  const discardsToken = owner !== undefined && !key;
+  const found = discardsToken
+    ? { token: undefined, key, inUse: [] }
+    : { token: existingToken, key, inUse: installed.tokens };
   await refuseOtherName(project, request, found);
   const secrets = await ownSecrets(name, found, declared.credentials ?? [], rotates);
 
+  // Apply the Secrets and Flux's objects. `repositories` is `undefined` in a cluster without Flux.
   const tokenNamespace = repositories || find(tokenSecretIn(FLUX_NAMESPACE)) ? FLUX_NAMESPACE : OWN_NAMESPACE;
   // The local copy keeps its certificate, also with `--rotate`. The webhooks trust only that one (`localCertificate`),
   // so with a new one their calls would fail until a sync has delivered new webhooks.
-  const tls =
-    request.wantsLocalCopy || declared.localCopy ? (find(TLS_SECRET) ?? (await tlsSecret(request.certify))) : undefined;
+  const hasLocalCopy = request.wantsLocalCopy || declared.localCopy;
+  const tls = hasLocalCopy ? (find(TLS_SECRET) ?? (await tlsSecret(request.certify))) : undefined;
   const wanted = [
     senderKey(secrets.key, secrets.previousKey),
     tokenSecret(tokenNamespace, secrets),
@@ -122,10 +128,10 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
 
   const {
     flux,
-    objects: ofFlux,
+    objects: fluxToApply,
     anonymousUrl,
   } = await fluxChanges(client, request.source, repositories, find(GIT_SECRET));
-  const objects = [...namespaces, ...changed, ...ofFlux];
+  const objects = [...namespaces, ...changed, ...fluxToApply];
   if (!request.isPrinted) await client.apply(objects);
 
   const fields = {

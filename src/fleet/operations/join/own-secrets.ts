@@ -1,4 +1,7 @@
-/** The token and the key that a cluster keeps in its Secrets, and their public halves for Git. */
+/**
+ * Chooses the token and the key that a joined cluster keeps in its Secrets. The two are a "pair". Git gets their
+ * "public halves": the token's digest, and the public key.
+ */
 
 import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
@@ -68,36 +71,33 @@ export async function ownSecrets(
   const tokens = tokensIn(found.token);
   // If no Secret has a token, take over the one that the webhooks use.
   const [adopted] = found.inUse;
-  const newest = declared.at(-1);
-  if (tokens.size === 0 && adopted !== undefined) tokens.set(newest?.generation ?? 1, adopted);
+  const newestInGit = declared.at(-1);
+  if (tokens.size === 0 && adopted !== undefined) tokens.set(newestInGit?.generation ?? 1, adopted);
   const [key, previousKey] = [CLUSTER_KEY_FILES.newest, CLUSTER_KEY_FILES.previous].map(
     (field) => secretField(found.key, field) || undefined,
   );
 
   // Refuse a cluster that has none of the declared tokens.
   const digests = [...tokens.values()].map(tokenDigest);
-  const kept = declared.filter(({ token }) => digests.includes(token));
-  if (newest && kept.length === 0 && !rotates)
+  const declaredInCluster = declared.filter(({ token }) => digests.includes(token));
+  if (newestInGit && declaredInCluster.length === 0 && !rotates)
     throw new InputError(
       `this cluster does not have the credentials that Git has for \`${name}\`. Check --context; if the cluster was rebuilt, add --rotate`,
     );
 
-  // Compare its newest pair with Git, and decide which halves to replace.
+  // Compare its newest pair with Git, and decide whether to replace the token, the key or both.
   const generation = Math.max(1, ...tokens.keys());
   const token = tokens.get(generation);
-  const present = await credentialPair(token, key, generation);
-  const state = stateOf(
-    present,
-    newest,
-    found.inUse.some((used) => used !== token),
-  );
+  const newestInCluster = await credentialPair(token, key, generation);
+  const usesOlderToken = found.inUse.some((used) => used !== token);
+  const state = stateOf(newestInCluster, newestInGit, usesOlderToken);
   const isDeclared = state === 'settled' || state === 'rotating';
   // Another rotation would drop the pair that the webhooks still use.
   const isStillRotating = rotates && state === 'rotating';
-  const replaces = (half: 'token' | 'key'): boolean => {
+  const replaces = (secret: 'token' | 'key'): boolean => {
     if (!rotates) return false;
     // If a run was killed after it had replaced the key, this one must replace only the token.
-    if (state === 'ahead of Git') return present?.[half] === newest?.[half];
+    if (state === 'ahead of Git') return newestInCluster?.[secret] === newestInGit?.[secret];
     return state === 'settled' || state === 'not in Git';
   };
 
@@ -106,17 +106,23 @@ export async function ownSecrets(
   const nextToken = tokens.get(nextGeneration) ?? newToken();
   const nextKey = key === undefined || replaces('key') ? await createSigningKey() : key;
   const pair = await publicHalves(nextToken, nextKey, nextGeneration);
-  // `older` are the earlier pairs that may stay in Git: the declared ones whose tokens the cluster still has or, if Git
-  // has none yet, the pair that the cluster had until now.
-  const older = (newest || !present ? kept : [present]).filter((earlier) => earlier.token !== pair.token);
+  const nextTokens = [...tokens, [nextGeneration, nextToken] as const].filter(
+    ([number]) => number >= nextGeneration - 1,
+  );
+
+  // The earlier pairs that may stay in Git are the declared ones whose tokens the cluster still has or, if Git has none
+  // yet, the pair that the cluster had until this run.
+  const knownPairs = newestInCluster && !newestInGit ? [newestInCluster] : declaredInCluster;
+  const olderPairs = knownPairs.filter((known) => known.token !== pair.token);
+  // If Git has the next pair already, its list stays as it is. Otherwise it gets one earlier pair, and then that one.
+  const isInGit = isDeclared && pair.token === newestInGit?.token;
+  const earlierPairs = isInGit ? declared.slice(0, -1) : olderPairs.slice(-1);
+
   return {
-    tokens: new Map(
-      [...tokens, [nextGeneration, nextToken] as const].filter(([number]) => number >= nextGeneration - 1),
-    ),
+    tokens: new Map(nextTokens),
     key: nextKey,
     previousKey: replaces('key') ? key : previousKey,
-    // If Git has this pair already, its list stays as it is. Otherwise it gets one earlier pair, and then this one.
-    credentials: [...(isDeclared && pair.token === newest?.token ? declared.slice(0, -1) : older.slice(-1)), pair],
+    credentials: [...earlierPairs, pair],
     isStillRotating,
   };
 }

@@ -37,8 +37,8 @@ export async function foreignPolicies(
   return objects
     .filter((object) => stringAt(object, 'kind').endsWith('Policy'))
     .flatMap((policy) => {
-      const own = bindings.get(stringAt(policy, 'metadata', 'name'));
-      return own ? summarizePolicy(policy, own) : [];
+      const policyBindings = bindings.get(stringAt(policy, 'metadata', 'name'));
+      return policyBindings ? summarizePolicy(policy, policyBindings) : [];
     });
 }
 

@@ -55,9 +55,9 @@ export function isVacated(reference: ObjectReference, mutateFirst: boolean | und
  * is being changed.
  */
 export function earlyConfigurations(
-  own: Pick<Installed, 'configurations'> | undefined,
+  installed: Pick<Installed, 'configurations'> | undefined,
 ): readonly WebhookConfiguration[] {
-  return (own?.configurations ?? []).filter(
+  return (installed?.configurations ?? []).filter(
     (configuration) => isMutating(configuration) && !isLate(configuration) && configuration.webhooks?.length,
   );
 }
@@ -134,17 +134,17 @@ export function installedAmong(all: readonly WebhookConfiguration[], name: strin
     .filter(({ metadata }) => metadata.name !== PREFLIGHT)
     .flatMap((configuration) =>
       (configuration.webhooks ?? []).flatMap(({ clientConfig: { url, service } }) => {
-        const [, cluster, token = '', last] = REVIEW_PATH.exec(url ?? service?.path ?? '') ?? [];
-        return cluster === undefined ? [] : [{ configuration, cluster, token, routing: parseCaller(last).routing }];
+        const [, cluster, token = '', caller] = REVIEW_PATH.exec(url ?? service?.path ?? '') ?? [];
+        return cluster === undefined ? [] : [{ configuration, cluster, token, routing: parseCaller(caller).routing }];
       }),
     );
 
-  const own = calls.filter(({ cluster }) => cluster === name);
+  const clusterCalls = calls.filter(({ cluster }) => cluster === name);
   return {
-    configurations: [...new Set(own.map(({ configuration }) => configuration))],
-    tokens: [...new Set(own.map(({ token }) => token))],
-    tokenDigests: [...new Set(own.map(({ token }) => (isDigest(token) ? token : tokenDigest(token))))],
-    routings: [...new Set(own.map(({ routing }) => routing))],
+    configurations: [...new Set(clusterCalls.map(({ configuration }) => configuration))],
+    tokens: [...new Set(clusterCalls.map(({ token }) => token))],
+    tokenDigests: [...new Set(clusterCalls.map(({ token }) => (isDigest(token) ? token : tokenDigest(token))))],
+    routings: [...new Set(clusterCalls.map(({ routing }) => routing))],
     otherName: calls.find(({ cluster, configuration }) => cluster !== name && configuration.metadata.name === 'postern')
       ?.cluster,
     preflightAddress: endpointOf(all.filter(({ metadata }) => metadata.name === PREFLIGHT))?.address,

@@ -10,36 +10,48 @@ import { isList, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/
 export function withoutManagedNamespaces(actual: JsonObject, wanted: JsonObject, provider: Provider): JsonObject {
   const { managedNamespaces } = PROVIDERS[provider];
   if (!managedNamespaces) return actual;
-  const kind = stringAt(wanted, 'kind');
-  if (kind === 'MutatingWebhookConfiguration') {
-    const own = objectsAt(wanted, 'webhooks');
-    const webhooks = objectsAt(actual, 'webhooks').map((webhook, index) =>
-      restored(webhook, own[index], managedNamespaces),
-    );
-    return { ...actual, webhooks };
+
+  switch (stringAt(wanted, 'kind')) {
+    case 'MutatingWebhookConfiguration': {
+      const wantedWebhooks = objectsAt(wanted, 'webhooks');
+      const webhooks = objectsAt(actual, 'webhooks').map((webhook, index) =>
+        withWantedExclusions(webhook, wantedWebhooks[index], managedNamespaces),
+      );
+      return { ...actual, webhooks };
+    }
+    case 'ValidatingAdmissionPolicy': {
+      const actualMatch = objectAt(actual, 'spec', 'matchConstraints') ?? {};
+      const wantedMatch = objectAt(wanted, 'spec', 'matchConstraints');
+      const matchConstraints = withWantedExclusions(actualMatch, wantedMatch, managedNamespaces);
+      return { ...actual, spec: { ...objectAt(actual, 'spec'), matchConstraints } };
+    }
+    default:
+      return actual;
   }
-  if (kind !== 'ValidatingAdmissionPolicy') return actual;
-  const [stored = {}, own] = [actual, wanted].map((object) => objectAt(object, 'spec', 'matchConstraints'));
-  const spec = { ...objectAt(actual, 'spec'), matchConstraints: restored(stored, own, managedNamespaces) };
-  return { ...actual, spec };
 }
 
 /**
  * Replaces the exclusions in the `namespaceSelector` of `actual` with those of `wanted`, if the only difference is
  * extra `managed` namespaces. The provider may have put their names into a new requirement or into an existing one.
  */
-function restored(actual: JsonObject, wanted: JsonObject | undefined, managed: RegExp): JsonObject {
-  const [has, needs] = [splitRequirements(actual), splitRequirements(wanted)];
-  const isSame =
-    needs.excluded.every((name) => has.excluded.includes(name)) &&
-    has.excluded.every((name) => needs.excluded.includes(name) || managed.test(name));
-  if (!isSame) return actual;
-  const others = [...has.others];
-  const matchExpressions = needs.all.flatMap((requirement) =>
-    isExclusion(requirement) ? [requirement] : others.splice(0, 1),
+function withWantedExclusions(actual: JsonObject, wanted: JsonObject | undefined, managed: RegExp): JsonObject {
+  const actualParts = splitRequirements(actual);
+  const wantedParts = splitRequirements(wanted);
+  const excludesAllWanted = wantedParts.excluded.every((name) => actualParts.excluded.includes(name));
+  const addsOnlyManaged = actualParts.excluded.every(
+    (name) => wantedParts.excluded.includes(name) || managed.test(name),
   );
+  if (!excludesAllWanted || !addsOnlyManaged) return actual;
+
+  // Lists are compared by position, so the exclusions go where `wanted` has them. The actual other requirements fill
+  // the remaining places in their order, so that an edit of one of them still shows.
+  const unplaced = [...actualParts.others];
+  const placed = wantedParts.all.flatMap((requirement) =>
+    isExclusion(requirement) ? [requirement] : unplaced.splice(0, 1),
+  );
+
   const selector = objectAt(actual, 'namespaceSelector');
-  return { ...actual, namespaceSelector: { ...selector, matchExpressions: [...matchExpressions, ...others] } };
+  return { ...actual, namespaceSelector: { ...selector, matchExpressions: [...placed, ...unplaced] } };
 }
 
 interface SelectorParts {

@@ -1,4 +1,7 @@
-/** Objects as a file that somebody else applies: kubectl, Flux, Helm or Argo CD. */
+/**
+ * Writes and reads the YAML files that somebody else applies: kubectl, Flux, Helm or Argo CD. gitops/webhooks-file.ts
+ * relies on the indentation of `expression` in them.
+ */
 import { parseAllDocuments } from 'yaml';
 import { type Commented, writeYaml } from '#compiler/manifest';
 import { isList, isObject, type Json, type JsonObject, stringAt } from '#engine/values';
@@ -37,6 +40,7 @@ function asStored(value: JsonObject, parent: string, isWebhook: boolean): JsonOb
     if (isObject(field)) return asStored(field, key, isWebhook);
     return isWebhook && key === 'expression' && typeof field === 'string' ? withoutVariables(field) : field;
   };
+
   const fields = Object.entries(value).filter(([, field]) => !(isList(field) && field.length === 0));
   const isRule = RULE_LISTS.includes(parent) && 'operations' in value;
   return {
@@ -47,12 +51,17 @@ function asStored(value: JsonObject, parent: string, isWebhook: boolean): JsonOb
 
 /** Flux reads `${` as the start of a variable, and `$$` as `$`. */
 const SUBSTITUTED = /\$(?=[${])/g;
-/** The parts of CEL with free text: a quoted name, a comment, a raw literal, another literal. */
+/**
+ * Matches the parts of CEL with free text: a quoted name, a comment, a raw literal, another literal. Groups 1 and 2 are
+ * the quote and the content of a raw literal.
+ */
 const TEXTS = /`[^`]*`|\/\/.*|[rR]('''|"""|'|")([\s\S]*?)\1|('''|"""|'|")(?:\\[\s\S]|[^\\])*?\3/g;
 
 /**
  * Rewrites a CEL expression so that Flux substitutes nothing in it, without changing its meaning. For example, `'${a}'`
  * becomes `'\x24{a}'`. A raw literal has no escapes, so it becomes an ordinary one.
+ *
+ * A second call must change nothing: objects.ts applies it to both sides before it compares expressions.
  */
 export function withoutVariables(expression: string): string {
   if (!expression.includes('${') && !expression.includes('$$')) return expression;

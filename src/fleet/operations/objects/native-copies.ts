@@ -17,7 +17,12 @@ import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, declaredIn, routingOptionsOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 
-/** The native copies of a cluster, with a digest of their objects. The digest is empty if there are none. */
+/**
+ * The native copies of a cluster, with a digest of their objects. The digest is empty if there are none.
+ *
+ * A sync stores the digest as `backstop` in the cluster's record. With another formula, all copies would seem out of
+ * date.
+ */
 export type WantedNativeCopies = NativeCopies & { readonly digest: string };
 
 type NativeCopySettings = Pick<Cluster, 'connection' | 'kubernetes'>;
@@ -44,6 +49,7 @@ export function nativeCopiesAt(
   const connection = connectionOf(name, cluster);
   const view = viewOf(compiled, { cluster: name, labels, now });
   const excluded = excludedNamespacesOf(routingOptionsOf(connection));
+  // The copies must not deny a sync that writes or deletes the configuration `0-postern`.
   const usesFirstName = connection.mutateFirst || connection.record.hasSwitchedOrder;
   return cachedCopies(view, JSON.stringify([cluster.kubernetes, excluded, usesFirstName]), () => {
     const nativeCopies = nativeCopiesOf(view, cluster.kubernetes, excluded, usesFirstName);
@@ -92,8 +98,9 @@ export async function nativePolicies(store: BundleStore, names: readonly string[
     const pin = cluster.routings?.at(-1);
     if (!pin || !connectionOf(name, cluster).record.backstop) continue;
     const compiled = await unlessLost(archive.policies(pin.digest));
-    for (const policy of compiled ? nativeCopiesOf(viewOf(compiled, pin), cluster.kubernetes, []).policies : [])
-      found.add(policy);
+    if (!compiled) continue;
+
+    for (const policy of nativeCopiesOf(viewOf(compiled, pin), cluster.kubernetes, []).policies) found.add(policy);
   }
   return [...found].sort();
 }

@@ -1,4 +1,7 @@
-/** Whether a policy of postern does all that a native policy does. It compares texts, so in doubt it says no. */
+/**
+ * Decides whether a policy of postern does all that a native policy does. If so, the user is told to delete the native
+ * one, so a wrong yes loses enforcement. It compares texts, and in doubt says no.
+ */
 import { someOf } from '#authoring/output';
 import { type ClusterReader, hasCode } from '#cluster-client';
 import { labelsOf, type ParamRef, parseApiVersion, parseSelector, selectorMatches } from '#engine/kubernetes';
@@ -9,7 +12,7 @@ import { canonicalJson } from '#runtime/bundle';
 import type { PolicyTerms } from '#runtime/report-schemas';
 import { nativeTerms, type PolicyFields, restrictionsOf } from './native-terms.ts';
 
-export type OwnPolicy = CompiledValidatingPolicy | CompiledMutatingPolicy;
+export type PosternPolicy = CompiledValidatingPolicy | CompiledMutatingPolicy;
 
 type NativeBinding = PolicyTerms['bindings'][number];
 type Rules = PolicyTerms['rules'];
@@ -22,28 +25,36 @@ export interface ParamSources {
 
 /**
  * Finds the first thing that only the native policy does, and describes it in a clause such as "only the native one
- * matches CREATE namespaces". Returns `undefined` if `own` covers it. Rejects with `InputError` if the cluster cannot
- * be read.
+ * matches CREATE namespaces". Returns `undefined` if `posternPolicy` covers it. Rejects with `InputError` if the
+ * cluster cannot be read.
  */
-export async function findGap(native: PolicyTerms, own: OwnPolicy, params: ParamSources): Promise<string | undefined> {
-  const { rules, expressions, variables } = nativeTerms(ownPolicyFields(own), []);
+export async function findGap(
+  native: PolicyTerms,
+  posternPolicy: PosternPolicy,
+  params: ParamSources,
+): Promise<string | undefined> {
+  const { rules, expressions, variables } = nativeTerms(comparableFields(posternPolicy), []);
   const requests = requestsBeyond(native.rules, rules);
   if (requests.length > 0) return `only the native one matches ${someOf(requests, 'requests')}`;
 
   const missing = native.expressions.findIndex((digest) => !expressions.includes(digest));
   if (missing >= 0)
-    return `it lacks the native one's ${'validations' in own ? 'validations' : 'mutations'}[${missing}]`;
+    return `it lacks the native one's ${'validations' in posternPolicy ? 'validations' : 'mutations'}[${missing}]`;
   const changed = native.variables.findIndex((digest) => !variables.includes(digest));
   if (changed >= 0) return `it lacks the native one's variables[${changed}]`;
 
   const enforcing: readonly CompiledBinding[] =
-    'validations' in own
-      ? own.bindings.filter(({ validationActions }) => validationActions.includes('Deny'))
-      : own.bindings;
+    'validations' in posternPolicy
+      ? posternPolicy.bindings.filter(({ validationActions }) => validationActions.includes('Deny'))
+      : posternPolicy.bindings;
+
+  // Each native binding needs one of postern's that has no gap.
   for (const binding of native.bindings) {
     const gaps = await Promise.all(
       enforcing.map(
-        (ownBinding) => bindingGap(native, binding, own, ownBinding) ?? paramGap(own, ownBinding.paramRef, params),
+        (posternBinding) =>
+          bindingGap(native, binding, posternPolicy, posternBinding) ??
+          paramGap(posternPolicy, posternBinding.paramRef, params),
       ),
     );
     if (!gaps.includes(undefined)) return gaps[0] ?? 'it has no binding that denies here';
@@ -52,25 +63,28 @@ export async function findGap(native: PolicyTerms, own: OwnPolicy, params: Param
 }
 
 /**
- * Describes the first way in which `ownBinding` enforces less than the native `binding`: it matches fewer requests, has
- * a further restriction, or names other params. `undefined` if there is none.
+ * Describes the first way in which `posternBinding` enforces less than the native `binding`: it matches fewer requests,
+ * has a further restriction, or names other params. `undefined` if there is none.
  */
 function bindingGap(
   native: PolicyTerms,
   binding: NativeBinding,
-  own: OwnPolicy,
-  ownBinding: CompiledBinding,
+  posternPolicy: PosternPolicy,
+  posternBinding: CompiledBinding,
 ): string | undefined {
-  const fields = ownPolicyFields(own);
-  const [terms] = nativeTerms(fields, [ownBinding]).bindings;
+  const fields = comparableFields(posternPolicy);
+  const [terms] = nativeTerms(fields, [posternBinding]).bindings;
 
-  // The native binding matches only what its own rules and those of its policy both match.
-  const limits = [native.rules, binding.rules].filter((rules) => rules.length > 0);
-  const beyond = terms?.rules.length ? limits.map((rules) => requestsBeyond(rules, terms.rules)) : [[]];
-  if (beyond.every((requests) => requests.length > 0))
-    return `only the native binding ${binding.name} matches ${someOf(beyond.at(-1) ?? [], 'requests')}`;
+  // A binding without rules matches all that its policy does, and `findGap` has compared the policies.
+  if (terms?.rules.length) {
+    // The native binding matches only what both its rules and its policy's match. So covering either is enough.
+    const ruleLists = [native.rules, binding.rules].filter((rules) => rules.length > 0);
+    const uncovered = ruleLists.map((rules) => requestsBeyond(rules, terms.rules));
+    if (uncovered.every((requests) => requests.length > 0))
+      return `only the native binding ${binding.name} matches ${someOf(uncovered.at(-1) ?? [], 'requests')}`;
+  }
 
-  const extra = restrictionsOf(fields, ownBinding).find(({ digest }) => !binding.restrictions.includes(digest));
+  const extra = restrictionsOf(fields, posternBinding).find(({ digest }) => !binding.restrictions.includes(digest));
   if (extra) return `it has ${extra.description}, which does not limit the native binding ${binding.name}`;
 
   return terms?.params === binding.params ? undefined : `it has other params than the native binding ${binding.name}`;
@@ -81,7 +95,7 @@ function bindingGap(
  * policy reads the one in the files, and the native policy the one in the cluster.
  */
 async function paramGap(
-  { paramKind }: OwnPolicy,
+  { paramKind }: PosternPolicy,
   paramRef: ParamRef | undefined,
   { bundled, client }: ParamSources,
 ): Promise<string | undefined> {
@@ -126,25 +140,27 @@ function contentOfParam({ metadata, status: _, ...content }: JsonObject): string
   return canonicalJson([stringAt(metadata, 'namespace'), content]);
 }
 
-/** The requests of `rules` that none of `others` matches, such as "CREATE deployments.apps". */
-function requestsBeyond(rules: Rules, others: Rules): readonly string[] {
-  const requests = rules.flatMap((rule) =>
-    rule.operations.flatMap((operation) =>
-      rule.apiGroups.flatMap((group) =>
-        rule.resources.map((resource) => ({
-          ...rule,
-          operations: [operation],
-          apiGroups: [group],
-          resources: [resource],
-        })),
-      ),
-    ),
-  );
-  const uncovered = requests.filter((request) => !others.some((other) => coversNamedRule(other, request)));
-  const texts = uncovered.map(({ operations, apiGroups: [group], resources: [resource = ''] }) => {
-    return `${operations} ${group ? resource.replace(/\/|$/, `.${group}$&`) : resource}`;
-  });
-  return [...new Set(texts)];
+/** The requests of `rules` that none of `coveringRules` matches, such as "CREATE deployments.apps". */
+function requestsBeyond(rules: Rules, coveringRules: Rules): readonly string[] {
+  const uncovered = rules
+    .flatMap(splitRule)
+    .filter((request) => !coveringRules.some((rule) => coversNamedRule(rule, request)));
+  return [...new Set(uncovered.map(describeRequest))];
+}
+
+/** Splits a rule into one for each combination of an operation, a group and a resource. */
+function splitRule(rule: Rules[number]): Rules {
+  const parts: Rules[number][] = [];
+  for (const operation of rule.operations)
+    for (const group of rule.apiGroups)
+      for (const resource of rule.resources)
+        parts.push({ ...rule, operations: [operation], apiGroups: [group], resources: [resource] });
+  return parts;
+}
+
+/** Formats a part from `splitRule`. The group goes before a subresource: "UPDATE deployments.apps/scale". */
+function describeRequest({ operations, apiGroups: [group], resources: [resource = ''] }: Rules[number]): string {
+  return `${operations} ${group ? resource.replace(/\/|$/, `.${group}$&`) : resource}`;
 }
 
 function coversNamedRule(outer: Rules[number], inner: Rules[number]): boolean {
@@ -154,8 +170,8 @@ function coversNamedRule(outer: Rules[number], inner: Rules[number]): boolean {
   return coversNames && coversRule(outer as Rule, inner as Rule);
 }
 
-function ownPolicyFields(policy: OwnPolicy): PolicyFields {
-  const withSources = (list: OwnPolicy['variables']): PolicyFields['variables'] =>
+function comparableFields(policy: PosternPolicy): PolicyFields {
+  const withSources = (list: PosternPolicy['variables']): PolicyFields['variables'] =>
     list.map(({ name, expression }) => ({ name, expression: expression.source }));
   const steps = 'validations' in policy ? policy.validations : policy.mutations;
   return {

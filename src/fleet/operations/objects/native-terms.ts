@@ -2,7 +2,8 @@
  * What a policy enforces, in a form in which a native policy can be compared with one of postern's. Expressions and
  * selectors are digests, because a sender reports these terms.
  *
- * INVARIANT: a sender and a command of different releases compare the digests.
+ * INVARIANT: a sender and a command of different releases compare the digests. So nothing that goes into `digestOfTerm`
+ * may change, not even a text like `failurePolicy: Ignore`. A `description` is only for people.
  */
 import { hash } from 'node:crypto';
 import type { LabelSelector, MatchResources, NamedRule, ParamRef } from '#engine/kubernetes';

@@ -12,16 +12,16 @@ import { callsPostern, earlyConfigurations, FIRST, type Installed, isLate, isMut
 
 export const ORDER_PAGE = 'docs/reference/webhooks.md#the-order-of-mutations';
 
-type Own = Pick<Installed, 'configurations'>;
+type PosternWebhooks = Pick<Installed, 'configurations'>;
 
-/** The mutating configurations of others. */
+/** Picks postern's neighbours: the mutating webhook configurations of other tools. A sender reports the result. */
 export function neighboursAmong(all: readonly WebhookConfiguration[]): readonly Neighbour[] {
   return all
     .filter((configuration) => isMutating(configuration) && !callsPostern(configuration))
-    .map((configuration) => ({ name: configuration.metadata.name, rules: neighbourRules(configuration) }));
+    .map((configuration) => ({ name: configuration.metadata.name, rules: configurationRules(configuration) }));
 }
 
-function neighbourRules({ webhooks = [] }: WebhookConfiguration): Neighbour['rules'] {
+function configurationRules({ webhooks = [] }: WebhookConfiguration): Neighbour['rules'] {
   return webhooks.flatMap(({ rules = [] }) => rules);
 }
 
@@ -33,12 +33,12 @@ function sharedResources(rules: readonly NamedRule[], others: readonly NamedRule
  * Returns a warning for each foreign configuration that mutates some of the same resources before postern does. The API
  * server calls configurations in the order of their names.
  */
-export function earlierWebhooks(neighbours: readonly Neighbour[], own: Own): readonly string[] {
-  const [first] = earlyConfigurations(own);
+export function earlierWebhooks(neighbours: readonly Neighbour[], postern: PosternWebhooks): readonly string[] {
+  const [first] = earlyConfigurations(postern);
   if (!first) return [];
 
   return neighbours.flatMap(({ name, rules }) => {
-    const resources = name < first.metadata.name ? sharedResources(neighbourRules(first), rules) : [];
+    const resources = name < first.metadata.name ? sharedResources(configurationRules(first), rules) : [];
     if (resources.length === 0) return [];
 
     const fix =
@@ -52,7 +52,7 @@ export function earlierWebhooks(neighbours: readonly Neighbour[], own: Own): rea
 }
 
 /** The shipped mutations that write into containers. Since 0.8.0, each tests for the image `auto`. */
-const SPARING_PLACEHOLDERS: ReadonlySet<string> = new Set([
+const CONTAINER_MUTATIONS: ReadonlySet<string> = new Set([
   'default-resource-requests',
   'image-mirror',
   'image-pinning',
@@ -69,7 +69,7 @@ const SPARING_PLACEHOLDERS: ReadonlySet<string> = new Set([
  */
 export function placeholderWarnings({ mutating }: CompiledPolicies): readonly Diagnostic[] {
   return mutating
-    .filter(({ name, bindings }) => SPARING_PLACEHOLDERS.has(name) && bindings.length > 0)
+    .filter(({ name, bindings }) => CONTAINER_MUTATIONS.has(name) && bindings.length > 0)
     .filter((policy) => !expressionsOf(policy).some(({ source }) => /['"]auto['"]/.test(source)))
     .map(({ name }) => ({
       severity: 'warning',
@@ -85,9 +85,9 @@ const NEW_PODS: NamedRule = { ...EVERYTHING, operations: ['CREATE'], apiGroups: 
  * Whether another webhook mutates new Pods before one of postern's does. postern can then see an injected sidecar
  * before the API server's plugins, such as LimitRanger, have given it their defaults.
  */
-export function seesFreshSidecars(neighbours: readonly Neighbour[], own: Own): boolean {
-  const last = own.configurations.find(isLate) ?? earlyConfigurations(own)[0];
-  if (!last || sharedResources(neighbourRules(last), [NEW_PODS]).length === 0) return false;
+export function seesFreshSidecars(neighbours: readonly Neighbour[], postern: PosternWebhooks): boolean {
+  const last = postern.configurations.find(isLate) ?? earlyConfigurations(postern)[0];
+  if (!last || sharedResources(configurationRules(last), [NEW_PODS]).length === 0) return false;
 
   return neighbours.some(
     ({ name, rules }) => name < last.metadata.name && sharedResources(rules, [NEW_PODS]).length > 0,
@@ -110,7 +110,9 @@ export function resourceDefaulters({ mutating }: CompiledPolicies): readonly str
 
   return mutating.flatMap((policy) => {
     const { reads, writes } = footprintOf(policy);
-    const named = reads.filter((path) => path.includes('resources'));
-    return policy.bindings.length > 0 && overlap(named, [resources]) && overlap(writes, [resources]) ? policy.name : [];
+    // Reading a whole container does not count: the path must name the field.
+    const explicitReads = reads.filter((path) => path.includes('resources'));
+    const fillsIn = overlap(explicitReads, [resources]) && overlap(writes, [resources]);
+    return policy.bindings.length > 0 && fillsIn ? policy.name : [];
   });
 }

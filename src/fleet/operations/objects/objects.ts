@@ -21,6 +21,9 @@ import { withoutVariables } from './manifest-text.ts';
 /**
  * The annotation that marks an object as postern's. Its value is a digest of the wanted object. Webhook configurations
  * and the Secret with the sender's key do not have it: see `isOwn`.
+ *
+ * Installed objects have this name. With another, a sync would refuse them as foreign. The digest makes a removed field
+ * show, although `isCurrent` allows extra fields.
  */
 const DIGEST = 'postern/digest';
 
@@ -88,7 +91,7 @@ export function objectChanges(
   const apply = namespaces.filter((namespace) => !existing.has(referenceKey(namespace)));
   for (const object of wanted) {
     const actual = existing.get(referenceKey(object));
-    if (!isCurrent(object, actual, provider)) apply.push(replacing(actual, object));
+    if (!isCurrent(object, actual, provider)) apply.push(withResourceVersion(actual, object));
   }
 
   return {
@@ -130,9 +133,8 @@ export function namespaceObjectsFor(objects: readonly JsonObject[]): JsonObject[
 export function joinReferences(
   ...lists: readonly (readonly ObjectReference[] | undefined)[]
 ): readonly ObjectReference[] {
-  return [
-    ...new Map(lists.flatMap((list) => list ?? []).map((reference) => [referenceText(reference), reference])).values(),
-  ];
+  const references = lists.flatMap((list) => list ?? []);
+  return [...new Map(references.map((reference) => [referenceText(reference), reference])).values()];
 }
 
 /**
@@ -149,7 +151,8 @@ export function isCurrent(wanted: JsonObject, actual: JsonObject | undefined, pr
 
 /** Whether two parts of a webhook or a policy are equal, apart from what the API server fills in. */
 export function isEquivalent(wanted: Json | undefined, actual: Json | undefined): boolean {
-  const [left, right] = [withoutDefaults(wanted) ?? null, withoutDefaults(actual) ?? null];
+  const left = withoutDefaults(wanted) ?? null;
+  const right = withoutDefaults(actual) ?? null;
   return containsWanted(left, right) && containsWanted(right, left);
 }
 
@@ -190,7 +193,7 @@ export function refuseForeign([foreign]: readonly ObjectReference[]): void {
  * This is only for webhook configurations, roles and bindings. Controllers write the status of other kinds, so their
  * versions change by themselves.
  */
-export function replacing(actual: JsonObject | undefined, object: JsonObject): JsonObject {
+export function withResourceVersion(actual: JsonObject | undefined, object: JsonObject): JsonObject {
   const resourceVersion = stringAt(actual, 'metadata', 'resourceVersion');
   if (resourceVersion === '' || !/(WebhookConfiguration|Binding|Role)$/.test(stringAt(object, 'kind'))) return object;
   return { ...object, metadata: { ...objectAt(object, 'metadata'), resourceVersion } };

@@ -1,4 +1,8 @@
-/** Store format 1 neither marked nor recorded the objects that it made in a cluster for facts. */
+/**
+ * Recognises the account, roles and Secret for facts (the "rights") that a command of store format 1 made in a cluster.
+ * It gave them no annotation `postern/digest`, and did not list them in the cluster's record. Without this file, a sync
+ * would refuse them as foreign, and `disconnect` would leave them behind.
+ */
 import { type ObjectReference, referenceOf } from '#cluster-client';
 import type { Cluster } from '#runtime/bundle';
 import { joinScopes } from '#runtime/facts';
@@ -10,7 +14,10 @@ export function hasUnmarkedRights(name: string, cluster: Cluster | undefined): b
   return cluster?.facts !== undefined && connectionOf(name, cluster).record.rights === undefined;
 }
 
-/** The objects that a cluster without a record of them is assumed to have. */
+/**
+ * Returns the objects that a cluster without a record of them is assumed to have. The empty scope gives those that all
+ * live facts need, and no Role in a namespace.
+ */
 export function assumedRights(cluster: Cluster): readonly ObjectReference[] {
   return cluster.facts?.source === 'live' ? liveRights(joinScopes([])).map(referenceOf) : [];
 }

@@ -1,6 +1,8 @@
 /**
  * Finds originals: native policies that a team has imported into postern, and left in the cluster. The API server runs
  * them whatever postern decides, so they overrule its exceptions and rollbacks.
+ *
+ * In this file, a "copy" is the imported policy that postern runs. It is not a native copy.
  */
 
 import { shellCommand, someOf } from '#authoring/output';
@@ -10,8 +12,9 @@ import { type CompiledPolicies, viewOf } from '#engine/policy';
 import type { ForeignPolicies, ForeignPolicy } from '#runtime/report-schemas';
 import type { Archive, View } from '../bundles/archive.ts';
 import { digestOfValidations, foreignPolicies, nativeResources, type PolicyPhase } from './foreign-policies.ts';
-import { findGap, type OwnPolicy } from './native-coverage.ts';
+import { findGap, type PosternPolicy } from './native-coverage.ts';
 
+/** The advice for a cluster. `doctor` fails for `found`, passes for `needed`, and skips `unchecked`. */
 export interface Originals {
   /** Native policies that the user can delete. Each has a sentence with the command. */
   readonly found: readonly string[];
@@ -52,6 +55,7 @@ export async function findOriginals(
       );
       continue;
     }
+
     for (const policy of listed) {
       const copies = possibleCopies(policy, compiled[phase]);
       if (copies.length === 0) continue;
@@ -77,7 +81,7 @@ interface OriginalComparison {
  */
 async function adviceOn(
   policy: ForeignPolicy,
-  copies: readonly OwnPolicy[],
+  copies: readonly PosternPolicy[],
   { source, phase, compiled, routing }: OriginalComparison,
 ): Promise<{ readonly list: keyof Originals; readonly text: string } | undefined> {
   const { name, terms } = policy;
@@ -116,23 +120,26 @@ function howToDelete(
   isSkippedInOutage: boolean,
 ): string {
   const command = shellCommand(['kubectl', '--context', context, 'delete', kind.toLowerCase(), name]);
-  const gaps = [
-    ...(excluded.length > 0 ? [`in ${someOf(excluded, 'namespaces')}`] : []),
-    ...(hasWildcard
-      ? [
-          'for what its wildcard does not send, such as nodes and leases (docs/reference/webhooks.md#what-is-never-sent)',
-        ]
-      : []),
-    ...(isSkippedInOutage ? ['while the function is down (docs/guides/fail-modes.md)'] : []),
-  ];
+
+  const gaps: string[] = [];
+  if (excluded.length > 0) gaps.push(`in ${someOf(excluded, 'namespaces')}`);
+  if (hasWildcard)
+    gaps.push(
+      'for what its wildcard does not send, such as nodes and leases (docs/reference/webhooks.md#what-is-never-sent)',
+    );
+  if (isSkippedInOutage) gaps.push('while the function is down (docs/guides/fail-modes.md)');
+
   const after = gaps.length > 0 ? `. Then nothing enforces it ${gaps.join(', or ')}` : '';
   return `run \`${command}\`, and delete its bindings${after}`;
 }
 
 /** Returns postern's policies with the same name or the same validations, since an import may have renamed it. */
-function possibleCopies({ name, validations }: ForeignPolicy, own: readonly OwnPolicy[]): readonly OwnPolicy[] {
-  const hasItsValidations = (policy: OwnPolicy): boolean =>
+function possibleCopies(
+  { name, validations }: ForeignPolicy,
+  policies: readonly PosternPolicy[],
+): readonly PosternPolicy[] {
+  const hasItsValidations = (policy: PosternPolicy): boolean =>
     'validations' in policy &&
     digestOfValidations(policy.validations.map(({ expression }) => expression.source)) === validations;
-  return own.filter((policy) => policy.name === name || hasItsValidations(policy));
+  return policies.filter((policy) => policy.name === name || hasItsValidations(policy));
 }

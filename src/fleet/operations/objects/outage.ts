@@ -13,6 +13,7 @@ import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
 import { wantedNativeCopies } from '../objects/native-copies.ts';
 
+/** The field `outage` in the JSON of `status` and `sync`. Existing fields must keep their names. */
 export interface ClusterOutage extends Outage {
   /** One sentence for people. */
   readonly summary: string;
@@ -32,12 +33,14 @@ export async function outageIn(
   const routing = await unlessLost(fleet.archive.routing(served.routing));
   const compiled = routing?.prefilter && (await unlessLost(fleet.archive.policies(served.digest)));
   if (!routing || !compiled) return {};
+
   const { policies } = await wantedNativeCopies(fleet, name, cluster, served);
   const view = viewOf(compiled, { ...served, cluster: name, now: fleet.now() });
   const outage = outages(view, JSON.stringify([served.routing, policies]), () => outageOf(routing, view, policies));
+
   // A prefilter of store format 3 lacks `exact`. It also refuses in doubt, so the usual summary would be wrong.
-  const isOld = routing.entries.some(({ prefilter }) => prefilter && !prefilter.exact);
-  return { outage: { ...outage, summary: isOld ? OLD_FILTER : summarizeOutage(outage) } };
+  const isOlderPrefilter = routing.entries.some(({ prefilter }) => prefilter && !prefilter.exact);
+  return { outage: { ...outage, summary: isOlderPrefilter ? OLD_FILTER : summarizeOutage(outage) } };
 }
 
 const OLD_FILTER =
@@ -48,31 +51,33 @@ const OLD_FILTER =
  * the property tests show.
  */
 function summarizeOutage({ refusesViolators, refusesAll, skips, outdated, widened }: Outage): string {
+  // `outdated` is set if the prefilter was compiled for other rules or exceptions than the function has by now.
   const { stillRefused = [], notYetRefused = [] } = outdated ?? {};
-  const lasting = skips.filter((name) => !notYetRefused.includes(name));
-  const said = (what: string, names: readonly string[] = [], noun = 'bindings'): readonly string[] =>
+  const skippedEvenAfterSync = skips.filter((name) => !notYetRefused.includes(name));
+  const clause = (what: string, names: readonly string[] = [], noun = 'bindings'): readonly string[] =>
     names.length > 0 ? [`${what} ${someOf(names, noun)}`] : [];
 
   const refused = [
-    ...said('refuses violators of', refusesViolators),
-    ...said('refuses compliant requests too for', refusesAll),
+    ...clause('refuses violators of', refusesViolators),
+    ...clause('refuses compliant requests too for', refusesAll),
   ];
 
   // A binding whose rules have changed is in both lists.
   const changed = stillRefused.filter((name) => notYetRefused.includes(name));
-  const others = (names: readonly string[]): readonly string[] => names.filter((name) => !changed.includes(name));
+  const withoutChanged = (names: readonly string[]): readonly string[] =>
+    names.filter((name) => !changed.includes(name));
   const untilSync = [
-    ...said('refuses by the earlier rules of', changed).map((text) => `${text}, instead of the present ones`),
-    ...said('refuses by the earlier rules of', others(stillRefused)),
-    ...said('admits violators of', others(notYetRefused)),
-    ...said('refuses the workloads of', outdated?.newExceptions, 'exceptions'),
-    ...said('admits the former workloads of', outdated?.endedExceptions, 'exceptions'),
+    ...clause('refuses by the earlier rules of', changed).map((text) => `${text}, instead of the present ones`),
+    ...clause('refuses by the earlier rules of', withoutChanged(stillRefused)),
+    ...clause('admits violators of', withoutChanged(notYetRefused)),
+    ...clause('refuses the workloads of', outdated?.newExceptions, 'exceptions'),
+    ...clause('admits the former workloads of', outdated?.endedExceptions, 'exceptions'),
   ];
 
   const everything = skips.length > 0 ? 'admits everything' : 'admits everything, as no binding denies yet';
   const rest = refused.length + untilSync.length > 0 ? 'admits the rest' : everything;
   return [
-    `an outage ${[...refused, ...said('skips', lasting), rest].join('; ')}`,
+    `an outage ${[...refused, ...clause('skips', skippedEvenAfterSync), rest].join('; ')}`,
     ...(untilSync.length > 0 ? [`until the next sync it also ${untilSync.join(', and ')}`] : []),
     ...(widened ? [WIDENED[widened]] : []),
   ].join('; ');

@@ -21,7 +21,7 @@ import {
   nativeIn,
   withEntries,
 } from './installed.ts';
-import { replacing } from './objects.ts';
+import { withResourceVersion } from './objects.ts';
 
 /**
  * The fields that switch a webhook off: its rule names a resource that no request has. The entry itself stays, and with
@@ -81,13 +81,11 @@ export async function suspendCluster(
 
   // Suspend the validating configuration first, because it may rely on a mutation.
   const suspended = configurations.map((configuration) => withEntries(configuration, SUSPENDED)).reverse();
-  await whenUnbound(sleep, () => client.apply(suspended));
+  await retryWhileDenied(sleep, () => client.apply(suspended));
 
   await sleep(RELOAD_MS);
-  if (
-    !admissionWebhooks((await installedIn(client, name)).configurations).every(isSuspendedEntry) ||
-    (await bindingsIn()).length > 0
-  )
+  const webhooksAfter = admissionWebhooks((await installedIn(client, name)).configurations);
+  if (!webhooksAfter.every(isSuspendedEntry) || (await bindingsIn()).length > 0)
     throw new InputError(
       'its webhooks or native policies were applied again: stop the sync, Flux or Argo CD that does this',
     );
@@ -104,7 +102,7 @@ export function isSuspended({ configurations }: Pick<Installed, 'configurations'
 }
 
 /** Retries a write while a binding or a webhook that was just deleted still refuses it. */
-export function whenUnbound(sleep: Fleet['sleep'], write: () => Promise<void>): Promise<void> {
+export function retryWhileDenied(sleep: Fleet['sleep'], write: () => Promise<void>): Promise<void> {
   return retry(write, {
     attempts: MOST_ATTEMPTS,
     isRetryable: (error) => hasCode(error, 'denied'),
@@ -126,13 +124,15 @@ export function failingOpen(
   routing: Pick<Routing, 'failClosed'> | undefined,
 ): readonly JsonObject[] {
   if (failClosed || !failsClosed(present)) return [];
-  // The entry of a prefilter fails closed in either mode. Webhooks of store format 1 have neither a routing nor a
-  // prefilter.
+
+  // A prefilter's webhook fails closed even without `failClosed`, to refuse violators. If that is the only reason why
+  // these fail closed, they stay. Webhooks of store format 1 have neither a routing nor a prefilter.
   const hasRouting = admissionWebhooks(present).some(({ clientConfig: { url, service } }) =>
     /\/routing-/.test(url ?? service?.path ?? ''),
   );
   if (prefilter && hasRouting && !routing?.failClosed) return [];
+
   return present.map((configuration) =>
-    replacing(asObject(configuration), withEntries(configuration, { failurePolicy: 'Ignore' })),
+    withResourceVersion(asObject(configuration), withEntries(configuration, { failurePolicy: 'Ignore' })),
   );
 }

@@ -1,4 +1,8 @@
-/** What the sender of a cluster says of it, for a command that has no access. */
+/**
+ * Interprets the report of a cluster's sender, for a command that cannot reach the cluster. A report has two parts:
+ * `proof` is the sender's last probe, with the objects that it saw then, and `sender` is its own status. A sender is
+ * "silent" if its report says nothing about the present.
+ */
 import { age, oneLine } from '#authoring/output';
 import { type JsonObject, stringAt } from '#engine/values';
 import { type Cluster, FIRST_FORMAT, StoreError } from '#runtime/bundle';
@@ -34,7 +38,7 @@ export function observeBySender(
   isCutOff = false,
 ): Observation {
   const { proof } = report instanceof Error ? {} : report;
-  const silence = proof && isCutOff ? CUT_OFF : silenceOf(context, name, cluster, report);
+  const silence = proof && isCutOff ? CUT_OFF : explainSilence(context, name, cluster, report);
   if (!proof || silence !== undefined)
     return {
       // An old report is still newer than the version that the cluster joined with.
@@ -43,10 +47,10 @@ export function observeBySender(
       reported: { isSilent: true, ...(proof && { time: proof.time }) },
     };
 
-  const { time, objects, ...seen } = proof;
+  const { time, objects, ...details } = proof;
   const isConfiguration = (object: JsonObject): boolean => stringAt(object, 'kind').endsWith('WebhookConfiguration');
   return {
-    ...seen,
+    ...details,
     installed: installedAmong(asConfigurations(objects.filter(isConfiguration)), name),
     natives: objects.filter((object) => !isConfiguration(object)),
     reported: { isSilent: false, time },
@@ -74,7 +78,7 @@ export function olderCopyIn({ proof, sender }: SenderReport, uid: string, now: n
 const CUT_OFF = 'its sender cannot report while the function does not answer';
 
 /** Why a report says nothing about the present, with the fix. */
-function silenceOf(
+function explainSilence(
   { project, now }: ReportContext,
   name: string,
   cluster: Cluster,

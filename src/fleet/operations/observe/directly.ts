@@ -15,7 +15,7 @@ import { rebuiltFix } from '../hints.ts';
 import { allWebhooks, asObject, type Installed, installedAmong } from '../objects/installed.ts';
 import { neighboursAmong } from '../objects/neighbours.ts';
 
-export interface Observed extends ClusterInfo {
+export interface DirectObservation extends ClusterInfo {
   /** The uid of the namespace kube-system; empty where it cannot be read. */
   readonly uid: string;
   readonly installed: Installed;
@@ -31,8 +31,12 @@ export async function uidOf(client: ClusterReader): Promise<string> {
   return stringAt(system, 'metadata', 'uid');
 }
 
-/** Reads a cluster's version, provider, uid and webhook configurations. Throws `InputError`. */
-export async function observe(client: ClusterClient, name: string): Promise<Observed> {
+/**
+ * Reads a cluster's version, provider, uid and webhook configurations. Throws `InputError`.
+ *
+ * A sender calls this too, so a new read needs a right in both rights.ts and `PLAN_RULES` (roles/rules.ts).
+ */
+export async function observe(client: ClusterClient, name: string): Promise<DirectObservation> {
   const info = await client.info();
   const [system, webhooks] = await Promise.all([client.list(KUBE_SYSTEM), allWebhooks(client)]);
   return {
@@ -53,7 +57,7 @@ export async function observe(client: ClusterClient, name: string): Promise<Obse
 export function refuseOtherCluster(
   name: string,
   { context, record }: Connection,
-  { uid, server, installed }: Observed,
+  { uid, server, installed }: DirectObservation,
 ): void {
   const fix = `Fix the context; if it is right, run \`postern disconnect ${name} --force\`, and sync again`;
   if (record.uid !== undefined && record.uid !== uid)

@@ -1,4 +1,7 @@
-/** Observes a cluster by all that its sender has stored. */
+/**
+ * Observes a cluster by all that its sender has stored. A "copy" here is another cluster that has this one's Secrets,
+ * as after a restore from a backup, and so can report in its name. It is not a local copy.
+ */
 import type { Cluster } from '#runtime/bundle';
 import { connectionOf } from '../documents/connection.ts';
 import { readCopyNotice, readReport } from '../documents/reports.ts';
@@ -25,28 +28,32 @@ export async function observeInStore(
   isFunctionDown = false,
 ): Promise<StoredObservations> {
   const { store, now } = fleet;
-  const { sender: probes, service, record } = connectionOf(name, cluster);
-  if (!probes && !cluster.keys && cluster.facts?.source !== 'snapshot') return { stored: {}, bySender: undefined };
+  const { sender: hasProbingSender, service, record } = connectionOf(name, cluster);
+  const mayHaveSender = hasProbingSender || cluster.keys || cluster.facts?.source === 'snapshot';
+  if (!mayHaveSender) return { stored: {}, bySender: undefined };
 
-  const [found, notice, snapshot] = await Promise.all([
+  const [reportOrError, notice, snapshot] = await Promise.all([
     readReport(store, name, cluster),
     readCopyNotice(store, name, cluster),
     observeSnapshot(store, name, cluster),
   ]);
 
   // Tell this cluster's report from that of a copy.
-  const last = found instanceof Error ? {} : found;
-  const reportedUid = last.sender?.uid || last.proof?.uid;
+  const report = reportOrError instanceof Error ? {} : reportOrError;
+  const reportedUid = report.sender?.uid || report.proof?.uid;
   const uid = record.uid ?? reportedUid ?? '';
   // The report of a copy, or of the cluster that this one has replaced, says nothing about this one.
-  const isOwn = !reportedUid || reportedUid === uid;
-  const isNoticed = notice && notice.uid !== uid && isRecent(notice.time, now());
-  const copy = olderCopyIn(last, uid, now()) ?? (isNoticed ? notice : undefined);
+  const isFromThisCluster = !reportedUid || reportedUid === uid;
+  const isNoticeCurrent = notice && notice.uid !== uid && isRecent(notice.time, now());
+  const copy = olderCopyIn(report, uid, now()) ?? (isNoticeCurrent ? notice : undefined);
 
-  // This machine need not reach a function behind a Service.
+  // A sender with `keys` reports through the function, so an outage cuts it off. But a function behind a Service may be
+  // well although this machine cannot reach it.
   const isCutOff = isFunctionDown && cluster.keys !== undefined && !service;
   return {
-    stored: { snapshot, copy, sender: isOwn ? last.sender : undefined },
-    bySender: probes ? observeBySender(fleet, name, cluster, isOwn ? found : {}, isCutOff) : undefined,
+    stored: { snapshot, copy, sender: isFromThisCluster ? report.sender : undefined },
+    bySender: hasProbingSender
+      ? observeBySender(fleet, name, cluster, isFromThisCluster ? reportOrError : {}, isCutOff)
+      : undefined,
   };
 }

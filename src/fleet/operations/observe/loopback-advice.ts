@@ -1,6 +1,6 @@
 /**
- * To an API server in a container or a virtual machine, 127.0.0.1 is that container or machine, and not the user's
- * laptop.
+ * Advises a user whose `url` is a loopback address that the cluster cannot reach. To an API server in a container or a
+ * virtual machine, 127.0.0.1 is that container or machine, and not the user's laptop.
  */
 import type { Cluster } from '#runtime/bundle';
 import { isLoopback, withoutBrackets } from '#runtime/http-client/proxy-settings.ts';
@@ -27,13 +27,14 @@ export async function loopbackAdvice(
   if (!isLoopback(withoutBrackets(hostname))) return undefined;
 
   const answersHere = typeof (await formatOfFunction(fleet)) === 'number';
+  // The address has worked before, so the function is simply down.
   if (!answersHere && !isFirstContact) return undefined;
 
-  const at = (host: string): string => `https://${host}${port && `:${port}`}`;
+  const urlWithHost = (host: string): string => `https://${host}${port && `:${port}`}`;
   return [
     answersHere ? 'the function answers this machine, but' : 'check that `postern serve` runs. Also,',
     `an API server in a container or VM cannot reach the loopback address ${hostname}. For such a cluster, set \`url\` in`,
-    `postern.yaml to ${at('host.docker.internal')} (Docker Desktop, also with kind), ${at('host.minikube.internal')}`,
-    `(minikube) or ${at('<gateway>')} (kind on Linux: see \`docker network inspect kind\`), and sync again`,
+    `postern.yaml to ${urlWithHost('host.docker.internal')} (Docker Desktop, also with kind), ${urlWithHost('host.minikube.internal')}`,
+    `(minikube) or ${urlWithHost('<gateway>')} (kind on Linux: see \`docker network inspect kind\`), and sync again`,
   ].join(' ');
 }

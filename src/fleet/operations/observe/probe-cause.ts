@@ -1,4 +1,7 @@
-/** The API server hides the message of a function that refuses it. This finds out more. */
+/**
+ * Finds the likely cause of a failed probe. The API server replaces the message of a 404 or 503 with its own words, so
+ * this looks at the cluster's settings and the store, and asks the function directly.
+ */
 
 import type { Cluster } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
@@ -26,6 +29,7 @@ export async function explainFailure(
   if (advice !== undefined) return `${reason}; ${advice}`;
 
   if (code !== 'unavailable') return reason;
+
   // Probe from this machine, which sees the function's own message. If the token or the routing is unknown, any value
   // will do: a function that cannot read the store knows no tokens, and says why to anybody.
   const { token = 'doctor', routing = '0' } = caller;

@@ -52,7 +52,8 @@ export async function probeCluster(client: ClusterClient, kind: ProbeKind, quest
   // A call of the function has failed.
   const [, webhook = '', why = ''] =
     /failed calling webhook "([^"]+)": (?:failed to call webhook: )?(?:Post "[^"]+": )?(.*)/.exec(text) ?? [];
-  // With a wildcard rule, another entry of postern can be the first to fail.
+  // All of postern's webhooks share the end of their name. With a wildcard rule, another of them can be the first to
+  // fail.
   if (webhook.endsWith(PROBE_WEBHOOK.slice(PROBE.length))) {
     const cause = explainProbeError(why);
     return { kind: 'failed', ...cause, reason: `the API server cannot use the function: ${cause.reason}` };
@@ -85,8 +86,8 @@ const CAUSES: Readonly<Record<string, ProbeCause>> = {
 };
 
 /** Translates the API server's error. It retries a 503 until its deadline, so a timeout can hide one. */
-function explainProbeError(said: string): ProbeCause {
-  return CAUSES[said] ?? { reason: said, ...(said.includes('deadline') && { code: 'unavailable' }) };
+function explainProbeError(message: string): ProbeCause {
+  return CAUSES[message] ?? { reason: message, ...(message.includes('deadline') && { code: 'unavailable' }) };
 }
 
 const KIND = { group: 'networking.k8s.io', version: 'v1', kind: 'IngressClass' };
@@ -143,9 +144,9 @@ export interface ProbeFailure extends ProbeCause {
   /** The `kind` of the probe's `ProbeResult`. Absent when the function answered. */
   readonly kind?: 'failed' | 'uncalled' | 'unknown';
   /** The function serves what it should, and only lacks facts. */
-  readonly isFacts: boolean;
+  readonly isAboutFacts: boolean;
   /** The function has the last state of each source that fails. That does not hold up a delivery. */
-  readonly isOld?: true;
+  readonly hasLastState?: true;
   /** The HTTP status with which the cluster's API refused the function, when that asked for live facts. */
   readonly factsStatus?: number;
 }
@@ -160,7 +161,7 @@ const PATIENCE_MS = 25_000;
 /** For facts: new rights and a new snapshot count within a second or two. */
 const FACTS_PATIENCE_MS = 3_000;
 
-type Wanted = Pick<ProbeReport, 'routing' | 'revision' | 'digest'>;
+type ExpectedReport = Pick<ProbeReport, 'routing' | 'revision' | 'digest'>;
 
 /**
  * Probes until the function serves this revision through this routing, with its facts. Returns `undefined` once it
@@ -169,13 +170,13 @@ type Wanted = Pick<ProbeReport, 'routing' | 'revision' | 'digest'>;
 export function awaitServing(
   fleet: Fleet,
   probe: () => Promise<ProbeResult>,
-  wanted: Wanted,
+  wanted: ExpectedReport,
 ): Promise<ProbeFailure | undefined> {
-  const look = async (): Promise<ProbeFailure | undefined> => {
+  const probeOnce = async (): Promise<ProbeFailure | undefined> => {
     const probed = await probe();
-    return probed.kind === 'answered' ? failureOf(probed.report, wanted) : { ...probed, isFacts: false };
+    return probed.kind === 'answered' ? failureOf(probed.report, wanted) : { ...probed, isAboutFacts: false };
   };
-  return poll(fleet, look, {
+  return poll(fleet, probeOnce, {
     patienceMs: patienceFor,
     async onWait(failure) {
       await fleet.requireLease();
@@ -189,21 +190,21 @@ export function awaitServing(
  */
 function patienceFor(failure: ProbeFailure | undefined): number {
   if (!failure || failure.kind === 'unknown') return 0;
-  return failure.isFacts ? FACTS_PATIENCE_MS : PATIENCE_MS;
+  return failure.isAboutFacts ? FACTS_PATIENCE_MS : PATIENCE_MS;
 }
 
-function failureOf(report: ProbeReport, { routing, revision, digest }: Wanted): ProbeFailure | undefined {
-  if (report.routing !== routing) return { reason: 'the API server still uses other webhooks', isFacts: false };
+function failureOf(report: ProbeReport, { routing, revision, digest }: ExpectedReport): ProbeFailure | undefined {
+  if (report.routing !== routing) return { reason: 'the API server still uses other webhooks', isAboutFacts: false };
   if (report.digest !== digest || report.revision < revision)
-    return { reason: report.store ?? `the function serves revision ${report.revision}`, isFacts: false };
+    return { reason: report.store ?? `the function serves revision ${report.revision}`, isAboutFacts: false };
   if (report.facts === undefined) return undefined;
-  if (report.old) return { reason: report.facts, isFacts: true, isOld: true };
+  if (report.old) return { reason: report.facts, isAboutFacts: true, hasLastState: true };
 
   // Functions of all versions report the status inside the message (`refused` in `runtime/facts/api-client.ts`).
   const [, status] = /\((40[13])\)/.exec(report.facts) ?? [];
   return {
     reason: `the function lacks facts: ${report.facts}`,
-    isFacts: true,
+    isAboutFacts: true,
     ...(status && { factsStatus: Number(status) }),
   };
 }

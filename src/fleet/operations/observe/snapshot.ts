@@ -3,7 +3,7 @@ import { oneLine } from '#authoring/output';
 import type { BundleStore, Cluster } from '#runtime/bundle';
 import { fromNameList, missingParamsIn, SEEN_NAMESPACES, type Snapshot, type SnapshotUsage } from '#runtime/facts';
 import { namedNamespaces, readStored } from '#snapshots';
-import { unusable } from '../documents/reports.ts';
+import { returnIfUnusable } from '../documents/reports.ts';
 import type { SnapshotState } from './observation.ts';
 
 /**
@@ -34,7 +34,7 @@ export async function observeSnapshot(
       namespaces: knownNamespaces(snapshot),
     };
   } catch (error) {
-    return { kind: 'unusable', reason: unusable(error).message };
+    return { kind: 'unusable', reason: returnIfUnusable(error).message };
   }
 }
 
@@ -43,6 +43,7 @@ export async function observeSnapshot(
  * for and seen.
  */
 function knownNamespaces({ created, params, scope }: Snapshot): readonly string[] {
+  // `created` has an entry for each namespace that the snapshot lists.
   const listed = [...(created?.keys() ?? [])];
   if (listed.length > 0) return listed;
 

@@ -1,6 +1,8 @@
 /**
- * An export cannot probe a cluster, so it could end well for one that enforces nothing. It warns of what `status` would
- * say.
+ * Turns the problems that `status` would report for a cluster into warnings in the plan of an export.
+ *
+ * An export only writes files, and sends no probe through the cluster's API server. Without these warnings, it would
+ * report success for a cluster that enforces nothing, or whose sender has stopped.
  */
 import type { Diagnostic } from '#engine/diagnostics';
 import type { Cluster } from '#runtime/bundle';
@@ -13,6 +15,8 @@ import { unmetBeforeSync } from '../state/conditions.ts';
 /**
  * Returns a warning for each condition that the cluster does not meet before this sync. There are none until its sender
  * has probed once: a new cluster waits for its files, and that is no fault.
+ *
+ * `unmetBeforeSync` chooses the conditions: `identity`, `facts` and `probe`. The warnings do not fail the sync.
  */
 export async function conditionWarnings(
   fleet: Fleet,
@@ -21,11 +25,16 @@ export async function conditionWarnings(
   observed: Observation,
 ): Promise<readonly Diagnostic[]> {
   if (observed.reported?.time === undefined) return [];
+
   const delivery = lastDeliveryOf(fleet.project, name, cluster);
-  const seen = { name, cluster, delivery, observed, now: fleet.now() };
-  // Naming the fix reads the channel, which grows with the fleet.
-  if (unmetBeforeSync({ ...seen, fix: '' }).length === 0) return [];
-  return unmetBeforeSync({ ...seen, fix: await fixFor(fleet, name, cluster) }).map(({ type, state, reason }) => ({
+  const observedCluster = { name, cluster, delivery, observed, now: fleet.now() };
+
+  // `fix` only ends the messages, and `fixFor` reads the channel, which is slow in a large fleet. So first see without
+  // it whether there is anything to report.
+  if (unmetBeforeSync({ ...observedCluster, fix: '' }).length === 0) return [];
+
+  const fix = await fixFor(fleet, name, cluster);
+  return unmetBeforeSync({ ...observedCluster, fix }).map(({ type, state, reason }) => ({
     severity: 'warning',
     code: `${type}-condition`,
     message: `before this sync it is ${state}: ${reason}`,

@@ -1,4 +1,9 @@
-/** Checks an edit of a joined cluster's `credentials`. */
+/**
+ * Checks, for an export, whether somebody has damaged or reverted a joined cluster's `credentials` in Git.
+ *
+ * Each rotation raises their `generation`, which chooses the variable that stands for the token in the exported
+ * webhooks. With too low a generation, Flux would fill in an older token.
+ */
 
 import { type Diagnostic, InputError } from '#engine/diagnostics';
 import { generationIn } from '#fleet/project';
@@ -17,6 +22,7 @@ export function refuseEditedCredentials({ request, published: { before }, observ
 
   switch (credentials.kind) {
     case 'derived': {
+      // A cluster with derived credentials can have `keys` too, but only a joined one has a `callerDigest`.
       const hasJoined = before?.keys !== undefined && connectionOf(name, before).record.callerDigest !== undefined;
       if (hasJoined && !credentials.isExplicit)
         throw new InputError(

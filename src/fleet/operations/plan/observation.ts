@@ -38,10 +38,11 @@ export async function observeWithAccess(
 ): Promise<ClusterKnowledge & { readonly isTakenOver: boolean }> {
   const context = settings.context ?? name;
   const client = fleet.cluster(context);
-  const seen = await observe(client, name);
-  const owner = delivery.kind === 'by-hand' ? undefined : await otherOwnerOf(fleet, client, name, seen.installed);
+  const direct = await observe(client, name);
+  const owner = delivery.kind === 'by-hand' ? undefined : await otherOwnerOf(fleet, client, name, direct.installed);
   // What another project calls the cluster says nothing about the context.
-  const observed = owner === undefined ? seen : { ...seen, installed: { ...seen.installed, otherName: undefined } };
+  const observed =
+    owner === undefined ? direct : { ...direct, installed: { ...direct.installed, otherName: undefined } };
 
   const connection = { ...connectionOf(name, before), context };
   if (settings.uid) refuseOtherCluster(name, { ...connection, record: { uid: settings.uid } }, observed);
@@ -58,7 +59,7 @@ export async function observeWithAccess(
     given: {
       isProved: true,
       facts: 'any',
-      mayLag: false,
+      isExport: false,
       hasNewAuthority: live !== undefined && (await hasNewAuthority(client, live)),
     },
   };
@@ -76,7 +77,7 @@ export async function observeWithoutAccess(
 ): Promise<ClusterKnowledge> {
   const inFiles = installedAmong(exported.webhooks, name);
   const given = {
-    mayLag: true,
+    isExport: true,
     exportedRoles: exportedRoleNamespaces(exported),
     exportedNatives: exported.native,
     lastRendered: { installed: inFiles, routing: await routingOf(fleet, inFiles) },
@@ -86,21 +87,22 @@ export async function observeWithoutAccess(
 
   const { stored, bySender } = await observeInStore(fleet, name, before);
   const { record, isRotating } = connectionOf(name, before);
-  const isSeen = bySender?.installed !== undefined;
+  const isReported = bySender?.installed !== undefined;
 
   // A machine with a context for the cluster can stand in for a sender. It is only asked when something waits for the
   // answer.
   const client = fleet.cluster(settings.context ?? name);
   const needsProof = settings.failClosed && !settings.failClosedWithoutProof && !record.mayFailClosed;
-  const probed = needsProof && !isSeen ? await probeCluster(client, 'installed') : bySender?.probed;
+  const probed = needsProof && !isReported ? await probeCluster(client, 'installed') : bySender?.probed;
+  // A report has `facts` only to say what is wrong with them.
   const isPassed = probed?.kind === 'answered' && probed.report.cluster === name && probed.report.facts === undefined;
 
-  const unseen = !isSeen && {
+  const withoutReport = !isReported && {
     installed: isRotating ? await webhooksIfReached(client, name) : undefined,
     kubernetes: newerVersion(bySender?.kubernetes, settings.kubernetes),
   };
   return {
-    observed: { ...stored, ...bySender, ...unseen },
+    observed: { ...stored, ...bySender, ...withoutReport },
     presentCopy,
     given: { ...given, isProved: Boolean(needsProof && isPassed), facts: providedFacts(fleet, name, before, stored) },
   };
@@ -122,7 +124,8 @@ export async function routingOf(
 }
 
 function newerVersion(version: string | undefined, other: string | undefined): string | undefined {
-  return version === undefined || (other !== undefined && minorOf(other) > minorOf(version)) ? other : version;
+  if (version === undefined || other === undefined) return version ?? other;
+  return minorOf(other) > minorOf(version) ? other : version;
 }
 
 /**
@@ -146,9 +149,9 @@ function providedFacts(
   { snapshot }: Observation,
 ): Preconditions['facts'] {
   const { unwritten } = connectionOf(name, cluster).record;
-  const written = joinScopes(
-    (cluster.routings ?? []).flatMap(({ routing, facts }) => (routing === unwritten ? [] : (facts ?? []))),
-  );
+  const writtenRoutings = (cluster.routings ?? []).filter(({ routing }) => routing !== unwritten);
+  const written = joinScopes(writtenRoutings.flatMap(({ facts }) => facts ?? []));
+
   if (!snapshot) return cluster.facts && { scope: written, isStale: false };
   if (snapshot.kind !== 'stored') return undefined;
   return { scope: snapshot.scope ?? written, isStale: isStale(snapshot.time, cluster, now()) };

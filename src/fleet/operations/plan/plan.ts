@@ -13,7 +13,7 @@ import { findNamespaces } from '#snapshots';
 import { newestFeatureOf } from '../bundles/entry-formats.ts';
 import type { Changes } from '../diff/diff.ts';
 import { diff } from '../diff/diff.ts';
-import type { ClusterTarget, Present } from '../diff/sides.ts';
+import type { ClusterTarget, PresentState } from '../diff/sides.ts';
 import { renderTarget } from '../diff/sides.ts';
 import { readCluster } from '../documents/clusters.ts';
 import { reasonToDeploy, refuseOlderFunction } from '../documents/deployed.ts';
@@ -26,7 +26,7 @@ import { newFolderWarnings } from '../gitops/new-folder.ts';
 import { recoverExport } from '../gitops/recover.ts';
 import { refuseForeign } from '../objects/objects.ts';
 import { findOriginals } from '../objects/originals.ts';
-import type { ClusterRequest, Published, RenderInput } from '../render/input.ts';
+import type { ClusterRequest, PublishedState, RenderInput } from '../render/input.ts';
 import { roleNamespaces } from '../render/namespace-roles.ts';
 import { without } from '../without.ts';
 import { conditionWarnings } from './condition-warnings.ts';
@@ -41,7 +41,7 @@ export interface Plan extends ClusterTarget, Pick<RenderInput, 'published'> {
   /** The cluster's document in the store. Absent for a new cluster. */
   readonly before: Cluster | undefined;
   readonly input: RenderInput;
-  readonly present: Present;
+  readonly present: PresentState;
   readonly changes: Changes;
   /**
    * Warnings that `render` cannot give, because they need a look at the cluster or the folder. `diagnostics` has them
@@ -76,16 +76,17 @@ export async function planCluster(
   // The deployed function must be able to read the cluster's new document.
   const format = clusterFormatOf(plan.document);
   // A channel with labels shows that the function reads their format.
-  const known = Math.max(
+  const provenFormat = Math.max(
     channel.labels ? FIRST_FORMAT.labels : FIRST_FORMAT.routings,
     before ? clusterFormatOf(before) : 0,
   );
-  const reason = format > known ? await reasonToDeploy(fleet, format) : undefined;
+  const reason = format > provenFormat ? await reasonToDeploy(fleet, format) : undefined;
   if (reason === undefined) return plan;
   if (!before || request.credentials.kind === 'derived') throw new InputError(reason);
 
-  // A function that is down cannot say which formats it reads. The cluster keeps its derived credentials, so that it
-  // can still fail open.
+  // A cluster that has just joined needs a newer format, but a function that is down cannot confirm that it reads it.
+  // So plan without the new credentials, so that other changes, such as failing open, still arrive. The sync then fails
+  // with `joinFailure`.
   const settings = without(request.settings, 'credentials');
   const credentials = credentialsModeOf(settings);
   return planCluster(fleet, { ...request, settings, credentials, joinFailure: reason }, channel, options);
@@ -116,11 +117,11 @@ export function renderAgain({ input, present, advice }: Plan, changes: Partial<R
 
 /** Whether the credentials for live facts must be fetched from the cluster. */
 export function needsCredentials({ request, facts, document, changes }: Plan): boolean {
-  return (
-    facts.source === 'live' &&
-    hasAccess(request.delivery) &&
-    (!document.facts || changes.rights.apply.length > 0 || request.delivery.kind === 'by-hand')
-  );
+  if (facts.source !== 'live' || !hasAccess(request.delivery)) return false;
+
+  // Applying the account or its Secret can give it another token.
+  const mayGetNewToken = changes.rights.apply.length > 0;
+  return !document.facts || mayGetNewToken || request.delivery.kind === 'by-hand';
 }
 
 function planDelivery(
@@ -221,7 +222,7 @@ async function planExport(
 async function inputOf(
   fleet: Fleet,
   request: ClusterRequest,
-  documents: Pick<Published, 'before' | 'last'>,
+  documents: Pick<PublishedState, 'before' | 'last'>,
   channel: Channel,
   { observed, given, presentCopy }: ClusterKnowledge,
   isDryRun: boolean,
@@ -240,7 +241,7 @@ async function inputOf(
   };
 }
 
-function planOf(input: RenderInput, target: ClusterTarget, present: Present, advice: readonly Diagnostic[]): Plan {
+function planOf(input: RenderInput, target: ClusterTarget, present: PresentState, advice: readonly Diagnostic[]): Plan {
   const { published } = input;
   const diagnostics = [...target.diagnostics, ...advice];
   return {
@@ -255,7 +256,10 @@ function planOf(input: RenderInput, target: ClusterTarget, present: Present, adv
   };
 }
 
-/** Returns the warnings that need a look at the cluster. Throws `InputError`, `StoreError` or `BundleError`. */
+/**
+ * Returns the warnings that need a look at the cluster. Throws `InputError`, `StoreError` or `BundleError`. An export
+ * does not get them: `planExport` has its own.
+ */
 async function adviceFor(
   fleet: Fleet,
   { request, connection, observed, document, served }: ClusterTarget,
@@ -264,6 +268,7 @@ async function adviceFor(
   const client = fleet.cluster(connection.context);
   const warning = (code: string, message: string): Diagnostic => ({ severity: 'warning', code, message });
   const unserved = await unservedLookups(client, providedScope(document.routings ?? [], connection.secretParams));
+
   const isByHand = request.delivery.kind === 'by-hand';
   const source = { client, context: connection.context };
   const { found = [], needed = [] } = isByHand ? {} : await findOriginals(source, fleet.archive, served);

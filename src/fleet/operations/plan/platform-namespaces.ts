@@ -21,13 +21,17 @@ export async function platformWarnings(
   { isOpenShift }: Observation,
 ): Promise<readonly Diagnostic[]> {
   const excluded = excludedNamespacesOf(routingOptionsOf(connection));
-  const enforced = async (selector?: string): Promise<readonly string[]> => {
+  const listEnforcedNamespaces = async (selector?: string): Promise<readonly string[]> => {
     const found = await client.list({ resource: 'namespaces', ...(selector && { selector }) });
     return found.map((namespace) => referenceOf(namespace).name).filter((name) => !isExcluded(excluded, name));
   };
 
-  const ofAks = connection.provider === 'aks' ? await enforced(`${AKS_LABEL}=aks`) : [];
-  const ofOpenShift = isOpenShift ? (await enforced()).filter((name) => isExcluded(OPENSHIFT_NAMESPACES, name)) : [];
+  const ofAks = connection.provider === 'aks' ? await listEnforcedNamespaces(`${AKS_LABEL}=aks`) : [];
+  // `isExcluded` only matches a name against patterns here.
+  const ofOpenShift = isOpenShift
+    ? (await listEnforcedNamespaces()).filter((name) => isExcluded(OPENSHIFT_NAMESPACES, name))
+    : [];
+
   return [
     ...namespacesWarning(ofAks, {
       code: 'aks-namespaces',

@@ -1,4 +1,8 @@
-/** Finds a cluster's local copy by its ConfigMap. */
+/**
+ * Finds out whether a cluster has a local copy, and reads its reserve. Both functions return `undefined` only if there
+ * is no copy. A copy without a reserve gives an empty text. render/local-copy.ts relies on that difference, to keep a
+ * copy for as long as webhooks call it.
+ */
 import { type ClusterReader, type ObjectReference, referenceOf, referenceText } from '#cluster-client';
 import { type ClusterRecord, OWN_NAMESPACE } from '../documents/connection.ts';
 import { type Exported, FACTS, sharedObjectsIn } from '../gitops/folder.ts';
@@ -7,7 +11,7 @@ import { COPY_NAME } from '../pods/local-copy.ts';
 
 const CONFIG_MAP: ObjectReference = { apiVersion: 'v1', kind: 'ConfigMap', namespace: OWN_NAMESPACE, name: COPY_NAME };
 
-const isConfigMap = (reference: ObjectReference): boolean => referenceText(reference) === referenceText(CONFIG_MAP);
+const isCopyConfigMap = (reference: ObjectReference): boolean => referenceText(reference) === referenceText(CONFIG_MAP);
 
 /**
  * Reads the local copy's reserve from its ConfigMap. It asks only a cluster that has got a copy, because the roles for
@@ -17,7 +21,8 @@ export async function copyInCluster(
   client: ClusterReader,
   { rights = [] }: ClusterRecord,
 ): Promise<CopyReserve | undefined> {
-  const [found] = rights.some(isConfigMap) ? await client.get([CONFIG_MAP]) : [];
+  // `rights` lists all that postern has installed besides webhooks and native copies.
+  const [found] = rights.some(isCopyConfigMap) ? await client.get([CONFIG_MAP]) : [];
   return found && reserveIn(found);
 }
 
@@ -30,6 +35,6 @@ export function copyInFiles({ files }: Exported): CopyReserve | undefined {
     .split(/^---$/m)
     .filter((text) => text.includes(CONFIG_MAP.kind))
     .flatMap((text) => sharedObjectsIn(text))
-    .find((object) => isConfigMap(referenceOf(object)));
+    .find((object) => isCopyConfigMap(referenceOf(object)));
   return found && reserveIn(found);
 }

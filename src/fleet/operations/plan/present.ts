@@ -6,14 +6,14 @@ import type { JsonObject } from '#engine/values';
 import { stringAt } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
 import { isPublic, ownedWebhooks, wantedWebhooks } from '../diff/diff.ts';
-import type { ClusterTarget, Present } from '../diff/sides.ts';
+import type { ClusterTarget, PresentState } from '../diff/sides.ts';
 import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
 import type { Fleet } from '../fleet.ts';
 import { asObject, FIRST, isVacated, nativeIn } from '../objects/installed.ts';
 import { joinReferences, type ObjectChanges, readExistingObjects } from '../objects/objects.ts';
 import { needsPodRights } from '../render/facts.ts';
 import type { Preconditions } from '../render/input.ts';
-import type { Wanted } from '../render/wanted.ts';
+import type { WantedState } from '../render/wanted.ts';
 import { routingOf } from './observation.ts';
 
 /**
@@ -25,18 +25,19 @@ export async function readPresent(
   target: ClusterTarget,
   document: Cluster | undefined,
   isDryRun: boolean,
-): Promise<Present> {
+): Promise<PresentState> {
   const { request, observed, connection, facts, nativeCopies } = target;
   const client = fleet.cluster(connection.context);
 
+  // With `connect`, the user applies the webhooks, and there are no native copies to compare.
   const isByHand = request.delivery.kind === 'by-hand';
   const natives = isByHand ? [] : await nativesIfListed(client);
-  const others = isByHand ? [] : [...wantedWebhooks(target), ...nativeCopies.objects];
-  const ownedOthers = isByHand ? [] : joinReferences(ownedWebhooks(target), connection.record.native, natives);
+  const wantedAdmission = isByHand ? [] : [...wantedWebhooks(target), ...nativeCopies.objects];
+  const ownedAdmission = isByHand ? [] : joinReferences(ownedWebhooks(target), connection.record.native, natives);
 
   const mayRead = (object: JsonObject | ObjectReference): boolean => !isDryRun || isPublic(object);
-  const wanted = [...facts.secrets, ...facts.objects, ...others].filter(mayRead);
-  const owned = joinReferences(connection.record.rights, ownedOthers).filter(mayRead);
+  const wanted = [...facts.secrets, ...facts.objects, ...wantedAdmission].filter(mayRead);
+  const owned = joinReferences(connection.record.rights, ownedAdmission).filter(mayRead);
 
   return {
     document,
@@ -63,10 +64,10 @@ export function nativesIfListed(client: ClusterReader): Promise<readonly ObjectR
  */
 export async function missingRights(
   client: ClusterReader,
-  { facts: { objects } }: Wanted,
+  { facts: { objects } }: WantedState,
 ): Promise<Pick<Preconditions, 'lacksFlowControl' | 'lacksPodRights'>> {
-  const isForbidden = (some: readonly JsonObject[]): Promise<boolean> =>
-    client.get(some.map(referenceOf)).then(
+  const isForbidden = (checkedObjects: readonly JsonObject[]): Promise<boolean> =>
+    client.get(checkedObjects.map(referenceOf)).then(
       () => false,
       (error: unknown) => hasCode(error, 'forbidden') || Promise.reject(error),
     );
@@ -83,7 +84,7 @@ export async function missingRights(
  */
 export async function requireSwitchRights(
   client: ClusterClient,
-  { connection, configurations }: Wanted,
+  { connection, configurations }: WantedState,
   { prune }: ObjectChanges,
 ): Promise<void> {
   if (!prune.some((reference) => isVacated(reference, connection.mutateFirst))) return;

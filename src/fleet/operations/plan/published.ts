@@ -11,7 +11,7 @@ import { iso, rollbackTarget } from '../documents/channels.ts';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Installed } from '../objects/installed.ts';
-import type { ClusterRequest, Published } from '../render/input.ts';
+import type { ClusterRequest, PublishedState } from '../render/input.ts';
 import { nextPin, presentPins } from '../rollout/pins.ts';
 import type { Side } from '../rollout/views.ts';
 import { firstLabels, sideView, wantedView } from '../rollout/views.ts';
@@ -19,14 +19,16 @@ import { firstLabels, sideView, wantedView } from '../rollout/views.ts';
 /**
  * Reads the bundles and pins that a cluster's plan depends on. `channel` is the one that the cluster should follow.
  * Rejects with `StoreError` or `BundleError`.
+ *
+ * `inUse` has the ids of the routings in the cluster's webhooks, and is empty if nobody has seen those.
  */
 export async function readPublished(
   fleet: Fleet,
   { name, settings }: ClusterRequest,
-  { before, last }: Pick<Published, 'before' | 'last'>,
+  { before, last }: Pick<PublishedState, 'before' | 'last'>,
   channel: Channel,
   inUse: Installed['routings'] = [],
-): Promise<Published> {
+): Promise<PublishedState> {
   const { archive } = fleet;
   const { channel: channelName = fleet.project.channel, labels: declared = {} } = settings;
   const first = before?.channel === channelName ? firstLabels(name, before) : declared;
@@ -45,8 +47,9 @@ export async function readPublished(
   const answering = [...restored, ...pins].find((pin) => inUse.includes(urlRoutingOf(pin)));
   const running = answering && (await unlessLost(archive.policies(answering.digest)));
 
+  // The recipe names the last compiled routing. If its inputs are unchanged, `render` reuses its prefilter.
   const { recipe } = connectionOf(name, last).record;
-  const ofRecipe = recipe && (await unlessLost(archive.routing(recipe.routing)));
+  const recipeRouting = recipe && (await unlessLost(archive.routing(recipe.routing)));
 
   return {
     before,
@@ -61,7 +64,7 @@ export async function readPublished(
     pins,
     restored,
     running: running && viewOf(running, answering),
-    recipe: ofRecipe && { ...recipe, entries: ofRecipe.entries },
+    recipe: recipeRouting && { ...recipe, entries: recipeRouting.entries },
   };
 }
 
@@ -78,16 +81,16 @@ function previousOf(fleet: Fleet, name: string, channel: Channel): Promise<Chann
   return target;
 }
 
-const NO_PINS: Pick<Published, 'pins' | 'restored'> = { pins: [], restored: [] };
+const NO_PINS: Pick<PublishedState, 'pins' | 'restored'> = { pins: [], restored: [] };
 
 /** Reads the cluster's pins, and advances each to the wanted revision where its routing allows that. */
 async function readPins(
   { archive, store, now }: Fleet,
   name: string,
   before: Cluster,
-  { channelName, channel, wanted: { digest, labels } }: Pick<Published, 'channelName' | 'channel' | 'wanted'>,
+  { channelName, channel, wanted: { digest, labels } }: Pick<PublishedState, 'channelName' | 'channel' | 'wanted'>,
   inUse: Installed['routings'],
-): Promise<Pick<Published, 'pins' | 'restored'>> {
+): Promise<Pick<PublishedState, 'pins' | 'restored'>> {
   const followed = before.channel === channelName ? channel : (await readChannel(store, before.channel))?.channel;
   const target = { channel, name, wanted: { digest, labels }, movedAt: iso(now()) };
 
@@ -96,10 +99,10 @@ async function readPins(
     // In store format 1, the webhooks were written to a file when the document was.
     const exportedAt = before.routings ? known?.exportedAt : before.createdAt;
     const { facts } = known ?? (await unlessLost(archive.routing(pin.routing))) ?? {};
-    const { labels: ofPin = {}, ...next } = await nextPin(archive, pin, target);
+    const { labels: pinLabels = {}, ...next } = await nextPin(archive, pin, target);
     return {
       ...next,
-      ...(Object.keys(ofPin).length > 0 && { labels: ofPin }),
+      ...(Object.keys(pinLabels).length > 0 && { labels: pinLabels }),
       ...(facts && !isEmptyScope(facts) && { facts }),
       ...(exportedAt !== undefined && { exportedAt }),
     };
@@ -129,6 +132,7 @@ async function restoredPins(
     if (routing === undefined || cluster.routings?.some((pin) => pin.routing === routing)) continue;
     // A damaged pin must not stop the sync that replaces its routing.
     const served = await readRetired(store, channel, name, cluster, routing).catch(() => undefined);
+    // If the routing's own revision can no longer be served, `readRetired` returns that of the newest routing.
     if (served && 'routing' in served && served.routing === routing) pins.push({ ...served, routing });
   }
   return pins;

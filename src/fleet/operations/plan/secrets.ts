@@ -42,8 +42,8 @@ export async function secretsFor(
       return { ...chosen, probeToken, ...(await senderKeyFor(fleet, request, last, chosen.salt)) };
     }
     case 'joined': {
-      const token = await ownToken(fleet, request, credentials.newest, inUse, isDryRun);
-      const chosen = await joinedToken(fleet, name, last, token);
+      const token = await findJoinedToken(fleet, request, credentials.newest, inUse, isDryRun);
+      const chosen = await withCallerToken(fleet, name, last, token);
       const probeToken = await derivedProbeToken(fleet.signer, name, chosen.salt);
       return { ...chosen, probeToken, senderKey: credentials.newest.key };
     }
@@ -54,7 +54,7 @@ export async function secretsFor(
  * Finds a joined cluster's token in its webhooks or its Secrets, because a sync with access writes it into the
  * webhooks. Without access, or in a dry run that does not find it in the webhooks, the digest stands in for it.
  */
-async function ownToken(
+async function findJoinedToken(
   fleet: Fleet,
   { name, settings }: ClusterRequest,
   credential: ClusterCredential,
@@ -63,7 +63,9 @@ async function ownToken(
 ): Promise<string> {
   const isDeclared = (token: string): boolean => tokenDigest(token) === credential.token;
   const installed = inUse?.find(isDeclared);
-  if (installed !== undefined || !inUse || isDryRun) return installed ?? credential.token;
+  if (installed !== undefined) return installed;
+  if (!inUse || isDryRun) return credential.token;
+
   const secrets = await fleet.cluster(settings.context ?? name).get(TOKEN_SECRETS);
   const token = secrets.map((secret) => secretField(secret, tokenVariable(credential))).find(isDeclared);
   if (token !== undefined) return token;
@@ -76,7 +78,7 @@ async function ownToken(
  * Adds a derived token to that of a joined cluster. The command does not know a joined cluster's token. So the function
  * also accepts a derived one, which only probes from here use.
  */
-async function joinedToken(
+async function withCallerToken(
   { signer }: Fleet,
   name: string,
   last: RestorableFields | undefined,
@@ -99,28 +101,30 @@ async function derivedTokenFor(
   inUse: readonly string[] | undefined,
 ): Promise<ChosenToken> {
   const { isRotating, record } = connectionOf(name, last);
-  const used = inUse?.map(tokenDigest);
+  const digestsInUse = inUse?.map(tokenDigest);
   // A cluster that the store does not know may have been lost with its bucket: it keeps the token that it has.
-  const accepted = last?.tokens ?? ((await wasRemoved(store, name)) ? [] : (used ?? []));
+  const accepted = last?.tokens ?? ((await wasRemoved(store, name)) ? [] : (digestsInUse ?? []));
 
   // Keep a token that is still accepted.
   const salt = record.salt ?? newToken();
   // A new rotation reuses no token, and one that is under way only the newest: the webhooks must not go back to the old
   // one.
-  const usable = rotates ? [] : isRotating ? accepted.slice(-1) : accepted;
-  const known = [...(inUse ?? []), await derivedToken(signer, name, salt)].find((candidate) =>
+  const current = isRotating ? accepted.slice(-1) : accepted;
+  const usable = rotates ? [] : current;
+  const reusable = [...(inUse ?? []), await derivedToken(signer, name, salt)].find((candidate) =>
     usable.includes(tokenDigest(candidate)),
   );
-  // A plan without the signing key cannot derive the token, and assumes that the sync can.
-  const token = known ?? (!signer && project.publicKeys.length > 0 ? usable.at(-1) : undefined);
+  // A plan without the signing key cannot derive the token, and assumes that the sync can. The digest stands in for it.
+  const lacksSigningKey = !signer && project.publicKeys.length > 0;
+  const token = reusable ?? (lacksSigningKey ? usable.at(-1) : undefined);
   if (token !== undefined) return { token, callerToken: token, tokens: accepted, salt };
 
   // Otherwise make a new one. A rotation that sees the webhooks keeps only the old tokens that they use.
-  const kept = rotates && used ? accepted.filter((digest) => used.includes(digest)) : accepted;
+  const kept = rotates && digestsInUse ? accepted.filter((digest) => digestsInUse.includes(digest)) : accepted;
   // With a new salt: the token of the old one may have been ended on purpose.
-  const fresh = newToken();
-  const made = await derivedToken(signer, name, fresh);
-  return { token: made, callerToken: made, tokens: [...kept, tokenDigest(made)], salt: fresh };
+  const newSalt = newToken();
+  const freshToken = await derivedToken(signer, name, newSalt);
+  return { token: freshToken, callerToken: freshToken, tokens: [...kept, tokenDigest(freshToken)], salt: newSalt };
 }
 
 /**
@@ -138,6 +142,7 @@ async function senderKeyFor(
   const salt = record.factsSalt ?? record.salt ?? saltOfToken;
   const pem = await derivedFactsKey(signer, name, salt);
   const { publicKey } = await readSigningKey(pem);
+
   const isReplaced = rotates && signer !== undefined && record.factsSalt !== undefined;
   const senderKey = (isReplaced ? undefined : senderKeyOf(name, last)) ?? publicKey;
   return { senderKey, derivedKey: senderKey === publicKey ? { salt, pem } : undefined };

@@ -1,4 +1,7 @@
-/** Says beforehand which policies of a managed cluster ask `authorizer` in a way that only RBAC can answer. */
+/**
+ * Warns of `authorizer` checks that can miss a user's rights. It is for a managed cluster with snapshots: a snapshot
+ * has the RBAC objects, but not the rights that the provider's IAM grants.
+ */
 import type { Routing } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
@@ -13,6 +16,7 @@ import { scopeOf } from '#runtime/facts';
 export function accessWarnings({ entries, lacks }: Routing, view: CompiledPolicies): readonly Diagnostic[] {
   if (!scopeOf(view).access) return [];
 
+  // `lacks` says what the cluster's version of Kubernetes cannot evaluate in a webhook.
   const inexact = entries.flatMap(({ phase, name, carried = [] }) => {
     const { validating, mutating } = policiesOfEntry(view, phase, name);
     return [...validating, ...mutating].filter((policy) => !carriesAllChecks(policy, lacks, carried.length));

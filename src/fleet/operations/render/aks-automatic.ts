@@ -38,8 +38,8 @@ export function aksAutomaticWarnings(
       hasWebhooks ? KEEP_AWAY : 'on AKS Automatic, delete it from the file: it has no webhooks',
     );
 
-  const refused = REFUSED.filter((refused) =>
-    mutating.some((configuration) => matchesResource(configuration, refused)),
+  const refused = REFUSED.filter((resource) =>
+    mutating.some((configuration) => matchesResource(configuration, resource)),
   );
   const names = refused.map(([, resource]) => resource).join(', ');
   return refused.length === 0 ? [] : aksWarning(`AKS Automatic refuses mutating webhooks for ${names}`, KEEP_AWAY);

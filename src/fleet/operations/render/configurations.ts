@@ -65,6 +65,9 @@ export function orderedConfigurations(
  * Builds the configurations of `configurationsOf`, in that order, and adds the probe's webhook to the validating one. A
  * mutating one can be without entries: applying it then removes the old ones. `withLate` adds the second mutating
  * configuration, which runs after other tools' webhooks, even if it has no entries.
+ *
+ * state/drift.ts compares installed webhooks with this result. So if it changes for the same routing, `status` reports
+ * each cluster's webhooks as edited until the next sync.
  */
 export function clusterConfigurations(
   routing: Routing,
@@ -121,6 +124,7 @@ export function timeoutOf({ entries }: Routing): number | undefined {
 function validatesFirst(before: CompiledPolicies, after: CompiledPolicies): boolean {
   const names = ({ mutating }: CompiledPolicies): readonly string[] =>
     mutating.flatMap(({ bindings }) => bindings.map(({ name }) => name));
-  const [old, current] = [names(before), names(after)];
+  const old = names(before);
+  const current = names(after);
   return current.length < old.length && current.every((name) => old.includes(name));
 }

@@ -1,6 +1,6 @@
 /**
- * The settings with which a cluster is connected next: the declared ones, over those that were detected, with the
- * record.
+ * Builds the field `connection` of a cluster's next document. It has the cluster's settings, where declared ones win
+ * over detected ones, and the `record`: what commands remember about the cluster from sync to sync.
  */
 
 import type { Labels } from '#engine/kubernetes';
@@ -29,11 +29,12 @@ export function nextConnection(input: RenderInput, { isRotating }: AcceptedCrede
   const declared = declaredConnection(project, name, settings, known, published.wanted.labels);
 
   const failsClosed = declared.failClosed === true && mayFailClosed(input);
+
   // Decide whether to record `mayFailClosed` now. With `connect`, the user has asked for webhooks that can refuse
-  // requests. An export records it once it fails closed. A sync that applies the objects records it later, after its
-  // probe.
+  // requests. An export records it once it fails closed. A sync that applies the objects records it later,
+  // after its probe.
   const isAllowedToClose =
-    delivery.kind === 'by-hand' ? declared.failClosed || declared.prefilter : failsClosed && given.mayLag;
+    delivery.kind === 'by-hand' ? declared.failClosed || declared.prefilter : failsClosed && given.isExport;
   const ordered = waitsForNativeCopies(input) ? without(declared, 'mutateFirst') : declared;
 
   return {
@@ -67,13 +68,13 @@ export function declaredConnection(
     prefilter = project.prefilter,
     mutateFirst = project.mutateFirst,
     timeoutSeconds = project.timeoutSeconds,
-    ...given
+    ...otherSettings
   } = stored;
 
   return {
     provider: known.provider,
     facts: known.facts,
-    ...given,
+    ...otherSettings,
     context: settings.context ?? name,
     // The copy has no unsealing key, and so cannot open the credentials for live facts.
     ...(settings.localCopy && { service: LOCAL_SERVICE, facts: 'snapshot' }),
@@ -107,6 +108,7 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
   const { settings, delivery, credentials, forgets } = request;
   // The routing counts as applied only if all webhooks have the same one.
   const [applied, second] = observed.installed?.routings ?? [];
+  // The only derived token of a joined cluster is that of the command's own probes.
   const [callerDigest] = credentials.kind === 'joined' ? secrets.tokens : [];
   return {
     // These fields are decided anew by each sync, here or in render.ts. Any other field keeps its value until it is
@@ -137,8 +139,13 @@ function nextUid(
 ): string | undefined {
   if (settings.uid !== undefined) return settings.uid;
   if (observed.uid && !observed.reported) return observed.uid;
-  const key = credentials.kind === 'joined' ? credentials.newest.key : undefined;
-  if (key !== undefined && published.before?.keys?.includes(key) === false) return undefined;
-  const isOfOlderKey = key !== undefined && (observed.sender?.key ?? key) !== key;
-  return known.uid ?? (isOfOlderKey ? undefined : observed.sender?.uid || observed.uid);
+
+  const newestKey = credentials.kind === 'joined' ? credentials.newest.key : undefined;
+  const isKeyNew = newestKey !== undefined && published.before?.keys?.includes(newestKey) === false;
+  if (isKeyNew) return undefined;
+  if (known.uid !== undefined) return known.uid;
+
+  const reportedKey = observed.sender?.key ?? newestKey;
+  const isReportOfOlderKey = newestKey !== undefined && reportedKey !== newestKey;
+  return isReportOfOlderKey ? undefined : observed.sender?.uid || observed.uid;
 }

@@ -8,7 +8,7 @@ import type { Observation } from '../observe/observation.ts';
 import type { RenderInput, Secrets } from './input.ts';
 
 export interface AcceptedCredentials {
-  /** Digests, the newest last. */
+  /** The digests of the accepted tokens. Keep the newest last: the end of a rotation keeps only the last one. */
   readonly tokens: readonly string[];
   /** A rotation has made a new token, and has not ended the old one. */
   readonly isRotating: boolean;
@@ -33,7 +33,7 @@ export function credentialsOf(input: RenderInput): AcceptedCredentials {
     case 'derived':
       return derivedCredentials(input, credentials.isExplicit);
     case 'joined':
-      return ownCredentials(input, credentials.all, credentials.newest);
+      return joinedCredentials(input, credentials.all, credentials.newest);
   }
 }
 
@@ -44,7 +44,7 @@ export function credentialsOf(input: RenderInput): AcceptedCredentials {
  * `before` is the cluster's document in the store. `last` is the same, or what earlier files say if the store has lost
  * it.
  */
-function ownCredentials(
+function joinedCredentials(
   { request, published: { before, last }, observed, secrets }: RenderInput,
   declared: readonly ClusterCredential[],
   newest: ClusterCredential,
@@ -60,9 +60,9 @@ function ownCredentials(
   // Without a sender that reports, the old key ends with the old token.
   const usesNewestKey = observed.sender ? observed.sender.key === newest.key : olderTokens.length === 0;
   // Whoever has stolen an old key could keep reporting it as in use. So it ends at once when it is deleted in Git.
-  const olderKeys = declared
-    .map(({ key }) => key)
-    .filter((key) => key !== newest.key && !usesNewestKey && (before?.keys?.includes(key) ?? true));
+  const isStillAccepted = (key: string): boolean => before?.keys?.includes(key) ?? true;
+  const declaredOlderKeys = declared.map(({ key }) => key).filter((key) => key !== newest.key);
+  const olderKeys = usesNewestKey ? [] : declaredOlderKeys.filter(isStillAccepted);
 
   const isRotating = olderTokens.length > 0 || olderKeys.length > 0;
   const credentials = { tokens: [...secrets.tokens, ...olderTokens, newest.token], isRotating, senderKey: newest.key };
@@ -94,12 +94,12 @@ function derivedCredentials(input: RenderInput, isExplicit: boolean): AcceptedCr
   const { senderKey, derivedKey } = secrets;
   const wasRotating = connectionOf(request.name, published.last).isRotating === true;
 
-  // With `mayLag`, somebody else applies the webhooks, so the old token ends only once the new one is seen in use.
+  // After an export, somebody else applies the webhooks, so the old token ends only once the new one is seen in use.
   // Where the new webhooks take effect at once, the old token ends after the probe through them.
-  const hasEnded = wasRotating && given.mayLag && usesOnly(observed, secrets.tokens.at(-1));
+  const hasEnded = wasRotating && given.isExport && usesOnly(observed, secrets.tokens.at(-1));
   const tokens = hasEnded ? secrets.tokens.slice(-1) : secrets.tokens;
   const isRotating = (request.rotates === true || wasRotating) && tokens.length > 1;
-  const isWatched = isRotating && given.mayLag && request.settings.sender === true;
+  const waitsForReport = isRotating && given.isExport && request.settings.sender === true;
 
   return {
     tokens,
@@ -107,7 +107,7 @@ function derivedCredentials(input: RenderInput, isExplicit: boolean): AcceptedCr
     senderKey,
     derivedKey,
     keys: !isExplicit && usesFunctionAsStore(input) ? [senderKey] : undefined,
-    waitsFor: isWatched ? 'its sender to report the new token in use, before the old one ends' : undefined,
+    waitsFor: waitsForReport ? 'its sender to report the new token in use, before the old one ends' : undefined,
   };
 }
 

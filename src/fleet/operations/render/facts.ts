@@ -28,7 +28,10 @@ import type { RenderInput } from './input.ts';
 
 export type FactsSource = 'none' | 'live' | 'snapshot';
 
-/** All that determines which objects postern installs in a cluster, except the scope of the facts. */
+/**
+ * All that determines which objects postern installs in a cluster, except the scope of the facts. roles/roles.ts builds
+ * one too, to find the rights that a sync needs. So a field that adds objects must be switched on there.
+ */
 export interface Installation {
   readonly project: Project;
   readonly name: string;
@@ -73,6 +76,7 @@ export function factsSource(
  * them.
  */
 export function usesSnapshots({ request, published: { last }, given }: RenderInput, connection: Connection): boolean {
+  // `any` means that this command has access to the cluster.
   const hasToken = given.facts === 'any' || last?.facts?.source === 'live';
 
   switch (request.facts.kind) {
@@ -94,7 +98,9 @@ export function factsField(
   { source, credentials }: Installation,
 ): Cluster['facts'] {
   if (source === 'snapshot') return { source, maxAgeSeconds: FACTS_MAX_AGE_SECONDS, key: credentials.senderKey };
-  return source === 'live' && last?.facts?.source === 'live' && !given.hasNewAuthority ? last.facts : undefined;
+
+  const keepsCredentials = source === 'live' && last?.facts?.source === 'live' && !given.hasNewAuthority;
+  return keepsCredentials ? last.facts : undefined;
 }
 
 /**

@@ -1,4 +1,7 @@
-/** What `render` refuses, and what it warns of. */
+/**
+ * The checks of `render` that need no I/O: those that refuse a cluster's settings, and those that only warn. A
+ * warning's `code` is in the JSON of `sync`, where scripts can go by it.
+ */
 
 import { clusterWarnings } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
@@ -23,7 +26,7 @@ import { unseenNamespaceWarning } from './namespace-roles.ts';
 import { patchWarnings } from './outage-risks.ts';
 import { podLookupWarning } from './pod-lookup-warning.ts';
 import { noNodeWarning, usageWarning } from './snapshot-warnings.ts';
-import type { Wanted } from './wanted.ts';
+import type { WantedState } from './wanted.ts';
 
 const OLDEST_MINOR = 25;
 
@@ -69,6 +72,7 @@ export function lacksSecretParams({ request, project }: RenderInput, { facts }: 
     throw new InputError(
       'Secrets as params need a `sealingKey` in postern.yaml: add one (docs/deploy/aws.md#the-unsealing-key), or use a ConfigMap instead',
     );
+
   const { message, help } = secretsWarning(name);
   if (settings.failClosed || delivery.kind !== 'by-hand') throw new InputError(`${message}: ${help}`);
   return true;
@@ -77,13 +81,13 @@ export function lacksSecretParams({ request, project }: RenderInput, { facts }: 
 /** Collects the warnings about a rendered cluster. `made` is its newest routing. */
 export function renderingWarnings(
   input: RenderInput,
-  wanted: Omit<Wanted, 'diagnostics'>,
+  wanted: Omit<WantedState, 'diagnostics'>,
   made: MadeRouting,
 ): readonly Diagnostic[] {
   const { request, published, given } = input;
   const { connection, document, nativeCopies, facts } = wanted;
   const view = viewOf(published.wanted.compiled, connection);
-  const isNewRouting = published.before?.routings?.at(-1)?.routing !== document.routings?.at(-1)?.routing;
+  const isByHand = request.delivery.kind === 'by-hand';
 
   return [
     ...made.diagnostics,
@@ -92,27 +96,39 @@ export function renderingWarnings(
     ...(wanted.lacksSecrets ? [secretsWarning(request.name)] : []),
     ...(given.lacksFlowControl && facts.source !== 'none' && facts.objects.length > 0 ? [NO_FLOW_SCHEMA] : []),
     ...(given.lacksPodRights && facts.areDelivered ? [NO_POD_RIGHTS] : []),
-    ...(facts.source === 'snapshot' ? noLiveFacts(request.facts) : []),
-    ...(facts.source === 'snapshot' && connection.provider !== 'self-managed'
-      ? accessWarnings(made.routing, view)
-      : []),
-    ...facts.unseenNamespaces.map(unseenNamespaceWarning),
-    ...(facts.source === 'snapshot' ? podLookupWarning(providedScope(document.routings ?? []), view) : []),
-    ...(facts.source === 'snapshot' ? usageWarning(input.observed) : []),
-    ...(facts.source === 'snapshot' && request.settings.failClosed && isNewRouting ? noNodeWarning(view) : []),
+    ...factsWarnings(input, wanted, made.routing, view),
     ...(connection.provider === 'aks'
-      ? aksAutomaticWarnings(wanted.configurations, document.kubernetes, request.delivery.kind === 'by-hand')
+      ? aksAutomaticWarnings(wanted.configurations, document.kubernetes, isByHand)
       : []),
-    ...earlierWarnings(input, wanted),
+    ...earlierWebhookWarnings(input, wanted),
     ...(connection.mutateFirst ? placeholderWarnings(view) : []),
     ...inversionWarnings(input, connection, made.routing, view),
     ...switchWarning(input, connection, view),
-    ...systemWarning(connection),
+    ...kubeSystemWarning(connection),
     ...keptForRollback(made, view),
-    ...(request.delivery.kind === 'by-hand'
-      ? []
-      : [...nativeCopies.leftOut.map(notNative), ...senderWarning(input, wanted)]),
+    ...(isByHand ? [] : [...nativeCopies.leftOut.map(notNative), ...senderWarning(input, wanted)]),
     ...rotationWarning(input, connection),
+  ];
+}
+
+/** Warns of namespaces that cannot get their Role yet and, for a cluster with snapshots, of the limits of those. */
+function factsWarnings(
+  { request, published, observed }: RenderInput,
+  { connection, document, facts }: Omit<WantedState, 'diagnostics'>,
+  routing: FleetRouting,
+  view: CompiledPolicies,
+): readonly Diagnostic[] {
+  const namespaceWarnings = facts.unseenNamespaces.map(unseenNamespaceWarning);
+  if (facts.source !== 'snapshot') return namespaceWarnings;
+
+  const isNewRouting = published.before?.routings?.at(-1)?.routing !== document.routings?.at(-1)?.routing;
+  return [
+    ...noLiveFacts(request.facts),
+    ...(connection.provider === 'self-managed' ? [] : accessWarnings(routing, view)),
+    ...namespaceWarnings,
+    ...podLookupWarning(providedScope(document.routings ?? []), view),
+    ...usageWarning(observed),
+    ...(request.settings.failClosed && isNewRouting ? noNodeWarning(view) : []),
   ];
 }
 
@@ -155,7 +171,10 @@ function noLiveFacts(mode: FactsMode): readonly Diagnostic[] {
   }
 }
 
-function earlierWarnings({ observed }: RenderInput, wanted: Pick<Wanted, 'configurations'>): readonly Diagnostic[] {
+function earlierWebhookWarnings(
+  { observed }: RenderInput,
+  wanted: Pick<WantedState, 'configurations'>,
+): readonly Diagnostic[] {
   const configurations = wanted.configurations.map(({ object }) => object);
   const messages = earlierWebhooks(observed.neighbours ?? [], { configurations });
   return messages.map((message) => ({ severity: 'warning', code: 'earlier-webhook', message }));
@@ -168,18 +187,18 @@ function notNative(why: string): Diagnostic {
 /** For a cluster that needs a sender, which postern cannot deploy and has not heard from. */
 function senderWarning(
   { request, project, observed }: RenderInput,
-  { facts, connection }: Omit<Wanted, 'diagnostics'>,
+  { facts, connection }: Omit<WantedState, 'diagnostics'>,
 ): readonly Diagnostic[] {
   const isNeeded = facts.source === 'snapshot' || connection.sender;
   const hasReported = observed.reported?.isSilent === false;
   if (!isNeeded || hasReported || (facts.areDelivered && facts.hasSender)) return [];
+
   const effect = facts.source === 'snapshot' ? 'its snapshot of facts goes stale' : 'nothing probes it';
-  const needs = [
-    ...(project.image === undefined ? ['with an `image` in postern.yaml'] : []),
-    ...(isAddress(project.store) || request.credentials.kind === 'joined'
-      ? []
-      : [`after \`postern join ${request.name}\``]),
-  ];
+  const reachesStore = isAddress(project.store) || request.credentials.kind === 'joined';
+  const needs: string[] = [];
+  if (project.image === undefined) needs.push('with an `image` in postern.yaml');
+  if (!reachesStore) needs.push(`after \`postern join ${request.name}\``);
+
   return [
     {
       severity: 'warning',
@@ -190,6 +209,7 @@ function senderWarning(
   ];
 }
 
+/** Warns that `--rotate` does nothing for a joined cluster, or that an export has left the old token valid. */
 function rotationWarning({ request, given }: RenderInput, connection: Connection): readonly Diagnostic[] {
   const { name, credentials, rotates } = request;
   const warning = (code: string, message: string, help: string): readonly Diagnostic[] => [
@@ -197,18 +217,19 @@ function rotationWarning({ request, given }: RenderInput, connection: Connection
   ];
   if (credentials.kind === 'joined')
     return rotates ? warning('own-credentials', 'it makes its own token', `run \`postern join ${name} --rotate\``) : [];
-  if (!connection.isRotating || !given.mayLag) return [];
-  const seen = connection.sender
+  if (!connection.isRotating || !given.isExport) return [];
+
+  const confirmation = connection.sender
     ? 'its sender has seen the new one'
     : 'this machine or a sender (`sender: true`) can see the new one';
   return warning(
     'old-token',
     'the old token is still valid',
-    `deliver the Secret from .postern/clusters/, and sync again once ${seen} in the cluster`,
+    `deliver the Secret from .postern/clusters/, and sync again once ${confirmation} in the cluster`,
   );
 }
 
-function systemWarning({ excludedNamespaces, failClosed, prefilter }: Connection): readonly Diagnostic[] {
+function kubeSystemWarning({ excludedNamespaces, failClosed, prefilter }: Connection): readonly Diagnostic[] {
   if (!excludedNamespaces || isExcluded(excludedNamespaces, 'kube-system')) return [];
   const effect =
     failClosed || prefilter
@@ -226,8 +247,10 @@ function systemWarning({ excludedNamespaces, failClosed, prefilter }: Connection
 
 /** Warns if a routing has a mutating webhook although no mutating policy is in force. */
 function keptForRollback({ routing }: MadeRouting, { mutating }: CompiledPolicies): readonly Diagnostic[] {
-  if (mutating.some(({ bindings }) => bindings.length > 0) || !routing.entries.some(({ phase }) => phase === 'mutate'))
-    return [];
+  const hasMutation = mutating.some(({ bindings }) => bindings.length > 0);
+  const hasMutatingWebhook = routing.entries.some(({ phase }) => phase === 'mutate');
+  if (hasMutation || !hasMutatingWebhook) return [];
+
   const message =
     'no mutating policy is in force; its webhook stays for a rollback or a canary, and goes with the next revision';
   return [

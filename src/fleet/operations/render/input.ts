@@ -16,7 +16,7 @@ export interface RenderInput {
   readonly project: Project;
   /** The certificate of the function, in PEM. Absent for one of a public authority. */
   readonly certificate: string | undefined;
-  readonly published: Published;
+  readonly published: PublishedState;
   readonly observed: Observation;
   /** The reserve in the cluster's local copy, or for an export in its files. Absent if there is no local copy yet. */
   readonly presentCopy?: CopyReserve | undefined;
@@ -57,7 +57,7 @@ export interface ClusterRequest extends ClusterMode {
 export type RestorableFields = Pick<Cluster, 'tokens' | 'keys' | 'facts' | 'connection'>;
 
 /** What the store has for a cluster. */
-export interface Published {
+export interface PublishedState {
   /** The cluster's document in the store. Absent for a new cluster. */
   readonly before: Cluster | undefined;
   /** `before`, or what earlier files say of a cluster that the store has lost. */
@@ -88,8 +88,9 @@ export interface Published {
 }
 
 /**
- * What holds at the moment at which the rendered objects take effect. If that is too little, a risky change takes two
- * syncs.
+ * What `render` may assume to hold when its objects take effect. A sync with access to the cluster probes and provides
+ * the facts itself, so it promises both. An export can promise only what it has seen, so a risky change takes it two
+ * syncs. plan/observation.ts fills this in for each.
  */
 export interface Preconditions {
   /** A probe through the cluster's API server has passed, with facts. */
@@ -97,17 +98,17 @@ export interface Preconditions {
   /** The facts that the function can get. `any`: whichever the objects need. */
   readonly facts: 'any' | { readonly scope: FactsScope; readonly isStale: boolean } | undefined;
   /**
-   * The objects may be applied at any later time, as by Flux. Until then the cluster can take the result of any earlier
+   * Flux or Argo CD applies the objects, at any later time. Until then the cluster can take the result of any earlier
    * render.
    */
-  readonly mayLag: boolean;
-  /** With `mayLag`: the webhooks of the last render, and their routing. */
+  readonly isExport: boolean;
+  /** For an export: the webhooks of the last render, and their routing. */
   readonly lastRendered?: { readonly installed: Installed; readonly routing: FleetRouting | undefined };
-  /** With `mayLag`: the namespaces in which the last render has Roles. */
+  /** For an export: the namespaces in which the last render has Roles. */
   readonly exportedRoles?: readonly string[];
-  /** With `mayLag`: the native copies of the last render. */
+  /** For an export: the native copies of the last render. */
   readonly exportedNatives?: Observation['natives'];
-  /** Without `mayLag`: the namespaces that need a Role, and that the cluster does not have. */
+  /** With access to the cluster: the namespaces that need a Role, and that the cluster does not have. */
   readonly absentNamespaces?: readonly string[];
   /**
    * The kubeconfig has another certificate authority for the cluster than the stored credentials for live facts have.

@@ -41,8 +41,8 @@ export function copyStageOf(input: RenderInput): CopyStage {
 
   // Only an export holds webhooks back. A command with access probes the new address itself, before it applies them.
   const inFiles = given.lastRendered?.installed;
-  const heldEndpoint =
-    inFiles && !isSuspended(inFiles) && callsCopy(inFiles) !== localCopy && endpointOf(inFiles.configurations);
+  const isMoving = inFiles && !isSuspended(inFiles) && callsCopy(inFiles) !== localCopy;
+  const heldEndpoint = isMoving ? endpointOf(inFiles.configurations) : undefined;
   const waitsFor = heldEndpoint && missingProof(input, wanted);
   if (heldEndpoint && waitsFor) return { hasCopy: true, callsCopy: !localCopy, heldEndpoint, waitsFor };
   if (localCopy) return { hasCopy: true, callsCopy: true };
@@ -81,6 +81,7 @@ function missingProof(
   // Without `presentCopy`, the report is about a copy that was removed since.
   if (presentCopy && preflight?.address === address && preflight.failure === undefined) return undefined;
 
+  // An older sender cannot probe the new address. The way to a copy waits for a newer one, and the way back does not.
   if ((observed.sender?.format ?? 0) < FIRST_FORMAT.preflight)
     return settings.localCopy
       ? 'a sender with an `image` of this version to report that the local copy answers'
@@ -123,17 +124,19 @@ export function reserveOf(
 ): WantedReserve {
   const { text = '', stamp = '' } = freshReserve ?? presentCopy ?? {};
   // The connection and the older routings are left out of `source`: they can change without any effect on a verdict.
-  const { connection: _, routings = [], tokens, ...deciding } = document;
+  const { connection: _, routings = [], tokens, ...decisiveFields } = document;
   // A plan without the signing key does not know the token of the command's own probes.
-  const ownTokens = tokens.filter((token) => !secrets.tokens.includes(token));
+  const clusterTokens = tokens.filter((token) => !secrets.tokens.includes(token));
   const source = canonicalJson([
     project.publicKeys,
-    deciding,
-    ownTokens,
+    decisiveFields,
+    clusterTokens,
     routings.at(-1)?.routing ?? '',
     published.wanted.digest,
   ]);
-  return keepsWebhooks || stamp === stampOf(source, text) ? { text, stamp } : { text, stamp: 'due', dueFor: source };
+
+  const isCurrent = keepsWebhooks || stamp === stampOf(source, text);
+  return isCurrent ? { text, stamp } : { text, stamp: 'due', dueFor: source };
 }
 
 /** Warns if the copy's reserve is too large, or if the last probe of the webhooks' new address has failed. */
@@ -145,17 +148,20 @@ export function copyWarnings(
   // A reserve that was made and found too large has no text, but a real stamp. One that is still to be made has the
   // stamp `due`.
   const isTooLarge = reserve?.text === '' && isDigest(reserve.stamp);
-  const warnings = [
-    isTooLarge && {
+
+  const warnings: Diagnostic[] = [];
+  if (isTooLarge)
+    warnings.push({
+      severity: 'warning',
       code: 'no-reserve',
       message: `its reserve would have more than ${MAX_RESERVE_BYTES / 1024} KiB, so its local copy cannot start while the function is down`,
       help: 'give the cluster a channel with fewer policies or clusters',
-    },
-    heldEndpoint &&
-      preflight?.failure !== undefined && {
-        code: 'preflight',
-        message: oneLine(`the last probe of ${preflight.address} failed: ${preflight.failure}`),
-      },
-  ];
-  return warnings.flatMap((warning) => (warning ? [{ severity: 'warning', ...warning }] : []));
+    });
+  if (heldEndpoint && preflight?.failure !== undefined)
+    warnings.push({
+      severity: 'warning',
+      code: 'preflight',
+      message: oneLine(`the last probe of ${preflight.address} failed: ${preflight.failure}`),
+    });
+  return warnings;
 }

@@ -37,9 +37,9 @@ export function isSwitchingOrder(input: RenderInput, connection: Connection): bo
  */
 export function waitsForNativeCopies({ request, project, published, observed, given }: RenderInput): boolean {
   const isWanted = request.settings.mutateFirst ?? project.mutateFirst;
-  // Only an export has to wait: `mayLag` means that Flux or Argo CD applies the objects later. A sync with access
+  // Only an export has to wait, because Flux or Argo CD applies the objects later. A sync with access
   // applies the native copies first by itself (deliver/apply.ts).
-  if (!isWanted || !given.mayLag || connectionOf(request.name, published.before).mutateFirst) return false;
+  if (!isWanted || !given.isExport || connectionOf(request.name, published.before).mutateFirst) return false;
 
   return (observed.natives ?? given.exportedNatives ?? []).some(mayDenyFirstConfiguration);
 }
@@ -55,11 +55,11 @@ export function waitsForNativeCopies({ request, project, published, observed, gi
  * (`engine/webhook/name-range.ts`). A server before store format 9 ignores it, and would run `a` and `c` twice.
  */
 export function readsNameRanges({ observed: { sender, probed } }: RenderInput, { service }: Connection): boolean {
+  if (service === undefined) return true;
+
   // Before format 8, the answer to a probe does not state one.
-  const formats = [sender?.format, probed?.kind === 'answered' ? (probed.report.format ?? 0) : undefined];
-  return (
-    service === undefined || formats.every((format = FIRST_FORMAT.nameRanges) => format >= FIRST_FORMAT.nameRanges)
-  );
+  const serverFormat = probed?.kind === 'answered' ? (probed.report.format ?? 0) : undefined;
+  return [sender?.format, serverFormat].every((format) => format === undefined || format >= FIRST_FORMAT.nameRanges);
 }
 
 /**
@@ -129,6 +129,7 @@ export function inversionWarnings(
   routing: Routing,
   view: CompiledPolicies,
 ): readonly Diagnostic[] {
+  // In an inversion, `first` should run first by its name, but `second` does.
   const inversions = inversionsIn(routing, view);
   const overtaking = new Set(inversions.map(({ second }) => second.policy.name));
 

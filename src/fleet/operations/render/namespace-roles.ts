@@ -1,4 +1,6 @@
 /**
+ * Adapts postern's roles to a cluster that may lack some of the namespaces which policies name.
+ *
  * A Role cannot be applied to a namespace that does not exist, and Flux would then apply none of the cluster's files.
  * So until a namespace is known to exist, the rules of its Role go into the ClusterRole of the same name. A param that
  * appears there later counts at once, and the next sync narrows the right.
@@ -38,7 +40,7 @@ export function unseenNamespaces(
  * Whether only the sender's snapshot can tell which namespaces exist, because an export has no access to the cluster.
  */
 export function isReportedBySender({ given }: RenderInput, source: FactsSource): boolean {
-  return given.mayLag && source === 'snapshot';
+  return given.isExport && source === 'snapshot';
 }
 
 /**

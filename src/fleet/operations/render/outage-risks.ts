@@ -11,6 +11,7 @@ import type { Fleet } from '../fleet.ts';
 import { wantedNativeCopies } from '../objects/native-copies.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 
+/** These fields become part of a cluster in `status -o json`, so they must keep their names. */
 export interface OutageRisks {
   /** Absent for a cluster without `Deny` bindings. */
   readonly denyBindings?: DenyCount;
@@ -68,7 +69,8 @@ export function patchWarnings(
   );
 
   return groupsOf(byValidation, ({ mutations }) => String(mutations)).map((group) => {
-    const [validations, { mutations }] = [group.map(({ validation }) => validation), group[0]];
+    const validations = group.map(({ validation }) => validation);
+    const { mutations } = group[0];
     return {
       severity: 'warning',
       code: 'depends-on-patch',

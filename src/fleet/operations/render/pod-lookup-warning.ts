@@ -5,6 +5,7 @@ import type { CompiledPolicies } from '#engine/policy';
 import { type FactsScope, partOfLookup } from '#runtime/facts';
 import { narrowScopeOf } from '../bundles/narrow-scope.ts';
 
+/** The key of Pods in a narrowing, as `partOfLookup` forms it. */
 const PODS = 'v1/pods';
 
 /**
@@ -12,14 +13,11 @@ const PODS = 'v1/pods';
  * it gets.
  */
 export function podLookupWarning(scope: FactsScope, view: CompiledPolicies): readonly Diagnostic[] {
-  const coversAllPods = ({ lookups = [] }: Pick<FactsScope, 'lookups'>): boolean =>
-    lookups.some(
-      (lookup) => partOfLookup(lookup) === PODS && lookup.namespace === undefined && lookup.name === undefined,
-    );
-  if (!coversAllPods(scope) || scope.narrowing?.[PODS]) return [];
+  if (!holdsAllPods(scope)) return [];
 
-  const isForOlderRevision = !coversAllPods(narrowScopeOf(view)) || narrowScopeOf(view).narrowing?.[PODS];
-  const names = [...view.validating, ...view.mutating].filter(coversAllPods).map(({ name }) => `\`${name}\``);
+  // The routings also cover the previous revision, so the cause can be a look-up that the user has already narrowed.
+  const isForOlderRevision = !holdsAllPods(narrowScopeOf(view));
+  const names = [...view.validating, ...view.mutating].filter(looksUpPodsAnywhere).map(({ name }) => `\`${name}\``);
   return [
     {
       severity: 'warning',
@@ -30,4 +28,16 @@ export function podLookupWarning(scope: FactsScope, view: CompiledPolicies): rea
         : "give each look-up of Pods literal labels, as in `resource.List('v1', 'pods', request.namespace, {'tier': 'db'})`",
     },
   ];
+}
+
+/** Whether a scope has the Pods of all namespaces, and no label selectors that narrow them. */
+function holdsAllPods(scope: FactsScope): boolean {
+  return looksUpPodsAnywhere(scope) && !scope.narrowing?.[PODS];
+}
+
+/** Whether a scope or a policy has a look-up of Pods that is limited to no fixed namespace or name. */
+function looksUpPodsAnywhere({ lookups = [] }: Pick<FactsScope, 'lookups'>): boolean {
+  return lookups.some(
+    (lookup) => partOfLookup(lookup) === PODS && lookup.namespace === undefined && lookup.name === undefined,
+  );
 }

@@ -38,13 +38,18 @@ import type { ClusterRoutings } from './routings.ts';
 import { coveredPrevious, routingsOf, withoutFilters } from './routings.ts';
 import type { Stage } from './stages.ts';
 import { stageOf } from './stages.ts';
-import type { Wanted, WantedFacts } from './wanted.ts';
+import type { WantedFacts, WantedState } from './wanted.ts';
 
 /** The fallback when a cluster's version is unknown: webhooks for this version are valid in all later ones. */
 const ASSUMED_VERSION = '1.29';
 
-/** Computes all that a cluster should have after this sync. Throws `InputError` if a guard refuses. */
-export function render(input: RenderInput): Wanted {
+/**
+ * Computes all that a cluster should have after this sync. Throws `InputError` if a guard refuses.
+ *
+ * One sync can render a cluster several times, so equal inputs must give equal results: take the time and random values
+ * only from `input`.
+ */
+export function render(input: RenderInput): WantedState {
   const { request, published, observed, now } = input;
   const { name, settings } = request;
   const kubernetes = observed.kubernetes ?? settings.kubernetes ?? published.before?.kubernetes;
@@ -92,6 +97,7 @@ export function render(input: RenderInput): Wanted {
   return { ...wanted, diagnostics: [...renderingWarnings(input, wanted, made), ...copyWarnings(input, copy, reserve)] };
 }
 
+/** The choices from which a cluster's document and objects are built. */
 interface Design extends ClusterRoutings {
   readonly connection: Connection;
   readonly installation: Installation;
@@ -144,6 +150,8 @@ function getsSender(
   const { request, project } = input;
   if (request.settings.sender && canDeploySender(project, credentials.keys !== undefined)) return true;
   if (project.image === undefined && request.delivery.kind !== 'by-hand') return false;
+
+  // Make a routing without its prefilter, only to see whether it needs facts.
   const { installation, routings } = designOf(withoutFilters(input), connection, credentials, kubernetes);
   return hasSenderManifests(installation) && routings.at(-1)?.facts !== undefined;
 }
@@ -169,7 +177,9 @@ function recordOf({ request, published: { before }, observed, given }: RenderInp
     ...(hasLate && { hasLate }),
     ...(usesKey && credentials.derivedKey && { factsSalt: credentials.derivedKey.salt }),
     ...(connection.sender && { senderKey: credentials.senderKey }),
-    ...(given.mayLag && isInNoFile && routings.at(-1)?.facts && { unwritten: made.id }),
+    // deliver/write-files.ts removes this mark when it writes the routing's webhooks.
+    ...(given.isExport && isInNoFile && routings.at(-1)?.facts && { unwritten: made.id }),
+    // Objects that are no longer wanted stay listed until a delivery has deleted them.
     rights: joinReferences(objects, connection.record.rights),
   };
 }
@@ -204,6 +214,7 @@ function clusterDocument(
   };
 }
 
+/** Builds the accounts, roles and Pods of a cluster, with rights for just the facts that its routings need. */
 function wantedFacts(
   input: RenderInput,
   { connection, made, routings, installation }: Design,
@@ -214,21 +225,23 @@ function wantedFacts(
   // An export grants rights only for the routings in its files: a cluster that still has older webhooks also has the
   // older files' rights. A sync with access grants them for all routings of the document.
   const inFiles = [made.id, ...(stage.keepsWebhooks ? (given.lastRendered?.installed.routings ?? []) : [])];
-  const served = given.mayLag ? routings.filter(({ routing }) => inFiles.includes(routing)) : routings;
+  const served = given.isExport ? routings.filter(({ routing }) => inFiles.includes(routing)) : routings;
   const needed = providedScope(served, connection.secretParams);
-  const promised = providedScope(published.before?.routings ?? [], connection.secretParams);
+  const previouslyNeeded = providedScope(published.before?.routings ?? [], connection.secretParams);
 
-  const ideal = installedObjects(installation, needed);
-  const unseen = unseenNamespaces(input, source, ideal);
+  const withAllRoles = installedObjects(installation, needed);
+  const unseen = unseenNamespaces(input, source, withAllRoles);
   const applicable = (all: readonly JsonObject[]) =>
     withApplicableRoles(all, unseen, isReportedBySender(input, source));
-  const objects = applicable(ideal);
+  const objects = applicable(withAllRoles);
 
   // With live facts, a right that is no longer needed must last until the new document is stored: see `interim`.
   const narrowsRights =
-    source === 'live' && published.before?.facts?.source === 'live' && !holdsScope(needed, promised);
+    source === 'live' && published.before?.facts?.source === 'live' && !holdsScope(needed, previouslyNeeded);
   const kept = indexObjects(objects);
-  const wider = narrowsRights ? applicable(installedObjects(installation, joinScopes([promised, needed]))) : undefined;
+  const withOldRights = narrowsRights
+    ? applicable(installedObjects(installation, joinScopes([previouslyNeeded, needed])))
+    : undefined;
   return {
     source,
     objects,
@@ -236,7 +249,7 @@ function wantedFacts(
     secrets: installedSecrets(installation),
     hasSender: hasSenderManifests(installation),
     areDelivered: source === 'live' || (project.image !== undefined && request.delivery.kind !== 'by-hand'),
-    interim: wider?.filter((object) => kept.has(referenceText(referenceOf(object)))),
+    interim: withOldRights?.filter((object) => kept.has(referenceText(referenceOf(object)))),
   };
 }
 
@@ -248,6 +261,7 @@ function hasLostRoutings(
   { request, published: { before, last }, observed }: RenderInput,
   { tokens }: AcceptedCredentials,
 ): boolean {
+  // Each record since format 3 has `firstLabels`.
   if (before) return before.routings !== undefined && !connectionOf(request.name, before).record.firstLabels;
   return last !== undefined || observed.installed?.tokenDigests.some((digest) => tokens.includes(digest)) === true;
 }

@@ -14,7 +14,7 @@ import { connectionOf, routingOptionsOf } from '../documents/connection.ts';
 import { MOST_ROUTINGS } from '../rollout/pins.ts';
 import { isSameView } from '../rollout/views.ts';
 import { usesSnapshots } from './facts.ts';
-import type { Published, RenderInput } from './input.ts';
+import type { PublishedState, RenderInput } from './input.ts';
 import { copyStageOf } from './local-copy.ts';
 import { readsNameRanges } from './mutation-order.ts';
 
@@ -41,6 +41,7 @@ export function routingsOf(input: RenderInput, connection: Connection, kubernete
   const newest = withExportTime(input, newestPin(input, made, pins.find(isNewest)));
 
   const older = [...restored, ...pins].filter((pin) => !isNewest(pin));
+  // The newest routing takes one of the places.
   const recent = older.slice(1 - MOST_ROUTINGS);
   const stays = (pin: ClusterRouting): boolean =>
     input.observed.installed?.routings.includes(urlRoutingOf(pin)) === true ||
@@ -49,7 +50,7 @@ export function routingsOf(input: RenderInput, connection: Connection, kubernete
 }
 
 /** The previous revision, unless the user has given up the rollback to it. */
-export function coveredPrevious({ previous }: Published, { record }: Connection): LoadedView | undefined {
+export function coveredPrevious({ previous }: PublishedState, { record }: Connection): LoadedView | undefined {
   return previous?.digest === record.forgotten ? undefined : previous;
 }
 
@@ -69,12 +70,16 @@ function previousWithFacts(input: RenderInput, connection: Connection, kubernete
   const { published, given } = input;
   const previous = coveredPrevious(published, connection);
   if (!previous || given.facts === 'any') return previous;
+
   const factsWith = (view: LoadedView | undefined): FactsScope =>
     routingCovering(withoutFilters(input), connection, kubernetes, view).routing.facts;
   const provided = given.facts?.scope ?? joinScopes([]);
   const needed = factsWith(previous);
   if (holdsScope(provided, needed)) return previous;
-  return holdsScope(joinScopes([provided, factsWith(undefined)]), needed) ? previous : undefined;
+
+  // The sync has to wait for the facts of the other views in any case.
+  const providedSoon = joinScopes([provided, factsWith(undefined)]);
+  return holdsScope(providedSoon, needed) ? previous : undefined;
 }
 
 /**
@@ -93,16 +98,20 @@ function routingCovering(
   const { wanted, stable, candidate, recipe } = published;
   const { labels } = wanted;
 
-  const others: LoadedView[] = [];
+  const extraViews: LoadedView[] = [];
   for (const view of [stable, previous, candidate]) {
-    if (!view || [wanted, ...others].some((covered) => isSameView(covered, view))) continue;
-    if (connection.secretParams || !scopeOf(viewOf(view.compiled, view)).params.some(isSecret)) others.push(view);
+    if (!view || [wanted, ...extraViews].some((covered) => isSameView(covered, view))) continue;
+    if (connection.secretParams || !scopeOf(viewOf(view.compiled, view)).params.some(isSecret)) extraViews.push(view);
   }
 
   const skipsFilters = connection.prefilter === true && input.skipsFilters === true;
+  // Exceptions shape the webhooks only through a prefilter or the order of mutations. Leave out the rest, so that they
+  // do not cause the routing to be made again.
+  const compilesPrefilter = connection.prefilter && !skipsFilters;
   const exceptions = activeExceptions(wanted.compiled, { cluster: name, labels, now })
-    .filter(({ mutations }) => (connection.prefilter && !skipsFilters) || (connection.mutateFirst && mutations))
+    .filter(({ mutations }) => compilesPrefilter || (connection.mutateFirst && mutations))
     .map((exception) => exception.name);
+
   const request = {
     ...routingOptionsOf(connection),
     kubernetes,
@@ -115,7 +124,7 @@ function routingCovering(
     ...addressLimitsOf(input),
     ...(skipsFilters && { skipsFilters }),
   };
-  return makeRouting(wanted, others, request, recipe);
+  return makeRouting(wanted, extraViews, request, recipe);
 }
 
 /**
@@ -158,7 +167,7 @@ function newestPin(
  * first time, because running it again must change nothing.
  */
 function withExportTime({ request, given, now }: RenderInput, pin: ClusterRouting): ClusterRouting {
-  const isWrittenNow = request.delivery.kind === 'by-hand' || (given.mayLag && pin.exportedAt === undefined);
+  const isWrittenNow = request.delivery.kind === 'by-hand' || (given.isExport && pin.exportedAt === undefined);
   return isWrittenNow ? { ...pin, exportedAt: iso(now) } : pin;
 }
 
@@ -175,7 +184,7 @@ function mayStillCall(
   // `--forget-previous` gives up older files, but only for a cluster that was seen.
   if (request.forgets) return observed.installed === undefined;
   // Flux or Argo CD can be paused for any time.
-  if (given.mayLag) return true;
+  if (given.isExport) return true;
 
   // The routing that the last sync replaced stays until the next change, because other API servers of the cluster may
   // lag.

@@ -20,27 +20,27 @@ export function usageWarning({ snapshot }: Observation): readonly Diagnostic[] {
  * such a policy then refuses.
  */
 export function noNodeWarning(view: CompiledPolicies): readonly Diagnostic[] {
-  const validating = view.validating.filter(({ bindings }) =>
+  const denying = view.validating.filter(({ bindings }) =>
     bindings.some((binding) => binding.validationActions.includes('Deny')),
   );
-  const alone = [
-    ...validating.map((policy) => ({ policy, view: { ...view, validating: [policy], mutating: [] } })),
-    ...view.mutating.map((policy) => ({ policy, view: { ...view, validating: [], mutating: [policy] } })),
-  ];
-
-  const names = alone
-    .filter(
-      (candidate) => couldMatch(storedRules(candidate.view), '', 'pods') && !isEmptyScope(scopeOf(candidate.view)),
-    )
-    .map(({ policy }) => policy.name);
+  // Each policy is tested in a view that has no other.
+  const names = [
+    ...denying.filter((policy) => needsFactsForPods({ ...view, validating: [policy], mutating: [] })),
+    ...view.mutating.filter((policy) => needsFactsForPods({ ...view, validating: [], mutating: [policy] })),
+  ].map(({ name }) => name);
   if (names.length === 0) return [];
 
   return [
     {
       severity: 'warning',
       code: 'no-node',
+      // The five minutes are `FACTS_MAX_AGE_SECONDS` of `#snapshots`.
       message: `after five minutes without a node, Pods are refused for old facts by ${someOf(names, 'policies')}. If that hits the network plugin, no node gets ready, and the sender cannot start`,
       help: 'make sure that `excludedNamespaces` has the namespaces of the network plugin and of whatever else a new node needs',
     },
   ];
+}
+
+function needsFactsForPods(view: CompiledPolicies): boolean {
+  return couldMatch(storedRules(view), '', 'pods') && !isEmptyScope(scopeOf(view));
 }

@@ -19,13 +19,16 @@ import { copyStageOf } from './local-copy.ts';
 import { waitsForNativeCopies } from './mutation-order.ts';
 
 export interface Stage {
-  /** Each completes "it waits for …". Empty when this sync finishes the change. */
+  /**
+   * Each completes "it waits for …". Empty when this sync finishes the change. Otherwise the export has a file
+   * `WAITING`, for which `sync --refresh` syncs the cluster again. A text here holds nothing back by itself.
+   */
   readonly waitsFor: readonly string[];
   /** The function does not have the facts of the new webhooks yet. */
   readonly lacksFacts: boolean;
   /** The files keep the webhooks of the last export until the function has those facts. */
   readonly keepsWebhooks: boolean;
-  /** Why no later sync can finish the change. The rest is delivered. */
+  /** Why no later sync can finish the change. The rest is delivered, and the cluster then fails with this reason. */
   readonly obstacle?: string | undefined;
 }
 
@@ -41,6 +44,7 @@ export function stageOf(
   const { request, given } = input;
   const needed = providedScope([{ facts }], connection.secretParams);
   const lacksFacts = !isEmptyScope(needed) && !isProvided(input, id, needed);
+  // `nextConnection` leaves `failClosed` out until a probe has passed.
   const lacksProof = request.settings.failClosed === true && !connection.failClosed;
 
   const waitsFor = [

@@ -11,7 +11,11 @@ import type { FactsSource } from './facts.ts';
 import type { WantedReserve } from './local-copy.ts';
 import type { Stage } from './stages.ts';
 
-export interface Wanted extends Stage {
+/**
+ * All that a cluster should have after a sync. `diff/` compares it with what the cluster has, and `deliver/` makes it
+ * so.
+ */
+export interface WantedState extends Stage {
   /**
    * The cluster's next document. It lists old objects too until they are deleted, so a run that is killed loses none.
    */
@@ -24,6 +28,7 @@ export interface Wanted extends Stage {
   readonly hasLostRoutings: boolean;
   /** What the cluster enforces once it has the webhooks. */
   readonly served: { readonly routing: string; readonly revision: number } & Required<View>;
+  /** Where the webhooks send their requests. */
   readonly address: WebhookAddress;
   /** Whether that is the address of a local copy. */
   readonly callsCopy: boolean;
@@ -44,6 +49,10 @@ export interface WantedFacts {
   readonly source: FactsSource;
   /** Accounts, roles, the sender and the local copy. */
   readonly objects: readonly JsonObject[];
+  /**
+   * The Secret with the sender's key, if postern derives that. It is not among `objects`, which an export puts into
+   * Git.
+   */
   readonly secrets: readonly JsonObject[];
   /** Whether the objects have a sender. */
   readonly hasSender: boolean;

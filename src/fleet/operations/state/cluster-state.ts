@@ -28,6 +28,10 @@ export interface ObservedCluster {
   readonly sourceReaders?: SourceReaders | undefined;
 }
 
+/**
+ * The whole state, from `readState`. If that sets `storeProblem`, it leaves out the results of its comparison, such as
+ * `newest` and `drift`. So an absent field does not prove that all is well.
+ */
 export interface ClusterState extends ObservedCluster {
   readonly project: Project;
   readonly channel: Channel;
@@ -35,7 +39,7 @@ export interface ClusterState extends ObservedCluster {
   readonly wanted: Required<View>;
   /** Why the store cannot give the function that revision, or the webhooks cannot be compared with it. */
   readonly storeProblem?: string | undefined;
-  /** What the newest webhooks that were made for it serve. */
+  /** The pin of its newest routing: the revision that it runs once it has the last sync's webhooks. */
   readonly newest?: Pin | undefined;
   /** The native policies that were last applied or exported are not those of `wanted`. */
   readonly areNativeCopiesDue?: boolean;
@@ -46,6 +50,6 @@ export interface ClusterState extends ObservedCluster {
   readonly risks?: OutageRisks;
   /** What goes wrong because the function is too old for its webhooks or suspensions, with the fix. */
   readonly olderFunction?: string | undefined;
-  /** Its files have other webhooks than the cluster. Another sync would then change nothing. */
+  /** Flux or Argo CD has not yet applied the webhooks of its newest files. Another sync would then change nothing. */
   readonly lacksFiles: boolean;
 }

@@ -1,4 +1,10 @@
-/** A condition is one thing that must hold for a cluster to enforce its channel, as in a Kubernetes object's status. */
+/**
+ * A condition is one thing that must hold for a cluster to enforce its channel, as in a Kubernetes object's status.
+ *
+ * `status -o json` prints the types and states below, so they must keep their names (docs/reference/interfaces.md). A
+ * new type takes effect only with a row in `unmetConditions`, and a new state needs its rank in `STATES`
+ * (conditions.ts).
+ */
 
 /**
  * - `identity`: what is known of the cluster is its own, and not that of a copy.
@@ -11,14 +17,17 @@ export type ConditionType = 'identity' | 'store' | 'facts' | 'probe' | 'webhooks
 
 /** Why a condition does not hold. */
 export interface Problem {
-  /** The state that it gives the cluster. */
+  /**
+   * The state that it gives the cluster. `failing`: something is broken. `pending`: a change has not arrived yet. `not
+   * verified`: nothing is known to be wrong, but nothing proves that it enforces.
+   */
   readonly state: 'failing' | 'pending' | 'not verified';
-  /** With the fix. */
+  /** What is wrong and how to fix it. It follows the cluster's name, as in "its facts are missing: …". */
   readonly reason: string;
 }
 
 /** A condition that does not hold. */
-export interface Unmet extends Problem {
+export interface UnmetCondition extends Problem {
   readonly type: ConditionType;
 }
 

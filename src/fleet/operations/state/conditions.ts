@@ -7,7 +7,7 @@ import type { ProbeReport } from '#runtime/review';
 import { isExpired } from '../documents/channels.ts';
 import { declaredIn } from '../documents/connection.ts';
 import type { ClusterState, ObservedCluster } from './cluster-state.ts';
-import { type ConditionType, failing, type Problem, type Unmet, unverified } from './condition.ts';
+import { type ConditionType, failing, type Problem, type UnmetCondition, unverified } from './condition.ts';
 import { factsProblem } from './facts-condition.ts';
 import { identityProblem } from './identity-condition.ts';
 import { hasOldWebhooks } from './older-webhooks.ts';
@@ -17,7 +17,7 @@ import { webhooksProblem } from './webhooks-condition.ts';
 const STATES: readonly Problem['state'][] = ['failing', 'pending', 'not verified'];
 
 /** The conditions that do not hold, the worst first. A cluster without any is enforcing. */
-export function unmetConditions(state: ClusterState): readonly Unmet[] {
+export function unmetConditions(state: ClusterState): readonly UnmetCondition[] {
   return ranked([
     ['identity', identityProblem(state)],
     ['store', storeProblem(state)],
@@ -28,7 +28,7 @@ export function unmetConditions(state: ClusterState): readonly Unmet[] {
 }
 
 /** Like `unmetConditions`, for a plan. It leaves out the conditions that the sync itself will meet. */
-export function unmetBeforeSync(state: ObservedCluster): readonly Unmet[] {
+export function unmetBeforeSync(state: ObservedCluster): readonly UnmetCondition[] {
   return ranked([
     ['identity', identityProblem(state)],
     ['facts', factsProblem(state)],
@@ -42,7 +42,7 @@ export function unmetBeforeSync(state: ObservedCluster): readonly Unmet[] {
  * After the first, it keeps only failures and doubts about the identity: a cluster that fails is often also pending, or
  * not verified, for the same reason.
  */
-function ranked(problems: readonly (readonly [ConditionType, Problem | undefined])[]): readonly Unmet[] {
+function ranked(problems: readonly (readonly [ConditionType, Problem | undefined])[]): readonly UnmetCondition[] {
   return problems
     .flatMap(([type, problem]) => (problem ? [{ type, ...problem }] : []))
     .sort((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state))
@@ -58,11 +58,14 @@ function storeProblem(state: ClusterState): Problem | undefined {
   if (isExpired(channel, now)) return failing(`channel ${cluster.channel} expired: publish it again`);
   if (state.storeProblem !== undefined) return failing(state.storeProblem);
   if (state.olderFunction !== undefined) return failing(state.olderFunction);
+
   const { lostRevision } = state.observed.sender ?? {};
   if (lostRevision !== undefined)
     return failing(
       `the store has lost revision ${lostRevision}, as after a restore of the bucket: ${state.fix} (docs/operate/troubleshooting.md#the-bucket-is-lost-or-restored)`,
     );
+
+  // The answer to a probe has `store` only to say why the store cannot be read.
   const { store, revision } = probeAnswer(state) ?? {};
   if (store === undefined) return undefined;
   return failing(
@@ -75,14 +78,18 @@ function storeProblem(state: ClusterState): Problem | undefined {
 function probeProblem({ delivery, observed, fix, functionProblem }: ObservedCluster): Problem | undefined {
   const { installed, probed, reported } = observed;
   if (probed?.kind === 'failed') return failing(probed.reason);
+
   // A probe that has just passed outweighs a problem that this machine sees. A sender's probe can be minutes old, so it
   // does not.
   const isProved = probed?.kind === 'answered' && !reported;
   if (!isProved && functionProblem !== undefined) return failing(functionProblem);
+
   if (installed && hasOldWebhooks(installed))
     return unverified(`its webhooks are of an older postern, and have no probe: ${fix}`);
   if (!probed) return unverified('no probe was made');
+  // A probe that did not call the function (`uncalled`) is left to the condition `webhooks`.
   if (probed.kind !== 'unknown') return undefined;
+
   const isOutOfReach = !installed && !reported && delivery.kind === 'export';
   return unverified(
     isOutOfReach

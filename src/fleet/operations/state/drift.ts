@@ -5,7 +5,7 @@
  * newer release that would compile other webhooks from the same policies and settings finds no difference.
  */
 import { type ObjectReference, referenceOf } from '#cluster-client';
-import { DEFAULT_TIMEOUT_SECONDS } from '#compiler/webhook';
+import { DEFAULT_TIMEOUT_SECONDS, type Provider } from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
 import { credentialsModeOf, type DeclaredCluster, type Project } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
@@ -16,10 +16,10 @@ import { declaredChanges } from '../diff/settings.ts';
 import { connectionOf, declarationOf, declaredIn } from '../documents/connection.ts';
 import { asObject, endpointOf, type Installed, isLate, removableNatives } from '../objects/installed.ts';
 import { nativeCopiesAt } from '../objects/native-copies.ts';
-import { indexObjects, marked, type ObjectChanges, objectChanges } from '../objects/objects.ts';
+import { indexObjects, marked, objectChanges } from '../objects/objects.ts';
 import { addressOf, clusterConfigurations } from '../render/configurations.ts';
 import { declaredConnection } from '../render/connection.ts';
-import type { Wanted } from '../render/wanted.ts';
+import type { WantedState } from '../render/wanted.ts';
 import { editOf, type WebhookEdit } from './webhook-edit.ts';
 
 /** The first difference of each kind. */
@@ -60,6 +60,7 @@ export function driftOf(input: DriftInput): Drift {
   // Build the configurations that the cluster's routing and token should give.
   const endpoint = endpointOf(installed.configurations);
   const [token = ''] = installed.tokens;
+  // For a project without `url`, the installed address counts as the right one.
   const address = addressOf(
     { name, settings, token, certificate: input.certificate, project: { url: endpoint?.address ?? '', ...project } },
     connection,
@@ -82,37 +83,39 @@ export function driftOf(input: DriftInput): Drift {
   const lacksToken = credentials.kind === 'joined' && !cluster.tokens.includes(credentials.newest.token);
 
   const nativeCopies = nativeCopiesAt(input.now, name, { ...cluster, ...(kubernetes && { kubernetes }) }, wanted);
-  const firstOf = ({ apply, prune }: ObjectChanges): ObjectReference | undefined =>
-    apply.map(referenceOf)[0] ?? prune[0];
-
-  // Find the configurations that differ from those built above.
-  const webhooks = objectChanges(
-    indexObjects(underWantedNames(configurations, installed)),
-    wantedWebhooks({ configurations }),
-    ownedWebhooks({ configurations }),
-    connection.provider,
-  );
-  const declared = configurations.map(({ object }) => object);
-  const edits = [...webhooks.apply.map(referenceOf), ...webhooks.prune].map((changed) =>
-    editOf(changed, declared, installed, connection.provider),
-  );
+  const edits = webhookEdits(configurations, installed, connection.provider);
+  const pendingSetting = changes.find((change) => change.pending)?.pending;
 
   return {
     edited: isMoving ? edits.map(withoutAddress).find(({ fields }) => fields.length > 0) : edits[0],
-    setting:
-      changes.find((change) => change.pending)?.pending ??
-      (lacksToken ? 'the function does not know its new token yet' : undefined),
-    native:
-      natives &&
-      firstOf(
-        objectChanges(
-          indexObjects(natives),
-          nativeCopies.objects.map(marked),
-          removableNatives(natives),
-          connection.provider,
-        ),
-      ),
+    setting: pendingSetting ?? (lacksToken ? 'the function does not know its new token yet' : undefined),
+    native: natives && firstNativeChange(nativeCopies.objects, natives, connection.provider),
   };
+}
+
+/** Returns an edit for each installed configuration that differs from the wanted `configurations`, or is missing. */
+function webhookEdits(
+  configurations: WantedState['configurations'],
+  installed: Installed,
+  provider: Provider,
+): readonly WebhookEdit[] {
+  const { apply, prune } = objectChanges(
+    indexObjects(underWantedNames(configurations, installed)),
+    wantedWebhooks({ configurations }),
+    ownedWebhooks({ configurations }),
+    provider,
+  );
+  const wanted = configurations.map(({ object }) => object);
+  return [...apply.map(referenceOf), ...prune].map((changed) => editOf(changed, wanted, installed, provider));
+}
+
+function firstNativeChange(
+  wanted: readonly JsonObject[],
+  actual: readonly JsonObject[],
+  provider: Provider,
+): ObjectReference | undefined {
+  const { apply, prune } = objectChanges(indexObjects(actual), wanted.map(marked), removableNatives(actual), provider);
+  return apply.map(referenceOf)[0] ?? prune[0];
 }
 
 /**
@@ -136,7 +139,7 @@ function presentSettings(project: Project, name: string, cluster: Cluster): Decl
  * Returns the installed configurations with the metadata of the wanted ones, so that only their webhooks are compared.
  * Whoever applies a file may rename its configurations, and older releases gave them other labels.
  */
-function underWantedNames(configurations: Wanted['configurations'], installed: Installed): readonly JsonObject[] {
+function underWantedNames(configurations: WantedState['configurations'], installed: Installed): readonly JsonObject[] {
   return configurations.flatMap(({ object }) => {
     const actual = installed.configurations.find(
       (present) => present.kind === object.kind && isLate(present) === isLate(object),

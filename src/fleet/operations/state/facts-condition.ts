@@ -23,6 +23,7 @@ const CLOCK_FIX = `Correct a wrong clock, and then wait a minute for the sender'
  */
 export function factsProblem(state: ObservedCluster): Problem | undefined {
   const { name, cluster, observed, fix } = state;
+  // The more specific checks come first: `uploadProblem` explains a snapshot that `snapshotProblem` only calls stale.
   const problem = needsFacts(name, cluster, observed.installed)
     ? (refusalProblem(state) ??
       uploadProblem(state) ??
@@ -39,7 +40,10 @@ export function factsProblem(state: ObservedCluster): Problem | undefined {
   return failing(`the function lacks facts: ${facts}${readersText(facts, state.sourceReaders)}${cause}`);
 }
 
-/** Why the function cannot use the stored snapshot, with the fix. */
+/**
+ * Why the function cannot use the stored snapshot, with the fix. A sync with access sends a new snapshot whenever this
+ * returns a reason (deliver/apply.ts).
+ */
 export function snapshotProblem(
   { name, cluster, now }: Pick<ObservedCluster, 'name' | 'cluster' | 'now'>,
   snapshot: SnapshotState | undefined,
@@ -118,9 +122,14 @@ function gapProblem({
 /**
  * Whether a cluster needs facts at all. An export keeps old routings, and with them a source of facts. So only three
  * kinds of routing count: the newest, those in use, and a `legacy` one, for URLs of store format 1 that name no
- * routing. `seen` are the cluster's webhooks, if they were read. A document without routings is assumed to need facts.
+ * routing. `installed` are the cluster's webhooks, if they were read. A document without routings is assumed to need
+ * facts.
  */
-export function needsFacts(name: string, cluster: Cluster, seen?: Installed): boolean {
-  const used = [cluster.routings?.at(-1)?.routing, ...(seen?.routings ?? [connectionOf(name, cluster).record.applied])];
-  return cluster.routings?.some((pin) => pin.facts && (pin.legacy || used.includes(pin.routing))) ?? true;
+export function needsFacts(name: string, cluster: Cluster, installed?: Installed): boolean {
+  const { routings } = cluster;
+  const inUse = installed?.routings ?? [connectionOf(name, cluster).record.applied];
+  if (!routings) return true;
+
+  const relevantIds = [routings.at(-1)?.routing, ...inUse];
+  return routings.some((pin) => pin.facts && (pin.legacy || relevantIds.includes(pin.routing)));
 }

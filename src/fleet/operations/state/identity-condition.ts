@@ -14,20 +14,26 @@ export function identityProblem(state: ObservedCluster): Problem | undefined {
   const { probed, reported, uid, copy } = observed;
   if (probed?.kind === 'answered' && probed.report.cluster !== name)
     return failing(`its context points to the cluster \`${probed.report.cluster}\``);
-  const known = connectionOf(name, cluster).record.uid;
-  if (!reported && uid && known && uid !== known)
+
+  // `reported` is set if the observation is from the sender. Otherwise this command has read `uid` through the context.
+  const recordedUid = connectionOf(name, cluster).record.uid;
+  if (!reported && uid && recordedUid && uid !== recordedUid)
     return failing(`its context points to another cluster than before: fix the context. ${rebuiltFix(name, uid)}`);
+
   if (!copy) return undefined;
   if (copy.replacesFacts)
     return failing(
       `${copyText(copy.uid)}, and the older sender there replaces its facts and reports: stop that sender. ${rebuiltFix(name, copy.uid)}`,
     );
+
   // In a drill the cluster goes on running, and in a rebuild the copy has taken its place. Only a sign of life from the
   // cluster tells the two apart.
   const heardAt = lastHeardAt(state);
-  if (heardAt > Date.parse(copy.since) && now - heardAt <= MAX_REPORT_AGE_MS) return undefined;
+  const isSilent = now - heardAt > MAX_REPORT_AGE_MS;
+  if (heardAt > Date.parse(copy.since) && !isSilent) return undefined;
+
   const reason = `${copyText(copy.uid)}, and its own sender has not reported since. ${rebuiltFix(name, copy.uid)}`;
-  return now - heardAt > MAX_REPORT_AGE_MS ? failing(reason) : unverified(reason);
+  return isSilent ? failing(reason) : unverified(reason);
 }
 
 /** Words the reminder that another cluster, with this `uid`, uses the Secrets of a cluster that itself is well. */

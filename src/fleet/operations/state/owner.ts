@@ -8,6 +8,7 @@ import { stringAt } from '#engine/values';
 import { PROJECT_FILE, type Project, trustOf } from '#fleet/project';
 import { readCluster } from '../documents/clusters.ts';
 import { declaredIn, OWN_NAMESPACE, serviceReference } from '../documents/connection.ts';
+import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import type { Fleet } from '../fleet.ts';
 import { endpointOf, type Installed, installedIn, serviceAddress } from '../objects/installed.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
@@ -15,27 +16,29 @@ import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 /** The project that claims a cluster as its own. `store` is optional, because `join` has none. */
 type Claimant = Pick<Fleet, 'project' | 'certificate'> & Partial<Pick<Fleet, 'store'>>;
 
-const SENDER_SETTINGS = { apiVersion: 'v1', kind: 'ConfigMap', namespace: OWN_NAMESPACE, name: 'postern-facts' };
+const SENDER_SETTINGS = { apiVersion: 'v1', kind: 'ConfigMap', namespace: OWN_NAMESPACE, name: FACTS_ACCOUNT.name };
 
 /**
- * The address of the function of another project, if the cluster's webhooks call one. `seen` are the webhooks for the
- * name `seenAs`. Throws `InputError`, and rejects with `StoreError`.
+ * Returns the address of another project's function, for a message, if the cluster's webhooks call one. `askedWebhooks`
+ * are those for the cluster `askedName`. If the webhooks use another name, it judges those instead. Throws
+ * `InputError`, and rejects with `StoreError`.
  */
 export async function otherOwnerOf(
   claimant: Claimant,
   client: ClusterReader,
-  seenAs: string,
-  seen: Installed,
+  askedName: string,
+  askedWebhooks: Installed,
 ): Promise<string | undefined> {
-  const name = seen.otherName ?? seenAs;
-  const installed = name === seenAs ? seen : await installedIn(client, name);
+  const name = askedWebhooks.otherName ?? askedName;
+  const installed = name === askedName ? askedWebhooks : await installedIn(client, name);
   const endpoint = endpointOf(installed.configurations);
   if (!endpoint) return undefined;
 
   const { project } = claimant;
-  const { service } = declaredIn(project, name) ?? declaredIn(project, seenAs) ?? {};
+  const { service } = declaredIn(project, name) ?? declaredIn(project, askedName) ?? {};
   const callsService = (text: string): boolean => endpoint.address === serviceAddress(serviceReference(text));
-  if (endpoint.address === project.url || (service !== undefined && callsService(service))) {
+  const callsProjectAddress = endpoint.address === project.url || (service !== undefined && callsService(service));
+  if (callsProjectAddress) {
     // Two laptops have the same address, such as host.docker.internal, but each has its own certificate.
     const isOther = areUnrelated(endpoint.certificate, await claimant.certificate());
     if (!isOther || (await knowsToken(claimant, name, installed))) return undefined;
@@ -43,7 +46,8 @@ export async function otherOwnerOf(
   }
   if (await knowsToken(claimant, name, installed)) return undefined;
 
-  const address = (callsService(LOCAL_SERVICE) && (await functionOfSender(client))) || endpoint.address;
+  const behindCopy = callsService(LOCAL_SERVICE) ? await functionOfSender(client) : undefined;
+  const address = behindCopy ?? endpoint.address;
   return address === project.url ? undefined : address;
 }
 
@@ -97,18 +101,21 @@ async function knowsToken({ project, store }: Claimant, name: string, { tokenDig
  * Whether two texts in PEM have no certificate in common. False if one is missing. During a renewal, one of them has
  * the old and the new certificate.
  */
-function areUnrelated(trusted: string | undefined, own: string | undefined): boolean {
-  if (!trusted || !own) return false;
+function areUnrelated(installedPem: string | undefined, projectPem: string | undefined): boolean {
+  if (!installedPem || !projectPem) return false;
 
   const bodiesOf = (pem: string): string[] =>
     pem
       .replace(/\s/g, '')
       .split(/-----\w+-----/)
       .filter(Boolean);
-  return !bodiesOf(trusted).some((body) => bodiesOf(own).includes(body));
+  return !bodiesOf(installedPem).some((body) => bodiesOf(projectPem).includes(body));
 }
 
-/** The local copies of all projects have the same address. The sender beside one knows the function behind it. */
+/**
+ * Reads the function's URL from the sender's ConfigMap, which pods/sender.ts writes. That tells whose local copy a
+ * cluster has: the copies of all projects have the same address.
+ */
 async function functionOfSender(client: ClusterReader): Promise<string | undefined> {
   const [settings] = await client
     .get([SENDER_SETTINGS])

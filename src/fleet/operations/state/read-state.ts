@@ -107,24 +107,34 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
  * of its sender, if it has one. A failed probe gets an explanation.
  */
 async function observeCluster(fleet: Fleet, request: StateRequest): Promise<Observation> {
-  const { name, cluster, client, functionOutage } = request;
+  const { name, cluster, functionOutage } = request;
   const { stored, bySender } = await observeInStore(fleet, name, cluster, functionOutage !== undefined);
-  const installed = await (client && installedIn(client, name))?.catch((error: Error) => error);
-  const isReached = client && installed && !(installed instanceof Error);
-  // Take the first of these that exists: what the client sees, the sender's report, the client's error as a probe with
-  // an unknown result, or nothing. Only the sender probes the preflight address, so that result is kept in any case.
-  const seen = isReached
-    ? { preflight: bySender?.preflight, ...(await observeReached(fleet, request, client, installed)) }
-    : (bySender ?? (installed instanceof Error ? notSeen(installed) : {}));
+  const observation = await freshestObservation(fleet, request, bySender);
 
-  const { probed } = seen;
-  if (probed?.kind !== 'failed') return { ...stored, ...seen };
-  const caller = { token: seen.installed?.tokens[0], routing: seen.installed?.routings.at(-1) };
+  const { probed } = observation;
+  if (probed?.kind !== 'failed') return { ...stored, ...observation };
+  const caller = { token: observation.installed?.tokens[0], routing: observation.installed?.routings.at(-1) };
   const reason = await explainFailure(fleet, name, cluster, probed, caller);
-  return { ...stored, ...seen, probed: { ...probed, reason } };
+  return { ...stored, ...observation, probed: { ...probed, reason } };
 }
 
-function notSeen({ message }: Error): Observation {
+/** Returns the first of these that exists: what the client sees, the sender's report, or the client's error. */
+async function freshestObservation(
+  fleet: Fleet,
+  request: StateRequest,
+  bySender: Observation | undefined,
+): Promise<Observation> {
+  const { name, client } = request;
+  if (!client) return bySender ?? {};
+
+  const installed = await installedIn(client, name).catch((error: Error) => error);
+  if (installed instanceof Error) return bySender ?? unknownProbe(installed);
+
+  // Only the sender probes the preflight address, so that result is kept.
+  return { preflight: bySender?.preflight, ...(await observeReached(fleet, request, client, installed)) };
+}
+
+function unknownProbe({ message }: Error): Observation {
   return { probed: { kind: 'unknown', reason: message } };
 }
 
@@ -150,7 +160,7 @@ async function observeReached(
     ]);
     return { ...info, uid, installed, probed, natives };
   } catch (error) {
-    return { installed, ...notSeen(error as Error) };
+    return { installed, ...unknownProbe(error as Error) };
   }
 }
 

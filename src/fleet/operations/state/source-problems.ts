@@ -52,7 +52,7 @@ export function withNextStep(failure: string, syncFix: string): string {
 
 /**
  * Describes why a source is old, too large or too deeply nested. Returns nothing for one that is only being listed
- * again.
+ * again. Any text makes the cluster `failing`.
  */
 export function sourceProblems(
   state: SourceState,
@@ -63,6 +63,7 @@ export function sourceProblems(
   const source = `the source ${quoted}${readersText(quoted, readers)}`;
   const problems: string[] = [];
 
+  // Without `confirmedAt` the age is `NaN`, so a first listing that is under way is not too old.
   const isTooOld = now - Date.parse(confirmedAt ?? '') > (maxAgeSeconds ?? Number.POSITIVE_INFINITY) * 1000;
   const lastState = confirmedAt === undefined ? 'was never read' : `is ${age(confirmedAt, now)} old`;
   if (failure !== undefined)

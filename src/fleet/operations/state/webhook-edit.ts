@@ -14,7 +14,7 @@ export interface WebhookEdit {
   readonly fields: readonly string[];
   /**
    * JSON Pointers, in ascending order, to what the files lack. An apply leaves that in place, because it has another
-   * field manager.
+   * field manager. webhooks-condition.ts prints a patch that removes them from last to first, so the order matters.
    */
   readonly additions: readonly string[];
 }
@@ -30,26 +30,29 @@ export function editOf(
   provider: Provider,
 ): WebhookEdit {
   const { kind, name } = changed;
-  const isChanged = (configuration: WebhookConfiguration): boolean =>
+  // Whoever applies a file may rename its configurations, so they are matched by their kind. `LATE` is the second
+  // mutating one, which runs after other tools' webhooks.
+  const isCounterpart = (configuration: WebhookConfiguration): boolean =>
     configuration.kind === kind && isLate(configuration) === (name === LATE);
-  const [own, actual] = [wanted.find(isChanged), installed.configurations.find(isChanged)];
-  if (!own || !actual) return { kind, name, fields: [], additions: [] };
+  const expected = wanted.find(isCounterpart);
+  const actual = installed.configurations.find(isCounterpart);
+  if (!expected || !actual) return { kind, name, fields: [], additions: [] };
 
   const fields: string[] = [];
   const additions: string[] = [];
-  const entries = objectsAt(withoutManagedNamespaces(asObject(actual), asObject(own), provider), 'webhooks');
+  const entries = objectsAt(withoutManagedNamespaces(asObject(actual), asObject(expected), provider), 'webhooks');
   for (const [index, entry] of entries.entries()) {
-    const ownEntry = namesake(entry, objectsAt(asObject(own), 'webhooks'));
-    if (!ownEntry) {
+    const expectedEntry = findByName(entry, objectsAt(asObject(expected), 'webhooks'));
+    if (!expectedEntry) {
       fields.push(`webhooks[${index}]`);
       additions.push(`/webhooks/${index}`);
       continue;
     }
 
-    for (const field of Object.keys({ ...ownEntry, ...entry })) {
-      if (isEquivalent(only(field, ownEntry), only(field, entry))) continue;
+    for (const field of Object.keys({ ...expectedEntry, ...entry })) {
+      if (isEquivalent(pickField(field, expectedEntry), pickField(field, entry))) continue;
       fields.push(`webhooks[${index}].${field}`);
-      additions.push(...additionsTo(field, ownEntry, entry).map((path) => `/webhooks/${index}/${path}`));
+      additions.push(...additionsTo(field, expectedEntry, entry).map((path) => `/webhooks/${index}/${path}`));
     }
   }
   return { kind, name: actual.metadata.name, fields, additions };
@@ -65,19 +68,19 @@ function additionsTo(field: string, wanted: JsonObject, actual: JsonObject): rea
   if (field !== 'matchConditions') return [];
 
   return objectsAt(actual, field).flatMap((condition, index) =>
-    namesake(condition, objectsAt(wanted, field)) ? [] : [`${field}/${index}`],
+    findByName(condition, objectsAt(wanted, field)) ? [] : [`${field}/${index}`],
   );
 }
 
-function namesake(item: JsonObject, others: readonly JsonObject[]): JsonObject | undefined {
-  return others.find(({ name }) => name === item['name']);
+function findByName(item: JsonObject, candidates: readonly JsonObject[]): JsonObject | undefined {
+  return candidates.find(({ name }) => name === item['name']);
 }
 
 /**
  * Returns an object with just one field of a webhook. `isEquivalent` knows a default by the name of its field, so it
  * cannot compare the value alone.
  */
-function only(field: string, entry: JsonObject): JsonObject {
+function pickField(field: string, entry: JsonObject): JsonObject {
   const value = entry[field];
   return value === undefined ? {} : { [field]: value };
 }

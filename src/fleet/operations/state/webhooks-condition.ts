@@ -20,22 +20,26 @@ import type { WebhookEdit } from './webhook-edit.ts';
 export function webhooksProblem(state: ClusterState): Problem | undefined {
   const { project, cluster, observed, fix } = state;
   const { installed, probed } = observed;
-  if (!installed) return byStoreAlone(state);
+  if (!installed) return problemInStore(state);
 
+  // This must come first: `healthOf` takes this condition's reason as that of the suspension.
   if (isSuspended(installed)) return failing(`it admits everything since \`postern suspend\`: ${fix}`);
   if (isExempting(state, installed))
     return failing(`AKS exempts each namespace with the label control-plane=true from its webhooks: ${fix}`);
 
   if (hasOldWebhooks(installed)) {
     const problem = oldWebhooksProblem(project, cluster, installed);
-    return problem === undefined ? byStoreAlone(state) : failing(`${problem}: ${fix}`);
+    return problem === undefined ? problemInStore(state) : failing(`${problem}: ${fix}`);
   }
-  if (probed?.kind === 'answered') return byWebhooks(state, installed, probed.report);
+  if (probed?.kind === 'answered') return problemInWebhooks(state, installed, probed.report);
 
   const isDeleted = !installed.configurations.some(({ kind }) => kind === 'ValidatingWebhookConfiguration');
   if (isDeleted || (probed?.kind === 'uncalled' && !state.drift?.edited))
     return failing(`the cluster has no validating webhook of postern: ${restoreFix(state)}`);
-  return (probed?.kind === 'failed' ? undefined : byWebhooks(state, installed)) ?? byStoreAlone(state);
+
+  // The condition `probe` reports a failed call. A sync may then have opened the webhooks, so they are not compared.
+  if (probed?.kind === 'failed') return problemInStore(state);
+  return problemInWebhooks(state, installed) ?? problemInStore(state);
 }
 
 /**
@@ -55,7 +59,7 @@ function isExempting({ name, cluster }: ClusterState, { configurations }: Instal
  * Returns a problem if the store shows that a cluster needs new webhooks or native copies. `undefined` proves nothing:
  * the store cannot show that a cluster is up to date.
  */
-function byStoreAlone({ channel, wanted, newest, areNativeCopiesDue, fix }: ClusterState): Problem | undefined {
+function problemInStore({ channel, wanted, newest, areNativeCopiesDue, fix }: ClusterState): Problem | undefined {
   if (newest && !isSameView(newest, wanted)) return pending(`revision ${channel.revision} needs new webhooks: ${fix}`);
   return areNativeCopiesDue ? pending(`its native policies are out of date: ${fix}`) : undefined;
 }
@@ -64,7 +68,7 @@ function byStoreAlone({ channel, wanted, newest, areNativeCopiesDue, fix }: Clus
  * Compares the installed webhooks with the wanted revision and settings, and returns the first difference. `report` is
  * absent when the probe was not answered, as when another policy refuses it.
  */
-function byWebhooks(state: ClusterState, installed: Installed, report?: ProbeReport): Problem | undefined {
+function problemInWebhooks(state: ClusterState, installed: Installed, report?: ProbeReport): Problem | undefined {
   const { project, name, cluster, channel, observed, wanted, drift, fix } = state;
   if (hasBothNames(installed))
     return pending(`its mutations run twice, in the configurations ${FIRST} and postern: ${fix}`);
@@ -76,9 +80,12 @@ function byWebhooks(state: ClusterState, installed: Installed, report?: ProbeRep
   if (!pin) return pending(`its webhooks are old ones, which no longer follow the channel: ${fix}`);
   if (drift?.edited) return failing(editText(state, drift.edited));
   if (!isSameView(pin, wanted)) return pending(`revision ${channel.revision} needs ${missingWebhooks(state)}`);
+
   // The function still answers with an earlier revision. In a channel with `labels`, the digest alone does not show
   // that, because a revision may change only the labels.
-  if (report && (report.digest !== wanted.digest || (channel.labels && report.revision < pin.revision)))
+  const servesOtherBundle = report && report.digest !== wanted.digest;
+  const servesOlderLabels = report && channel.labels && report.revision < pin.revision;
+  if (servesOtherBundle || servesOlderLabels)
     return pending(
       observed.reported
         ? `its sender has not seen revision ${channel.revision} yet, and probes again within a minute`

@@ -30,20 +30,23 @@ export function connectCluster(
   fleet: Fleet,
   name: string,
   changes: DeclaredCluster,
-  options: Options = {},
+  options: ConnectOptions = {},
 ): Promise<Preparation> {
-  return withLease(fleet, 'connect', (held) => connect(held, name, changes, options));
+  return withLease(fleet, 'connect', (leasedFleet) => connect(leasedFleet, name, changes, options));
 }
 
-type Options = Pick<ClusterRequest, 'rotates' | 'forgets'>;
+type ConnectOptions = Pick<ClusterRequest, 'rotates' | 'forgets'>;
 
 /** Plans a cluster with its present settings and `changes`, and prepares the function for it. */
-async function connect(fleet: Fleet, name: string, changes: DeclaredCluster, options: Options): Promise<Preparation> {
+async function connect(
+  fleet: Fleet,
+  name: string,
+  changes: DeclaredCluster,
+  options: ConnectOptions,
+): Promise<Preparation> {
   const before = await readCluster(fleet.store, name);
-  const wanted = {
-    ...(declaredIn(fleet.project, name) ?? (before && declarationOf(fleet.project, name, before))),
-    ...changes,
-  };
+  const present = declaredIn(fleet.project, name) ?? (before && declarationOf(fleet.project, name, before));
+  const wanted = { ...present, ...changes };
   const settings = before ? await withReadableChannel(fleet, name, before, wanted) : wanted;
 
   await requireSourceAddress(fleet, [[name, settings]]);
@@ -55,6 +58,7 @@ async function connect(fleet: Fleet, name: string, changes: DeclaredCluster, opt
   const mode = modeOf(fleet.project, settings, { kind: 'by-hand' });
   const plan = await planCluster(fleet, { name, settings, ...mode, ...options }, channel, { isNewContext });
   const connected = await prepareFunction(fleet, plan);
+  // If another command has taken the lease meanwhile, these webhooks may be out of date already.
   await fleet.requireLease();
   return connected;
 }
@@ -78,12 +82,12 @@ async function relabel(fleet: Fleet, name: string, cluster: Cluster, channelName
  * `again`, the rotation begins anew. Throws `InputError`.
  */
 export function rotateToken(
-  opened: Fleet,
+  unleasedFleet: Fleet,
   name: string,
   changes: Pick<DeclaredCluster, 'context'>,
   again = false,
 ): Promise<Preparation | 'waiting' | 'ended'> {
-  return withLease(opened, 'rotate', async (fleet) => {
+  return withLease(unleasedFleet, 'rotate', async (fleet) => {
     const cluster = await existingCluster(fleet.store, name);
     if (credentialsModeOf(declaredIn(fleet.project, name) ?? {}).kind === 'joined')
       throw new InputError(`${name} makes its own token: run \`postern join ${name} --rotate\``);

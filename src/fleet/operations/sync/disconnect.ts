@@ -1,11 +1,14 @@
-/** Ends the use of the function by a cluster. */
+/**
+ * Implements `postern disconnect`, which ends a cluster's tokens. With `--uninstall`, it first deletes postern's
+ * objects from the cluster.
+ */
 
 import { join } from 'node:path';
 import { ClusterError, type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { hasAccess } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
-import { record } from '../deliver/record.ts';
+import { updateRecord } from '../deliver/record.ts';
 import { changeCluster, existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, lastDeliveryOf, senderKeyOf } from '../documents/connection.ts';
 import { withLease } from '../documents/lease.ts';
@@ -23,8 +26,8 @@ import {
 } from '../objects/installed.ts';
 import { changesFor, isOwn } from '../objects/objects.ts';
 import { assumedRights, hasUnmarkedRights } from '../objects/older-rights.ts';
-import { whenUnbound } from '../objects/suspend.ts';
-import { type Observed, observe, refuseOtherCluster } from '../observe/directly.ts';
+import { retryWhileDenied } from '../objects/suspend.ts';
+import { type DirectObservation, observe, refuseOtherCluster } from '../observe/directly.ts';
 import { observeInStore } from '../observe/in-store.ts';
 import { senderKey } from '../pods/sender.ts';
 import { otherOwnerError, otherOwnerOf } from '../state/owner.ts';
@@ -44,12 +47,12 @@ export interface Disconnection {
  * requests. With `isGone` (`--force`), it ends them without looking at the cluster. Throws `InputError`.
  */
 export function disconnectCluster(
-  opened: Fleet,
+  unleasedFleet: Fleet,
   name: string,
   givenContext: string | undefined,
   isGone: boolean,
 ): Promise<Disconnection> {
-  return withLease(opened, 'disconnect', async (fleet) => {
+  return withLease(unleasedFleet, 'disconnect', async (fleet) => {
     const cluster = await existingCluster(fleet.store, name);
     const context = givenContext ?? contextOf(fleet.project, name, cluster);
 
@@ -59,7 +62,7 @@ export function disconnectCluster(
     if (installed && webhooks.length > 0) {
       await refuseOtherOwner(fleet, name, context, installed);
       // Once the user has deleted the webhooks, only the uid shows that the context is still this cluster.
-      if (uid) await record(fleet, name, cluster, { uid });
+      if (uid) await updateRecord(fleet, name, cluster, { uid });
       return { isDone: false, context, left: webhooks.map(asObject).map(referenceOf) };
     }
 
@@ -85,12 +88,12 @@ export function disconnectCluster(
  * repeated.
  */
 export function uninstallCluster(
-  opened: Fleet,
+  unleasedFleet: Fleet,
   name: string,
   givenContext?: string,
   takesOver = false,
 ): Promise<readonly ObjectReference[]> {
-  return withLease(opened, 'disconnect', async (fleet) => {
+  return withLease(unleasedFleet, 'disconnect', async (fleet) => {
     const cluster = await existingCluster(fleet.store, name);
     const connection = {
       ...connectionOf(name, cluster),
@@ -99,22 +102,25 @@ export function uninstallCluster(
     const client = fleet.cluster(connection.context);
 
     // Make sure that the context is this cluster, and that it is ours.
-    const observed = await observeSame(fleet, name, cluster, connection.context);
+    const observed = await observeIdentified(fleet, name, cluster, connection.context);
     refuseOtherCluster(name, connection, observed);
     if (!takesOver) await refuseOtherOwner(fleet, name, connection.context, observed.installed);
-    const noted = observed.uid ? await record(fleet, name, cluster, { uid: observed.uid }) : cluster;
+    const noted = observed.uid ? await updateRecord(fleet, name, cluster, { uid: observed.uid }) : cluster;
 
-    // Delete its objects.
+    // Delete the native copies first, because they could deny the other deletions.
     const native = (await nativeIn(client)).toReversed();
     await client.delete(native);
+
     const inUse = observed.installed.configurations.map(asObject).map(referenceOf).toReversed();
     const webhooks = [...inUse, ...(await emptyConfigurations(client))];
+    // All that is left of the recorded native objects are the params that an older release has applied.
     const { prune: params } = await changesFor(client, [], connection.record.native);
-    const key = cluster.facts?.source === 'snapshot' || senderKeyOf(name, cluster) ? [referenceOf(senderKey(''))] : [];
+    const hasSenderKey = cluster.facts?.source === 'snapshot' || senderKeyOf(name, cluster);
+    const key = hasSenderKey ? [referenceOf(senderKey(''))] : [];
     const rest = (await client.get([PREFLIGHT_REFERENCE, ...rightsOf(name, cluster).toReversed(), ...key]))
       .filter((object) => isOwn(object) || hasUnmarkedRights(name, cluster))
       .map(referenceOf);
-    await whenUnbound(fleet.sleep, () => client.delete([...webhooks, ...params, ...rest]));
+    await retryWhileDenied(fleet.sleep, () => client.delete([...webhooks, ...params, ...rest]));
 
     await changeCluster(fleet.store, name, noted, { removed: true });
     return [...native, ...webhooks, ...params, ...rest];
@@ -126,17 +132,22 @@ export function uninstallCluster(
  * it by hand. Its sender cannot confirm that the webhooks are gone, because it is deleted together with them. Throws
  * `InputError`.
  */
-async function lookBeforeLeaving(fleet: Fleet, name: string, cluster: Cluster, context: string): Promise<Observed> {
+async function lookBeforeLeaving(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  context: string,
+): Promise<DirectObservation> {
   try {
-    return await observeSame(fleet, name, cluster, context);
+    return await observeIdentified(fleet, name, cluster, context);
   } catch (error) {
     if (!(error instanceof ClusterError) || hasAccess(lastDeliveryOf(fleet.project, name, cluster))) throw error;
     const { installed, reported } = (await observeInStore(fleet, name, cluster)).bySender ?? {};
-    const seen = installed?.configurations.length
+    const cause = installed?.configurations.length
       ? `${name} still had its webhooks at ${reported?.time}`
       : error.message;
     throw new InputError(
-      `${seen}. Without access to it, remove it from postern.yaml and from Flux or Argo CD, and ${leavingFix(name)}`,
+      `${cause}. Without access to it, remove it from postern.yaml and from Flux or Argo CD, and ${leavingFix(name)}`,
     );
   }
 }
@@ -146,13 +157,20 @@ async function lookBeforeLeaving(fleet: Fleet, name: string, cluster: Cluster, c
  * and the token would end while the real one still uses it. So its uid or its webhooks must show that it is the right
  * one. Throws `InputError`.
  */
-async function observeSame(fleet: Fleet, name: string, cluster: Cluster, context: string): Promise<Observed> {
+async function observeIdentified(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  context: string,
+): Promise<DirectObservation> {
   const observed = await observe(fleet.cluster(context), name).catch((error: Error) => {
     if (!hasCode(error, 'other')) throw error;
     throw new ClusterError('other', `${error.message}. If ${name} has another context, give that with --context`);
   });
   const { uid } = connectionOf(name, cluster).record;
-  if (uid === undefined ? observed.installed.configurations.length > 0 : uid === observed.uid) return observed;
+  const isSameCluster = uid === undefined ? observed.installed.configurations.length > 0 : uid === observed.uid;
+  if (isSameCluster) return observed;
+
   const found =
     uid === undefined
       ? `nothing shows that the context \`${context}\` (${observed.server}) is ${name}`
@@ -183,6 +201,7 @@ async function emptyConfigurations(client: ClusterReader): Promise<readonly Obje
     .map(referenceOf);
 }
 
+/** Returns what postern has installed besides webhooks and native copies: accounts, roles and Deployments. */
 function rightsOf(name: string, cluster: Cluster): readonly ObjectReference[] {
   return connectionOf(name, cluster).record.rights ?? assumedRights(cluster);
 }

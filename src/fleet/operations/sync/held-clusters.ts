@@ -1,4 +1,10 @@
-/** A cluster joins its declared channel only when its sender and its local copy can read that. */
+/**
+ * Keeps a cluster from changing to its declared channel while its sender or local copy is too old to read that
+ * channel's store format. Such a cluster is "held". It still gets newer Pods from the sync, and moves with the first
+ * sync after they have reported.
+ *
+ * publish/older-readers.ts handles the opposite case: a channel that gets too new for a cluster which follows it.
+ */
 import type { DeclaredCluster } from '#fleet/project';
 import { bundleFormatOf, type Cluster, channelFormatOf, readChannel } from '#runtime/bundle';
 import { isHoldingChannel } from '../documents/channels.ts';
@@ -64,6 +70,7 @@ export async function withReadableChannel(
 /** The newest format that a channel can have after the sync. */
 async function formatAfter({ project, store }: Fleet, request: SyncJob, name: string): Promise<number> {
   const found = await readChannel(store, name);
+  // As in `planChannels`, the policies go to the project's channel, and to channels that do not exist yet.
   const getsPolicies = !request.keepsChannels && (name === project.channel || !found);
   return Math.max(found ? channelFormatOf(found.channel) : 0, getsPolicies ? bundleFormatOf(request.compiled) : 0);
 }

@@ -4,6 +4,7 @@ import { extensionsOf } from '#compiler/compile';
 import { type CompiledPolicies, registriesOf, viewOf } from '#engine/policy';
 import type { DeclaredCluster } from '#fleet/project';
 
+/** The CEL functions that check an image's signatures, as `extensionsOf` names them. */
 const VERIFYING = ['images.verify', 'images.attestations'];
 
 /** The host in the attestors that `postern add` copies. */
@@ -15,11 +16,13 @@ export function imageWarnings(
   clusters: Readonly<Record<string, DeclaredCluster>>,
 ): readonly string[] {
   const { attestors } = compiled;
+  // The field is absent if the policies have nothing to do with images.
   if (!attestors) return [];
   if (attestors.length === 0) return ['no Attestor names a registry, so no image is pinned: see docs/guides/images.md'];
-  const unset = attestors.filter((attestor) => registriesOf(attestor).includes(PLACEHOLDER));
+
+  const withPlaceholder = attestors.filter((attestor) => registriesOf(attestor).includes(PLACEHOLDER));
   return [
-    ...unset.map(
+    ...withPlaceholder.map(
       ({ name }) => `attestor ${name} is still for ${PLACEHOLDER}: write your repositories into its \`images\``,
     ),
     ...openImagePolicies(compiled, clusters),
@@ -40,16 +43,16 @@ function openImagePolicies(
 
   return verifying.flatMap((policy) => {
     const isIgnored = policy.failurePolicy === 'Ignore';
-    const open = Object.entries(clusters).flatMap(([name, { labels, failClosed }]) => {
-      const [own] = viewOf({ ...compiled, validating: [policy] }, { labels }).validating;
-      const denies = own?.bindings.some(({ validationActions }) => validationActions.includes('Deny'));
+    const openClusters = Object.entries(clusters).flatMap(([name, { labels, failClosed }]) => {
+      const [policyInCluster] = viewOf({ ...compiled, validating: [policy] }, { labels }).validating;
+      const denies = policyInCluster?.bindings.some(({ validationActions }) => validationActions.includes('Deny'));
       return denies && (isIgnored || !failClosed) ? [name] : [];
     });
-    if (open.length === 0) return [];
+    if (openClusters.length === 0) return [];
 
     const fix = `set ${isIgnored ? '`failurePolicy: Fail` and ' : ''}\`failClosed: true\``;
     return [
-      `policy ${policy.name}: an outage of the function would admit unsigned images in ${someOf(open, 'clusters')}; ${fix}`,
+      `policy ${policy.name}: an outage of the function would admit unsigned images in ${someOf(openClusters, 'clusters')}; ${fix}`,
     ];
   });
 }

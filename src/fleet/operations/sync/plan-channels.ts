@@ -82,12 +82,14 @@ export async function planChannels(
   clusters: ReadonlyMap<string, Cluster>,
 ): Promise<PlannedChannels> {
   const { project, store, archive } = fleet;
-  const [channels, gains] = [new Map<string, Channel>(), new Map<string, Gains>()];
+  const channels = new Map<string, Channel>();
+  const gains = new Map<string, Gains>();
   const plans: ChannelPlan[] = [];
   const transitions: Transition[] = [];
 
   const followed = selected.map((name) => declaredIn(project, name)?.channel ?? project.channel);
-  for (const name of new Set([...(request.selector ? [] : [project.channel]), ...followed])) {
+  const channelNames = new Set(request.selector ? followed : [project.channel, ...followed]);
+  for (const name of channelNames) {
     const current = (await readChannel(store, name))?.channel;
     const members = channelMembers(project, name, clusters).filter(
       (member) => member.declared && selected.includes(member.name),
@@ -101,22 +103,21 @@ export async function planChannels(
     // Find what each of its clusters gains and loses.
     for (const member of members) {
       const cluster = clusters.get(member.name);
-      const isJoining = cluster && cluster.channel !== name;
-      const old = isJoining ? (await readChannel(store, cluster.channel))?.channel : current;
+      const changesChannel = cluster && cluster.channel !== name;
+      const old = changesChannel ? (await readChannel(store, cluster.channel))?.channel : current;
       const before = cluster && (await presentPins(archive, old, member.name, cluster)).at(-1);
       const after = wantedView(channel, member.name, member.first);
 
       // A cluster that changes its channel must not lose Deny bindings. Check two views: while a revision is pending,
       // the cluster runs one and is meant to run another.
-      const left =
-        isJoining && !request.allowRemoval
-          ? [before, old && wantedView(old, member.name, firstLabels(member.name, cluster))]
-          : [];
-      // For a cluster that was held, deleted bindings have already passed their own guard. But bindings that it loses
-      // through its labels or their selectors have not.
-      const wasHeld = cluster !== undefined && isHoldingChannel(cluster.channel);
-      for (const view of left)
-        if (view) refuseLostDenials(member.name, after, await lostDenials(fleet, view, after, !wasHeld));
+      if (changesChannel && !request.allowRemoval) {
+        const meantBefore = old && wantedView(old, member.name, firstLabels(member.name, cluster));
+        // A cluster that returns from a holding channel may lose bindings that were deleted, since those have passed
+        // their own guard. It must not lose any through its labels or their selectors.
+        const countsDeleted = !isHoldingChannel(cluster.channel);
+        for (const view of [before, meantBefore])
+          if (view) refuseLostDenials(member.name, after, await lostDenials(fleet, view, after, countsDeleted));
+      }
 
       gains.set(member.name, await gainsOf(fleet, member.name, before, after));
       const shadow =
@@ -145,10 +146,11 @@ async function planChannel(
     throw new InputError(
       `the channel \`${name}\` does not exist, and making it would enforce these policies: first sync the policies that should be enforced`,
     );
-  const isOwn = name === fleet.project.channel;
-  if (keepsChannels || (isShadow && !isOwn)) return {};
+
+  const isProjectChannel = name === fleet.project.channel;
+  if (keepsChannels || (isShadow && !isProjectChannel)) return {};
   if (current && isShadow) return planShadow(fleet, name, current, request);
-  return current && !isOwn
+  return current && !isProjectChannel
     ? planRelabel(fleet, name, current, members, request)
     : planPublish(fleet, name, current, members, request);
 }
@@ -201,6 +203,7 @@ async function planPublish(
   const candidate = selector && current ? canaryFor(current, bundle.digest, names) : undefined;
   // Without a canary, the labels of the other clusters must stay as they are.
   const relabelled = selector && !candidate ? names : undefined;
+  // With a selector, `rolledBackIn` has not compared the other clusters' labels, so the rollbacks stay noted.
   const settlesRollbacks = republishes || !selector;
   const kept = keepsCandidate ? current?.candidate : undefined;
   const lacking = kept && bundle.digest !== current?.digest ? ', without the changes of this sync' : '';
@@ -234,10 +237,10 @@ function canaryFor(
   digest: string,
   selected: readonly string[],
 ): { readonly clusters: readonly string[] } | undefined {
-  const others = (candidate?.clusters ?? []).filter((name) => !selected.includes(name));
-  if (others.length > 0 && candidate?.digest !== digest)
+  const unselected = (candidate?.clusters ?? []).filter((name) => !selected.includes(name));
+  if (unselected.length > 0 && candidate?.digest !== digest)
     throw new InputError(
-      `${someOf(others, 'clusters')} would lose the canary: select them too, or promote it or roll it back first`,
+      `${someOf(unselected, 'clusters')} would lose the canary: select them too, or promote it or roll it back first`,
     );
-  return digest === active ? undefined : { clusters: [...others, ...selected].sort() };
+  return digest === active ? undefined : { clusters: [...unselected, ...selected].sort() };
 }

@@ -1,4 +1,7 @@
-/** The revisions of a sync, and what they mean for a running trial and for the note of the published commit. */
+/**
+ * Plans what a sync publishes, and how it notes its Git commit (rollout/published-commit.ts). A "trial" is a sync that
+ * does not enforce the checkout everywhere: one with `--shadow`, `--selector` or `--no-publish`.
+ */
 import { decodeBundle, readChannel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
@@ -40,6 +43,7 @@ export async function planPublication(
   const { bytes, digest } = request.bundle;
   archive.addPolicies(digest, (await decodeBundle(bytes, digest)).compiled);
 
+  // A full sync ends the candidate, unless that is from other work and changes other objects than this sync does.
   const keepsCandidate =
     !isTrial &&
     active?.candidate !== undefined &&

@@ -22,9 +22,10 @@ import { isSuspended } from '../objects/suspend.ts';
 import type { SyncRequest } from './plan-channels.ts';
 
 /**
- * The request for a sync that publishes nothing, and changes only the clusters whose webhooks have an expired
- * exception, or whose files wait for another sync. Never a suspended one, which a sync would resume. It needs no key
- * and no file of a policy. Throws `InputError` if nothing is published.
+ * Builds the request for a sync that publishes nothing. It selects the clusters whose webhooks or native copies have an
+ * expired exception, or whose files wait for another sync. It never selects a suspended one, which a sync would resume.
+ *
+ * Building it needs no signing key, and takes the policies from the store. Throws `InputError` if nothing is published.
  */
 export async function refreshRequest(fleet: Fleet, out: string | undefined): Promise<SyncRequest> {
   const { project, store, archive } = fleet;

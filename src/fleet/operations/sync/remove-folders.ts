@@ -1,4 +1,7 @@
-/** Removes the exported folders of clusters that the project no longer declares. */
+/**
+ * Removes the exported folders of clusters that the project no longer declares. Without its folder, Flux or Argo CD can
+ * prune a cluster's webhooks. So the folder stays while the cluster seems to be alive.
+ */
 
 import { join } from 'node:path';
 import type { Cluster } from '#runtime/bundle';
@@ -28,12 +31,16 @@ interface Removals {
  * the same place.
  */
 export async function undeclaredFolders(fleet: Fleet, out: string): Promise<readonly string[]> {
-  // A stray file or folder can hold the declaration of any cluster.
+  // `broken` lists the files of clusters that could not be read. Any cluster may be declared in one of them.
   if (fleet.project.broken) return [];
 
   const names: string[] = [];
-  for (const name of await clusterNames(fleet.store))
-    if (!declaredIn(fleet.project, name) && (await removeExport(fleet, join(out, name), true))) names.push(name);
+  for (const name of await clusterNames(fleet.store)) {
+    if (declaredIn(fleet.project, name)) continue;
+    // This is a dry run, which removes nothing.
+    const hasExport = await removeExport(fleet, join(out, name), true);
+    if (hasExport) names.push(name);
+  }
   return names;
 }
 
@@ -85,10 +92,13 @@ async function reasonToKeep(
 ): Promise<{ readonly reason: string; readonly newName?: string } | undefined> {
   const report = await readReport(fleet.store, name, cluster);
   if (report instanceof Error) return { reason: 'the report of its sender cannot be read' };
+
   const time = report.sender?.time ?? report.proof?.time;
   if (time === undefined) return undefined;
+
   for (const [newName, { credentials = [] }] of Object.entries(fleet.project.clusters))
     if (credentials.some(({ key }) => cluster.keys?.includes(key)))
       return { reason: `\`${newName}\` has its credentials`, newName };
+
   return isRecent(time, fleet.now()) ? { reason: 'its sender has reported in the last five minutes' } : undefined;
 }

@@ -32,8 +32,8 @@ export async function selectClusters(
   stored: ReadonlyMap<string, Cluster>,
 ): Promise<ClusterSelection> {
   const { project } = fleet;
-  const others = undeclaredAmong(project, stored);
-  const undeclared = Object.keys(others).filter((name) => !project.broken?.has(name));
+  const undeclaredSettings = undeclaredAmong(project, stored);
+  const undeclared = Object.keys(undeclaredSettings).filter((name) => !project.broken?.has(name));
   const broken = brokenResults(project, stored);
 
   const declared = Object.entries(project.clusters);
@@ -49,7 +49,7 @@ export async function selectClusters(
   if (selector && selected.length === 0)
     throw new InputError('no cluster of postern.yaml has labels that the selector matches');
 
-  return { stored, all: { ...others, ...project.clusters }, selected, undeclared, broken };
+  return { stored, all: { ...undeclaredSettings, ...project.clusters }, selected, undeclared, broken };
 }
 
 /** A failure for each file with an error. Throws `InputError` if no other cluster can be synced without that file. */

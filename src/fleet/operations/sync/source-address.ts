@@ -16,6 +16,8 @@ export async function requireSourceAddress(
   // A cluster with a `service` does not call the project's URL.
   const names = clusters.filter(([, { sourceRanges, service }]) => sourceRanges && !service).map(([name]) => name);
   if (names.length === 0) return;
+
+  // The answer has `sourceAddress` only if it is false (`runtime/serve/http/operator-routes.ts`).
   const formats = await fleet
     .call('/formats')
     .then(({ text }) => parseJson(text))

@@ -73,7 +73,7 @@ export async function planClusters(
 ): Promise<LazyPlans> {
   const namesByUid = new Map<string, string>();
 
-  const planOne = async (request: ClusterRequest): Promise<Plan> => {
+  const planAndCheck = async (request: ClusterRequest): Promise<Plan> => {
     fleet.progress(`planning ${request.name}, cluster ${requests.indexOf(request) + 1} of ${requests.length}`);
     const plan = await planCluster(fleet, request, channelOf(request), { isDryRun });
     const { observed, connection, changes } = plan;
@@ -89,22 +89,24 @@ export async function planClusters(
     return plan;
   };
 
-  const later = requests.map(
-    (request): LazyPlan =>
-      () =>
-        planOne(request).catch((error: unknown) => ({
-          ...failed(request.name, error),
-          lacksRight: hasCode(error, 'forbidden'),
-        })),
-  );
-  if (!checksRights) return { all: later, refused: [] };
+  const planOrFailure = (request: ClusterRequest): Promise<Plan | PlanFailure> =>
+    planAndCheck(request).catch((error: unknown) => ({
+      ...failureResult(request.name, error),
+      lacksRight: hasCode(error, 'forbidden'),
+    }));
+  if (!checksRights) return { all: requests.map((request) => () => planOrFailure(request)), refused: [] };
 
-  const plans = await pMap(later, (planning) => planning(), IN_PARALLEL);
-  const made =
-    (plan: Plan | PlanFailure): LazyPlan =>
-    async () =>
-      plan;
-  return { all: plans.map(made), refused: plans.filter((plan) => 'lacksRight' in plan && plan.lacksRight).map(made) };
+  const plans = await pMap(requests, planOrFailure, IN_PARALLEL);
+  const refused = plans.filter((plan) => isPlanFailure(plan) && plan.lacksRight);
+  return { all: plans.map(asLazyPlan), refused: refused.map(asLazyPlan) };
+}
+
+function asLazyPlan(plan: Plan | PlanFailure): LazyPlan {
+  return async () => plan;
+}
+
+function isPlanFailure(plan: Plan | PlanFailure): plan is PlanFailure {
+  return 'lacksRight' in plan;
 }
 
 /**
@@ -125,23 +127,23 @@ export function deliverClusters(
   };
 
   let done = 0;
-  const deliverOne = async (planning: LazyPlan): Promise<ClusterResult> => {
-    const plan = await planning();
-    if ('lacksRight' in plan) return without(plan, 'lacksRight');
+  const planAndDeliver = async (getPlan: LazyPlan): Promise<ClusterResult> => {
+    const plan = await getPlan();
+    if (isPlanFailure(plan)) return without(plan, 'lacksRight');
 
     const { name } = plan.request;
     fleet.progress(`${done} of ${plans.length} clusters; now ${name}`);
     const result = await deliver(plan)
       .then((delivered) => clusterResult(fleet, delivered))
-      .catch((error: unknown) => failed(name, error));
+      .catch((error: unknown) => failureResult(name, error));
     done += 1;
     return result;
   };
 
-  return pMap(plans, deliverOne, IN_PARALLEL);
+  return pMap(plans, planAndDeliver, IN_PARALLEL);
 }
 
-/** Builds the row of a cluster in the sync's report. */
+/** Builds the row of a cluster in the sync's report. A failure of the delivery replaces one that the plan foresaw. */
 async function clusterResult(fleet: Fleet, { plan, actions, ...outcome }: Delivery): Promise<ClusterResult> {
   const {
     request: { name, joinFailure },
@@ -166,7 +168,8 @@ async function clusterResult(fleet: Fleet, { plan, actions, ...outcome }: Delive
   };
 }
 
-function failed(name: string, error: unknown): ClusterResult {
+/** Turns an expected error into a cluster's row. It rethrows any other, which is a bug and stops the whole sync. */
+function failureResult(name: string, error: unknown): ClusterResult {
   if (!(error instanceof InputError || error instanceof StoreError || error instanceof BundleError)) throw error;
   const failure = hasCode(error, 'forbidden') ? `${error.message}; ${ROLES_FIX}` : error.message;
   return { name, actions: [], diagnostics: [], failure };

@@ -19,14 +19,14 @@ import { type EndingException, endingExceptions } from '../rollout/time-warnings
 import { refuseConflicts } from '../rollout/views.ts';
 import { withHeldClusters } from './held-clusters.ts';
 import { imageWarnings } from './image-warnings.ts';
-import { newChannels } from './new-channels.ts';
+import { newChannelWarnings } from './new-channels.ts';
 import type { SyncJob, SyncRequest } from './plan-channels.ts';
 import { type Publication, planPublication } from './plan-publication.ts';
 import { planRemovals, removeFolders } from './remove-folders.ts';
 import { type ClusterSelection, selectClusters } from './select-clusters.ts';
 import { requireSourceAddress } from './source-address.ts';
 import { type ClusterResult, deliverClusters, planClusters } from './sync-clusters.ts';
-import { misspeltFields, refuseSharedCredentials, unmatched } from './unmatched.ts';
+import { misspeltFields, refuseSharedCredentials, unmatchedWarnings } from './unmatched.ts';
 
 export interface SyncResult {
   readonly moves: readonly MovePlan[];
@@ -57,12 +57,13 @@ const LACKS_RIGHTS =
  */
 export function syncFleet(fleet: Fleet, { out, ...request }: SyncRequest): Promise<SyncResult> {
   const job = { ...request, delivery: deliveryTo(out) };
-  return job.isDryRun ? sync(fleet, job) : withLease(fleet, 'sync', (held) => sync(held, job));
+  return job.isDryRun ? sync(fleet, job) : withLease(fleet, 'sync', (leasedFleet) => sync(leasedFleet, job));
 }
 
-async function sync(declared: Fleet, request: SyncJob): Promise<SyncResult> {
-  const { clusters: stored } = await readClusters(declared.store);
-  const { fleet, warnings: heldWarnings } = await withHeldClusters(declared, request, stored);
+async function sync(declaredFleet: Fleet, request: SyncJob): Promise<SyncResult> {
+  const { clusters: stored } = await readClusters(declaredFleet.store);
+  // In `fleet`, a cluster whose Pods cannot read its declared channel is declared for the one that it has.
+  const { fleet, warnings: heldWarnings } = await withHeldClusters(declaredFleet, request, stored);
   const { project, store } = fleet;
   const { isDryRun = false, delivery } = request;
 
@@ -78,7 +79,7 @@ async function sync(declared: Fleet, request: SyncJob): Promise<SyncResult> {
   const leaving = moves.find(({ held }) => held.length > 0);
   if (leaving?.found && !isDryRun) {
     await holdClusters(fleet, leaving.intent.channel, leaving.found.channel, leaving.held);
-    return sync(declared, request);
+    return sync(declaredFleet, request);
   }
 
   const warnings = [...heldWarnings, ...(await fleetWarnings(fleet, request, selection, publication))];
@@ -90,6 +91,7 @@ async function sync(declared: Fleet, request: SyncJob): Promise<SyncResult> {
   const { removed, kept, newNames } = await planRemovals(fleet, request, selection.stored);
   const requests = await clusterRequests(fleet, request, selection, newNames);
   // INVARIANT: `planChannels` has the channel of each selected cluster
+  // It reads `channels` at each call: before the step "Publish" it gives the planned channel, and then the stored one.
   const channelOf = ({ settings }: ClusterRequest) => channels.get(settings.channel ?? project.channel) as Channel;
   const checksRights = !isDryRun && hasAccess(delivery) && moves.some(({ isUnchanged }) => !isUnchanged);
   const { all: planned, refused } = await planClusters(fleet, requests, channelOf, { isDryRun, checksRights });
@@ -142,8 +144,8 @@ async function fleetWarnings(
   return [
     ...(await suspensionWarnings(fleet, stored)),
     ...moves.flatMap(({ held, intent }) => held.map((reader) => heldText(reader, intent.channel))),
-    ...(await newChannels(fleet, moves)),
-    ...unmatched(compiled, all),
+    ...(await newChannelWarnings(fleet, moves)),
+    ...unmatchedWarnings(compiled, all),
     ...misspeltFields(fleet.project.clusters),
     ...imageWarnings(compiled, all),
     ...plans.flatMap((plan) => plan.warnings ?? []),

@@ -1,4 +1,7 @@
-/** Names and labels that do not meet. They are usually typos, and only the whole fleet shows them. */
+/**
+ * Checks the policies against the declarations of all clusters, for mistakes that only the whole fleet shows: a
+ * selector or a name that matches nothing, a misspelt field, or credentials that two clusters share.
+ */
 
 import { meantPath } from '#authoring/check';
 import { someOf } from '#authoring/output';
@@ -14,27 +17,30 @@ type DeclaredClusters = Readonly<Record<string, DeclaredCluster>>;
  * Warnings of bindings without a cluster, of exceptions for an unknown cluster, and of clusters without any binding or
  * the param that others have.
  */
-export function unmatched(compiled: CompiledPolicies, clusters: DeclaredClusters): readonly string[] {
-  return [
-    ...idleBindings(compiled, clusters).map(
-      (binding) => `binding ${binding.name}: \`${binding.clusterSelector}\` selects no cluster`,
-    ),
-    ...(compiled.exceptions ?? []).flatMap(({ name, clusters: named = [] }) =>
-      named.flatMap((cluster) =>
-        Object.hasOwn(clusters, cluster) ? [] : [`exception ${name}: there is no cluster \`${cluster}\``],
-      ),
-    ),
-    ...Object.entries(clusters).flatMap(([name, { labels }]) => {
-      const lacking = paramsOfOthers(compiled, labels).map((param) => stringAt(param, 'metadata', 'name'));
-      const bindings = bindingsOf(viewOf(compiled, { labels }));
-      if (bindings.length === 0) return [`${name}: no binding applies to it, with the labels ${labelsText(labels)}`];
-      return bindings.flatMap(({ name: binding, paramRef }) =>
-        paramRef?.name && lacking.includes(paramRef.name)
-          ? [`${name}: its labels select no param \`${paramRef.name}\`, so binding ${binding} needs one in the cluster`]
-          : [],
-      );
-    }),
-  ];
+export function unmatchedWarnings(compiled: CompiledPolicies, clusters: DeclaredClusters): readonly string[] {
+  const warnings = idleBindings(compiled, clusters).map(
+    (binding) => `binding ${binding.name}: \`${binding.clusterSelector}\` selects no cluster`,
+  );
+
+  for (const exception of compiled.exceptions ?? [])
+    for (const cluster of exception.clusters ?? [])
+      if (!Object.hasOwn(clusters, cluster))
+        warnings.push(`exception ${exception.name}: there is no cluster \`${cluster}\``);
+
+  for (const [name, settings] of Object.entries(clusters)) warnings.push(...labelWarnings(compiled, name, settings));
+  return warnings;
+}
+
+/** Warns if a cluster's labels select no binding at all, or a binding without the param that other clusters get. */
+function labelWarnings(compiled: CompiledPolicies, name: string, { labels }: DeclaredCluster): readonly string[] {
+  const bindings = bindingsOf(viewOf(compiled, { labels }));
+  if (bindings.length === 0) return [`${name}: no binding applies to it, with the labels ${labelsText(labels)}`];
+
+  const unselectedParams = paramsOfOthers(compiled, labels).map((param) => stringAt(param, 'metadata', 'name'));
+  return bindings.flatMap(({ name: binding, paramRef }) => {
+    if (!paramRef?.name || !unselectedParams.includes(paramRef.name)) return [];
+    return [`${name}: its labels select no param \`${paramRef.name}\`, so binding ${binding} needs one in the cluster`];
+  });
 }
 
 /**
@@ -69,6 +75,7 @@ export function refuseIdleBindings(
     );
 }
 
+/** Returns the bindings that apply to none of the clusters. */
 function idleBindings(compiled: CompiledPolicies, clusters: DeclaredClusters): readonly CompiledBinding[] {
   const used = usedBindings(compiled, clusters);
   return bindingsOf(compiled).filter(({ name }) => !used.has(name));
