@@ -38,6 +38,8 @@ const BUILT_IN = 0.3;
 const CUSTOM = 0.2;
 /** The share of a batch, at its end, that compares parts of built-in objects. */
 const COMPARING = 0.1;
+/** One in so many of those mutations matches all resources. Its bundle then has all schemas, which is slow to make. */
+const WILDCARDS_EVERY = 20;
 
 /** What the oracle says of a list or map in an IntOrString. The API server publishes another schema, and has other words. */
 const ORACLE_ONLY = 'expected any scalar, got';
@@ -75,12 +77,13 @@ function batch(seed: number, count: number): string[] {
     if (index >= count * (1 - COMPARING)) {
       return JSON.stringify({ id, ...CLUSTER, ...randomComparisons(source, builtInTargets(source)) });
     }
+    const hasWildcards = index % WILDCARDS_EVERY === 0;
     if (source.chance(BUILT_IN)) {
-      return JSON.stringify({ id, ...CLUSTER, ...randomMutation(source, builtInTargets(source)) });
+      return JSON.stringify({ id, ...CLUSTER, ...randomMutation(source, builtInTargets(source), hasWildcards) });
     }
     if (source.chance(CUSTOM)) {
       const { definition, targets } = randomDefinition(source);
-      return JSON.stringify({ id, ...CLUSTER, crds: [definition], ...randomMutation(source, targets) });
+      return JSON.stringify({ id, ...CLUSTER, crds: [definition], ...randomMutation(source, targets, hasWildcards) });
     }
     const first = source.int(POLICIES);
     const chosen = policies.slice(first, first + 1 + source.int(4));

@@ -20,7 +20,7 @@ export interface Target {
 const READS = 0.06;
 
 /** The policies, bindings and request of a case. */
-export function randomMutation(random: Random, targets: readonly Target[]): JsonObject {
+export function randomMutation(random: Random, targets: readonly Target[], hasWildcards = true): JsonObject {
   const target = random.pick(targets);
   const old = random.chance(0.3) ? { ...random.pick(targets).object, metadata: target.object.metadata ?? {} } : null;
   const texts = new MutationTexts(random, target.object, old);
@@ -42,12 +42,13 @@ export function randomMutation(random: Random, targets: readonly Target[]): Json
     })),
     { validations },
   ];
-  return withPolicies(specs, 'Deny', target, old);
+  return withPolicies(specs, 'Deny', target, old, hasWildcards);
 }
 
 /** Returns a case with a bound policy for each spec, and a request for the target: an update if `old` is given. */
-export function withPolicies(specs, action, target, old): JsonObject {
-  const any = { apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*'] };
+export function withPolicies(specs, action, target, old, hasWildcards = true): JsonObject {
+  const { group, resource } = hasWildcards ? { group: '*', resource: '*' } : target.resource;
+  const rule = { apiGroups: [group], apiVersions: ['*'], operations: ['*'], resources: [resource] };
   const api = 'admissionregistration.k8s.io/v1';
   const kindOf = (spec: JsonObject): string => ('validations' in spec ? 'Validating' : 'Mutating');
   return {
@@ -55,7 +56,7 @@ export function withPolicies(specs, action, target, old): JsonObject {
       apiVersion: api,
       kind: `${kindOf(spec)}AdmissionPolicy`,
       metadata: { name: `p${index}` },
-      spec: { failurePolicy: 'Fail', matchConstraints: { resourceRules: [any] }, ...spec },
+      spec: { failurePolicy: 'Fail', matchConstraints: { resourceRules: [rule] }, ...spec },
     })),
     bindings: specs.map((spec, index) => ({
       apiVersion: api,
