@@ -5,6 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { explanationOf } from '../cluster/admission/explained.ts';
 import { outcomeIn } from '../cluster/sharing/compare.ts';
+import { phasesApart } from './empty-lists.ts';
 import { realDifferences } from './fuzz-admission.ts';
 import { isSpared } from './prefilter.ts';
 
@@ -43,6 +44,36 @@ it.for([
   const verdict = { field: 'mutate.allowed', expected: false, actual: true };
 
   expect(realDifferences(expected, [message, verdict])).toEqual([verdict]);
+});
+
+describe('an empty list that a mutation wrote', () => {
+  const message = { field: 'validate.status', expected: '[]', actual: 'null' };
+
+  function casesFor({ group = 'example.com', expression = 'Object{tags: []}', tags = null, difference = message }) {
+    const policies = [
+      { kind: 'MutatingAdmissionPolicy', spec: { mutations: [{ applyConfiguration: { expression } }] } },
+      { kind: 'ValidatingAdmissionPolicy' },
+    ];
+    const crds = [{ spec: { group: 'example.com' } }];
+    const text = JSON.stringify({ policies, bindings: [], crds, request: { kind: { group }, object: {} } });
+    return phasesApart(text, JSON.stringify({ mutate: { object: { tags } } }), [difference]);
+  }
+
+  it('has its phases compared apart, with JSON between them', () => {
+    expect(casesFor({}).map((text) => JSON.parse(text))).toMatchObject([
+      { policies: [{ kind: 'MutatingAdmissionPolicy' }] },
+      { policies: [{ kind: 'ValidatingAdmissionPolicy' }], request: { object: { tags: null } } },
+    ]);
+  });
+
+  it.for([
+    ['an admission', { difference: { field: 'validate.allowed', expected: false, actual: true } }],
+    ['a built-in kind', { group: 'apps' }],
+    ['a mutation without one', { expression: 'Object{tags: ["a"]}' }],
+    ['an object without null', { tags: ['a'] }],
+  ])('does not excuse %s', ([, change]) => {
+    expect(casesFor(change)).toBeUndefined();
+  });
 });
 
 it('the fuzzer of the prefilter judges a Lease unless a policy has a wildcard', () => {

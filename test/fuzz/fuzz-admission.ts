@@ -15,6 +15,7 @@ import { random } from '../support/random.ts';
 import { builtInTargets } from './built-in-kinds.ts';
 import { randomComparisons } from './comparisons.ts';
 import { randomDefinition } from './custom-resources.ts';
+import { phasesApart } from './empty-lists.ts';
 import { letters } from './finding.ts';
 import { randomMutation } from './mutations.ts';
 import { Policies } from './policies.ts';
@@ -24,6 +25,8 @@ export interface AdmissionFinding {
   readonly id: string;
   readonly what: string;
   readonly text: string;
+  /** Cases to compare instead of this one. */
+  readonly instead?: readonly string[];
 }
 
 const { applyPatch } = fastJsonPatch;
@@ -170,7 +173,8 @@ function compareWith(answer: string, text: string, kubernetes: ExactVersion | un
     // The oracle returns the request as the API server would send it to a webhook.
     const sent = `${text.slice(0, -1)},"request":${stringifyJson(outcome.request ?? null)}}`;
     const differences = realDifferences(answer, runCase(caseOf(sent, answer), kubernetes));
-    return differences.length > 0 ? [{ id, what: stringifyJson(differences), text }] : [];
+    if (differences.length === 0) return [];
+    return [{ id, what: stringifyJson(differences), text, instead: phasesApart(text, answer, differences) }];
   } catch (error) {
     return [{ id, what: `throws ${String(error)}`, text }];
   }
@@ -182,9 +186,12 @@ async function confirmed(
   findings: readonly AdmissionFinding[],
   kubernetes: ExactVersion | undefined,
 ): Promise<readonly AdmissionFinding[]> {
+  for (const { id, instead } of findings)
+    if (instead) console.error(`${id}: a mutation may have written an empty list, so its phases are compared apart`);
+
   let open = findings;
   for (let repeat = 0; repeat < REPEATS && open.length > 0; repeat++) {
-    const texts = open.map(({ text }) => text);
+    const texts = open.flatMap(({ text, instead }) => instead ?? [text]);
     const answers = await answersOf(oracle, texts);
     open = texts.flatMap((text, index) => compareWith(answers[index], text, kubernetes));
   }
