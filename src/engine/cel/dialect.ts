@@ -11,6 +11,8 @@ export interface Dialect {
   readonly flatLibraryCosts?: boolean;
   /** k8s: `containsCIDR` is true only for a range that starts at the first address of the outer one. */
   readonly sameStartCidrs?: boolean;
+  /** In the costs of operators such as `==`, an optional has the size 1. Later, it has the size of its value. */
+  readonly flatOptionalCosts?: boolean;
   /** Names of fields can be in backquotes. */
   readonly quotedNames?: boolean;
   /** `.name` is the name outside of all macros. Before, the dot had no effect. */
@@ -61,4 +63,6 @@ export interface Dialect {
   readonly freeErrors?: boolean;
   /** An optional selection or index that fails costs 1. Before, it cost nothing. */
   readonly optionalErrorCosts?: boolean;
+  /** As `flatOptionalCosts`, to which cel-go has returned. */
+  readonly flatOptionalCostsAgain?: boolean;
 }

@@ -31,6 +31,7 @@ export const DIFFERENCES = {
   searchRangeErrors: { before: 32, changes: 'outcomes' },
   flatLibraryCosts: { before: 32, changes: 'costs' },
   sameStartCidrs: { before: 33, changes: 'outcomes' },
+  flatOptionalCosts: { before: 33, changes: 'costs' },
   emptySearchErrors: { before: 34, changes: 'outcomes' },
   quotedNames: { since: 37, changes: 'outcomes' },
   globalNames: { since: 37, changes: 'outcomes' },
@@ -54,6 +55,7 @@ export const DIFFERENCES = {
   listLengthCosts: { since: 38, changes: 'costs' },
   freeErrors: { since: 38, changes: 'costs' },
   optionalErrorCosts: { since: 38, changes: 'costs' },
+  flatOptionalCostsAgain: { since: 38, changes: 'costs' },
   /** Metadata without a `creationTimestamp`, such as that of a template, has it as null. */
   nullTimestamps: { before: 34, changes: 'outcomes' },
   /** Expressions read objects of built-in kinds as Go types. Comparing a list or map of theirs with a text is an error, not false. */

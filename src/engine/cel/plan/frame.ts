@@ -3,7 +3,7 @@ import type { Work } from '#engine/values';
 import type { HostEquality } from '../values/equality.ts';
 import { Interrupt } from '../values/interrupt.ts';
 import { codePoints, sizeOf } from '../values/size.ts';
-import { type CelError, isMap, type Result, type Value } from '../values/values.ts';
+import { type CelError, isMap, Optional, type Result, type Value } from '../values/values.ts';
 
 export interface Frame {
   /** The values of the declared variables; `undefined` is a variable without a value. */
@@ -15,6 +15,8 @@ export interface Frame {
   /** The real work, which the cost does not always show. */
   readonly work: Work;
   readonly typedData: TypedData | undefined;
+  /** Whether an optional has the size of its value: see `flatOptionalCosts` in `Dialect`. */
+  readonly optionalSizes: boolean;
   /** The string whose size was counted last, and that size. */
   text: string;
   textSize: number;
@@ -72,6 +74,8 @@ export function countedSize(frame: Frame, value: Result): number {
     if (value.length > 255) frame.work.spend(value.length >> 3);
     return frame.textSize;
   }
+  if (value instanceof Optional && frame.optionalSizes) return countedSize(frame, value.value ?? null);
+
   const size = sizeOf(value);
   if (size > 15 && isMap(value as Value)) frame.work.visitMap(size);
   return size;

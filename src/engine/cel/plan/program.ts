@@ -27,7 +27,8 @@ export interface Program {
 /** Plans stored code. `error` is the reason when that is not possible: another form, or unknown names. */
 export function planProgram(code: unknown, options: ProgramOptions): Program | { readonly error: string } {
   try {
-    const plan = { typedData: options.typedData, ...planCode(code, options) };
+    const optionalSizes = !options.dialect?.flatOptionalCosts && !options.dialect?.flatOptionalCostsAgain;
+    const plan = { typedData: options.typedData, optionalSizes, ...planCode(code, options) };
     return { evaluate: (slots, limit, work = new Work(MAX_STEPS)) => evaluate(plan, slots, limit, work) };
   } catch (error) {
     if (error instanceof PlanError) return { error: error.message };
@@ -42,10 +43,11 @@ const NO_LOCALS: Result[] = [];
 
 interface Plan extends ReturnType<typeof planCode> {
   readonly typedData: TypedData | undefined;
+  readonly optionalSizes: boolean;
 }
 
 function evaluate(
-  { run, locals, steps, typedData }: Plan,
+  { run, locals, steps, typedData, optionalSizes }: Plan,
   vars: readonly (Value | undefined)[],
   limit: number,
   work: Work,
@@ -58,6 +60,7 @@ function evaluate(
     limit,
     work,
     typedData,
+    optionalSizes,
     text: '',
     textSize: 0,
   };
