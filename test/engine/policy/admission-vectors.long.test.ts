@@ -9,6 +9,7 @@ describe.each(EXACT_VERSIONS)('in Kubernetes %s', (version) => {
     'traps.jsonl',
     'text-lists.jsonl',
     'versions.jsonl',
+    'go-types.jsonl',
     // These are recorded from 1.36 and 1.38 only.
     ...(version === '1.37' ? [] : ['changes-1.38.jsonl']),
     'changed-identity.jsonl',
