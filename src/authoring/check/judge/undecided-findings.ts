@@ -1,6 +1,6 @@
 /**
  * Builds the findings for what the engine could not decide, for example because a fact was missing. They have the
- * action `Undecided`, which gives `check` the exit code 3.
+ * action `Undecided`, which gives `check` the exit code 3 unless something is denied or invalid.
  */
 import { type Decision, type Outcome, UnaskedRegistry, type Undecided } from '#engine/policy';
 import type { ObjectFinding } from '../results.ts';

@@ -35,7 +35,7 @@ const REFERENCES = v.array(
 
 /**
  * What commands remember about a cluster, as opposed to the settings that the user chose. A field keeps its value from
- * sync to sync, unless `nextRecord` in render/connection.ts drops or replaces it.
+ * sync to sync, unless it is overwritten, or `nextRecord` in render/connection.ts drops it.
  */
 const RECORD = v.object({
   /** The uid of the namespace kube-system. It tells one cluster from another. */

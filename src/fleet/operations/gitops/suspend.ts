@@ -15,7 +15,7 @@ import { webhooksIn } from './webhooks-file.ts';
 /**
  * Rewrites the exported files of the named clusters so that they admit everything. It needs only the files of the last
  * export: no cluster, function, store or key. A failure does not stop the others. The user must still commit the files.
- * The next export that reaches the function ends the suspension.
+ * The next export that reaches the function ends the suspension, unless the function lacks facts.
  */
 export async function suspendExports(
   names: readonly string[],

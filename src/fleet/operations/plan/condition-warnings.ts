@@ -1,7 +1,7 @@
 /**
  * Turns the problems that `status` would report for a cluster into warnings in the plan of an export.
  *
- * An export only writes files, and sends no probe through the cluster's API server. Without these warnings, it would
+ * An export only writes files, and cannot probe the webhooks that it writes. Without these warnings, it would
  * report success for a cluster that enforces nothing, or whose sender has stopped.
  */
 import type { Diagnostic } from '#engine/diagnostics';

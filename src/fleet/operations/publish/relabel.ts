@@ -25,7 +25,7 @@ export interface RelabelOptions {
 }
 
 export interface ChannelPlan {
-  /** Absent if the channel stays as it is. */
+  /** The channel stays as it is if this is absent, or has `isUnchanged`. */
   readonly move?: MovePlan;
   /** Why the channel does not get what the repository has. */
   readonly withheld?: string;
