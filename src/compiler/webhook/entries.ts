@@ -25,7 +25,7 @@ import {
   type Lacking,
 } from '#engine/webhook';
 import type { Share } from './routing-entry.ts';
-import { bindingTerms, type Term } from './terms.ts';
+import { bindingTerms, namesOnlyExcluded, type Term } from './terms.ts';
 
 /** An entry before it becomes a webhook. */
 export interface EntryPlan {
@@ -48,6 +48,8 @@ export interface Bound {
   readonly binding: CompiledBinding;
   /** The requests that both match, apart from `checks`. Empty if there are none. */
   readonly terms: readonly Term[];
+  /** Whether they name only excluded namespaces. Any terms are then for objects without a namespace. */
+  readonly isOnlyForExcluded: boolean;
   readonly checks: Checks;
   /** The failure policy and the reinvocation policy that its entry must have. */
   readonly failurePolicy: EntryPlan['failurePolicy'];
@@ -103,6 +105,7 @@ function boundPolicies(
       policy,
       binding,
       terms: bindingTerms(policy, binding, excluded),
+      isOnlyForExcluded: namesOnlyExcluded(policy, binding, excluded),
       checks: checksOf(policy, binding, lacks),
       // `classOf` gives the failure policy and the reinvocation policy.
       ...classOf(policy, lacks),

@@ -13,12 +13,13 @@ import type { Bound } from './entries.ts';
 import type { ProviderFacts } from './providers.ts';
 
 /** Warns of a binding that gets no requests, or not all that its policy names. */
-export function unreachable({ policy, binding, terms }: Bound): readonly Diagnostic[] {
+export function unreachable({ policy, binding, terms, isOnlyForExcluded }: Bound): readonly Diagnostic[] {
   const name = `\`${policy.name}\` with binding \`${binding.name}\``;
-  if (terms.length === 0) {
+  if (terms.length === 0 || isOnlyForExcluded) {
+    const rest = terms.length > 0 ? ', except for any objects without a namespace' : '';
     return warning(
       'matches-nothing',
-      `${name} matches no request outside of the excluded namespaces`,
+      `${name} matches no request outside of the excluded namespaces${rest}`,
       'compare the rules of both, and their namespaces with `excludedNamespaces`',
     );
   }

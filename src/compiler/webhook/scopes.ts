@@ -21,6 +21,15 @@ export function mayMatchClusterScoped({ scope, apiGroups, resources }: Rule): bo
 }
 
 /**
+ * Whether a rule can match an object that passes every namespace selector: one without a namespace that is not a
+ * Namespace itself. It is true in doubt.
+ */
+export function mayPassEverySelector(rule: Rule): boolean {
+  const resources = rule.resources.filter((entry) => splitResource(entry).resource !== 'namespaces');
+  return resources.length > 0 && mayMatchClusterScoped({ ...rule, resources });
+}
+
+/**
  * Whether a rule can match a Namespace. k8s: a namespace selector is matched against the object itself for each
  * resource named `namespaces`, in any API group.
  */

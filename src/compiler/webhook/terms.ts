@@ -31,6 +31,7 @@ import {
 } from '#engine/webhook';
 import { among, anyOf, condition, nameText, ruleText } from './condition-text.ts';
 import { safeCondition } from './safe-condition.ts';
+import { mayPassEverySelector } from './scopes.ts';
 
 /** The name of the one condition that an entry must not drop: the function does not check it again. */
 export const NOT_SYSTEM_TRAFFIC = 'not-system-traffic';
@@ -75,13 +76,15 @@ const knownTerms = memo<readonly Term[]>(1_000);
 /** Builds one term for each pair of a policy's rule and a binding's rule that have requests in common. */
 function newTerms(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): readonly Term[] {
   const matches = matchesOf(policy, binding);
-  const nameRequirements = requirementsOf(...matches.map(({ namespaceSelector }) => namespaceSelector))
-    .filter(({ key }) => key === NAMESPACE_NAME)
-    .map((requirement) => withoutExcluded(excluded, requirement));
-  // An empty `In` means that the binding names only excluded namespaces. An empty `NotIn` always holds, and is dropped.
-  if (nameRequirements.some(({ operator, values }) => operator === 'In' && values?.length === 0)) return [];
+  // A binding for excluded namespaces still matches objects without a namespace. Its terms keep the excluded names, so
+  // that they match no other Namespace.
+  const isOnlyForExcluded = namesOnlyExcluded(policy, binding, excluded);
+  const nameRequirements = nameRequirementsOf(policy, binding).map((requirement) =>
+    isOnlyForExcluded ? requirement : withoutExcluded(excluded, requirement),
+  );
 
   const shared = {
+    // An empty `NotIn` always holds, and is dropped.
     namespaces: nameRequirements.filter(({ values }) => values?.length !== 0),
     objects: matches
       .map(({ objectSelector }) => requirementsOf(objectSelector))
@@ -94,7 +97,8 @@ function newTerms(policy: BoundPolicy, binding: CompiledBinding, excluded: reado
   return policyRules.flatMap((policyRule) =>
     bindingRules.flatMap((bindingRule): readonly Term[] => {
       const both = commonRule(policyRule, bindingRule);
-      const rule = both && 'mutations' in policy ? commonRule(both, MUTATED) : both;
+      const matched = both && 'mutations' in policy ? commonRule(both, MUTATED) : both;
+      const rule = matched && isOnlyForExcluded ? clusterScopedPart(matched) : matched;
       if (!rule) return [];
 
       const conditions = [
@@ -133,6 +137,24 @@ function ruleConditions(
     ...condition('not-excluded', [noneOf(exclusions)]),
     ...condition(NOT_SYSTEM_TRAFFIC, [noneOf(spared)]),
   ];
+}
+
+/** Whether the namespace selector of a policy or of its binding lists namespaces by name, and all are excluded. */
+export function namesOnlyExcluded(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): boolean {
+  return nameRequirementsOf(policy, binding).some(
+    ({ operator, values }) => operator === 'In' && values?.every((name) => excluded.includes(name)),
+  );
+}
+
+/** Returns the requirements of a policy and its binding on the name of the namespace. */
+function nameRequirementsOf(policy: BoundPolicy, binding: CompiledBinding): readonly LabelSelectorRequirement[] {
+  const selectors = matchesOf(policy, binding).map(({ namespaceSelector }) => namespaceSelector);
+  return requirementsOf(...selectors).filter(({ key }) => key === NAMESPACE_NAME);
+}
+
+/** Narrows a rule to objects without a namespace. Returns `undefined` if it matches none of them but Namespaces. */
+function clusterScopedPart(rule: Rule): Rule | undefined {
+  return mayPassEverySelector(rule) ? { ...rule, scope: 'Cluster' } : undefined;
 }
 
 /** Removes the excluded namespaces from the values of a requirement on the namespace's name. */
