@@ -11,6 +11,7 @@ import { groupsOf } from '#engine/values';
 import type { BoundPolicy } from '#engine/webhook';
 import { type Bound, boundIn, type EntrySettings } from './entries.ts';
 import { isSatisfiable } from './label-sets.ts';
+import { canMeet } from './order/dependencies.ts';
 import { outageInPhase } from './outage.ts';
 import type { RoutingEntry } from './routing-entry.ts';
 
@@ -38,8 +39,11 @@ export function patchDependencies(
     refusesViolators.includes(binding.name),
   );
 
+  // Bindings for different namespaces can still meet at an object without a namespace.
   const candidates = denials.flatMap((denial) =>
-    mutations.filter((mutation) => shareNamespace(mutation, denial)).map((mutation) => ({ denial, mutation })),
+    mutations
+      .filter((mutation) => shareNamespace(mutation, denial) || canMeet(mutation, denial))
+      .map((mutation) => ({ denial, mutation })),
   );
   return groupsOf(candidates, ({ denial, mutation }) => `${denial.policy.name} ${mutation.policy.name}`)
     .filter((pairs) => pairs.some(({ denial, mutation }) => canRepair(mutation, denial)))

@@ -106,6 +106,15 @@ describe('whether the order of two mutations matters', () => {
   ])('only if one request can match both: %j', (more, calls) => {
     expect(callsOf([patching('a', POOL, { ...inEnv('prod'), ...AGAIN }), patching('b', POOL, more)])).toBe(calls);
   });
+
+  it.each([
+    ['persistentvolumes', 'a | b'],
+    ['*', 'a | b'],
+    ['namespaces', 'b | a'],
+  ])('disjoint namespace selectors both match an object without a namespace: %s', (resource, calls) => {
+    const labelling = (name, more) => patching(name, label('pool'), { resources: [resource], ...more });
+    expect(callsOf([labelling('a', { ...inEnv('prod'), ...AGAIN }), labelling('b', inEnv('dev'))])).toBe(calls);
+  });
 });
 
 describe('the entries', () => {

@@ -74,6 +74,13 @@ describe('a denial that depends on a patch', () => {
 
   it.each([
     ['a native copy', policy('teams', HAS_TEAM, NATIVE), labelling('team'), {}, 1],
+    [
+      'other namespaces, and objects without one',
+      policy('teams', HAS_TEAM, { ...inEnv('prod'), resources: ['persistentvolumes'] }),
+      labelling('team', { ...inEnv('dev'), resources: ['persistentvolumes'] }),
+      { prefilter: true },
+      1,
+    ],
     ['no prefilter', policy('teams', HAS_TEAM), labelling('team'), {}, 0],
     ['another label', policy('teams', HAS_TEAM), labelling('owner'), { prefilter: true }, 0],
     [

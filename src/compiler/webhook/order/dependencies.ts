@@ -9,6 +9,7 @@ import type { CompiledException } from '#engine/policy';
 import { commonRule } from '#engine/webhook';
 import type { Bound } from '../entries.ts';
 import { isSatisfiable } from '../label-sets.ts';
+import { mayPassEverySelector } from '../scopes.ts';
 import { type Footprint, footprintOf, overlap } from './footprint.ts';
 
 /**
@@ -38,11 +39,12 @@ export function selectsByLabelOf(selecting: Bound, writer: Bound): boolean {
 }
 
 /** Whether one request can match both bindings. Object selectors do not count, because a mutation can change labels. */
-function canMeet(first: Bound, second: Bound): boolean {
+export function canMeet(first: Bound, second: Bound): boolean {
   return first.terms.some((term) =>
     second.terms.some((other) => {
+      const rule = commonRule(term.rule, other.rule);
       const required = [term.namespaces, other.namespaces, first.checks.namespace, second.checks.namespace].flat();
-      return commonRule(term.rule, other.rule) !== undefined && isSatisfiable(required);
+      return rule !== undefined && (mayPassEverySelector(rule) || isSatisfiable(required));
     }),
   );
 }
