@@ -6,7 +6,15 @@ import { type PolicySet, setupFor } from './judge/judge.ts';
 import { judgeBoth } from './judge/judge-both.ts';
 import { json, skippedRow } from './reports/reports.ts';
 import { nameWithPlace, skippedCount, skippedText } from './reports/text-report.ts';
-import { exitCodeFor, formatFinding, isSkipped, type Judged, type Skipped, type Status } from './results.ts';
+import {
+  exitCodeFor,
+  formatFinding,
+  isSkipped,
+  type Judged,
+  reportCopy,
+  type Skipped,
+  type Status,
+} from './results.ts';
 import type { Targets } from './targets.ts';
 
 /** The results of one object by the old and by the new policies. */
@@ -46,7 +54,8 @@ export async function comparePolicySets(
     else {
       count++;
       assumptions.add(was.assumedNamespace ? was : now);
-      if (answerLines(was).join('\n') !== answerLines(now).join('\n')) changes.push({ was, now });
+      if (answerLines(was).join('\n') !== answerLines(now).join('\n'))
+        changes.push({ was: reportable(was, before), now: reportable(now, after) });
     }
   }
   assumptions.end();
@@ -57,15 +66,27 @@ export async function comparePolicySets(
   return { changes, count, skips, exitCode: exitCodeFor(statuses) };
 }
 
+/** Hides the values in the patches of dependents if the report must not quote a cluster's objects. */
+function reportable(judged: Judged, policies: PolicySet): Judged {
+  if (!policies.withoutDetails) return judged;
+
+  const copy = reportCopy(judged, policies);
+  return isSkipped(copy) ? judged : { ...judged, dependentPatches: copy.dependentPatches ?? [] };
+}
+
 /**
- * Formats what a set of policies says to an object: the verdict, the findings, and then the patch. Two answers count as
- * different if these lines do.
+ * Formats what a set of policies says to an object: the verdict, the findings, its patch, and then the patches of its
+ * dependents, such as a workload's Pods. Two answers count as different if these lines do.
  */
-function answerLines({ result, findings, patch = [] }: Judged): readonly string[] {
+function answerLines({ result, findings, patch, dependentPatches = [] }: Judged): readonly string[] {
+  const linesOf = (operations: Judged['patch'] = []): readonly string[] =>
+    patchLines(operations, { colours: false }, Number.POSITIVE_INFINITY);
+
   return [
     result,
     ...findings.map((finding) => `${finding.action}: ${formatFinding(finding)}`),
-    ...patchLines(patch, { colours: false }, Number.POSITIVE_INFINITY),
+    ...linesOf(patch),
+    ...dependentPatches.flatMap((patched) => linesOf(patched.patch).map((line) => `${patched.dependent}: ${line}`)),
   ];
 }
 

@@ -3,7 +3,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
+import { COMPARISON_REPORTS, comparePolicySets } from '#authoring/check';
 import { reportCopy } from '#authoring/check/results.ts';
+import { add, compile, patching } from '../../support/fixtures/manifests.ts';
 import { apply, jsonPatch, mutating, neverReinvoked, validating, validation } from '../../support/fixtures/policies.ts';
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -36,6 +38,37 @@ it('the summary counts changed objects, and workloads whose Pods change', async 
 it.each([POD, JOB])('--explain shows a long change for a $kind uncut', async (object) => {
   const [, changes] = (await check(SIDECAR, [object], '--explain')).out.split('All changes:');
   expect(changes).toMatch(new RegExp(`^ {2}\\+ .*image: ${IMAGE}$`, 'm'));
+});
+
+it.each([
+  ['a', 0, []],
+  ['b', 1, [{ before: ['allowed', 'Pod: + /spec/hostname "a"'], after: ['allowed', 'Pod: + /spec/hostname "b"'] }]],
+])("diff compares the patches of a workload's Pods: a and %s", async (hostname, exitCode, changes) => {
+  const folder = temporaryFolder('mutations');
+  const [old, current] = [join(folder, 'old.yaml'), join(folder, 'new.yaml')];
+  await writeFile(old, adding('/spec/hostname', '"a"'));
+  await writeFile(current, adding('/spec/hostname', `"${hostname}"`));
+
+  const { code, out } = await runPostern(['diff', old, current, '--over', '-', '-o', 'json'], {
+    stdin: JSON.stringify(JOB),
+  });
+  expect(JSON.parse(out).changes).toMatchObject(changes);
+  expect(code).toBe(exitCode);
+});
+
+it("diff finds a changed value for the Pods of a cluster's workload, but does not publish it", async () => {
+  const targets = { subjects: () => [{ object: JOB }], surroundings: async () => ({ objects: [] }) };
+  const io = { err: () => undefined, progress: () => undefined };
+  const setting = (hostname) => ({
+    compiled: compile([patching('host', add('/spec/hostname', `'${hostname}'`), { resources: ['pods'] })]),
+    withoutDetails: true,
+  });
+
+  const report = COMPARISON_REPORTS.json(
+    await comparePolicySets(targets, setting('secret-a'), setting('secret-b'), io),
+  );
+  expect(report).toContain('Pod: + /spec/hostname null');
+  expect(report).not.toContain('secret');
 });
 
 describe('-o json', () => {
