@@ -69,7 +69,7 @@ interface RunningCheck {
 
 /**
  * Creates the record of running checks. Checks of one cluster can overlap. Only the one that began last is recorded
- * then, and the first to end removes the record.
+ * then, until it ends.
  *
  * Without `shareReads` no promise is recorded: on Workers, a request must not wait for a promise of another one.
  */
@@ -105,9 +105,12 @@ export function createChecks(parts: CheckParts): Checks {
       const running = checking.get(name)?.done;
       if (running && isChecking(name) && !wouldUseReserveTooLate(name, deadline)) return running;
 
-      const done = runCheck(name, signal, limits).finally(() => checking.delete(name));
+      const done = runCheck(name, signal, limits).finally(() => {
+        if (checking.get(name) === check) checking.delete(name);
+      });
       const hasLimits = limits.documentsSignal !== undefined;
-      checking.set(name, { since: now(), deadline, hasLimits, ...(shareReads ? { done } : {}) });
+      const check: RunningCheck = { since: now(), deadline, hasLimits, ...(shareReads ? { done } : {}) };
+      checking.set(name, check);
       return done;
     },
   };
