@@ -76,7 +76,7 @@ export const report: Verb = defineVerb({
       onProgress: io.progress,
       onUncached: rollupAdvice(io),
     });
-    const native = await nativePolicies(store, names);
+    const native = await nativePolicies(store, names, { project, now: io.now });
     const format = reportFormat(args.text('output'));
     if (native.length > 0) (format.includesNotes ? io.out : io.err)(`${wrap(nativeNote(native)).join('\n')}\n\n`);
     const filter = { namespaces: args.texts('namespace'), owners: args.texts('owner') };

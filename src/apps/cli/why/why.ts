@@ -67,7 +67,7 @@ export const why: Verb = defineVerb({
       ...(await notesOnEndedExceptions(project, store, new Map(documents), events)),
       ...(events.length === 0 ? reasonsForNothing({ ...search, suspensions }) : suspensions),
       ...(events.length > 0 && !isAnyDenied ? [NOTE_ON_DRY_RUNS] : []),
-      ...notesOnGaps(found, await nativePolicies(store, names)),
+      ...notesOnGaps(found, await nativePolicies(store, names, { project, now: io.now })),
     ];
 
     const [namespace] = namespaces;

@@ -12,6 +12,7 @@ import { connectionOf, senderKeyOf, storedConnection } from '../documents/connec
 import type { Fleet } from '../fleet.ts';
 import type { Exported } from '../gitops/folder.ts';
 import { NATIVE, secretsPath, WEBHOOKS, yamlOf } from '../gitops/folder.ts';
+import { digestOfCopies } from '../objects/native-copies.ts';
 import { indexObjects } from '../objects/objects.ts';
 import { FLUX_NAMESPACE, tokenSecretIn } from '../objects/token-secret.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -49,8 +50,11 @@ export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported)
   const { isPossible, advice } = outageDelivery(plan);
   const isOutage = (isPossible || advice !== '') && showsOutage(await probeFromHere(fleet, plan, exportedRouting));
   if (isPossible && isOutage) {
-    const files = fileChanges(plan, { ...plan.present, exported }, stillNeededNative(plan, exported));
-    const written = await writeAll(fleet, { ...plan, changes: { ...plan.changes, files } }, cluster);
+    const kept = stillNeededNative(plan, exported);
+    const files = fileChanges(plan, { ...plan.present, exported }, kept);
+    // The recorded digest includes the kept copies, so that they show as out of date until a sync removes them.
+    const nativeDigest = digestOfCopies([...plan.nativeCopies.objects, ...kept]);
+    const written = await writeAll(fleet, { ...plan, changes: { ...plan.changes, files } }, cluster, nativeDigest);
     return { ...written, failure: `${failure.reason}; ${DELIVERED_IN_OUTAGE}`, delivered: true };
   }
 
@@ -71,16 +75,21 @@ function staleFacts({ input: { given } }: Plan): Preconditions['facts'] {
 
 /**
  * Writes the plan's files and, for derived credentials, the file with the Secrets. It notes that in the cluster's
- * record.
+ * record, with `nativeDigest` as the digest of the native copies in those files.
  */
-async function writeAll(fleet: Fleet, plan: Plan, saved: Cluster): Promise<Delivery> {
-  const { request, changes, nativeCopies, keepsWebhooks } = plan;
+async function writeAll(
+  fleet: Fleet,
+  plan: Plan,
+  saved: Cluster,
+  nativeDigest = plan.nativeCopies.digest,
+): Promise<Delivery> {
+  const { request, changes, keepsWebhooks } = plan;
   // Clear `unwritten` before writing the files. If the run were killed in between with the opposite order, a later sync
   // would take a routing that is in use for unwritten, and drop it together with its facts.
   const cluster = keepsWebhooks ? saved : await noteWritten(fleet, request.name, saved);
   await writeFiles(fleet, plan, changes.files);
   const secretActions = request.credentials.kind === 'derived' ? await writeSecrets(fleet, plan) : [];
-  await updateRecord(fleet, request.name, cluster, { backstop: nativeCopies.digest });
+  await updateRecord(fleet, request.name, cluster, { backstop: nativeDigest });
   return { plan, actions: [...changeLines(request, changes), ...secretActions] };
 }
 

@@ -9,11 +9,10 @@ import { excludedNamespacesOf } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { viewOf } from '#engine/policy';
-import { memoFor } from '#engine/values';
-import { type BundleStore, type Cluster, canonicalJson } from '#runtime/bundle';
+import { type JsonObject, memoFor } from '#engine/values';
+import { type Cluster, canonicalJson } from '#runtime/bundle';
 import type { LoadedView, View } from '../bundles/archive.ts';
-import { createArchive, unlessLost } from '../bundles/archive.ts';
-import { readClusters } from '../documents/clusters.ts';
+import { unlessLost } from '../bundles/archive.ts';
 import { connectionOf, declaredIn, routingOptionsOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 
@@ -53,12 +52,13 @@ export function nativeCopiesAt(
   const usesFirstName = connection.mutateFirst || connection.record.hasSwitchedOrder;
   return cachedCopies(view, JSON.stringify([cluster.kubernetes, excluded, usesFirstName]), () => {
     const nativeCopies = nativeCopiesOf(view, cluster.kubernetes, excluded, usesFirstName);
-    const { objects } = nativeCopies;
-    return {
-      ...nativeCopies,
-      digest: objects.length === 0 ? '' : createHash('sha256').update(canonicalJson(objects)).digest('hex'),
-    };
+    return { ...nativeCopies, digest: digestOfCopies(nativeCopies.objects) };
   });
+}
+
+/** Computes the digest of native objects for a cluster's record. It is empty if there are none. */
+export function digestOfCopies(objects: readonly JsonObject[]): string {
+  return objects.length === 0 ? '' : createHash('sha256').update(canonicalJson(objects)).digest('hex');
 }
 
 /**
@@ -84,23 +84,4 @@ export async function refuseLargeNativeCopies(
     throw new InputError(
       `in ${name}, ${excess}: give it fewer exceptions or smaller params, or remove \`postern/native\``,
     );
-}
-
-/**
- * Returns the sorted names of the policies that have a native copy in any of the named clusters, or without `names` in
- * any cluster. Rejects with `StoreError`.
- */
-export async function nativePolicies(store: BundleStore, names: readonly string[]): Promise<readonly string[]> {
-  const archive = createArchive(store);
-  const found = new Set<string>();
-  for (const [name, cluster] of (await readClusters(store, names)).clusters) {
-    // The last sync wrote this pin and the native copies.
-    const pin = cluster.routings?.at(-1);
-    if (!pin || !connectionOf(name, cluster).record.backstop) continue;
-    const compiled = await unlessLost(archive.policies(pin.digest));
-    if (!compiled) continue;
-
-    for (const policy of nativeCopiesOf(viewOf(compiled, pin), cluster.kubernetes, []).policies) found.add(policy);
-  }
-  return [...found].sort();
 }

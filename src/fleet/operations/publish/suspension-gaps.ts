@@ -2,23 +2,20 @@
  * Words the warnings about where a suspended policy can still block requests. A suspension changes only what the
  * function answers. This file reads the store and exported files, and never a cluster.
  */
-import { join } from 'node:path';
 import pMap from 'p-map';
 import { shellCommand } from '#authoring/output';
-import { type ObjectReference, referenceOf } from '#cluster-client';
 import { nativeCopiesOf } from '#compiler/native';
 import { outageOf } from '#compiler/webhook';
-import { type CompiledPolicies, viewOf } from '#engine/policy';
+import { viewOf } from '#engine/policy';
 import { groupsOf, stringAt } from '#engine/values';
 import { type Cluster, FIRST_FORMAT, isInEffect, StoreError } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
-import { connectionOf, contextOf, lastDeliveryOf } from '../documents/connection.ts';
+import { connectionOf, contextOf } from '../documents/connection.ts';
 import { readReport } from '../documents/reports.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import { NATIVE, sharedObjectsIn } from '../gitops/folder.ts';
-import { nativePolicies } from '../objects/native-copies.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { describeSuspension, suspensionsIn } from '../rollout/suspensions.ts';
+import { copiedBindings, lastKnownNatives, nativePolicies } from './native-policies.ts';
 
 /**
  * Describes each way in which a suspended policy can still block requests, with the clusters concerned: a native copy,
@@ -115,45 +112,6 @@ async function nativeCopyGap(
   const command = shellCommand([...kubectl, 'delete', 'validatingadmissionpolicybinding', ...bindings]);
   const effect = areDelivered ? 'still denies' : 'of an earlier sync may still deny';
   return `its native copy ${effect}. \`${command}\` stops that, until a sync, Flux or Argo CD restores it`;
-}
-
-/**
- * Lists the native objects that a cluster may have, although its revision no longer asks for them: a sync in an outage
- * keeps a copy until the function can take its policy over.
- *
- * A sync that applies objects records them. An export does not, so its file and the sender's last report must tell.
- */
-async function lastKnownNatives(fleet: Fleet, name: string, cluster: Cluster): Promise<readonly ObjectReference[]> {
-  const { sender, record } = connectionOf(name, cluster);
-  const delivery = lastDeliveryOf(fleet.project, name, cluster);
-  if (delivery.kind === 'apply') return record.native ?? [];
-
-  const exported = sharedObjectsIn(await fleet.readFile(join(delivery.folder, name, NATIVE)));
-  // A report that cannot be read must not hide the other warnings.
-  const report = sender ? await readReport(fleet.store, name, cluster).catch((error: Error) => error) : {};
-  const reported = report instanceof Error ? [] : (report.proof?.objects ?? []);
-  return [...exported, ...reported].map(referenceOf);
-}
-
-/**
- * Returns the names of the `natives` that are copies of a policy's bindings. A copy has the name of its binding, with
- * `.<namespace>.<param>` after it if there are several params.
- */
-function copiedBindings(
-  { validating }: CompiledPolicies,
-  policy: string,
-  natives: readonly ObjectReference[],
-): readonly string[] {
-  // Names can have dots, so the longest match counts: `a.b` is a copy of the binding `a.b`, if there is one, not of
-  // `a`.
-  const longestFirst = validating
-    .flatMap(({ name: policyName, bindings }) => bindings.map(({ name }) => ({ name, policyName })))
-    .sort((a, b) => b.name.length - a.name.length);
-  const isOfPolicy = (copy: string): boolean =>
-    longestFirst.find(({ name }) => `${copy}.`.startsWith(`${name}.`))?.policyName === policy;
-
-  const copies = natives.filter(({ kind }) => kind === 'ValidatingAdmissionPolicyBinding').map(({ name }) => name);
-  return [...new Set(copies.filter(isOfPolicy))];
 }
 
 /**
