@@ -12,7 +12,10 @@ import { backoffMs, retryAfterOf } from '#runtime/retry';
 
 /** The least time between the starts of two watches. A watch that lasts this long counts as working. */
 const REOPEN_MS = 2_000;
-/** The pause between attempts while watches fail. Each attempt reports a change, so the sender polls at this rate. */
+/**
+ * The pause between attempts while watches fail. A Pod's client lists before it watches, and calls `onChange` if that
+ * works. So while only the watch fails, the sender polls at this rate.
+ */
 const FAILURE_BACKOFF = { firstMs: 10_000, longestMs: 10_000 };
 /** A pause is slept in steps of this length, so that the signal ends it soon. */
 const POLL_MS = 50;

@@ -34,6 +34,7 @@ export class Budget {
   /** Leaves out namespaces until the look-ups fit their own limit, and all tables together fit `maxBytes`. */
   enforce(): void {
     const tables = [...this.#tables.values()];
+    // `length` is the limit on the JSON of all look-ups together.
     shrinkTo(tables.filter(isOfLookup), SNAPSHOT_LIMITS.length);
     shrinkTo(tables, this.maxBytes);
   }

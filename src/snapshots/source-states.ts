@@ -5,7 +5,8 @@
  * state goes into the sender's note, whose schema is in `runtime/facts/sender-note.ts`. The function reads it in
  * `runtime/serve/decide/old-facts.ts`, and the next writer in `last-state.ts`.
  *
- * An error is "lasting" if a retry would fail in the same way, as for a missing right (`isLasting`).
+ * An error is "lasting" if a retry would fail in the same way, as for a missing right or a list that is too large
+ * (`isLasting`).
  */
 import { InputError } from '#engine/diagnostics';
 import { groupBy, MAX_NESTING, order } from '#engine/values';

@@ -4,6 +4,8 @@
  * The document under `facts/<cluster>.json.gz` is a whole snapshot, or the changes to a base in one of two slots. Its
  * "head" is its etag and its first members, and has nothing to do with the store's `head.json`. Each write is
  * conditional, because senders and commands can write at the same time. `name` is always the cluster's.
+ *
+ * Signing and verifying are left to the `store` that is passed in (`signedStore`).
  */
 import { constants, gunzipSync, gzipSync } from 'node:zlib';
 import { type Json, type JsonObject, parseJson, stringifyJson } from '#engine/values';

@@ -115,7 +115,9 @@ export async function findRefusals(
 
   // These judges only help to explain a refusal.
   const unpatched = silentJudge(loadEngine({ ...compiled, mutating: [] }));
+  // By phase, `closing` has the bindings for which an outage refuses every request, and not only violators.
   const closing = { hasPrefilter: routing.prefilter !== undefined, ...unfilteredBindings(routing, compiled) };
+  // A match judge gives a finding for each binding that fails closed and matches the object, violated or not.
   const matchJudge = (phase: Phase) =>
     once(() => silentJudge(loadEngine(warningOnEveryMatch(phase, routing, compiled))));
   const matchJudges = { mutate: matchJudge('mutate'), validate: matchJudge('validate') };
@@ -140,7 +142,8 @@ export async function findRefusals(
   for await (const given of targets.subjects()) {
     io.progress(`checked ${count} objects`);
     const asNew = await byFunction(given);
-    // A policy can deny a new workload, and still admit the restart of one that exists.
+    // A policy can deny a new workload, and still admit the restart of one that exists. Only a stored workload has a
+    // restart: the update that `kubectl rollout restart` sends.
     const restart = asNew.result === 'denied' && !isSkipped(given) ? restartOf(given) : undefined;
     const subject = restart ?? given;
     const usual = restart ? await byFunction(restart) : asNew;

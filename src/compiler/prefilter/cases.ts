@@ -2,8 +2,9 @@
  * Lists the cases of a rule. A *case* is one operation on one resource, such as creating a Deployment. A policy is
  * translated for each case separately, because the case tells which fields and types its objects have.
  *
- * Cases are grouped into *families*, and the cases of a family share a size test. All kinds with a Pod template are one
- * family. Their filters read the template as `pod` and `old`, and so are mostly the same text.
+ * Cases are grouped into *families*. The cases of a family share a *size test*, which keeps their filter within CEL's
+ * cost limit. All kinds with a Pod template are one family. Their filters read the template as `pod` and `old`, and so
+ * are mostly the same text.
  *
  * selection.ts asks for the cases of each binding. A case knows the *shapes* (shapes.ts) of its objects, and the
  * translation leaves out each guard that a shape makes needless. So a shape must hold for every request of the case, or
@@ -62,13 +63,17 @@ export interface Case {
   /**
    * `Pod` for all kinds with a Pod template, and otherwise the kind without a leading `Cluster`. It is empty for a
    * resource without exact shapes (see `caseOf`), and `*` for a rule with wildcards.
+   * shards.ts also groups cases into webhooks by it, and names those after it.
    */
   readonly family: string;
   /** The shapes of `object`, `oldObject` and `request`. */
   readonly roots: Roots;
   /** For a built-in kind with one API version, that version. Other kinds have shapes that fit any object. */
   readonly version?: string;
-  /** The fields that lead to the Pod template. The shapes assume that it is there, with `containers`. */
+  /**
+   * The fields that lead to the Pod template. The shapes assume that it is there, with `containers`. `withTemplates` in
+   * family.ts makes that safe: it sends a request that lacks them to the function.
+   */
   readonly template?: readonly string[] | undefined;
   /** Set if no cluster serves the resource in this group. A rule for several groups and resources names such pairs. */
   readonly isUnserved?: boolean;
@@ -141,6 +146,7 @@ function caseOf(operation: string, group: string, entry: string): Case {
   const key = `${operation} ${group}/${resource}/${subresource}`;
   const mayLackOwner = resource === 'pods' ? !POD_SUBRESOURCES.includes(subresource) : CLAIMS.includes(resource);
   const identity = { key, operation, group, resource, subresource, mayLackOwner };
+  // `PLAIN` is `ANY` for JSON that the API server never holds as a Go type.
   if (!hasGoTypes(group)) return untypedCase(identity, subresource === 'scale' ? ANY : PLAIN);
 
   const rowsOfResource = BUILTIN_RESOURCES.filter((row) => row.resource === resource);

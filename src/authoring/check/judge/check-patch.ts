@@ -14,7 +14,7 @@ export function checkPatch(original: JsonObject, { patch, object, verdict }: Out
   // fast-json-patch refuses every path through `__proto__`.
   if (patch.some(({ path }) => path.includes('__proto__'))) return;
 
-  // The library changes its input in place, and does not know the engine's boxed doubles.
+  // The library changes its input in place, and does not know the engine's boxed doubles, which tell 1.0 from 1.
   const operations = structuredClone(patch.map((operation) => withBareNumbers({ ...operation })));
   const document = structuredClone(withBareNumbers(original));
   const { newDocument } = fastJsonPatch.applyPatch(document, operations as unknown as Operation[], true);

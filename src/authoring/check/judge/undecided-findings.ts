@@ -24,7 +24,8 @@ export function undecidedFindings(
   const areAllExpected = skipped.every(
     ({ cause }) => cause instanceof UnaskedRegistry || cause instanceof LeftOutValue,
   );
-  // `partial` is the outcome of the bindings that were decided.
+  // `partial` is the outcome of the bindings that were decided. It never denies the request, and comes only with at
+  // least one skipped binding (`unlessSkipped` in the engine).
   if (!partial || !areAllExpected) return [{ policy: '', action: 'Undecided', message }];
 
   return [...skipped.map(skippedFinding), ...findingsOf(partial)];

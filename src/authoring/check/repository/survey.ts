@@ -69,6 +69,7 @@ export async function surveyRepository(options: RepositoryOptions): Promise<Surv
 
   // Find the files, and sort out templates of other tools and postern's own output.
   const candidates = await findManifests(options.paths, options.exclude, ignores, FILE_NAMES);
+  // A file that the user has named is not `isDiscovered`, and so never counts as a template.
   const isTemplate = ({ path, isDiscovered }: FoundFile): boolean => isDiscovered && TEMPLATE_NAMES.test(path);
   const found = candidates.filter((file) => !isTemplate(file));
   const posternOutput = await ownOutputAmong(found);

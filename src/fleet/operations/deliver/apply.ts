@@ -66,7 +66,8 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
     actions: prepared.isRenewed || checked.isRenewed ? [...actions, RENEW_CREDENTIALS] : actions,
   };
 
-  // Step 5. A policy leaves the API server only after the function has proved that it runs the revision.
+  // Step 5. A policy leaves the API server only after the function has proved that it runs the revision. Without that
+  // proof, only the copies of policies that the cluster no longer gets are pruned, unless this is a rollback.
   await pruneNative(fleet, client, failure ? unneededNative(plan, changes.native.prune) : changes.native.prune);
   if (failure) return { ...done, failure: await describeFailure(fleet, plan, checked.cluster, failure) };
 
@@ -74,6 +75,7 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
     native: nativeReferences(plan),
     backstop: nativeCopies.digest,
     applied: served.routing,
+    // A probe through the API server has passed, so later plans may honour `failClosed` (render/connection.ts).
     mayFailClosed: true,
   });
 
@@ -85,8 +87,9 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
 }
 
 /**
- * Goes on after step 2 has failed. In an outage of the function, it applies the whole plan if that is safe. Otherwise
- * it does only what needs no probe. `actions` are the lines of the whole plan.
+ * Goes on after step 2 has failed. In an outage of the function, it applies the whole plan if that is safe: the new
+ * webhooks keep the address and the token, need no other facts, and refuse no more kinds of request. Otherwise it does
+ * only what needs no probe, such as a declared switch to fail open. `actions` are the lines of the whole plan.
  */
 async function applyWithoutProbe(
   fleet: Fleet,
@@ -181,6 +184,10 @@ async function applyAdmission(fleet: Fleet, { connection, present, changes }: Pl
   await client.delete(webhooks.prune.filter((reference) => !vacated.includes(reference)));
 }
 
+/**
+ * The native objects to record, so that a later sync can prune them. A param watch must never be pruned: it is a policy
+ * that matches nothing, and keeps the API server watching a kind of param.
+ */
 function nativeReferences({ nativeCopies }: Plan): readonly ObjectReference[] {
   return nativeCopies.objects.map(referenceOf).filter((reference) => !isParamWatch(reference));
 }

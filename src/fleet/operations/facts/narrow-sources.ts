@@ -16,7 +16,10 @@ import {
 } from '#runtime/facts';
 import { policyScopesOf } from '../bundles/narrow-scope.ts';
 
-/** Whether one of the `wanted` policies reads more of a source than its last state has kept. */
+/**
+ * Whether one of the `wanted` policies reads more of a source than its last state has kept. This is asked both in
+ * planning (render/stages.ts) and, with the snapshot read anew, in delivering (deliver/prepare.ts).
+ */
 export function exceedsLastState(
   sources: readonly SourceState[],
   wanted: Viewpoint & { readonly compiled: CompiledPolicies },
@@ -26,6 +29,7 @@ export function exceedsLastState(
     if (!narrowing) return false;
 
     const needs = policyScopesOf(viewOf(wanted.compiled, wanted)).map(({ scope }) => scopeOfSource(scope, name));
+    // Compare what was kept with what is needed. Only the narrowing of the parts that `needed` has counts.
     return needs.some((needed) => !holdsScope({ ...needed, narrowing }, needed));
   });
 }

@@ -98,6 +98,7 @@ export async function ownSecrets(
     if (!rotates) return false;
     // If a run was killed after it had replaced the key, this one must replace only the token.
     if (state === 'ahead of Git') return newestInCluster?.[secret] === newestInGit?.[secret];
+    // An incomplete pair is only completed. A caller that must replace its token leaves that out of `found`.
     return state === 'settled' || state === 'not in Git';
   };
 

@@ -86,6 +86,7 @@ const NEW_PODS: NamedRule = { ...EVERYTHING, operations: ['CREATE'], apiGroups: 
  * before the API server's plugins, such as LimitRanger, have given it their defaults.
  */
 export function seesFreshSidecars(neighbours: readonly Neighbour[], postern: PosternWebhooks): boolean {
+  // A prefilter can add a second, "late" mutating configuration, which runs after the webhooks of others.
   const last = postern.configurations.find(isLate) ?? earlyConfigurations(postern)[0];
   if (!last || sharedResources(configurationRules(last), [NEW_PODS]).length === 0) return false;
 

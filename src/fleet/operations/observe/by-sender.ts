@@ -60,6 +60,10 @@ export function observeBySender(
 /**
  * Whether a `time` that a sender has written, in RFC 3339, is within `MAX_REPORT_AGE_MS` of `now`, in milliseconds
  * since the epoch.
+ *
+ * Unlike `explainSilence`, it allows as much time ahead as behind. Two guards rely on it to see that a sender still
+ * runs, even with a fast clock: sync/remove-folders.ts then keeps its cluster, and publish/older-readers.ts holds back
+ * a store format that it cannot read.
  */
 export function isRecent(time: string, now: number): boolean {
   return Math.abs(now - Date.parse(time)) <= MAX_REPORT_AGE_MS;

@@ -1,4 +1,10 @@
-/** The secrets that `render` needs: derived from the signing key, or read from the cluster. */
+/**
+ * The secrets that `render` needs: derived from the signing key, or read from the cluster. Without a signing key, each
+ * derivation gives a new random value.
+ *
+ * `token` is in the URLs of the webhooks, and `callerToken` in the URL of the command's own probes. Those also send
+ * `probeToken` as a bearer token, which lets them come from outside the cluster's source ranges.
+ */
 
 import { InputError } from '#engine/diagnostics';
 import { type ClusterCredential, hasAccess, tokenVariable } from '#fleet/project';
@@ -143,6 +149,7 @@ async function senderKeyFor(
   const pem = await derivedFactsKey(signer, name, salt);
   const { publicKey } = await readSigningKey(pem);
 
+  // `render` records `derivedKey.salt` as `factsSalt`. Without that, the sender's key is not known to be derived.
   const isReplaced = rotates && signer !== undefined && record.factsSalt !== undefined;
   const senderKey = (isReplaced ? undefined : senderKeyOf(name, last)) ?? publicKey;
   return { senderKey, derivedKey: senderKey === publicKey ? { salt, pem } : undefined };

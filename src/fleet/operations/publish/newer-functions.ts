@@ -38,6 +38,7 @@ export async function requireCelFunctions(
 
 /** Searches the compiled policies and exceptions for `isMask`. Compiled code names the overload of each call. */
 function callsIsMask({ kubernetes, validating, mutating, exceptions }: CompiledPolicies): boolean {
+  // `kubernetes` is the version that was compiled for. Only an encoded bundle has `COMMON_VERSION` in its place.
   return (
     minorOf(kubernetes) >= functionSince('isMask') &&
     stringifyJson([validating, mutating, exceptions ?? []] as unknown as Json).includes('"cidr_is_mask"')

@@ -35,7 +35,7 @@ export interface ObservedCluster {
 export interface ClusterState extends ObservedCluster {
   readonly project: Project;
   readonly channel: Channel;
-  /** What its channel has for it. */
+  /** What its channel has for it: a bundle's digest, and the labels by which bindings and params select clusters. */
   readonly wanted: Required<View>;
   /** Why the store cannot give the function that revision, or the webhooks cannot be compared with it. */
   readonly storeProblem?: string | undefined;
@@ -47,6 +47,7 @@ export interface ClusterState extends ObservedCluster {
   readonly drift?: Drift | undefined;
   /** What an outage of the function would do with the cluster's present routing, if that has a prefilter. */
   readonly outage?: ClusterOutage | undefined;
+  /** The count of its `Deny` bindings and a plan's warnings about outages, for `status`. */
   readonly risks?: OutageRisks;
   /** What goes wrong because the function is too old for its webhooks or suspensions, with the fix. */
   readonly olderFunction?: string | undefined;

@@ -5,6 +5,7 @@
  * replacement's snapshot. And of two reads that overlap, the older one can end last.
  *
  * `held-states.ts` passes each result of `read-facts.ts` through this before it goes into a cluster's state.
+ * `read-facts.ts` does not download a `refused` snapshot again, so a refusal is not reconsidered as time passes.
  */
 import { timeSince } from '#engine/values';
 import type { KeptSource } from '../decide/fact-sources.ts';
@@ -28,11 +29,13 @@ const TOLERANCE_MS = 1_000;
 export function newerFacts(held: FactsState | undefined, read: FactsState, now: number): FactsState {
   const { id, time, etag = '', maxAgeSeconds } = read;
 
-  // Nothing can be compared without both times, and any snapshot may replace that of the reserve.
+  // Nothing can be compared without both times, and any snapshot may replace that of the reserve. A failed read brings
+  // the earlier facts with their time, unless the new snapshot is too large.
   if (read === held || time === undefined) return read;
   if (held?.time === undefined || held.isFromReserve) return { ...read, readAt: now };
 
-  // Of two overlapping reads, the one that began later wins.
+  // Of two overlapping reads, the one that began later (`seenInStoreAt`) wins. A start in the future counts as
+  // infinitely long ago.
   const sinceRead = ({ seenInStoreAt = now }: FactsState): number => timeSince(seenInStoreAt, now);
   const isOvertaken = id !== held.id && sinceRead(read) > sinceRead(held);
   if (isOvertaken) return held;

@@ -41,7 +41,7 @@ export interface SnapshotReads {
   old: OldSource | undefined;
   /** Why the first source that has answered can be behind, although it is not old. */
   lag: string | undefined;
-  /** The next snapshot can bring another answer, because a source that was read is current. */
+  /** The next snapshot can bring another answer, because a source that was read is current, or only lagging. */
   expectsNewerSnapshot: boolean;
 }
 
@@ -65,6 +65,7 @@ export interface StoredFacts {
 export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => boolean): SnapshotSource {
   const { reference, snapshot, kept, now } = stored;
   const { id, maxAgeSeconds } = reference;
+  // A source's age is that in the newest snapshot, even if a `kept` one answers for it.
   const oldOf = (name: string): OldSource | undefined => snapshot && oldSource(snapshot, name, reference, now);
   const lagOf = (name: string): string | undefined =>
     snapshot && !oldOf(name) ? lagText(snapshot, name, now) : undefined;
@@ -195,6 +196,7 @@ function withNewNamespace(snapshot: Snapshot, request: AdmissionRequest | undefi
   const { operation, resource, namespace } = request ?? {};
   const isCreation = operation === 'CREATE' && resource?.group === '' && resource.resource === 'namespaces';
   if (!isCreation || !namespace) return snapshot;
+  // `created` has the time of each namespace's creation, so 0 stands for long ago.
   return { ...snapshot, created: overlay(snapshot.created ?? new Map(), new Map([[namespace, 0]])) };
 }
 

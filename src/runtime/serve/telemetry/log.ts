@@ -93,7 +93,7 @@ interface PostponedRecord extends LoggedRequest {
   readonly event: 'postponed';
   readonly cluster: string;
   readonly phase: string;
-  /** Its `snapshot` is the time after which the API server calls again. */
+  /** Its `snapshot` is the delay after which the API server calls again. */
   readonly waited?: Waited;
 }
 
@@ -102,6 +102,7 @@ interface ShadowRecord extends LoggedRequest {
   readonly event: 'shadow';
   readonly cluster: string;
   readonly phase: string;
+  /** The two results, as texts. */
   readonly active: string;
   readonly shadow: string;
 }

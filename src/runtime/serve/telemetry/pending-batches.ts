@@ -29,12 +29,13 @@ export interface PendingBatch {
   textLength: number;
   /** It has a violation, a policy's first match, or the dropped violations of a batch that was not written. */
   hasNews: boolean;
-  /** Some of the news is not in the store yet. */
+  /** It has a policy's first match, or a violation not known to be in the store. `violation-log.ts` sets it. */
   hasNewRecord: boolean;
   /** When the last batch was taken, whether or not the store then accepted it. */
   writtenAt: number;
   /** A request waits until then to write. Later it may be gone, so this is a time and not a flag. */
   awaitedUntil: number;
+  /** Limits how often a write happens before the response. */
   readonly allowance: WriteAllowance;
 }
 
