@@ -11,7 +11,7 @@ const pathOf = (file: string): string => fileURLToPath(new URL(file, import.meta
 describe.each(EXACT_VERSIONS)('in Kubernetes %s, an expression has the outcome of the API server', (version) => {
   // The changes of 1.38 are recorded from 1.36 and 1.38 only.
   const changes = version === '1.37' ? [] : ['changes-1.38.jsonl'];
-  const cases = ['own.jsonl', 'versions.jsonl', 'optional-costs.jsonl', ...changes].flatMap((name) =>
+  const cases = ['own.jsonl', 'versions.jsonl', 'optionals.jsonl', ...changes].flatMap((name) =>
     readCases(pathOf(`../vectors/cel/${name}`), loadCases, version),
   );
   test.each(cases)('$id $expr', (one) => {

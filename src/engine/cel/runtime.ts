@@ -16,6 +16,7 @@ export { type Evaluation, type Program, planProgram } from './plan/program.ts';
 export { equal, type HostEquality } from './values/equality.ts';
 export { formatValue } from './values/format-value.ts';
 export { atoi, formatDouble } from './values/go-numbers.ts';
+export { underlyingValue } from './values/go-value.ts';
 export { mapEntries, mapGet } from './values/maps.ts';
 export { NO_OVERLOAD } from './values/no-overload.ts';
 export { compare, compareText } from './values/ordering.ts';

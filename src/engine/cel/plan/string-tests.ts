@@ -3,6 +3,7 @@ import type { Work } from '#engine/values';
 import type { Dialect } from '../dialect.ts';
 import { cachingRegexpCompiler, compileRegexp, type Regexp } from '../library/regexp.ts';
 import { finder } from '../library/text-search.ts';
+import { underlyingValue } from '../values/go-value.ts';
 import { NO_OVERLOAD, unsupported } from '../values/no-overload.ts';
 import { codePoints, traversalCost } from '../values/size.ts';
 import { CelError, type Result } from '../values/values.ts';
@@ -88,12 +89,13 @@ export function constantMatch(subject: Step, pattern: string, counted: boolean):
     const value = subject(frame);
     if (value instanceof CelError) return value;
     charge(frame, counted ? matchCost(frame, value, patternSize) : 1);
-    if (typeof value !== 'string') return NO_OVERLOAD;
+    const text = underlyingValue(value);
+    if (typeof text !== 'string') return NO_OVERLOAD;
     if (!compiled) {
       const regexp = compileRegexp(pattern, frame.work);
       if ('error' in regexp) return new CelError(regexp.error);
       compiled = regexp;
     }
-    return compiled.test(value, frame.work);
+    return compiled.test(text, frame.work);
   };
 }

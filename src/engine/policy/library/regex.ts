@@ -8,6 +8,7 @@ import {
   type Overload,
   type Regexp,
   TextList,
+  underlyingValue,
   type Value,
 } from '#engine/cel/runtime.ts';
 import type { Int, Work } from '#engine/values';
@@ -34,8 +35,10 @@ function precompiled(searchIn: Search): NonNullable<Overload['specialize']> {
     if (typeof pattern !== 'string') return search(searchIn, cachingRegexpCompiler());
     const regexp = compileRegexp(pattern, work);
     if ('error' in regexp) return new CelError(regexp.error);
-    return function (text: Value, _pattern: Value, limit?: Value) {
-      const fits = typeof text === 'string' && (limit === undefined || isInt(limit));
+    return function (target: Value, _pattern: Value, givenLimit: Value = -1) {
+      const text = underlyingValue(target);
+      const limit = underlyingValue(givenLimit);
+      const fits = typeof text === 'string' && isInt(limit);
       return fits ? searchIn(regexp, this, text, limit) : new CelError('no such overload');
     };
   };
