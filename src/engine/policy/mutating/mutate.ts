@@ -11,6 +11,7 @@ import { evaluateAll } from '../evaluation/evaluate-all.ts';
 import type { Expression } from '../evaluation/expression.ts';
 import { placeOf } from '../evaluation/typed-data.ts';
 import type { Variable } from '../evaluation/variables.ts';
+import { copyNewParts } from './copy-new-parts.ts';
 import { goTypeAt } from './go-type-at.ts';
 import { type NativeLists, nativeLists } from './native-lists.ts';
 import { plainObject } from './object-data.ts';
@@ -77,7 +78,8 @@ export function mutate({
   const roots = [object, oldObject, request, params, namespaceObject];
   const native = nativeLists(roots, { work, typeOf, nestedObjectErrors, found: nativeData });
   const apply = patchType === 'JSONPatch' ? applyJsonPatch : applyConfiguration;
-  const mutated = apply(value, native, live, patcher);
+  let mutated = apply(value, native, live, patcher);
+  if (goTypes && patcher.typed && 'object' in mutated) mutated = { object: copyNewParts(mutated.object, live, work) };
   applied.set(expression, { value, live, mutated });
   return mutated;
 }
