@@ -36,7 +36,7 @@ it.for([
   ['a set of 900 structs', ['sets.contains(object.spec.containers[0].env, oldObject.spec.containers[0].env)']],
   ['a search for each of them', ['object.spec.containers[0].env.all(e, e in oldObject.spec.containers[0].env)']],
 ])("a large object takes under a fiftieth of a review's work for %s", ([, expressions]) => {
-  const env = Array.from({ length: 900 }, (_, index) => ({ name: `E${index}` }));
+  const env = Array.from({ length: 900 }, (_, index) => ({ name: 'IP', value: `10.0.${index >> 8}.${index & 255}` }));
   const set = loadPolicies(compiledFor138(expressions));
 
   expect(admit(set, 'validate', updateWith(env), NO_FACTS, new Work(2_000_000))).toMatchObject(ADMITTED);

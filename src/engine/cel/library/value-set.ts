@@ -1,4 +1,4 @@
-/** Finds equal values in linear time: only values with the same key are compared. */
+/** Finds equal values without comparing each pair: only values with the same key are compared. */
 import type { Work } from '#engine/values';
 import { equal, type HostEquality } from '../values/equality.ts';
 import { mapEntries } from '../values/maps.ts';
@@ -74,11 +74,14 @@ function keyOfParts(kind: string, parts: readonly Value[], work: Work, hasHost: 
   return keys.includes(undefined) ? undefined : `${kind}(${keys.join()})`;
 }
 
+/** A number with an optional exponent or unit. It must not match IP addresses, which often are all that differs. */
+const QUANTITY = /^[-+]?(?=[\d.])\d*(?:\.\d*)?(?:[eE][-+]?\d+|[a-zA-Z]i?)?$/;
+
 /**
  * Whether a host can find this value of a map equal to one that is written differently. k8s: in a struct, `1Gi` equals
  * `1073741824`, and an empty list or map equals null. Such a value must stay out of the key.
  */
 function hasOtherSpellings(value: Value): boolean {
-  if (typeof value === 'string') return /^[-+.\d]/.test(value);
+  if (typeof value === 'string') return QUANTITY.test(value);
   return (Array.isArray(value) || isMap(value)) && sizeOf(value) === 0;
 }

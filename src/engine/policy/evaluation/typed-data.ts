@@ -61,6 +61,8 @@ export function placeOf(value: Value, slots: Slots, work: Work): DataPath | unde
 
 /** Searches the values of the names for a list or map. Returns `undefined` if it has no Go type. */
 export function findTypedPart(value: Value, slots: Slots, work: Work): TypedPart | undefined {
+  if (!isList(value) && !isObject(value)) return undefined;
+
   for (const root of typedRoots(slots)) {
     const part = typedParts(root, work).get(value);
     if (part) return part;

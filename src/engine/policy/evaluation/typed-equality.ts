@@ -35,7 +35,7 @@ export function typedEquality(slots: Slots, work: Work): HostEquality {
   };
 
   const compare: HostEquality = (left, right) => {
-    const part = typeof left === 'object' ? findTypedPart(left, slots, work) : undefined;
+    const part = findTypedPart(left, slots, work);
     if (!part) return undefined;
 
     if (Array.isArray(left)) {
