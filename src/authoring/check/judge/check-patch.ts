@@ -11,8 +11,8 @@ import { canonicalJson } from '#runtime/bundle';
 export function checkPatch(original: JsonObject, { patch, object, verdict }: Outcome): void {
   if (!verdict.allowed || !object) return;
   if (patch.length === 0 && object === original) return;
-  // fast-json-patch refuses every path through `__proto__`.
-  if (patch.some(({ path }) => path.includes('__proto__'))) return;
+  // fast-json-patch refuses every path through `__proto__` or `constructor/prototype`.
+  if (patch.some(({ path }) => /__proto__|constructor\/prototype/.test(path))) return;
 
   // The library changes its input in place, and does not know the engine's boxed doubles, which tell 1.0 from 1.
   const operations = structuredClone(patch.map((operation) => withBareNumbers({ ...operation })));
