@@ -71,7 +71,10 @@ export function startMirrors(api: PodApi, direct: ClusterClient, options: Mirror
     return mirror;
   };
 
-  /** Lists from a mirror. After a failure that may pass, it returns the last copy. It throws if there is none. */
+  /**
+   * Lists from a mirror. After a failure that may pass, it returns the last copy. It throws if there is none, or after
+   * a lasting error.
+   */
   const list: ClusterClient['list'] = async (query) => {
     // Read the namespace kube-system directly: the account may not watch it, and its uid never changes.
     if (query === KUBE_SYSTEM) return direct.list(query);
