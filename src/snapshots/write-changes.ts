@@ -4,9 +4,12 @@
  * A base is in one of two slots, and the stored changes name theirs. They must never lose it, even with two writers.
  * The slot that they do not name may not be free: the other writer may have filled it, and be about to name it.
  *
- * So a writer overwrites only a base that it saw **before** it last replaced the snapshot. That write has changed the
- * snapshot's etag, so the other writer's pending write will fail. For the same reason, a writer never names a base that
- * it stored before another writer's snapshot.
+ * Each write is a compare-and-swap by etag, and a writer follows two rules:
+ *
+ * 1. It overwrites only a base that it saw **before** it last replaced the snapshot. Whoever was about to name that
+ *    base has the snapshot's earlier etag, so their write will fail.
+ * 2. Once another writer has replaced the snapshot, it never names its own earlier base again. By the first rule, the
+ *    other writer may now overwrite that.
  *
  * For example, the stored changes name slot 0, and this writer did not store them:
  *
@@ -27,9 +30,12 @@ import { noteOf, type SnapshotTarget, snapshotTime, type WriteResult } from './t
 import { writeWhole } from './write-whole.ts';
 
 export interface ChangesWriter {
-  /** Rejects with `StoreError`. */
+  /** Stores the draft. The result has no `head` if another writer was first. Rejects with `StoreError`. */
   write(draft: SealedDraft, target: SnapshotTarget, limits: SnapshotLimits): Promise<WriteResult>;
-  /** Makes the next write start from a new base. Call it before clearing `changed` of the tables elsewhere. */
+  /**
+   * Makes the next write start from a new base. Whoever clears a table's `changed` must call this, because that set is
+   * all that says how the table differs from the base.
+   */
   forgetBase(): void;
 }
 
@@ -50,7 +56,8 @@ export function changesWriter(): ChangesWriter {
   ): Promise<Base | undefined> => {
     const { store, name, now } = target;
 
-    // Track changes afresh. One that is also in the new base is sent twice, which does no harm.
+    // Track changes afresh. The old base is useless without its changes, so forget it even if the upload fails.
+    // A change that is also in the new base is sent twice, which does no harm.
     base = undefined;
     for (const { changed } of tablesIn(layout)) changed.clear();
 

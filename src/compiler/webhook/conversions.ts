@@ -23,6 +23,9 @@ const SEVERAL_VERSIONS = [{ group: 'autoscaling', resources: ['horizontalpodauto
 /**
  * Whether the two rules match a request that the API server converts differently for them, while the function cannot
  * convert it. For example, a rule for all versions keeps a `v1beta1` claim from being converted for a rule for `v1`.
+ *
+ * covers.ts relies on this too, to decide whether installed webhooks can serve a new revision. A wrong `false` lets a
+ * policy get an object in the wrong version. A wrong `true` can keep a cluster pending.
  */
 export function needOtherConversions(first: Rule, other: Rule, customResources: CustomResources): boolean {
   const hasSameVersions = String(first.apiVersions.toSorted()) === String(other.apiVersions.toSorted());
@@ -50,8 +53,10 @@ function onlyServerConverts(group: string, resource: string, customResources: Cu
     (row) => [row.group, '*'].includes(group) && (resource === '*' || row.resources.includes(resource)),
   );
   if (isBuiltIn || hasGoTypes(group)) return isBuiltIn;
+  // With all groups, a name that no built-in resource has could be that of any custom resource.
   if (group === '*') return !BUILTIN_RESOURCES.some((row) => row.resource === resource);
 
+  // Without its definition, assume that a custom resource has versions that the function cannot convert.
   const custom = customResources.find((row) => row.group === group && row.resource === resource);
   return !custom || (!custom.convertible && custom.versions.length > 1);
 }
@@ -62,7 +67,8 @@ function onlyServerConverts(group: string, resource: string, customResources: Cu
  * digest for a policy. The words are tried in order, from the coarsest grouping to the finest.
  *
  * A word is used only if it separates two such policies, so that a project without any keeps its webhooks. With
- * `mustDivide`, the first word is used anyway. `planEntries` divides each group further.
+ * `mustDivide`, the first word is used anyway: layout.ts sets it if `mixedVersions` finds policies that name different
+ * versions of a custom resource. `planEntries` divides each group further.
  */
 export function planByConversions(
   bound: readonly Bound[],
@@ -120,7 +126,7 @@ export function inPolicyOrder(
   bound: readonly Bound[],
   customResources: CustomResources,
 ): readonly Rule[] {
-  const placeOf = (rule: Rule): number =>
+  const indexInMerged = (rule: Rule): number =>
     merged.findIndex(
       (candidate) => String(candidate.apiVersions) === String(rule.apiVersions) && coversRule(candidate, rule),
     );
@@ -129,7 +135,7 @@ export function inPolicyOrder(
   const isOvertaken = ({ rule }: Term, index: number, terms: readonly Term[]): boolean => {
     const laterTerms = terms.slice(index + 1);
     const conflicting = laterTerms.filter((later) => needOtherConversions(rule, later.rule, customResources));
-    return conflicting.some((later) => placeOf(rule) < 0 || placeOf(later.rule) < placeOf(rule));
+    return conflicting.some((later) => indexInMerged(rule) < 0 || indexInMerged(later.rule) < indexInMerged(rule));
   };
 
   const leading = bound.flatMap(({ terms }) => (terms.some(isOvertaken) ? terms.map(({ rule }) => rule) : []));

@@ -35,6 +35,9 @@ const CACHED_ENGINES = 16;
  * A binding may lack only the namespace's labels, to know whether it applies. So the object is validated a second time,
  * with namespace selectors reduced to the labels that are known. If it passes then, the missing labels do not matter,
  * and the binding gets no finding. `namespaces` has those whose labels are known only in part, by name.
+ *
+ * For example, a binding selects namespaces with `env: prod`, and the labels of the object's namespace are unknown. A
+ * compliant object gets no finding. A violator gets "not checked: <cause>. If the policy applies: <message>".
  */
 export function partialAdmitter(
   compiled: CompiledPolicies,
@@ -51,6 +54,7 @@ export function partialAdmitter(
     const { lenient, skipped } = skippingUndecided(engine);
     const result = await admission(lenient, request, facts, submission);
 
+    // The object after the mutations that could run. The second validation starts from it, and does not mutate again.
     const object = result.kind === 'undecided' ? null : (result.validated ?? null);
     const partial: PartialAdmission = {
       result,
@@ -109,12 +113,14 @@ function skippingUndecided(engine: Engine): { lenient: Engine; skipped: Record<P
   const skipped: Record<Phase, readonly Skipped[]> = { mutate: [], validate: [] };
   const admit: Engine['admit'] = (phase, ...rest) => {
     const answer = engine.admit(phase, ...rest);
+    // The caller fetches the facts that the engine asks for, and calls again. Nothing is skipped yet.
     if (answer.kind === 'needs') return answer;
     if (answer.kind === 'outcome') {
       skipped[phase] = answer.undecided ?? [];
       return answer;
     }
 
+    // The answer is undecided. `partial` is what the other bindings decide, as a webhook that fails open would answer.
     skipped[phase] = answer.partial?.undecided ?? answer.skipped ?? [];
     return answer.partial ?? answer;
   };

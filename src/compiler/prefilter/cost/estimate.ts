@@ -35,8 +35,11 @@ interface CostContext extends CostScope {
   /** The names whose static type is `dyn`. */
   readonly dynamic: ReadonlySet<string>;
   /**
-   * Set if the whole filter is true where this part is. For a compliant request the part is then false, so no `||` in
-   * it ends early.
+   * Set if this part, once reached, makes the whole filter true by being true. In `a || (b && c)`, that holds for `a`
+   * and `c`, but not for `b`.
+   *
+   * A filter is false for a compliant request, so a decisive `||` then evaluates all its operands. Guards between them
+   * would save nothing.
    */
   readonly isDecisive: boolean;
 }
@@ -80,8 +83,9 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
   };
 
   /**
-   * Bounds the cost of an `&&` or `||`. It tries guards from the last operand to the first, because all operands before
-   * one decide together whether that one is evaluated.
+   * Bounds the cost of an `&&` or `||`, and tries guards from the last operand to the first. For `a && b && c`, it
+   * offers `a && b` as the guard of `c`. Then it offers `a` as the guard of `b`, and of `c` too if that got none. For
+   * `||`, the guards are `!a && !b` and `!a`.
    */
   const costOfChain = (tree: Node, context: CostContext): Operand => {
     const { args } = tree;
@@ -133,9 +137,9 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
       isDecisive: context.isDecisive && name === 'exists',
     });
 
-    const turn = TURN_COSTS[name === 'exists' || name === 'filter' ? name : 'map'];
-    const turns = range.value.sum((item) => plus(turn, ...bodies.map((body) => visit(body, inner(item)).cost)));
-    const cost = plus(range.cost, turns, 1);
+    const overhead = TURN_COSTS[name === 'exists' || name === 'filter' ? name : 'map'];
+    const loopCost = range.value.sum((item) => plus(overhead, ...bodies.map((body) => visit(body, inner(item)).cost)));
+    const cost = plus(range.cost, loopCost, 1);
     if (name === 'exists') return { cost, value: EMPTY };
 
     const resultItem = (item: Extent): Extent =>
@@ -172,6 +176,7 @@ function boundOfNode(tree: Node, parts: readonly CostBounds[]): CostBounds {
   const values = parts.map(({ value }) => value);
   const [of = EMPTY, key] = values;
   const [first, second] = parts;
+  // The start of a chain of fields is paid once: `.b` adds 1 in `a.b`, where `a` has paid it, and 2 in `f(a).b`.
   const start = first && isChain(arg(tree)) ? 0 : 1;
 
   if (kind === 'has') return { cost: isName(name) ? start : 1, value: EMPTY };

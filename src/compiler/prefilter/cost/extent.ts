@@ -55,7 +55,10 @@ function combineExtents(all: readonly Extent[], combine: (parts: readonly Polyno
   };
 }
 
-/** Returns an extent that holds for `of(item)`, whichever item of the list that is. The sum over all bounds each. */
+/**
+ * Returns an extent that bounds `of(item)` for any one item of a list. A polynomial cannot express the largest item, so
+ * this takes the sum over all: the length of `args[i]` is bounded by the total length of `args`.
+ */
 export function anyFor(list: Pick<Extent, 'sum'>, of: (item: Extent) => Extent): Extent {
   return {
     size: list.sum((item) => of(item).size),
@@ -71,6 +74,7 @@ const MOST_SUMMED = 8;
 export function literalExtent(entries: readonly (readonly [Extent, Extent])[]): Extent {
   const key = once(() => anyOf(entries.map(([entryKey]) => entryKey)));
   const value = once(() => anyOf(entries.map(([, entryValue]) => entryValue)));
+  // A key that is not a constant could be `name`, so its value counts too.
   const under = (name: string): Extent =>
     anyOf(entries.filter(([{ constant = name }]) => constant === name).map(([, entryValue]) => entryValue));
   return {
@@ -106,7 +110,7 @@ export function pieces({ size }: Extent): Extent {
   const count = plus(size, 1);
   const sum: Extent['sum'] = (bound) => {
     // Bound one part of unknown size. A term without that size counts once for each part. In any other term, the size
-    // of the whole string takes its place.
+    // of the whole string `s` takes its place. So `3 + 2 × size(part)` sums to `3 × (size(s) + 1) + 2 × size(s)`.
     const piece = sizeOfPlace(rootPlace(freshVariable().name, STRING));
     const terms = [...bound(text(piece)).values()].map(({ weight, factors }) => {
       const otherFactors = factors.filter(({ key }) => !piece.has(key));
@@ -147,7 +151,8 @@ function newExtent(place: RequestPart): Extent {
   const anyItem = (): Extent => (isList ? anyFor(overItems(onlyAs(place, 'list')), (item) => item) : EMPTY);
   const under = (key: RequestPart): Extent => extentAt(valueUnder(place, key));
 
-  // A key that a loop over this map visits has its own value. Any other key can lead to any of the values.
+  // In `m.exists(k, m[k] == …)`, `m[k]` is a place of its own, so the loop counts each value once. Any other key can
+  // lead to any of the values.
   const valueOfMap = (key: Extent | undefined): Extent => {
     if (key?.place && isItemOf(key.place, place)) return under(key.place);
     return anyFor(overItems(place), (item) => (item.place ? under(item.place) : EMPTY));
@@ -168,6 +173,7 @@ function newExtent(place: RequestPart): Extent {
 
 /** Whether a place is the variable of some loop over `list`, at any depth of nesting. */
 function isItemOf({ key }: RequestPart, list: RequestPart): boolean {
+  // `itemOf` ends an item's key with the number of enclosing loops over the same list, as in `object/.items/#1`.
   return key.replace(/\d+$/, '0') === itemOf(list).key;
 }
 

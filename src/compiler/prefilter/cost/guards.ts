@@ -8,6 +8,11 @@
  * A *size test* computes the bound for a request, to tell whether the filter stays within the API server's cost limit
  * (passes/guard-sizes.ts). estimate.ts offers a candidate at each `&&`, `||` and `? :`. A guard must never fail, and
  * must be true wherever the guarded part is evaluated.
+ *
+ * For example, let `b` cost 50 in `volumes.exists(v, has(v.image) && b)`. Without a guard, the bound counts
+ * `50 × size(volumes)` for it. With one, it counts `50 × Σ (has(v.image) ? 1 : 0)`.
+ *
+ * A *large object* below is one with the sizes of `TYPICAL` in polynomial.ts.
  */
 import { memo } from '#engine/values';
 import type { Evaluator } from '../constants.ts';
@@ -37,7 +42,7 @@ import {
 
 /** Where in a filter a part stands, as far as its cost depends on that. */
 export interface CostScope {
-  /** The roots, and the variables of the loops around a part. */
+  /** The extent of each variable in scope: the roots, such as `object`, and those of the enclosing loops. */
   readonly names: ReadonlyMap<string, Extent>;
   /** How often the part is evaluated for a large object. */
   readonly turns: number;
@@ -87,7 +92,7 @@ export interface GuardOptions {
   readonly evaluator: Evaluator;
   /** The cost of the filter without any guards. */
   readonly whole: Polynomial;
-  /** Allows only guards whose own cost is the same for any request. */
+  /** Allows only guards whose own cost does not grow with the request. Set when bounding the cost of a size test. */
   readonly isFixed: boolean;
 }
 
@@ -104,6 +109,7 @@ export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): G
       text.length <= MOST_LENGTH &&
       gain * turns >= leastGain * Math.max(1, text.length / USUAL_LENGTH) &&
       gain >= GAIN_PER_COST * typical(cost);
+    // Give up before building the test if even a short guard that saved all of `rest` would not pay.
     if (!isWorth(typical(rest), TRUE) || (isFixed && !isConstant(plus(cost)))) return undefined;
 
     // The variables of the loops over the request around the test, with their places.
@@ -115,17 +121,17 @@ export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): G
     if (outermostItems.length > 1) return undefined;
 
     const written = test();
-    // Outside of loops, the tests of the case and of exceptions save most. Other tests are mostly true, above all those
-    // in front of nearly all of the cost.
-    const isByCase = turns === 1 && (isOfCase(written) || linearCost(plus(rest)) > wholeCost * NEARLY_ALL);
+    // Outside of loops, the terms that test the case or the exceptions save most, and others are mostly true. So keep
+    // only those if the test has any, or if it stands in front of nearly all of the cost.
+    const keepsOnlyCaseTerms = turns === 1 && (isOfCase(written) || linearCost(plus(rest)) > wholeCost * NEARLY_ALL);
     const isKnownToSizeTest = (name: string): boolean => roots.has(name) || items.has(name) || !names.has(name);
-    const isReadable = (term: Node): boolean => {
+    const isUsable = (term: Node): boolean => {
       if (!term.reads.every(isKnownToSizeTest) || readsAny(term, 'old', 'oldObject')) return false;
-      return isByCase ? isOfCase(term) : turns > 1 || term.height === 0;
+      return keepsOnlyCaseTerms ? isOfCase(term) : turns > 1 || term.height === 0;
     };
 
     // Any other term counts as true, so the guard still holds wherever the test does.
-    const usable = joinChoices(mapTerms(written, (term) => (isReadable(term) ? term : TRUE)));
+    const usable = joinChoices(mapTerms(written, (term) => (isUsable(term) ? term : TRUE)));
     const gain = gainOf(usable, plus(rest), names);
     if (usable.kind === 'const' || !isWorth(gain, usable)) return undefined;
 
@@ -139,7 +145,7 @@ export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): G
   };
 }
 
-/** Whether a test reads the request's case (`c`) or the marks of its exceptions (`e`). */
+/** Whether a test reads the request's case (`c`: its operation and resource) or the marks of its exceptions (`e`). */
 const isOfCase = (test: Node): boolean => readsAny(test, CASE.name, EXCEPTED.name);
 
 /**

@@ -12,12 +12,12 @@ import { arg, call, constant, isCall, loop, method, type Node, TRUE } from '../t
 import { rangeAt, sizeAt } from './place.ts';
 import { degreeOf, type Factor, type Guard, type Polynomial, type PolynomialTerm, type Sum } from './polynomial.ts';
 
-/** The type in which a measure counts. */
+/** Writes the numbers of a measure, either all as ints or all as doubles: CEL's arithmetic cannot mix the two. */
 export interface Numbers {
   readonly zero: Node;
-  /** A cost in the unit of the measure, rounded up. */
+  /** Writes a cost in tenths, rounded up to two significant digits: 12.34 becomes 130. */
   cost(value: number): Node;
-  /** A plain number, or the size of a value. */
+  /** Converts an int expression, such as `size(x)`, to the measure's type without scaling it. */
   count(int: Node): Node;
 }
 
@@ -48,6 +48,7 @@ export function numbersFor(cost: Polynomial): Numbers {
 /** Rounds up to two significant digits, so that a small edit of a policy mostly leaves the text as it is. */
 function roundedUp(value: number): number {
   const unit = 10 ** Math.max(0, Math.floor(Math.log10(value)) - 1);
+  // `toPrecision` drops floating-point noise, so that 3.0000000000000004 does not become 4.
   return Math.ceil(Number((value / unit).toPrecision(12))) * unit;
 }
 
@@ -75,7 +76,10 @@ export function measureOf(allTerms: readonly PolynomialTerm[], numbers: Numbers)
     return writeSum([writeGuard(simplify(guard.test, known), value), writeTerms(withoutGuard, known, unit)]);
   };
 
-  /** Writes one group of `byLoop`. Plain sizes move into the loop, and further sums are computed once beside it. */
+  /**
+   * Writes one group of `byLoop` as one loop. Plain sizes move into it, and further sums are computed once beside it.
+   * With `a` and `b` over the same list, `n × Σa × Σc + Σb × Σc` becomes `Σ(n × a + b) × Σc`.
+   */
   const writeLoop = (terms: Group<PolynomialTerm>, known: Node, unit: Numbers['cost']): Node => {
     const [first, ...furtherSums] = sumsOf(terms[0]);
     if (!first) return writeSizes(terms, unit);
@@ -85,9 +89,10 @@ export function measureOf(allTerms: readonly PolynomialTerm[], numbers: Numbers)
       factors: [...(sumsOf(term)[0]?.factors ?? []), ...term.factors.filter(({ kind }) => kind === 'size')],
     }));
     const sum = method('sum', loop('map', rangeAt(first.place), [first.item.node], writeTerms(inner, known, unit)));
-    const plain = (factor: Sum): Node =>
+    // `sum` already has the weights, in tenths, so the other factors must not be scaled again.
+    const unscaled = (factor: Sum): Node =>
       writeTerms([{ weight: 1, factors: [factor] }], known, () => numbers.count(constant(1)));
-    return furtherSums.reduce((product, factor) => call('_*_', product, plain(factor)), sum);
+    return furtherSums.reduce((product, factor) => call('_*_', product, unscaled(factor)), sum);
   };
 
   /** Writes terms that have only sizes, with common sizes factored out: `2ab + 3a + 4` becomes `a × (2b + 3) + 4`. */
@@ -105,6 +110,7 @@ export function measureOf(allTerms: readonly PolynomialTerm[], numbers: Numbers)
   /** Writes `guard ? value : 0`, and joins nested guards with `&&`. */
   const writeGuard = (guard: Node, value: Node): Node => {
     if (guard.kind === 'const') return guard.value ? value : zero;
+    // Only this function puts a `? :` at the top of a value, so its other side is always 0.
     return isCall(value, '_?_:_')
       ? writeGuard(and(guard, arg(value)), arg(value, 1))
       : call('_?_:_', guard, value, zero);
@@ -130,7 +136,10 @@ function byLoop(terms: readonly PolynomialTerm[]): readonly Group<PolynomialTerm
   });
 }
 
-/** Returns a term's sums, the longest first. That one has the guards, which only one loop should evaluate. */
+/**
+ * Returns a term's sums, the one with the longest key first. A key has the text of the sum's guards, so that is most
+ * likely the sum with guards, which only one loop should evaluate.
+ */
 function sumsOf({ factors }: PolynomialTerm): readonly Sum[] {
   return factors.filter((factor) => factor.kind === 'sum').sort((a, b) => b.key.length - a.key.length);
 }

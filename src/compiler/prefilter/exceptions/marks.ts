@@ -9,8 +9,8 @@
  *   4?1/proxy=example.com/proxy  only for that container with an image from that repository
  *
  * Checks that have the same exceptions share the first number. What the second number stands for is written into the
- * clause. Repositories go into the marks where they can, because drafts name a different one for each workload: that
- * way all of them share one test.
+ * clause. Repositories go into the marks where they can, so that exceptions which differ only in their repository share
+ * one test. Drafted exceptions name a different one for each workload.
  *
  * The *closed* webhook is the one whose requests an outage refuses. A *clause* is one condition under which a policy
  * objects (../binding-filter.ts), and a *check* is a named validation. precision.ts creates the `Marks`, and
@@ -50,11 +50,14 @@ export interface Marks {
    * `unexcepted` is the condition that no exception covers the whole check.
    */
   unlessExcepted(policy: BoundPolicy, clause: Clause, of: Case): { objection: Node; unexcepted: Node };
-  /** The marks of an exception for some policies, each once. */
+  /**
+   * Returns the marks that an exception adds to `e` for these policies, each once and without the spaces. One for two
+   * containers gives, for example, `['4/proxy', '4/init']`.
+   */
   of(exception: CompiledException, policies: ReadonlySet<string>): readonly string[];
   /**
-   * The policies for which an exception of some containers or values had to count for all, because a filter cannot tell
-   * them apart. It fills as `unlessExcepted` is called.
+   * The policies whose filter excepts more than the exceptions say: a clause cannot tell containers apart, or an
+   * exception's match conditions cannot be translated. `unlessExcepted` fills it, so read it after those calls.
    */
   readonly widened: ReadonlySet<string>;
 }
@@ -92,9 +95,10 @@ export function marksFor(
   const excepted = new Set(groups.flat().map(({ policy }) => policy));
 
   const widened = new Set<string>();
-  const values = [...new Set(exceptions.filter(namesValues).map(markedValuesKey))];
+  // An index into this list is the second number of a mark: the 1 in `4?1`.
+  const variantKeys = [...new Set(exceptions.filter(namesValues).map(markedValuesKey))];
   const markOf = (number: number, exception: CompiledException): string =>
-    namesValues(exception) ? `${number}?${values.indexOf(markedValuesKey(exception))}` : String(number);
+    namesValues(exception) ? `${number}?${variantKeys.indexOf(markedValuesKey(exception))}` : String(number);
 
   // The CEL of an exception's match conditions. Where a filter cannot express them, they count as true.
   const holdsFor = (policy: string, exception: CompiledException, of: Case, root: Root): Node => {
@@ -129,6 +133,7 @@ export function marksFor(
       if (number === undefined) return { objection, unexcepted: TRUE };
 
       const unexcepted = not(hasMark(constant(` ${number} `)));
+      // Exceptions with the same mark agree in all that `markedValuesKey` has, so the first can stand for its group.
       const variants = groupsOf(exceptionsOf(part), (exception) => markOf(number, exception)).map(
         (group): Variant => ({
           mark: markOf(number, group[0]),

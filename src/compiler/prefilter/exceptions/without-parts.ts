@@ -54,18 +54,22 @@ import {
 /** Which object, and which of its containers, a value belongs to. */
 interface ValueOrigin {
   readonly root: Root;
+  /** The variable of the loop over containers. Absent for a value that belongs to none, such as a volume. */
   readonly container?: Node;
 }
 
-/** Whether a true term helps to make the clause true (1) or false (-1). Inside of a value, it can do either (0). */
+/**
+ * The polarity of a term in the clause. In `a && !b`, `a` has 1 and `b` has -1. A term inside of a value, as in
+ * `size(l.filter(x, c)) == 1`, has 0: being true can make the clause true or false.
+ */
 type Sign = number;
 
-/** The state of one walk over a clause. The walk fills the maps, and clears the two flags where they do not hold. */
+/** The state of one walk over a clause. The walk fills the maps, and can clear `isMonotone` and `isExact`. */
 interface Rewriting {
   readonly variants: readonly Variant[];
   /** The objects whose parts are left out. */
   readonly roots: readonly Root[];
-  /** By the name of a loop's variable. */
+  /** The origin of each loop variable, by its name. */
   readonly origins: Map<string, ValueOrigin>;
   /** Conditions on the whole Pod, by their text. Each is computed once, outside of the loops. */
   readonly flags: Map<string, { readonly variable: Node; readonly value: Node }>;
@@ -103,7 +107,8 @@ function rewriteClause(clause: Node, variants: readonly Variant[], { template }:
   const { tree, isExact, isMonotone } = rewrite('pod', 'old');
   if (!isExact || (!template && readsAny(tree, 'pod', 'old'))) return undefined;
 
-  // The function denies only what fails with the whole new object too.
+  // An exception must not create a violation: the function denies only what also fails with the whole new object. For
+  // example, hiding an allowed port makes `!has(port.hostPort)` true.
   return isMonotone ? tree : and(rewrite('old').tree, tree);
 }
 
@@ -138,10 +143,11 @@ function narrowedLoop(tree: Node, sign: Sign, state: Rewriting): Node {
   state.origins.set(item.name, origin);
 
   const bodies = bodiesOf(tree, variables).map((body) => hideExceptedParts(body, sign, state));
-  const isKnown = isOverContainers || (isListOfVolumes(range) && arg(range).height === 0);
-  if (!isKnown) return loop(tree.name, hideExceptedParts(range, 0, state), variables, ...bodies);
+  const canSkipItems = isOverContainers || (isListOfVolumes(range) && arg(range).height === 0);
+  if (!canSkipItems) return loop(tree.name, hideExceptedParts(range, 0, state), variables, ...bodies);
 
-  // "No container has it" stays true without some of them.
+  // A negated loop over the new object, such as `!containers.exists(c, good(c))`, skips nothing. The clause must hold
+  // for the whole object too (`rewriteClause`), and if no container is good, none of the remaining ones is.
   const staysTrue = sign < 0 && origin.root === 'pod';
   const kept = staysTrue ? TRUE : isKept(isHiddenItem(range, item, origin, state), origin, sign, state);
   if (isExists(tree)) return loop('exists', range, variables, and(...bodies, kept));
@@ -257,7 +263,12 @@ function flagFor(value: Node, { flags }: Rewriting): Node {
   return flag.variable;
 }
 
-/** Binds the flags. Most clauses are about one list, and false if its flag is set: those become `clause && !flag`. */
+/**
+ * Binds the variables of `flagFor` around a clause, each as `[value].exists(flag, clause)`.
+ *
+ * Most clauses are false if their flag is true, as one about host ports is if the Pod's ports are allowed. Those need
+ * no variable, and become `<the clause with a false flag> && !value`.
+ */
 function withFlags(clause: Node, { flags }: Rewriting): Node {
   return [...flags.values()].reduce((tree, { variable, value }) => {
     if (!isOpen(tree, variable)) return tree;

@@ -5,6 +5,9 @@
  * has no error (values.ts). A result must have the same value and the same errors as CEL gives in the cluster's
  * version. Where that cannot be written, the code throws `Unsupported` or uses an `unknown` node, and the binding is
  * not filtered.
+ *
+ * A *choice* is the symbolic form of `test ? yes : no`. A symbolic list consists of *segments*, each with the loops and
+ * conditions that produce its items. `materialized` writes such a value as CEL, and `sure` wraps one that cannot fail.
  */
 import { compare, equal, sizeOf } from '#engine/cel/runtime.ts';
 import { unbounded } from '#engine/values';
@@ -48,6 +51,7 @@ export function strict(
   const values = operands.map(({ value }) => value);
   if (values.some(({ kind }) => kind === 'none')) return { ok, value: NONE };
 
+  // Only the first operand that is not constant can give the test. Other choices with the same test split with it.
   const first = values.find((value) => constantOf(value) === undefined);
   const test = first?.kind === 'choice' ? first.test : FALSE;
   const side = (name: 'yes' | 'no'): readonly Symbolic[] =>
@@ -82,8 +86,8 @@ function sizeNode(value: Symbolic): Node {
 }
 
 /**
- * Builds the CEL that counts a list's items without computing them. The inner lists of a `flatten` are counted one by
- * one, and summed.
+ * Builds the CEL that counts a list's items without computing them: each item is replaced by 0. Nested loops, as from
+ * `flatten`, are summed, in the form `outer.map(x, <count of the inner list>).sum()`.
  */
 function itemCount(segments: readonly Segment[]): Node {
   const loopsOf = ({ steps }: Pick<Segment, 'steps'>): number => steps.filter((step) => 'range' in step).length;
@@ -116,8 +120,11 @@ const ORDERS: Readonly<Record<string, readonly number[]>> = {
 const ORDERED = [['int', 'double'], ['string'], ['bool'], ['google.protobuf.Duration'], ['google.protobuf.Timestamp']];
 
 /**
- * Translates `==`, `!=`, `<`, `<=`, `>` and `>=`. `mayDiffer` is the condition that comparing a list or map with
- * another type gives false, and not an error (`areComparable`).
+ * Translates `==`, `!=`, `<`, `<=`, `>` and `>=`.
+ *
+ * `mayDiffer` is the condition that comparing a list or map with another type gives false, and not an error.
+ * translate.ts passes `TRUE` before Kubernetes 1.37, and an `unknown` node from then on. That node drops out where the
+ * operands' types make `areComparable` true.
  */
 export function comparison(operator: string, left: Translated, right: Translated, mayDiffer: Node): Translated {
   if (operator === '_==_' || operator === '_!=_') {
@@ -190,8 +197,10 @@ const strictKeepingChoices: typeof strict = (operands, operation) => {
 };
 
 /**
- * Whether a collection can be a list that takes a loop to search, as a list of the request does. Looking for a constant
- * in it folds nothing, so one search for `a.?b.orValue('')` is better than two.
+ * Whether a collection can be a list that takes a loop to search, as a list of the request does.
+ *
+ * `strict` would turn `a.?b.orValue('') in list` into `has(a.b) ? a.b in list : '' in list`. For such a list,
+ * `'' in list` cannot be folded, so that would only write the search twice.
  */
 function isSearched(values: Symbolic): boolean {
   return isOfType(values, 'list').value !== false && hasLoop(values);
@@ -226,6 +235,7 @@ function searchCollection(wanted: Computed, values: Symbolic, mayDiffer: Node): 
     return guarded(isOfType(values, 'map'), branch(isString, hasKey, ifNoString));
   }
 
+  // Write a real `in`, unless the comparisons below fold to less: `x in ['a']` to `x == 'a'`, or all to a constant.
   const known = constantOf(values);
   const isFolded = Array.isArray(known) && (known.length < 2 || wanted.node.kind === 'const');
   const whole = values.kind === 'computed' ? values : searchedList(wanted, values);
@@ -233,9 +243,14 @@ function searchCollection(wanted: Computed, values: Symbolic, mayDiffer: Node): 
     const isList = isOfType(whole, 'list');
     const ok = or(isList, and(isOfType(whole, 'map'), takesAnyKey ? TRUE : isString));
     const isTyped = wanted.shape.types.join() === 'string' && whole.shape.item().types.join() === 'string';
-    // With the type `dyn`, one search of the user's groups costs 1, and so needs no size test.
-    const isOnce = whole.node.kind === 'select' && wanted.node.kind === 'const';
-    const isIn = call('@in', isTyped ? wanted.node : dyn(wanted.node), isOnce ? dyn(whole.node) : whole.node);
+    // `in` costs 1 on a `dyn` operand of any size (../cost/estimate.ts). So a search for a constant in a field, such as
+    // `'admins' in request.userInfo.groups`, needs no size test.
+    const isConstantInField = whole.node.kind === 'select' && wanted.node.kind === 'const';
+    const isIn = call(
+      '@in',
+      isTyped ? wanted.node : dyn(wanted.node),
+      isConstantInField ? dyn(whole.node) : whole.node,
+    );
     return condition(ok, and(or(isList, isString), isIn));
   }
 

@@ -29,6 +29,7 @@ import { snapshotReadersOf } from './readers.ts';
 export interface Sent {
   /** The facts that the snapshot holds, or should hold if there are `failures`. Empty when the cluster needs none. */
   readonly scope: FactsScope;
+  /** The cluster's kubectl context. */
   readonly context: string;
   /** What could not be read. The rest was sent. */
   readonly failures: readonly string[];
@@ -100,7 +101,9 @@ export async function sendFacts(
     const reader = mirrors ?? directReader(client, fleet.now);
     const request = {
       scope,
+      // Lists outside of this may be forbidden: an export removes the rights that only older routings need.
       newest: cluster.routings ? providedScope(cluster.routings.slice(-1), secretParams) : scope,
+      // A provider's IAM can allow what RBAC does not, so the snapshot's roles cannot prove that a user lacks a right.
       otherAuthorizers: provider !== 'self-managed',
       named,
       reader,
@@ -129,8 +132,8 @@ export async function sendFacts(
       delayMs,
     });
 
-    // R2 accepts one write a second, so a busy sender always wins. But by the last attempt it has begun a snapshot
-    // after this call did, so its snapshot will do if it has the same scope.
+    // A command can lose every attempt to a busy sender, because R2 accepts only one write a second. But by the last
+    // attempt, the winner has begun a snapshot after this call did. That is new enough, if it has the same scope.
     const isCovered = async (): Promise<boolean> =>
       canonicalJson((await stored())?.scope ?? null) === canonicalJson(sent.scope);
     if (sent.isStored || (attempt === MOST_ATTEMPTS && (await isCovered())))
@@ -164,7 +167,12 @@ export async function sendFactsOnce(
   }
 }
 
-/** Returns the facts that are provided for some routings: all that they need, but Secrets only with `secretParams`. */
+/**
+ * Returns the facts that are provided for some routings: all that they need, but Secrets only with `secretParams`.
+ *
+ * The snapshot's content, the rights to read it (render/render.ts) and the tests for missing facts (render/stages.ts,
+ * state/facts-condition.ts) all come from this, so that they agree.
+ */
 export function providedScope(routings: readonly { readonly facts?: FactsScope }[], secretParams = false): FactsScope {
   const scope = joinScopes(routings.flatMap(({ facts }) => facts ?? []));
   return secretParams ? scope : { ...scope, params: scope.params.filter((param) => !isSecret(param)) };

@@ -6,8 +6,14 @@ import { randomBytes } from 'node:crypto';
 import { memo } from '#engine/values';
 
 /**
- * Matches what differs in webhooks: the cluster's name, the token and the routing in a path, and a certificate in
- * base64 after its `-----BEGI`. Neither JSON nor YAML escapes these characters, or quotes a string because of them.
+ * Matches what differs between clusters' webhooks, after one of three prefixes:
+ *
+ * - `/v1/clusters/`: the rest of the path, with the cluster's name and token.
+ * - `/routing-`: the routing's digest, if the first match has ended before it, as at a variable for the token.
+ * - `LS0tLS1CRUdJ`, which is `-----BEGI` in base64: the rest of a `caBundle`.
+ *
+ * A part is put back after the conversion, so it must be spelled alike in JSON and YAML. Neither escapes these
+ * characters, or quotes a string because of them.
  */
 export const ADDRESS_PARTS: RegExp = /(\/v1\/clusters\/|\/routing-|LS0tLS1CRUdJ)([\w.+/=-]+)/g;
 
@@ -15,11 +21,14 @@ export const ADDRESS_PARTS: RegExp = /(\/v1\/clusters\/|\/routing-|LS0tLS1CRUdJ)
  * Matches what differs in the JSON of a sender's Deployment: the name of its cluster, and its digest. It matches only
  * words that YAML never quotes: they are longer than `false`, have a letter that no decimal number has, and do not
  * begin like `0x1f`.
+ *
+ * The name follows `"watch",` in the container's command (pods/sender.ts). `prod-eu` matches, while `prod` and `123e45`
+ * do not. A word that does not match stays in the text, which only costs a conversion of its own.
  */
 export const SENDER_PARTS: RegExp =
   /("watch","|"postern\/digest":")(?!-|0[box])(?=[\de-]*[a-df-z])([a-z\d-]{6,})(?=")/g;
 
-/** It is random, so that no policy has it. */
+/** The prefix of each placeholder, here and in webhooks-file.ts. It is random, so that no policy contains it. */
 export const PLACEHOLDER: string = `part${randomBytes(12).toString('hex')}x`;
 const PLACEHOLDERS = new RegExp(`${PLACEHOLDER}(\\d+)`);
 

@@ -14,11 +14,13 @@ import { secretField, tokenSecretIn } from '../objects/token-secret.ts';
 import { SENDER_KEY_SECRET } from '../pods/sender.ts';
 import { newToken, tokenDigest } from '../tokens.ts';
 
-/** What a cluster has. Each is absent in a new one. */
+/** The credentials that `join` has found in a cluster. A new cluster has none. */
 export interface FoundSecrets {
+  /** The Secret with one field for each generation of the token, as `tokenSecret` writes it. */
   readonly token: JsonObject | undefined;
+  /** The Secret with the sender's newest private key, and after a rotation its previous one. */
   readonly key: JsonObject | undefined;
-  /** The token in its webhooks. Argo CD and a sync with access keep it in no Secret of the cluster. */
+  /** The tokens in its webhooks' URLs, not their digests. With Argo CD or a sync with access, no Secret has them. */
   readonly inUse: readonly string[];
 }
 
@@ -27,6 +29,7 @@ export interface OwnSecrets {
   readonly tokens: ReadonlyMap<number, string>;
   /** The sender's newest private key, in PEM. */
   readonly key: string;
+  /** The private key that the last rotation has replaced, in PEM. */
   readonly previousKey: string | undefined;
   /** The public halves for the cluster's file, the newest last. */
   readonly credentials: readonly ClusterCredential[];
@@ -61,6 +64,9 @@ function stateOf(
  * Returns a joined cluster's tokens and keys: it keeps those that the cluster has, and makes those that it lacks. So a
  * second run changes nothing, the next run finishes one that was killed, and a cluster with derived credentials moves
  * over without a gap. Throws `InputError`.
+ *
+ * `declared` is the cluster's `credentials` in Git, the newest last, and `rotates` is `--rotate`. For example, rotating
+ * a settled cluster with the generations 1 and 2 drops 1, keeps 2 for the installed webhooks, and makes 3.
  */
 export async function ownSecrets(
   name: string,

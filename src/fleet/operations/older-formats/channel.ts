@@ -18,7 +18,10 @@ import { without } from '../without.ts';
 
 /**
  * Chooses the store format in which to write a channel: at least `needed`. Throws `InputError` if the function does not
- * read that. A rollback (`restored`) skips optional questions, so that it does not wait for a function that hangs.
+ * read that. `oldestFormat` can lower the result once the pins are known.
+ *
+ * `found` is the stored channel, and `restored` is set in a rollback. A rollback asks the function for its format in
+ * fewer cases, because the function may hang.
  */
 export async function formatFor(
   fleet: Fleet,
@@ -26,18 +29,20 @@ export async function formatFor(
   { clusters }: StoredClusters,
   needed: number,
 ): Promise<number> {
+  // Only a channel of format 4 or later has `bundleFormat`.
   const written = found?.channel.bundleFormat;
   if (written && written >= needed) return written;
 
   // From 4 on, a format only says that a bundle needs it. Writing it before that would needlessly lock out older
   // commands.
   if (needed >= FIRST_FORMAT.bundleFormatInChannel) {
-    // Such a rollback asks the function after its write (publish/make-move.ts).
+    // A rollback of a channel that has format 4 or later asks the function only after its write (publish/make-move.ts).
     const isCheckedLater = written && restored;
     if (!isCheckedLater) await requireDeployed(fleet, needed);
     return needed;
   }
 
+  // Format 3 or less will do. Take the newest that the function reads: a stored channel with labels shows that it is 3.
   if (found?.channel.labels) return FIRST_FORMAT.labels;
   // `--deployed` may be left over from an earlier upgrade, so it counts only for a format that is needed.
   const readsLabels =
@@ -55,7 +60,7 @@ export async function formatFor(
 
 /**
  * Lowers a format of 4 or more to the oldest that the channel's bundles need, but not below 3. Such a format only says
- * that a bundle needs it, and leaving it lets a team go back to an older function.
+ * that a bundle needs it, and lowering it lets a team go back to an older function.
  *
  * The bundle that a pin switches away from does not count: a function that cannot load it switches at once.
  */
@@ -71,6 +76,7 @@ export async function oldestFormat(
   for (const bundleDigest of new Set([digest, candidate?.digest, ...pinned])) {
     if (bundleDigest === undefined) continue;
     const compiled = await unlessLost(archive.policies(bundleDigest));
+    // What a lost bundle needs is unknown, so it keeps the format from being lowered.
     oldest = Math.max(oldest, compiled ? bundleFormatOf(compiled) : format);
   }
   return oldest;
@@ -88,7 +94,8 @@ export function inFormat(format: number, channel: Channel): Channel {
 
   const { candidate, pins } = channel;
   const rest = without(channel, 'labels', 'relabels', 'rollbacks', 'withdrawn');
-  // A function that reads only format 1 would add its own choice of `percent` to the clusters that are named.
+  // A canary by `percent` already lists the chosen clusters (publish/intent.ts). Drop `percent`, or a function that
+  // reads only format 1 would choose more clusters by itself.
   if (format === 1)
     return {
       ...without(rest, 'author', 'commit', 'pins'),

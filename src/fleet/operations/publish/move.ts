@@ -50,14 +50,21 @@ export interface MovePlan extends MoveTarget, Effects {
   readonly isUnchanged: boolean;
   /** One line for each object that differs: `+ ValidatingAdmissionPolicy a`. */
   readonly changes: readonly string[];
+  /**
+   * Some cluster gets other labels, in the channel or in its candidate. Labels come from the checkout, so make-move.ts
+   * then checks the commit even for a promotion from another channel.
+   */
   readonly changesLabels: boolean;
-  /** These cannot read the revision, so their clusters leave the channel first. */
+  /**
+   * The senders and servers in clusters that cannot read the new revision's store format. `applyMove` first puts their
+   * clusters into a holding channel, where they keep their policies (older-readers.ts).
+   */
   readonly held: readonly OlderReader[];
   /** The command that gives pending clusters their webhooks without undoing this move, in backticks. */
   readonly sync: string;
 }
 
-/** In place of the time when a channel expires. */
+/** The value of a publish's `expires` that removes the channel's expiry date. */
 export const NEVER = 'never';
 
 /**
@@ -78,14 +85,15 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   const { content } = target;
   const current = target.found?.channel;
 
-  // Compare the candidate with the present bundle and labels, unless there is none or a publish only keeps it.
+  // Choose what the guards and the list of changes compare with the channel's present bundle and labels: the next
+  // revision's candidate, or its main bundle if it has no candidate or a publish only carries that over.
   const isTrial = content.candidate !== undefined && !(intent.kind === 'publish' && intent.keepsCandidate);
   const comparedSide = (isTrial && content.candidate) || content;
   const compiled = await archive.policies(comparedSide.digest);
   const expires = expiryOf(intent, current, fleet.now());
 
-  // `labelLines` are for people. `relabels` is always about the channel's own labels. It is stored, so that a rollback
-  // does not skip this revision for having the same bundle.
+  // `labelLines` go into the list of changes, and can be about the candidate. `relabels` is always about the channel's
+  // own labels. It is stored, so that a rollback does not skip this revision for having the same bundle.
   const labelLines = current ? labelChanges(current, comparedSide, members) : [];
   const relabels = current !== undefined && labelChanges(current, content, members).length > 0;
   const sync = await syncAfter(fleet, intent, target, stored);
@@ -94,6 +102,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   // renews or removes its date.
   const mayStay = intent.kind !== 'rollback' && !relabels && !expires && !current?.expires;
   const isSame = mayStay && current && hasSameBundles(current, content, members);
+  // After a change of the signing key, the same content needs a new revision to get the new signature.
   if (isSame && (await fleet.hasPresentSignature(channelKey(intent.channel)))) {
     const effects = await effectsOf(fleet, intent, current, target, stored);
     return {
@@ -127,7 +136,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
     ...(expires === undefined ? {} : { expires }),
     changes: shortened(changes, 100),
     ...(await revisionOrigin(fleet, intent, target)),
-    // The next rollback goes on from the restored revision.
+    // A rollback copies `relabels` from the revision that it restores, because a further rollback goes on from there.
     ...((target.restored ? target.restored.relabels : relabels) && { relabels: true }),
     ...(await rollbackFields(store, intent, target)),
   };
@@ -238,7 +247,7 @@ function expiryOf(intent: Intent, current: Channel | undefined, now: number): st
   return current?.expires && iso(now + Date.parse(current.expires) - Date.parse(current.createdAt));
 }
 
-/** Whether both have the same bundle and the same candidate, with the same labels for the newer of those. */
+/** Whether both have the same bundle, candidate and labels. With a candidate, only its labels are compared. */
 function hasSameBundles(current: Channel, content: MoveTarget['content'], members: readonly ChannelMember[]): boolean {
   const withoutLabels = (candidate: Channel['candidate']): string => canonicalJson({ ...candidate, labels: undefined });
 

@@ -38,8 +38,9 @@ export function credentialsOf(input: RenderInput): AcceptedCredentials {
 }
 
 /**
- * Chooses the credentials of a joined cluster, which makes its own. Its older pair ends when the cluster is seen to use
- * the newest, and stays ended although Git still lists it.
+ * Chooses the credentials of a joined cluster, which makes its own pairs of a token and a key. `declared` has their
+ * digests and public keys from Git. An older token or key is accepted until the cluster is seen to use the newest. Once
+ * it has left the cluster's document, it does not come back although Git still lists it.
  *
  * `before` is the cluster's document in the store. `last` is the same, or what earlier files say if the store has lost
  * it.
@@ -51,7 +52,8 @@ function joinedCredentials(
 ): AcceptedCredentials {
   // A cluster that the store does not know may use any declared pair.
   const known = before?.tokens ?? [...(last?.tokens ?? []), ...declared.map(({ token }) => token)];
-  // The token of the command's own probes is not one of the cluster's.
+  // The stored tokens include that of the command's own probes, which must not count as an older one of the cluster. It
+  // is added again below: for a joined cluster, `secrets.tokens` has only that (plan/secrets.ts).
   const { callerDigest } = connectionOf(request.name, before).record;
   const olderTokens = usesOnly(observed, newest.token)
     ? []
@@ -59,8 +61,8 @@ function joinedCredentials(
 
   // Without a sender that reports, the old key ends with the old token.
   const usesNewestKey = observed.sender ? observed.sender.key === newest.key : olderTokens.length === 0;
-  // Whoever has stolen an old key could keep reporting it as in use. So it ends at once when it is deleted in Git.
   const isStillAccepted = (key: string): boolean => before?.keys?.includes(key) ?? true;
+  // Whoever has stolen an old key could keep reporting it as in use. So it ends at once when it is deleted in Git.
   const declaredOlderKeys = declared.map(({ key }) => key).filter((key) => key !== newest.key);
   const olderKeys = usesNewestKey ? [] : declaredOlderKeys.filter(isStillAccepted);
 
@@ -120,7 +122,13 @@ function usesFunctionAsStore({ request, published: { last } }: RenderInput): boo
   return last?.keys !== undefined || (request.hasStoreRoutes === true && senderKeyOf(request.name, last) === undefined);
 }
 
-/** Whether the cluster's webhooks are seen to have this token, and no other. */
+/**
+ * Whether the cluster's webhooks are seen to have the token with this digest, and no other. False if they were not
+ * observed.
+ *
+ * A `true` ends the older tokens, so a wrong one locks out webhooks that still have them. plan/edited-credentials.ts
+ * also uses it, to refuse a `generation` in Git that is too low for the token in use.
+ */
 export function usesOnly({ installed }: Observation, digest: string | undefined): boolean {
   return installed?.tokenDigests.length === 1 && installed.tokenDigests[0] === digest;
 }

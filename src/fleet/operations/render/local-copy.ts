@@ -23,11 +23,20 @@ export interface CopyStage {
   readonly callsCopy: boolean;
   /** Where its webhooks stay until the declared address has answered a probe. */
   readonly heldEndpoint?: Endpoint;
-  /** What a later sync needs in order to finish the move. It completes "it waits for …". */
+  /** What a later sync needs in order to finish the change. It completes "it waits for …". */
   readonly waitsFor?: string;
 }
 
-/** Decides whether this sync deploys the local copy, whether the webhooks call it, and what the next step waits for. */
+/**
+ * Decides whether this sync deploys the local copy, whether the webhooks call it, and what the next step waits for.
+ *
+ * For an exported cluster with a sender, each step takes a sync:
+ *
+ * - To a copy: (1) deploy it, while the webhooks stay at `heldEndpoint`; (2) point them at it, once the sender has
+ *   probed it.
+ * - Back: (1) have the sender probe the new address; (2) point the webhooks there; (3) remove the copy, once the sender
+ *   reports that no webhook calls it.
+ */
 export function copyStageOf(input: RenderInput): CopyStage {
   const { request, project, observed, given, presentCopy } = input;
   const { localCopy = false, service, sender = false } = request.settings;
@@ -35,7 +44,8 @@ export function copyStageOf(input: RenderInput): CopyStage {
 
   const declared = localCopy ? LOCAL_SERVICE : service;
   const wanted = declared === undefined ? urlOf(project) : serviceAddress(serviceReference(declared));
-  // A server of the user's own can take over the Service. And without an image, no manifest can keep the copy.
+  // Drop an unwanted copy at once in two cases: the user's own server takes over its Service, so the address stays the
+  // same, or the project has no `image` with which to render the copy's Pods.
   if (!localCopy && (wanted === COPY_ADDRESS || project.image === undefined))
     return { hasCopy: false, callsCopy: false };
 
@@ -81,7 +91,8 @@ function missingProof(
   // Without `presentCopy`, the report is about a copy that was removed since.
   if (presentCopy && preflight?.address === address && preflight.failure === undefined) return undefined;
 
-  // An older sender cannot probe the new address. The way to a copy waits for a newer one, and the way back does not.
+  // An older sender cannot probe the new address. A change to a copy then waits for a newer sender, while a change away
+  // from it goes ahead without a probe.
   if ((observed.sender?.format ?? 0) < FIRST_FORMAT.preflight)
     return settings.localCopy
       ? 'a sender with an `image` of this version to report that the local copy answers'
@@ -125,7 +136,8 @@ export function reserveOf(
   const { text = '', stamp = '' } = freshReserve ?? presentCopy ?? {};
   // The connection and the older routings are left out of `source`: they can change without any effect on a verdict.
   const { connection: _, routings = [], tokens, ...decisiveFields } = document;
-  // A plan without the signing key does not know the token of the command's own probes.
+  // Leave out the tokens that are derived from the signing key, so that a plan without that key gets the same `source`.
+  // For a joined cluster, that is only the token of the command's own probes.
   const clusterTokens = tokens.filter((token) => !secrets.tokens.includes(token));
   const source = canonicalJson([
     project.publicKeys,

@@ -55,7 +55,7 @@ export function render(input: RenderInput): WantedState {
   const kubernetes = observed.kubernetes ?? settings.kubernetes ?? published.before?.kubernetes;
   refuseUnworkable(input, kubernetes);
 
-  // Choose the credentials, the routing and the Pods.
+  // Choose the credentials, the routing and the Pods. `made` is the newest routing, with its id.
   const credentials = credentialsOf(input);
   const next = nextConnection(input, credentials);
   const version = kubernetes ?? ASSUMED_VERSION;
@@ -73,6 +73,7 @@ export function render(input: RenderInput): WantedState {
   const reserve = copy.hasCopy ? reserveOf(input, document, stage.keepsWebhooks) : undefined;
   const declaredAddress = addressOf({ ...input, ...request, token: input.secrets.token }, connection, made.id);
   const address = copy.heldEndpoint ? heldAddress(input, copy.heldEndpoint, made.id) : declaredAddress;
+  // While the webhooks stay at their old address, an extra configuration lets the sender probe the new one.
   const preflight = copy.heldEndpoint
     ? [{ object: preflightConfiguration(declaredAddress, connection), comments: [] }]
     : [];
@@ -156,7 +157,10 @@ function getsSender(
   return hasSenderManifests(installation) && routings.at(-1)?.facts !== undefined;
 }
 
-/** Adds to the record what later commands must know of the routing, the sender and the objects. */
+/**
+ * Completes `connection.record`, in which commands remember things about a cluster from one sync to the next. This adds
+ * what depends on the routing, the sender and the objects. `RECORD` in documents/connection.ts explains each field.
+ */
 function recordOf({ request, published: { before }, observed, given }: RenderInput, design: Design): ClusterRecord {
   const { connection, made, routings, installation } = design;
   const { source, credentials } = installation;
@@ -184,6 +188,7 @@ function recordOf({ request, published: { before }, observed, given }: RenderInp
   };
 }
 
+/** Builds the content of `clusters/<cluster>.json`. `kubernetes` is the known version, never the assumed one. */
 function clusterDocument(
   input: RenderInput,
   { connection, routings, installation }: Design,
@@ -235,7 +240,8 @@ function wantedFacts(
     withApplicableRoles(all, unseen, isReportedBySender(input, source));
   const objects = applicable(withAllRoles);
 
-  // With live facts, a right that is no longer needed must last until the new document is stored: see `interim`.
+  // With live facts, the function may read what the stored document's routings need until the new document replaces it.
+  // So if rights are taken away, `interim` has the same objects with both the old and the new rights.
   const narrowsRights =
     source === 'live' && published.before?.facts?.source === 'live' && !holdsScope(needed, previouslyNeeded);
   const kept = indexObjects(objects);

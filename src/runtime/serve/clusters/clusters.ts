@@ -40,6 +40,7 @@ export interface ClustersOptions {
   readonly shareReads: boolean;
   /** The clusters that the server's own settings name. They are exempt from the rate limit for unknown names. */
   readonly expected: readonly string[];
+  /** The most snapshots of other clusters that one review refreshes along with its own (`prefetch.ts`). */
   readonly maxSnapshotReads?: number | undefined;
   readonly onCheck: (event: CheckEvent) => void;
   /** Called once for each snapshot of the store that this instance does not take. */
@@ -91,16 +92,22 @@ interface ClustersParts extends Pick<ClustersOptions, 'now' | 'refreshSeconds' |
 
 /** If the head of the store has not come within this time, the documents are read in parallel with it. */
 const HEDGE_MS = 100;
-/** A check whose last read is cut off still has a result, such as a new bundle. It needs a moment to return that. */
+/**
+ * How long to wait for a check beyond its budget. If its last read is aborted, it still returns what it has loaded,
+ * such as a new bundle, and needs a moment for that.
+ */
 const WIND_UP_MS = 20;
 
-/** If more than this many recent routings of a cluster are not loaded, a new unlisted one waits for the next check. */
+/**
+ * Limits the reads that made-up routings can cause. The first call of a routing that the cluster's document lacks
+ * starts a check at once. With more recent routings than this not loaded, `RECHECK_SECONDS` applies to it too.
+ */
 const MAX_UNLOADED_ROUTINGS = 4;
 /** An unknown token or routing makes the function look at the store again, but not more often than this. */
 export const RECHECK_SECONDS = 1;
 
 /**
- * Creates an instance's record of a store's clusters. It begins empty and has no timer: it reads the store only when
+ * Creates an instance's cache of a store's clusters. It begins empty and has no timer: it reads the store only when
  * one of its methods is called.
  *
  * It must be the only one to call `decider.retain`, because it remembers which bundles the decider has loaded.
@@ -185,7 +192,7 @@ async function currentState(
   if (held && (isFresh(held) || isInBackoff(held, refreshSeconds, now))) return held;
 
   if (held && mainServing(held)) {
-    // While the store fails, one request looks after it and the others go on.
+    // While the store fails, only one request waits for a retry. The others answer from the last good state.
     if (isFailing(held) && checks.isChecking(name)) return held;
     return renewState(parts, name, held, budgetMs, ageSeconds === undefined && followsHead(held));
   }
@@ -235,8 +242,8 @@ async function renewState(
   const check = (): Promise<ClusterState> => {
     const signals = { documentsSignal: signalAt(documentsMs), snapshotSignal: signalAt(snapshotMs) };
 
-    // `begin` may join a check that began after a response. That ignores these signals, so stop waiting for it when the
-    // documents are due. A review's own check ends by itself within the budget.
+    // `begin` joins a shared check that is under way. One that runs in the background, after a response, ignores
+    // `signals`, so wait for it only until `documentsMs` have passed. A review's own check ends within the budget.
     const isInBackground = shareReads && checks.isChecking(name) && !checks.hasLimits(name);
     const overdue = isInBackground ? signals.documentsSignal : signalAt(budgetMs + WIND_UP_MS);
 
@@ -249,7 +256,7 @@ async function renewState(
   const confirming = confirm(name, refreshMs, budgetMs / 4, snapshotMs);
   await abortable(confirming, after(HEDGE_MS)).catch(() => undefined);
   const hasHeadConfirmed = timeSince(head.confirmedAt(held) ?? 0, now()) <= refreshMs;
-  // Only snapshots can then be outstanding, and a full check would not read this cluster's any faster.
+  // If the head has confirmed the documents, `confirming` only waits for snapshots. A full check would be no faster.
   if (hasHeadConfirmed) return (await confirming) ?? check();
 
   const checked = check();

@@ -53,8 +53,9 @@ export interface ReadContext {
   readonly isFirst: boolean;
   /** The deadline of the request that waits for the first bundle of the cluster, if one does. */
   readonly deadline: number | undefined;
-  /** These end the reads of the first round trip, and of the snapshot, before the check's own signal does. */
+  /** Aborts the reads of the cluster's document and of the guessed channel. By default, the check's signal does. */
   readonly documentsSignal?: AbortSignal;
+  /** Aborts the read of the snapshot. By default, the check's signal does. */
   readonly snapshotSignal?: AbortSignal;
 }
 
@@ -123,7 +124,7 @@ export async function readClusterState(
     }
     refuseOlder('the document of the cluster', state.document?.value, document.value);
 
-    // Tokens count from now on, even if the rest cannot be read.
+    // Use the new document even if the rest cannot be read, so that a revoked token stops working.
     state = { ...state, document, documentReadAt: checkedAt };
     if ('removed' in document.value) return { document, checkedAt, documentReadAt: checkedAt };
 
@@ -159,8 +160,9 @@ export async function readClusterState(
     const facts = await factsRead;
     const fatal = errors.find((error) => !(error instanceof ShadowError));
 
-    // If the new revision never ran, keep the earlier channel. The new one may then be undone by restoring the revision
-    // before it, which `refuseOlder` would otherwise refuse.
+    // If the new revision could not be loaded for any routing, keep the earlier channel. Suppose that revision 8 names
+    // a broken bundle, and somebody restores the channel's document of revision 7. With 8 in the state, `refuseOlder`
+    // would refuse that repair.
     const hasNeverRun = fatal && ![...serving.values()].some(({ revision }) => revision === channel.value.revision);
     const channelInUse = hasNeverRun && state.channel ? state.channel : { ...channel, name: channelName };
 
@@ -186,7 +188,8 @@ class ShadowError extends Error {}
 
 /**
  * Loads the bundles that a routing should serve: the main one, a shadow, and during a switch the one before. If the
- * main one fails, it returns `held`. That failure, or a shadow's, is added to `errors`.
+ * main one fails, it returns `held`, which the routing has served so far. That failure, or a shadow's, is added to
+ * `errors`.
  */
 async function loadServing(
   { cache, now, refreshMs, deadline }: ReadContext,
@@ -197,8 +200,8 @@ async function loadServing(
 ): Promise<Serving | undefined> {
   const { revision, digest, labels, shadow, before } = served;
   const isNew = held?.digest !== digest;
-  // A running bundle is replaced only by one that was checked to run completely. The check is skipped for a first
-  // bundle that a request waits for, since it replaces nothing.
+  // With `mustCheck`, loading fails unless every part of the bundle can run, so a broken bundle never replaces a
+  // working one. That is skipped for a first bundle that a request waits for, since it replaces nothing.
   const mustCheck = held !== undefined || deadline === undefined;
   const isRelabelled = canonicalJson(held?.labels ?? {}) !== canonicalJson(labels ?? {});
 

@@ -28,8 +28,9 @@ export interface SnapshotRead {
 }
 
 export interface RefreshParts extends PrefetchParts {
-  /** Concurrent reads are merged by `loadOnce` where requests may share a promise, and elsewhere by `loadInTurn`. */
+  /** Merges concurrent reads where requests may share a promise. Elsewhere it just runs the read. */
   readonly loadOnce: LoadOnce;
+  /** Merges concurrent reads by polling where they may not, as on Workers. Elsewhere it just runs the read. */
   readonly loadInTurn: LoadInTurn;
   /** Returns a cluster's present state, without I/O. */
   readonly peek: (name: string) => ClusterState | undefined;
@@ -51,7 +52,7 @@ export interface Refresh {
 export function createRefresh(parts: RefreshParts): Refresh {
   const { store, cache, head, now, loadOnce, loadInTurn, peek, keep, onConfirmed } = parts;
   const prefetch = createPrefetch(parts);
-  /** By cluster: when a patient wait for its snapshot last ended without an answer. */
+  /** By cluster: when a wait of `patientMs` for its snapshot last ended without an answer. */
   const timedOutAt = new Map<string, number>();
 
   /** Whether the last check failed, or a wait of `patientMs` has timed out since the snapshot was last seen. */
@@ -97,7 +98,8 @@ export function createRefresh(parts: RefreshParts): Refresh {
       const mustBeFreshAt = now() - maxAgeMs;
       const signal = after(budgetMs);
 
-      // A sender may write only its own objects, so the head does not change with snapshots. They must be read.
+      // The head says nothing about snapshots, because a sender may not write it. So they must be read. `prefetch`
+      // reads those of the other active clusters, and returns `undefined` if there are none or it ran lately.
       const otherSnapshots = prefetch(name, maxAgeMs, budgetMs);
       // If a prefetch runs, read this snapshot and the head early too. All are then due together the next time.
       const allowedAgeMs = otherSnapshots ? 0 : maxAgeMs;
@@ -112,6 +114,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
       if (confirmedAt === undefined) return undefined;
 
       const state = keep(name, { ...latest, confirmedAt });
+      // `freshAt` is the older of two times, that of the documents and that of the snapshot. Both must be recent.
       if ((freshAt(state) ?? 0) < mustBeFreshAt) return undefined;
 
       onConfirmed(name);
