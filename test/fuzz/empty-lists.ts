@@ -20,9 +20,13 @@ export function phasesApart(text, answer, differences) {
   });
 
   const isCustom = whole.crds?.some(({ spec }) => spec.group === whole.request.kind.group);
+  // From 1.37 on, the same happens to an empty list that it copies from the request.
+  const canCopyOne = stringifyJson(whole.request).includes('[]');
   const writesEmptyList = documentsOf('Mutating')
     .policies.flatMap(({ spec }) => spec.mutations)
-    .some(({ applyConfiguration }) => applyConfiguration?.expression.includes('[]'));
+    .some(
+      ({ applyConfiguration }) => applyConfiguration && (canCopyOne || applyConfiguration.expression.includes('[]')),
+    );
   if (!isCustom || !writesEmptyList || !mutated || !hasNull(mutated)) return undefined;
   if (differences.some(({ field, actual }) => field.endsWith('.allowed') && actual)) return undefined;
 

@@ -34,8 +34,13 @@ const { applyPatch } = fastJsonPatch;
 /** The cases of a batch share their policies, because the oracle compiles each policy once. */
 const POLICIES = 40;
 const BATCH = 2_000;
-/** How often the oracle is asked again about a difference. */
+/** How often the oracle is at least asked again about a difference. */
 const REPEATS = 3;
+/**
+ * A few differences share this many repeats. Go stops at the first undeclared field of a map, in a random order, so the
+ * oracle may give postern's list of errors only one time in eight.
+ */
+const SHARED_REPEATS = 300;
 /** The share of mutations of built-in kinds, and of random custom resources. */
 const BUILT_IN = 0.3;
 const CUSTOM = 0.2;
@@ -189,8 +194,9 @@ async function confirmed(
   for (const { id, instead } of findings)
     if (instead) console.error(`${id}: a mutation may have written an empty list, so its phases are compared apart`);
 
+  const repeats = Math.max(REPEATS, SHARED_REPEATS / findings.length);
   let open = findings;
-  for (let repeat = 0; repeat < REPEATS && open.length > 0; repeat++) {
+  for (let repeat = 0; repeat < repeats && open.length > 0; repeat++) {
     const texts = open.flatMap(({ text, instead }) => instead ?? [text]);
     const answers = await answersOf(oracle, texts);
     open = texts.flatMap((text, index) => compareWith(answers[index], text, kubernetes));
