@@ -95,6 +95,7 @@ export function createAuditor(
   const planRetry = (): void => {
     last = { ...last, at: fleet.now(), failures: last.failures + 1 };
     const backoff = { firstMs: FIRST_RETRY_MS, longestMs: AUDIT_INTERVAL_MS };
+    // `backoffMs` adds jitter on top of `longestMs`.
     pauseMs = Math.min(backoffMs(backoff, last.failures), AUDIT_INTERVAL_MS);
     onRetry?.(last.at + pauseMs);
   };

@@ -27,6 +27,7 @@ export interface SnapshotTarget {
   readonly head: StoredHead;
   /** Milliseconds since the epoch. */
   readonly now: number;
+  /** Without `read`, the most that the function reads: `readers` tells that. */
   readonly limits: Omit<SnapshotLimits, 'read'>;
   /** Finds out what the readers understand. It is called only for a snapshot that is large, old or incomplete. */
   readers(): Promise<Readers>;

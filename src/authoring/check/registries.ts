@@ -18,6 +18,7 @@ export function withRegistries(targets: Targets, io: Io): Targets {
   });
   // A source has a fixed deadline, so each fetch gets a new one. They share the verifier's cache.
   const source = (): Required<ImageSource> => verifier.source(Date.now() + TIMEOUT_MS);
+  // `known` asks no registry, so its source's deadline does not matter.
   const images: ImageSource = { known: source().known, fetch: (needs) => source().fetch(needs) };
   return { ...targets, surroundings: async (compiled) => ({ ...(await targets.surroundings(compiled)), images }) };
 }

@@ -69,7 +69,7 @@ function differencesOf(line: LoggedReview, request: ReplayedRequest | undefined)
   if (!request) return ['the request was not made again: the object was skipped, or no policy matches it'];
   if (!request.admission) return line.result === 'unavailable' ? [] : ['it cannot be decided now'];
 
-  // A line is about one phase, but the replay has run both.
+  // A line is about one phase, but the replay has run both. `mutated` is absent only if that phase was not run.
   const { mutated, outcome: last } = request.admission;
   const outcome = line.phase === 'mutate' ? (mutated ?? last) : last;
   const result = outcome.verdict.allowed ? 'allowed' : 'denied';

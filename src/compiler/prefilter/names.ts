@@ -3,6 +3,8 @@
  * as in `[<value>].exists(c, …)`. Neither grows with the object.
  *
  * The names must differ from all others in a filter, such as `pod`, `old`, `spent`, `x0`, `k0` and `l0`.
+ *
+ * family.ts gives the cost estimate the type of each.
  */
 import { ident, type Node } from './tree/node.ts';
 
@@ -12,5 +14,5 @@ import { ident, type Node } from './tree/node.ts';
  */
 export const CASE: Node = ident('c');
 
-/** A string: the marks of the request's exceptions (exceptions/marks.ts). It is empty if there are none. */
+/** A string: the marks of the request's exceptions, such as ` 0 4/proxy ` (exceptions/marks.ts). Empty without any. */
 export const EXCEPTED: Node = ident('e');

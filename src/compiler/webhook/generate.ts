@@ -100,6 +100,8 @@ export function configurationsOf(
   const configuration = (phase: Phase, name: string, isLate?: true): CommentedDocument => {
     const members = installed.filter(({ entry, webhook }) => entry.phase === phase && webhook.isLate === isLate);
     const webhooks = members.map((member) => withClientConfig(member, address));
+    // The label keeps AKS from adding its exemptions. fleet/operations also writes this metadata without coming here:
+    // `withEntries` (which drops any other label), `preflightConfiguration` and `vacatedConfiguration`.
     const metadata = { name, labels: NO_AKS_EXEMPTIONS };
     return {
       object: { apiVersion: 'admissionregistration.k8s.io/v1', kind: KINDS[phase], metadata, webhooks },
@@ -120,6 +122,7 @@ export function configurationsOf(
 /** Adds the address to a webhook, and removes the fields that only a routing has. */
 function withClientConfig({ entry, path, webhook }: InstalledWebhook, address: WebhookAddress): Webhook {
   const { name, isLate: _, pair, ...fields } = webhook;
+  // `pair` goes into the URL, so that a request which reaches both a closed and an open webhook is not counted twice.
   const caller = { entry: path, failsOpen: fields.failurePolicy === 'Ignore', ...(pair && { pair }) };
   return { name, clientConfig: clientConfig(address, entry.phase, caller), ...fields };
 }

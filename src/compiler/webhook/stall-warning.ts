@@ -64,6 +64,7 @@ function longestStall(entries: readonly RoutingEntry[]): Stall | undefined {
     webhooksOf(entry).map(({ matchConditions = [], ...webhook }, part) => ({
       rules: scopedRules(webhook),
       namespaces: entry.checks.namespace,
+      // A webhook is installed once for each combination of answers to its access checks.
       weight: copiesOf(entry) * sum(matchConditions.map(({ expression }) => compileTime(expression))),
       key: `${index} ${part}`,
     })),

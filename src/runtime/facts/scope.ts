@@ -29,6 +29,7 @@ export function scopeOf(compiled: CompiledPolicies): FactsScope {
 }
 
 function findScope(compiled: CompiledPolicies): FactsScope {
+  // The bundled `params` affect only `paramKinds`, which is not used here.
   const { namespaces, access, lookups = [] } = requirements({ compiled, params: new Map() });
   const params = [...compiled.validating, ...compiled.mutating].flatMap(({ paramKind, bindings }) =>
     bindings.flatMap(({ paramRef }) => paramScopeOf(compiled, paramKind, paramRef) ?? []),
@@ -42,6 +43,7 @@ export function paramScopeOf(
   paramKind: CompiledParamKind | undefined,
   paramRef: ParamRef | undefined,
 ): ParamScope | undefined {
+  // Without `resource`, the compiler does not know the kind, so no cluster can be asked for it.
   if (!paramKind?.resource || !paramRef) return undefined;
 
   const { apiVersion, kind, resource } = paramKind;
@@ -119,7 +121,10 @@ export function isSecret({ apiVersion, kind }: { readonly apiVersion?: unknown; 
   return apiVersion === 'v1' && kind === 'Secret';
 }
 
-/** Whether `outer` covers these params. Its namespace may be wider, but the name or selector must be the same. */
+/**
+ * Whether `outer` covers these params. Its namespace may be wider, but the name or selector must be the same. Not all
+ * comparisons come here: `joinScopes` and fleet/operations/health/missing-params.ts compare entries by their JSON.
+ */
 function holdsParam(outer: ParamScope, inner: Omit<ParamScope, 'namespaced'>): boolean {
   return (
     outer.apiVersion === inner.apiVersion &&

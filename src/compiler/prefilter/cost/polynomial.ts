@@ -6,6 +6,8 @@
  *
  * estimate.ts builds these bounds. A *place* is a value in the request (place.ts). All weights are positive and
  * nothing is subtracted, so a bound only grows with the sizes. The operations throw `TooComplex` beyond `MOST_TERMS`.
+ *
+ * ../passes/guard-sizes.ts uses the bounds to keep a match condition within the API server's cost limit.
  */
 import { type Node, TooComplex } from '../tree/node.ts';
 import { ITEM, type RequestPart } from './place.ts';
@@ -189,6 +191,9 @@ export function valueAt(terms: Iterable<PolynomialTerm>, sizes: Sizes): number {
 /**
  * The sizes of a large object: 100 items in a list, 10 in a list inside of those, and 40 characters in a string. The
  * compiler uses them only to choose between bounds that are all sound.
+ *
+ * The steps of a `path` are not plain field names (place.ts). A field has a leading dot, a Pod's three container lists
+ * are together `*`, and an item is `#`. So a container's `env` is `['pod', '.spec', '*', '#', '.env']`.
  */
 export const TYPICAL: Sizes = ({ path }, isCount) => {
   if (!isCount) return 40;

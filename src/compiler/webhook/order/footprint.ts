@@ -18,7 +18,10 @@ export { overlap };
 export interface Footprint {
   readonly reads: readonly Path[];
   readonly writes: readonly Path[];
-  /** The policy creates the maps on the way to these paths, if they are missing. */
+  /**
+   * Where the policy can create missing maps: the empty maps that its JSON patches add, and the fields that its apply
+   * configurations write. Each is compared with another policy's `needs` by `overlap`, so it includes its parents.
+   */
   readonly creates: readonly Path[];
   /** The maps that the policy does not create itself, but tests for or needs for a JSON patch to succeed. */
   readonly needs: readonly Path[];
@@ -68,6 +71,7 @@ function findFootprint(policy: BoundPolicy): Footprint {
 
   return {
     reads: readFields(read, onlyCreated),
+    // A write to `limits` also counts for `requests`, which the API server fills in from them.
     writes: [...appliedPaths, ...patchedPaths, ...leftEmpty].flatMap(withDefaults),
     creates: [...appliedPaths, ...createdParents],
     needs: [...patches.map(({ path }) => path.slice(0, -1)), ...testedParents(read)].filter(isNeeded),
@@ -77,6 +81,9 @@ function findFootprint(policy: BoundPolicy): Footprint {
 /**
  * Finds what an exception reads: the fields in its match conditions and, if it names objects, the metadata that tells
  * which workload an object belongs to.
+ *
+ * The matching itself exists three times, and all must agree: in engine/policy/matching/exceptions.ts, in
+ * compiler/prefilter/exceptions, and for native copies in compiler/native/exceptions.ts.
  */
 function findExceptionReads({ objects, matchConditions = [] }: CompiledException): Pick<Footprint, 'reads' | 'needs'> {
   const read = readsOf(matchConditions.map(({ expression }) => expression.source));

@@ -4,6 +4,8 @@
  *
  * INVARIANT: a sender and a command of different releases compare the digests. So nothing that goes into `digestOfTerm`
  * may change, not even a text like `failurePolicy: Ignore`. A `description` is only for people.
+ *
+ * native-coverage.ts compares them. postern's binding may have fewer restrictions than the native one, but no others.
  */
 import { hash } from 'node:crypto';
 import type { LabelSelector, MatchResources, NamedRule, ParamRef } from '#engine/kubernetes';

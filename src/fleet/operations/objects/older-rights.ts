@@ -17,6 +17,8 @@ export function hasUnmarkedRights(name: string, cluster: Cluster | undefined): b
 /**
  * Returns the objects that a cluster without a record of them is assumed to have. The empty scope gives those that all
  * live facts need, and no Role in a namespace.
+ *
+ * The real scope is not at hand: a cluster's document of format 1 has no `routings`.
  */
 export function assumedRights(cluster: Cluster): readonly ObjectReference[] {
   return cluster.facts?.source === 'live' ? liveRights(joinScopes([])).map(referenceOf) : [];

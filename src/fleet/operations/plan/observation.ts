@@ -104,6 +104,7 @@ export async function observeWithoutAccess(
   return {
     observed: { ...stored, ...bySender, ...withoutReport },
     presentCopy,
+    // `isProved` is only for a new proof. render/connection.ts itself accepts a recorded or waived one.
     given: { ...given, isProved: Boolean(needsProof && isPassed), facts: providedFacts(fleet, name, before, stored) },
   };
 }
@@ -148,10 +149,12 @@ function providedFacts(
   cluster: Cluster,
   { snapshot }: Observation,
 ): Preconditions['facts'] {
+  // `unwritten` is a routing that an export has stored, but has kept out of webhooks.yaml for lack of its facts.
   const { unwritten } = connectionOf(name, cluster).record;
   const writtenRoutings = (cluster.routings ?? []).filter(({ routing }) => routing !== unwritten);
   const written = joinScopes(writtenRoutings.flatMap(({ facts }) => facts ?? []));
 
+  // `snapshot` is absent if the cluster uses none. A missing snapshot has a `kind` other than `stored`.
   if (!snapshot) return cluster.facts && { scope: written, isStale: false };
   if (snapshot.kind !== 'stored') return undefined;
   return { scope: snapshot.scope ?? written, isStale: isStale(snapshot.time, cluster, now()) };

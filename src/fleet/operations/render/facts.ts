@@ -37,6 +37,10 @@ export interface Installation {
   readonly name: string;
   readonly settings: DeclaredCluster;
   readonly source: FactsSource;
+  /**
+   * `senderKey` is the sender's public key, and `derivedKey` its private one if postern delivers that. `keys` is set if
+   * the sender writes through the function. Otherwise it needs a store that is a bucket (`isAddress`).
+   */
   readonly credentials: Pick<AcceptedCredentials, 'senderKey' | 'derivedKey' | 'keys'>;
   /** The function's certificate, in PEM. */
   readonly certificate?: string | undefined;
@@ -67,6 +71,7 @@ export function factsSource(
 ): FactsSource {
   if (!routings.some(({ facts }) => facts)) return 'none';
   if (usesSnapshots(input, connection)) return 'snapshot';
+  // Secrets are provided only with `secretParams`, so there may be nothing left to read.
   return isEmptyScope(providedScope(routings, connection.secretParams)) ? 'none' : 'live';
 }
 
@@ -128,6 +133,7 @@ export function installedReferences(installation: Installation, scope: FactsScop
 function unmarkedObjects(installation: Installation, scope: FactsScope): readonly JsonObject[] {
   const { project, name, settings, source, credentials, certificate, made, audited, hasPriority } = installation;
   const hasKeys = credentials.keys !== undefined;
+  // `made` shows which account the sender has. It keeps that if it can, because a cloud role can be bound to the name.
   const account = senderAccount({ hasKeys, isLive: source === 'live', installed: made });
   const probes = settings.sender === true && canDeploySender(project, hasKeys);
   const priority = (reader: string): readonly JsonObject[] => (hasPriority ? priorityObjects(reader) : []);

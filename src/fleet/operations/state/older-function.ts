@@ -64,6 +64,7 @@ function suspensionNeeds({ suspensions = [] }: Cluster, now: number): readonly F
 function serverFormat({ probed, reported, sender }: Observation): number | undefined {
   if (probed?.kind !== 'answered') return undefined;
 
+  // With `reported`, the probe is the sender's. Otherwise it is this command's own.
   const wasAsked = !reported || (sender?.format ?? 0) >= FIRST_FORMAT.formatInProbes;
   return probed.report.format ?? (wasAsked ? FIRST_FORMAT.formatInProbes - 1 : undefined);
 }

@@ -89,6 +89,8 @@ async function sync(declaredFleet: Fleet, request: SyncJob): Promise<SyncResult>
 
   // Plan the clusters. If this account could not change one of them, nothing is published.
   const { removed, kept, newNames } = await planRemovals(fleet, request, selection.stored);
+  // `newNames` are renamed clusters whose old folders are `kept`. They are skipped, so that reverting the rename leaves
+  // nothing behind.
   const requests = await clusterRequests(fleet, request, selection, newNames);
   // INVARIANT: `planChannels` has the channel of each selected cluster
   // It reads `channels` at each call: before the step "Publish" it gives the planned channel, and then the stored one.

@@ -137,7 +137,9 @@ function encodeAnswer(input: ReviewQuestion, review: Review, decided: FinalOutco
   if ('kind' in decided) {
     if (!isDenial(decided)) return answerUndecided(review, decided, failsOpen, subject, logFieldsOf);
 
-    // As with any denial, the user also gets the warnings of the other policies.
+    // Three causes deny under any fail mode: a request that is too large or complex (`isExcessive`), a source of facts
+    // with an untrusted certificate (`isUntrusted`), and a lack of a fact that a user can cause (`isDenied`). Only with
+    // the last does the user also get the warnings of the other policies.
     const head = { apiVersion: review.apiVersion, uid: review.request.uid };
     const rejection = reject(decided.isExcessive ? 413 : 403, decided.message);
     const warnings = decided.isDenied && decided.partial ? quietWarnings(sortedWarnings(decided.partial)) : undefined;

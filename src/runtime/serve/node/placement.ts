@@ -75,7 +75,10 @@ export function createPlacement({ inMain, inThread, backlog, size }: Places): Tr
     }
   };
 
-  /** Tries a worker. If none answers in time, it tries the main thread, unless the review is too long for that. */
+  /**
+   * Tries a worker. If none answers in time, it tries the main thread, unless the review is too long for that. There a
+   * review may still start shortly after its deadline (`GRACE_MS` in turns.ts).
+   */
   const threadFirst: TryReview = async (task, ticket) => {
     const threadAnswer = await inThread(task, ticket);
     if (typeof threadAnswer !== 'string' || task.text.length > LAST_TRY_LENGTH) return threadAnswer;
@@ -92,6 +95,7 @@ export function createPlacement({ inMain, inThread, backlog, size }: Places): Tr
       hedgedReviews -= 1;
     });
     const early = await orAfter<ReviewAnswer | UnfinishedReason | 'late'>(HEDGE_MS, threadTry, () => 'late');
+    // After `HEDGE_MS` the worker goes on, but its answer is not used.
     return typeof early === 'string' ? mainFirst(task, ticket) : early;
   };
 

@@ -42,7 +42,9 @@ interface Tally {
 
 /** What one cluster has collected since its last batch. */
 interface ClusterPatches {
-  /** By `keyOfPatches`. */
+  /**
+   * By `keyOfPatches`, which is equal for reviews that give the same records, as the Pods of one workload usually do.
+   */
   readonly tallies: Map<string, Tally>;
   /** Characters of the records' JSON. */
   textLength: number;
