@@ -87,10 +87,14 @@ export function subresourceKinds(
 export function renamedKinds(policies: readonly CompiledMutatingPolicy[]): readonly ObjectKind[] {
   const sources = policies.flatMap(({ mutations }) => mutations.flatMap(({ expression }) => expression?.source ?? []));
   const renaming = sources.filter((source) => source.includes('/kind'));
-  return BUILTIN_RESOURCES.flatMap((row) =>
-    renaming.some((source) => source.includes(`'${row.kind}'`) || source.includes(`"${row.kind}"`))
-      ? [{ apiVersion: apiVersionOf(row), kind: row.kind }]
-      : [],
+  const names = (source: string, text: string): boolean => source.includes(`'${text}'`) || source.includes(`"${text}"`);
+
+  // A patch that copies or computes the kind does not spell it, so it can be any.
+  const canBeAny = renaming.some(
+    (source) => names(source, '/kind') && !BUILTIN_RESOURCES.some(({ kind }) => names(source, kind)),
+  );
+  return BUILTIN_RESOURCES.filter(({ kind }) => canBeAny || renaming.some((source) => names(source, kind))).map(
+    (row) => ({ apiVersion: apiVersionOf(row), kind: row.kind }),
   );
 }
 
