@@ -8,7 +8,9 @@ import { beforeEach, expect, it } from 'vitest';
 import { renewCertificate } from '#apps/cli/fleet/sync-certificate.ts';
 import { diagnose, fleetStatus, syncFleet } from '#fleet/operations';
 import { presentedChain } from '#fleet/operations/certificates/chain.ts';
+import { beginRenewal, continueRenewal } from '#fleet/operations/certificates/renewal.ts';
 import { DISK } from '#fleet/operations/fleet.ts';
+import { LOCAL_SERVICE } from '#fleet/operations/pods/local-copy.ts';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { build, policy } from '../../support/fixtures/manifests.ts';
@@ -106,6 +108,23 @@ it('waits for a cluster that it cannot see or that lags, and for a function that
   expect([await distrusting(), await count()]).toEqual([[], 2]);
   follows = true;
   expect([(await renew())[0], await distrusting(), await count()]).toEqual([0, [], 1]);
+});
+
+it('takes the word of the user for a cluster whose webhooks trust only its local copy', async () => {
+  await beginRenewal(fleet(), (hosts) => selfSigned(hosts, Date.now()));
+  await sync();
+
+  const [namespace, name] = LOCAL_SERVICE.split(/[/:]/);
+  const caBundle = btoa((await selfSigned([`${name}.${namespace}.svc`], Date.now())).cert);
+  for (const { webhooks = [] } of world.cluster('prod').objects.values())
+    for (const webhook of webhooks) {
+      const path = new URL(webhook.clientConfig.url).pathname;
+      webhook.clientConfig = { service: { namespace, name, path }, caBundle };
+    }
+
+  expect(await continueRenewal(fleet(), false)).toMatch(/local copy in prod.*--certificate-applied/);
+  expect(await continueRenewal(fleet(), true)).toBeUndefined();
+  expect(await count()).toBe(1);
 });
 
 it('switches at once when the old certificate has ended, or the function cannot start without its key', async () => {

@@ -22,6 +22,7 @@ import { connectionOf, contextOf } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL, urlOf } from '../fleet.ts';
 import { installedIn } from '../objects/installed.ts';
 import { observeInStore } from '../observe/in-store.ts';
+import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { poll } from '../retry.ts';
 import { certificatesIn, hostOf, hostsOf, presentedChain } from './chain.ts';
 
@@ -111,6 +112,9 @@ export async function continueRenewal(fleet: Fleet, isApplied: boolean): Promise
 /**
  * Returns a message that names the clusters which are not known to trust a certificate, or `undefined` if there are
  * none. `isApplied` excuses the clusters that cannot be seen, but not those that are seen to lack it.
+ *
+ * Webhooks that call a local copy trust only the copy's own certificate. It is the copy that must trust the function,
+ * and the webhooks do not show that, so such a cluster needs `isApplied` too.
  */
 async function clustersWithout(
   fleet: Fleet,
@@ -119,6 +123,7 @@ async function clustersWithout(
 ): Promise<string | undefined> {
   const { clusters, unreadable } = await readClusters(fleet.store);
   const behind: string[] = [];
+  const withLocalCopy: string[] = [];
   const unseen = [...unreadable.keys()];
 
   const checkCluster = async ([name, cluster]: readonly [string, Cluster]): Promise<void> => {
@@ -127,8 +132,13 @@ async function clustersWithout(
     );
     const entries = installed?.configurations.flatMap(({ webhooks = [] }) => webhooks);
     const caBundles = entries?.map(({ clientConfig }) => Buffer.from(clientConfig.caBundle ?? '', 'base64').toString());
+    const callsLocalCopy = entries?.every(
+      ({ clientConfig: { service } }) => `${service?.namespace}/${service?.name}` === LOCAL_SERVICE,
+    );
+
     // Without any entry, the context may be that of another cluster.
     if (!caBundles?.length) unseen.push(name);
+    else if (callsLocalCopy) withLocalCopy.push(name);
     else if (!caBundles.every((pem) => certificatesIn(pem).some(({ raw }) => raw.equals(certificate.raw))))
       behind.push(name);
   };
@@ -136,8 +146,17 @@ async function clustersWithout(
 
   if (behind.length > 0)
     return `${someOf(behind.sort(), 'clusters')} must first get the webhooks that trust the new certificate`;
-  if (unseen.length === 0 || isApplied) return undefined;
-  return `nothing shows that ${someOf(unseen.sort(), 'clusters')} got the webhooks that trust the new certificate: once that is so, add --certificate-applied`;
+  if (isApplied) return undefined;
+
+  const unproved: string[] = [];
+  if (unseen.length > 0)
+    unproved.push(`${someOf(unseen.sort(), 'clusters')} got the webhooks that trust the new certificate`);
+  if (withLocalCopy.length > 0)
+    unproved.push(
+      `the local copy in ${someOf(withLocalCopy.sort(), 'clusters')} has restarted with the new certificate`,
+    );
+  if (unproved.length === 0) return undefined;
+  return `nothing shows that ${unproved.join(', or that ')}: once that is so, add --certificate-applied`;
 }
 
 /** Does step 2: puts the new certificate first in `tls.crt`, and its key into `tls.key`. */
