@@ -60,7 +60,7 @@ async function upgradeOf(
   if (!mayDiffer) return [];
 
   const upgrade = await render(chart, { ...options, isUpgrade: true }, io);
-  // A second rendering of the install shows which fields are random, and so are no change of the upgrade.
+  // A second rendering of the install shows which fields are random, and so not changed by the upgrade.
   const chunks = await upgradeDocuments(install.chunks, upgrade, () => render(chart, options, io));
   if (chunks.length === 0) return [];
 

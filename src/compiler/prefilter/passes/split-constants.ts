@@ -41,7 +41,7 @@ export function splitConstants(whole: Node, { evaluator }: { readonly evaluator:
 }
 
 /**
- * Splits `range.exists(item, body)`. Returns `undefined` if the range is no constant list, if no test reads only the
+ * Splits `range.exists(item, body)`. Returns `undefined` if the range is not constant, if no test reads only the
  * item, if such a test gives no bool, or if there would be too many loops.
  */
 function splitLoop(range: Node, item: Node, body: Node, evaluate: (test: Node) => unknown): Node | undefined {

@@ -63,7 +63,7 @@ function findFootprint(policy: BoundPolicy): Footprint {
   const isNeeded = (parent: Path): boolean =>
     !GIVEN_PARENTS.includes(parent.at(-1)) && !createdParents.map(String).includes(String(parent));
 
-  // Testing a parent only in order to create it is no read. But in a match condition the test decides whether the
+  // Testing a parent only in order to create it is not a read. In a match condition the test decides whether the
   // whole policy runs, so there it is one.
   const conditions = policy.matchConditions.map(({ expression }) => expression.source);
   const matchReads = readFields(readsOf(conditions, policy.variables), []).map(String);
