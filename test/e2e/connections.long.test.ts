@@ -2,9 +2,11 @@
 import { EventEmitter, once } from 'node:events';
 import { Agent, get } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
-import { connect } from 'node:net';
+import { connect, Server } from 'node:net';
 import { Writable } from 'node:stream';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { text } from 'node:stream/consumers';
+import { connect as connectTls } from 'node:tls';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { createSealingKey, seal } from '#runtime/bundle';
 import { createLog, listen, sendRequest } from '#runtime/serve/node';
@@ -65,6 +67,78 @@ it('a request that comes while the server stops is answered, and its connection 
   void stop();
   vi.useRealTimers();
   expect(await ask()).toBe('close');
+});
+
+describe.each([
+  ['over HTTP', {}],
+  ['over TLS', { tls }],
+])('the limits of a request, %s', (_, options) => {
+  const GET = 'GET / HTTP/1.1\r\nHost: postern\r\n';
+  const HALF_A_POST = 'POST / HTTP/1.1\r\nHost: postern\r\nContent-Length: 9\r\n\r\n{';
+  const echo = async (request) => new Response(await request.text());
+
+  /** Starts a server whose time limits are `shorter` times shorter. `open` resolves to both ends of a new connection. */
+  async function start({ fetch = echo, shorter = 1 } = {}) {
+    const listening = vi.spyOn(Server.prototype, 'listen');
+    const { port } = await serve(fetch, options);
+    const [server] = listening.mock.contexts;
+    listening.mockRestore();
+    server.headersTimeout /= shorter;
+    server.requestTimeout /= shorter;
+
+    return async function open() {
+      const accepted = once(server, options.tls ? 'secureConnection' : 'connection');
+      const client = options.tls ? connectTls(port, '127.0.0.1', { ca: tls.cert }) : connect(port, '127.0.0.1');
+      return { client, accepted: (await accepted)[0] };
+    };
+  }
+
+  it('begin with its first byte, because the API server keeps spare connections for later calls', async () => {
+    const open = await start({ shorter: 100 });
+    const [spare, stalled, slowBody] = [await open(), await open(), await open()];
+    const spareAnswer = text(spare.client);
+
+    // This connection is younger than the spare one, so both limits have passed for that one too.
+    slowBody.client.write(HALF_A_POST);
+    expect(await text(slowBody.client)).toMatch(/^HTTP\/1.1 408 /);
+
+    spare.client.write(`${GET}Connection: close\r\n\r\n`);
+    stalled.client.write(GET);
+    expect(await spareAnswer).toMatch(/^HTTP\/1.1 200 /);
+    expect(await text(stalled.client)).toMatch(/^HTTP\/1.1 408 /);
+  });
+
+  it('leave a spare connection open for longer than the API server does, but not for ever', async () => {
+    const open = await start({ shorter: 100 });
+    const { client, accepted } = await open();
+    await vi.waitUntil(() => accepted.timeout > 0 || accepted.destroyed, timeoutMs);
+    expect(accepted.timeout).toBeGreaterThan(90_000);
+
+    accepted.setTimeout(1);
+    expect(await text(client)).toBe('');
+  });
+
+  it.each([
+    ['400 Bad Request', 'nonsense\r\n\r\n'],
+    ['431 Request Header Fields Too Large', `${GET}A: ${'a'.repeat(17_000)}\r\n\r\n`],
+    ['413 Payload Too Large', `POST${GET.slice(3)}Transfer-Encoding: chunked\r\n\r\n1;${'a'.repeat(17_000)}`],
+  ])('answer %s', async (status, request) => {
+    const open = await start();
+    const { client } = await open();
+    client.write(request);
+    expect(await text(client)).toBe(`HTTP/1.1 ${status}\r\nConnection: close\r\n\r\n`);
+  });
+
+  it('put no error into a response that has begun', async () => {
+    const endless = () => new ReadableStream({ start: (stream) => stream.enqueue(Buffer.from('begun')) });
+    const open = await start({ fetch: () => new Response(endless()) });
+    const { client } = await open();
+    client.write(`${GET}\r\n`);
+    await once(client, 'readable');
+
+    client.write('nonsense\r\n\r\n');
+    expect((await text(client)).match(/HTTP\/1.1 \d+/g)).toEqual(['HTTP/1.1 200']);
+  });
 });
 
 it('a closed log pipe does not crash the server', () => {

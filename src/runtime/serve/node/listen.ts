@@ -11,6 +11,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { ServerType } from '@hono/node-server';
 import type { App } from '../app.ts';
 import { requireClientCertificate } from './client-certificate.ts';
+import { clientErrorListener } from './client-errors.ts';
 
 export interface ListenOptions {
   /** Empty for all addresses of this machine: those of IPv4 alone where the kernel has no IPv6. */
@@ -162,6 +163,8 @@ export async function listen(app: Pick<App, 'fetch'>, options: ListenOptions): P
     maxConnections,
     () => isStopping,
   );
+  const onClientError = clientErrorListener(KEEP_ALIVE_MS, (socket) => connections.get(socket) ?? []);
+  server.on('clientError', onClientError);
 
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
