@@ -3,8 +3,9 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 
 const [cert, key] = process.argv.slice(2, 4).map((path) => readFileSync(path));
-// The API server keeps idle connections for 90 s, and does not repeat a request on one that closes under it.
-const server = createServer({ cert, key, keepAliveTimeout: 100_000 }, (request, response) => {
+// The API server keeps idle and unused connections for 90 s, and does not repeat a request on one that closes under it.
+const limits = { keepAliveTimeout: 100_000, headersTimeout: 100_000 };
+const server = createServer({ cert, key, ...limits }, (request, response) => {
   const parts = [];
   request.on('data', (part) => parts.push(part));
   request.on('end', () => {

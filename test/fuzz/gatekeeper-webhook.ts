@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { type JsonObject, stringAt } from '#engine/values';
 import { selfSigned } from '#fleet/project/self-signed.ts';
+import { KEEPS_CONNECTIONS } from '../support/keeps-connections.ts';
 
 interface Answer {
   readonly error?: string;
@@ -43,7 +44,7 @@ export async function startGatekeeper(
   };
   const answers: Answer[] = [];
   const tls = await selfSigned(['127.0.0.1'], Date.now());
-  const server = createServer({ ...tls, keepAliveTimeout: 0 }, async (incoming, outgoing) => {
+  const server = createServer({ ...tls, ...KEEPS_CONNECTIONS }, async (incoming, outgoing) => {
     const { request, ...review } = JSON.parse(await text(incoming));
     const namespace = namespaces.find((one) => stringAt(one, 'metadata', 'name') === request.namespace);
     const answer = await ask({ [incoming.url?.startsWith('/mutate') ? 'mutate' : 'validate']: request, namespace });

@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline';
 import { buffer } from 'node:stream/consumers';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { s3Store } from '#runtime/store/s3.ts';
+import { KEEPS_CONNECTIONS } from '../support/keeps-connections.ts';
 import { startS3Double } from '../support/s3-double.ts';
 
 /**
@@ -13,7 +14,7 @@ import { startS3Double } from '../support/s3-double.ts';
  */
 export async function startFront(respond, givenTls) {
   const tls = givenTls ?? (await selfSigned(['127.0.0.1'], Date.now()));
-  const server = createServer({ ...tls, keepAliveTimeout: 0 }, async (request, response) => {
+  const server = createServer({ ...tls, ...KEEPS_CONNECTIONS }, async (request, response) => {
     const body = await buffer(request).catch(() => undefined);
     if (!body) return;
 

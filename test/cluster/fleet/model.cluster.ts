@@ -12,6 +12,7 @@ import { createWorld } from '../../fleet/operations/world.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { object, resourceOf } from '../../support/fixtures/manifests.ts';
 import { GO_SETTINGS } from '../../support/go-settings.ts';
+import { KEEPS_CONNECTIONS } from '../../support/keeps-connections.ts';
 import { startCluster } from '../harness/cluster.ts';
 import { listOf } from '../harness/project.ts';
 
@@ -23,7 +24,7 @@ const markers = new Set();
 const state = { cluster: undefined, api: undefined, world: undefined, url: '', applies: 0 };
 
 // The API server does not repeat a call on a connection that is being closed, and a webhook that fails open then admits.
-const server = createServer({ ...tls, keepAliveTimeout: 0 }, async (request, response) => {
+const server = createServer({ ...tls, ...KEEPS_CONNECTIONS }, async (request, response) => {
   const [url, body] = [new URL(request.url, state.url), await text(request)];
   if (url.pathname.startsWith('/marker/')) markers.add(url.pathname);
   const answer = await state.world.app.fetch(new Request(url, { method: 'POST', headers: request.headers, body }));

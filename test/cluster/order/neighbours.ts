@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:https';
 import { json } from 'node:stream/consumers';
 import { selfSigned } from '#fleet/project/self-signed.ts';
+import { KEEPS_CONNECTIONS } from '../../support/keeps-connections.ts';
 
 function inject(containers, side, container) {
   if (!containers.some(({ name }) => name === container.name)) containers[side](container);
@@ -40,7 +41,7 @@ export const NEIGHBOURS = {
 
 export async function startNeighbours() {
   const tls = await selfSigned(['127.0.0.1'], Date.now());
-  const server = createServer({ ...tls, keepAliveTimeout: 0 }, async (incoming, outgoing) => {
+  const server = createServer({ ...tls, ...KEEPS_CONNECTIONS }, async (incoming, outgoing) => {
     const { request, ...review } = await json(incoming);
     NEIGHBOURS[/\w+/.exec(incoming.url)[0]].change(request.object);
 

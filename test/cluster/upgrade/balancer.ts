@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { Agent, createServer, request as forward } from 'node:https';
 import { expect, onTestFinished } from 'vitest';
+import { KEEPS_CONNECTIONS } from '../../support/keeps-connections.ts';
 import { soon } from '../harness/soon.ts';
 
 /** The address of the function. As on each platform, a deployment lets the running calls end in the old one. */
@@ -8,7 +9,7 @@ export async function startBalancer(port, tls) {
   let target = { port: 0, calls: 0 };
   // An idle connection ends here long before the function would close it.
   const agent = new Agent({ keepAlive: true, timeout: 1_000, ca: tls.cert });
-  const server = createServer({ ...tls, keepAliveTimeout: 0 }, (request, response) => {
+  const server = createServer({ ...tls, ...KEEPS_CONNECTIONS }, (request, response) => {
     const [chosen, { method, url: path, headers }] = [target, request];
     chosen.calls++;
     response.on('close', () => chosen.calls--);

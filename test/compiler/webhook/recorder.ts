@@ -5,6 +5,7 @@ import type { WebhookConfiguration } from '#compiler/webhook';
 import type { AdmissionReview } from '#engine/kubernetes';
 import { objectAt } from '#engine/values';
 import { selfSigned } from '#fleet/project/self-signed.ts';
+import { KEEPS_CONNECTIONS } from '../../support/keeps-connections.ts';
 
 export interface Recorded {
   /** Paths that were called, without the first slash. */
@@ -30,7 +31,7 @@ export async function listen(): Promise<Recorder> {
   const { cert, key } = await selfSigned(['127.0.0.1'], Date.now());
   const paths = new Map<string, string[]>();
   const annotations = new Map<string, readonly string[]>();
-  const server = https.createServer({ cert, key, keepAliveTimeout: 0 }, (request, response) => {
+  const server = https.createServer({ cert, key, ...KEEPS_CONNECTIONS }, (request, response) => {
     const parts: Buffer[] = [];
     request.on('data', (part: Buffer) => parts.push(part));
     request.on('end', () => {
