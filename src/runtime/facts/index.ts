@@ -37,7 +37,7 @@ export {
 } from './narrowing.ts';
 export { createPieceParser } from './piece-parser.ts';
 export { ASSUMED_NAMESPACES, fromNameList, SEEN_NAMESPACES, toNameList, UNSERVED_KINDS } from './presence.ts';
-export { fieldsOfLookup, projection, tooLarge } from './projection.ts';
+export { fieldsOfLookup, projection, projector, tooLarge } from './projection.ts';
 export { RBAC_RESOURCES, readRbac } from './rbac.ts';
 export {
   type FactsScope,

@@ -77,7 +77,7 @@ export function fieldsOfLookup({ apiVersion, kind, fields }: CompiledLookup): (o
  * With the path `['spec', 'ports']`, `{"spec": {"type": "NodePort", "ports": [{"port": 80}]}}` becomes
  * `{"spec": {"ports": [{}]}}`.
  */
-function projector(paths: Paths): (value: Json) => Json {
+export function projector(paths: Paths): (value: Json) => Json {
   const steps = new Set(paths.map(([step]) => step));
   if (steps.has('**')) return (value) => value;
 

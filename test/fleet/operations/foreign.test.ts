@@ -134,6 +134,12 @@ const withVariable = (expression) =>
   policy('maps', 'variables.ok', { spec: { variables: [{ name: 'ok', expression }] } });
 const limits = (bad) => object('ConfigMap', 'limits', 'shop', { data: { bad } });
 const limited = (name = 'limits') => maps(withParam({ name, namespace: 'shop' }));
+const annotated = (annotations) => object('ConfigMap', 'limits', 'shop', { annotations });
+const BY_ANNOTATION = policy(
+  'maps',
+  "object.metadata.name != params.metadata.annotations['bad']",
+  withParam({ name: 'limits', namespace: 'shop' }),
+);
 const IN_SHOP = inBinding({ namespaceSelector: { matchLabels: { team: 'shop' } } });
 const IF_NAMED = { spec: { matchConditions: [{ name: 'named', expression: 'has(object.metadata.name)' }] } };
 const TWO_KINDS = { resources: ['configmaps', 'services'] };
@@ -171,6 +177,12 @@ it.each([
   ],
   ['the name of a param', limited('others'), [...limited(), limits('a')], 'other params'],
   ['the content of a param', [...limited(), limits('b')], [...limited(), limits('a')], 'the ConfigMap limits as it is'],
+  [
+    "a param's annotation that it reads",
+    [...BY_ANNOTATION, annotated({ bad: 'b' })],
+    [...BY_ANNOTATION, annotated({ bad: 'a' })],
+    'the ConfigMap limits as it is',
+  ],
 ])('the original must stay if its copy differs in %s', async (_, native, own, gap) => {
   const [advice, ...others] = await adviceOn(native, own);
 
@@ -184,6 +196,11 @@ it.each([
   ['no selector', maps(IN_SHOP), MAPS],
   ['the same selector', maps(IN_SHOP), maps(IN_SHOP)],
   ['an equal param', [...limited(), limits('a')], [...limited(), limits('a')]],
+  [
+    'a param without an annotation that it does not read',
+    [...BY_ANNOTATION, annotated({ bad: 'a', 'meta.helm.sh/release-name': 'limits' })],
+    [...BY_ANNOTATION, annotated({ bad: 'a' })],
+  ],
   ["the cluster's param", [...limited(), limits('a')], limited()],
   ['another name, beside one with the same expression', policy('older'), [...policy('a', NOT_BAD, IN_SHOP), ...MAPS]],
 ])('the original can go if its copy has %s', async (_, native, own) => {

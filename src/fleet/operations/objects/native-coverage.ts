@@ -4,11 +4,13 @@
  */
 import { someOf } from '#authoring/output';
 import { type ClusterReader, hasCode } from '#cluster-client';
+import { factsReadBy } from '#compiler/compile';
 import { labelsOf, type ParamRef, parseApiVersion, parseSelector, selectorMatches } from '#engine/kubernetes';
 import type { CompiledBinding, CompiledMutatingPolicy, CompiledValidatingPolicy } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 import { coversRule, type Rule } from '#engine/webhook';
 import { canonicalJson } from '#runtime/bundle';
+import { projector } from '#runtime/facts';
 import type { PolicyTerms } from '#runtime/report-schemas';
 import { nativeTerms, type PolicyFields, restrictionsOf } from './native-terms.ts';
 
@@ -95,15 +97,17 @@ function bindingGap(
  * policy reads the one in the files, and the native policy the one in the cluster.
  */
 async function paramGap(
-  { paramKind }: PosternPolicy,
+  posternPolicy: PosternPolicy,
   paramRef: ParamRef | undefined,
   { bundled, client }: ParamSources,
 ): Promise<string | undefined> {
+  const { paramKind } = posternPolicy;
   if (!paramKind || !paramRef) return undefined;
 
   const { apiVersion, kind, resource } = paramKind;
   const isParam = (object: JsonObject): boolean =>
     stringAt(object, 'apiVersion') === apiVersion && stringAt(object, 'kind') === kind && refersTo(paramRef, object);
+  const contentOfParam = paramContentFor(posternPolicy);
   const copies = bundled.filter(isParam).map(contentOfParam);
   if (copies.length === 0) return undefined;
 
@@ -134,10 +138,16 @@ function refersTo({ name, namespace, selector = {} }: ParamRef, object: JsonObje
 }
 
 /**
- * Returns a param's namespace and content as JSON, without the metadata and status that the API server and tools add.
+ * Returns a function that gives a param's namespace and content as JSON. Of its metadata and status, which the API
+ * server and tools add to, that has only the fields that the policy can read.
  */
-function contentOfParam({ metadata, status: _, ...content }: JsonObject): string {
-  return canonicalJson([stringAt(metadata, 'namespace'), content]);
+function paramContentFor(policy: PosternPolicy): (param: JsonObject) => string {
+  const fieldsRead = projector(factsReadBy(policy, undefined)?.paramPaths ?? [['**']]);
+
+  return (param) => {
+    const { metadata, status: _, ...content } = param;
+    return canonicalJson([stringAt(metadata, 'namespace'), content, fieldsRead(param)]);
+  };
 }
 
 /** The requests of `rules` that none of `coveringRules` matches, such as "CREATE deployments.apps". */
