@@ -1,6 +1,6 @@
 /**
  * Finds the *chains* of calls: the sets of webhooks that one request can match together. The caller gives each webhook
- * a weight, to count calls (layout.ts), timeouts (timeouts.ts) or compile time (stall-warning.ts).
+ * a weight, to count calls (layout.ts), timeouts (timeouts.ts, and `lint`) or compile time (stall-warning.ts).
  *
  * Only rules and namespace selectors are followed. Match conditions and object selectors count as true, so the weight
  * is an upper bound, unless the search ends at `MAX_STEPS`.

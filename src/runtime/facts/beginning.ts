@@ -1,6 +1,7 @@
 /**
- * Reads a stored snapshot's time, version and slot from its first characters. Writers and the store routes read no more
- * than that of a snapshot which they replace.
+ * Reads a stored snapshot's time, version and slot from its first characters. Writers read no more than that of a
+ * snapshot which they replace. The store routes take only the slot from here, and find the time with a pattern of their
+ * own (`SIGNED_KINDS`), so change both together.
  *
  * It relies on the order of the members: a stored snapshot must begin with `time`, `facts` and, if it has one, `base`,
  * without spaces, as in `{"time":"…","facts":8,"base":{"slot":0,…`. `changes.ts` explains bases and slots.

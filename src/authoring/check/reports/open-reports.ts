@@ -25,7 +25,7 @@ interface ReportDraft {
 
 /**
  * Builds a List with the reports of each namespace. A report that would grow too large is continued in another:
- * `postern`, `postern-2` and so on. Skips, and objects without a namespace, go into cluster-scoped reports.
+ * `postern`, `postern-2` and so on. Skipped objects, and those without a namespace, go into cluster-scoped reports.
  *
  * `kind` is the kind of a namespaced report. A cluster-scoped one has `Cluster` before it.
  */

@@ -35,7 +35,7 @@ import {
 type MacroBody = (variables: readonly Translated[]) => Translated;
 
 /** The iterations of a loop over one segment, with the values of the loop's variables. */
-interface LoopSegment extends Segment {
+interface LoopTurn extends Segment {
   readonly variables: readonly Translated[];
 }
 
@@ -87,7 +87,7 @@ export function macro(
  * Lists the iterations of a loop. With two variables, they are the index and the item of a list, or the key and the
  * value of a map. The index is known only if the list is fully unrolled.
  */
-function turnsOf({ variables = [], place }: Node, { value }: Translated): readonly LoopSegment[] {
+function turnsOf({ variables = [], place }: Node, { value }: Translated): readonly LoopTurn[] {
   if (variables.length === 1)
     return segmentsOf(value).map((segment) => ({ ...segment, variables: [sure(segment.item)] }));
 
@@ -104,7 +104,7 @@ function turnsOf({ variables = [], place }: Node, { value }: Translated): readon
 }
 
 /** Translates `exists`. It has no error if the range has none (`ok`), and either no item fails or some item is true. */
-function translateExists(ok: Node, turns: readonly LoopSegment[], body: MacroBody): Condition {
+function translateExists(ok: Node, turns: readonly LoopTurn[], body: MacroBody): Condition {
   const tested = turns.map((turn) => ({ ...turn, test: asCondition(body(turn.variables)) }));
   const found = some(tested, ({ test }) => test.isTrue);
   const noneFails = every(tested, ({ test }) => simplify(test.ok));
@@ -124,12 +124,7 @@ function translateExists(ok: Node, turns: readonly LoopSegment[], body: MacroBod
  * The result is a symbolic list, so no CEL builds it yet. It has no error if each item's filter has none, and neither
  * has the transform of each item that passes.
  */
-function translateFilterMap(
-  ok: Node,
-  turns: readonly LoopSegment[],
-  filter: MacroBody,
-  transform: MacroBody,
-): Translated {
+function translateFilterMap(ok: Node, turns: readonly LoopTurn[], filter: MacroBody, transform: MacroBody): Translated {
   const translated = turns.map((turn) => {
     const test = asCondition(filter(turn.variables));
     return { ...turn, test, result: test.isTrue.value === false ? ERROR : transform(turn.variables) };

@@ -1,7 +1,7 @@
 /**
  * Takes back new `sourceRanges`, the addresses from which the function accepts a cluster's calls, after a failed probe.
  * They take effect as soon as the cluster's document is stored, also for the webhooks in use. So wrong ones would lock
- * the API server out.
+ * the API server out. Only a sync that applies the webhooks itself does this (`apply.ts`); an export does not.
  */
 
 import type { Cluster } from '#runtime/bundle';

@@ -89,6 +89,7 @@ async function writeAll(
   const cluster = keepsWebhooks ? saved : await noteWritten(fleet, request.name, saved);
   await writeFiles(fleet, plan, changes.files);
   const secretActions = request.credentials.kind === 'derived' ? await writeSecrets(fleet, plan) : [];
+  // `backstop` is the stored name for the digest of the native copies.
   await updateRecord(fleet, request.name, cluster, { backstop: nativeDigest });
   return { plan, actions: [...changeLines(request, changes), ...secretActions] };
 }
@@ -103,6 +104,7 @@ async function writeFiles(fleet: Fleet, { request }: Plan, files: readonly FileC
 /** Returns the changed files that need no probe: webhooks that now fail open, and the native policies of a rollback. */
 function looseningFiles(plan: Plan, exported: Exported): readonly FileChange[] {
   const webhooks = keptWebhooks(plan, exported, plan.present.routing);
+  // Only a folder with a chart is an earlier export of postern.
   const isRollback = exported.chart !== undefined && plan.published.channel.restored !== undefined;
   return [
     ...(webhooks === (exported.files[WEBHOOKS] ?? '') ? [] : [{ file: WEBHOOKS, text: webhooks }]),

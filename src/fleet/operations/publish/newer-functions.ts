@@ -1,6 +1,6 @@
 /**
  * Refuses to publish policies that call a CEL function which the deployed function lacks. The store format does not
- * cover that, so this asks `/formats`. So far `isMask` is the only such CEL function. For a later one, the test must
+ * cover that, so this asks `/formats`. So far `isMask` is the only such CEL function. For a later one, this check must
  * compare the Kubernetes version in that answer, and not just look for it.
  */
 

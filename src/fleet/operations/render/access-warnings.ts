@@ -16,7 +16,8 @@ import { scopeOf } from '#runtime/facts';
 export function accessWarnings({ entries, lacks }: Routing, view: CompiledPolicies): readonly Diagnostic[] {
   if (!scopeOf(view).access) return [];
 
-  // `lacks` says what the cluster's version of Kubernetes cannot evaluate in a webhook.
+  // `lacks` says what the cluster's version of Kubernetes cannot evaluate in a webhook. An entry may carry only the
+  // first checks of a policy, so their number counts.
   const inexact = entries.flatMap(({ phase, name, carried = [] }) => {
     const { validating, mutating } = policiesOfEntry(view, phase, name);
     return [...validating, ...mutating].filter((policy) => !carriesAllChecks(policy, lacks, carried.length));

@@ -49,7 +49,10 @@ export interface Installation {
   /** The views that the sender must be able to audit, if it audits. */
   readonly audited: readonly CompiledPolicies[] | undefined;
   readonly reports: ReportAccess | undefined;
-  /** Whether the account that reads facts gets its own level in API Priority and Fairness. */
+  /**
+   * Whether the account that reads facts gets its own level in API Priority and Fairness. If the command lacks the
+   * rights for that, guards.ts warns, but only for a cluster with facts.
+   */
   readonly hasPriority: boolean;
   /** The cluster's minor version. */
   readonly kubernetes: string;
