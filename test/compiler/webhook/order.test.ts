@@ -2,8 +2,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { configurationsOf, inversionsIn, inWebhookOrder, planRouting, uncoveredBindings } from '#compiler/webhook';
+import { viewOf } from '#engine/policy';
 import { policiesOfEntry } from '#engine/webhook';
-import { add, compile, inEnv, mutation, patching } from '../../support/fixtures/manifests.ts';
+import { add, compile, exception, inEnv, mutation, patching } from '../../support/fixtures/manifests.ts';
 import { random } from '../../support/random.ts';
 
 const FIRST = { mutateFirst: true, failClosed: true };
@@ -92,6 +93,26 @@ describe('whether the order of two mutations matters', () => {
       ['a | b', 'a | b'],
       ['b | a', 'b | a'],
     ]);
+  });
+
+  it.each([
+    ['/metadata/ownerReferences', 'a | b'],
+    ['/metadata/generateName', 'a | b'],
+    ['/metadata/labels/job-name', 'a | b'],
+    ['/metadata/labels/pod-template-hash', 'a | b'],
+    ['/metadata/labels/velero.io~1restore-name', 'a | b'],
+    ['/metadata/labels/team', 'b | a'],
+  ])('an exception for a workload reads what tells its objects: %s', (path, calls) => {
+    const objects = [{ kind: 'Job', name: 'backup' }];
+    const spared = exception('backup', { mutations: ['b'], objects, expires: '2099-01-01' });
+    const view = viewOf(compile([patching('a', add(path, "'x'"), inEnv('prod')), patching('b', POOL), spared]), {
+      cluster: 'prod',
+      labels: {},
+      now: 0,
+    });
+    const namesIn = ({ name }) => policiesOfEntry(view, 'mutate', name).mutating.map((policy) => policy.name);
+
+    expect(routingOf(view).entries.map(namesIn).join(' | ')).toBe(calls);
   });
 
   it('an ApplyConfiguration creates the parent that a patch needs', () => {

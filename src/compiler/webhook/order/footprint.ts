@@ -9,7 +9,7 @@
 import { deepestReads, knownPart, overlap, type Path } from '#compiler/compile/fields/paths.ts';
 import { type Reads, readsOf } from '#compiler/compile/fields/reads.ts';
 import { type FieldWrite, ITEM, withDefaults, writesOf } from '#compiler/compile/fields/writes.ts';
-import { type CompiledException, expressionsOf, namesPolicy } from '#engine/policy';
+import { CONTROLLER_LABELS, type CompiledException, expressionsOf, namesPolicy, RESTORE_LABEL } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import type { BoundPolicy } from '#engine/webhook';
 
@@ -29,6 +29,16 @@ export interface Footprint {
 
 /** The last steps of parents that no mutation has to make: every object has them, or they are items of a list. */
 const GIVEN_PARENTS: readonly (string | undefined)[] = [undefined, 'metadata', 'spec', '*'];
+
+/**
+ * The fields that tell which workload an object belongs to. The labels lead from a Pod to its Deployment, and stand in
+ * for the owner of an object that was restored from a backup.
+ */
+const OWNERSHIP_FIELDS: readonly Path[] = [
+  ['metadata', 'generateName'],
+  ['metadata', 'ownerReferences'],
+  ...[...CONTROLLER_LABELS, RESTORE_LABEL].map((label) => ['metadata', 'labels', label]),
+];
 
 const footprints = memoFor<Footprint>();
 const exceptionReads = memoFor<Pick<Footprint, 'reads' | 'needs'>>();
@@ -87,7 +97,7 @@ function findFootprint(policy: BoundPolicy): Footprint {
  */
 function findExceptionReads({ objects, matchConditions = [] }: CompiledException): Pick<Footprint, 'reads' | 'needs'> {
   const read = readsOf(matchConditions.map(({ expression }) => expression.source));
-  const naming = objects ? ['generateName', 'ownerReferences'].map((field) => ['metadata', field]) : [];
+  const naming = objects ? OWNERSHIP_FIELDS : [];
   return { reads: [...readFields(read, []), ...naming], needs: testedParents(read) };
 }
 
