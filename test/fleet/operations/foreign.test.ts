@@ -140,6 +140,8 @@ const BY_ANNOTATION = policy(
   "object.metadata.name != params.metadata.annotations['bad']",
   withParam({ name: 'limits', namespace: 'shop' }),
 );
+const selecting = (selector) => maps(withParam({ selector, namespace: 'shop' }));
+const having = (...keys) => selecting({ matchExpressions: keys.map((key) => ({ key, operator: 'Exists' })) });
 const IN_SHOP = inBinding({ namespaceSelector: { matchLabels: { team: 'shop' } } });
 const IF_NAMED = { spec: { matchConditions: [{ name: 'named', expression: 'has(object.metadata.name)' }] } };
 const TWO_KINDS = { resources: ['configmaps', 'services'] };
@@ -176,6 +178,7 @@ it.each([
     'only the native binding maps matches CREATE services',
   ],
   ['the name of a param', limited('others'), [...limited(), limits('a')], 'other params'],
+  ['the selector of its params', having('a', 'b'), having('a', 'c'), 'other params'],
   ['the content of a param', [...limited(), limits('b')], [...limited(), limits('a')], 'the ConfigMap limits as it is'],
   [
     "a param's annotation that it reads",
@@ -200,6 +203,12 @@ it.each([
     'a param without an annotation that it does not read',
     [...BY_ANNOTATION, annotated({ bad: 'a', 'meta.helm.sh/release-name': 'limits' })],
     [...BY_ANNOTATION, annotated({ bad: 'a' })],
+  ],
+  ["a param's requirements in another order", having('a', 'b'), having('b', 'a')],
+  [
+    "a param's labels in another order",
+    selecting({ matchLabels: { b: 'x', a: 'x' } }),
+    selecting({ matchLabels: { a: 'x', b: 'x' } }),
   ],
   ["the cluster's param", [...limited(), limits('a')], limited()],
   ['another name, beside one with the same expression', policy('older'), [...policy('a', NOT_BAD, IN_SHOP), ...MAPS]],

@@ -9,6 +9,7 @@
  */
 import { hash } from 'node:crypto';
 import type { LabelSelector, MatchResources, NamedRule, ParamRef } from '#engine/kubernetes';
+import { order } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 import type { PolicyTerms } from '#runtime/report-schemas';
 
@@ -98,10 +99,12 @@ function requirementsIn({ matchLabels = {}, matchExpressions = [] }: LabelSelect
   ];
 }
 
+/** Computes a digest of which params a binding names. The order of a selector's requirements does not change it. */
 function digestOfParams({ paramKind }: PolicyFields, { paramRef }: BindingFields): string {
   if (!paramKind || !paramRef) return '';
   const { name = '', namespace = '', selector } = paramRef;
-  return digestOfTerm([paramKind.apiVersion, paramKind.kind, namespace, name, requirementsIn(selector)]);
+  const requirements = requirementsIn(selector).toSorted((a, b) => order(canonicalJson(a), canonicalJson(b)));
+  return digestOfTerm([paramKind.apiVersion, paramKind.kind, namespace, name, requirements]);
 }
 
 function completeRules(match: MatchResources | undefined): PolicyTerms['rules'] {
