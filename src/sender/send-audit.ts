@@ -161,6 +161,11 @@ function auditInputs(name: string, cluster: Cluster, channel: Channel): string {
     auditViews(name, cluster, channel),
     connection.record.ownerLabel,
     cluster.kubernetes,
+    cluster.celCosts,
+    // The provider decides which access checks RBAC alone can answer. All three decide the order of mutations.
+    connection.provider,
+    connection.failClosed,
+    connection.mutateFirst,
     connection.inventory,
     connection.inventoryFields,
     connection.auditExcludes,

@@ -404,6 +404,21 @@ describe('the sender audits', () => {
     expect((await judged()).audit.shadow).toBeUndefined();
   });
 
+  it.each([
+    [{ provider: 'eks' }, true],
+    [{ celCosts: '1.37' }, true],
+    [{ failClosed: true }, true],
+    [{ mutateFirst: true }, true],
+    [{ timeoutSeconds: 7 }, false],
+  ])('at once after a setting that can change its findings: %j', async (settings, isDue) => {
+    const next = createAuditor(world.fleet(), 'prod');
+    await next();
+    Object.assign(world.project.clusters.prod, settings);
+    await world.sync([noLatest()]);
+
+    expect((await next())?.revision).toBe(isDue ? 1 : undefined);
+  });
+
   it('again after a gap or a failure, with growing pauses, also between its turns', async () => {
     withoutJitter();
     const [stop, started, turns] = [new AbortController(), world.now(), []];
