@@ -1,5 +1,6 @@
 /** No format is published that a cluster's sender or local copy cannot read. */
 import { expect, it } from 'vitest';
+import { ClusterError } from '#cluster-client';
 import { connectCluster, fleetStatus, syncFleet, undeclaredClusters } from '#fleet/operations';
 import { bundleFormatOf, channelFormatOf, pinFor, readChannel } from '#runtime/bundle';
 import { build, exception, mutation, policy } from '../../support/fixtures/manifests.ts';
@@ -88,6 +89,23 @@ it.each([
   expect([await formats(), Object.keys(channels), healthy]).toEqual([[8, 8], ['stable'], true]);
 });
 
+it('a sync that lacks a right holds no cluster, and with the right it does', async () => {
+  const { world, prod, formats } = await fleetWith({ sender: 7 });
+  const held = expect.stringContaining('prod keeps its policies');
+  const { checkRights } = prod.client;
+  prod.client.checkRights = () => Promise.reject(new ClusterError('forbidden', 'forbidden'));
+  world.tick(3_600);
+  world.writes.length = 0;
+
+  const { withheld, warnings } = await world.sync(NEWER);
+  expect([withheld, world.writes]).toEqual([expect.stringContaining('nothing was changed'), []]);
+  expect(warnings).not.toContainEqual(held);
+
+  prod.client.checkRights = checkRights;
+  expect((await world.sync(NEWER)).warnings).toContainEqual(held);
+  expect(await formats()).toEqual([8, 3]);
+});
+
 it('a sync that is killed at any write leaves the silent cluster what it can read, and the next one ends it', async () => {
   for (let lastWrite = 1, isKilled = true; isKilled; lastWrite++) {
     const { world, sync, formats, verdicts } = await fleetWith({ sender: 7 });
@@ -156,4 +174,13 @@ it('a held cluster is adopted for its own channel, not for the one that holds it
   delete world.project.clusters.prod;
 
   expect((await undeclaredClusters(ci())).prod).not.toHaveProperty('channel');
+});
+
+it('a sync says that it holds a cluster which postern.yaml lacks', async () => {
+  const { world, sync, document } = await fleetWith({ sender: 7 });
+  world.tick(3_600);
+  world.project.clusters = { dev: {} };
+
+  expect((await sync(NEWER)).warnings).toContainEqual(expect.stringContaining('prod keeps its policies'));
+  expect((await document()).channel).toBe('stable.held-at-1');
 });

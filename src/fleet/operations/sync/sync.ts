@@ -60,7 +60,8 @@ export function syncFleet(fleet: Fleet, { out, ...request }: SyncRequest): Promi
   return job.isDryRun ? sync(fleet, job) : withLease(fleet, 'sync', (leasedFleet) => sync(leasedFleet, job));
 }
 
-async function sync(declaredFleet: Fleet, request: SyncJob): Promise<SyncResult> {
+/** Runs the steps of a sync. `hasHeldClusters` is set when it begins again, after it has written to the store. */
+async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = false): Promise<SyncResult> {
   const { clusters: stored } = await readClusters(declaredFleet.store);
   // In `fleet`, a cluster whose Pods cannot read its declared channel is declared for the one that it has.
   const { fleet, warnings: heldWarnings } = await withHeldClusters(declaredFleet, request, stored);
@@ -75,19 +76,12 @@ async function sync(declaredFleet: Fleet, request: SyncJob): Promise<SyncResult>
   const publication = await planPublication(fleet, request, selection, commit);
   const { moves, withheld, channels, gains, transitions } = publication;
 
-  // Clusters that cannot read a revision leave its channel. That changes their plans, so the sync begins again.
-  const leaving = moves.find(({ held }) => held.length > 0);
-  if (leaving?.found && !isDryRun) {
-    await holdClusters(fleet, leaving.intent.channel, leaving.found.channel, leaving.held);
-    return sync(declaredFleet, request);
-  }
-
   const warnings = [...heldWarnings, ...(await fleetWarnings(fleet, request, selection, publication))];
   const exceptions = await endingExceptions(fleet, channels);
   const adopt = syncCommand(project, delivery, '--adopt');
   const common = { undeclared: selection.undeclared, adopt, exceptions, transitions };
 
-  // Plan the clusters. If this account could not change one of them, nothing is published.
+  // Plan the clusters. If this account could not change one of them, nothing is written.
   const { removed, kept, newNames } = await planRemovals(fleet, request, selection.stored);
   // `newNames` are renamed clusters whose old folders are `kept`. They are skipped, so that reverting the rename leaves
   // nothing behind.
@@ -95,11 +89,25 @@ async function sync(declaredFleet: Fleet, request: SyncJob): Promise<SyncResult>
   // INVARIANT: `planChannels` has the channel of each selected cluster
   // It reads `channels` at each call: before the step "Publish" it gives the planned channel, and then the stored one.
   const channelOf = ({ settings }: ClusterRequest) => channels.get(settings.channel ?? project.channel) as Channel;
-  const checksRights = !isDryRun && hasAccess(delivery) && moves.some(({ isUnchanged }) => !isUnchanged);
-  const { all: planned, refused } = await planClusters(fleet, requests, channelOf, { isDryRun, checksRights });
+  const publishes = !isDryRun && moves.some(({ isUnchanged }) => !isUnchanged);
+  const checksRights = publishes && hasAccess(delivery) && !hasHeldClusters;
+  // A cluster that is about to be held needs no rights for the new revision.
+  const channelToPlan = (cluster: ClusterRequest): Channel =>
+    (isDryRun ? undefined : revisionKeptBy(cluster.name, moves)) ?? channelOf(cluster);
+  const { all: planned, refused } = await planClusters(fleet, requests, channelToPlan, { isDryRun, checksRights });
   if (refused.length > 0) {
     const clusters = await deliverClusters(fleet, refused, channelOf, true);
     return { moves: [], withheld: LACKS_RIGHTS, clusters, ...common, warnings };
+  }
+
+  // Clusters that cannot read a revision leave its channel. That changes their plans, so the sync begins again.
+  const leavingWarnings = moves.flatMap(({ held, intent }) => held.map((reader) => heldText(reader, intent.channel)));
+  const leaving = moves.find(({ held }) => held.length > 0);
+  if (leaving?.found && !isDryRun) {
+    await holdClusters(fleet, leaving.intent.channel, leaving.found.channel, leaving.held);
+    const result = await sync(declaredFleet, request, true);
+    // The second run warns only of the held clusters that postern.yaml declares.
+    return { ...result, warnings: [...new Set([...leavingWarnings, ...result.warnings])] };
   }
 
   // Publish.
@@ -118,9 +126,14 @@ async function sync(declaredFleet: Fleet, request: SyncJob): Promise<SyncResult>
     ...(withheld && { withheld }),
     clusters: [...results.map((result) => ({ ...result, ...gains.get(result.name) })), ...kept, ...selection.broken],
     ...common,
-    warnings: [...warnings, ...(await reserveWarnings(store))],
+    warnings: [...leavingWarnings, ...warnings, ...(await reserveWarnings(store))],
     ...(delivery.kind === 'export' && { out: delivery.folder, removed }),
   };
+}
+
+/** Returns the revision that a cluster keeps because one of the moves holds it, or `undefined` if none does. */
+function revisionKeptBy(name: string, moves: readonly MovePlan[]): Channel | undefined {
+  return moves.find(({ held }) => held.some(({ cluster }) => cluster === name))?.found?.channel;
 }
 
 /** Runs the guards for the settings, the checkout and the deployed function. Throws `InputError`. */
@@ -145,7 +158,6 @@ async function fleetWarnings(
 ): Promise<readonly string[]> {
   return [
     ...(await suspensionWarnings(fleet, stored)),
-    ...moves.flatMap(({ held, intent }) => held.map((reader) => heldText(reader, intent.channel))),
     ...(await newChannelWarnings(fleet, moves)),
     ...unmatchedWarnings(compiled, all),
     ...misspeltFields(fleet.project.clusters),
