@@ -14,6 +14,9 @@ import { shareOf, unwrapPointer } from './older-formats/channel.ts';
 import { channelFormatOf } from './older-formats/oldest-format.ts';
 import { type BundleStore, checkSize } from './store.ts';
 
+/** The values of a channel's `bundleFormat`: the store formats from 4 on that brought a feature of bundles. */
+export const BUNDLE_FORMATS = [4, 5, 6, 8] as const;
+
 /** Version 3: the labels by which each cluster sees a bundle. */
 const CLUSTER_LABELS = v.array(v.strictObject({ cluster: NAME, labels: LABELS }));
 
@@ -60,7 +63,7 @@ const CHANNEL = v.strictObject({
   /** Version 3: the last bundles that rollbacks took back. No retired routing serves them. */
   withdrawn: v.exactOptional(v.array(DIGEST)),
   /** From version 4 on: the newest format among the bundles that the channel, its candidate and its pins serve. */
-  bundleFormat: v.exactOptional(v.picklist([4, 5, 6, 8])),
+  bundleFormat: v.exactOptional(v.picklist(BUNDLE_FORMATS)),
 });
 export type Channel = Read<typeof CHANNEL>;
 

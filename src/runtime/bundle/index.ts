@@ -9,6 +9,7 @@ export {
 export { canonicalJson } from './canonical.ts';
 export { FIRST_FORMAT, FIRST_RELEASE } from './capabilities.ts';
 export {
+  BUNDLE_FORMATS,
   type Candidate,
   type Channel,
   decodeChannel,

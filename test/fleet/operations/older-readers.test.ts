@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { ClusterError } from '#cluster-client';
 import { connectCluster, fleetStatus, syncFleet, undeclaredClusters } from '#fleet/operations';
+import { inFormat } from '#fleet/operations/older-formats/channel.ts';
 import { bundleFormatOf, channelFormatOf, pinFor, readChannel } from '#runtime/bundle';
 import { build, exception, mutation, policy } from '../../support/fixtures/manifests.ts';
 import { exportedFleet } from './exported-fleet.ts';
@@ -121,6 +122,11 @@ it('a sync that is killed at any write leaves the silent cluster what it can rea
     await sync(NEWER);
     expect(await formats()).toEqual([8, 3]);
   }
+});
+
+it('a channel never states another format than its bundles need', () => {
+  expect([4, 5, 6, 8].map((format) => inFormat(format, {}).bundleFormat)).toEqual([4, 5, 6, 8]);
+  expect(() => inFormat(10, {})).toThrow('bundle format 10');
 });
 
 it('a cluster does not join a channel that it cannot read', async () => {

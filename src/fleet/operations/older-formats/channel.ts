@@ -8,7 +8,7 @@
  */
 
 import type { Channel, StoredChannel } from '#runtime/bundle';
-import { bundleFormatOf, FIRST_FORMAT } from '#runtime/bundle';
+import { BUNDLE_FORMATS, bundleFormatOf, FIRST_FORMAT } from '#runtime/bundle';
 import type { Archive } from '../bundles/archive.ts';
 import { unlessLost } from '../bundles/archive.ts';
 import type { StoredClusters } from '../documents/clusters.ts';
@@ -87,9 +87,12 @@ export async function oldestFormat(
  * function refuses a channel with a field that it does not know, so a new field must be dropped here for older formats.
  */
 export function inFormat(format: number, channel: Channel): Channel {
-  if (format >= FIRST_FORMAT.bundleFormatInChannel)
-    // The schema of a channel allows only these four values (`runtime/bundle/channel.ts`).
-    return { ...channel, bundleFormat: format === 4 || format === 5 || format === 6 ? format : 8 };
+  if (format >= FIRST_FORMAT.bundleFormatInChannel) {
+    const bundleFormat = BUNDLE_FORMATS.find((known) => known === format);
+    // With a lower number in its place, a function would accept a channel whose bundle it cannot read.
+    if (!bundleFormat) throw new Error(`the bundle format ${format} is missing from BUNDLE_FORMATS`);
+    return { ...channel, bundleFormat };
+  }
   if (format === FIRST_FORMAT.labels) return channel;
 
   const { candidate, pins } = channel;
