@@ -1,6 +1,9 @@
 /** The operation of `postern diff`: which objects two sets of policies judge differently. */
 
 import { type ExitCode, type Io, markdownCell, oneLine, paint, patchLines, plural, wrap } from '#authoring/output';
+import { boundRules } from '#authoring/simulate';
+import { resourceCovers } from '#engine/kubernetes';
+import { isSecret } from '#runtime/facts';
 import { assumptionNote } from './judge/assumed-namespace.ts';
 import { type PolicySet, setupFor } from './judge/judge.ts';
 import { judgeBoth } from './judge/judge-both.ts';
@@ -11,6 +14,7 @@ import {
   formatFinding,
   isSkipped,
   type Judged,
+  type ObjectToJudge,
   reportCopy,
   type Skipped,
   type Status,
@@ -55,7 +59,7 @@ export async function comparePolicySets(
       count++;
       assumptions.add(was.assumedNamespace ? was : now);
       if (answerLines(was).join('\n') !== answerLines(now).join('\n'))
-        changes.push({ was: reportable(was, before), now: reportable(now, after) });
+        changes.push({ was: reportable(was, subject, before), now: reportable(now, subject, after) });
     }
   }
   assumptions.end();
@@ -66,12 +70,28 @@ export async function comparePolicySets(
   return { changes, count, skips, exitCode: exitCodeFor(statuses) };
 }
 
-/** Hides the values in the patches of dependents if the report must not quote a cluster's objects. */
-function reportable(judged: Judged, policies: PolicySet): Judged {
+/**
+ * Hides values of patches if the report must not quote a cluster's objects: all in the patches of dependents, and those
+ * in the object's own patch if they can come from a Secret.
+ */
+function reportable(judged: Judged, subject: ObjectToJudge | Skipped, policies: PolicySet): Judged {
   if (!policies.withoutDetails) return judged;
 
-  const copy = reportCopy(judged, policies);
-  return isSkipped(copy) ? judged : { ...judged, dependentPatches: copy.dependentPatches ?? [] };
+  const hidden = reportCopy(judged, policies);
+  if (isSkipped(hidden) || isSkipped(subject)) return judged;
+  return canCopySecret(subject, policies) ? hidden : { ...judged, dependentPatches: hidden.dependentPatches ?? [] };
+}
+
+/**
+ * Whether an object's patch can have a value of a Secret: the object is one, or a mutation for its resource has one as
+ * its param. That then holds for the whole patch, because a later mutation can copy the value to another field.
+ * Look-ups do not count, since they cannot read Secrets.
+ */
+function canCopySecret({ object, resource }: ObjectToJudge, { compiled }: PolicySet): boolean {
+  const mutating = compiled.mutating.filter(({ paramKind }) => paramKind && isSecret(paramKind));
+  // API groups are not compared, because a rule can match an object through an equivalent resource of another group.
+  const resources = boundRules({ mutating }).flatMap((rule) => rule.resources ?? []);
+  return isSecret(object) || resources.some((entry) => resource === undefined || resourceCovers(entry, resource, ''));
 }
 
 /**

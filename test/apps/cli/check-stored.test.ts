@@ -3,13 +3,14 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { deployment, noLatest, ownedBy, replica } from '../../authoring/check/stored.ts';
-import { exception, namespace, object, policy } from '../../support/fixtures/manifests.ts';
+import { add, exception, namespace, object, patching, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { fakeKubectl } from './fake-kubectl.ts';
 
 const folder = temporaryFolder('stored');
 
+const SECRET = btoa('swordfish');
 const objects = [object('ConfigMap', 'settings', 'shop', { data: { key: 'hunter2' } })];
 const step = {
   ...replica('ci', 'step', 'a'),
@@ -30,6 +31,7 @@ const PATH = await fakeKubectl(folder, {
       step,
     ],
   },
+  vault: { objects: [...objects, namespace('shop'), object('Secret', 'login', 'shop', { data: { key: SECRET } })] },
   gone: { objects: [step] },
   limited: { objects: [...objects, step], forbidden: ['limitranges'] },
   apps: { objects: [namespace('shop'), deployment('shop', 'web')] },
@@ -77,6 +79,29 @@ it.each(['text', 'json', 'junit', 'sarif', 'github', 'openreports'])(
     expect([code, out.includes('hunter2')]).toEqual([1, format === 'text']);
   },
 );
+
+const copying = (value, more) => patching('copy', add('/metadata/annotations', `{'copy': ${value}}`), more);
+const WITH_SECRET = withParam({ name: 'login', namespace: 'shop' }, 'Secret');
+const SECRET_FOR_PODS = patching('pods', add('/spec/hostname', 'params.data.key'), {
+  ...WITH_SECRET,
+  resources: ['pods'],
+});
+
+it.each([
+  ['a Secret', 'json', copying('object.data.key', { resources: ['secrets'] }), null],
+  ['a param that is a Secret', 'json', copying('params.data.key', WITH_SECRET), null],
+  ['a param that is a Secret', 'markdown', copying('params.data.key', WITH_SECRET), null],
+  ['a param that is a Secret', 'text', copying('params.data.key', WITH_SECRET), { copy: SECRET }],
+  ['a ConfigMap', 'json', [...copying('object.data.key'), ...SECRET_FOR_PODS], { copy: 'hunter2' }],
+])('diff publishes a patched value unless it can be secret: from %s, as %s', async (_, format, items, value) => {
+  const [old, current] = [join(folder, 'old.json'), join(folder, 'new.json')];
+  await writeFile(old, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: policy('none', 'true') }));
+  await writeFile(current, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+
+  const { out } = await runPostern(['diff', old, current, '--context', 'vault', '-o', format], { env: { PATH } });
+  const shown = format === 'json' ? JSON.parse(out).changes[0].after.join('\n') : out;
+  expect(shown).toContain(`+ /metadata/annotations ${JSON.stringify(value)}`);
+});
 
 it.each([
   ['prod', 0],
