@@ -53,6 +53,19 @@ it('a join says so when it takes credentials that Git does not have', async () =
   expect([first, second, await fleet.join()].map(({ isReusing }) => isReusing)).toEqual([false, false, true]);
 });
 
+it.each([
+  ['its name as the context', () => ({ prod: {} }), ['prod']],
+  ['its context', () => ({ old: { context: 'prod' } }), ['old']],
+  ['its uid', (uid) => ({ old: { uid } }), ['old']],
+  ['the same context, but another uid', () => ({ old: { context: 'prod', uid: 'other' } }), []],
+  ['another context', () => ({ old: {} }), []],
+])('a join names an entry that lists the cluster already: %s', async (_, clustersWith, otherNames) => {
+  const { uid } = (await fleet.join({ isPrinted: true })).observed;
+  fleet.world.project.clusters = clustersWith(uid);
+
+  expect((await fleet.join({}, 'shop')).otherNames).toEqual(otherNames);
+});
+
 it('a new signing key changes only the list of trusted keys in the cluster', async () => {
   await enforce();
   const { world } = fleet;

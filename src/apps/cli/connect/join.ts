@@ -79,6 +79,7 @@ export const joinFleet: Verb = defineVerb({
       ...(joined.isReusing ? [REUSE_HINT] : []),
       isChanged ? `wrote ${file}, which has no secret: ${NEXT_STEP[delivery.kind]}` : `${file} is up to date`,
       ...(delivery.kind === 'export' ? controllerLines(project, name, context, joined) : []),
+      ...joined.otherNames.map((other) => otherNameWarning(name, other)),
       ...(observed.provider === 'aks' && !joined.fields.localCopy ? [AKS_HINT] : []),
       ...(image === undefined ? [NO_IMAGE_HINT] : []),
     ];
@@ -97,6 +98,11 @@ const NEXT_STEP: Readonly<Record<SyncDelivery['kind'], string>> = {
   apply: 'commit it, and run `postern sync`',
   export: 'commit it, and merge it',
 };
+
+/** Words the warning that the cluster which has joined as `name` is also in the project as `other`. */
+function otherNameWarning(name: string, other: string): string {
+  return `warning: \`${other}\` in the project has the same uid or context as \`${name}\`, and a cluster can have only one name. If \`${name}\` replaces it, remove \`${other}\`. If you meant another cluster, remove \`${name}\`, and run this again with that cluster's --context`;
+}
 
 function controllerLines(
   project: Project,

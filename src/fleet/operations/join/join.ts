@@ -52,6 +52,8 @@ export interface Joined extends Pick<OwnSecrets, 'isStillRotating'>, Pick<FluxOb
   readonly isReusing: boolean;
   /** The uid that Git had for it, if this is another cluster. */
   readonly replaces: string | undefined;
+  /** The project's other entries that seem to be this same cluster. */
+  readonly otherNames: readonly string[];
   /** The namespace of the Secret with the token. */
   readonly tokenNamespace: string;
   /**
@@ -146,7 +148,30 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   };
   const isReusing = !declared.credentials && !rotates && found.key !== undefined;
   const { isStillRotating } = secrets;
-  return { observed, objects, fields, tokenNamespace, flux, anonymousUrl, isStillRotating, isReusing, replaces };
+  const otherNames = otherNamesOf(project, request, uid);
+  return {
+    observed,
+    objects,
+    fields,
+    tokenNamespace,
+    flux,
+    anonymousUrl,
+    isStillRotating,
+    isReusing,
+    replaces,
+    otherNames,
+  };
+}
+
+/**
+ * Returns the other names under which the project lists the cluster with this uid. An entry without a uid is compared
+ * by its context. That is no proof, because a context's name can mean another cluster on another machine.
+ */
+function otherNamesOf({ clusters }: Project, { name, context }: JoinRequest, uid: string): readonly string[] {
+  return Object.entries(clusters).flatMap(([other, settings]) => {
+    const isSame = uid && settings.uid ? settings.uid === uid : (settings.context ?? other) === context;
+    return isSame && other !== name ? [other] : [];
+  });
 }
 
 const KEY_SECRET = referenceOf(senderKey(''));
