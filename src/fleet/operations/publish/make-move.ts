@@ -16,6 +16,7 @@ import type { Intent } from './intent.ts';
 import { applyMove, type MovePlan, planMove } from './move.ts';
 import { republishedBy } from './rolled-back.ts';
 import { refuseStaleCandidate } from './trial.ts';
+import { unusedChannelWarning } from './unused-channel.ts';
 
 export interface MoveOptions {
   readonly isDryRun?: boolean;
@@ -61,6 +62,8 @@ async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions):
     warn?.(
       `${channel} has rolled back ${someOf(rolledBack, 'objects')}, and these policies bring that change back: unless you mean to, revert it in your files, and publish again`,
     );
+  const unusedChannel = await unusedChannelWarning(fleet, plan);
+  if (unusedChannel) warn?.(unusedChannel);
   if (isDryRun) return plan;
 
   const { candidate, digest } = plan.content;
