@@ -3,6 +3,7 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { paramAdvice } from '#authoring/check/drafts/advice.ts';
 import { forNextRuns } from '#authoring/check/drafts/generated-violators.ts';
 import { buildRequest, kindsOf, podOf } from '#authoring/simulate';
 import { clusterKey, encodeBundle, encodeCluster, encodeViolations, publish, violationsKey } from '#runtime/bundle';
@@ -308,6 +309,18 @@ it('a draft names repositories, and a registry that several workloads use', asyn
     'example.net:5000/c',
   ]);
   expect(out.match(/^#.*/gm)).toEqual([expect.stringMatching(/2 workloads use quay.io\/vendor\/: .* params/)]);
+});
+
+it.each([
+  ['nginx', 'docker.io/library/'],
+  ['index.docker.io/nginx', 'docker.io/library/'],
+  ['index.docker.io/bitnami/redis', 'docker.io/bitnami/'],
+  ['registry-1.docker.io/bitnami/redis', 'docker.io/bitnami/'],
+  ['k8s.gcr.io/pause', 'k8s.gcr.io/pause'],
+  ['Mirror/team/app', 'Mirror/'],
+])('for workloads with %s, a draft advises trusting %s', (repository, prefix) => {
+  const spec = { policies: ['image-registries'], images: [repository], objects: [{ name: 'a' }, { name: 'b' }] };
+  expect([...paramAdvice([{ spec }]).keys()]).toEqual([expect.stringContaining(`2 workloads use ${prefix}: `)]);
 });
 
 it('a draft says when it allows more than the subPath that is mounted', async () => {

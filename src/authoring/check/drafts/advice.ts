@@ -16,9 +16,11 @@ const SETTINGS: ReadonlyMap<string, string> = new Map([
   ['service-types', 'the namespace'],
 ]);
 
-/** Anybody can publish in these, so only an organisation there can be trusted. */
-const OPEN_REGISTRY =
-  /^(?:docker\.io|ghcr\.io|quay\.io|(?:\w+\.)?gcr\.io|public\.ecr\.aws|registry\.gitlab\.com|.*\.pkg\.dev)$/;
+/** The hosts that the policy `image-registries` takes for Docker Hub. */
+const DOCKER_HUB = ['docker.io', 'index.docker.io', 'registry-1.docker.io'];
+
+/** Anybody can publish in these, as in Docker Hub, so only an organisation there can be trusted. */
+const OPEN_REGISTRY = /^(?:ghcr\.io|quay\.io|(?:\w+\.)?gcr\.io|public\.ecr\.aws|registry\.gitlab\.com|.*\.pkg\.dev)$/;
 
 /**
  * Suggests params to set instead of some of the drafts. Maps each line of advice to the drafts that following it would
@@ -50,11 +52,15 @@ export function paramAdvice(drafts: readonly DraftedException[]): ReadonlyMap<st
 
 /**
  * Returns the prefix to trust for an image's repository: its registry, and on an open registry also its owner. For
- * example `registry.k8s.io/`, `quay.io/cilium/`, or `docker.io/library/` for `nginx`.
+ * example `registry.k8s.io/`, `quay.io/cilium/`, or `docker.io/library/` for `nginx`. A repository without an owner,
+ * such as `k8s.gcr.io/pause`, is its own prefix.
  */
 function trustablePrefix(repository: string): string {
-  const hasRegistry = /^(?:[^/]*[.:][^/]*|localhost)\//.test(repository);
+  const hasRegistry = /^(?:[^/]*[.:A-Z][^/]*|localhost)\//.test(repository);
   const [registry = '', ...path] = (hasRegistry ? repository : `docker.io/${repository}`).split('/');
+  const owner = path.length > 1 ? path[0] : undefined;
+
+  if (DOCKER_HUB.includes(registry)) return `docker.io/${owner ?? 'library'}/`;
   if (!OPEN_REGISTRY.test(registry)) return `${registry}/`;
-  return `${registry}/${path.length > 1 ? path[0] : 'library'}/`;
+  return owner === undefined ? repository : `${registry}/${owner}/`;
 }
