@@ -28,8 +28,8 @@ export interface DeliveryCheck {
   onDelivered(version: string): void;
   /**
    * Asks for the present version, of etcd (`stored`) or of the watch cache (`cached`), and awaits it in place of any
-   * earlier one. Resolves to whether the watch had reached it when the answer came. If not, `onConfirmed` is called as
-   * soon as it does. Never rejects.
+   * earlier one. Resolves to whether the watch had reached the version of the latest `ask` when the answer came. If
+   * not, `onConfirmed` is called as soon as it does. Never rejects.
    */
   ask(kind: VersionKind): Promise<boolean>;
   /** How long ago the awaited version was asked for. `undefined` if none is awaited. */

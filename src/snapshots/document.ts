@@ -112,6 +112,7 @@ function notesOf(
   const oversized = contents.flatMap(({ part: { subject }, error }) =>
     subject.kind === 'lookup' && isTooLarge(error) ? [oversizedEntry(subject.lookup)] : [],
   );
+  // Only params get `isUnserved`. A look-up that is not served gets an empty table or an error (`contents.ts`).
   const unserved = contents.flatMap(({ part: { subject }, isUnserved }) =>
     subject.kind === 'params' && isUnserved ? [`${subject.param.apiVersion}/${subject.param.kind}`] : [],
   );

@@ -99,6 +99,7 @@ function nameAndAge(namespace: JsonObject): JsonObject {
   return { metadata: { name, creationTimestamp } };
 }
 
+/** Builds the list of some params. Unlike namespaces, they keep `managedFields` if a policy reads that. */
 function paramList(param: ParamScope, { narrowing }: FactsScope): FactList {
   const annotations = narrowing?.['params'];
   const fields = narrowing?.['paramFields'];

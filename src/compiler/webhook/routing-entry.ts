@@ -51,7 +51,10 @@ export interface Share {
   readonly repeats?: true;
 }
 
-/** One of the webhooks among which the requests of an entry are divided. */
+/**
+ * One of the webhooks among which the requests of an entry are divided. It has no timeout of its own: all webhooks of a
+ * routing share one, and timeouts.ts reads only that of the first entry.
+ */
 export interface EntryShard extends Required<Pick<Webhook, 'name' | 'matchConditions' | 'failurePolicy'>> {
   /** The rules of a shard, which has only some of the entry's resources. */
   readonly rules?: readonly WebhookRule[];

@@ -1,6 +1,7 @@
 /**
  * Whether the `code` of a Node error says that the server's certificate is not trusted, or that TLS cannot be agreed.
  * That is a lasting mistake in the setup and no outage, so no rule for outages may admit a request because of it.
+ * `api-client.ts` asks this for a cluster's API, and `images/http.ts` for a registry.
  *
  * The codes are OpenSSL's, as in "X509 certificate error codes" of Node's manual, and Node's own `ERR_TLS_…` and
  * `ERR_SSL_…`.

@@ -13,7 +13,7 @@ const REACH_FIX = 'check that the function runs, and that `url` in postern.yaml 
 const TRUST_FIX =
   'set `certificate` in postern.yaml to the file of its authority, and let the function present the whole chain';
 
-/** By the code of Node's TLS error. Any other code means that the function was not reached. */
+/** By the code of Node's TLS error. A code that is neither here nor in `OUTDATED` gets `REACH_FIX`. */
 const TLS_FIXES: Readonly<Record<string, string>> = {
   DEPTH_ZERO_SELF_SIGNED_CERT: TRUST_FIX,
   SELF_SIGNED_CERT_IN_CHAIN: TRUST_FIX,

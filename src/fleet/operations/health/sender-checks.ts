@@ -80,7 +80,7 @@ function reportedFailures({ observed: { sender: status }, now }: ObservedCluster
   return causes.length > 0 ? new Error(causes.join('; ')) : undefined;
 }
 
-/** Whether a Deployment is ready as for `kubectl rollout status`: an old Pod that still runs does not count. */
+/** Whether a Deployment has a Pod of its present template, and all its Pods are ready. An old Pod is not enough. */
 function isReady(deployment: JsonObject): boolean {
   const count = (...path: readonly string[]): number => Number(valueAt(deployment, ...path) ?? 0);
   return (

@@ -1,4 +1,7 @@
-/** Finds the policies that have a native copy in a cluster. It reads the store and exported files, never a cluster. */
+/**
+ * Finds the policies that have a native copy in a cluster. It reads the store and exported files, never a cluster.
+ * `report` and `why` use it to say that a copy's denials leave no record, and `sync` to warn of suspended policies.
+ */
 import { join } from 'node:path';
 import { type ObjectReference, referenceOf } from '#cluster-client';
 import { nativeCopiesOf } from '#compiler/native';
@@ -27,7 +30,7 @@ export async function nativePolicies(
   const sources = checkout && { readFile: DISK.readFile, ...checkout, store };
   const found = new Set<string>();
   for (const [name, cluster] of (await readClusters(store, names)).clusters) {
-    // The last sync wrote this pin and the native copies.
+    // The last sync wrote this pin and the native copies. `backstop` is their digest, and `native` lists applied ones.
     const pin = cluster.routings?.at(-1);
     const { record } = connectionOf(name, cluster);
     if (!pin || !(record.backstop || record.native?.length)) continue;

@@ -1,6 +1,6 @@
 /**
- * Resolves and checks the name in `postern suspend --policy`. Users copy it from a denial, so it can also be that of a
- * native copy or of a binding.
+ * Resolves and checks the name in `postern suspend --policy`. Users copy it from a denial, so that of a native copy is
+ * accepted too. That of a binding is refused, with the name of its policy as a hint.
  */
 import { someOf } from '#authoring/output';
 import { withInlineParams } from '#compiler/native';

@@ -128,6 +128,8 @@ export function shortened(lines: readonly string[], length: number): readonly st
 /**
  * Throws `InputError` if the new policies have no binding at all or, without `allowDeletion`, if `changes` remove a
  * policy or a binding. Policies must not vanish by accident, through a wrong path or an empty file.
+ *
+ * `allowDeletion` is `--allow-deletion`, which the generated CI passes. With `--allow-any-loss`, this is not called.
  */
 export function refuseLoss(
   changes: readonly BundleChange[],

@@ -56,6 +56,7 @@ export interface PinTarget {
 export async function nextPin(archive: Archive, pin: Pin, target: PinTarget): Promise<Pin> {
   const { candidate } = target.channel;
   const { revision, digest, labels = pin.labels ?? {} } = await servedBy(archive, pin, target);
+  // `publish/effects.ts` counts a cluster as behind for as long as its pin lacks the channel's shadow.
   const isShadowed = candidate?.shadow && (await archive.covers(pin.routing, { digest: candidate.digest, labels }));
   const before = await viewUntilSwitch(archive, pin, { digest, labels }, target.movedAt);
 

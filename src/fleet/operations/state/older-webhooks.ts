@@ -19,6 +19,7 @@ export function oldWebhooksProblem({ url }: Project, cluster: Cluster, installed
   if (!installed.tokenDigests.every((digest) => cluster.tokens.includes(digest)))
     return 'the function does not accept the token of its webhooks';
 
+  // With the setting `service`, webhooks call a Service and have no URL. That is valid, and is not checked here.
   const urls = admissionWebhooks(installed.configurations).flatMap(({ clientConfig }) => clientConfig.url ?? []);
   if (url !== undefined && !urls.every((called) => called.startsWith(`${url}/`)))
     return `its webhooks call another address than ${url}`;
