@@ -13,6 +13,8 @@ import { randomExpression } from './prefilter-expressions.ts';
 import { randomTarget, requestFor } from './prefilter-requests.ts';
 
 const REQUESTS = 100;
+/** The pairs for one run of the oracle. The input for 100,000 would be longer than a string can be. */
+const ORACLE_BATCH = 2_000;
 export const PARAM = {
   apiVersion: 'v1',
   kind: 'ConfigMap',
@@ -184,17 +186,19 @@ export async function fuzzPrefilter(seed, pairs, { oracle, kubernetes, progress 
       result.compliant++;
       result.needless += Number(sent.calls.length > 0);
     }
+    if (asked.length >= ORACLE_BATCH) result.pairs -= await checkByOracle(oracle, asked.splice(0));
     progress(result.pairs);
   }
-  const answers = oracle
-    ? (
-        await askOracle(
-          oracle,
-          ['admit'],
-          asked.flatMap(({ lines }) => lines),
-        )
-      ).map((line) => parseJson(line).validate)
-    : [];
+  if (asked.length > 0) result.pairs -= await checkByOracle(oracle, asked);
+  return result;
+}
+
+/** Runs the check of each pair with the oracle's answers. Resolves to the number of pairs for which it has none. */
+async function checkByOracle(oracle, asked) {
+  const lines = asked.flatMap((pair) => pair.lines);
+  const answers = (await askOracle(oracle, ['admit'], lines)).map((line) => parseJson(line).validate);
+
+  let unanswered = 0;
   for (const [index, { request, check, deniedBy }] of asked.entries()) {
     const [native, filter] = answers.slice(2 * index, 2 * index + 2);
     if (native && filter)
@@ -203,9 +207,9 @@ export async function fuzzPrefilter(seed, pairs, { oracle, kubernetes, progress 
         { isNeeded: hasEffect(native), isDenied: !native.allowed, deniedBy: native.allowed ? [] : deniedBy },
         callsIn(filter.rawWarnings ?? filter.warnings),
       );
-    else result.pairs--;
+    else unanswered++;
   }
-  return result;
+  return unanswered;
 }
 
 /** What `outage` says of the bindings is what `status` prints, so that is under test too. */
