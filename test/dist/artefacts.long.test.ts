@@ -58,6 +58,18 @@ describe.each(['worker', 'lambda', 'node', 'node-thread'])('%s', (product) => {
   });
 });
 
+// esbuild wraps all that such a module imports in functions, which V8 parses twice at a cold start.
+it.each(['worker', 'lambda'])('a module that the %s loads late imports none of our other modules', (product) => {
+  const { inputs } = JSON.parse(readFileSync(`${dist}meta/${product}.json`, 'utf8'));
+  const ownImportsOf = (module) => inputs[module].imports.filter(({ path }) => path.startsWith('src/'));
+
+  const late = Object.keys(inputs)
+    .flatMap(ownImportsOf)
+    .filter(({ kind }) => kind === 'dynamic-import');
+  expect(late).not.toEqual([]);
+  expect(late.flatMap(({ path }) => ownImportsOf(path))).toEqual([]);
+});
+
 it('the notices and the SBOM name every bundled package', () => {
   const products = ['worker', 'lambda', 'node', 'postern', 'library', 'console'];
   const bundled = new Set(

@@ -12,6 +12,7 @@
 import { groupBy, type Json, type JsonObject, stringAt, stringifyJson } from '#engine/values';
 import { NAMESPACES_SECTION, type NameMap, nameMap, objectsSection, paramsSection } from './sections.ts';
 import { SENDER_NOTE_KEY } from './sender-note.ts';
+import type { ShardCodec } from './shard-codec.ts';
 import { shardedLists } from './sharded-lists.ts';
 import { jsonLength, type PackedShards, packShards, readShards, type ShardEntry, type Shards } from './shards.ts';
 import type { Snapshot } from './snapshot.ts';
@@ -92,7 +93,7 @@ function withoutNote(params: Snapshot['params']): readonly (readonly [string, Ob
  * What stays decoded is not copied, so `whole` should come from `createPieceParser`: a string from `parseJson` can keep
  * the text of its whole document in memory.
  */
-export function packTables(whole: Snapshot, length: number): PackedTables {
+export function packTables(whole: Snapshot, length: number, codec: ShardCodec): PackedTables {
   const { namespaces, created, rbac, params, objects } = whole;
   const entries: ShardEntry[] = [];
   const sharded: string[] = [];
@@ -131,7 +132,7 @@ export function packTables(whole: Snapshot, length: number): PackedTables {
     ...(objects && { objects: objects.map((list, index) => shardList(objectsSection(index), list)) }),
   };
 
-  const shards = packShards(entries, length);
+  const shards = packShards(entries, length, codec);
   return {
     shards,
     lengths: new Map(sharded.map((section) => [section, shards.lengths.get(section) ?? 0])),
@@ -151,9 +152,13 @@ function withoutRoles({ lists, roles, bindings, ...settings }: NonNullable<Snaps
  * Opens packed tables for reading. `onGrowth` is called whenever they begin to take more memory, with the characters of
  * JSON that are about to be unpacked, or with 0 after an index was built.
  */
-export function openTables(packed: PackedTables, onGrowth: (length: number) => void = () => undefined): CompactTables {
+export function openTables(
+  packed: PackedTables,
+  codec: ShardCodec,
+  onGrowth: (length: number) => void = () => undefined,
+): CompactTables {
   const { kept, keptLength, hasNamespaces, hasCreated, rbac } = packed;
-  const shards = readShards(packed.shards);
+  const shards = readShards(packed.shards, codec);
   const { shardedList, unpackedLength, indexBytes } = shardedLists(shards, packed.lengths, onGrowth);
 
   const roles = mapOf<JsonObject>(shards, ROLES_SECTION);

@@ -8,8 +8,8 @@
  * This is the storage of a compact snapshot (`compact.ts`). A section names the list that a value belongs to. Shards
  * exist only in memory, so their layout is not part of the store format.
  */
-import { deflateSync, inflateSync } from 'fflate';
 import { fnv1a, isList, type Json, parseJson, stringifyJson } from '#engine/values';
+import type { ShardCodec } from './shard-codec.ts';
 
 export type ShardEntry = readonly [section: string, group: string, value: Json];
 
@@ -33,7 +33,7 @@ export interface Shards {
 
 interface Shard {
   readonly packed: Uint8Array;
-  /** Bytes once it is unpacked. Without this, the library would take a far larger buffer for each read. */
+  /** Bytes once it is unpacked. */
   readonly size: number;
 }
 
@@ -50,7 +50,7 @@ const unpackedShards = new Map<Shard, string>();
 const MAX_UNPACKED_SHARDS = 8;
 
 /** Compresses the entries into shards. `length`, about the characters of all their JSON, sets the number of shards. */
-export function packShards(entries: Iterable<ShardEntry>, length: number): PackedShards {
+export function packShards(entries: Iterable<ShardEntry>, length: number, codec: ShardCodec): PackedShards {
   const entriesByShard = Array.from({ length: Math.ceil(length / SHARD_LENGTH) }, (): ShardEntry[] => []);
   for (const entry of entries) entriesByShard[shardIndex(entry[1], entriesByShard.length)]?.push(entry);
 
@@ -74,7 +74,7 @@ export function packShards(entries: Iterable<ShardEntry>, length: number): Packe
 
   const shards = entriesByShard.map((shard): Shard => {
     const bytes = new TextEncoder().encode(`${shard.map(lineOf).join('')}\n`);
-    return { packed: deflateSync(bytes, { level: 1 }), size: bytes.byteLength };
+    return { packed: codec.compress(bytes), size: bytes.byteLength };
   });
   return { shards, large, largeLength, lengths };
 }
@@ -102,12 +102,12 @@ export function jsonLength(value: Json): number {
 }
 
 /** Opens packed shards for reading. */
-export function readShards({ shards, large }: PackedShards): Shards {
+export function readShards({ shards, large }: PackedShards, codec: ShardCodec): Shards {
   return {
     packedBytes: shards.reduce((sum, { packed }) => sum + packed.byteLength, 0),
 
     get(section, group) {
-      const text = unpackShard(shards[shardIndex(group, shards.length)] as Shard);
+      const text = unpackShard(shards[shardIndex(group, shards.length)] as Shard, codec);
       const prefix = prefixOf(section, group);
       const start = text.indexOf(prefix);
       if (start < 0) return large.find((entry) => entry[0] === section && entry[1] === group)?.[2];
@@ -119,7 +119,7 @@ export function readShards({ shards, large }: PackedShards): Shards {
 
       const quoted = JSON.stringify(section);
       for (const shard of shards) {
-        for (const line of unpackShard(shard).split('\n')) {
+        for (const line of unpackShard(shard, codec).split('\n')) {
           const [ofSection, group = '', value = ''] = line.split('\t');
           if (ofSection === quoted) yield [JSON.parse(group), parseJson(value)];
         }
@@ -138,10 +138,8 @@ function prefixOf(section: string, group: string): string {
 }
 
 /** Unpacks a shard, or takes it from the cache. When the cache is full, the shard that entered it first is dropped. */
-function unpackShard(shard: Shard): string {
-  const text =
-    unpackedShards.get(shard) ??
-    new TextDecoder().decode(inflateSync(shard.packed, { out: new Uint8Array(shard.size) }));
+function unpackShard(shard: Shard, codec: ShardCodec): string {
+  const text = unpackedShards.get(shard) ?? new TextDecoder().decode(codec.decompress(shard.packed, shard.size));
   unpackedShards.set(shard, text);
 
   const [oldest = shard] = unpackedShards.keys();

@@ -4,6 +4,7 @@ import { parseJson, stringifyJson } from '#engine/values';
 import { gzip, toBytes } from '#runtime/bundle';
 import { answerFrom, readChanges, readSnapshot, snapshotWithChanges } from '#runtime/facts';
 import { openTables, packTables } from '#runtime/facts/compact.ts';
+import { DEFLATE } from '#runtime/facts/shard-codec.ts';
 import { sharesOf } from '#runtime/serve/decide/memory.ts';
 import { createObjectCache } from '#runtime/serve/decide/object-cache.ts';
 import { snapshotKind } from '#runtime/serve/decide/object-kinds.ts';
@@ -106,7 +107,7 @@ function answersOf(snapshot, all = NEEDS) {
 const whole = readSnapshot(parseJson(TEXT));
 
 it('gives the same answers', () => {
-  const snapshot = openTables(packTables(whole, TEXT.length)).snapshotOf(whole);
+  const snapshot = openTables(packTables(whole, TEXT.length, DEFLATE), DEFLATE).snapshotOf(whole);
 
   expect(answersOf(snapshotWithChanges(snapshot, CHANGES), INDEXED)).toEqual(
     answersOf(snapshotWithChanges(whole, CHANGES), INDEXED),
@@ -117,7 +118,7 @@ it('gives the same answers', () => {
 });
 
 it('counts what it keeps decoded: a large object, and a list that a look-up needs whole, but not one by a value', () => {
-  const { snapshotOf, unpackedLength, indexBytes } = openTables(packTables(whole, TEXT.length));
+  const { snapshotOf, unpackedLength, indexBytes } = openTables(packTables(whole, TEXT.length, DEFLATE), DEFLATE);
   const before = unpackedLength();
   expect(Math.round(before / 1_000)).toBe(100);
 

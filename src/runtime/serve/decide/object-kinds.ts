@@ -8,7 +8,7 @@
 import { once, stringifyJson } from '#engine/values';
 import { decodeBundle, digestOf, toBytes, unpackedSize } from '#runtime/bundle';
 import type { Snapshot, SnapshotChanges } from '#runtime/facts';
-import type { CompactTables } from '#runtime/facts/compact.ts';
+import { type CompactTables, openTables, packTables, tableTexts } from '#runtime/facts/compact.ts';
 import type { LoadPolicies } from '#runtime/review';
 import { type Engines, enginesOf } from './engines.ts';
 import { decodeSnapshot, parseAtOnce, parseInPieces } from './fact-sources.ts';
@@ -66,10 +66,11 @@ export function snapshotKind(unsealingKey: string | undefined): ObjectKind<Snaps
       if (renewed) return renewed;
       if (!isToCompact) return { value, heapBytes };
 
-      // Imported late: its compression library builds tables when loaded, which a cold start must not wait for.
-      const { packTables, openTables } = await import('#runtime/facts/compact.ts');
+      // Imported late, so that a cold start does not wait for the compression library.
+      const { DEFLATE } = await import('#runtime/facts/shard-codec.ts');
       const tables = openTables(
-        packTables(value, size),
+        packTables(value, size, DEFLATE),
+        DEFLATE,
         growthWatcher({ cluster, size, uncompactedClusters, onGrowth }),
       );
       if (tables.unpackedLength() > size / 2) uncompactedClusters.add(cluster);
@@ -122,8 +123,6 @@ const DIGEST_LENGTH = 256_000;
 
 /** Hashes the large parts of a snapshot, without holding all of their text at once. */
 async function digestOfTables(snapshot: Snapshot): Promise<string> {
-  const { tableTexts } = await import('#runtime/facts/compact.ts');
-
   // Each digest covers the one before.
   let text = '';
   for (const piece of tableTexts(snapshot)) {
