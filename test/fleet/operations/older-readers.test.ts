@@ -4,7 +4,7 @@ import { ClusterError } from '#cluster-client';
 import { connectCluster, fleetStatus, syncFleet, undeclaredClusters } from '#fleet/operations';
 import { inFormat } from '#fleet/operations/older-formats/channel.ts';
 import { bundleFormatOf, channelFormatOf, pinFor, readChannel } from '#runtime/bundle';
-import { build, exception, mutation, policy } from '../../support/fixtures/manifests.ts';
+import { build, exception, mutation, NATIVE, NOT_BAD, policy } from '../../support/fixtures/manifests.ts';
 import { exportedFleet } from './exported-fleet.ts';
 
 const PLAIN = [policy('maps'), mutation('mark')];
@@ -105,6 +105,27 @@ it('a sync that lacks a right holds no cluster, and with the right it does', asy
   prod.client.checkRights = checkRights;
   expect((await world.sync(NEWER)).warnings).toContainEqual(held);
   expect(await formats()).toEqual([8, 3]);
+});
+
+it('a silent cluster that changes to a channel it can read needs the rights for that, and is not held', async () => {
+  const { world, prod, document } = await fleetWith({ sender: 7 });
+  await world.publish([...PLAIN, policy('copied', NOT_BAD, NATIVE)], { channel: 'late' });
+  world.project.clusters.prod.channel = 'late';
+  world.project.clusters.dev = {};
+  const { checkRights } = prod.client;
+  prod.client.checkRights = async (objects) => {
+    if (objects.some(({ kind }) => kind === 'ValidatingAdmissionPolicy'))
+      throw new ClusterError('forbidden', 'forbidden');
+  };
+  world.tick(3_600);
+  world.writes.length = 0;
+
+  expect([(await world.sync(NEWER)).withheld, world.writes]).toEqual([expect.stringContaining('lacks rights'), []]);
+
+  prod.client.checkRights = checkRights;
+  for (const isDryRun of [true, false])
+    expect(String((await world.sync(NEWER, { isDryRun })).warnings)).not.toContain('keeps its policies');
+  expect((await document()).channel).toBe('late');
 });
 
 it('a sync that is killed at any write leaves the silent cluster what it can read, and the next one ends it', async () => {

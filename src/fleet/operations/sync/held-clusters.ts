@@ -4,11 +4,14 @@
  * sync after they have reported.
  *
  * publish/older-readers.ts handles the opposite case: a channel that gets too new for a cluster which follows it.
+ * `revisionKeptBy` and `holdWarnings` say what such a hold means for a sync.
  */
-import type { DeclaredCluster } from '#fleet/project';
-import { bundleFormatOf, type Cluster, channelFormatOf, readChannel } from '#runtime/bundle';
+import type { DeclaredCluster, Project } from '#fleet/project';
+import { bundleFormatOf, type Channel, type Cluster, channelFormatOf, readChannel } from '#runtime/bundle';
 import { isHoldingChannel } from '../documents/channels.ts';
+import { declaredIn } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
+import type { MovePlan } from '../publish/move.ts';
 import { heldText, olderReaderIn } from '../publish/older-readers.ts';
 import type { SyncJob } from './plan-channels.ts';
 
@@ -65,6 +68,24 @@ export async function withReadableChannel(
 
   fleet.notify(heldText(reader, wanted));
   return { ...settings, channel: cluster.channel };
+}
+
+/** Returns the revision that a cluster keeps because one of the moves holds it, or `undefined` if none does. */
+export function revisionKeptBy(project: Project, name: string, moves: readonly MovePlan[]): Channel | undefined {
+  return moves.find((move) => stayingHeld(project, move).some(({ cluster }) => cluster === name))?.found?.channel;
+}
+
+/** Returns a warning for each cluster that keeps its policies because one of the moves holds it. */
+export function holdWarnings(project: Project, moves: readonly MovePlan[]): readonly string[] {
+  return moves.flatMap((move) => stayingHeld(project, move).map((reader) => heldText(reader, move.intent.channel)));
+}
+
+/** The readers that a move holds, without those whose cluster the same sync then takes to another declared channel. */
+function stayingHeld(project: Project, { held, intent }: MovePlan): MovePlan['held'] {
+  return held.filter(({ cluster }) => {
+    const settings = declaredIn(project, cluster);
+    return !settings || (settings.channel ?? project.channel) === intent.channel;
+  });
 }
 
 /** The newest format that a channel can have after the sync. */

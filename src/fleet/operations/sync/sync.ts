@@ -9,7 +9,7 @@ import { Overtaken, withLease } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
 import { applyMove, type MovePlan } from '../publish/move.ts';
-import { heldText, holdClusters } from '../publish/older-readers.ts';
+import { holdClusters } from '../publish/older-readers.ts';
 import { suspensionWarnings } from '../publish/suspension-gaps.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import type { Gains } from '../rollout/gains.ts';
@@ -17,7 +17,7 @@ import { type CommitRecorder, requirePublishedCommit } from '../rollout/publishe
 import { reserveWarnings } from '../rollout/reserve.ts';
 import { type EndingException, endingExceptions } from '../rollout/time-warnings.ts';
 import { refuseConflicts } from '../rollout/views.ts';
-import { withHeldClusters } from './held-clusters.ts';
+import { holdWarnings, revisionKeptBy, withHeldClusters } from './held-clusters.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { newChannelWarnings } from './new-channels.ts';
 import type { SyncJob, SyncRequest } from './plan-channels.ts';
@@ -93,7 +93,7 @@ async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = fa
   const checksRights = publishes && hasAccess(delivery) && !hasHeldClusters;
   // A cluster that is about to be held needs no rights for the new revision.
   const channelToPlan = (cluster: ClusterRequest): Channel =>
-    (isDryRun ? undefined : revisionKeptBy(cluster.name, moves)) ?? channelOf(cluster);
+    (isDryRun ? undefined : revisionKeptBy(project, cluster.name, moves)) ?? channelOf(cluster);
   const { all: planned, refused } = await planClusters(fleet, requests, channelToPlan, { isDryRun, checksRights });
   if (refused.length > 0) {
     const clusters = await deliverClusters(fleet, refused, channelOf, true);
@@ -101,7 +101,7 @@ async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = fa
   }
 
   // Clusters that cannot read a revision leave its channel. That changes their plans, so the sync begins again.
-  const leavingWarnings = moves.flatMap(({ held, intent }) => held.map((reader) => heldText(reader, intent.channel)));
+  const leavingWarnings = holdWarnings(declaredFleet.project, moves);
   const leaving = moves.find(({ held }) => held.length > 0);
   if (leaving?.found && !isDryRun) {
     await holdClusters(fleet, leaving.intent.channel, leaving.found.channel, leaving.held);
@@ -129,11 +129,6 @@ async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = fa
     warnings: [...leavingWarnings, ...warnings, ...(await reserveWarnings(store))],
     ...(delivery.kind === 'export' && { out: delivery.folder, removed }),
   };
-}
-
-/** Returns the revision that a cluster keeps because one of the moves holds it, or `undefined` if none does. */
-function revisionKeptBy(name: string, moves: readonly MovePlan[]): Channel | undefined {
-  return moves.find(({ held }) => held.some(({ cluster }) => cluster === name))?.found?.channel;
 }
 
 /** Runs the guards for the settings, the checkout and the deployed function. Throws `InputError`. */
