@@ -3,6 +3,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { ClusterError } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { fleetStatus, makeMove, nativePolicies, policyMatrix, readCluster, suspendCluster } from '#fleet/operations';
+import { StoreError } from '#runtime/bundle';
 import { build, mutation, NATIVE, NOT_BAD, object, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { createWorld, fileOf } from './world.ts';
 
@@ -50,6 +51,16 @@ it.each([
     await makeMove(world.fleet(), intent, { isDryRun, warn: (text) => warnings.push(text) });
   const problem = `the channel \`${channel}\` is new, and no cluster follows it, so no cluster gets these policies`;
   expect(warnings).toEqual([...fixes, ...fixes].map((fix) => `${problem}. ${fix}`));
+});
+
+it('a store that cannot list its channels for that warning does not stop the move', async () => {
+  await world.publish([MAPS]);
+  const list = (prefix) =>
+    prefix === 'channels/' ? Promise.reject(new StoreError('unavailable', 'no answer')) : world.store.list(prefix);
+
+  const intent = { kind: 'promote', channel: 'stabel', from: 'stable' };
+  await makeMove(world.fleet({ store: { ...world.store, list } }), intent, {});
+  expect(world.writes).toContain('put channels/stabel.json');
 });
 
 it('refuses a kubeconfig without a CA when live facts need it: in a dry run too, and before it creates an account', async () => {

@@ -6,7 +6,7 @@
 
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { channelFormatOf, readChannel } from '#runtime/bundle';
+import { channelFormatOf, readChannel, StoreError } from '#runtime/bundle';
 import { formatOfFunction } from '../documents/deployed.ts';
 import { Overtaken, withLease } from '../documents/lease.ts';
 import { type Fleet, requireSigner } from '../fleet.ts';
@@ -62,7 +62,12 @@ async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions):
     warn?.(
       `${channel} has rolled back ${someOf(rolledBack, 'objects')}, and these policies bring that change back: unless you mean to, revert it in your files, and publish again`,
     );
-  const unusedChannel = await unusedChannelWarning(fleet, plan);
+
+  // This is only a hint, so a read that fails must not stop the move.
+  const unusedChannel = await unusedChannelWarning(fleet, plan).catch((error: unknown) => {
+    if (error instanceof StoreError) return undefined;
+    throw error;
+  });
   if (unusedChannel) warn?.(unusedChannel);
   if (isDryRun) return plan;
 
