@@ -29,7 +29,8 @@ const LONGEST = [
   ],
   ...['audit', 'terraform', 'pod-client', 'native', 'no-access', 'outage', 'way-out', 'roles', 'lookups'],
   'odd-objects',
-  ...['prefilter-fleet', 'gitops', 'oracle', 'library', 'reports', 'gitlab', 'day', 'dashboard'],
+  ...['failures', 'prefilter-fleet', 'day', 'cloud-stores', 'type-checking', 'gitops', 'oracle', 'library'],
+  ...['check', 'reports', 'gitlab', 'dashboard', 'policies', 'switch', 'go-back'],
 ];
 
 function rank({ moduleId }) {
