@@ -77,7 +77,7 @@ describe.each([
   const HALF_A_POST = 'POST / HTTP/1.1\r\nHost: postern\r\nContent-Length: 9\r\n\r\n{';
   const echo = async (request) => new Response(await request.text());
 
-  /** Starts a server whose time limits are `shorter` times shorter. `open` resolves to both ends of a new connection. */
+  /** Starts a server, and divides its time limits by `shorter`. `open` resolves to both ends of a new connection. */
   async function start({ fetch = echo, shorter = 1 } = {}) {
     const listening = vi.spyOn(Server.prototype, 'listen');
     const { port } = await serve(fetch, options);
