@@ -165,7 +165,7 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
 
 /**
  * Returns the other names under which the project lists the cluster with this uid. An entry without a uid is compared
- * by its context. That is no proof, because a context's name can mean another cluster on another machine.
+ * by its context. That can be wrong, because a context's name can mean another cluster on another machine.
  */
 function otherNamesOf({ clusters }: Project, { name, context }: JoinRequest, uid: string): readonly string[] {
   return Object.entries(clusters).flatMap(([other, settings]) => {
