@@ -138,6 +138,18 @@ it.for(TABLE)('%s, in %j at %s', TIME, async ([controlName, places, path, values
   expect(await differences(kyverno, level, exclusionsFor(controlName, places, path, listed), pods)).toEqual([]);
 });
 
+it('an earlier exclusion changes which container one without images excuses', TIME, async ({ skip }) => {
+  const kyverno = (await kyvernoCommand()) ?? skip('Kyverno needs micromamba');
+  const controlName = 'Seccomp';
+  const exclude = [{ controlName, images: ['tools/*'] }, { controlName }, { controlName, images: ['mesh/*'] }];
+  // The last container takes the place of the first, so the second exclusion is spent on it, and `APP` is left.
+  const containers = [TOOL, APP, 'mesh/proxy:1'].map((image, index) =>
+    withValue(containerWith(`c${index}`, image), context('seccompProfile'), undefined),
+  );
+
+  expect(await differences(kyverno, 'restricted', [exclude], [{ spec: { containers } }])).toEqual([]);
+});
+
 it('annotations of AppArmor', TIME, async ({ skip }) => {
   const kyverno = (await kyvernoCommand()) ?? skip('Kyverno needs micromamba');
   const prefix = 'container.apparmor.security.beta.kubernetes.io';

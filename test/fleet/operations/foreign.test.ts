@@ -169,6 +169,12 @@ it.each([
     'an exclusion',
   ],
   ['the failure policy', MAPS, maps({ spec: { failurePolicy: 'Ignore' } }), '`failurePolicy: Ignore`'],
+  [
+    'the action for a missing param',
+    [...limited(), limits('a')],
+    [...maps(withParam({ name: 'limits', namespace: 'shop', parameterNotFoundAction: 'Allow' })), limits('a')],
+    '`parameterNotFoundAction: Allow`',
+  ],
   ['a selector', MAPS, maps(IN_SHOP), '`team` in its `namespaceSelector`'],
   ['a second binding', [...maps(IN_SHOP), SECOND_BINDING], maps(IN_SHOP), 'the native binding everywhere'],
   [

@@ -1,5 +1,6 @@
 /** A slow store or a wrong clock admits no violator that a new instance denies, and none without a warning. */
 import { beforeAll, describe, expect, it } from 'vitest';
+import { StoreError } from '#runtime/bundle';
 import { controlThreads } from '../../fleet/simulation/scheduler.ts';
 import { random } from '../../support/random.ts';
 import { PLATFORMS, slowStore } from './slow-store.ts';
@@ -123,6 +124,16 @@ describe('the cause of old facts', () => {
     expect((await ask('fail')).message).toMatch(/older than the 300 seconds.*could not read .* from the store/);
     await ask();
     expect(world.logs.at(-1).lateFacts).toContain('by up to 60 minutes');
+  });
+
+  it("has our reason for a failed read, without the provider's text", async () => {
+    const { world, ask } = await start();
+    await world.pass(5_000);
+    world.delayOf = () => {
+      throw new StoreError('denied', 'access denied; the role admission may not read from bucket.internal');
+    };
+
+    expect((await ask()).warnings).toEqual([expect.stringMatching(/snapshot from the store: access denied$/)]);
   });
 
   it('is a watch that lags, if the snapshot says so', async () => {
