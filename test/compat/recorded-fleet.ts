@@ -30,7 +30,7 @@ export async function onPlatform({ node, environment, read, at }, platform, time
     ...environment((Date.parse(time) - Date.parse(written)) / DAY_MS),
     POSTERN_PUBLIC_KEYS: publicKey,
     POSTERN_LOG_LEVEL: 'error',
-    POSTERN_CLUSTERS: 'prod',
+    POSTERN_CLUSTERS: [...new Set(calls.flatMap(({ path }) => /(?<=^\/v1\/\w+\/)\w+/.exec(path) ?? []))].join(),
   };
   const { code, out, err } = await node(
     [at('hosts.mjs'), platform, resolve(`dist/${platform}/index.mjs`), at('calls.json')],
@@ -47,6 +47,57 @@ export const posted = ({ route, body }) => ({
   headers: HEADERS,
   body: Buffer.from(body).toString('base64'),
 });
+
+export const callsOf = (reviews) => reviews.flatMap(({ name, calls }) => calls.map((call) => ({ name, ...call })));
+
+/** Declares a test for each state of the store: `{ project, time, calls }`. The Node server then runs with the last one. */
+export function testAnswers(release, states) {
+  const { read, serve, send } = release;
+  const call = ({ route, body }) => send(`${route}?timeout=30s`, 'POST', HEADERS, body);
+
+  it.each(states)('each function gives the recorded answers from $project/store', async ({ project, time, calls }) => {
+    const days = (Date.parse(time) - Date.parse(JSON.parse(read('reviews.json')).written)) / DAY_MS;
+    await serve(days, { POSTERN_STORE: `${project}/store`, POSTERN_LOG_LEVEL: 'info' });
+    for (const [index, { status, body }] of (await Promise.all(calls.map(call))).entries())
+      expectAnswer(calls[index], status, body);
+
+    for (const platform of ['lambda', 'worker']) {
+      const replies = await onPlatform(release, platform, time, calls.map(posted), project);
+      for (const [index, sent] of calls.entries()) expectAnswer(sent, replies[index].status, replies[index].text);
+    }
+  });
+}
+
+/** Declares a test for each recorded line of the log. `testAnswers` must have sent those reviews. */
+export function testLogLines({ recorded, log }) {
+  const lines = Object.entries(recorded.json).filter(([name, line]) => name.startsWith('log of ') && line.uid);
+  const logged = (uid) =>
+    log()
+      .split('\n')
+      .filter((line) => line.includes(uid))
+      .map((line) => JSON.parse(line));
+
+  it.each(lines)('the %s keeps its fields', (_, line) =>
+    expect.poll(() => logged(line.uid), { timeout: 10_000 }).toContainEqual(kept(line)),
+  );
+}
+
+/** Declares a test for each command that was recorded some seconds after the others. */
+export function testLaterCommands({ recorded, postern, expectRecorded }) {
+  it.each(recorded.laterCommands)('days later: %s', async (line, codes, seconds) => {
+    const { code, out, err } = await postern(line, (seconds * 1000) / DAY_MS);
+
+    expect([codes].flat(), err + out).toContain(code);
+    expectRecorded(line, JSON.parse(out));
+  });
+}
+
+/** Completes a project that the fixture has only in part with the main project's files, except its records. */
+export function completeProject({ at }, project) {
+  const options = { recursive: true, force: false, filter: (path) => !path.endsWith('violations') };
+  for (const name of ['postern.yaml', '.postern', 'store', 'fleet', 'policies', 'postern-clusters'])
+    fs.cpSync(at(name), at(`${project}/${name}`), options);
+}
 
 /** Declares the tests of the names in the library, the projects, the manual and the templates. */
 export function testNames({ postern, node, environment, read, at, expectRecorded, recorded }) {

@@ -10,8 +10,15 @@ import { buffer } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import fastJsonPatch from 'fast-json-patch';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { commitOf, LAST_RELEASE } from '../support/releases.ts';
+import { RUNS_ALL } from '../support/runs-all.ts';
 import { NODE } from '../support/short-lived-node.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+
+/** Each command of these is always replayed. The recording of 0.8.0 is the latest that has all commands. */
+const WHOLE_RECORDINGS = [LAST_RELEASE.commit, commitOf('0.8.0')];
+/** Of the other recordings, these commands are: they read the stored data of its format. */
+const READS_STORE = /^(status|verify|history|report|why|inspect|sync --dry-run|check --(selector|all))\b/;
 
 /**
  * A matcher. Objects may gain members; `<any>` must only be there; `{"<some>": […]}` is a list that may grow;
@@ -125,7 +132,8 @@ export async function testRelease(
 
   /** Whether a recorded review is allowed now, or the status of its refusal. */
   async function verdict(name) {
-    const { route, review } = reviews.find((one) => one.name === name);
+    // The validating webhook is called last.
+    const { route, review } = reviews.findLast((one) => one.name === name);
     const { status, body } = await ask(route, review);
     return status === 200 ? JSON.parse(body).response.allowed : status;
   }
@@ -140,7 +148,7 @@ export async function testRelease(
       POSTERN_PUBLIC_KEYS: read('postern.yaml')
         .match(/ed25519:[\w-]{43}/g)
         .join(),
-      POSTERN_CLUSTERS: ['prod', 'dev', 'edge', 'far']
+      POSTERN_CLUSTERS: ['prod', 'dev', 'edge', 'far', 'next']
         .filter((name) => reviews.some(({ route }) => route.includes(`/${name}/`)))
         .join(),
       POSTERN_TLS_CERT: '.postern/tls.crt',
@@ -201,10 +209,13 @@ export async function testRelease(
       expect(JSON.parse((await ask('/status')).body)).toEqual(kept(recorded.json['/status']));
       expect(metricsIn((await ask('/metrics')).body)).toEqual(kept(recorded.json['/metrics']));
       const denial = () => JSON.parse(running.log.split('\n').find((line) => line.includes('"denied"')));
-      await expect.poll(denial, { timeout: 10_000 }).toEqual(kept(recorded.json.log ?? recorded.json['log: review']));
+      // Since 0.8.0, the recordings have the lines of single reviews instead, which `testLogLines` compares.
+      const recordedDenial = recorded.json.log ?? recorded.json['log: review'];
+      if (recordedDenial) await expect.poll(denial, { timeout: 10_000 }).toEqual(kept(recordedDenial));
     });
 
-    it.each(recorded.commands)('%s', command);
+    const isWhole = RUNS_ALL || WHOLE_RECORDINGS.includes(release);
+    it.each(recorded.commands.filter(([line]) => isWhole || READS_STORE.test(line)))('%s', command);
 
     it('the JavaScript API keeps its names, types and results', async () => {
       fs.mkdirSync(at('node_modules'));

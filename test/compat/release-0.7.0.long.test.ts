@@ -8,14 +8,23 @@ import { dirname, resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { expectNames } from './kept-names.ts';
-import { afterInit, DAY_MS, expectAnswer, HEADERS, KEY, onPlatform, posted, testNames } from './recorded-fleet.ts';
+import {
+  afterInit,
+  callsOf,
+  DAY_MS,
+  HEADERS,
+  KEY,
+  onPlatform,
+  testAnswers,
+  testLogLines,
+  testNames,
+} from './recorded-fleet.ts';
 import { kept, testRelease } from './recorded-release.ts';
 
 const frozen = (name) => JSON.parse(fs.readFileSync(`test/compat/fixtures/a6540b5/${name}.json`, 'utf8'));
 const { written, later, reviews } = frozen('reviews');
 const UPLOADS = frozen('requests');
 
-const callsOf = (some) => some.flatMap(({ name, calls }) => calls.map((call) => ({ name, ...call })));
 const EARLY = callsOf(reviews.filter(({ isLater }) => !isLater));
 const STATES = [
   { project: '.', time: written, calls: EARLY },
@@ -40,7 +49,7 @@ function addProjects(release) {
 }
 
 function more(release) {
-  const { json, node, environment, read, at, serve, send, log, expectRecorded } = release;
+  const { json, node, environment, read, at, serve, send, expectRecorded } = release;
   const call = ({ route, body }) => send(`${route}?timeout=30s`, 'POST', HEADERS, body);
   const firstCall = (name) => EARLY.find((sent) => sent.name === name);
   const patchOf = async (name) => atob(JSON.parse((await call(firstCall(name))).body).response.patch ?? '');
@@ -51,25 +60,8 @@ function more(release) {
     expect(await patchOf('mutations: a Pod of the excepted Deployment')).not.toContain('gpu');
   });
 
-  it.each(STATES)('each function gives the recorded answers from $project/store', async ({ project, time, calls }) => {
-    await serve(daysUntil(time), { POSTERN_STORE: `${project}/store`, POSTERN_LOG_LEVEL: 'info' });
-    for (const [index, { status, body }] of (await Promise.all(calls.map(call))).entries())
-      expectAnswer(calls[index], status, body);
-
-    for (const platform of ['lambda', 'worker']) {
-      const replies = await onPlatform(release, platform, time, calls.map(posted), project);
-      for (const [index, sent] of calls.entries()) expectAnswer(sent, replies[index].status, replies[index].text);
-    }
-  });
-
-  it.each(['mutations: a Pod of the excepted Deployment', 'base: a label'])(
-    'the log of "%s" keeps its fields',
-    (name) => {
-      const { uid } = firstCall(name).answer.response;
-      const lines = log().split('\n');
-      expectRecorded(`log of ${name}`, JSON.parse(lines.findLast((line) => line.includes(uid))));
-    },
-  );
+  testAnswers(release, STATES);
+  testLogLines(release);
 
   it.each([
     ['status -C later', [1], daysUntil(later)],

@@ -113,21 +113,29 @@ describe.each(['b642035', 'format-2', 'format-3'])('%s', (release) => {
   });
 });
 
-describe.each(['b642035', 'format-2', 'ff4c1a5', 'ada7d13', 'a296064', '5ff5bd8', '1cfc54b', 'a6540b5'])(
-  '%s',
-  (release) => {
-    it('its commands and flags are all there', async () => {
-      const recorded = JSON.parse(await (await copyOf(release)).read('verbs.json'));
-      for (const [name, flags] of Object.entries(recorded)) {
-        const present = { help: { short: 'h' }, ...withFormerNames(VERBS.find((verb) => verb.name === name).flags) };
-        for (const [flag, choices] of Object.entries(flags)) {
-          const [, short, long] = /^(?:-(\w), )?--(.+)$/.exec(flag);
-          expect(present[long], `${name} ${flag}`).toMatchObject({
-            ...(short && { short }),
-            ...(present[long]?.choices && { choices: expect.arrayContaining(choices) }),
-          });
-        }
+describe.each([
+  'b642035',
+  'format-2',
+  'ff4c1a5',
+  'ada7d13',
+  'a296064',
+  '5ff5bd8',
+  '1cfc54b',
+  'a6540b5',
+  '5e4c9489',
+  '8c45964f',
+])('%s', (release) => {
+  it('its commands and flags are all there', async () => {
+    const recorded = JSON.parse(await (await copyOf(release)).read('verbs.json'));
+    for (const [name, flags] of Object.entries(recorded)) {
+      const present = { help: { short: 'h' }, ...withFormerNames(VERBS.find((verb) => verb.name === name).flags) };
+      for (const [flag, choices] of Object.entries(flags)) {
+        const [, short, long] = /^(?:-(\w), )?--(.+)$/.exec(flag);
+        expect(present[long], `${name} ${flag}`).toMatchObject({
+          ...(short && { short }),
+          ...(present[long]?.choices && { choices: expect.arrayContaining(choices) }),
+        });
       }
-    });
-  },
-);
+    }
+  });
+});

@@ -5,19 +5,20 @@ import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../compiler/webhook/api-client.ts';
 import { mutation, object, policy, withParam } from '../../support/fixtures/manifests.ts';
+import { LAST_RELEASE, RELEASES } from '../../support/releases.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { freePort } from '../harness/cluster.ts';
 import { oldRelease } from '../harness/old-release.ts';
 import { listOf, openShell } from '../harness/project.ts';
 import { soon } from '../harness/soon.ts';
 
-const [TREE, LAST] = [resolve('dist/postern.mjs'), await oldRelease('a6540b5')];
-const RELEASES = [['this tree', '0.7.0', TREE, LAST]];
-if (process.env.POSTERN_TEST_ALL)
-  RELEASES.push(
-    ['0.7.0', '0.6.0', LAST, await oldRelease('1cfc54b')],
-    ['0.6.0', '0.5.0', await oldRelease('1cfc54b'), await oldRelease('cac01ea')],
-  );
+const TREE = { version: 'this tree' };
+/** Each is `[newer, older]`. */
+const PAIRS = [[TREE, LAST_RELEASE]];
+if (RUNS_ALL) PAIRS.push(...RELEASES.slice(1).map((older, index) => [RELEASES[index], older]));
+
+const commandOf = (release) => (release === TREE ? resolve('dist/postern.mjs') : oldRelease(release.commit));
 
 /** The commands of each numbered step. `facts watch` is the sender, which `restartSender` runs. */
 const [SECTION] = readFileSync('docs/operate/upgrade.md', 'utf8').split('\n## Go back\n')[1].split('\n## ');
@@ -89,7 +90,8 @@ function controllersOf(prod, { run, start, write }) {
   };
 }
 
-it.for(RELEASES)('from %s to %s', async ([, , newer, older], { skip }) => {
+it.for(PAIRS)('from $0.version to $1.version', async (pair, { skip }) => {
+  const [newer, older] = await Promise.all(pair.map(commandOf));
   if (!newer || !older) skip();
   const prod = await borrowCluster();
   const api = connect({ url: prod.url, token: 'admin' });
@@ -131,7 +133,8 @@ it.for(RELEASES)('from %s to %s', async ([, , newer, older], { skip }) => {
   await deployFunction();
   await deliver(newer, ['sync']);
   await expectVerdicts('the upgrade');
-  if ([TREE, LAST].includes(newer)) await soon(() => run('ls store/facts/prod/base-*'));
+  // Snapshots have had a base since 0.7.0.
+  if (pair[0].version !== '0.6.0') await soon(() => run('ls store/facts/prod/base-*'));
 
   await deliver(newer, STEPS[0], older);
   await expectEnforcing(newer);

@@ -3,6 +3,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startBucket } from '../../hosts/common.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
+import { commitOf, LAST_RELEASE } from '../../support/releases.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { oldRelease } from '../harness/old-release.ts';
 import { listOf } from '../harness/project.ts';
 import { soon } from '../harness/soon.ts';
@@ -13,8 +15,11 @@ import { GIT, teamOf } from './team.ts';
 
 const BANNED = deniedBy('banned-images');
 
-it('a fleet of 0.7.0 gives no wrong verdict during its upgrade and a bad night', async ({ skip }) => {
-  const old = (await oldRelease('a6540b5')) ?? skip();
+/** The roles of 0.7.0 lack a right for `mutateFirst`, and its copies of shipped policies need an update. */
+const VERSIONS = [LAST_RELEASE.version, ...(RUNS_ALL ? ['0.7.0'] : [])];
+
+it.for(VERSIONS)('a fleet of %s gives no wrong verdict in its upgrade and a bad night', async (version, { skip }) => {
+  const old = (await oldRelease(commitOf(version))) ?? skip();
   const { bucket, storeAddress, storeVariables } = await startBucket();
   onTestFinished(() => bucket.close());
   for (const [name, value] of Object.entries(storeVariables)) vi.stubEnv(name, value);
@@ -35,6 +40,8 @@ it('a fleet of 0.7.0 gives no wrong verdict during its upgrade and a bad night',
   // Unlike the dry runs of the traffic, this leaves a record.
   const createShop = (exitCode) => run('kubectl --context prod run shop-1 --image shop:1 --labels mesh=true', exitCode);
 
+  // As in a project that began before that setting.
+  await run(`sed -i '/^mutateFirst:/d' postern.yaml`);
   await run(`git init -qb main; ${old} add privileged-containers default-resource-requests --deny`);
   await write('policies/mesh.json', listOf(JOIN_MESH));
   await write('policies/images.json', listOf(banImages('miner:1')));
@@ -51,14 +58,17 @@ it('a fleet of 0.7.0 gives no wrong verdict during its upgrade and a bad night',
   await step('upgrade', {}, async () => {
     const configMapTraffic = await upgrade(fleet);
     await configMapTraffic.stop();
-    expect(await run('postern add --update')).toContain('default-resource-requests is updated');
+    const updated = version === '0.7.0' ? /default-resource-requests is updated/ : /requests is (updated|up to date)/;
+    expect(await run('postern add --update')).toMatch(updated);
     expect(await merge('Upgrade')).toMatch(/istio-sidecar-injector mutates pods before postern.*`mutateFirst: true`/);
   });
 
-  await step('switch the order with the roles of 0.7.0', {}, async () => {
-    await run(`echo 'mutateFirst: true' >> postern.yaml`);
-    expect(await merge('Mutate first', 'failure')).toContain('apply the output of `postern sync --roles sync` again');
-  });
+  await run(`echo 'mutateFirst: true' >> postern.yaml`);
+  if (version === '0.7.0')
+    await step('switch the order with the old roles', {}, async () => {
+      expect(await merge('Mutate first', 'failure')).toContain('apply the output of `postern sync --roles sync` again');
+    });
+  else await run(`${GIT} add .; ${GIT} commit -qm 'Mutate first'`);
 
   await step('switch the order', { batch: WITH_SIDECAR }, async () => {
     await applyRoles('postern');
@@ -104,7 +114,7 @@ it('a fleet of 0.7.0 gives no wrong verdict during its upgrade and a bad night',
   });
 });
 
-it('a fleet of ff4c1a5 gives no wrong verdict during its upgrade', async ({ skip }) => {
+it.runIf(RUNS_ALL)('a fleet of ff4c1a5 gives no wrong verdict during its upgrade', async ({ skip }) => {
   const fleet = await openFleet((await oldRelease('ff4c1a5')) ?? skip());
   const { old, dev, run, write } = fleet;
   await run(`${old} sync`);

@@ -1,38 +1,14 @@
 /**
  * The senders and local copies of earlier releases, with those releases' own code for reading the store. Each cluster has
  * those of 0.7.0. No bundle is too new for them, so where senders report, the cluster `one` is at times on 0.6.0.
+ * The last release must always be able to read all of it.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
-import { rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { build } from 'esbuild';
 import { bundleKey, channelKey, clusterKey, probeKey } from '#runtime/bundle';
 import { putDocument } from '../../support/fixtures/served.ts';
-import { missing } from '../../support/missing.ts';
-import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { LAST_RELEASE } from '../../support/releases.ts';
 import { NAMES } from './commits.ts';
-
-/** The exports of `#runtime/bundle` at a commit. */
-async function readerAt(commit) {
-  if (spawnSync('git', ['cat-file', '-e', commit]).status !== 0)
-    return missing(`the commit ${commit}: fetch the whole history`);
-
-  const folder = temporaryFolder('reader');
-  execFileSync('sh', ['-c', `git archive ${commit} package.json src/engine src/runtime | tar -xC "$0"`, folder]);
-  const { outputFiles } = await build({
-    entryPoints: [join(folder, 'src/runtime/bundle/index.ts')],
-    nodePaths: [resolve('node_modules')],
-    bundle: true,
-    write: false,
-    globalName: 'reader',
-  });
-  rmSync(folder, { recursive: true });
-  return new Function(`${outputFiles[0].text}; return reader`)();
-}
-
-const RELEASES = { '0.6.0': await readerAt('1cfc54b'), '0.7.0': await readerAt('a6540b5') };
-export const hasOldReaders = Object.values(RELEASES).every(Boolean);
+import { OLD_CODE } from './old-code.ts';
 
 /** `random` is not that of the run. With `hidesFormat`, reports do not show that a reader is old. */
 export function createReaders(site, random, count, hidesFormat) {
@@ -43,7 +19,7 @@ export function createReaders(site, random, count, hidesFormat) {
 
   /** What a Pod reads after a restart. */
   async function readAll(name, release) {
-    const { decodeCluster, decodeChannel, decodeBundle, pinFor } = RELEASES[release];
+    const { decodeCluster, decodeChannel, decodeBundle, pinFor } = OLD_CODE[release];
     const { bytes } = await store.get(clusterKey(name));
     if (!bytes) return;
 
@@ -61,9 +37,10 @@ export function createReaders(site, random, count, hidesFormat) {
   return {
     async check() {
       for (const name of NAMES)
-        await readAll(name, releases[name]).catch((cause) => {
-          throw new Error(`${releases[name]} in ${name} cannot read what it needs: ${cause.message}`, { cause });
-        });
+        for (const release of [releases[name], LAST_RELEASE.version])
+          await readAll(name, release).catch((cause) => {
+            throw new Error(`${release} in ${name} cannot read what it needs: ${cause.message}`, { cause });
+          });
     },
 
     /** Makes the last report that of the cluster's release. */
@@ -72,7 +49,7 @@ export function createReaders(site, random, count, hidesFormat) {
       if (!bytes || releases[name] !== '0.6.0' || hidesFormat) return;
 
       const report = JSON.parse(gunzipSync(bytes));
-      report.sender.format = RELEASES['0.6.0'].DOCUMENT_FORMAT;
+      report.sender.format = OLD_CODE['0.6.0'].DOCUMENT_FORMAT;
       if (isSilent) report.sender.time = '2026-01-01T00:00:00Z';
       await putDocument(store, probeKey(name), new Uint8Array(gzipSync(JSON.stringify(report))));
     },

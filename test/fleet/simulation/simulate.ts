@@ -337,6 +337,12 @@ async function run(seed, broken, count, trace) {
       commits.push(await joined(site, commits.at(-1), 'two'));
       count('join');
     }
+    if (round % 3 === 1) {
+      const index = round % 2;
+      const change = site.switchRelease(index);
+      log(`instance ${index}: ${change}`);
+      count(change);
+    }
     if (hasSenders) {
       log(await readers.changeByChance());
       await send();

@@ -4,7 +4,8 @@ import { gunzipSync } from 'node:zlib';
 import { beforeAll, beforeEach, expect, it } from 'vitest';
 import { gzip, toBytes } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
-import { hasOldReaders } from './readers.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
+import { hasOldCode } from './old-code.ts';
 import { controlThreads } from './scheduler.ts';
 import { simulate } from './simulate.ts';
 
@@ -12,7 +13,7 @@ const steps = Number(process.env['POSTERN_TEST_STEPS'] ?? 6_000);
 const seed = Number(process.env['POSTERN_TEST_SEED'] ?? 1);
 
 beforeAll(controlThreads);
-beforeEach(({ skip }) => skip(!hasOldReaders));
+beforeEach(({ skip }) => skip(!hasOldCode));
 
 it('the rule holds, exit 0 and status are true, and a sync converges', { timeout: 120_000 + 90 * steps }, async () => {
   const expected = [
@@ -36,6 +37,8 @@ it('the rule holds, exit 0 and status are true, and a sync converges', { timeout
     'format held back',
     'cluster held',
     'roll-up ok',
+    'function upgraded',
+    'function went back',
     'kill',
     'stall',
   ];
@@ -82,7 +85,10 @@ const misreading = (change) => (store) => ({
   },
 });
 
-it.each([
+/** The rows are faults that the simulation must notice. Each takes a run of its own, so the short form has only the first. */
+const planted = (rows) => it.each(RUNS_ALL ? rows : rows.slice(0, 1));
+
+planted([
   ['a later write drops a suspension', { fleet: ({ store }) => ({ store: misreading(() => [])(store) }) }],
   ['a suspension outlasts its time', { functionStore: misreading((stored) => ({ ...stored, until: '2099-01-01' })) }],
   ['a suspension outlasts --resume', { functionStore: misreading(({ endedAt: _, ...stored }) => stored) }],
@@ -108,7 +114,7 @@ function withSuspensionsAsField(bytes) {
 }
 const withoutFiles = (bytes) => gzip(toBytes(String(gunzipSync(bytes)).replace(/"files":\[.*?\]/, '"files":[]')));
 
-it.each([
+planted([
   [
     'a suspension is a new field',
     miswriting('clusters/', withSuspensionsAsField),
@@ -137,7 +143,7 @@ const keepingFirst = (client) => ({
   delete: (references) => client.delete(references.filter(({ name }) => name !== '0-postern')),
 });
 
-it.each([
+planted([
   ['deletes the old configuration first', deletingFirst, /^.*no revision decides so: \w+, mutating/],
   ['back leaves 0-postern', keepingFirst, /^.*exits 0, but/],
 ])('it notices if a switch %s', { timeout: 600_000 }, async (_, change, fault) => {

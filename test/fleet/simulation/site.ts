@@ -3,11 +3,13 @@ import { parseAllDocuments } from 'yaml';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { withDefaults } from '#fleet/project';
 import { createSealingKey, withHead } from '#runtime/bundle';
-import { createApp, createDecider } from '#runtime/serve';
+import * as thisTree from '#runtime/serve';
 import { memoryStore } from '#runtime/store/memory.ts';
+import { LAST_RELEASE } from '../../support/releases.ts';
 import { fakeCluster, NO_ACCESS } from '../operations/fake-cluster.ts';
 import { STORED } from '../operations/model-steps.ts';
 import { NAMES } from './commits.ts';
+import { OLD_CODE } from './old-code.ts';
 
 export const REFRESH_MS = 15_000;
 export const URL = 'https://postern.test';
@@ -18,7 +20,10 @@ export function createSite(scheduler, random, skewMs, broken) {
   const store = memoryStore();
   const files = new Map();
   const connectApi = ({ server }) => Object.values(clusters).find((one) => one.server === server).callApi;
+  // Each run begins in the middle of an upgrade.
+  const isLastRelease = [true, false];
   const start = (index) => {
+    const { createApp, createDecider } = isLastRelease[index] ? OLD_CODE[LAST_RELEASE.version] : thisTree;
     const now = () => scheduler.time + index * skewMs;
     return createApp({
       store: { ...store, ...broken.functionStore?.(store) },
@@ -123,6 +128,12 @@ export function createSite(scheduler, random, skewMs, broken) {
     /** The one that gets all calls; by default each call goes to either. */
     instance: undefined,
     restart: (index) => instances.splice(index, 1, start(index)),
+    /** Upgrades an instance from the last release, or takes it back to that. Returns which of the two it did. */
+    switchRelease(index) {
+      isLastRelease[index] = !isLastRelease[index];
+      site.restart(index);
+      return isLastRelease[index] ? 'function went back' : 'function upgraded';
+    },
     async read(key) {
       const { bytes } = await store.get(key);
       return bytes && JSON.parse(new TextDecoder().decode(bytes));

@@ -1,0 +1,66 @@
+/**
+ * Store format 9: suspensions of policies that hold or have ended, `mutateFirst` with ranges of names, records by workload,
+ * and a roll-up. In `later`, a source of params is old, and a third revision reads more than its last state has.
+ */
+import fs from 'node:fs';
+import { expect, it } from 'vitest';
+import {
+  afterInit,
+  callsOf,
+  completeProject,
+  KEY,
+  onPlatform,
+  testAnswers,
+  testLaterCommands,
+  testLogLines,
+  testNames,
+} from './recorded-fleet.ts';
+import { testRelease } from './recorded-release.ts';
+
+const frozen = (name) => JSON.parse(fs.readFileSync(`test/compat/fixtures/5e4c9489/${name}.json`, 'utf8'));
+const { written, later, reviews } = frozen('reviews');
+const UPLOADS = frozen('requests');
+
+const STATES = [
+  { project: '.', time: written, calls: callsOf(reviews.filter(({ isLater }) => !isLater)) },
+  { project: 'later', time: later, calls: callsOf(reviews.filter(({ isLater }) => isLater)) },
+];
+
+function addProjects(release) {
+  afterInit(release);
+  for (const project of ['later', 'rolled']) completeProject(release, project);
+}
+
+function more(release) {
+  const { json, at, serve, recorded, expectRecorded } = release;
+
+  testAnswers(release, STATES);
+  testLogLines(release);
+  testLaterCommands(release);
+  testNames(release);
+
+  it('the package keeps its files', () => {
+    expect(recorded.paths.filter((path) => !fs.existsSync(path))).toEqual([]);
+  });
+
+  it('the requests of its sender get their answers', async () => {
+    const replies = await onPlatform(release, 'worker', UPLOADS.at(-1).time, UPLOADS);
+
+    expect(replies).toMatchObject(UPLOADS.map(({ status }) => ({ status, isStored: true })));
+  });
+
+  it('a sync takes the clusters as its own, and a suspension of that release can be rolled back over and ended', async () => {
+    await serve(0);
+    fs.renameSync(at('kept-key.pem'), at(KEY));
+
+    expectRecorded('sync', await json('sync --allow-stale --allow-deletion', [0]));
+    expectRecorded('rollback', await json('rollback --to=1 --deployed', [0]));
+    expectRecorded('resume', await json('suspend prod --policy latest-tag --resume', [0]));
+  });
+}
+
+await testRelease(
+  '5e4c9489',
+  { 'suspended: it was resumed': false, 'changes: a new label': false },
+  { keepsUrl: true, afterInit: addProjects, more },
+);

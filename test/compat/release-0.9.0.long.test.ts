@@ -1,0 +1,64 @@
+/**
+ * What 0.9.0 added to store format 9: webhooks that split the requests by namespace, ten selectors of `Deny` bindings, the
+ * cluster `next` with Kubernetes 1.38, native policies with their terms, and the Jobs of a CronJob in a roll-up.
+ */
+import fs from 'node:fs';
+import { expect, it } from 'vitest';
+import { expectNames } from './kept-names.ts';
+import {
+  afterInit,
+  callsOf,
+  completeProject,
+  KEY,
+  onPlatform,
+  testAnswers,
+  testLaterCommands,
+  testLogLines,
+} from './recorded-fleet.ts';
+import { testRelease } from './recorded-release.ts';
+
+const frozen = (name) => JSON.parse(fs.readFileSync(`test/compat/fixtures/8c45964f/${name}.json`, 'utf8'));
+const { written, reviews } = frozen('reviews');
+const UPLOADS = frozen('requests');
+
+function addProjects(release) {
+  afterInit(release);
+  for (const project of ['rolled', 'requested']) completeProject(release, project);
+
+  // The sender's requests begin before its first upload.
+  for (const folder of ['facts', 'probes', 'audits', 'inventories'])
+    fs.rmSync(release.at(`requested/store/${folder}`), { recursive: true, force: true });
+}
+
+function more(release) {
+  const { json, at, serve, verdict, recorded, expectRecorded } = release;
+
+  testAnswers(release, [{ project: '.', time: written, calls: callsOf(reviews) }]);
+  testLogLines(release);
+  testLaterCommands(release);
+
+  it('the manual keeps the codes of lint, the variables, the metrics and the events', () => {
+    expectNames('docs', [...recorded.codes, ...recorded.documented]);
+  });
+
+  it('the requests of its sender get their answers', async () => {
+    const replies = await onPlatform(release, 'worker', UPLOADS.at(-1).time, UPLOADS, 'requested');
+
+    expect(replies).toMatchObject(
+      UPLOADS.map(({ status, method }) => ({ status, ...(method === 'PUT' && { isStored: true }) })),
+    );
+  });
+
+  it('a sync takes the clusters as its own, and a rollback goes back to the revision without `isMask`', async () => {
+    await serve(0);
+    fs.renameSync(at('kept-key.pem'), at(KEY));
+
+    expectRecorded('sync', await json('sync --kubernetes 1.38 --allow-stale --allow-deletion', [0]));
+    expectRecorded('rollback', await json('rollback --to=1 --deployed', [0]));
+
+    await serve(0);
+    expect(await verdict('1.38: isMask')).toBe(true);
+  });
+}
+
+await testRelease('8c45964f', { '1.38: isMask': false }, { keepsUrl: true, afterInit: addProjects, more });

@@ -1,0 +1,19 @@
+/** The tests know which release is the last one. */
+import { existsSync, readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { RELEASES } from './support/releases.ts';
+
+const [ours, ...earlier] = readFileSync('CHANGELOG.md', 'utf8').match(/(?<=^## )\S+/gm);
+
+it('the changelog begins with the version of this tree', () => {
+  expect(ours).toBe(JSON.parse(readFileSync('package.json', 'utf8')).version);
+});
+
+it('test/support/releases.ts begins with the release before ours, and skips none', () => {
+  expect(RELEASES.map(({ version }) => version)).toEqual(earlier.slice(0, RELEASES.length));
+});
+
+it.each(RELEASES)('$version has a frozen project, and a test that replays it', ({ version, commit }) => {
+  expect(existsSync(`test/compat/fixtures/${commit}/recorded.json`)).toBe(true);
+  expect(readFileSync(`test/compat/release-${version}.long.test.ts`, 'utf8')).toContain(commit);
+});

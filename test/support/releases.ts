@@ -1,0 +1,17 @@
+/** The releases that tests upgrade from. docs/maintainers/releasing.md says when to add one. */
+
+/** The newest first. `commit` also names the release's frozen project in test/compat/fixtures. */
+export const RELEASES = [
+  { version: '0.9.0', commit: '8c45964f' },
+  { version: '0.8.0', commit: '5e4c9489' },
+  { version: '0.7.0', commit: 'a6540b5' },
+  { version: '0.6.0', commit: '1cfc54b' },
+  { version: '0.5.0', commit: 'cac01ea' },
+];
+
+/** The release before this tree. Each run of `.ci/run` upgrades from it, and goes back to it. */
+export const [LAST_RELEASE] = RELEASES;
+
+export function commitOf(version: string): string {
+  return RELEASES.find((release) => release.version === version).commit;
+}
