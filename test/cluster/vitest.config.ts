@@ -1,11 +1,13 @@
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { defineConfig } from 'vitest/config';
-import { BaseSequencer } from 'vitest/node';
+import { configDefaults, defineConfig } from 'vitest/config';
+import { BaseSequencer, parseCLI } from 'vitest/node';
 import { bundledSources } from '../support/bundled-sources.ts';
 import { GO_SETTINGS } from '../support/go-settings.ts';
 import { NO_METADATA_SERVICE } from '../support/no-metadata-service.ts';
+import { RUNS_ALL } from '../support/runs-all.ts';
 import { SHORT_LIVED } from '../support/short-lived-node.ts';
+import { REPEATS } from './repeats.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -44,12 +46,16 @@ class LongestFirst extends BaseSequencer {
   }
 }
 
+const hasFilter = parseCLI(['vitest', ...process.argv.slice(2)], { allowUnknownOptions: true }).filter.length > 0;
+const leftOut = RUNS_ALL || hasFilter ? [] : Object.keys(REPEATS).map((name) => `test/cluster/${name}.cluster.ts`);
+
 /** Tests that need the programs of a real cluster. */
 export default defineConfig({
   root,
   plugins: await bundledSources(root),
   test: {
     include: [`test/cluster/**/${'POSTERN_TEST_KUBERNETES' in process.env ? '{native,versions}' : '*'}.cluster.ts`],
+    exclude: [...configDefaults.exclude, ...leftOut],
     // Only for a test that hangs. On two slow cores, the longest file takes 16 minutes.
     testTimeout: 1_800_000,
     hookTimeout: 1_800_000,

@@ -4,6 +4,7 @@ import { isList, isObject, type Json, type JsonObject } from '#engine/values';
 import { translate } from '#importer/translate.ts';
 import { apply, fuzzKyverno, kyvernoCommand } from '../fuzz/kyverno.ts';
 import { fuzzKyvernoCel } from '../fuzz/kyverno-cel.ts';
+import { RUNS_ALL } from '../support/runs-all.ts';
 import {
   clusterPolicy,
   constraint,
@@ -32,9 +33,10 @@ const PODS =
 
 it('random policies decide and patch as in Kyverno', { timeout: 600_000 }, async ({ skip }) => {
   const kyverno = await kyvernoCommand();
-  const { findings, skipped } = await fuzzKyverno(1, 150, kyverno ?? skip());
+  const count = RUNS_ALL ? 150 : 60;
+  const { findings, skipped } = await fuzzKyverno(1, count, kyverno ?? skip());
   expect(findings).toEqual([]);
-  expect(skipped).toBeLessThan(15);
+  expect(skipped).toBeLessThan(count / 10);
 });
 
 it('random policies in CEL, and random rewrites of images, decide and patch as in Kyverno', async ({ skip }) => {

@@ -2,10 +2,12 @@
  * A joined cluster decides as native policies do: random stories, played against both on real API servers.
  *
  * `POSTERN_TEST_SEED` chooses the policies and the stories; with an odd one the cluster is managed.
- * `POSTERN_TEST_REQUESTS=20000` makes a long run, with more stories side by side.
+ * `POSTERN_TEST_REQUESTS=20000` makes a long run, with more stories side by side. With either, or with
+ * `POSTERN_TEST_ALL=1`, the Worker and a local copy are judged too, and not only Lambda.
  */
 import { expect, it, onTestFinished } from 'vitest';
 import { lambdaRuntime } from '../../hosts/lambda-runtime.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { listOf } from '../harness/project.ts';
 import { soon } from '../harness/soon.ts';
@@ -54,7 +56,10 @@ const CASES = ['Lambda', 'the Worker', 'a local copy'].map((platform, index) => 
   return [seed % 2 === 1 ? 'managed' : 'self-managed', platform, seed, index];
 });
 
-it.skipIf(!tools || !(await lambdaRuntime())).each(CASES)(
+/** Each case starts two API servers, so the shortest run has only the first. */
+const isShortest = !RUNS_ALL && !POSTERN_TEST_REQUESTS && !POSTERN_TEST_SEED;
+
+it.skipIf(!tools || !(await lambdaRuntime())).each(isShortest ? CASES.slice(0, 1) : CASES)(
   'a %s cluster that calls %s decides as native policies do, with the seed %d',
   async (kind, platform, seed, index) => {
     const { native, joined } = await startClusters(kind === 'managed', platform, seed);

@@ -10,6 +10,7 @@ import { pipeline } from 'node:stream';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { inEnv, namespace, object, policy } from '../../support/fixtures/manifests.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { startS3Double } from '../../support/s3-double.ts';
 import { POSTERN_IMAGE } from './images.ts';
 import { API_ADDRESS, NODE_ADDRESS, OUTSIDE_HOST, TEST_PORT } from './network.ts';
@@ -267,7 +268,8 @@ describe.skipIf(programs.missing)(TITLE, { shuffle: false }, () => {
     await node.run('rm static-pods/bad.json');
   });
 
-  it.each(MISHAPS)('%s', async (_, mishap, expected) => {
+  // The same mishaps follow below, in an outage.
+  it.runIf(RUNS_ALL).each(MISHAPS)('%s', async (_, mishap, expected) => {
     expect(await measure(mishap.name, mishap)).toEqual(expected);
   });
 

@@ -20,6 +20,7 @@ import { startLambdaHost } from '../../hosts/lambda.ts';
 import { unpackArchive } from '../../hosts/lambda-archive.ts';
 import { lambdaRuntime } from '../../hosts/lambda-runtime.ts';
 import { commandBlocks } from '../../support/documentation.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { freePort } from '../harness/cluster.ts';
@@ -27,7 +28,8 @@ import { soon } from '../harness/soon.ts';
 import { awsPrograms, REGION, startAccount } from './aws-account.ts';
 import { startCloudflare } from './cloudflare-account.ts';
 
-const python = (await lambdaRuntime()) && (await awsPrograms());
+/** Only the journey of `npm run deploy` on Workers runs always. For Lambda, that is production.cluster.ts. */
+const python = RUNS_ALL && (await lambdaRuntime()) && (await awsPrograms());
 const tls = await selfSigned(['127.0.0.1'], Date.now());
 const TRUST = 'echo "certificate: ../tls.crt" >> examples/postern.yaml';
 const DENIAL = /The pods "web" is invalid: .* denied request: the host network is not allowed/;
@@ -96,7 +98,7 @@ it.skipIf(!python)('serverless.yml leads to a denial in six commands', async () 
   expect(account.refused).toEqual([]);
 });
 
-it('wrangler.toml leads to a denial in six commands', async () => {
+it.runIf(RUNS_ALL)('wrangler.toml leads to a denial in six commands', async () => {
   const port = await freePort();
   const variables = { ACCOUNT_ID: '0123456789abcdef', URL: `https://127.0.0.1:${port}` };
   const { root, run, lines } = await openClone('docs/deploy/cloudflare.md', variables);
@@ -128,7 +130,7 @@ const TEAM_OF_POD =
   "kubectl --context prod run web --image=nginx:1.29 --dry-run=server -o 'jsonpath={.metadata.labels.team}'";
 const NEW_FILES = 'git ls-files --others --exclude-standard examples';
 /** Each start of wrangler takes seconds. test/deploy.long.test.ts has the refusals too, with fixed replies. */
-const WITH_REFUSALS = Boolean(process.env.POSTERN_TEST_ALL);
+const WITH_REFUSALS = RUNS_ALL;
 const KEYS = 'cat examples/.postern/signing-key.pem';
 
 it('npm run deploy leads to a denial and a patch on Workers', async () => {

@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { programsOf, SHORT_FORM } from '../harness/releases.ts';
 import { NAMES } from '../kyverno/policies.ts';
 import * as cases from './cases.ts';
@@ -74,7 +75,11 @@ describe.for([SHORT_FORM, DEFAULT_VERSION])('in %s', { timeout: VECTORS ? 3_600_
     );
   });
 
-  test.for(Object.keys(SETS))('%s', (name) => compared(name, SETS[name]()));
+  // What the old version has of its own, the sizes and these two sets show.
+  const isWhole = RUNS_ALL || VECTORS || version !== SHORT_FORM;
+  test.for(isWhole ? Object.keys(SETS) : ['other versions', 'shipped policies'])('%s', (name) =>
+    compared(name, SETS[name]()),
+  );
 });
 
 function hasEffect({ reviews, result }) {

@@ -8,6 +8,7 @@ import { types } from '#engine/cel';
 import { fuzzPrefilter } from '../../fuzz/prefilter.ts';
 import { attestorOf } from '../../support/images/documents.ts';
 import { newKey } from '../../support/images/signing.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { compile, judgeOf, policy, rule } from './judge.ts';
 
 const pod = (spec = {}, metadata = {}) => ({
@@ -54,7 +55,7 @@ const withParam = (kind, data, expression, binding = {}) => [
 ];
 
 it('random policies: an outage refuses the violators and no other request, no call is missed, and no filter fails', async () => {
-  const { findings, pairs, skipped, refused, excepted } = await fuzzPrefilter(1, 8_000);
+  const { findings, pairs, skipped, refused, excepted } = await fuzzPrefilter(1, RUNS_ALL ? 8_000 : 3_000);
   expect(findings).toEqual([]);
   expect(skipped).toBeGreaterThan(pairs / 4);
   expect(Math.min(refused, excepted)).toBeGreaterThan(pairs / 20);
