@@ -1,4 +1,7 @@
-/** Builds everything that is shipped into `dist/`: each product as one file, and the pages. `meta/` has esbuild's account of what is inside. */
+/**
+ * Builds everything that is shipped into `dist/`: each product as one file, and the pages. `meta/` has esbuild's account
+ * of what is inside. `--only-worker` builds just the two Workers, for `npm test`.
+ */
 import { chmod, copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -86,9 +89,13 @@ const { STAMP, sourceDigest } = await importSource('scripts/build/freshness.ts')
 const digest = sourceDigest(root);
 const release = (await importSource('scripts/build/release.ts')).releaseOf(root);
 const dist = join(root, 'dist');
-await rm(dist, { recursive: true, force: true });
+const onlyWorker = process.argv.includes('--only-worker');
+const chosen = products.filter(({ file }) => !onlyWorker || file.startsWith('worker'));
+
+// A partial build leaves the other files in place, and no stamp, so the next start builds everything.
+await rm(onlyWorker ? join(root, STAMP) : dist, { recursive: true, force: true });
 await mkdir(join(dist, 'meta'), { recursive: true });
-for (const { entry, file, make = build, ...options } of products) {
+for (const { entry, file, make = build, ...options } of chosen) {
   const outfile = join(dist, file);
   const { metafile } = await make({
     absWorkingDir: root,
@@ -112,15 +119,17 @@ for (const { entry, file, make = build, ...options } of products) {
   );
 }
 
-for (const { file } of products.filter(({ external }) => external?.includes(RESERVE)))
+for (const { file } of chosen.filter(({ external }) => external?.includes(RESERVE)))
   await copyFile(join(root, 'functions', RESERVE), join(dist, dirname(file), RESERVE));
 
-await writeFile(join(dist, 'meta/console.json'), JSON.stringify(await buildConsole(join(dist, 'console'))));
+if (!onlyWorker) {
+  await writeFile(join(dist, 'meta/console.json'), JSON.stringify(await buildConsole(join(dist, 'console'))));
 
-await copyFile(join(root, 'src/apps/api/api.d.ts'), join(dist, 'library/index.d.mts'));
-await chmod(join(dist, 'postern.mjs'), 0o755);
-(await importSource('scripts/build/notices.ts')).writeNotices(root);
-await writeFile(join(root, STAMP), digest);
+  await copyFile(join(root, 'src/apps/api/api.d.ts'), join(dist, 'library/index.d.mts'));
+  await chmod(join(dist, 'postern.mjs'), 0o755);
+  (await importSource('scripts/build/notices.ts')).writeNotices(root);
+  await writeFile(join(root, STAMP), digest);
+}
 
 async function makeCommand({ outfile, ...options }) {
   const { text, metafile } = await (await importSource('scripts/build/command.ts')).buildCommand(options);

@@ -1,7 +1,9 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { cloudflareTest } from '@cloudflare/vitest-pool-workers';
+import picomatch from 'picomatch';
 import { defineConfig } from 'vitest/config';
+import { MEDIUM_FILES } from './medium-files.ts';
 import { bundledSources } from './support/bundled-sources.ts';
 import { GO_SETTINGS } from './support/go-settings.ts';
 import { NO_METADATA_SERVICE } from './support/no-metadata-service.ts';
@@ -14,6 +16,7 @@ const plugins = await bundledSources(root);
 const ISOLATED = 'test/{chaos,compat,dist,e2e,hosts,stress,runtime/store,runtime/images}';
 /** A file with this ending takes more than a few seconds, or needs a program other than Node and Git. `npm test` leaves it out. */
 const LONG = '**/*.long.test.ts';
+const ISOLATED_MEDIUM_FILES = MEDIUM_FILES.filter((pattern) => picomatch.isMatch(pattern, `${ISOLATED}/**`));
 
 const NODE = {
   // Only for a test that hangs. On a busy machine, the longest ones take two minutes.
@@ -47,13 +50,25 @@ export default defineConfig({
       {
         root,
         plugins,
-        test: { ...SHARED, name: 'fast', include: ['test/**/*.test.ts'], exclude: [`${ISOLATED}/**`, LONG] },
+        test: {
+          ...SHARED,
+          name: 'fast',
+          include: ['test/**/*.test.ts'],
+          exclude: [`${ISOLATED}/**`, LONG, ...MEDIUM_FILES],
+        },
       },
       {
         root,
         plugins,
-        test: { ...NODE, name: 'fast-isolated', include: [`${ISOLATED}/**/*.test.ts`], exclude: [LONG] },
+        test: {
+          ...NODE,
+          name: 'fast-isolated',
+          include: [`${ISOLATED}/**/*.test.ts`],
+          exclude: [LONG, ...MEDIUM_FILES],
+        },
       },
+      { root, plugins, test: { ...SHARED, name: 'medium', include: MEDIUM_FILES, exclude: [`${ISOLATED}/**`, LONG] } },
+      { root, plugins, test: { ...NODE, name: 'medium-isolated', include: ISOLATED_MEDIUM_FILES, exclude: [LONG] } },
       { root, plugins, test: { ...SHARED, name: 'long', include: [`test/${LONG}`], exclude: [`${ISOLATED}/**`] } },
       { root, plugins, test: { ...NODE, name: 'long-isolated', include: [`${ISOLATED}/${LONG}`] } },
       {

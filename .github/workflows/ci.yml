@@ -70,7 +70,8 @@ jobs:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: "24"
-      - run: npm ci && npm test
+      # With a filter, `npm test` also runs the files of test/medium-files.ts, among them the built handler and server.
+      - run: npm ci && npm test -- .test.ts
 
   # Not in .ci/run, because its result changes with the day and not with the commit. It needs only the lockfile.
   audit:

@@ -4,8 +4,9 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFile, rm } from 'node:fs/promises';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { parseCLI } from 'vitest/node';
 import { root } from '../bundle-module.mjs';
 
 const report = join(root, 'node_modules', '.postern-test-report.json');
@@ -27,17 +28,24 @@ const vitest = (...projects) => [
     ...vitestArgs,
   ],
 ];
-const checks = [
+const fastChecks = [
   ['format, lint and import rules', bin('biome'), ['check', '.']],
+  ['types: all', bin('tsc'), []],
+];
+const longChecks = [
   ['types: core', bin('tsc'), ['-p', 'src/tsconfig.core.json']],
   ['types: edge', bin('tsc'), ['-p', 'src/tsconfig.edge.json']],
-  ['types: all', bin('tsc'), []],
   ['dead code', bin('knip'), []],
 ];
+
+// A filter also finds the files of test/medium-files.ts, and some of those need the whole build.
+const hasFilter = parseCLI(['vitest', 'run', ...vitestArgs], { allowUnknownOptions: true }).filter.length > 0;
+if (part === 'fast' && !hasFilter) process.env.POSTERN_TEST_ONLY_WORKER = '1';
+
 const stages = {
-  fast: [checks, [vitest('fast*')]],
-  long: [[vitest('long*')]],
-  all: [checks, [vitest('fast*', 'long*')]],
+  fast: [fastChecks, [hasFilter ? vitest('fast*', 'medium*') : vitest('fast*')]],
+  long: [longChecks, [vitest('medium*', 'long*')]],
+  all: [[...fastChecks, ...longChecks], [vitest('fast*', 'medium*', 'long*')]],
 }[part];
 
 const broken = [];
@@ -51,16 +59,27 @@ async function runStep([name, command, args]) {
   if (status !== 0) broken.push(name);
 }
 
+/** Says what `npm test` has not run. `ran` is the number of its test files. */
+async function printWhatIsLeft(ran) {
+  const files = await readdir(join(root, 'test'), { recursive: true });
+  const countOf = (ending) => files.filter((name) => name.endsWith(ending)).length;
+  const checks = longChecks.map(([name]) => `"${name}"`).join(', ');
+
+  console.log(`left to \`npm run test:all\`: ${countOf('.test.ts') - ran} test files, and the checks ${checks}`);
+  console.log(`left to \`npm run test:cluster\`: ${countOf('.cluster.ts')} test files with a real API server`);
+}
+
 await rm(report, { force: true });
 for (const steps of stages) await Promise.all(steps.map(runStep));
 
 const counts = await readFile(report, 'utf8').then(
   (text) => JSON.parse(text),
-  () => ({ numPassedTests: 0, numFailedTests: 0, numPendingTests: 0 }),
+  () => ({ numPassedTests: 0, numFailedTests: 0, numPendingTests: 0, testResults: [] }),
 );
 // A check that is not a test, and a test file that could not be run, count as one failure each.
 const others =
   broken.filter((name) => name !== 'tests').length + (broken.includes('tests') && counts.numFailedTests === 0 ? 1 : 0);
+if (part === 'fast') await printWhatIsLeft(counts.testResults.length);
 if (broken.length > 0) console.log(`failed: ${broken.join(', ')}`);
 console.log(
   `${counts.numPassedTests} passed, ${counts.numFailedTests + others} failed, ${counts.numPendingTests} skipped`,

@@ -1,15 +1,13 @@
-/** Each built function denies one request and patches one. Unlike the other tests of this folder, this needs only Node. */
+/** The built functions for Lambda and Node deny and patch. Unlike the long tests of this folder, this needs only Node. */
 import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { expect, it, onTestFinished } from 'vitest';
-import { publish } from '#runtime/bundle';
+import { it } from 'vitest';
 import { startBucket } from '../hosts/common.ts';
 import { functionUrlEvent } from '../hosts/lambda-events.ts';
-import { build, mutation, object, policy, requestOf } from '../support/fixtures/manifests.ts';
-import { MUTATE, putCluster, review, TOKEN, VALIDATE } from '../support/fixtures/served.ts';
-import { signed, startNode, startWorker, TRUST } from './platforms.ts';
+import { expectDenialAndPatch } from './deny-and-patch.ts';
+import { signed, startNode, TRUST } from './platforms.ts';
 
 /** Prints the result of one event, after the function's log. */
 const INVOKE = `
@@ -31,28 +29,6 @@ async function startHandler() {
 }
 
 it.each([
-  ['the Worker', startWorker],
   ['the Lambda handler', startHandler],
   ['the Node server', startNode],
-])('%s denies and patches', async (_, start) => {
-  const platform = await start({});
-  onTestFinished(platform.stop);
-  await publish(platform.store, 'stable', (await build([policy('names'), mutation('mark')])).bundle, 'now');
-  await putCluster(platform.store, 'prod', [TOKEN]);
-
-  async function ask(path) {
-    const { kind, resource, ...request } = requestOf(object('ConfigMap', 'bad'));
-    const body = review({ ...request, kind, resource, requestKind: kind, requestResource: resource });
-    const headers = { 'content-type': 'application/json' };
-    const answer = await platform.send({ method: 'POST', path: `${path}?timeout=30s`, headers, body });
-    return JSON.parse(answer.body).response;
-  }
-
-  expect(await ask(VALIDATE)).toMatchObject({
-    allowed: false,
-    status: { message: expect.stringContaining("'names'") },
-  });
-  expect(JSON.parse(atob((await ask(MUTATE)).patch))).toEqual([
-    { op: 'add', path: '/metadata/annotations', value: { mark: 'x' } },
-  ]);
-});
+])('%s denies and patches', (_, start) => expectDenialAndPatch(start));

@@ -1,4 +1,4 @@
-/** Builds `dist/` when it is missing or stale. */
+/** Builds `dist/` when it is missing or stale. `npm test` sets `POSTERN_TEST_ONLY_WORKER`, because it needs no more. */
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { isFresh } from '../../scripts/build/freshness.ts';
@@ -7,5 +7,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 export default function setup(): void {
   if (isFresh(root)) return;
-  execFileSync(process.execPath, ['scripts/build.mjs'], { cwd: root, stdio: 'inherit' });
+
+  const flags = process.env['POSTERN_TEST_ONLY_WORKER'] ? ['--only-worker'] : [];
+  execFileSync(process.execPath, ['scripts/build.mjs', ...flags], { cwd: root, stdio: 'inherit' });
 }
