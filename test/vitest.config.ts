@@ -7,6 +7,7 @@ import { MEDIUM_FILES } from './medium-files.ts';
 import { bundledSources } from './support/bundled-sources.ts';
 import { GO_SETTINGS } from './support/go-settings.ts';
 import { NO_METADATA_SERVICE } from './support/no-metadata-service.ts';
+import { RUNS_ALL } from './support/runs-all.ts';
 import { SHORT_LIVED } from './support/short-lived-node.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -85,6 +86,8 @@ export default defineConfig({
           isolate: false,
           setupFiles: ['test/support/restore.ts'],
           include: ['test/runtime/bundle/*.test.ts', 'test/runtime/facts/*.test.ts', 'test/runtime/serve/*.test.ts'],
+          // Each of these files runs in Node too, so the slower ones are repeated only on request.
+          exclude: RUNS_ALL ? [] : [LONG, ...MEDIUM_FILES],
         },
       },
     ],

@@ -4,6 +4,7 @@ import { FAULTY, SOUND } from '../../authoring/lint/faulty-webhooks.ts';
 import { connect } from '../../compiler/webhook/api-client.ts';
 import { compareReach } from '../../compiler/webhook/reach-in-cluster.ts';
 import { ACCESS, EXACT, INEXACT } from '../../compiler/webhook/scenarios.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import type { ClusterAccess } from '../harness/cluster.ts';
 
@@ -14,7 +15,7 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 const REGISTRATION = 'apis/admissionregistration.k8s.io/v1';
-const SEEDS = [2, 3, 4, 5, 6, 7, 8, 9];
+const SEEDS = RUNS_ALL ? [2, 3, 4, 5, 6, 7, 8, 9] : [2, 3, 4];
 
 test.each(SEEDS)('the API server calls an entry exactly when one of its policies matches (seed %i)', async (seed) => {
   const api = { url: cluster.url, token: 'admin' };
