@@ -5,6 +5,7 @@
 
 import fs from 'node:fs';
 import { expect, it } from 'vitest';
+import { RUNS_ALL } from '../support/runs-all.ts';
 import { expectNames, textOf } from './kept-names.ts';
 import { afterInit, expectAnswer, HEADERS, KEY, onPlatform, posted, testNames } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
@@ -54,7 +55,8 @@ function more(release) {
     );
   });
 
-  testNames(release);
+  // Later recordings have such projects and names too.
+  if (RUNS_ALL) testNames(release);
 
   it('`sync --refresh` has nothing to do until an item of the list has ended', async () => {
     const line = 'sync --refresh --dry-run --allow-stale';

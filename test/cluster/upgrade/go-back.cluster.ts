@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../compiler/webhook/api-client.ts';
 import { mutation, object, policy, withParam } from '../../support/fixtures/manifests.ts';
-import { LAST_RELEASE, RELEASES } from '../../support/releases.ts';
+import { commitOf, LAST_RELEASE, RELEASES } from '../../support/releases.ts';
 import { RUNS_ALL } from '../../support/runs-all.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { freePort } from '../harness/cluster.ts';
@@ -13,12 +13,12 @@ import { oldRelease } from '../harness/old-release.ts';
 import { listOf, openShell } from '../harness/project.ts';
 import { soon } from '../harness/soon.ts';
 
-const TREE = { version: 'this tree' };
+const TREE = 'this tree';
 /** Each is `[newer, older]`. */
-const PAIRS = [[TREE, LAST_RELEASE]];
-if (RUNS_ALL) PAIRS.push(...RELEASES.slice(1).map((older, index) => [RELEASES[index], older]));
+const PAIRS = [[TREE, LAST_RELEASE.version]];
+if (RUNS_ALL) PAIRS.push(...RELEASES.slice(1).map((older, index) => [RELEASES[index].version, older.version]));
 
-const commandOf = (release) => (release === TREE ? resolve('dist/postern.mjs') : oldRelease(release.commit));
+const commandOf = (version) => (version === TREE ? resolve('dist/postern.mjs') : oldRelease(commitOf(version)));
 
 /** The commands of each numbered step. `facts watch` is the sender, which `restartSender` runs. */
 const [SECTION] = readFileSync('docs/operate/upgrade.md', 'utf8').split('\n## Go back\n')[1].split('\n## ');
@@ -90,7 +90,7 @@ function controllersOf(prod, { run, start, write }) {
   };
 }
 
-it.for(PAIRS)('from $0.version to $1.version', async (pair, { skip }) => {
+it.for(PAIRS)('from %s to %s', async (pair, { skip }) => {
   const [newer, older] = await Promise.all(pair.map(commandOf));
   if (!newer || !older) skip();
   const prod = await borrowCluster();
@@ -134,7 +134,7 @@ it.for(PAIRS)('from $0.version to $1.version', async (pair, { skip }) => {
   await deliver(newer, ['sync']);
   await expectVerdicts('the upgrade');
   // Snapshots have had a base since 0.7.0.
-  if (pair[0].version !== '0.6.0') await soon(() => run('ls store/facts/prod/base-*'));
+  if (pair[0] !== '0.6.0') await soon(() => run('ls store/facts/prod/base-*'));
 
   await deliver(newer, STEPS[0], older);
   await expectEnforcing(newer);
