@@ -56,6 +56,8 @@ export interface PageRequest {
   readonly limit: number;
   /** The `continue` token of the page before. Absent for the first page. */
   readonly token?: string | undefined;
+  /** All objects then keep their `managedFields`. */
+  readonly withManagedFields?: boolean | undefined;
 }
 
 export interface Page {

@@ -97,14 +97,17 @@ export function rawReader(io: ClientIo, context: string): ReadText {
 }
 
 /** One page of a listing. `served` must have a version. */
-export async function pageOf(read: ReadText, { served, namespace, ...position }: PageRequest): Promise<Page> {
+export async function pageOf(
+  read: ReadText,
+  { served, namespace, withManagedFields, ...position }: PageRequest,
+): Promise<Page> {
   const { resource, group, version = '', namespaced } = served;
   const place = namespaced && namespace ? { namespace } : {};
   const path = collectionPath({ apiVersion: apiVersionOf({ group, version }), resource, ...place });
 
   const { objects, size, token } = await boundedPage(read, `${path}?`, position.limit, position.token);
   return {
-    objects: objects.map((one) => (isRbac(one) ? one : withoutManagedFields(one))),
+    objects: objects.map((one) => (withManagedFields || isRbac(one) ? one : withoutManagedFields(one))),
     size,
     ...(token && { token }),
   };

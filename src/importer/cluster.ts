@@ -1,40 +1,87 @@
 /** Reads everything of both engines, and the native policies, from a cluster. Their kinds come from its definitions, so that a new kind is not missed. */
 
 import type { Io } from '#authoring/output';
-import { getObjects, hasCode } from '#cluster-client';
+import { type ClusterClient, getObjects, hasCode, kubectlClient, type ServedResource } from '#cluster-client';
 import { type Manifest, manifestOf } from '#compiler/manifest';
-import { parseApiVersion } from '#engine/kubernetes';
+import { groupResourceText, parseApiVersion } from '#engine/kubernetes';
 import { groupsOf, type JsonObject, objectAt, stringAt } from '#engine/values';
 import { IGNORE_LABEL } from './gatekeeper/match.ts';
 import { isSettings } from './kyverno/settings.ts';
 import { ENGINE_GROUP, NO_POLICY } from './translate.ts';
 
+type Lister = Pick<ClusterClient, 'list'>;
+
 /** Throws `InputError` if any kind cannot be listed: an incomplete list must not say that the old engine can go. */
 export async function readCluster(io: Io, context: string, withPolicies: boolean): Promise<readonly Manifest[]> {
   const definitions = await getObjects(io, context, 'customresourcedefinitions');
   const policies = withPolicies
-    ? [...(await engineObjects(io, context, definitions)), ...(await nativeObjects(io, context))]
+    ? [
+        ...(await engineObjects(kubectlClient(io, context), definedResources(definitions))),
+        ...(await nativeObjects(io, context)),
+      ]
     : [];
-  const objects = [...definitions, ...policies];
-  return objects.flatMap((object) => manifestOf(object, context).documents);
+  return manifestsOf([...definitions, ...policies], context);
 }
 
-async function engineObjects(
-  io: Io,
+/** All that an import of a cluster needs: `readCluster`, and the settings of Kyverno if it has a policy. */
+export async function readWholeCluster(io: Io, context: string): Promise<readonly Manifest[]> {
+  return withSettings(kubectlClient(io, context), context, await readCluster(io, context, true));
+}
+
+/** The objects and settings of both engines. `served` is what the cluster serves. Throws `InputError`. */
+export async function readEngines(
+  client: Lister,
   context: string,
-  definitions: readonly JsonObject[],
-): Promise<readonly JsonObject[]> {
-  const resources = definitions
+  served: readonly ServedResource[],
+): Promise<readonly Manifest[]> {
+  const objects = await engineObjects(client, engineResources(served).map(groupResourceText));
+  return withSettings(client, context, manifestsOf(objects, context));
+}
+
+/** The cluster's CustomResourceDefinitions. Throws `InputError`. */
+export function readDefinitions(io: Io, context: string): Promise<readonly Manifest[]> {
+  return readCluster(io, context, false);
+}
+
+/** The resources of the engines' policies, and of what these use. */
+export function engineResources(served: readonly ServedResource[]): readonly ServedResource[] {
+  const isKyvernosOwn = ({ group, resource }: ServedResource): boolean =>
+    group === 'kyverno.io' && /(?:requests|reports)$/.test(resource);
+  return served.filter(
+    (candidate) =>
+      ENGINE_GROUP.test(`${candidate.group}/`) && !NO_POLICY.test(candidate.group) && !isKyvernosOwn(candidate),
+  );
+}
+
+function definedResources(definitions: readonly JsonObject[]): readonly string[] {
+  return definitions
     .filter((one) => {
       const kind = `${stringAt(one, 'spec', 'group')}/${stringAt(one, 'spec', 'names', 'kind')}`;
       return ENGINE_GROUP.test(kind) && !NO_POLICY.test(kind);
     })
     .map((one) => stringAt(one, 'metadata', 'name'));
+}
+
+/** With the namespaces that Gatekeeper exempts by their label. The objects have their `managedFields`. */
+async function engineObjects(client: Lister, resources: readonly string[]): Promise<readonly JsonObject[]> {
   if (resources.length === 0) return [];
-  const policies = await getObjects(io, context, resources.join(','), '--all-namespaces');
+  const policies = await client.list({ resource: resources.join(',') });
   const hasGatekeeper = resources.some((name) => name.endsWith('.gatekeeper.sh'));
-  const exempt = hasGatekeeper ? await getObjects(io, context, 'namespaces', `--selector=${IGNORE_LABEL}`) : [];
+  const exempt = hasGatekeeper ? await client.list({ resource: 'namespaces', selector: IGNORE_LABEL }) : [];
   return [...policies, ...exempt];
+}
+
+function manifestsOf(objects: readonly JsonObject[], context: string): readonly Manifest[] {
+  return objects.flatMap((object) => manifestOf(object, context).documents);
+}
+
+async function withSettings(
+  client: Lister,
+  context: string,
+  manifests: readonly Manifest[],
+): Promise<readonly Manifest[]> {
+  const hasKyverno = manifests.some(({ apiVersion }) => apiVersion.includes('kyverno.io/'));
+  return hasKyverno ? [...manifests, ...(await readSettings(client, context))] : manifests;
 }
 
 /** The API's own policies, their bindings, and the objects among which those choose params. Secrets are not read. */
@@ -62,13 +109,7 @@ async function nativeObjects(io: Io, context: string): Promise<readonly JsonObje
 }
 
 /** Kyverno's ConfigMap, by the label of its chart. Throws `InputError`. */
-export async function readSettings(io: Io, context: string): Promise<readonly Manifest[]> {
-  const objects = await getObjects(
-    io,
-    context,
-    'configmaps',
-    '--all-namespaces',
-    '--selector=app.kubernetes.io/component=config',
-  );
-  return objects.flatMap((object) => manifestOf(object, context).documents).filter(isSettings);
+export async function readSettings(client: Lister, context: string): Promise<readonly Manifest[]> {
+  const objects = await client.list({ resource: 'configmaps', selector: 'app.kubernetes.io/component=config' });
+  return manifestsOf(objects, context).filter(isSettings);
 }

@@ -81,6 +81,13 @@ function endingNotes({ conditions = [] }: Draft): readonly string[] {
   );
 }
 
+const CATEGORY = /^(generate|cleanup|\w+ signatures|mutate existing|background scan|look-up|expansion|Rego):/;
+
+/** Why something is left out, in a word or two. */
+export function categoryOf({ message }: Unsupported): string {
+  return CATEGORY.exec(message)?.[1] ?? 'rewrite by hand';
+}
+
 export function leftOut(source: Input, reason: string): Entry {
   return entryOf(source, () => refuse(reason));
 }

@@ -1,1 +1,10 @@
+export { engineResources, readDefinitions, readEngines } from './cluster.ts';
+export { compareEngines } from './compare/compare-engines.ts';
+export { printComparisons } from './compare/comparison-report.ts';
+export type { RuleComparison } from './compare/tally.ts';
+export { runFleetImport } from './fleet/run-fleet-import.ts';
+export { type Enforcement, leftToDo, type MoveWarning } from './originals/left-to-do.ts';
+export { ENGINES, engineOf, type ImportedPolicy, importedPolicies } from './originals/original.ts';
+export { ORIGINALS_FOLDER } from './originals/saved.ts';
+export type { WebhookLimits } from './originals/unsent.ts';
 export { runImport } from './run-import.ts';

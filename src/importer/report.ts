@@ -1,24 +1,24 @@
 /** What an import tells its user: what was taken, what differs, and what must stay with the old engine. */
 
-import { join, relative } from 'node:path';
+import { relative } from 'node:path';
 import { type Package, renderCommand } from '#authoring/files';
-import { type Io, paint, placeOf, shellCommand, wrap } from '#authoring/output';
+import { type Io, paint, placeOf, wrap } from '#authoring/output';
 import { fieldText } from '#engine/kubernetes';
 import { groupsOf } from '#engine/values';
-import type { Entry } from './entry.ts';
+import { categoryOf, type Entry } from './entry.ts';
 import { isNativePolicy } from './from-native.ts';
 import type { Input } from './input.ts';
 import { unique } from './kinds.ts';
-import { REMAINING_FOLDER, type Remaining } from './kyverno/remaining.ts';
 import type { Settings } from './kyverno/settings.ts';
+import { ENGINES } from './originals/original.ts';
 
-/** `isCluster`: the entries are all that a cluster has, so the report can say whether its engines can go. */
-export function printReport(entries: readonly Entry[], unread: number, isCluster: boolean, io: Io): void {
+/** What differs or is left out, for each entry. With `namesPolicies` it also says what each has become. */
+export function printNotes(entries: readonly Entry[], namesPolicies: boolean, io: Io): void {
   const shared = sharedNotes(entries);
   for (const entry of entries) {
     const { source, policies, refusal } = entry;
     const notes = entry.notes.filter((text) => !shared.has(withoutField(text)));
-    const taken = isCluster ? policies.map(({ name }) => `taken over as ${name}`) : [];
+    const taken = namesPolicies ? policies.map(({ name }) => `taken over as ${name}`) : [];
     const texts = refusal
       ? [`left out: ${refusal.message}`, ...placeText(refusal.input ?? source, source)]
       : [...taken, ...notes];
@@ -28,12 +28,22 @@ export function printReport(entries: readonly Entry[], unread: number, isCluster
     printIndented(texts, io);
   }
   for (const [text, own] of shared) printShared(text, own, io);
+}
+
+/** `isCluster`: the entries are all that a cluster has, so the report can say whether its engines can go. */
+export function printSummary(entries: readonly Entry[], unread: number, isCluster: boolean, io: Io): void {
   printRequirements(entries, io);
   const count = entries.flatMap(({ policies }) => policies).length;
-  io.err(
-    `${count} ${count === 1 ? 'policy' : 'policies'} taken over, ${unread + entries.filter(({ refusal }) => refusal).length} left out\n`,
-  );
-  if (isCluster) for (const engine of ['Kyverno', 'Gatekeeper']) io.err(conclusion(engine, entries));
+  printCounts(count, unread + entries.filter(({ refusal }) => refusal).length, io);
+  if (isCluster) for (const engine of ENGINES) io.err(conclusion(engine, entries));
+  printNativeAdvice(entries, io);
+}
+
+export function printCounts(takenOver: number, leftOut: number, io: Io): void {
+  io.err(`${takenOver} ${takenOver === 1 ? 'policy' : 'policies'} taken over, ${leftOut} left out\n`);
+}
+
+export function printNativeAdvice(entries: readonly Entry[], io: Io): void {
   if (entries.some(({ source, policies }) => isNativePolicy(source) && policies.length > 0)) io.err(NATIVE_NEXT);
 }
 
@@ -72,29 +82,6 @@ export function printGaps(gaps: readonly string[], io: Io): void {
   if (gaps.length === 0) return;
   io.err('What Gatekeeper covers by default, and postern does not\n');
   printIndented(gaps, io);
-}
-
-/** `out` is the folder of the import, if it has one. */
-export function printRemaining(remaining: readonly Remaining[], out: string | undefined, io: Io): void {
-  if (remaining.length === 0) return;
-  const subject = `${remaining.length === 1 ? '1 policy generates, cleans up or mutates' : `${remaining.length} policies generate, clean up or mutate`} existing objects`;
-  io.err('What stays in Kyverno\n');
-  if (out === undefined) {
-    printIndented([`${subject}: with --out, each is written with only those rules`], io);
-    return;
-  }
-
-  printIndented(
-    [`${subject}. Wait until postern enforces all other rules, without --warn. Then replace the originals:`],
-    io,
-  );
-  io.err(`  ${shellCommand(['kubectl', 'apply', '-f', join(out, REMAINING_FOLDER)])}\n`);
-  const losses = remaining.flatMap(({ source: { kind, name }, lostRules }) =>
-    lostRules.map(
-      (rule) => `that also removes the rule ${rule} of the ${kind} ${name}, which was left out: rewrite it first`,
-    ),
-  );
-  printIndented(losses, io);
 }
 
 export function printUnrendered(packages: readonly Package[], io: Io): void {
@@ -148,7 +135,7 @@ function printable(text: string): string {
   return text.replace(/\p{Cc}+/gu, ' ');
 }
 
-function entryTitle({ source, rule }: Entry): string {
+export function entryTitle({ source, rule }: Entry): string {
   return `${documentTitle(source)}${rule ? `, rule ${rule}` : ''}`;
 }
 
@@ -170,14 +157,11 @@ function placeText(input: Input, source: Input): readonly string[] {
 const NATIVE_NEXT =
   'The native policies go on deciding, whatever exceptions postern has. Delete one only when `postern sync` prints the command for it (docs/guides/migration.md)\n';
 
-const CATEGORY = /^(generate|cleanup|\w+ signatures|mutate existing|background scan|look-up|expansion|Rego):/;
-
-function conclusion(engine: string, all: readonly Entry[]): string {
+/** A line that says whether the engine can go. Empty if no entry is of that engine. */
+export function conclusion(engine: string, all: readonly Entry[]): string {
   const entries = all.filter(({ source }) => source.manifest.apiVersion.includes(engine.toLowerCase()));
   if (entries.length === 0) return '';
-  const reasons = entries.flatMap(({ refusal }) =>
-    refusal ? [CATEGORY.exec(refusal.message)?.[1] ?? 'rewrite by hand'] : [],
-  );
+  const reasons = entries.flatMap(({ refusal }) => (refusal ? [categoryOf(refusal)] : []));
   if (reasons.length === 0)
     return `${engine} can go: all its policies are taken over. Compare first${engine === 'Gatekeeper' ? ', and copy the exemptions of its webhooks' : ''} (docs/guides/migration.md)\n`;
   return `${engine} must stay for: ${unique(reasons)

@@ -2,22 +2,23 @@
 
 import { readManifests } from '#authoring/files';
 import { type Io, placeOf, printDiagnostics } from '#authoring/output';
+import { kubectlClient } from '#cluster-client';
 import { loadManifests } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { groupsOf, type JsonObject, stringifyJson, valueAt } from '#engine/values';
+import { groupsOf, stringifyJson } from '#engine/values';
 import { readCluster, readSettings } from './cluster.ts';
-import type { Entry } from './entry.ts';
 import { coverageGaps } from './gatekeeper/coverage.ts';
 import { imageTimeoutOf } from './kyverno/images/image-timeout.ts';
-import { remainingPolicies } from './kyverno/remaining.ts';
 import { isSettings, settingsAmong } from './kyverno/settings.ts';
-import { documentsIn, isMutatingPolicy } from './native.ts';
-import { printGaps, printRemaining, printReport, printSettings, printTimeout, printUnrendered } from './report.ts';
-import { withLostDocument, withPlaceholderNote } from './source-faults.ts';
+import { documentsIn } from './native.ts';
+import { handOverFiles, handOverText } from './originals/hand-over.ts';
+import type { WebhookLimits } from './originals/unsent.ts';
+import { planImport } from './plan-import.ts';
+import { printGaps, printNotes, printSettings, printSummary, printTimeout, printUnrendered } from './report.ts';
+import { withLostDocument } from './source-faults.ts';
 import { convertSuites, isSuite } from './suites/convert.ts';
-import { translate } from './translate.ts';
 import { unrenderedPackages } from './unrendered.ts';
-import { filesOf, withActions, writeFiles, yamlOf } from './write.ts';
+import { filesOf, writeFiles, yamlOf } from './write.ts';
 
 export interface ImportOptions {
   readonly paths: readonly string[];
@@ -27,12 +28,15 @@ export interface ImportOptions {
   readonly out: string | undefined;
   /** For a trial beside the old engine: bindings warn instead of denying, and mutating policies are not written. */
   readonly warn: boolean;
+  /** Those of the clusters that will run the policies, as far as they are known. */
+  readonly limits: WebhookLimits;
   /** Sets `timeoutSeconds` in the project of `out`, unless it has one. Resolves to the project's value; `undefined` without a project. */
   keepTimeout(out: string, seconds: number): Promise<unknown>;
 }
 
 /** Resolves to whether everything was taken over. Throws `InputError`. */
-export async function runImport({ paths, context, out, warn, keepTimeout }: ImportOptions, io: Io): Promise<boolean> {
+export async function runImport(options: ImportOptions, io: Io): Promise<boolean> {
+  const { paths, context, out, warn, limits, keepTimeout } = options;
   const isCluster = paths.length === 0;
   if (isCluster && context === undefined) throw new InputError('no file or folder is given, and no --context');
   const { documents, ...loaded } = loadManifests(isCluster ? [] : await readManifests(paths, io));
@@ -49,35 +53,21 @@ export async function runImport({ paths, context, out, warn, keepTimeout }: Impo
   const manifests = [...documents, ...(context === undefined ? [] : await readCluster(io, context, isCluster))];
   const hasKyverno = manifests.some(({ apiVersion }) => apiVersion.includes('kyverno.io/'));
   if (context !== undefined && hasKyverno && !documents.some(isSettings))
-    manifests.push(...(await readSettings(io, context)));
-  const entries = translate(manifests, isCluster, io.now())
-    .map(withPlaceholderNote)
-    .map((entry) => (warn ? forTrial(entry) : entry));
+    manifests.push(...(await readSettings(kubectlClient(io, context), context)));
+  const { entries, steps } = planImport(manifests, { isCluster, warn, limits, now: io.now() });
   if (entries.length === 0) throw new InputError('found no policy of Kyverno or Gatekeeper, and no native one');
   const { cases, remarks } = await convertSuites(out === undefined ? [] : documents, manifests, entries, io);
   const policies = entries.flatMap((entry) => entry.policies);
   const written = groupsOf(policies.flatMap(documentsIn), stringifyJson).map(([first]) => first);
   if (out === undefined) io.out(yamlOf(written, policies));
-  else await writeFiles(out, filesOf(entries, cases, manifests), io);
+  else
+    await writeFiles(out, new Map([...filesOf(entries, cases, manifests), ...handOverFiles({ steps, context })]), io);
   if (hasKyverno) printSettings(settingsAmong(manifests), io);
   const seconds = imageTimeoutOf(entries);
   if (seconds !== undefined) printTimeout(seconds, out === undefined ? undefined : await keepTimeout(out, seconds), io);
   printGaps(coverageGaps(entries), io);
-  printRemaining(remainingPolicies(entries), out, io);
-  printReport([...entries, ...remarks], unread, isCluster, io);
+  printNotes([...entries, ...remarks], isCluster, io);
+  io.err(handOverText({ steps, context }, out));
+  printSummary([...entries, ...remarks], unread, isCluster, io);
   return unread === 0 && entries.every(({ refusal }) => !refusal);
-}
-
-function forTrial(entry: Entry): Entry {
-  if (entry.policies.some(isMutatingPolicy)) {
-    const policies = entry.policies.filter((one) => !isMutatingPolicy(one));
-    const note = 'not written with --warn: a mutation cannot warn, and would be applied twice';
-    const notes = policies.length === 0 ? [note] : [...entry.notes, `its mutating policy is ${note}`];
-    return forTrial({ ...entry, policies, notes });
-  }
-  const warning = (binding: JsonObject): JsonObject =>
-    String(valueAt(binding, 'spec', 'validationActions')).includes('Deny')
-      ? withActions(binding, ['Warn', 'Audit'])
-      : binding;
-  return { ...entry, policies: entry.policies.map((one) => ({ ...one, bindings: one.bindings.map(warning) })) };
 }

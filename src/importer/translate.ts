@@ -19,6 +19,7 @@ import { fromImageValidatingPolicy } from './kyverno/images/image-policy.ts';
 import { withDefaultingChecked } from './kyverno/mutate/defaulting.ts';
 import { STAYS } from './kyverno/policy-metadata.ts';
 import { settingsAmong } from './kyverno/settings.ts';
+import { withOriginalNamed } from './originals/original.ts';
 import { withPatchesChecked } from './patches/index.ts';
 import { verified } from './verify.ts';
 
@@ -66,19 +67,26 @@ const TRANSLATORS: readonly (readonly [RegExp, Translator])[] = [
 
 /** `isComplete`: the manifests include all CustomResourceDefinitions of the cluster. */
 export function translate(manifests: readonly Manifest[], isComplete = false, now = Date.now()): readonly Entry[] {
-  const documents = manifests.map((manifest) => new Input(manifest));
-  const definitions = manifests.filter(({ kind }) => kind === 'CustomResourceDefinition').map(({ object }) => object);
-  const settings = settingsAmong(manifests);
+  const inventory = inventoryOf(manifests, isComplete, now);
+  const { documents } = inventory;
   const entries = documents
     .filter((one) => ENGINE_GROUP.test(groupKind(one)))
     .flatMap((document) => {
       const [, translator = stays('its kind is not known')] =
         TRANSLATORS.find(([kinds]) => kinds.test(groupKind(document))) ?? [];
-      return withoutFaultyExceptions(translator, document, { documents, definitions, isComplete, settings, now });
+      return withoutFaultyExceptions(translator, document, inventory);
     });
   const native = documents.filter(isNativePolicy).flatMap((policy) => fromNativePolicy(policy, documents));
   const checked = withInterplayChecked(withDefaultingChecked(entries));
-  return verified([...checked.map(withPatchesChecked), ...native, ...documents.flatMap(wrapper)], manifests);
+  const translated = checked.map(withPatchesChecked).map(withOriginalNamed);
+  return verified([...translated, ...native, ...documents.flatMap(wrapper)], manifests);
+}
+
+/** Throws `InputError` for settings of Kyverno that cannot be read. */
+export function inventoryOf(manifests: readonly Manifest[], isComplete: boolean, now: number): Inventory {
+  const documents = manifests.map((manifest) => new Input(manifest));
+  const definitions = manifests.filter(({ kind }) => kind === 'CustomResourceDefinition').map(({ object }) => object);
+  return { documents, definitions, isComplete, settings: settingsAmong(manifests), now };
 }
 
 /** An exception without a translation is left out by itself. Leaving out its policy would admit far more than the exception does. */

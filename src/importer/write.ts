@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import type { Io } from '#authoring/output';
 import { type Commented, type Manifest, writeYaml } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
@@ -18,8 +18,8 @@ import {
 } from '#engine/values';
 import type { Entry } from './entry.ts';
 import { unique } from './kinds.ts';
-import { remainingFile, remainingPolicies } from './kyverno/remaining.ts';
 import { compact, isMutatingPolicy, type NativePolicy } from './native.ts';
+import { SAVED_FILE } from './originals/saved.ts';
 import type { ImportedCase } from './suites/cases.ts';
 import { definitionsFor } from './verify.ts';
 
@@ -54,17 +54,15 @@ export function withActions(binding: JsonObject, validationActions: readonly str
   return { ...binding, spec: { ...objectAt(binding, 'spec'), validationActions } };
 }
 
-/** The text of each file, by its path below the folder of the import. */
-export function filesOf(
-  entries: readonly Entry[],
-  cases: readonly ImportedCase[],
-  manifests: readonly Manifest[],
-): ReadonlyMap<string, string> {
-  const all = entries.flatMap(({ policies }) => policies);
-  const folderOf = (one: NativePolicy): string =>
-    isMutatingPolicy(one) && all.some((other) => other !== one && other.name === one.name)
-      ? `${one.name}-mutating`
-      : one.name;
+/** A validating and a mutating policy can have one name. */
+function folderAmong(all: readonly NativePolicy[], policy: NativePolicy): string {
+  const isShared = isMutatingPolicy(policy) && all.some((other) => other !== policy && other.name === policy.name);
+  return isShared ? `${policy.name}-mutating` : policy.name;
+}
+
+/** The files of the policies, and of the definitions among `manifests` that they need. */
+export function policyFiles(all: readonly NativePolicy[], manifests: readonly Manifest[]): ReadonlyMap<string, string> {
+  const folderOf = (policy: NativePolicy): string => folderAmong(all, policy);
   const files = new Map<string, string>();
   const writtenParams = new Set<string>();
   for (const one of all) {
@@ -77,9 +75,20 @@ export function filesOf(
     for (const param of params) writtenParams.add(stringifyJson(param));
     if (params.length > 0) files.set(`${folderOf(one)}/params.yaml`, yamlOf(params));
   }
-  for (const one of remainingPolicies(entries)) files.set(remainingFile(one), yamlOf([one.object]));
   for (const { name, object } of definitionsFor(all, manifests))
     files.set(definitionFile(name), yamlOf([compact({ ...object, metadata: { name }, status: undefined })]));
+  return files;
+}
+
+/** The text of each file, tests included, by its path below the folder of the import. */
+export function filesOf(
+  entries: readonly Entry[],
+  cases: readonly ImportedCase[],
+  manifests: readonly Manifest[],
+): ReadonlyMap<string, string> {
+  const all = entries.flatMap(({ policies }) => policies);
+  const folderOf = (policy: NativePolicy): string => folderAmong(all, policy);
+  const files = new Map(policyFiles(all, manifests));
   for (const entry of entries) {
     const tests = cases.filter((one) => one.entry === entry).map(({ test }) => test);
     const [first] = entry.policies;
@@ -128,8 +137,22 @@ function definitionFile(name: string): string {
   return `definitions/${encodeURIComponent(name)}.yaml`;
 }
 
+/**
+ * Several imports can share a folder, and each saves its originals there. kubectl applies files in the order of their
+ * names, so `policies_02.yaml` wins over `policies.yaml`.
+ */
+function besideEarlierOriginals(folder: string, path: string): string {
+  if (basename(path) !== SAVED_FILE) return path;
+
+  let free = path;
+  for (let number = 2; existsSync(join(folder, free)); number++)
+    free = path.replace(/\.yaml$/, `_${String(number).padStart(2, '0')}.yaml`);
+  return free;
+}
+
 /** Throws `InputError` before it writes anything if a file is there already. Definitions of an earlier import stay. */
-export async function writeFiles(folder: string, files: ReadonlyMap<string, string>, io: Io): Promise<void> {
+export async function writeFiles(folder: string, given: ReadonlyMap<string, string>, io: Io): Promise<void> {
+  const files = new Map([...given].map(([path, text]) => [besideEarlierOriginals(folder, path), text]));
   const existing = [...files.keys()].filter((path) => existsSync(join(folder, path)));
   const conflict = existing.find((path) => dirname(path) !== 'definitions');
   if (conflict)
@@ -145,5 +168,6 @@ export async function writeFiles(folder: string, files: ReadonlyMap<string, stri
     await writeFile(join(target, path), text, { flag: 'wx' });
   }
   if (isNew) await rename(target, folder);
-  for (const name of unique(fresh.map(([path]) => dirname(path)))) io.out(`wrote ${join(folder, name)}\n`);
+  for (const name of unique(fresh.map(([path]) => path.split(/[\\/]/)[0] ?? '')))
+    io.out(`wrote ${join(folder, name)}\n`);
 }

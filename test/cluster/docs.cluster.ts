@@ -10,6 +10,7 @@ import { commandBlocks, runExamples } from '../support/documentation.ts';
 import { borrowCluster } from './harness/borrow.ts';
 import { freePort } from './harness/cluster.ts';
 import { openProject, openShell } from './harness/project.ts';
+import { allowReadingOriginals, installKyvernoKinds } from './kyverno/kinds.ts';
 
 const PAGES = [
   'guides/fleet',
@@ -63,12 +64,19 @@ it('the page for Kyverno on EKS prints what it shows, with a function on this ma
   const page = 'docs/start/kyverno-on-eks.md';
   const [setContext, init, cd] = commandBlocks(page)[0].lines;
   const shell = await openShell({ [setContext.replace('CONTEXT=', '')]: clusters.dev });
-  const run = (script, code) => shell.run(`${setContext}\n${script}`, code);
+  // No Kyverno runs here that could make a policy ready.
+  const run = (script, code) =>
+    shell.run(`${setContext}\n${script.replace('condition=Ready', 'jsonpath={.spec}')}`, code);
+
+  const [, policies] = /^```yaml\n(.*?)^```/ms.exec(await readFile(page, 'utf8'));
+  await installKyvernoKinds(clusters.dev);
+  await allowReadingOriginals(clusters.dev);
+  await clusters.dev.kubectl(['apply', '-f', '-'], policies);
 
   await run(init.replace(/--store \S+/, `--url https://127.0.0.1:${await freePort()}`));
   shell.cwd = join(shell.cwd, cd.replace('cd ', ''));
   await shell.start('postern serve');
-  expect(await runExamples(page, { run, write: shell.write })).toBe(7);
+  expect(await runExamples(page, { run, write: shell.write })).toBe(10);
 });
 
 it.each(PAGES)('the commands of docs/%s.md work, one after the other', async (page) => {

@@ -91,7 +91,7 @@ it('a second import writes nothing if it would replace a file', async () => {
   expect(
     await run('import', await folderWith({ a: [TEMPLATE, constraint(), clusterPolicy(NEEDS_TEAM)] }), '--out', out),
   ).toMatchObject({ code: 2 });
-  expect(await readdir(out)).toEqual(['p-r']);
+  expect(await readdir(out)).toEqual(['originals', 'p-r']);
   expect(await readFile(join(out, 'p-r/policy.yaml'), 'utf8')).toContain(
     'pod.metadata.?labels.?team.orValue("") != ""',
   );

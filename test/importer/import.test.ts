@@ -309,7 +309,10 @@ it('a policy that calls functions of Kyverno is left out', async () => {
     kind: 'List',
     items: [policy('good', 'object.spec.hostNetwork != true'), policy('web', "http.Get('x').ok")],
   });
-  expect({ code, out }).toEqual({ code: 1, out: `wrote ${join(folder, 'good')}\n` });
+  expect({ code, out }).toEqual({
+    code: 1,
+    out: `wrote ${join(folder, 'good')}\nwrote ${join(folder, 'originals')}\n`,
+  });
   expect(err).toContain('left out: look-up: a policy cannot call a service');
   expect(await readFile(join(folder, 'good', 'binding.yaml'), 'utf8')).toContain('validationActions: [Audit]');
 });

@@ -20,7 +20,7 @@ it('the example of the guide prints what the guide shows', async () => {
   const guide = await readFile('docs/guides/migration.md', 'utf8');
   const [input, report, policy] = Array.from(guide.matchAll(/^```(?:yaml|text)\n(.*?)^```/gms), ([, text]) => text);
   const { out, err } = await run(['import', '-'], input);
-  expect(`wrote policies/imported/trustedimages-pods\n${err}`).toBe(report);
+  expect(`wrote policies/imported/trustedimages-pods\nwrote policies/imported/originals\n${err}`).toBe(report);
   expect(out.split('---\n')[0]).toBe(policy);
 });
 
@@ -152,7 +152,9 @@ describe('the report', () => {
     const many = Array.from({ length: 12 }, (_, index) => ({ ...rules, metadata: { name: `c${index}` } }));
     const { err } = await importOf([template, ...many]);
     expect(err.match(/blocks-finalizers/g)).toHaveLength(1);
-    expect(err.split('\n').length).toBeLessThan(15);
+    const steps = /^What to do with the originals\n(?: .*\n)+/m;
+    expect(err.replace(steps, '').split('\n').length).toBeLessThan(15);
+    expect(err.match(/keep Rules/g)).toHaveLength(1);
   });
 
   it.each([

@@ -44,8 +44,8 @@ it('a policy keeps its name and only those rules, without what the cluster has a
   const { code, text, objects, out, input } = await imported([stored]);
 
   expect(objects).toEqual([{ ...withRules(GENERATES, OF_EXISTING), metadata: { name: 'p', labels: { a: 'b' } } }]);
-  expect([code, text.includes('also removes')]).toEqual([1, false]);
-  expect(text).toContain(`kubectl apply -f ${join(out, 'stays-in-kyverno')}\n`);
+  expect(code).toBe(1);
+  expect(text).toContain(`kubectl apply -f ${join(out, 'stays-in-kyverno', 'clusterpolicy_p.yaml')}\n`);
   expect((await run('import', input)).text).toContain('with --out');
   expect(await run('lint', out)).toMatchObject({ code: 0, text: expect.not.stringContaining('stays-in-kyverno') });
 });
@@ -56,18 +56,20 @@ it('a large integer keeps its digits', async () => {
   expect(texts[0]).toContain('9007199254740993');
 });
 
-it('the report names a rule that neither engine would have afterwards', async () => {
-  const { text } = await imported([withRules(GENERATES, rule('odd', 'validate: {assert: {}}'))]);
+it('a rule that is left out for another reason stays too', async () => {
+  const odd = rule('odd', 'validate: {assert: {}}');
 
-  expect(text).toContain('also removes the rule odd');
+  const { objects } = await imported([withRules(VALIDATES, GENERATES, odd)]);
+
+  expect(objects).toEqual([withRules(GENERATES, odd)]);
 });
 
 it('the other kinds stay whole, and a MutatingPolicy without its work at admission', async () => {
   const rules =
     'matchConstraints: {resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [secrets]}]}';
-  const mutations = 'mutations: [{patchType: JSONPatch, jsonPatch: {expression: "[]"}}]';
-  const mutating = (name, more) =>
-    document('policies.kyverno.io/v1', 'MutatingPolicy', `${rules}, ${mutations}, ${more}`, name);
+  const mutations = (expression) => `mutations: [{patchType: JSONPatch, jsonPatch: {expression: "${expression}"}}]`;
+  const mutating = (name, more, expression = "[JSONPatch{op: 'add', path: '/type', value: 'a'}]") =>
+    document('policies.kyverno.io/v1', 'MutatingPolicy', `${rules}, ${mutations(expression)}, ${more}`, name);
   const whole = [
     {
       ...document('kyverno.io/v2', 'CleanupPolicy', 'schedule: "0 * * * *"'),
@@ -76,6 +78,7 @@ it('the other kinds stay whole, and a MutatingPolicy without its work at admissi
     document('policies.kyverno.io/v1', 'DeletingPolicy', 'schedule: "0 * * * *"'),
     document('policies.kyverno.io/v1', 'GeneratingPolicy', 'generate: [{expression: "true"}]'),
     mutating('a', 'targetMatchConstraints: {resourceRules: [{resources: [pods]}]}'),
+    mutating('a2', 'evaluation: {mutateExisting: {enabled: true}}', 'untranslatable()'),
   ];
 
   const { objects } = await imported([

@@ -51,7 +51,13 @@ export {
   skipped,
   verdictOfFindings,
 } from './results.ts';
-export { matchesDependents, objectsInCluster, PLUGIN_RESOURCES, pluginObjects } from './stored/cluster-objects.ts';
+export {
+  listInPages,
+  matchesDependents,
+  objectsInCluster,
+  PLUGIN_RESOURCES,
+  pluginObjects,
+} from './stored/cluster-objects.ts';
 export { withoutFreeText } from './stored/free-text.ts';
 export { LEFT_OUT, refuseLeftOut, withoutPrivateValues } from './stored/left-out.ts';
 export { leftOutEngine, refuseRead } from './stored/left-out-engine.ts';

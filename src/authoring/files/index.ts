@@ -4,7 +4,15 @@ export { readFactsFile, sourceOf } from './facts-file.ts';
 export { reasonOf } from './file-fault.ts';
 export { excluding, type FoundFile, filesAt, findManifests, MANIFESTS } from './find-files.ts';
 export { partMatcher } from './glob.ts';
-export { findMisnamedTests, findTests, isHidden, type ManifestFile, readManifests, TESTS_FILE } from './input.ts';
+export {
+  findMisnamedTests,
+  findTests,
+  isHidden,
+  type ManifestFile,
+  readManifests,
+  SAVED_ORIGINALS_HEADER,
+  TESTS_FILE,
+} from './input.ts';
 export { hasPackage, packageFolder } from './installation.ts';
 export { withLineEndsOf } from './line-ends.ts';
 export { type Merged, type MergeVersions, mergeText } from './merge-text.ts';

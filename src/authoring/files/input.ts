@@ -13,6 +13,9 @@ import { decodeText, readBytes, textChunks } from './read-text.ts';
 /** The name of test files. */
 export const TESTS_FILE = 'tests.yaml';
 
+/** Begins the file in which an import saves the policies of Kyverno and Gatekeeper. A fleet has one for each cluster. */
+export const SAVED_ORIGINALS_HEADER = '# Saved by `postern import`';
+
 export interface ManifestFile extends Source {
   /** Set for a file that was found in a folder: it may have nothing to do with policies. */
   readonly isDiscovered?: boolean;
@@ -52,6 +55,7 @@ export async function readManifests(
     const text = [...textChunks(bytes, path)].join('');
     if (isDiscovered && (packages.definedBy(path) || (basename(path) === TESTS_FILE && !holdsManifests(text))))
       continue;
+    if (isDiscovered && text.startsWith(SAVED_ORIGINALS_HEADER)) continue;
     const reason = isDiscovered ? reasonToSkip(path, text) : undefined;
     if (reason === undefined) sources.push({ name: path, text: decodeText(bytes, path), isDiscovered });
     else skipped.push({ path, reason });

@@ -2,9 +2,10 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join, parse, resolve, sep } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type Document, isMap, parseDocument } from 'yaml';
+import { type Document, isMap, parseDocument, visit } from 'yaml';
 import { decodeText, readBytes, withLineEndsOf, writeWhole } from '#authoring/files';
 import { SAFE_STRINGS } from '#compiler/manifest';
+import { objectAt } from '#engine/values';
 import { findProject, PROJECT_FILE, type Project } from './project.ts';
 import type { DeclaredCluster } from './schema.ts';
 
@@ -35,14 +36,45 @@ export async function declareFields(
   const { path, place, exists } = await placeOf(project, name);
   if (changes.length === 0) return { path, isChanged: false };
   const { document, save } = await openProjectFile(path, exists);
+  openMaps(document, place);
+  for (const [field, value] of changes) document.setIn([...place, field], document.createNode(value));
+  await save();
+  return { path, isChanged: true };
+}
+
+/**
+ * Adds one label to a declared cluster. Its other labels stay where they are, also those of `clusterDefaults`. Throws
+ * `InputError` when the file cannot be written.
+ */
+export async function declareLabel(project: Project, name: string, key: string, value: string): Promise<void> {
+  const { path, place, exists } = await placeOf(project, name);
+  const { document, save } = await openProjectFile(path, exists);
+
+  // Other clusters can share the node of this one, or that of its labels, by an alias. They must not get the label.
+  const written = document.toJS();
+  visit(document, {
+    Alias: (_, alias) => {
+      const target = alias.resolve(document);
+      const isShared = [place, [...place, 'labels']].some((at) =>
+        [alias, target].some((node) => node === document.getIn(at, true)),
+      );
+      return isShared ? document.createNode(target?.toJS(document)) : undefined;
+    },
+  });
+
+  openMaps(document, place);
+  const labels = { ...objectAt(written, ...place, 'labels'), [key]: value };
+  document.setIn([...place, 'labels'], document.createNode(labels, { flow: true }));
+  await save();
+}
+
+/** Makes each node on the way to `place` a map in block style. */
+function openMaps(document: Document, place: readonly string[]): void {
   for (let depth = 0; depth <= place.length; depth++) {
     const [at, node] = [place.slice(0, depth), document.getIn(place.slice(0, depth))];
     if (isMap(node)) node.flow = false;
     else document.setIn(at, document.createNode({}));
   }
-  for (const [field, value] of changes) document.setIn([...place, field], document.createNode(value));
-  await save();
-  return { path, isChanged: true };
 }
 
 /** The file that declares a cluster, and the keys that lead to its fields there. */

@@ -193,8 +193,17 @@ export function auditedExemptions(inventory: Inventory): readonly string[] {
   return ofWebhook.filter((name) => !ofAudit.includes(name));
 }
 
+/** The namespaces that the Config exempts from a process, and those with the label that exempts from the webhooks. */
+export function exemptNamespaces(process: string, inventory: Inventory): readonly string[] {
+  // By name, not by the label: without Gatekeeper, nothing controls who sets it.
+  const labelled = documentsOf(inventory, 'v1/Namespace').filter(
+    (one) => one.at('metadata', 'labels', IGNORE_LABEL).isGiven,
+  );
+  return [...configuredExemptions(process, inventory), ...labelled.map(({ manifest }) => manifest.name)];
+}
+
 /** Gatekeeper only reads the Config named `config`. */
-function exemptNamespaces(process: string, inventory: Inventory): readonly string[] {
+export function configuredExemptions(process: string, inventory: Inventory): readonly string[] {
   const configs = documentsOf(inventory, 'config.gatekeeper.sh/Config').filter(
     ({ manifest }) => manifest.name === 'config',
   );
@@ -202,15 +211,10 @@ function exemptNamespaces(process: string, inventory: Inventory): readonly strin
   const withMatch = configs.filter((one) => one.at('spec', 'match').isGiven);
   const config = onlyVersion(withMatch, 'spec', 'match');
   const entries = config ? specOf(config).fields(['match'], ['sync', 'validation', 'readiness']).match.items() : [];
-  const byConfig = entries.flatMap((entry) => {
+  return entries.flatMap((entry) => {
     const { excludedNamespaces, processes } = entry.fields(['excludedNamespaces', 'processes']);
     return processes.strings().some((one) => one === '*' || one === process) ? excludedNamespaces.strings() : [];
   });
-  // By name, not by the label: without Gatekeeper, nothing controls who sets it.
-  const labelled = documentsOf(inventory, 'v1/Namespace').filter(
-    (one) => one.at('metadata', 'labels', IGNORE_LABEL).isGiven,
-  );
-  return [...byConfig, ...labelled.map(({ manifest }) => manifest.name)];
 }
 
 export const IGNORE_LABEL = 'admission.gatekeeper.sh/ignore';

@@ -33,6 +33,8 @@ const GROUPS: Readonly<Record<string, string>> = {
 
 export const WORKLOADS: readonly string[] = Object.keys(GROUPS);
 
+export const AUTOGEN_ANNOTATION = 'pod-policies.kyverno.io/autogen-controllers';
+
 function hasPod({ kinds }: Filter): boolean {
   return kinds.strings().some((kind) => /(^|\/)Pod$/.test(kind));
 }
@@ -45,7 +47,7 @@ export function workloadsOf(policy: Input, rule: Input, note: Note): readonly st
   if (!match.some(hasPod) || excludesOthers || rules.some(preventsAutogen)) return [];
   const kinds = rules.flatMap((one) => filtersOf(one.at('match')).filters).flatMap((filter) => filter.kinds.strings());
   if (!kinds.some((kind) => kind === 'Pod' || WORKLOADS.includes(kind))) return [];
-  const wanted = policy.at('metadata', 'annotations', 'pod-policies.kyverno.io/autogen-controllers');
+  const wanted = policy.at('metadata', 'annotations', AUTOGEN_ANNOTATION);
   const workloads = WORKLOADS.filter(
     (kind) => !wanted.isGiven || wanted.value === 'all' || wanted.string().split(',').includes(kind),
   );
@@ -54,7 +56,7 @@ export function workloadsOf(policy: Input, rule: Input, note: Note): readonly st
   return [];
 }
 
-function preventsAutogen(rule: Input): boolean {
+export function preventsAutogen(rule: Input): boolean {
   const patches = [rule.at('mutate'), ...rule.at('mutate', 'foreach').items()];
   const filters = ['match', 'exclude'].flatMap((side) => filtersOf(rule.at(side)).filters);
   return (

@@ -1,69 +1,79 @@
-/** The policies that Kyverno keeps after a move: the originals, with only what generates, cleans up or mutates existing objects. */
+/** What Kyverno keeps of a policy after a move: the original without the rules that postern has taken over. */
 import type { Manifest } from '#compiler/manifest';
-import { editAt, type Json, type JsonObject, objectAt, objectsAt, valueAt } from '#engine/values';
-import type { Entry } from '../entry.ts';
-import { Input } from '../input.ts';
-import { compact } from '../native.ts';
+import { escapeToken } from '#engine/jsonpatch';
+import { editAt, type JsonObject, objectAt, stringAt } from '#engine/values';
+import { categoryOf, type Entry } from '../entry.ts';
+import { attempt, Input } from '../input.ts';
+import { asApplied } from '../originals/saved.ts';
+import { AUTOGEN_ANNOTATION, preventsAutogen } from './autogen.ts';
 
 export const REMAINING_FOLDER = 'stays-in-kyverno';
 
-export interface Remaining {
-  readonly source: Manifest;
-  /** Ready to apply. It has the name of the original, so Kyverno keeps what its rules have generated. */
+/** Whether it generates, cleans up or mutates existing objects, so that no rewrite can move it to postern. */
+export function needsKyverno({ refusal }: Entry): boolean {
+  return refusal !== undefined && ['generate', 'cleanup', 'mutate existing'].includes(categoryOf(refusal));
+}
+
+/** The same change in two forms. Both keep the name of the original, so Kyverno keeps what its rules have generated. */
+export interface Reduction {
+  /** Ready to apply. */
   readonly object: JsonObject;
-  /** The rules that were left out for another reason. Applying `object` removes them from the cluster. */
-  readonly lostRules: readonly string[];
+  /** A JSON Patch for the original. It fails if the rules have moved since they were read. */
+  readonly patch: readonly JsonObject[];
 }
 
-export function remainingPolicies(entries: readonly Entry[]): readonly Remaining[] {
-  const sources = new Set(entries.map(({ source }) => source.manifest));
-  return [...sources].flatMap((source) => {
-    const spec = /(?:^|\.)kyverno\.io\//.test(source.apiVersion) ? remainingSpec(source) : undefined;
-    if (!spec) return [];
-
-    const kept = objectsAt(spec, 'rules').map(({ name }) => name);
-    const lostRules = entries.flatMap(({ source: { manifest }, rule, refusal }) =>
-      manifest === source && refusal && rule !== undefined && !kept.includes(rule) ? rule : [],
-    );
-    const { apiVersion, kind } = source;
-    return [{ source, object: { apiVersion, kind, metadata: metadataToApply(source), spec }, lostRules }];
-  });
-}
-
-function remainingSpec(source: Manifest): JsonObject | undefined {
-  const { kind, object } = source;
-  // As for the translation: an API server gives each rule an empty `generate`.
-  const isFilled = (value: Json | undefined): boolean => !new Input(source, [], value ?? null).isEmpty;
-  const spec = objectAt(object, 'spec');
-  if (!spec || /(?:Generating|Cleanup|Deleting)Policy$/.test(kind)) return spec;
-
-  if (kind.endsWith('MutatingPolicy')) {
-    if (isFilled(spec['targetMatchConstraints'])) return spec;
-    if (valueAt(spec, 'evaluation', 'mutateExisting', 'enabled') !== true) return undefined;
-    // The imported policy patches at admission.
-    return editAt(spec, ['evaluation'], (evaluation) => ({ ...evaluation, admission: { enabled: false } }));
+/** Takes the `moved` entries out of a ClusterPolicy or a Policy, or the work at admission out of a MutatingPolicy. */
+export function reductionOf(source: Manifest, moved: readonly Entry[]): Reduction {
+  const whole = asApplied(source);
+  if (source.kind.endsWith('MutatingPolicy')) {
+    const admission = { enabled: false };
+    return {
+      object: editAt(whole, ['spec', 'evaluation'], (evaluation) => ({ ...evaluation, admission })),
+      patch: [{ op: 'add', path: '/spec/evaluation/admission', value: admission }],
+    };
   }
 
-  const rules = objectsAt(spec, 'rules').filter(
-    (rule) => isFilled(rule['generate']) || isFilled(valueAt(rule, 'mutate', 'targets')),
+  const rules = new Input(source).at('spec', 'rules').items();
+  const isMoved = (rule: Input): boolean => moved.some((entry) => entry.source.value === rule.value);
+  const kept = rules.filter((rule) => !isMoved(rule));
+  const object = editAt(whole, ['spec'], (spec) => ({ ...spec, rules: kept.map(({ value }) => value) }));
+
+  // From the last rule to the first, so that a removal does not shift the next one.
+  const patch = rules
+    .filter(isMoved)
+    .reverse()
+    .flatMap(({ path, value }) => [
+      { op: 'test', path: `/${path.join('/')}/name`, value: stringAt(value, 'name') },
+      { op: 'remove', path: `/${path.join('/')}` },
+    ]);
+
+  // One rule can turn autogen off for all. Without that rule, the others would begin to apply to workloads.
+  const startsAutogen = rules.some(surelyPreventsAutogen) && !kept.some(surelyPreventsAutogen);
+  return startsAutogen ? withoutAutogen({ object, patch }) : { object, patch };
+}
+
+/** A rule that the import has left out may be unreadable. */
+function surelyPreventsAutogen(rule: Input): boolean {
+  return attempt(
+    () => preventsAutogen(rule),
+    () => false,
   );
-  return rules.length > 0 ? { ...spec, rules } : undefined;
 }
 
-/** Without what an API server and kubectl have added. */
-function metadataToApply({ object, name, namespace }: Manifest): JsonObject {
-  const { 'kubectl.kubernetes.io/last-applied-configuration': _, ...annotations } =
-    objectAt(object, 'metadata', 'annotations') ?? {};
-  return compact({
-    name,
-    namespace: namespace || undefined,
-    labels: objectAt(object, 'metadata', 'labels'),
-    annotations: Object.keys(annotations).length > 0 ? annotations : undefined,
-  });
+function withoutAutogen({ object, patch }: Reduction): Reduction {
+  const others = objectAt(object, 'metadata', 'annotations');
+  const annotations = { ...others, [AUTOGEN_ANNOTATION]: 'none' };
+  const addition = others
+    ? { op: 'add', path: `/metadata/annotations/${escapeToken(AUTOGEN_ANNOTATION)}`, value: 'none' }
+    : { op: 'add', path: '/metadata/annotations', value: annotations };
+  return {
+    object: editAt(object, ['metadata'], (metadata) => ({ ...metadata, annotations })),
+    patch: [...patch, addition],
+  };
 }
 
-/** Below the folder of the import. Policies of two kinds or namespaces can have one name. */
-export function remainingFile({ source: { kind, namespace, name } }: Remaining): string {
+/** Policies of two kinds or namespaces can have one name. */
+export function remainingFileName({ kind, namespace, name }: Manifest): string {
   const stem = [kind.toLowerCase(), namespace, name].filter(Boolean).join('_');
-  return `${REMAINING_FOLDER}/${encodeURIComponent(stem)}.yaml`;
+  return `${encodeURIComponent(stem)}.yaml`;
 }

@@ -37,15 +37,16 @@ export const FLEET_CHECK_FLAGS = {
 
 const OF_ONE_CLUSTER = ['context', 'cluster', 'explain', 'decision', 'old', 'render'] as const;
 
-type FleetArguments = Arguments<
+export type FleetFlag =
   | keyof typeof FLEET_CHECK_FLAGS
   | keyof typeof DRAFT_FILE_FLAGS
   | CheckFlag
   | (typeof OF_ONE_CLUSTER)[number]
   | 'draft-exceptions'
   | 'kubernetes'
-  | 'outage'
->;
+  | 'outage';
+
+type FleetArguments = Arguments<FleetFlag>;
 
 /** The names of the clusters that the flags choose. Throws `InputError`, also for flags that do not go with them. */
 export function chosenClusters(args: FleetArguments, { clusters, broken }: Project, io: Io): readonly string[] {
@@ -85,7 +86,7 @@ export async function checkFleet(
   const inEach = <Found>(
     work: (opened: OpenedCheck, own: Io) => Promise<Found>,
   ): Promise<readonly InCluster<Found>[]> =>
-    inClusters(names, async (name, own) => work(await open(args, project, name, all, own), own), io);
+    inClusters(names, async (name, own) => work(await openCluster(args, project, name, all, own), own), io);
   if (expires !== undefined) {
     const drafted = await inEach(async ({ targets, policies, draftOptions }, own) =>
       draftsFor(targets, policies, await draftOptions(expires), own),
@@ -109,7 +110,7 @@ export async function checkFleet(
 }
 
 /** Throws `InputError` when the cluster does not answer. */
-async function open(
+export async function openCluster(
   args: FleetArguments,
   project: Project,
   name: string,

@@ -26,7 +26,7 @@ import { KUBERNETES_FLAG } from '../kubernetes-version.ts';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { VERBOSE_FLAG } from '../verbose-flag.ts';
-import { checkFleet, chosenClusters, FLEET_CHECK_FLAGS } from './check-fleet.ts';
+import { checkFleet, chosenClusters, FLEET_CHECK_FLAGS, type FleetFlag } from './check-fleet.ts';
 import { DRAFT_FILE_FLAGS, draftFiles } from './draft-flags.ts';
 import { FILE_FLAGS, fileOptions } from './file-flags.ts';
 import { type JudgingCluster, judgingCluster } from './judging-cluster.ts';
@@ -58,6 +58,7 @@ export const check: Verb = defineVerb({
     outage: {
       help: 'list the objects that would be refused only while the function is down, with the reason and the fix',
     },
+    compare: { help: 'compare the findings of imported policies with those that Kyverno or Gatekeeper has reported' },
     verbose: VERBOSE_FLAG,
     decision: {
       value: 'line',
@@ -91,6 +92,7 @@ export const check: Verb = defineVerb({
     ['postern check --context prod', 'what would break in a cluster?'],
     ['postern check --all', 'the same in all clusters of postern.yaml'],
     ['postern check --context prod --outage', 'what would stop there while the function is down?'],
+    ['postern check --context prod --compare', 'do the imported policies decide as Kyverno or Gatekeeper does?'],
     ['postern check --explain pod.yaml -f policies/latest-tag', 'why does this policy deny it, or why not?'],
     ['postern check --decision line.json web.yaml --context prod', 'the same for a line of the log'],
     ['postern check deploy/ --old main/deploy/', 'would the changes be admitted?'],
@@ -98,6 +100,8 @@ export const check: Verb = defineVerb({
     ['postern check deploy/ -o github', 'in GitHub Actions'],
   ],
   async run(args, io): Promise<ExitCode> {
+    if (args.given('compare')) return compare(args, io);
+
     const given = args.text('decision');
     const line = given === undefined ? undefined : await readLogLine(given, io);
     const options = targetOptions(args, args.paths, io);
@@ -158,6 +162,44 @@ export const check: Verb = defineVerb({
     return explainObjects(targets, policies, { format, isWhole: args.given('verbose'), replay }, io);
   },
 });
+
+/** The flags that change what is judged, or how. The old engine's reports are about all stored objects as they are. */
+const NOT_WITH_COMPARE = [
+  'as',
+  'bundle',
+  'decision',
+  'draft-exceptions',
+  'explain',
+  'missing-facts',
+  'namespace',
+  'old',
+  'outage',
+  'render',
+] as const;
+
+type CompareFlag = (typeof NOT_WITH_COMPARE)[number] | FleetFlag | 'policies' | 'verbose';
+
+async function compare(args: Arguments<CompareFlag>, io: Io): Promise<ExitCode> {
+  const other = NOT_WITH_COMPARE.find((flag) => args.given(flag));
+  if (other)
+    throw new InputError(`--compare judges all stored objects by the files of the policies: leave out --${other}`);
+  if (!['text', 'json'].includes(args.text('output') ?? 'text')) throw new InputError('--compare writes text or json');
+
+  // Only this flag needs the importer, which takes long to load.
+  const { compareCluster, compareFleet } = await import('../migrate/compare.ts');
+  if (args.given('all') || args.given('selector')) {
+    const project = await readProject(args);
+    const names = chosenClusters(args, project, io);
+    const compiling = { kubernetes: args.text('kubernetes'), declared: project.clusters };
+    return compareFleet(args, project, names, await policiesFrom(args, undefined, compiling, io), io);
+  }
+
+  const context = args.text('context');
+  if (context === undefined || args.paths.length > 0)
+    throw new InputError('--compare reads a cluster: give --context, --all or --selector, and no files');
+  const judging = await judgingCluster(args, io);
+  return compareCluster(args, context, judging, await policiesFrom(args, undefined, judging, io), io);
+}
 
 /** The policies that the flags name; else the bundle that decided about a line of the log; else those of the project. */
 async function policiesFrom(

@@ -5,6 +5,7 @@ import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type Diagnosis, diagnose, type HealthFinding, openFleet } from '#fleet/operations';
 import { printFindings } from '../checks.ts';
+import { withMoveFindings } from '../migrate/move-warnings.ts';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { clusterName } from './cluster-name.ts';
@@ -45,7 +46,8 @@ export const doctor: Verb = defineVerb({
       const project = await readProject(args);
       subject = project.url ?? subject;
 
-      const diagnosis = await diagnose(await openFleet(project, io), name, args.text('context'));
+      const [fleet, context] = [await openFleet(project, io), args.text('context')];
+      const diagnosis = await withMoveFindings(await diagnose(fleet, name, context), fleet, context, io);
       const findings = allFindings(diagnosis, isAll);
       const updates = await policyUpdates(project, io);
       if (args.text('output') === 'json') io.out(`${JSON.stringify({ ...diagnosis, updates }, null, 2)}\n`);

@@ -11,6 +11,7 @@ import {
 } from '#fleet/operations';
 import { declareClusters, refuseBroken, withDefaults } from '#fleet/project';
 import { fleetOf } from '../fleet-flags.ts';
+import { withMoveWarnings } from '../migrate/move-warnings.ts';
 import { selectorOf } from '../selector-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { buildBundle } from './build-bundle.ts';
@@ -100,7 +101,8 @@ async function syncAndReport(fleet: Fleet, request: SyncRequest, args: SyncArgum
   const impact = args.given('impact')
     ? impactOf(await fleetImpact(fleet, result.transitions, isDryRun ? 0 : SHADOW_WAIT_MS))
     : undefined;
-  io.out(syncReport(result, args.text('output') ?? 'text', isDryRun, io, impact));
+  const reported = await withMoveWarnings(result, fleet, isDryRun ? request.compiled : undefined, io);
+  io.out(syncReport(reported, args.text('output') ?? 'text', isDryRun, io, impact));
 
   if (result.withheld !== undefined || result.clusters.some(({ failure }) => failure !== undefined)) return 1;
   return impact?.complete === false ? 3 : 0;

@@ -15,6 +15,8 @@ export interface ClusterScope {
   readonly withWorkloads?: boolean;
   /** Judges the Pods of one template once, and leaves out what controllers keep as history. */
   readonly byTemplate?: boolean;
+  /** Leaves the debug containers in Pods. By default they are removed, because no new Pod can have one. */
+  readonly withDebugContainers?: boolean;
 }
 
 /** A resource or an API that could not be listed, or not to its end. */
@@ -68,7 +70,7 @@ export function matchesDependents(rules: readonly NamedRule[]): boolean {
 export async function* objectsInCluster(
   client: ClusterLister,
   rules: readonly NamedRule[],
-  { namespace, withWorkloads, byTemplate }: ClusterScope,
+  { namespace, withWorkloads, byTemplate, withDebugContainers }: ClusterScope,
 ): AsyncGenerator<Listed> {
   const { served, unavailable } = await client.resources();
   for (const name of unavailable) {
@@ -94,7 +96,7 @@ export async function* objectsInCluster(
         continue;
       }
 
-      const object = representative(withoutDebugContainers(found));
+      const object = representative(withDebugContainers ? found : withoutDebugContainers(found));
       yield { toJudge: object && { object, resource: resource.resource } };
     }
   }
@@ -155,7 +157,7 @@ export async function pluginObjects(
 }
 
 /** Lists a resource page by page. If a page cannot be read, it yields that error and ends. */
-async function* listInPages(
+export async function* listInPages(
   client: ClusterLister,
   served: ServedResource,
   namespace?: string,

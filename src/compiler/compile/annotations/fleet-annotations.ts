@@ -26,7 +26,7 @@ const DECISIVE = Object.keys(FAULTS).map((key) => key.slice(PREFIX.length));
 
 /** The names of the annotations that change no verdict. */
 const DESCRIPTIVE =
-  'category changes check-controls controls denied digest fetched help-contact help-url instead into kubernetes severity standards'.split(
+  'category changes check-controls controls denied digest fetched help-contact help-url instead into kubernetes original-engine original-kind original-name original-rule severity standards'.split(
     ' ',
   );
 

@@ -50,6 +50,12 @@ export function attestorsFor(policy: string, references: readonly Input[], failu
   };
 }
 
+/** Puts `replacement` wherever a text has an attestor's name, in either kind of quotes or in a message. */
+export function replaceAttestor(text: string, name: string, replacement: string): string {
+  // The only special character that a name can have is the dot.
+  return text.replace(new RegExp(`(?<![\\w.-])${name.replaceAll('.', '\\.')}(?![\\w.-])`, 'g'), () => replacement);
+}
+
 /** `undefined` for an empty string. */
 export function constantOf(input: Input): string | undefined {
   if (input.string().includes('{{')) input.refuse('image signatures: an attestor cannot have variables');

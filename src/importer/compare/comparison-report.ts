@@ -1,0 +1,69 @@
+/** Prints the result of `postern check --compare`, and gives its exit code. */
+
+import { failuresText, type InCluster } from '#authoring/check';
+import { type ExitCode, type Io, oneLine, paint, plural } from '#authoring/output';
+import { originalTitle } from '../originals/original.ts';
+import type { Difference, RuleComparison } from './tally.ts';
+
+export interface ReportOptions {
+  readonly isJson: boolean;
+  /** Text lists each object that differs, and not only the first few. */
+  readonly isVerbose: boolean;
+}
+
+type Comparisons = readonly InCluster<readonly RuleComparison[]>[];
+
+const COLOURS = { equal: 'green', differs: 'red', 'not compared': 'yellow' } as const;
+const MOST_LISTED = 10;
+
+/** Exit code 1: a rule differs. 3: none does, but a rule or a cluster was not compared. */
+export function printComparisons(clusters: Comparisons, { isJson, isVerbose }: ReportOptions, io: Io): ExitCode {
+  if (isJson) {
+    const all = clusters.map((own) => ('found' in own ? { cluster: own.cluster, rules: own.found } : own));
+    io.out(`${JSON.stringify({ clusters: all }, null, 2)}\n`);
+  } else {
+    for (const own of clusters) if ('found' in own) io.out(clusterText(own.cluster, own.found, isVerbose, io));
+    io.out(failuresText(clusters));
+  }
+
+  const results = clusters.flatMap((own) => ('found' in own ? own.found.map(({ result }) => result) : 'not compared'));
+  if (results.includes('differs')) return 1;
+  return results.length > 0 && results.every((result) => result === 'equal') ? 0 : 3;
+}
+
+function clusterText(cluster: string, rules: readonly RuleComparison[], isVerbose: boolean, io: Io): string {
+  const withResult = (wanted: RuleComparison['result']) => rules.filter(({ result }) => result === wanted);
+  const [equal, notCompared, differing] = [withResult('equal'), withResult('not compared'), withResult('differs')];
+
+  // What needs attention comes last, where a terminal shows it.
+  const lines = [...equal, ...notCompared, ...differing].flatMap((rule) => [
+    `${paint(io, COLOURS[rule.result], rule.result.padEnd(12))}  ${oneLine(originalTitle(rule))}${agreement(rule)}`,
+    ...detailsOf(rule, isVerbose).map((line) => `  ${oneLine(line)}`),
+  ]);
+  const sum = `${plural(rules.length, 'rule')}: ${equal.length} equal, ${differing.length} different, ${notCompared.length} not compared`;
+  return `${[...lines, `${oneLine(cluster)}: ${sum}`].join('\n')}\n`;
+}
+
+function agreement({ equal, violators, isMutating }: RuleComparison): string {
+  if (equal === 0) return '';
+  return ` (same for ${plural(equal, 'object')}${isMutating ? '' : `, ${violators} violating`})`;
+}
+
+function detailsOf({ differences, causes, isMutating }: RuleComparison, isVerbose: boolean): readonly string[] {
+  const listed = isVerbose ? differences : differences.slice(0, MOST_LISTED);
+  const more = differences.length - listed.length;
+
+  const differenceText = ({ object, foundBy, message }: Difference): string =>
+    `${objectText(object)}: ${isMutating ? 'postern would still change it' : `only ${foundBy} finds a violation`}: ${message}`;
+  return [
+    ...listed.map(differenceText),
+    ...(more > 0 ? [`and ${more} more; --verbose lists all`] : []),
+    ...causes.map(({ cause, count, objects: [first] }) =>
+      first ? `${objectText(first)}${count > 1 ? ` and ${count - 1} more` : ''}: ${cause}` : cause,
+    ),
+  ];
+}
+
+function objectText({ kind, namespace, name }: Difference['object']): string {
+  return `${kind} ${namespace ? `${namespace}/` : ''}${name}`;
+}

@@ -1,0 +1,195 @@
+/**
+ * Merges the imports of several clusters into one set of policies, in which each cluster finds what its own import has.
+ *
+ * Equal documents are kept once. The different *versions* of a document get names of their own. Bindings, exceptions and
+ * params get the annotation `postern/clusters`, unless all clusters have them.
+ */
+
+import { CLUSTERS_ANNOTATION } from '#engine/policy';
+import {
+  editAt,
+  type Group,
+  groupsOf,
+  type JsonObject,
+  objectAt,
+  parseJson,
+  stringAt,
+  stringifyJson,
+} from '#engine/values';
+import { canonicalJson } from '#runtime/bundle';
+import { replaceAttestor } from '../kyverno/images/attestors.ts';
+import { isMutatingPolicy, type NativePolicy } from '../native.ts';
+import { importedPolicies } from '../originals/original.ts';
+
+export interface ClusterPolicies {
+  readonly cluster: string;
+  readonly policies: readonly NativePolicy[];
+}
+
+/** A value, and the clusters that have it. */
+interface Shared<Value> {
+  readonly value: Value;
+  readonly clusters: readonly string[];
+}
+
+/** One version of a policy, under its new name. */
+export interface PolicyVersion extends Shared<NativePolicy> {
+  /** Its bindings, by the clusters that have them. */
+  readonly bindings: readonly Shared<JsonObject>[];
+}
+
+type SelectorOf = (clusters: readonly string[]) => string | undefined;
+
+interface InCluster<Value> {
+  readonly cluster: string;
+  readonly value: Value;
+}
+
+/** Returns the versions of each policy, the most common one first. That one keeps the name. */
+export function mergeClusters(
+  imports: readonly ClusterPolicies[],
+  selectorOf: SelectorOf,
+): readonly (readonly PolicyVersion[])[] {
+  const policies = withAttestorVersions(
+    imports.flatMap(({ cluster, policies }) => policies.map((value) => ({ cluster, value }))),
+  );
+  const newName = nameGiver(
+    policies.flatMap(({ value }) => [value.policy, ...value.bindings, ...(value.exceptions ?? [])]),
+  );
+  const bound = ({ value, clusters }: Shared<JsonObject>): JsonObject => withSelector(value, selectorOf(clusters));
+
+  // Two policies can share a param or an attestor, and the project must have it once.
+  const params = new Map(
+    sharedDocuments(policies, ({ params = [] }) => params).map((param) => [canonicalJson(param.value), param]),
+  );
+  const attestors = new Map(
+    policies.flatMap(({ value }) => value.attestors).map((attestor) => [canonicalJson(attestor), attestor]),
+  );
+
+  const versionOf = (copies: Group<InCluster<NativePolicy>>): PolicyVersion => {
+    const [{ value: first }] = copies;
+    const name = newName(first.policy);
+    const renamed = (reference: JsonObject) => (document: Shared<JsonObject>) => ({
+      ...document,
+      value: editAt(withName(document.value, newName(document.value)), ['spec'], (spec) => ({ ...spec, ...reference })),
+    });
+
+    const bindings = sharedDocuments(copies, (policy) => policy.bindings).map(renamed({ policyName: name }));
+    const excepted = { [isMutatingPolicy(first) ? 'mutations' : 'policies']: [name] };
+    const exceptions = sharedDocuments(copies, (policy) => policy.exceptions ?? []).map(renamed(excepted));
+    const value = {
+      ...first,
+      name,
+      policy: withName(first.policy, name),
+      bindings: bindings.map(bound),
+      exceptions: exceptions.map(bound),
+      params: takeOut(
+        params,
+        copies.flatMap((copy) => copy.value.params ?? []),
+      ).map(bound),
+      attestors: takeOut(attestors, first.attestors),
+    };
+    return { value, clusters: clustersOf(copies), bindings };
+  };
+
+  return groupsOf(policies, ({ value }) => identityOf(value.policy)).map((namesakes) =>
+    mostCommonFirst(groupsOf(namesakes, ({ value }) => contentOf(value))).map(versionOf),
+  );
+}
+
+/** What makes two policies of one name equal. A title or a description does not count, but the original does. */
+function contentOf({ policy }: NativePolicy): string {
+  return canonicalJson(policy['spec'] ?? null) + JSON.stringify(importedPolicies([policy]));
+}
+
+function identityOf(document: JsonObject): string {
+  return `${stringAt(document, 'kind')} ${stringAt(document, 'metadata', 'name')}`;
+}
+
+function clustersOf(copies: readonly InCluster<unknown>[]): readonly string[] {
+  return [...new Set(copies.map(({ cluster }) => cluster))];
+}
+
+function mostCommonFirst<Copies extends readonly unknown[]>(groups: readonly Copies[]): readonly Copies[] {
+  return groups.toSorted((first, second) => second.length - first.length);
+}
+
+/** The distinct documents that `pick` finds in the policies, the most common first. */
+function sharedDocuments(
+  policies: readonly InCluster<NativePolicy>[],
+  pick: (policy: NativePolicy) => readonly JsonObject[],
+): readonly Shared<JsonObject>[] {
+  const copies = policies.flatMap(({ cluster, value }) =>
+    pick(value).map((document) => ({ cluster, value: document })),
+  );
+  return mostCommonFirst(groupsOf(copies, ({ value }) => canonicalJson(value))).map((group) => ({
+    value: group[0].value,
+    clusters: clustersOf(group),
+  }));
+}
+
+/** Returns the values that `pool` still has for these documents, and removes them from it. */
+function takeOut<Value>(pool: Map<string, Value>, documents: readonly JsonObject[]): readonly Value[] {
+  return documents.map(canonicalJson).flatMap((key) => {
+    const value = pool.get(key);
+    pool.delete(key);
+    return value === undefined ? [] : [value];
+  });
+}
+
+/**
+ * Creates a function that gives the first version of a document its own name, and later ones `name--2` and so on.
+ *
+ * Mutations run in the order of their names. Two dashes keep that order: `a--2` sorts before `a-b`, as `a` does.
+ */
+function nameGiver(documents: readonly JsonObject[]): (document: JsonObject) => string {
+  const reserved = new Set(documents.map(identityOf));
+  const given = new Set<string>();
+  return (document) => {
+    const identity = identityOf(document);
+    const isFree = (suffix: string): boolean =>
+      !given.has(identity + suffix) && (suffix === '' || !reserved.has(identity + suffix));
+
+    let suffix = '';
+    for (let number = 2; !isFree(suffix); number++) suffix = `--${number}`;
+    given.add(identity + suffix);
+    return stringAt(document, 'metadata', 'name') + suffix;
+  };
+}
+
+/** An attestor holds for all clusters. So each version gets a name of its own, also in the CEL of its clusters. */
+function withAttestorVersions(policies: readonly InCluster<NativePolicy>[]): readonly InCluster<NativePolicy>[] {
+  const attestors = sharedDocuments(policies, (policy) => policy.attestors);
+  const newName = nameGiver(attestors.map(({ value }) => value));
+  const renamings = attestors
+    .map(({ value, clusters }) => ({ clusters, from: stringAt(value, 'metadata', 'name'), to: newName(value) }))
+    .filter(({ from, to }) => from !== to);
+
+  const rename = (native: NativePolicy, { from, to }: (typeof renamings)[number]): NativePolicy => ({
+    ...native,
+    policy: editAt(
+      native.policy,
+      ['spec'],
+      (spec) => parseJson(replaceAttestor(stringifyJson(spec), from, to)) as JsonObject,
+    ),
+    attestors: native.attestors.map((attestor) =>
+      stringAt(attestor, 'metadata', 'name') === from ? withName(attestor, to) : attestor,
+    ),
+  });
+  return policies.map(({ cluster, value }) => ({
+    cluster,
+    value: renamings.filter(({ clusters }) => clusters.includes(cluster)).reduce(rename, value),
+  }));
+}
+
+function withName(document: JsonObject, name: string): JsonObject {
+  return editAt(document, ['metadata'], (metadata) => ({ ...metadata, name }));
+}
+
+function withSelector(document: JsonObject, selector: string | undefined): JsonObject {
+  if (selector === undefined) return document;
+  return editAt(document, ['metadata'], (metadata) => ({
+    ...metadata,
+    annotations: { ...objectAt(metadata, 'annotations'), [CLUSTERS_ANNOTATION]: selector },
+  }));
+}

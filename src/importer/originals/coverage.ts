@@ -1,0 +1,117 @@
+/**
+ * Decides whether a policy that postern serves does all that a fresh translation of the original does. If so, the user
+ * is told to remove the original, so a wrong yes loses enforcement. It compares texts, and in doubt says no.
+ */
+
+import { type LabelSelector, type MatchResources, NAMESPACE_NAME } from '#engine/kubernetes';
+import type {
+  CompiledBinding,
+  CompiledExpression,
+  CompiledMutatingPolicy,
+  CompiledPolicies,
+  CompiledValidatingBinding,
+  CompiledValidatingPolicy,
+} from '#engine/policy';
+import { canonicalJson } from '#runtime/bundle';
+import { replaceAttestor } from '../kyverno/images/attestors.ts';
+
+/** A compiled policy, and the set that has its attestors. */
+export interface PolicyInSet {
+  readonly policy: CompiledValidatingPolicy | CompiledMutatingPolicy;
+  readonly set: CompiledPolicies;
+}
+
+type Binding = CompiledBinding | CompiledValidatingBinding;
+
+/**
+ * Describes the first way in which `served` does less than `wanted`, such as "does not deny where the original does".
+ * `undefined` if there is none.
+ */
+export function shortfallOf(served: PolicyInSet, wanted: PolicyInSet): string | undefined {
+  const [own, fresh] = [logicOf(served), logicOf(wanted)];
+  const changed = Object.keys(fresh).find((field) => canonicalJson(own[field]) !== canonicalJson(fresh[field]));
+  if (changed !== undefined) return differsIn(changed);
+  if (served.policy.failurePolicy === 'Ignore' && wanted.policy.failurePolicy !== 'Ignore')
+    return differsIn('failurePolicy');
+
+  // A match condition narrows a policy, so the served one may lack some.
+  const conditions = conditionsOf(wanted);
+  if (conditionsOf(served).some((condition) => !conditions.includes(condition))) return differsIn('matchConditions');
+  if (!matchesAll(served.policy.matchConstraints, wanted.policy.matchConstraints)) return differsIn('matchConstraints');
+
+  for (const binding of wanted.policy.bindings) {
+    const alike = (served.policy.bindings as readonly Binding[]).filter(
+      ({ matchResources, paramRef }) =>
+        matchesAll(matchResources, binding.matchResources) &&
+        canonicalJson(paramRef ?? null) === canonicalJson(binding.paramRef ?? null),
+    );
+    if (alike.length === 0) return differsIn('bindings');
+    if (!alike.some((candidate) => strictness(candidate) >= strictness(binding)))
+      return `does not ${strictness(binding) === DENIES ? 'deny' : 'warn'} where the original does`;
+  }
+  return undefined;
+}
+
+function differsIn(field: string): string {
+  return `differs from a new import of the original in its \`${field}\`: import again with --context`;
+}
+
+const DENIES = 2;
+
+function strictness(binding: Binding): number {
+  if (!('validationActions' in binding) || binding.validationActions.includes('Deny')) return DENIES;
+  return binding.validationActions.includes('Warn') ? 1 : 0;
+}
+
+/** What must be equal, by the name of its field. Messages do not count. */
+function logicOf({ policy, set }: PolicyInSet): Readonly<Record<string, unknown>> {
+  const text = (expression: CompiledExpression | undefined): string => withAttestors(expression?.source ?? '', set);
+  const shared = {
+    paramKind: [policy.paramKind?.apiVersion ?? '', policy.paramKind?.kind ?? ''],
+    variables: policy.variables.map(({ name, expression }) => [name, text(expression)]),
+  };
+  return 'validations' in policy
+    ? { validations: policy.validations.map(({ expression }) => text(expression)), ...shared }
+    : { mutations: policy.mutations.map(({ expression }) => text(expression)), ...shared };
+}
+
+function conditionsOf({ policy, set }: PolicyInSet): readonly string[] {
+  return policy.matchConditions.map(({ expression }) => withAttestors(expression.source, set));
+}
+
+/** Puts what each attestor accepts in the place of its name: its keys count, and an import of a fleet can rename it. */
+function withAttestors(source: string, { attestors = [] }: CompiledPolicies): string {
+  return attestors.reduce(
+    (text, { name, trustedRoot: _, ...accepted }) => replaceAttestor(text, name, canonicalJson(accepted)),
+    source,
+  );
+}
+
+/** Whether `served` matches each request that `wanted` does. */
+function matchesAll(served: MatchResources = {}, wanted: MatchResources = {}): boolean {
+  const texts = (items: readonly unknown[] = []): readonly string[] => items.map(canonicalJson);
+  const isSubset = (some: readonly string[], all: readonly string[]): boolean =>
+    some.every((item) => all.includes(item));
+
+  // Without rules, a binding matches all that its policy does.
+  const [servedRules, wantedRules] = [texts(served.resourceRules), texts(wanted.resourceRules)];
+  return (
+    (servedRules.length === 0 || (wantedRules.length > 0 && isSubset(wantedRules, servedRules))) &&
+    (served.matchPolicy !== 'Exact' || wanted.matchPolicy === 'Exact') &&
+    isSubset(texts(served.excludeResourceRules), texts(wanted.excludeResourceRules)) &&
+    isSubset(requirementsOf(served.namespaceSelector), requirementsOf(wanted.namespaceSelector)) &&
+    isSubset(requirementsOf(served.objectSelector), requirementsOf(wanted.objectSelector))
+  );
+}
+
+/** A text for each requirement of a selector. Each excluded namespace gets its own, however they were listed. */
+function requirementsOf({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): readonly string[] {
+  return [
+    ...Object.entries(matchLabels).map(([key, value]) => `${key} In ${value}`),
+    ...matchExpressions.flatMap(({ key, operator, values = [] }) =>
+      key === NAMESPACE_NAME && operator === 'NotIn'
+        ? values.map((value) => `${key} NotIn ${value}`)
+        : `${key} ${operator} ${values.toSorted().join()}`,
+    ),
+  ];
+}

@@ -1,0 +1,90 @@
+/**
+ * Chooses the step for each original: delete, replace or keep. A rule is removed from the old engine only if it was
+ * translated, and the caller finds no shortfall in postern.
+ */
+
+import type { Manifest } from '#compiler/manifest';
+import { groupBy, groupsOf, stringAt } from '#engine/values';
+import { categoryOf, type Entry, groupKind, type Inventory } from '../entry.ts';
+import { type Reduction, reductionOf } from '../kyverno/remaining.ts';
+import { isMutatingPolicy } from '../native.ts';
+import { NO_POLICY } from '../translate.ts';
+import { isSupporting, type Original, originalKey, originalOf } from './original.ts';
+
+export interface Step {
+  readonly original: Original;
+  readonly source: Manifest;
+  readonly action: 'delete' | 'replace' | 'keep';
+  readonly reason: string;
+  /** What the import has made of the original: one entry for each rule. */
+  readonly entries: readonly Entry[];
+  /** Set for `replace`. */
+  readonly reduction?: Reduction;
+}
+
+/** Says why postern does not enforce a translated rule as strictly as the old engine. `undefined` if it does. */
+export type Shortfall = (entry: Entry) => string | undefined;
+
+/** One step for each object of the two engines. Those with mutations come first, because these must not run twice. */
+export function stepsFor(entries: readonly Entry[], { documents }: Inventory, shortfallOf: Shortfall): readonly Step[] {
+  const originals = documents.flatMap((document) => {
+    const original = NO_POLICY.test(groupKind(document)) ? undefined : originalOf(document.manifest);
+    return original ? { original, source: document.manifest } : [];
+  });
+
+  const steps = groupsOf(originals, ({ original }) => originalKey(original)).map(([first, second]): Step => {
+    const subject = { ...first, entries: entries.filter(({ source }) => source.manifest === first.source) };
+    const { engine } = first.original;
+    if (isSupporting(first.source))
+      return { ...subject, action: 'keep', reason: `it serves other policies, and can stay as long as ${engine}` };
+    if (second) return { ...subject, action: 'keep', reason: 'the files have it twice: import only one of them' };
+    return { ...subject, ...decide(subject, shortfallOf) };
+  });
+
+  const mutates = (step: Step): boolean => step.entries.some(({ policies }) => policies.some(isMutatingPolicy));
+  return [...steps.filter(mutates), ...steps.filter((step) => !mutates(step))];
+}
+
+function decide(
+  { source, entries }: Pick<Step, 'source' | 'entries'>,
+  shortfallOf: Shortfall,
+): Pick<Step, 'action' | 'reason' | 'reduction'> {
+  const verdicts = entries.map((entry) => ({ entry, reason: whyUntranslated(entry) ?? shortfallOf(entry) }));
+  const moved = verdicts.flatMap(({ entry, reason }) => (reason === undefined ? entry : []));
+  const kept = verdicts.filter(({ reason }) => reason !== undefined);
+  if (kept.length === 0 && moved.length > 0) return { action: 'delete', reason: 'postern takes over all of it' };
+
+  const byReason = [...groupBy(kept, ({ reason = '' }) => reason)];
+  const reasons = byReason.map(([reason, group]) => {
+    const isWhole = moved.length === 0 && byReason.length === 1;
+    const staying = group.map(({ entry }) => entry);
+    return isWhole ? reason : `${rulesText(staying)} must stay: ${reason}`;
+  });
+  if (moved.length === 0) return { action: 'keep', reason: reasons.join('; ') || 'the import has made nothing of it' };
+
+  // With `applyRules: One`, a rule that is removed no longer keeps the later ones from running.
+  const hasOnlyGenerateLeft = kept.every(({ entry }) => entry.refusal && categoryOf(entry.refusal) === 'generate');
+  if (appliesOneRule(source) && !hasOnlyGenerateLeft)
+    return { action: 'keep', reason: [...reasons, 'with `applyRules: One` its rules cannot be separated'].join('; ') };
+
+  const takenOver = `postern takes over ${rulesText(moved)}`;
+  return { action: 'replace', reason: [takenOver, ...reasons].join('; '), reduction: reductionOf(source, moved) };
+}
+
+function whyUntranslated({ refusal, policies }: Entry): string | undefined {
+  if (refusal) return `the import leaves it out (${categoryOf(refusal)})`;
+  return policies.length === 0 ? 'the import has made no policy of it' : undefined;
+}
+
+function appliesOneRule({ object }: Manifest): boolean {
+  return stringAt(object, 'spec', 'applyRules').toLowerCase() === 'one';
+}
+
+/** `the rule a`, `the rules a, b`. A MutatingPolicy has no rules, but an entry of its own for `mutateExisting`. */
+function rulesText(entries: readonly Entry[]): string {
+  const names = entries.flatMap(({ rule }) => rule ?? []);
+  if (names.length > 0) return `the ${names.length === 1 ? 'rule' : 'rules'} ${names.join(', ')}`;
+  return entries.some(({ source }) => source.path.length === 0)
+    ? 'its work at admission'
+    : 'its work on existing objects';
+}
