@@ -38,14 +38,15 @@ const cephBudget = (name, maxUnavailable) =>
     { namespace: 'rook-ceph' },
     { maxUnavailable, selector: { matchLabels: { app: 'osd' } } },
   );
-const workload = (kind, name, metadata, spec) => {
-  const labels = { app: name };
+const workload = (kind, name, metadata, spec, labels = { app: name }) => {
   return maker('apps/v1', kind)(name, metadata, {
     replicas: 1,
     selector: { matchLabels: labels },
     template: { metadata: { labels }, spec },
   });
 };
+
+const OF_ECK = { 'elasticsearch.k8s.elastic.co/cluster-name': 'search' };
 
 const SOLVER = {
   ...ownedBy('acme.cert-manager.io/v1', 'Challenge'),
@@ -180,11 +181,14 @@ export const OPERATORS = {
   ECK: {
     account: 'elastic-system:elastic-operator',
     objects: [
-      budget('search-es-default', 1, { app: 'search' }),
-      workload('StatefulSet', 'search', named('search'), {
-        serviceAccountName: 'search',
-        containers: [hardened('elasticsearch', SERVING)],
-      }),
+      budget('search-es-default', 1, OF_ECK),
+      workload(
+        'StatefulSet',
+        'search',
+        named('search'),
+        { serviceAccountName: 'search', containers: [hardened('elasticsearch', SERVING)] },
+        OF_ECK,
+      ),
     ],
   },
   Istio: {
@@ -231,6 +235,22 @@ export const OPERATORS = {
               securityContext: { ...HARDENED, capabilities: { drop: ['ALL'], add: ['NET_RAW'] } },
             }),
           ],
+        },
+      ),
+    ],
+  },
+  'node-exporter': {
+    account: 'flux-system:helm-controller',
+    objects: [
+      workload(
+        'DaemonSet',
+        'metrics-prometheus-node-exporter',
+        { ...named('node-exporter'), namespace: 'monitoring' },
+        {
+          hostNetwork: true,
+          hostPID: true,
+          serviceAccountName: 'node-exporter',
+          containers: [hardened('node-exporter', SERVING)],
         },
       ),
     ],

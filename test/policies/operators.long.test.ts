@@ -6,7 +6,7 @@ import { viewOf } from '#engine/policy';
 import { readTexts } from '#sender/read-texts.ts';
 import { compile } from '../support/fixtures/manifests.ts';
 import { shippedDenying } from '../support/fixtures/workloads.ts';
-import { operatorsIn, readyExceptionsOf } from './all-denying.ts';
+import { clusterWith, operatorsIn, readyExceptionsOf } from './all-denying.ts';
 import { boundEverywhere } from './compliant-objects.ts';
 import { OPERATORS } from './operator-objects.ts';
 
@@ -53,12 +53,63 @@ it.each([
   expect(await denyingPolicies(withReady, objects, 'shop:other')).toContain(policy);
 });
 
-it('the ready exception for MetalLB holds only in its namespace', async () => {
-  const { objects, account } = OPERATORS.MetalLB;
+it.each(['MetalLB', 'node-exporter'])('the ready exception for %s holds only in its namespace', async (name) => {
+  const { objects, account } = OPERATORS[name];
   const copies = objects.map((object) => ({ ...object, metadata: { ...object.metadata, namespace: 'shop' } }));
 
   expect(await denyingPolicies(withReady, objects, account)).not.toContain('host-namespaces');
   expect(await denyingPolicies(withReady, copies, account)).toContain('host-namespaces');
+});
+
+it('each README that offers an exception says what can be had through it', () => {
+  const offering = readdirSync('policies').filter((name) => readyExceptionsOf(name).length > 0);
+
+  expect(offering.length).toBeGreaterThan(20);
+  expect(offering.filter((name) => !operatorsIn(name).includes('**Risk:**'))).toEqual([]);
+});
+
+it('the ready exceptions for local-path-provisioner hold for the account of its chart', async () => {
+  const { objects } = OPERATORS['local-path-provisioner'];
+  const denying = await denyingPolicies(
+    withReady,
+    objects,
+    'local-path-storage:local-path-storage-local-path-provisioner',
+  );
+
+  expect(denying.filter((policy) => policy.startsWith('pod-security'))).toEqual([]);
+});
+
+it.each([
+  ['cnpg-cloudnative-pg', 'exec', 'PodExecOptions', 0],
+  ['cnpg-manager', 'exec', 'PodExecOptions', 0],
+  ['cnpg-manager', 'attach', 'PodAttachOptions', 1],
+  ['other', 'exec', 'PodExecOptions', 1],
+])(
+  "with the ready exception for CloudNativePG, %s's %s (%s) gets %d denials",
+  async (account, subResource, kind, count) => {
+    const object = { apiVersion: 'v1', kind, metadata: { name: 'db-1', namespace: 'shop' } };
+    const request = { object, subResource, user: `system:serviceaccount:cnpg-system:${account}` };
+    const decisions = await clusterWith(['pod-exec'], readyExceptionsOf('pod-exec'))(request);
+
+    expect(decisions.filter(({ action }) => action === 'Deny')).toHaveLength(count);
+  },
+);
+
+it.each([
+  ['its own Pods, by an expression', 'shop', true, false],
+  ["a team's other Pods", 'shop', false, true],
+  ['its own Pods in another namespace', 'other', true, true],
+])("with the ready exception, ECK's budget for %s", async (_, namespace, isOwn, isDenied) => {
+  const { objects, account } = OPERATORS.ECK;
+  const [budget, set] = structuredClone(objects).map((object) => ({
+    ...object,
+    metadata: { ...object.metadata, namespace },
+  }));
+  const [key] = isOwn ? Object.keys(budget.spec.selector.matchLabels) : ['app'];
+  budget.spec.selector = { matchExpressions: [{ key, operator: 'In', values: ['search'] }] };
+  set.spec.template.metadata.labels.app = 'search';
+
+  expect((await denyingPolicies(withReady, [budget, set], account)).includes('drainable-budgets')).toBe(isDenied);
 });
 
 it("the ready exceptions admit Istio's gateway", async () => {
