@@ -54,7 +54,7 @@ it.each([
 });
 
 it('in every policy it leaves no binding that warns, the tests pass, and an older violator scales', async () => {
-  await add(...SPLIT, '--deny', '--workloads');
+  expect((await add(...SPLIT, '--deny', '--workloads')).text).not.toMatch(/not checked|nothing was written/);
 
   expect(SPLIT.filter((name) => /warn/i.test(bindingOf(name)))).toEqual([]);
   expect(await run(['test', folder])).toEqual({ code: 0, text: expect.any(String) });

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, w
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { parseAllDocuments } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import { policyUpdates } from '#apps/cli/connect/policy-updates.ts';
 import { changesOf } from '#authoring/catalog/changes.ts';
 import { withTouchingEdits } from '#authoring/catalog/touching-edits.ts';
@@ -212,6 +212,48 @@ it('lines that merge into a policy which does not compile are a conflict', async
 
   expect((await update()).code).toBe(1);
   expect(snapshot()).toEqual(before);
+
+  const marked = read('storage-sizes/policy.yaml.conflict');
+  expect(marked).toContain('<<<<<<< yours');
+  expect(marked.replace(/^<{7} yours\n(.*?)^={7}\n.*?^>{7} .*?\n/gms, '$1')).toBe(read('storage-sizes/policy.yaml'));
+});
+
+describe('a field that both the team and the release have added', () => {
+  const FIELD = '    reason: Forbidden\n';
+  const withField = (line, place) => {
+    copy('latest-tag');
+    const text = read('latest-tag/policy.yaml');
+    expect(text).not.toContain('reason:');
+    write('latest-tag/policy.yaml', place ? text.replace(`    ${place}:`, `${line}    ${place}:`) : text + line);
+  };
+
+  it.each(
+    [FIELD, '    reason: "Forbidden" # Ours.\n'].flatMap((line) =>
+      ['messageExpression', 'message', ''].map((place) => [line, place]),
+    ),
+  )('is there once afterwards: %j before %j', async (line, place) => {
+    withField(line, place);
+
+    expect(await update()).toMatchObject({ code: 0, out: expect.stringContaining('is updated') });
+    expect(parse(read('latest-tag/policy.yaml'))).toEqual(parse(shipped('latest-tag/policy.yaml')));
+  });
+
+  it('with another value is a conflict with markers, and no run ends well until it is resolved', async () => {
+    withField(FIELD.replace('Forbidden', 'Invalid'));
+    expect((await update()).code).toBe(1);
+    const marked = read('latest-tag/policy.yaml.conflict');
+    expect(marked).toContain('<<<<<<< yours');
+    rmSync(join(folder, 'latest-tag/policy.yaml.conflict'));
+
+    for (const text of [marked, `${shipped('latest-tag/policy.yaml')}    reason: Invalid\n`]) {
+      write('latest-tag/policy.yaml', text);
+      for (const _ of [1, 2])
+        expect(await update()).toMatchObject({ code: 1, out: expect.stringMatching(/not compile.*policy.yaml:\d+/) });
+    }
+
+    write('latest-tag/policy.yaml', shipped('latest-tag/policy.yaml').replace('reason: Forbidden', 'reason: Invalid'));
+    expect((await update()).code).toBe(0);
+  });
 });
 
 it('a new copy has a record, from which a later release merges', async () => {
@@ -301,6 +343,7 @@ it.each([
   ['two new items', '- mine\n', '', '- theirs\n', '- mine\n- theirs\n'],
   ['two new parts of one expression', 'a &&\n', '', 'b ||\n', undefined],
   ['an item that the team has already', '- theirs\n- mine\n', '', '- theirs\n', undefined],
+  ['a field that both add', 'a\nb: 1\n', 'a\n', 'A\nb: 1\n', 'A\nb: 1\n'],
   ['one line', 'A\n', 'a\n', 'B\n', undefined],
   ['an insertion into deleted lines', 'a\nx\nb\n', 'a\nb\n', '', undefined],
 ])('edits of %s', (_, yours, old, theirs, expected) => {
@@ -373,7 +416,10 @@ it('names a check that it renames, and the exception that needs an edit, also be
   const { code, out } = await update();
   expect([code, out]).toEqual([1, expect.stringContaining('edit the exception plain-http')]);
 
+  expect(await update()).toMatchObject({ code: 1, out: expect.stringMatching(/not compile.*plain-http/) });
+
   edit('exception.json', check, new RegExp(`${check} is renamed to (\\S+)`).exec(out)[1]);
+  expect((await update()).code).toBe(0);
   rmSync(join(folder, 'draft.json'));
   expect((await run(['lint', folder])).code).toBe(0);
 });

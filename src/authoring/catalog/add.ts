@@ -1,15 +1,16 @@
 /** Copies shipped policies into a repository, and compares copies with them. */
 import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
-import { BINDING, DENY_OFF, FILES, filesOf, OLD_DENY, POLICY, SETTINGS } from './copy-files.ts';
+import { BINDING, DENY_OFF, FILES, type Files, filesOf, OLD_DENY, SETTINGS } from './copy-files.ts';
 import { recordCopy } from './origin.ts';
+import { checkedCopies, type PlannedCopy } from './planned-copies.ts';
 import { readShippedPolicies, shippedFolder } from './shipped.ts';
-import { allowingScaling, denyingWorkloads, workloadNote } from './workload-bindings.ts';
+import { workloadNote } from './workload-bindings.ts';
 
 export interface AddOptions {
   readonly names: readonly string[];
@@ -18,19 +19,26 @@ export interface AddOptions {
   readonly deny: boolean;
   /** With `deny`: workloads are denied too, and not only their Pods. */
   readonly workloads: boolean;
+  /** The folders and files of the whole project, with the team's own bindings, params and exceptions. */
+  readonly projectPaths: readonly string[];
 }
 
 export interface Added {
-  /** The new folders. None when any exists. `note` is that of `workloadNote`. */
+  /** The new folders. None when any exists. `note` says what holds for workloads. */
   readonly added: readonly { readonly folder: string; readonly note: string }[];
   /** `patch` is a unified diff from the copy to the shipped policy, without the user's params; empty when they are equal. */
   readonly existing: readonly { readonly folder: string; readonly patch: string }[];
 }
 
-/** Overwrites nothing. Rejects with `InputError` for an unknown name. */
-export async function addPolicies({ names, to, deny, workloads }: AddOptions, io: Io): Promise<Added> {
+/** Overwrites nothing. Rejects with `InputError` for an unknown name, and for copies that do not fit the project. */
+export async function addPolicies(options: AddOptions, io: Io): Promise<Added> {
+  const { names, to, deny, workloads } = options;
   await requireShipped(names, io);
-  const copies = [...new Set(names)].map((name) => ({ source: join(shippedFolder(io), name), folder: join(to, name) }));
+  const copies = [...new Set(names)].map((name) => ({
+    name,
+    source: join(shippedFolder(io), name),
+    folder: join(to, name),
+  }));
   const existing = await Promise.all(
     copies
       .filter(({ folder }) => existsSync(folder))
@@ -38,15 +46,21 @@ export async function addPolicies({ names, to, deny, workloads }: AddOptions, io
   );
   if (existing.length > 0) return { added: [], existing };
 
+  const planned: (PlannedCopy & { readonly source: string })[] = [];
+  for (const copy of copies) {
+    const shipped = await filesOf(copy.source);
+    planned.push({ ...copy, shipped, files: deny ? denying(shipped) : shipped });
+  }
+  const checked = await checkedCopies(planned, options, io);
+
   const added: Added['added'][number][] = [];
-  for (const { source, folder } of copies) {
-    const files = await shipped(source, deny, workloads);
+  for (const { source, folder, files, caveat } of checked) {
     for (const [name, text] of files) {
       await mkdir(dirname(join(folder, name)), { recursive: true });
       await writeFile(join(folder, name), text, { flag: 'wx' });
     }
     await recordCopy(folder, source);
-    added.push({ folder, note: workloadNote(files.get(BINDING) ?? '') });
+    added.push({ folder, note: workloads ? caveat : workloadNote(files.get(BINDING) ?? '') });
   }
   return { added, existing };
 }
@@ -66,7 +80,8 @@ export async function requireShipped(names: readonly string[], io: Io): Promise<
 async function changes(folder: string, source: string, deny: boolean): Promise<string> {
   const copy = await filesOf(folder);
   const denies = copy.has(OLD_DENY) || /validationActions:[^:]*Deny/.test(copy.get(BINDING) ?? '');
-  const shippedFiles = await shipped(source, deny || denies);
+  const shipped = await filesOf(source);
+  const shippedFiles = deny || denies ? denying(shipped) : shipped;
   return FILES.map((name) => {
     const [before, after] = [copy.get(name)?.replaceAll('\r\n', '\n'), shippedFiles.get(name)];
     if (before === after || (SETTINGS.includes(name) && before !== undefined)) return '';
@@ -77,11 +92,10 @@ async function changes(folder: string, source: string, deny: boolean): Promise<s
   }).join('');
 }
 
-async function shipped(source: string, deny: boolean, workloads = false): Promise<ReadonlyMap<string, string>> {
-  const files = await filesOf(source);
-  const denying = files.get(DENY_OFF);
-  if (deny && denying !== undefined)
-    files.set(BINDING, workloads ? denyingWorkloads(denying) : denying).delete(DENY_OFF);
-  if (workloads) files.set(POLICY, allowingScaling(basename(source), files.get(POLICY) ?? ''));
+/** The shipped files, with `deny.yaml.off` as the binding. */
+function denying(shipped: Files): Files {
+  const files = new Map(shipped);
+  const bindings = files.get(DENY_OFF);
+  if (bindings !== undefined) files.set(BINDING, bindings).delete(DENY_OFF);
   return files;
 }

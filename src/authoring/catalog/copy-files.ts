@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { reasonOf } from '#authoring/files';
+import { type ManifestFile, reasonOf } from '#authoring/files';
 import { InputError } from '#engine/diagnostics';
 
 export const POLICY = 'policy.yaml';
@@ -11,18 +11,13 @@ export const BINDING = 'binding.yaml';
 export const DENY_OFF = 'deny.yaml.off';
 /** Where copies made by the first releases have their denying binding. */
 export const OLD_DENY = 'deny.yaml';
+export const PARAMS = 'params.yaml';
+export const TESTS = 'test/tests.yaml';
+/** It trusts the signatures of the tests' images. */
+export const TEST_ATTESTOR = 'test/attestor.yaml.off';
 /** What users fill in. */
-export const SETTINGS = ['params.yaml', 'attestor.yaml'];
-export const FILES = [
-  'README.md',
-  POLICY,
-  BINDING,
-  DENY_OFF,
-  OLD_DENY,
-  ...SETTINGS,
-  'test/tests.yaml',
-  'test/attestor.yaml.off',
-];
+export const SETTINGS = [PARAMS, 'attestor.yaml'];
+export const FILES = ['README.md', POLICY, BINDING, DENY_OFF, OLD_DENY, ...SETTINGS, TESTS, TEST_ATTESTOR];
 
 /** Texts by their paths from the folder. */
 export type Files = ReadonlyMap<string, string>;
@@ -46,4 +41,11 @@ export async function filesOf(folder: string): Promise<Map<string, string>> {
 export function normalized(files: Files): Files {
   const plain = (text: string): string => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
   return new Map([...files].map(([name, text]) => [name, plain(text.endsWith('\n') ? text : `${text}\n`)]));
+}
+
+/** Those of a copy's files that a project reads: the policy, its bindings and its settings. */
+export function manifestsOf(folder: string, files: Files): readonly ManifestFile[] {
+  return [...files]
+    .filter(([name]) => [POLICY, BINDING, ...SETTINGS].includes(name))
+    .map(([name, text]) => ({ name: join(folder, name), text }));
 }

@@ -2,122 +2,76 @@
  * Switches copies of shipped policies from Warn to Deny. Users edit `binding.yaml`, for example to select namespaces.
  * So it is not replaced: it gets the differences between the shipped binding and each binding of `deny.yaml.off`.
  */
-import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { basename, join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, parse, parseAllDocuments } from 'yaml';
-import { loadPolicyFiles, type MergeVersions, readManifests, withLineEndsOf, writeWhole } from '#authoring/files';
-import { isForWorkloads } from '#authoring/lint/split-bindings.ts';
-import { type Io, placeOf } from '#authoring/output';
-import type { Manifest } from '#compiler/manifest';
+import { type MergeVersions, withLineEndsOf, writeWhole } from '#authoring/files';
+import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { isList, isObject, type Json, objectsAt, stringAt, valueAt } from '#engine/values';
+import { isList, isObject, type Json, valueAt } from '#engine/values';
 import { type AddOptions, requireShipped } from './add.ts';
-import { BINDING, DENY_OFF, filesOf, OLD_DENY, POLICY } from './copy-files.ts';
+import { BINDING, DENY_OFF, type Files, filesOf, OLD_DENY, POLICY } from './copy-files.ts';
+import { checkedCopies, type PlannedCopy } from './planned-copies.ts';
 import { shippedFolder } from './shipped.ts';
-import {
-  allowingScaling,
-  denies,
-  denyingWorkloads,
-  documentText,
-  nameOf,
-  type Surroundings,
-  workloadNote,
-} from './workload-bindings.ts';
+import { denies, documentText, nameOf, workloadNote } from './workload-bindings.ts';
 
 interface Switch {
-  readonly folder: string;
   /** The new `binding.yaml`. Absent if it stays. */
   readonly text?: string;
-  /** The new `policy.yaml`. Absent if it stays. */
-  readonly policyText?: string;
   /** For the user. */
   readonly outcome: string;
 }
 
 /** Gives a line for each policy. Rejects with `InputError` before it changes any file. */
-export async function enforcePolicies(
-  { names, to, workloads }: Omit<AddOptions, 'deny'>,
-  io: Io,
-): Promise<readonly string[]> {
+export async function enforcePolicies(options: Omit<AddOptions, 'deny'>, io: Io): Promise<readonly string[]> {
+  const { names, to, workloads } = options;
   await requireShipped(names, io);
-  const project = workloads ? await documentsBelow(to, io) : undefined;
-  const switches = await Promise.all(
-    [...new Set(names)].map((name) =>
-      planSwitch(name, join(to, name), io).then((planned) => withWorkloads(planned, project)),
-    ),
-  );
 
-  for (const { folder, text, policyText } of switches) {
-    if (policyText !== undefined) await writeWhole(join(folder, POLICY), policyText);
-    if (text === undefined) continue;
-    await writeWhole(join(folder, BINDING), text);
-    await rm(join(folder, DENY_OFF), { force: true });
+  const planned: (PlannedCopy & { readonly present: Files; readonly outcome: string })[] = [];
+  for (const name of new Set(names)) {
+    const folder = join(to, name);
+    const [present, shipped] = [await filesOf(folder), await filesOf(join(shippedFolder(io), name))];
+    const { text, outcome } = planSwitch(name, folder, present, shipped);
+    const files = text === undefined ? present : new Map(present).set(BINDING, text);
+    planned.push({ name, folder, shipped, files, present, outcome });
   }
-  return switches.map(({ folder, outcome }) => `${folder} ${outcome}`);
+  const copies = await checkedCopies(planned, options, io);
+
+  for (const { folder, files, present } of copies) {
+    // The policy comes first, so that a run that is killed does not stop the scaling of a violator.
+    const changed = [POLICY, BINDING].filter((name) => files.get(name) !== present.get(name));
+    for (const name of changed) await writeWhole(join(folder, name), files.get(name) ?? '');
+    if (changed.includes(BINDING)) await rm(join(folder, DENY_OFF), { force: true });
+  }
+
+  return copies.map(({ folder, files, outcome, isExtended, caveat }) => {
+    const text = isExtended ? outcome.replace(/^denies \w+/, 'denies now, workloads too') : outcome;
+    return `${folder} ${text}${workloads ? caveat : workloadNote(files.get(BINDING) ?? '')}`;
+  });
 }
 
-async function documentsBelow(folder: string, io: Io): Promise<readonly Manifest[]> {
-  return existsSync(folder) ? loadPolicyFiles(await readManifests([folder], io)).documents : [];
-}
-
-function surroundingsOf(folder: string, project: readonly Manifest[]): Surroundings {
-  const [name, path] = [basename(folder), join(folder, BINDING)];
-  const policy = project.find((document) => document.kind === 'ValidatingAdmissionPolicy' && document.name === name);
-  const rules = objectsAt(policy?.object ?? {}, 'spec', 'matchConstraints', 'resourceRules');
-  const others = project
-    .filter(
-      ({ kind, object }) =>
-        kind === 'ValidatingAdmissionPolicyBinding' && stringAt(object, 'spec', 'policyName') === name,
-    )
-    .filter(({ span }) => resolve(placeOf(span([])).file) !== resolve(path));
-
-  return { path, others: others.map(({ object }) => object), judgesPods: !policy || !rules.every(isForWorkloads) };
-}
-
-/** Without `project`, which has all documents of the policies' folder, workloads stay as they are. */
-async function withWorkloads(planned: Switch, project: readonly Manifest[] | undefined): Promise<Switch> {
-  const { folder, outcome } = planned;
-  const files = await filesOf(folder);
-  const forPods = planned.text ?? files.get(BINDING) ?? '';
-  const text = project ? denyingWorkloads(forPods, surroundingsOf(folder, project)) : forPods;
-
-  if (text === forPods) return { ...planned, outcome: outcome + workloadNote(text) };
-
-  const policy = files.get(POLICY) ?? '';
-  const policyText = allowingScaling(basename(folder), policy);
-  return {
-    folder,
-    text,
-    ...(policyText !== policy && { policyText }),
-    outcome: outcome.replace(/^denies \w+/, 'denies now, workloads too'),
-  };
-}
-
-async function planSwitch(name: string, folder: string, io: Io): Promise<Switch> {
-  const copy = await filesOf(folder);
-  const shippedFiles = await filesOf(join(shippedFolder(io), name));
+function planSwitch(name: string, folder: string, copy: Files, shippedFiles: Files): Switch {
   const path = join(folder, BINDING);
   const current = copy.get(BINDING);
   const denying = copy.get(DENY_OFF) ?? shippedFiles.get(DENY_OFF);
   if (current === undefined)
     throw new InputError(`${path} does not exist; \`postern add ${name} --deny\` copies the policy`);
-  if (denying === undefined) return { folder, outcome: 'mutates, and has nothing to deny' };
+  if (denying === undefined) return { outcome: 'mutates, and has nothing to deny' };
 
   const documents = documentsIn(path, current);
   const targets = documentsIn(join(folder, DENY_OFF), denying);
   const own = ownBinding(name, documents);
-  if (copy.has(OLD_DENY) || (own ? denies(own) : documents.some(denies))) return { folder, outcome: 'denies already' };
+  if (copy.has(OLD_DENY) || (own ? denies(own) : documents.some(denies))) return { outcome: 'denies already' };
   if (!own) throw byHand(path, `it has no binding named \`${name}\``);
 
   const isUnedited = current === withLineEndsOf(current, shippedFiles.get(BINDING) ?? '');
-  if (isUnedited) return { folder, text: withLineEndsOf(current, denying), outcome: 'denies now' };
+  if (isUnedited) return { text: withLineEndsOf(current, denying), outcome: 'denies now' };
 
   const text = withTargets(documents, [own], { base: parse(shippedFiles.get(BINDING) ?? ''), file: path }, targets);
   const warning = documents.filter((document) => document !== own && !denies(document)).map(nameOf);
   const rest = warning.length > 0 ? `; your own bindings still only warn: ${warning.join(', ')}` : '';
-  return { folder, text: withLineEndsOf(current, text), outcome: `denies now, with your edits${rest}` };
+  return { text: withLineEndsOf(current, text), outcome: `denies now, with your edits${rest}` };
 }
 
 /** Whether the binding of the shipped policy in a `binding.yaml` denies, as opposed to the team's further ones. */

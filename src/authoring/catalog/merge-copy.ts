@@ -3,8 +3,10 @@ import { parseAllDocuments } from 'yaml';
 import { compileSources, type Merged, mergeText } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
+import { markDifferences } from './conflict-markers.ts';
 import { BINDING, DENY_OFF, type Files, POLICY, SETTINGS } from './copy-files.ts';
 import { isDenying, withNewBindings } from './enforce.ts';
+import { withoutRepeatedKeys } from './repeated-keys.ts';
 import { withTouchingEdits } from './touching-edits.ts';
 
 export interface Versions {
@@ -48,16 +50,20 @@ export async function mergeFile(
   const byLine = await mergeText([yours, old, next], io);
   if (byLine === undefined) throw new InputError('cannot run `git merge-file`: install Git, and run this again');
 
+  const marked = markDifferences(yours, byLine.text === yours ? next : byLine.text);
+  const conflict = byLine.hasConflict ? byLine : { text: marked, hasConflict: true };
+
   // By lines, a new binding would lack the team's selectors, and could deny in every cluster.
   const addsBinding = name !== source && parseAllDocuments(next).length > parseAllDocuments(old).length;
-  if (addsBinding && yours !== old) return { text: byLine.text, hasConflict: true };
+  if (addsBinding && yours !== old) return conflict;
 
-  const text = byLine.hasConflict ? withTouchingEdits(byLine.text) : byLine.text;
-  if (text === undefined) return byLine;
+  const merged = byLine.hasConflict ? withTouchingEdits(byLine.text) : byLine.text;
+  if (merged === undefined) return conflict;
+  const text = name.includes('.yaml') ? withoutRepeatedKeys(merged) : merged;
 
   // Lines can merge into nonsense, as when the team uses a variable that the release has renamed.
   const isBroken = !(await isSound(name, text)) && (await isSound(name, yours));
-  return isBroken ? { text: byLine.text, hasConflict: true } : { text, hasConflict: false };
+  return isBroken ? conflict : { text, hasConflict: false };
 }
 
 async function isSound(name: string, text: string): Promise<boolean> {

@@ -1,12 +1,18 @@
 /** What the update of one copy does to the team's project, with its own bindings and exceptions. It compiles both states. */
-import { join, resolve } from 'node:path';
-import { loadPolicyFiles, type ManifestFile } from '#authoring/files';
-import { compilePolicies } from '#compiler/compile';
 import type { Manifest } from '#compiler/manifest';
 import { type CompiledValidatingPolicy, checkOf, checksOf } from '#engine/policy';
-import { memoFor, stringAt, valueAt } from '#engine/values';
-import { BINDING, type Files, POLICY } from './copy-files.ts';
+import { type Files, manifestsOf } from './copy-files.ts';
 import { denialChanges } from './denial-changes.ts';
+import {
+  compileDocuments,
+  documentsFor,
+  errorText,
+  isError,
+  isPolicy,
+  loadFiles,
+  type ProjectFiles,
+  withEdits,
+} from './project-files.ts';
 
 export interface ProjectEffects {
   /** For the user. */
@@ -20,12 +26,7 @@ export interface ProjectEffects {
 }
 
 /** `project` has all manifests of the project. `before` and `after` are the files of the copy in `folder`. */
-export function projectEffects(
-  project: readonly ManifestFile[],
-  folder: string,
-  before: Files,
-  after: Files,
-): ProjectEffects {
+export function projectEffects(project: ProjectFiles, folder: string, before: Files, after: Files): ProjectEffects {
   const [old, next] = [before, after].map((files) => compileCopy(project, folder, files)) as [Compiled, Compiled];
   if (old.error !== undefined) return { lines: [`its effect is not known, because it did not compile: ${old.error}`] };
   if (next.error !== undefined) return { lines: [], error: next.error };
@@ -51,57 +52,35 @@ interface Compiled {
   readonly exceptionErrors: ReadonlyMap<string, string>;
 }
 
-const parsed = memoFor<readonly Manifest[]>();
-
 /** Only the part of the project that concerns the copy, so that an unrelated draft does not hide the effects. */
-function compileCopy(project: readonly ManifestFile[], folder: string, files: Files): Compiled {
-  const ownFiles = [POLICY, BINDING].map((name) => ({ name: join(folder, name), text: files.get(name) ?? '' }));
-  const own = loadPolicyFiles(ownFiles).documents;
-  const others = project
-    .filter((file) => !ownFiles.some(({ name }) => resolve(name) === resolve(file.name)))
-    .flatMap((file) => parsed(file, '', () => loadPolicyFiles([file]).documents));
+function compileCopy(project: ProjectFiles, folder: string, files: Files): Compiled {
+  const ownFiles = manifestsOf(folder, files);
+  const own = loadFiles(ownFiles);
+  const names = own.documents.filter(isPolicy).map(({ name }) => name);
 
-  const names = own.filter(isPolicy).map(({ name }) => name);
-  const isNeeded = ({ kind, object }: Manifest): boolean =>
-    NEEDED_KINDS.includes(kind) || names.includes(stringAt(object, 'spec', 'policyName'));
-  const documents = [...own.filter(({ kind }) => kind !== 'Exception'), ...others.filter(isNeeded)];
-  const { compiled, error } = compile(documents);
+  const needed = documentsFor(names, loadFiles(withEdits(project, ownFiles)).documents);
+  const exceptions = needed.filter(({ kind }) => kind === 'Exception');
+  const rest = needed.filter((document) => !exceptions.includes(document));
+  const { compiled, errors } = compileDocuments(documentsFor(names, rest));
+  const [error] = [...own.diagnostics.filter(isError), ...errors];
 
-  const exceptions = [...own, ...others].filter((document) =>
-    policiesOf(document).some((name) => names.includes(name)),
-  );
-  const errorOf = (some: readonly Manifest[]): string | undefined => {
-    const alsoNamed = others.filter(
-      (document) => isPolicy(document) && some.flatMap(policiesOf).includes(document.name),
-    );
-    return compile([...documents, ...alsoNamed, ...some]).error;
-  };
+  const errorOf = (some: readonly Manifest[]): string | undefined =>
+    compileDocuments(documentsFor(names, [...rest, ...some])).errors[0]?.message;
   // A project can have hundreds, so each is compiled alone only if there is an error to find.
   const suspects = exceptions.length > 0 && errorOf(exceptions) !== undefined ? exceptions : [];
-  const errors = suspects.flatMap((exception) => {
+  const exceptionErrors = suspects.flatMap((exception) => {
     const text = errorOf([exception]);
     return text === undefined ? [] : [[exception.name, text] as const];
   });
 
-  return { policies: compiled?.validating ?? [], error, exceptionErrors: new Map(errors) };
+  const policies = compiled?.validating ?? [];
+  return { policies, error: error && errorText(error), exceptionErrors: new Map(exceptionErrors) };
 }
 
-/** A policy may not compile without these. */
-const NEEDED_KINDS: readonly string[] = ['Attestor', 'CustomResourceDefinition'];
-
-function compile(documents: readonly Manifest[]) {
-  const { compiled, diagnostics } = compilePolicies(documents, { checkTypes: false });
-  return { compiled, error: diagnostics.find(({ severity }) => severity === 'error')?.message };
-}
-
-function isPolicy({ kind }: Manifest): boolean {
-  return kind.endsWith('AdmissionPolicy');
-}
-
-/** The policies that an exception names. Empty for any other document. */
-function policiesOf({ kind, object }: Manifest): readonly string[] {
-  if (kind !== 'Exception') return [];
-  return ['policies', 'mutations'].flatMap((field) => valueAt(object, 'spec', field) ?? []).map(String);
+/** Why a copy does not compile with the team's bindings, params and exceptions; `undefined` if it does. */
+export function copyError(project: ProjectFiles, folder: string, files: Files): string | undefined {
+  const { error, exceptionErrors } = compileCopy(project, folder, files);
+  return error ?? [...exceptionErrors].map(([name, text]) => `the exception ${name}: ${text}`)[0];
 }
 
 function checkChanges(before: CompiledValidatingPolicy, after: CompiledValidatingPolicy): readonly string[] {

@@ -10,6 +10,9 @@ const CONFLICT = /^<{7} .*\n([\s\S]*?)^\|{7} .*\n([\s\S]*?)^={7}\n([\s\S]*?)^>{7
 /** Lines that begin so stand by themselves: a list item, a comment or a paragraph. */
 const START_OF_ITEM = /^\s*(?:- |#|$)/;
 
+/** A field whose value is in its line. */
+const FIELD = /^ *\w+: [^>|]/;
+
 /** Replaces the old lines from `start` up to, but without, `end`. */
 interface Edit {
   readonly start: number;
@@ -29,7 +32,8 @@ export function withTouchingEdits(marked: string): string | undefined {
 }
 
 function bothEdits(old: string[], yours: string[], theirs: string[]): string | undefined {
-  const [own, shipped] = [editsOf(old, yours), editsOf(old, theirs)];
+  const shipped = editsOf(old, theirs);
+  const own = editsOf(old, yours).filter((edit) => !shipped.some((other) => isAnticipated(edit, other)));
   if (own.some((one) => shipped.some((other) => collide(one, other)))) return undefined;
 
   // Of two insertions in one place, the team's comes first.
@@ -37,6 +41,13 @@ function bothEdits(old: string[], yours: string[], theirs: string[]): string | u
   const lines = [...old];
   for (const { start, end, lines: added } of edits.reverse()) lines.splice(start, end - start, ...added);
   return lines.join('');
+}
+
+/** Whether the team has only inserted fields, such as `reason: Forbidden`, that the release writes in the same place. */
+function isAnticipated(own: Edit, shipped: Edit): boolean {
+  const isInside = own.start === own.end && shipped.start <= own.start && own.start <= shipped.end;
+  const plain = (line: string): string => line.replace(/ #.*|["']/g, '').trimEnd();
+  return isInside && own.lines.every((line) => FIELD.test(line) && shipped.lines.map(plain).includes(plain(line)));
 }
 
 function collide(a: Edit, b: Edit): boolean {

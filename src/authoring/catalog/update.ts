@@ -5,21 +5,32 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { type ManifestFile, type Merged, readManifests, withLineEndsOf, writeWhole } from '#authoring/files';
-import { type Io, shellCommand } from '#authoring/output';
+import { type Merged, withLineEndsOf, writeWhole } from '#authoring/files';
+import { type Io, oneLine, shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { requireShipped } from './add.ts';
 import { changesOf, changesText } from './changes.ts';
 import { declinedFiles, withoutOutdatedConflicts } from './conflicts.ts';
-import { BINDING, DENY_OFF, FILES, type Files, filesOf, normalized, OLD_DENY, POLICY } from './copy-files.ts';
+import {
+  BINDING,
+  DENY_OFF,
+  FILES,
+  type Files,
+  filesOf,
+  manifestsOf,
+  normalized,
+  OLD_DENY,
+  POLICY,
+} from './copy-files.ts';
 import { mergeFile, type Outdated, outdatedFiles, type Versions } from './merge-copy.ts';
 import { type Origin, originFinder, recordedFolders, shippedOrigin, writeOrigin } from './origin.ts';
-import { type ProjectEffects, projectEffects } from './project-effects.ts';
+import { copyError, type ProjectEffects, projectEffects } from './project-effects.ts';
+import { errorsOf, errorText, newError, type ProjectFiles, readProject, withEdits } from './project-files.ts';
 import { readShippedPolicies } from './shipped.ts';
 
 export interface Updated {
   readonly folder: string;
-  /** Somebody must act after `stopped`, where the copy is unchanged, and after `unfinished`, where an exception no longer fits it. */
+  /** Somebody must act after `stopped`, where the copy is unchanged, and after `unfinished`, where the project does not compile with it. */
   readonly state: 'updated' | 'current' | 'foreign' | 'declined' | 'stopped' | 'unfinished';
   /** For the user. It completes a sentence that begins with the folder. */
   readonly outcome: string;
@@ -77,7 +88,8 @@ function hasUpdate(copy: Copy, origin: Origin): boolean {
 }
 
 /**
- * Gives the outcome of each policy as soon as it has one. `projectPaths` have the team's own bindings and exceptions.
+ * Gives the outcome of each policy as soon as it has one, and a second for one that does not compile in the end.
+ * `projectPaths` have the team's own bindings and exceptions.
  * Throws `InputError`; for a wrong name, before it changes a file.
  */
 export async function* updatePolicies(
@@ -91,9 +103,36 @@ export async function* updatePolicies(
   if (missing !== undefined)
     throw new InputError(`${join(to, missing, POLICY)} does not exist; \`postern add ${missing}\` copies the policy`);
 
-  const project = await readManifests(projectPaths, io);
-  for (const copy of await readCopies([...new Set(names)], to, io))
-    yield { folder: copy.folder, ...(await update(copy, project, io)) };
+  const project = await readProject(projectPaths, io);
+  const outcomes: Updated[] = [];
+  for (const copy of await readCopies([...new Set(names)], to, io)) {
+    const outcome = { folder: copy.folder, ...(await update(copy, project, io)) };
+    outcomes.push(outcome);
+    yield outcome;
+  }
+
+  if (!outcomes.some(({ state }) => state === 'stopped' || state === 'unfinished'))
+    yield* remainingErrors(outcomes, project, await readProject(projectPaths, io));
+}
+
+/**
+ * Names each copy with which the project does not compile. That can be left from an earlier run, or from a conflict
+ * that was resolved wrongly. An older error in another part of the project is not the update's.
+ */
+async function* remainingErrors(
+  outcomes: readonly Updated[],
+  before: ProjectFiles,
+  after: ProjectFiles,
+): AsyncGenerator<Updated> {
+  if (errorsOf(after).length === 0) return;
+
+  for (const { folder, state } of outcomes.filter((outcome) => outcome.state !== 'foreign')) {
+    const files = await filesOf(folder);
+    const added = state === 'updated' && newError(before, withEdits(before, manifestsOf(folder, files)));
+    const error = added ? errorText(added) : copyError(after, folder, files);
+    if (error !== undefined)
+      yield { folder, state: 'unfinished', outcome: `does not compile in your project: ${oneLine(error)}` };
+  }
 }
 
 async function readCopies(names: readonly string[], to: string, io: Io): Promise<readonly Copy[]> {
@@ -109,7 +148,7 @@ async function readCopies(names: readonly string[], to: string, io: Io): Promise
   return copies;
 }
 
-async function update(copy: Copy, project: readonly ManifestFile[], io: Io): Promise<Omit<Updated, 'folder'>> {
+async function update(copy: Copy, project: ProjectFiles, io: Io): Promise<Omit<Updated, 'folder'>> {
   const { name, folder, files, origin, shipped } = copy;
   if (origin === undefined) return { state: 'foreign', outcome: 'is skipped: it is not a copy of the shipped policy' };
   const obstacle = obstacleOf(copy);
@@ -177,7 +216,7 @@ function effectsOf(
   { folder, files, shipped }: Copy,
   origin: Origin,
   merges: readonly Merge[],
-  project: readonly ManifestFile[],
+  project: ProjectFiles,
 ): ProjectEffects {
   const resolved = (origin.conflicts ?? []).filter(({ name }) => DECIDING.includes(name));
   const changesDenial = origin.files.get(DENY_OFF) !== shipped.files.get(DENY_OFF);

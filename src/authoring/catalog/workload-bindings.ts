@@ -1,20 +1,14 @@
 /**
  * Most shipped policies deny a Pod, and only warn about its workload, in a second binding. A Deployment with the strategy
- * `Recreate` then loses its old Pods and gets no new ones. `--workloads` makes that binding deny too.
+ * `Recreate` then loses its old Pods and gets no new ones. `--workloads` makes that binding deny too, or adds one.
+ * It never changes a binding for Pods. Whether the result is right is decided in `proof/`.
  */
-import { type Document, isSeq, parseAllDocuments } from 'yaml';
+import { isDeepStrictEqual } from 'node:util';
+import { Document, isSeq, parseAllDocuments } from 'yaml';
 import { withLineEndsOf } from '#authoring/files';
-import {
-  coverAllWorkloads,
-  isForWorkloads,
-  mismatchText,
-  partnersOf,
-  type SplitBinding,
-  splitBindingOf,
-  strayDenials,
-} from '#authoring/lint/split-bindings.ts';
+import { coverAllWorkloads, partnersOf, type SplitBinding, splitBindingOf } from '#authoring/lint/split-bindings.ts';
 import { InputError } from '#engine/diagnostics';
-import { isObject, type JsonObject, objectsAt, stringAt, valueAt } from '#engine/values';
+import { isObject, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 
 /** The shipped comment that says why the binding only warns. */
 const WARNING_COMMENT = /^ *# (?:Workloads are|An? .* is) only warned about[,:].*\r?\n/gm;
@@ -43,47 +37,71 @@ function lackingWorkloads<Binding extends SplitBinding>(all: readonly Binding[])
   return denying.filter((binding) => binding.side === 'pods' && !coverAllWorkloads(partnersOf(binding, denying)));
 }
 
-/** What `denyingWorkloads` needs to know of a copy that a team may have edited. */
-export interface Surroundings {
-  /** Of `binding.yaml`, for messages. */
-  readonly path: string;
-  /** The policy's bindings in other files. */
-  readonly others: readonly JsonObject[];
-  /** Whether the policy matches Pods, and not only workloads. */
-  readonly judgesPods: boolean;
-}
-
 /**
- * Makes a `binding.yaml` deny workloads exactly where it denies their Pods. A binding for workloads is switched if it
- * applies where a denying one for Pods does. A binding for Pods without such a partner gets the workloads itself.
- * Throws `InputError` if neither would be exact.
+ * Edits a `binding.yaml`, so that each binding in it that denies Pods has a partner that denies their workloads.
+ * A partner that only warns is switched, if it still has its shipped rules. Otherwise a new one is added.
+ * `shipped` is the text of the shipped `deny.yaml.off`, and `others` are the project's bindings in other files.
  */
-export function denyingWorkloads(text: string, surroundings?: Surroundings): string {
-  const own = bindingsIn(parseAllDocuments(text));
-  if (surroundings) requireExactSwitch(own, surroundings);
+export function denyingWorkloads(text: string, shipped: string, others: readonly JsonObject[] = []): string {
+  const [model] = bindingsIn(parseAllDocuments(shipped)).filter((binding) => !binding.denies);
+  if (!model) return text;
 
-  const partners = lackingWorkloads(own).flatMap((forPods) => partnersOf(forPods, own));
-  const warning = own.filter((binding) => !binding.denies && partners.includes(binding));
-  const switched = widened(withDeny(text, warning));
-  return switched === text ? text : switched.replace(WARNING_COMMENT, '');
+  const rules = rulesOf(model.document.toJS());
+  const elsewhere = others.map(splitBindingOf);
+  const lackingIn = (own: readonly WrittenBinding[]): readonly SplitBinding[] =>
+    lackingWorkloads([...own, ...elsewhere]);
+
+  const written = bindingsIn(parseAllDocuments(text));
+  const partners = lackingIn(written).flatMap((forPods) => partnersOf(forPods, written));
+  const warning = written
+    .filter((binding) => !binding.denies && partners.includes(binding))
+    .filter(({ document }) => isDeepStrictEqual(rulesOf(document.toJS()), rules));
+  const switched = withDeny(text, warning);
+
+  const own = bindingsIn(parseAllDocuments(switched));
+  const lacking = lackingIn(own);
+  const taken = [...own, ...elsewhere].map(({ name }) => name);
+  const added = own
+    .filter((binding) => lacking.includes(binding))
+    .map(({ name, document }) => partnerFor(document.toJS(), freeName(name, taken), rules));
+
+  const edited = withDocuments(switched, added);
+  return edited === text ? text : edited.replace(WARNING_COMMENT, '');
 }
 
-function requireExactSwitch(own: readonly SplitBinding[], { path, others, judgesPods }: Surroundings): void {
-  const all = [...own, ...others.map(splitBindingOf)];
-  const refuse = (reason: string, fix: string): never => {
-    throw new InputError(`nothing was switched, because of ${path}: ${reason}. ${fix}`);
-  };
+/** The `resourceRules` and `excludeResourceRules` of a binding, where it has them. */
+function rulesOf(binding: JsonObject): JsonObject {
+  const fields = Object.entries(objectAt(binding, 'spec', 'matchResources') ?? {});
+  return Object.fromEntries(fields.filter(([field]) => RULE_FIELDS.includes(field)));
+}
 
-  const [stray] = strayDenials(all);
-  if (stray) refuse(`${mismatchText(stray)}, and both deny`, 'Give both the same, and run this again');
+const RULE_FIELDS: readonly string[] = ['resourceRules', 'excludeResourceRules'];
 
-  for (const binding of lackingWorkloads(all)) {
-    const byHand = `Write a binding that denies the workloads of \`${binding.name}\` yourself`;
-    if (!own.includes(binding))
-      refuse(`the binding \`${binding.name}\` is in another file`, `Move it there, or: ${byHand}`);
-    if (binding.selectsObjects && judgesPods)
-      refuse(`\`${binding.name}\` selects Pods by their labels or names, and a workload has others`, byHand);
-  }
+/** A copy of a binding for Pods, with its selectors, clusters, params and actions, but with the rules for workloads. */
+function partnerFor(forPods: JsonObject, name: string, rules: JsonObject): Document {
+  const fields = Object.entries(objectAt(forPods, 'spec', 'matchResources') ?? {});
+  const selectors = Object.fromEntries(fields.filter(([field]) => !RULE_FIELDS.includes(field)));
+
+  const partner = new Document({
+    ...forPods,
+    metadata: { ...objectAt(forPods, 'metadata'), name },
+    spec: { ...objectAt(forPods, 'spec'), matchResources: { ...selectors, ...rules } },
+  });
+  partner.commentBefore = ` Denies workloads where ${stringAt(forPods, 'metadata', 'name')} denies Pods. Edit both alike.`;
+  return partner;
+}
+
+function freeName(forPods: string, taken: readonly string[]): string {
+  let name = `${forPods}-workloads`;
+  while (taken.includes(name)) name += '-deny';
+  return name;
+}
+
+function withDocuments(text: string, documents: readonly Document[]): string {
+  if (documents.length === 0) return text;
+
+  const added = documents.map((document) => `---\n${documentText(document)}`).join('');
+  return text + withLineEndsOf(text, text.endsWith('\n') ? added : `\n${added}`);
 }
 
 /** Only the actions change, so that the rest of the file stays as it was written. */
@@ -98,29 +116,11 @@ function withDeny(text: string, bindings: readonly WrittenBinding[]): string {
   }, text);
 }
 
-/** Removes the rules that keep workloads from the denying bindings that still lack a partner. */
-function widened(text: string): string {
-  const documents = parseAllDocuments(text);
-  const alone = lackingWorkloads(bindingsIn(documents));
-  if (alone.length === 0) return text;
-
-  const match = ['spec', 'matchResources'];
-  for (const { document } of alone) {
-    const excluded = objectsAt(document.toJS(), ...match, 'excludeResourceRules');
-    for (const [index, rule] of [...excluded.entries()].toReversed())
-      if (isForWorkloads(rule)) document.deleteIn([...match, 'excludeResourceRules', index]);
-
-    if (excluded.every(isForWorkloads)) document.deleteIn([...match, 'excludeResourceRules']);
-    document.deleteIn([...match, 'resourceRules']);
-  }
-  return withLineEndsOf(text, documents.map(documentText).join('---\n'));
-}
-
 /** Like Kubernetes' own Pod Security admission, these judge each update of a workload. The others let it scale. */
 const JUDGING_EACH_UPDATE: readonly string[] = ['pod-security-baseline', 'pod-security-restricted'];
 
 const CONDITION_NAME = 'template-is-new-or-changed';
-const CONDITION = `# Workloads are denied, so an older violator could otherwise not even be scaled down.
+export const SCALING_CONDITION = `# Workloads are denied, so an older violator could otherwise not even be scaled down.
 - name: ${CONDITION_NAME}
   expression: >-
     oldObject == null || object.kind == 'Pod' ||
@@ -135,10 +135,10 @@ export function allowingScaling(policy: string, text: string): string {
   const [head, indent] = /^ *matchConditions:.*\r?\n(?=(?:\s*#.*\r?\n)*( *)- )/m.exec(text) ?? [];
   if (head === undefined)
     throw new InputError(
-      `nothing was switched: add this to the matchConditions of ${policy}, and run this again\n${CONDITION}`,
+      `nothing was written: add this to the matchConditions of ${policy}, and run this again\n${SCALING_CONDITION}`,
     );
 
-  return text.replace(head, () => head + withLineEndsOf(text, CONDITION.replace(/^(?=.)/gm, indent ?? '')));
+  return text.replace(head, () => head + withLineEndsOf(text, SCALING_CONDITION.replace(/^(?=.)/gm, indent ?? '')));
 }
 
 /** What to add to "denies now" for the text of a `binding.yaml`. Empty if it denies workloads too. */

@@ -31,6 +31,9 @@ export function hasMistypedExtension(path: string): boolean {
   return NEAR_MISSES.test(path) && !MANIFESTS_IN_ANY_CASE.test(path);
 }
 
+/** A path has no file with a Kubernetes object. */
+export class NoManifests extends InputError {}
+
 /** The YAML and JSON files at some paths, each once: in the order given, those of a folder by name. Throws `InputError`. */
 export async function findManifests(
   paths: readonly string[],
@@ -43,8 +46,8 @@ export async function findManifests(
   const found = new Map<string, FoundFile>();
   for (const given of paths.filter((path) => !isExcluded(basename(path)))) {
     const files = given === '-' ? ['-'] : await filesAt(given, search);
-    if (files.length === 0 && hasWildcard(given)) throw new InputError(`no file matches \`${given}\``);
-    if (files.length === 0) throw new InputError(`found no YAML or JSON file in \`${given}\``);
+    if (files.length === 0 && hasWildcard(given)) throw new NoManifests(`no file matches \`${given}\``);
+    if (files.length === 0) throw new NoManifests(`found no YAML or JSON file in \`${given}\``);
     for (const path of files) found.set(join(path), { path, isDiscovered: !paths.includes(path) });
   }
   return [...found.values()];

@@ -3,9 +3,16 @@
 import { basename, resolve } from 'node:path';
 import { type Io, oneLine, someOf } from '#authoring/output';
 import { readYaml } from '#compiler/manifest';
-import { InputError, type Source } from '#engine/diagnostics';
+import type { Source } from '#engine/diagnostics';
 import { groupBy, stringAt } from '#engine/values';
-import { excluding, filesAt, findManifests, hasMistypedExtension, MANIFESTS_IN_ANY_CASE } from './find-files.ts';
+import {
+  excluding,
+  filesAt,
+  findManifests,
+  hasMistypedExtension,
+  MANIFESTS_IN_ANY_CASE,
+  NoManifests,
+} from './find-files.ts';
 import { OWN_OUTPUT, ownOutputAmong } from './own-output.ts';
 import { findPackages, renderCommand } from './packages.ts';
 import { decodeText, readBytes, textChunks } from './read-text.ts';
@@ -64,7 +71,7 @@ export async function readManifests(
     const names = some.map(({ path }) => path);
     io.err(`${oneLine(`skipped ${someOf(names, 'files')}: ${reason}`)}\n`);
   }
-  if (sources.length === 0) throw new InputError(`found no Kubernetes object in \`${paths.join('`, `')}\``);
+  if (sources.length === 0) throw new NoManifests(`found no Kubernetes object in \`${paths.join('`, `')}\``);
   return sources;
 }
 

@@ -28,11 +28,9 @@ export interface SplitBinding {
   readonly helm: string | undefined;
   /** Where it applies: for each field that decides that, its value as JSON. */
   readonly scope: Readonly<Record<string, string>>;
-  /** Whether it selects objects by their own labels or names. Those of a workload are not those of its Pods. */
-  readonly selectsObjects: boolean;
 }
 
-export const isForWorkloads = ({ resources = [] }: NamedRule): boolean =>
+const isForWorkloads = ({ resources = [] }: NamedRule): boolean =>
   resources.every((resource) => WORKLOAD_RESOURCES.includes(resource));
 
 const isForPods = ({ resources = [], resourceNames }: NamedRule): boolean =>
@@ -66,7 +64,6 @@ export function splitBindingOf(binding: JsonObject): SplitBinding {
     side,
     helm: selectorAt('objectSelector').find(isHelm)?.operator,
     scope: Object.fromEntries(Object.entries(scope).map(([field, value]) => [field, JSON.stringify(value)])),
-    selectsObjects: objectSelector.length > 0 || [included, excluded].flat().some((rule) => rule?.resourceNames),
   };
 }
 

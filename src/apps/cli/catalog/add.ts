@@ -1,6 +1,6 @@
 /** `postern add`: copies policies that ship with postern into the user's repository. */
 import { existsSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
+import { join, relative } from 'node:path';
 import {
   addPolicies,
   addTrustedRoots,
@@ -75,7 +75,8 @@ export const add: Verb = defineVerb({
       io.err('--deny is for new copies; --enforce switches those that you have\n');
     const names = [...args.paths, ...(standard === undefined ? [] : await missingFor(standard, to, io))];
     if (names.length === 0) return 0;
-    const { added, existing } = await addPolicies({ names, to, deny: args.given('deny'), workloads }, io);
+    const options = { names, to, deny: args.given('deny'), workloads, projectPaths: await projectPaths(to) };
+    const { added, existing } = await addPolicies(options, io);
     for (const { folder, patch } of existing) {
       io.out(patch);
       const state =
@@ -107,7 +108,8 @@ async function enforce(
   const missing = names.filter((name) => !copied.includes(name));
   if (missing.length > 0) io.err(`not in \`${to}\`, and so not enforced: ${missing.join(', ')}\n`);
 
-  for (const line of await enforcePolicies({ names: [...named, ...copied], to, workloads }, io)) io.out(`${line}\n`);
+  const options = { names: [...named, ...copied], to, workloads, projectPaths: await projectPaths(to) };
+  for (const line of await enforcePolicies(options, io)) io.out(`${line}\n`);
   io.out('\n`postern sync --dry-run --impact` shows what that would deny.\n');
   return 0;
 }
@@ -130,11 +132,14 @@ async function update(named: readonly string[], standard: string | undefined, to
   return states.has('stopped') || states.has('unfinished') ? 1 : 0;
 }
 
-/** The `policies` of postern.yaml, if the copies are among them. An update needs no project, so a broken one counts as none. */
+/** The `policies` of postern.yaml, if the copies are among them. `add` needs no project, so a broken one counts as none. */
 async function projectPaths(to: string): Promise<readonly string[]> {
   try {
-    const paths = (await loadProject(undefined)).policies.filter((path) => existsSync(resolve(path)));
-    return paths.some((path) => !relative(path, to).startsWith('..')) ? paths : [to];
+    const paths = (await loadProject(undefined)).policies;
+    // An entry can be the folder of the copies, one above it, or that of one copy.
+    const isRelated = (path: string): boolean =>
+      [relative(path, to), relative(to, path)].some((way) => !way.startsWith('..'));
+    return paths.some(isRelated) ? paths : [to];
   } catch (error) {
     if (error instanceof InputError) return [to];
     throw error;

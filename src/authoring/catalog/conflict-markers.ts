@@ -1,0 +1,19 @@
+/** Git can merge lines without a conflict into a file that is wrong. Its `.conflict` file needs markers all the same. */
+import { diffLines } from 'diff';
+
+/** Both texts end with a line break. Each place where they differ becomes a conflict, with Git's markers. */
+export function markDifferences(yours: string, proposed: string): string {
+  let text = '';
+  let [removed, added] = ['', ''];
+
+  for (const part of [...diffLines(yours, proposed), { value: '', added: false, removed: false }]) {
+    if (part.removed) removed += part.value;
+    else if (part.added) added += part.value;
+    else {
+      if (removed + added !== '') text += `<<<<<<< yours\n${removed}=======\n${added}>>>>>>> new-template\n`;
+      text += part.value;
+      [removed, added] = ['', ''];
+    }
+  }
+  return text;
+}

@@ -1,0 +1,192 @@
+/** The clusters, namespaces, labels and names under which a policy's bindings and exceptions can decide differently. */
+import type { Manifest } from '#compiler/manifest';
+import {
+  type LabelSelector,
+  type Labels,
+  type MatchResources,
+  NAMESPACE_NAME,
+  parseSelector,
+  parseSelectorText,
+  type Selector,
+} from '#engine/kubernetes';
+import { type CompiledException, type CompiledPolicies, clusterSelectorOf, type Viewpoint } from '#engine/policy';
+import { groupsOf, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
+import { labelSamples } from './label-samples.ts';
+
+export interface Situation {
+  readonly cluster: Omit<Viewpoint, 'now'>;
+  /** The labels of the namespace, with its name. */
+  readonly namespace: Labels;
+  readonly identity: Identity;
+}
+
+/** What a workload and its Pods have, beside the fields of a test object. */
+export interface Identity {
+  /** The name of the workload. */
+  readonly name?: string;
+  /** Only workloads of this kind are tried. */
+  readonly kind?: string;
+  /** The labels and annotations of the workload itself, and those of its Pods. */
+  readonly ofWorkload?: JsonObject;
+  readonly ofPods?: JsonObject;
+  readonly serviceAccountName?: string;
+  /** The `spec` of an exception, whose containers, images and values the Pods get. */
+  readonly excepted?: JsonObject;
+  /** What mentions this identity, for messages: "the objectSelector of the binding `prod`". */
+  readonly source?: string;
+}
+
+/** For a namespace whose name no selector mentions. */
+export const ANY_NAMESPACE = 'example';
+
+/** Nothing creates these, so an exception for one covers all that it leads to. */
+const TOP_KINDS: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob'];
+
+/**
+ * Lists the situations for the only validating policy of `compiled`. Those with no identity come first, so a later
+ * mismatch is due to its identity. `namespaces` are further names to try.
+ */
+export function situationsOf(
+  compiled: CompiledPolicies,
+  documents: readonly Manifest[],
+  namespaces: readonly string[],
+): readonly Situation[] {
+  const matches = compiled.validating.flatMap(({ name, matchConstraints, bindings }) => [
+    { owner: `the policy \`${name}\``, ...matchConstraints },
+    ...bindings.map((binding) => ({ owner: `the binding \`${binding.name}\``, ...binding.matchResources })),
+  ]);
+  const clusterSelectors = [
+    ...compiled.validating.flatMap(({ bindings }) => bindings.map(({ clusterSelector }) => clusterSelector)),
+    ...compiled.params.map(clusterSelectorOf),
+  ];
+
+  /** Each combination of the bindings' clusters and namespaces, within those of an exception. */
+  const placesFor = (
+    names: readonly string[],
+    exception?: CompiledException,
+  ): readonly Omit<Situation, 'identity'>[] => {
+    const clusters = labelSamples([...clusterSelectors, exception?.clusterSelector].flatMap(clusterSelectorIn));
+    const selectors = matches.flatMap(({ namespaceSelector }) => selectorIn(namespaceSelector));
+    const named = names.map((name) => ({ requirements: [{ key: NAMESPACE_NAME, operator: 'In', values: [name] }] }));
+    const samples = labelSamples([...selectors, ...(named as readonly Selector[])])
+      .map((labels) => ({ [NAMESPACE_NAME]: ANY_NAMESPACE, ...labels }))
+      .filter((labels) => !exception?.namespaces || names.includes(labels[NAMESPACE_NAME]));
+
+    const cluster = exception?.clusters?.[0];
+    return clusters.flatMap((labels) => samples.map((namespace) => ({ cluster: { cluster, labels }, namespace })));
+  };
+
+  const conditions = compiled.validating.flatMap(({ matchConditions }) => matchConditions);
+  const identities = [
+    {},
+    ...matches.flatMap(selectedIdentities),
+    ...conditions.flatMap(({ name, expression }) =>
+      identitiesIn(expression.source).map((identity) => ({ ...identity, source: `the match condition \`${name}\`` })),
+    ),
+  ];
+  const places = placesFor(namespaces);
+
+  const excepted = (compiled.exceptions ?? []).flatMap((exception) => {
+    const written = documents.find(({ kind, name }) => kind === 'Exception' && name === exception.name);
+    const spec = objectAt(written?.object ?? {}, 'spec') ?? {};
+    const names = exception.namespaces?.map(sampleName) ?? [...namespaces, ...conditionsOf(spec).flatMap(namespacesIn)];
+    return crossed(exceptedIdentities(exception, spec), placesFor(names, exception));
+  });
+  return [...crossed(identities, places), ...excepted];
+}
+
+function crossed(
+  identities: readonly Identity[],
+  places: readonly Omit<Situation, 'identity'>[],
+): readonly Situation[] {
+  const distinct = groupsOf(identities, ({ source: _, ...identity }) => JSON.stringify(identity));
+  return distinct.flatMap(([identity]) => places.map((place) => ({ ...place, identity })));
+}
+
+function selectorIn(selector: LabelSelector | undefined): readonly Selector[] {
+  const parsed = parseSelector(selector ?? {});
+  return 'error' in parsed ? [] : [parsed];
+}
+
+function clusterSelectorIn(text: string | undefined): readonly Selector[] {
+  const parsed = parseSelectorText(text ?? '');
+  return 'error' in parsed ? [] : [parsed];
+}
+
+/** The labels of an `objectSelector`, and the names of `resourceNames`. */
+function selectedIdentities({ owner, ...match }: MatchResources & { readonly owner: string }): readonly Identity[] {
+  const labelled = labelSamples(selectorIn(match.objectSelector))
+    .slice(1)
+    .flatMap((labels) => withMetadataAnywhere({ labels }));
+  const names = [...(match.resourceRules ?? []), ...(match.excludeResourceRules ?? [])]
+    .flatMap(({ resourceNames = [] }) => resourceNames)
+    .flatMap(workloadNames);
+
+  return [
+    ...labelled.map((identity) => ({ ...identity, source: `the objectSelector of ${owner}` })),
+    ...names.map((name) => ({ name, source: `the field resourceNames of ${owner}` })),
+  ];
+}
+
+/** A workload need not have the labels of its Pods, nor they its own. */
+function withMetadataAnywhere(metadata: JsonObject): readonly Identity[] {
+  return [{ ofPods: metadata }, { ofWorkload: metadata }, { ofPods: metadata, ofWorkload: metadata }];
+}
+
+function exceptedIdentities({ name, objects }: CompiledException, spec: JsonObject): readonly Identity[] {
+  const named = objects?.flatMap((object): readonly Identity[] =>
+    TOP_KINDS.includes(object.kind)
+      ? [{ kind: object.kind, name: sampleName(object.name) }]
+      : workloadNames(object.name).map((workload) => ({ name: workload })),
+  );
+  const mentioned = [{}, ...conditionsOf(spec).flatMap(identitiesIn)];
+
+  return (named ?? [{}]).flatMap((object) =>
+    mentioned.map((identity) => ({ ...identity, ...object, excepted: spec, source: `the exception \`${name}\`` })),
+  );
+}
+
+function conditionsOf(spec: JsonObject): readonly string[] {
+  return objectsAt(spec, 'matchConditions').map((condition) => stringAt(condition, 'expression'));
+}
+
+/** A name that a pattern matches: `ci-x` for `ci-*`. */
+function sampleName(pattern: string): string {
+  return pattern.replaceAll('*', 'x');
+}
+
+/** The workloads that have a name, or can give it to what they create: `db` for `db-0`, `db-*` and `data-db-0`. */
+function workloadNames(pattern: string): readonly string[] {
+  const name = sampleName(pattern);
+  const owner = name.replace(/-[^-]*$/, '');
+  return [...new Set([owner, name.replace(/-$/, ''), owner.replace(/^[^-]*-/, '')])];
+}
+
+/** The strings of an expression that can be a name, or the key or value of a label. */
+function literalsIn(source: string): readonly string[] {
+  return [...new Set(Array.from(source.matchAll(/['"]([a-zA-Z0-9][\w./-]*)['"]/g), ([, text = '']) => text))];
+}
+
+function namespacesIn(source: string): readonly string[] {
+  return /\bnamespace\b/.test(source) ? literalsIn(source) : [];
+}
+
+/** For a condition that reads names, labels or annotations: identities that have its strings there. */
+function identitiesIn(source: string): readonly Identity[] {
+  const literals = literalsIn(source);
+  const fields = Array.from(source.matchAll(/\b(?:labels|annotations)\.\??(\w+)\b(?!\()/g), ([, key = '']) => key);
+  const keys = [...literals, ...fields];
+
+  const withMaps = ['labels', 'annotations']
+    .filter((field) => source.includes(field))
+    .flatMap((field) =>
+      [...literals, 'true'].map((value) => ({ [field]: Object.fromEntries(keys.map((key) => [key, value])) })),
+    );
+  const readsName = /(?:metadata|request)\.\??(?:name|generateName)\b/.test(source);
+
+  return [
+    ...withMaps.flatMap(withMetadataAnywhere),
+    ...(readsName ? literals.flatMap(workloadNames).map((name) => ({ name })) : []),
+    ...(source.includes('serviceAccountName') ? literals.map((name) => ({ serviceAccountName: name })) : []),
+  ];
+}
