@@ -7,7 +7,7 @@ import { ClusterError, isRefusedByRbac, isUnknownPath } from './cluster-error.ts
 import { clusterInfo } from './cluster-info.ts';
 import { credentialsOf, endpointOf } from './credentials.ts';
 import { toolEnvironment } from './environment.ts';
-import { FIELD_MANAGER, ownershipPatch, withLastApplied } from './field-ownership.ts';
+import { COMMAND_MANAGER, managerFor, ownershipPatch, withLastApplied } from './field-ownership.ts';
 import type { ClientIo } from './io.ts';
 import { getObjects, inContext, kubectl, runKubectl } from './kubectl.ts';
 import { discover, keptObjects, nameSelector, pagesOf, rawReader, readPage } from './listing.ts';
@@ -16,7 +16,7 @@ import { discover, keptObjects, nameSelector, pagesOf, rawReader, readPage } fro
  * To validate a List, kubectl downloads and parses the cluster's whole OpenAPI document, which is two thirds of its CPU time. A server-side
  * apply refuses an unknown field without that.
  */
-const APPLY = ['apply', '--server-side', '--validate=false', '--force-conflicts', `--field-manager=${FIELD_MANAGER}`];
+const APPLY = ['apply', '--server-side', '--validate=false', '--force-conflicts'];
 
 /** An empty `context` is the present one, or the service account of the Pod that this runs in. */
 export function kubectlClient(io: ClientIo, context: string): ClusterClient {
@@ -40,22 +40,26 @@ export function kubectlClient(io: ClientIo, context: string): ClusterClient {
     delete: async (references) => void (await run(['delete', '--ignore-not-found'], references.map(stubOf))),
     async apply(objects) {
       const versions = new Map(objects.map((one) => [keyOf(one), stringAt(one, 'metadata', 'resourceVersion')]));
-      for (const existing of await get(objects.map(referenceOf))) {
-        const [patch, version] = [ownershipPatch(existing), versions.get(keyOf(existing))];
+      const present = await get(objects.map(referenceOf));
+      const manager = managerFor(present);
+
+      for (const existing of present) {
+        const [patch, version] = [ownershipPatch(existing, manager), versions.get(keyOf(existing))];
         if (!patch) continue;
         const args = ['patch', '--type=merge', '--output=json', `--patch=${stringifyJson(atVersion(patch, version))}`];
         const [patched] = objectsIn(await run(args, [stubOf(referenceOf(existing))]));
         if (version) versions.set(keyOf(existing), stringAt(patched, 'metadata', 'resourceVersion'));
       }
+
       await run(
-        APPLY,
+        [...APPLY, `--field-manager=${manager}`],
         objects.map((one) => atVersion(withLastApplied(atVersion(one, '')), versions.get(keyOf(one)))),
       );
     },
     async checkRights(objects) {
       // Other errors are expected: in a dry run, an object does not find the namespace or the policy that comes before it.
       await run(
-        [...APPLY, '--dry-run=server'],
+        [...APPLY, `--field-manager=${COMMAND_MANAGER}`, '--dry-run=server'],
         objects.map((one) => atVersion(one, '')),
       ).catch((error: Error) => {
         if (isRefusedByRbac(error)) throw new ClusterError('forbidden', error.message);

@@ -6,7 +6,7 @@
  * Anything that can quote a webhook's URL must pass `withoutTokens`.
  */
 
-import type { ClusterClient } from '#cluster-client';
+import { appliersOf, type ClusterClient, leftoverManagerOf } from '#cluster-client';
 import { type JsonObject, objectAt, stringAt, timeSince } from '#engine/values';
 import {
   asObject,
@@ -180,14 +180,24 @@ function senderStatus({ now, signer }: Fleet, uid: string, failures: SenderStatu
 }
 
 /**
- * Reduces an object for the report. It drops the status, all metadata but name, labels and annotations, and the
+ * Reduces an object for the report. It drops the status, most metadata but name, labels and annotations, and the
  * annotation in which kubectl keeps a copy of the whole object.
  */
 function reportedFields({ status: _, ...object }: JsonObject): JsonObject {
   const labels = objectAt(object, 'metadata', 'labels') ?? {};
   const { 'kubectl.kubernetes.io/last-applied-configuration': __, ...annotations } =
     objectAt(object, 'metadata', 'annotations') ?? {};
-  return { ...object, metadata: { name: stringAt(object, 'metadata', 'name'), labels, annotations } };
+  const name = stringAt(object, 'metadata', 'name');
+  return { ...object, metadata: { name, labels, annotations, ...leftoverFields(object) } };
+}
+
+/** Returns the metadata that `status` needs to name and repair a leftover field manager. Empty if there is none. */
+function leftoverFields(object: JsonObject): JsonObject {
+  if (leftoverManagerOf(object) === undefined) return {};
+  return {
+    resourceVersion: stringAt(object, 'metadata', 'resourceVersion'),
+    managedFields: appliersOf(object).map((manager) => ({ manager, operation: 'Apply' })),
+  };
 }
 
 /** Replaces each token in a URL path with its digest, because whoever may read the store must not learn a token. */

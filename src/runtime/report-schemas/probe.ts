@@ -17,6 +17,9 @@ const METADATA = v.object({
   name: v.string(),
   labels: v.exactOptional(STRING_MAP),
   annotations: v.exactOptional(STRING_MAP),
+  /** Both are there only while postern shares the object with another applier. Older readers ignore them. */
+  resourceVersion: v.exactOptional(v.string()),
+  managedFields: v.exactOptional(v.array(v.object({ manager: v.string(), operation: v.string() }))),
 });
 
 const SELECTOR = v.looseObject({

@@ -13,6 +13,7 @@ import { isSuspended } from '../objects/suspend.ts';
 import { isSameLabels, isSameView } from '../rollout/views.ts';
 import type { ClusterState } from './cluster-state.ts';
 import { failing, type Problem, pending } from './condition.ts';
+import { leftoverManagerProblem } from './leftover-manager.ts';
 import { hasOldWebhooks, oldWebhooksProblem } from './older-webhooks.ts';
 import type { WebhookEdit } from './webhook-edit.ts';
 
@@ -26,6 +27,10 @@ export function webhooksProblem(state: ClusterState): Problem | undefined {
   if (isSuspended(installed)) return failing(`it admits everything since \`postern suspend\`: ${fix}`);
   if (isExempting(state, installed))
     return failing(`AKS exempts each namespace with the label control-plane=true from its webhooks: ${fix}`);
+
+  // This can be the cause of each difference below.
+  const leftover = leftoverManagerProblem(state);
+  if (leftover !== undefined) return failing(leftover);
 
   if (hasOldWebhooks(installed)) {
     const problem = oldWebhooksProblem(project, cluster, installed);
