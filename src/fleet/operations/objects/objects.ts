@@ -15,6 +15,7 @@ import {
   stringifyJson,
 } from '#engine/values';
 import { CLUSTER_KEY_FILES, canonicalJson } from '#runtime/bundle';
+import { withoutAdmittedChanges } from './admitted-changes.ts';
 import { withoutManagedNamespaces } from './managed-namespaces.ts';
 import { withoutVariables } from './manifest-text.ts';
 
@@ -25,7 +26,7 @@ import { withoutVariables } from './manifest-text.ts';
  * Installed objects have this name. With another, a sync would refuse them as foreign. The digest makes a removed field
  * show, although `isCurrent` allows extra fields.
  */
-const DIGEST = 'postern/digest';
+export const DIGEST = 'postern/digest';
 
 /**
  * Matches the path of one of postern's webhooks. The groups are the cluster, its token, and what follows the phase,
@@ -144,7 +145,7 @@ export function joinReferences(
 export function isCurrent(wanted: JsonObject, actual: JsonObject | undefined, provider: Provider): boolean {
   if (!actual || !containsWanted(actual['metadata'], wanted['metadata'])) return false;
   if (!stringAt(wanted, 'apiVersion').startsWith('admissionregistration.k8s.io/'))
-    return containsWanted(actual, withoutDefaults(wanted));
+    return containsWanted(withoutAdmittedChanges(actual, wanted), withoutDefaults(wanted));
   const content = ({ webhooks, spec }: JsonObject): Json | undefined => webhooks ?? spec;
   return isEquivalent(content(wanted), content(withoutManagedNamespaces(actual, wanted, provider)));
 }
