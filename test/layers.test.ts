@@ -31,7 +31,7 @@ const OPERATIONS = [
     'older-formats',
     'rollout',
   ],
-  ...['facts', 'objects', 'observe', 'audit', 'pods', 'gitops', 'certificates', 'publish'],
+  ...['facts', 'objects', 'observe', 'audit', 'pods', 'installation', 'gitops', 'certificates', 'publish'],
   'for-sender.ts',
   ...['render', 'diff', 'state', 'plan', 'deliver', 'sync', 'join', 'health', 'roles', 'index.ts'],
 ];

@@ -3,5 +3,6 @@ export { withInlineParams } from './inline-params.ts';
 export { exceededLimits } from './limits.ts';
 export { type NativeCopies, nativeCopiesOf, outside } from './native-copies.ts';
 export { nativeFiles } from './native-files.ts';
+export { NOT_OWN_OBJECT, type OwnObjects, unlessOwnObject } from './own-objects.ts';
 export { mayDenyFirstConfiguration, NOT_PROBE } from './own-requests.ts';
 export { isParamWatch } from './param-watch.ts';

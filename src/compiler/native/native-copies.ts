@@ -7,7 +7,7 @@ import type { JsonObject } from '#engine/values';
 import { type BoundPolicy, outsideOfPatterns } from '#engine/webhook';
 import { byNamespace, withInlineParams } from './inline-params.ts';
 import { manifestsOf } from './manifests.ts';
-import { withoutOwnRequests } from './own-requests.ts';
+import { type OwnRequests, withoutOwnRequests } from './own-requests.ts';
 import { paramWatches } from './param-watch.ts';
 import { withConditionsOf, withExceptions } from './with-exceptions.ts';
 
@@ -24,7 +24,7 @@ export function nativeCopiesOf(
   view: CompiledPolicies,
   kubernetes: string | undefined,
   excluded: readonly string[],
-  usesFirstName = false,
+  own: OwnRequests = {},
 ): NativeCopies {
   const leftOut: string[] = [];
   const policies = view.validating.filter((policy) => {
@@ -39,10 +39,7 @@ export function nativeCopiesOf(
   });
   const copies = policies.flatMap((policy) => {
     const narrowed = outside(excluded, policy);
-    return withInlineParams(
-      withExceptions(withoutOwnRequests(narrowed, usesFirstName), view.activeExceptions),
-      view.params,
-    );
+    return withInlineParams(withExceptions(withoutOwnRequests(narrowed, own), view.activeExceptions), view.params);
   });
   const watches = paramWatches(copies.flatMap(({ paramKind }) => paramKind ?? []));
   return { objects: [...watches, ...copies.flatMap(manifestsOf)], policies: policies.map(({ name }) => name), leftOut };

@@ -1,6 +1,7 @@
 /** A native copy must not block the sync that would change it. A name alone gains nobody anything. */
 import type { CompiledValidatingPolicy } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
+import { NOT_OWN_OBJECT, type OwnObjects, unlessOwnObject } from './own-objects.ts';
 
 /** A dry run stores nothing. */
 export const NOT_PROBE =
@@ -11,30 +12,42 @@ const OWN_NAMES = "'postern', 'zzz-postern', 'postern-preflight', 'postern-facts
 const FIRST_NAME = "'0-postern'";
 
 /** Whoever may delete the binding gains nothing by passing it. */
+const MAY_DELETE_BINDING =
+  "authorizer.group('admissionregistration.k8s.io').resource('validatingadmissionpolicybindings').check('delete').allowed()";
+
+/** Keep this text as it is: after a change, `status` reports each copy that has it as out of date. */
 function notSync(names: string): string {
   return `!(request.resource.group in ['admissionregistration.k8s.io', 'rbac.authorization.k8s.io'] &&
   has(request.name) && request.name in [${names}] &&
-  authorizer.group('admissionregistration.k8s.io').resource('validatingadmissionpolicybindings').check('delete').allowed())`;
+  ${MAY_DELETE_BINDING})`;
 }
 
-/**
- * The policy, for `manifestsOf`, without the probe and without writes of postern's webhooks and roles. `0-postern` is
- * among those only with `usesFirstName`, so that the copies of other clusters stay as they are.
- */
-export function withoutOwnRequests(policy: CompiledValidatingPolicy, usesFirstName = false): CompiledValidatingPolicy {
+/** What a cluster gets from postern, besides native copies. */
+export interface OwnRequests {
+  /** Adds `0-postern` to the names of webhook configurations. Without it, the copies stay as they are. */
+  readonly usesFirstName?: boolean | undefined;
+  readonly ownObjects?: readonly OwnObjects[];
+}
+
+/** The policy, for `manifestsOf`, without the probe and without writes of postern's webhooks and other objects. */
+export function withoutOwnRequests(
+  policy: CompiledValidatingPolicy,
+  { usesFirstName, ownObjects = [] }: OwnRequests = {},
+): CompiledValidatingPolicy {
+  const rules = policy.matchConstraints?.resourceRules ?? [];
+  const matches = (group: string): boolean =>
+    rules.some(({ apiGroups = [] }) => apiGroups.includes('*') || apiGroups.includes(group));
+
+  const configurations = usesFirstName ? `${FIRST_NAME}, ${OWN_NAMES}` : OWN_NAMES;
   const guards = [
-    { name: 'postern-probe', groups: ['networking.k8s.io'], source: NOT_PROBE },
-    {
-      name: SYNC_CONDITION,
-      groups: ['admissionregistration.k8s.io', 'rbac.authorization.k8s.io'],
-      source: notSync(usesFirstName ? `${FIRST_NAME}, ${OWN_NAMES}` : OWN_NAMES),
-    },
+    { name: 'postern-probe', source: matches('networking.k8s.io') && NOT_PROBE },
+    { name: SYNC_CONDITION, source: matches('admissionregistration.k8s.io') && notSync(configurations) },
+    { name: NOT_OWN_OBJECT, source: unlessOwnObject(ownObjects, rules, MAY_DELETE_BINDING) },
   ];
 
-  const matched = (policy.matchConstraints?.resourceRules ?? []).flatMap(({ apiGroups = [] }) => apiGroups);
-  const conditions = guards
-    .filter(({ groups }) => matched.some((group) => group === '*' || groups.includes(group)))
-    .map(({ name, source }) => ({ name, expression: { source, code: undefined, type: 'bool' } }));
+  const conditions = guards.flatMap(({ name, source }) =>
+    source ? [{ name, expression: { source, code: undefined, type: 'bool' } }] : [],
+  );
   return { ...policy, matchConditions: [...policy.matchConditions, ...conditions] };
 }
 

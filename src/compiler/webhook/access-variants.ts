@@ -23,7 +23,7 @@ import type { Bound, EntryPlan } from './entries.ts';
  * The most access checks in one webhook. In CEL's cost units, a check costs 350,000. All conditions of a webhook may
  * cost 2,500,000, of which a prefilter can take 1,000,000. Each carried check also doubles the number of variants.
  */
-const MOST_CHECKS = 4;
+export const MOST_CHECKS = 4;
 
 /**
  * Groups bindings by the access checks of their policies, and lets `plan` divide each group into entries. The group

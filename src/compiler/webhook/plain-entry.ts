@@ -10,6 +10,7 @@
  * cluster new webhook URLs at its next sync.
  */
 import { lowestVersionOfExpression } from '#compiler/compile';
+import { NOT_OWN_OBJECT, type OwnObjects, unlessOwnObject } from '#compiler/native';
 import { type MatchCondition, minorOf } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import {
@@ -20,7 +21,7 @@ import {
   type Webhook,
   type WebhookRule,
 } from '#engine/webhook';
-import { carriedBy } from './access-variants.ts';
+import { carriedBy, MOST_CHECKS } from './access-variants.ts';
 import { inPolicyOrder } from './conversions.ts';
 import type { EntryPlan, EntrySettings } from './entries.ts';
 import { filterOf } from './filter.ts';
@@ -32,6 +33,7 @@ export interface WebhookSettings extends EntrySettings {
   /** The minor version of the cluster, if it is known. */
   readonly kubernetes: string | undefined;
   readonly customResources: CompiledPolicies['customResources'];
+  readonly ownObjects: readonly OwnObjects[];
 }
 
 /**
@@ -82,7 +84,7 @@ export function plainEntries(
 
     const webhook = {
       name: webhookName({ phase, name, ...(share && { share }) }, index),
-      ...selectionOf(plan, terms, MOST_CONDITIONS - carried.length, settings),
+      ...selectionOf(plan, terms, carried.length, settings),
       failurePolicy: plan.failurePolicy,
       timeoutSeconds,
       sideEffects: 'None',
@@ -140,23 +142,28 @@ function uniqueTerms(terms: readonly Term[]): readonly Term[] {
   return [...new Map(terms.map((term) => [JSON.stringify(term), term])).values()];
 }
 
-/** Builds the fields of a webhook that decide which requests it gets, from its terms, its checks and the exclusions. */
+/**
+ * Builds the fields of a webhook that decide which requests it gets, from its terms, its checks and the exclusions.
+ * `carriedCount` is the number of access checks that generate.ts will add as further conditions.
+ */
 function selectionOf(
   { checks, bound }: EntryPlan,
   terms: readonly Term[],
-  mostConditions: number,
-  { excluded, customResources }: WebhookSettings,
+  carriedCount: number,
+  settings: WebhookSettings,
 ): Pick<Webhook, 'rules' | 'matchPolicy' | 'namespaceSelector' | 'objectSelector' | 'matchConditions'> {
+  const { excluded, customResources } = settings;
   const { rules, namespaces, object, conditions } = filterOf(terms);
   const access = bound[0]?.policy.matchConditions.filter(({ expression }) => checks.access.includes(expression.source));
 
-  // Excluded namespaces and access checks come first, so that the limit keeps them: the function does not test them
-  // again.
+  // Excluded namespaces, access checks and postern's own objects come first, so that the limit keeps them: the function
+  // does not test them again.
   const matchConditions = uniquelyNamed([
     ...outsideOfPatterns(excluded),
     ...(access ?? []).map(({ name, expression }) => ({ name, expression: expression.source })),
+    ...ownObjectConditions(rules, checks.access.length + carriedCount, settings),
     ...conditions,
-  ]).slice(0, mostConditions);
+  ]).slice(0, MOST_CONDITIONS - carriedCount);
 
   return {
     rules: inPolicyOrder(rules, bound, customResources).map(withoutDefaults),
@@ -165,6 +172,25 @@ function selectionOf(
     ...(object.length > 0 && { objectSelector: { matchExpressions: object } }),
     ...(matchConditions.length > 0 && { matchConditions }),
   };
+}
+
+/** Whoever passes this check can switch all validations off, and so gains nothing by skipping them. */
+const MAY_EDIT_WEBHOOKS =
+  "authorizer.group('admissionregistration.k8s.io').resource('validatingwebhookconfigurations').name('postern').check('patch').allowed()";
+
+/**
+ * Builds the condition that skips postern's own objects, if the rules match any. A webhook that has the most access
+ * checks already gets none: one more could exceed its cost limit, and a webhook that fails open is then skipped.
+ */
+function ownObjectConditions(
+  rules: readonly Rule[],
+  checkCount: number,
+  { ownObjects, lacks }: WebhookSettings,
+): readonly MatchCondition[] {
+  if (lacks === 'conditions' || checkCount >= MOST_CHECKS) return [];
+
+  const expression = unlessOwnObject(ownObjects, rules, MAY_EDIT_WEBHOOKS);
+  return expression === undefined ? [] : [{ name: NOT_OWN_OBJECT, expression }];
 }
 
 /** Leaves out `scope: '*'`, which is the API's default. `scopedRules` puts it back. */

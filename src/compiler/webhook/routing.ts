@@ -10,6 +10,7 @@
  * the order of its fields. An optional flag that is off is left out, so that routings without it keep their ids.
  */
 
+import type { OwnObjects } from '#compiler/native';
 import { type Diagnostic, InputError } from '#engine/diagnostics';
 import { minorOf } from '#engine/kubernetes';
 import { type CompiledPolicies, isPattern, type Phase } from '#engine/policy';
@@ -64,6 +65,8 @@ export interface RoutingOptions {
   readonly timeoutSeconds?: number | undefined;
   /** Names and patterns of namespaces that no policy is enforced in, besides the one of `service`. */
   readonly excludedNamespaces?: readonly string[] | undefined;
+  /** The objects that postern installs. Webhooks skip those if their user may edit the webhooks anyway. */
+  readonly ownObjects?: readonly OwnObjects[];
   /** Set for a function inside the cluster. */
   readonly service?: { readonly namespace: string } | undefined;
   /** The minor version of the cluster, `1.32`. By default it can check everything. */
@@ -157,6 +160,7 @@ function layoutOptionsOf(main: CompiledPolicies, settings: EntrySettings, option
     kubernetes,
     timeoutSeconds,
     caBundleLength,
+    ownObjects: options.ownObjects ?? [],
     customResources: main.customResources,
     callsService: options.callsService === true || options.service !== undefined,
     isFiltered: options.prefilter === true && !isTooOldForPrefilter(kubernetes),

@@ -179,7 +179,7 @@ export async function openFleet(
 }
 
 /** The address of the function. Throws `InputError`. */
-export function urlOf({ url }: Project): string {
+export function urlOf({ url }: Pick<Project, 'url'>): string {
   if (url === undefined) throw new InputError('postern.yaml has no `url`');
   return url;
 }

@@ -182,7 +182,14 @@ function matchOf(webhook, request, namespace) {
     matcherOfEntry.set(webhook, matchers.get(key));
   }
   const facts = { ...NO_FACTS, namespaces: new Map([[request.namespace, { kind: 'found', value: namespace }]]) };
-  return admit(matcherOfEntry.get(webhook), 'validate', request, facts, unbounded()).verdict;
+  const matchWith = (access) =>
+    admit(matcherOfEntry.get(webhook), 'validate', request, { ...facts, access }, unbounded());
+
+  // Its users pass no access check, so the webhooks also judge their requests for postern's own objects.
+  const first = matchWith(facts.access);
+  if (first.kind !== 'needs') return first.verdict;
+  const refusal = { kind: 'found', value: { decision: 'NoOpinion' } };
+  return matchWith(new Map(first.access.map(({ key }) => [key, refusal]))).verdict;
 }
 
 const refuse = () => Promise.reject(new ClusterError('other', 'no such context'));

@@ -12,7 +12,7 @@ import { connectionOf, senderKeyOf, storedConnection } from '../documents/connec
 import type { Fleet } from '../fleet.ts';
 import type { Exported } from '../gitops/folder.ts';
 import { NATIVE, secretsPath, WEBHOOKS, yamlOf } from '../gitops/folder.ts';
-import { digestOfCopies } from '../objects/native-copies.ts';
+import { digestOfCopies } from '../installation/native-copies.ts';
 import { indexObjects } from '../objects/objects.ts';
 import { FLUX_NAMESPACE, tokenSecretIn } from '../objects/token-secret.ts';
 import type { Plan } from '../plan/plan.ts';

@@ -257,7 +257,7 @@ export function namespacesWithoutPolicies(
  * Whether the project can run a sender in a cluster. That needs an image, and a store that a Pod can reach: the
  * function if the cluster `hasKeys`, and otherwise a bucket.
  */
-export function canDeploySender({ store, image }: Project, hasKeys: boolean): boolean {
+export function canDeploySender({ store, image }: Pick<Project, 'store' | 'image'>, hasKeys: boolean): boolean {
   return (hasKeys || isAddress(store)) && image !== undefined;
 }
 

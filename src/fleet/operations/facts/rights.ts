@@ -6,8 +6,8 @@ import { listsNamespaces, RBAC_GROUP } from '#snapshots';
 
 /**
  * This name is also that of the roles for facts, and of the sender's Deployment and ConfigMap. Some code repeats it as
- * text: `runtime/serve/decide/repair.ts` and `compiler/native/own-requests.ts` do, so that policies do not block a sync
- * that repairs these roles, and so do some messages.
+ * text: `runtime/serve/decide/repair.ts` does, so that old facts do not block a sync that repairs these roles, and so
+ * do some messages.
  */
 export const FACTS_ACCOUNT = { name: 'postern-facts', namespace: 'postern' } as const;
 
@@ -117,4 +117,9 @@ export function rule(
 /** `apps` for `apps/v1`, and the empty name of the core group for `v1`. */
 export function groupOf(apiVersion: string): string {
   return apiVersion.split('/').slice(0, -1).join();
+}
+
+/** `networkpolicies` for `NetworkPolicy`. It is only for the kinds that postern installs, whose plurals are regular. */
+export function resourceOf(kind: string): string {
+  return `${kind.toLowerCase().replace(/y$/, 'ie')}s`;
 }

@@ -4,8 +4,8 @@
  */
 import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
+import type { ClusterOutage } from '../installation/outage.ts';
 import { failsClosed } from '../objects/installed.ts';
-import type { ClusterOutage } from '../objects/outage.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { OutageRisks } from '../render/outage-risks.ts';

@@ -8,7 +8,7 @@ import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, labelsOf } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import type { ClusterStatus, FleetStatus } from '../health/status.ts';
-import { areNativeCopiesDue, wantedNativeCopies } from '../objects/native-copies.ts';
+import { areNativeCopiesDue, wantedNativeCopies } from '../installation/native-copies.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { firstLabels, wantedView } from '../rollout/views.ts';
 import { reminders } from './reminders.ts';

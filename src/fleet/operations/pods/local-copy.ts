@@ -29,7 +29,7 @@ const CERTIFICATE_FILE = 'function.crt';
 const EVICTION_POLICY_SINCE = 27;
 
 export interface LocalCopy {
-  readonly project: Project;
+  readonly project: Pick<Project, 'url' | 'publicKeys' | 'image'>;
   readonly name: string;
   /** The certificate of the central function, in PEM. */
   readonly certificate?: string | undefined;
@@ -141,7 +141,7 @@ function spreading(labelSelector: JsonObject): JsonObject {
   };
 }
 
-function containerOf(project: Project, cluster: string, hasCertificate: boolean): BasePod['container'] {
+function containerOf(project: LocalCopy['project'], cluster: string, hasCertificate: boolean): BasePod['container'] {
   const variables = {
     POSTERN_STORE: urlOf(project),
     ...(hasCertificate && { POSTERN_STORE_CA: `/project/${CERTIFICATE_FILE}` }),

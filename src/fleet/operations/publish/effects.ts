@@ -8,7 +8,7 @@ import { type LoadedView, unlessLost } from '../bundles/archive.ts';
 import type { StoredClusters } from '../documents/clusters.ts';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { areNativeCopiesDue } from '../objects/native-copies.ts';
+import { areNativeCopiesDue } from '../installation/native-copies.ts';
 import { placeholderWarnings } from '../objects/neighbours.ts';
 import { assumedRouting } from '../older-formats/routing.ts';
 import { lostDenials, refuseLostDenials } from '../rollout/gains.ts';

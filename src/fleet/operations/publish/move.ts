@@ -29,7 +29,7 @@ import { requireDeployed } from '../documents/deployed.ts';
 import { Overtaken } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
 import { deliveryFor, syncCommand } from '../hints.ts';
-import { refuseLargeNativeCopies } from '../objects/native-copies.ts';
+import { refuseLargeNativeCopies } from '../installation/native-copies.ts';
 import { formatFor, inFormat, oldestFormat } from '../older-formats/channel.ts';
 import { type BundleChange, changesBetween, changeText, refuseLoss, shortened } from '../rollout/changes.ts';
 import { wantedView } from '../rollout/views.ts';

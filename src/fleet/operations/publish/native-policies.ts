@@ -13,7 +13,7 @@ import { connectionOf, lastDeliveryOf } from '../documents/connection.ts';
 import { readReport } from '../documents/reports.ts';
 import { DISK, type Fleet } from '../fleet.ts';
 import { NATIVE, sharedObjectsIn } from '../gitops/folder.ts';
-import { nativeCopiesAt } from '../objects/native-copies.ts';
+import { nativeCopiesAt } from '../installation/native-copies.ts';
 
 type CopySources = Pick<Fleet, 'store' | 'project' | 'readFile' | 'now'>;
 

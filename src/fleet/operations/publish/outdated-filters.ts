@@ -5,7 +5,7 @@
 import { pinFor } from '#runtime/bundle';
 import { readClusters } from '../documents/clusters.ts';
 import type { Fleet } from '../fleet.ts';
-import { outageIn } from '../objects/outage.ts';
+import { outageIn } from '../installation/outage.ts';
 import type { MovePlan } from './move.ts';
 
 /**

@@ -10,7 +10,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import { isList, type JsonObject, objectsAt } from '#engine/values';
 import { mayBeAbsent } from '#snapshots';
 import { FACTS_ACCOUNT, rule } from '../facts/rights.ts';
-import type { FactsSource } from './facts.ts';
+import type { FactsSource } from '../installation/installation.ts';
 import type { RenderInput } from './input.ts';
 
 /** The namespaces of the Roles among some objects, except those that every cluster has. */

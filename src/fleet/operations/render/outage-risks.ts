@@ -8,7 +8,7 @@ import type { Cluster } from '#runtime/bundle';
 import { unlessLost, type View } from '../bundles/archive.ts';
 import { type Connection, connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { wantedNativeCopies } from '../objects/native-copies.ts';
+import { wantedNativeCopies } from '../installation/native-copies.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 
 /** These fields become part of a cluster in `status -o json`, so they must keep their names. */

@@ -13,23 +13,22 @@ import type { ClusterRecord, Connection } from '../documents/connection.ts';
 import { canDeploySender, connectionOf, isAudited, storedConnection } from '../documents/connection.ts';
 import { servesPriority } from '../facts/priority.ts';
 import { providedScope } from '../facts/send.ts';
+import {
+  hasSenderManifests,
+  type Installation,
+  installedObjects,
+  installedReferences,
+  installedSecrets,
+} from '../installation/installation.ts';
+import { nativeCopiesAt } from '../installation/native-copies.ts';
 import { isLate } from '../objects/installed.ts';
-import { nativeCopiesAt } from '../objects/native-copies.ts';
 import { indexObjects, joinReferences } from '../objects/objects.ts';
 import { tokenDigest } from '../tokens.ts';
 import { addressOf, orderedConfigurations, preflightConfiguration } from './configurations.ts';
 import { nextConnection } from './connection.ts';
 import type { AcceptedCredentials } from './credentials.ts';
 import { credentialsOf } from './credentials.ts';
-import type { Installation } from './facts.ts';
-import {
-  factsField,
-  factsSource,
-  hasSenderManifests,
-  installedObjects,
-  installedReferences,
-  installedSecrets,
-} from './facts.ts';
+import { factsField, factsSource } from './facts.ts';
 import { lacksSecretParams, refuseUnworkable, renderingWarnings } from './guards.ts';
 import type { RenderInput } from './input.ts';
 import { copyStageOf, copyWarnings, heldAddress, reserveOf } from './local-copy.ts';

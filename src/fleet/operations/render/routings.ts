@@ -11,6 +11,7 @@ import { covers } from '../bundles/routings.ts';
 import { iso } from '../documents/channels.ts';
 import type { Connection } from '../documents/connection.ts';
 import { connectionOf, routingOptionsOf } from '../documents/connection.ts';
+import { ownObjectsOf } from '../installation/own-objects.ts';
 import { MOST_ROUTINGS } from '../rollout/pins.ts';
 import { isSameView } from '../rollout/views.ts';
 import { usesSnapshots } from './facts.ts';
@@ -117,6 +118,7 @@ function routingCovering(
     kubernetes,
     labels,
     exceptions,
+    ownObjects: ownObjectsOf(connection),
     splitsVersions: true,
     carriesAccess: connection.provider !== 'self-managed',
     ...(connection.mutateFirst && { lacksNameRanges: !readsNameRanges(input, connection) }),

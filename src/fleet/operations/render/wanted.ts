@@ -6,8 +6,8 @@ import type { JsonObject } from '#engine/values';
 import type { Cluster, ClusterRouting } from '#runtime/bundle';
 import type { View } from '../bundles/archive.ts';
 import type { Connection } from '../documents/connection.ts';
-import type { WantedNativeCopies } from '../objects/native-copies.ts';
-import type { FactsSource } from './facts.ts';
+import type { FactsSource } from '../installation/installation.ts';
+import type { WantedNativeCopies } from '../installation/native-copies.ts';
 import type { WantedReserve } from './local-copy.ts';
 import type { Stage } from './stages.ts';
 

@@ -21,9 +21,9 @@ import { connectionOf, isAudited, OWN_NAMESPACE } from '../documents/connection.
 import { boundRole, groupOf, rule, snapshotRoles } from '../facts/rights.ts';
 import { providedScope } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
+import type { FactsSource } from '../installation/installation.ts';
+import { installedObjects, installedSecrets } from '../installation/installation.ts';
 import { tokenSecretIn } from '../objects/token-secret.ts';
-import type { FactsSource } from '../render/facts.ts';
-import { installedObjects, installedSecrets } from '../render/facts.ts';
 import { firstLabels, sideView } from '../rollout/views.ts';
 import { type Grant, PLAN_RULES, SYNC_RULES, TOKEN_GRANT, writeGrant } from './rules.ts';
 

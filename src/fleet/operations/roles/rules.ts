@@ -7,7 +7,7 @@ import { RBAC_GROUP } from '#snapshots';
 import { REPORTS_ROLE } from '../audit/report-rights.ts';
 import { AUDIT_ROLE } from '../audit/rights.ts';
 import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
-import { FACTS_ACCOUNT, groupOf, rule, SENDER_ACCOUNT } from '../facts/rights.ts';
+import { FACTS_ACCOUNT, groupOf, resourceOf, rule, SENDER_ACCOUNT } from '../facts/rights.ts';
 import { FIRST, LATE, NATIVE_RESOURCES, PREFLIGHT, WEBHOOK_RESOURCES } from '../objects/installed.ts';
 import { PROBE_ROLE } from '../observe/rights.ts';
 import { COPY_NAME } from '../pods/local-copy.ts';
@@ -62,10 +62,10 @@ export const TOKEN_GRANT: Grant = {
   rule: rule('', ['serviceaccounts/token'], ['create'], [FACTS_ACCOUNT.name]),
 };
 
-/** Returns the right to apply and prune one of the objects for facts. All their kinds have a regular plural. */
+/** Returns the right to apply and prune one of the objects for facts. */
 export function writeGrant({ apiVersion, kind, namespace, name }: ObjectReference): Grant {
   return {
     namespace,
-    rule: rule(groupOf(apiVersion), [`${kind.toLowerCase().replace(/y$/, 'ie')}s`], ['get', ...WRITE], [name]),
+    rule: rule(groupOf(apiVersion), [resourceOf(kind)], ['get', ...WRITE], [name]),
   };
 }

@@ -5,7 +5,7 @@
 import type { Project, SyncDelivery } from '#fleet/project';
 import type { Channel, Cluster, Pin } from '#runtime/bundle';
 import type { View } from '../bundles/archive.ts';
-import type { ClusterOutage } from '../objects/outage.ts';
+import type { ClusterOutage } from '../installation/outage.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { OutageRisks } from '../render/outage-risks.ts';
 import type { Drift } from './drift.ts';

@@ -15,9 +15,9 @@ import { contextOf, declaredIn } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { WAITING, WEBHOOKS } from '../gitops/folder.ts';
 import { webhooksIn } from '../gitops/webhooks-file.ts';
+import { areNativeCopiesDue } from '../installation/native-copies.ts';
+import { outageIn } from '../installation/outage.ts';
 import { type Installed, installedAmong, installedIn } from '../objects/installed.ts';
-import { areNativeCopiesDue } from '../objects/native-copies.ts';
-import { outageIn } from '../objects/outage.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import type { SyncRequest } from './plan-channels.ts';
 

@@ -11,7 +11,7 @@ import type { Cluster } from '#runtime/bundle';
 import type { View } from '../bundles/archive.ts';
 import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
-import { wantedNativeCopies } from '../objects/native-copies.ts';
+import { wantedNativeCopies } from './native-copies.ts';
 
 /** The field `outage` in the JSON of `status` and `sync`. Existing fields must keep their names. */
 export interface ClusterOutage extends Outage {

@@ -15,6 +15,7 @@ import type { LoadedView, View } from '../bundles/archive.ts';
 import { unlessLost } from '../bundles/archive.ts';
 import { connectionOf, declaredIn, routingOptionsOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
+import { ownObjectsOf } from './own-objects.ts';
 
 /**
  * The native copies of a cluster, with a digest of their objects. The digest is empty if there are none.
@@ -50,8 +51,9 @@ export function nativeCopiesAt(
   const excluded = excludedNamespacesOf(routingOptionsOf(connection));
   // The copies must not deny a sync that writes or deletes the configuration `0-postern`.
   const usesFirstName = connection.mutateFirst || connection.record.hasSwitchedOrder;
-  return cachedCopies(view, JSON.stringify([cluster.kubernetes, excluded, usesFirstName]), () => {
-    const nativeCopies = nativeCopiesOf(view, cluster.kubernetes, excluded, usesFirstName);
+  const own = { usesFirstName, ownObjects: ownObjectsOf(connection) };
+  return cachedCopies(view, JSON.stringify([cluster.kubernetes, excluded, own]), () => {
+    const nativeCopies = nativeCopiesOf(view, cluster.kubernetes, excluded, own);
     return { ...nativeCopies, digest: digestOfCopies(nativeCopies.objects) };
   });
 }
