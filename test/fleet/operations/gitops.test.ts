@@ -392,6 +392,41 @@ it('suspend --out opens a cluster without function, store or key, and a sync clo
   expect([await verdicts(), (await status()).state]).toEqual([['admitted', 'denied'], 'enforcing']);
 });
 
+it('in an outage, status does not claim that a cluster has applied its suspended files', async () => {
+  declare({ failClosed: true, failClosedWithoutProof: true });
+  await sync([MAPS]);
+  await deliver();
+  world.app = undefined;
+  await suspendExports(['prod'], out);
+
+  expect(await status()).toMatchObject({
+    failClosed: true,
+    reason: expect.stringContaining('cannot report whether the cluster has applied them'),
+  });
+});
+
+it.each([
+  [VALIDATING, ['postern', 'kustomize-controller'], 'postern'],
+  ['ValidatingAdmissionPolicy maps', ['kustomize-controller', 'postern'], 'postern'],
+  [VALIDATING, ['argocd-controller', 'kubectl-postern'], 'kubectl-postern'],
+  // Flux has not applied yet, so the repair would remove all webhooks.
+  [VALIDATING, ['postern'], undefined],
+  [VALIDATING, ['kustomize-controller'], undefined],
+])("the sender's report shows a leftover manager of %s among %j", async (key, managers, leftover) => {
+  await sync([policy('maps', NOT_BAD, NATIVE)]);
+  await apply();
+  const managedFields = managers.map((manager) => ({ manager, operation: 'Apply', fieldsV1: {} }));
+  Object.assign(prod.objects.get(key).metadata, { managedFields, resourceVersion: '7' });
+  await report();
+
+  const { state, reason = '' } = await status();
+  const { findings } = (await diagnose(ci(), 'prod')).clusters[0];
+
+  const repair = /"resourceVersion":"7"\}\}' \| kubectl apply --server-side --field-manager=(\S+) -f -/;
+  expect([state, repair.exec(reason)?.[1]]).toEqual([leftover ? 'failing' : 'enforcing', leftover]);
+  expect(findings.some(({ message }) => repair.test(message))).toBe(leftover !== undefined);
+});
+
 it('the folder of a removed cluster is removed, but not its token, nor a file of somebody else', async () => {
   world.project.clusters.dev = { labels: { env: 'dev' } };
   await sync([MAPS]);

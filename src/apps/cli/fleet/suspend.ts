@@ -22,6 +22,13 @@ import { isForOnePolicy, POLICY_FLAGS, suspendOnePolicy } from './suspend-policy
 
 const SKIPPED = 'its file has an error: fix that, or give its name with --context or --out';
 
+/** The command has changed only files. It knows neither whether they are pushed, nor whether a cluster applies them. */
+const AFTER_EXPORT = [
+  'commit and push these files, unless the workflow does. A cluster is open only once Flux or Argo CD has applied them. Then this prints lines:',
+  "  kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations -o yaml | grep -e '- suspended'",
+  'if it prints none, `flux get kustomization postern` or the Application in Argo CD says why. Or open the cluster directly, with --context',
+];
+
 export const suspend: Verb = defineVerb({
   name: 'suspend',
   summary: 'in an emergency: stop one policy, or all, from blocking requests',
@@ -122,7 +129,7 @@ async function suspendBy(
       return {
         results: await suspendExports([...contexts.keys()], delivery.folder),
         done: 'suspended in its files',
-        next: `commit and push these files: the clusters open when Flux or Argo CD applies them. ${syncCommand(project, delivery)} undoes this`,
+        next: [...AFTER_EXPORT, `${syncCommand(project, delivery)} undoes this`].join('\n'),
       };
   }
 }

@@ -10,6 +10,7 @@ import {
   CHART,
   FACTS,
   KUSTOMIZATION,
+  kustomizationText,
   NATIVE,
   TEMPLATE,
   templateText,
@@ -55,16 +56,11 @@ export function fileChanges(
     [NATIVE]: withHeader(yamlOf([...nativeCopies.objects.map(marked).map(withoutSubstitution), ...keptNative])),
   };
 
-  const kustomization = {
-    apiVersion: 'kustomize.config.k8s.io/v1beta1',
-    kind: 'Kustomization',
-    resources: Object.keys(resources),
-  };
   const annotations = chartAnnotations(request, document);
 
   const texts = {
     ...resources,
-    [KUSTOMIZATION]: withHeader(yamlOf([kustomization])),
+    [KUSTOMIZATION]: withHeader(kustomizationText()),
     [TEMPLATE]: withHeader(`${tokenGuard(target)}${templateText(webhooks)}`),
     [WAITING]:
       waitsFor.length > 0 ? withHeader(`The next sync finishes a change. It ${waitingText(waitsFor)}.\n`) : undefined,

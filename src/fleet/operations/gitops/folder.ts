@@ -2,7 +2,7 @@
  * The folder that `sync --out` writes for a cluster. It is both a kustomization and a Helm chart, and has no secret.
  *
  * The files' content comes from diff/files.ts. A new file must be in `ALL_FILES`, or it is neither read nor removed. A
- * new manifest must be in `templateText` too, or Helm and Argo CD do not apply it.
+ * new manifest must be in `MANIFESTS` for Flux, and in `templateText` for Helm and Argo CD.
  */
 
 import { join, relative } from 'node:path';
@@ -83,6 +83,16 @@ export function isOwnFile(text: string | undefined): boolean {
 /** Returns what stands for the token in the files, such as `${POSTERN_TOKEN}`. Flux or Helm replaces it. */
 export function tokenPlaceholder(credentials?: CredentialsMode): string {
   return `\${${tokenVariable(credentials?.kind === 'joined' ? credentials.newest : {})}}`;
+}
+
+/** The manifests, in the order in which to apply them. */
+const MANIFESTS = [FACTS, WEBHOOKS, NATIVE];
+
+/** Builds the text of kustomization.yaml. `more` are further fields of it. */
+export function kustomizationText(more: JsonObject = {}): string {
+  return yamlOf([
+    { apiVersion: 'kustomize.config.k8s.io/v1beta1', kind: 'Kustomization', resources: MANIFESTS, ...more },
+  ]);
 }
 
 /**

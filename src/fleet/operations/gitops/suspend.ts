@@ -7,9 +7,19 @@ import type { Disk } from '../fleet.ts';
 import { DISK } from '../fleet.ts';
 import { withEntries } from '../objects/installed.ts';
 import { objectsIn } from '../objects/manifest-text.ts';
+import { DIGEST } from '../objects/objects.ts';
 import type { Suspension } from '../objects/suspend.ts';
 import { isSuspended, SUSPENDED } from '../objects/suspend.ts';
-import { NATIVE, TEMPLATE, templateText, WEBHOOKS, withHeader, yamlOf } from './folder.ts';
+import {
+  KUSTOMIZATION,
+  kustomizationText,
+  NATIVE,
+  TEMPLATE,
+  templateText,
+  WEBHOOKS,
+  withHeader,
+  yamlOf,
+} from './folder.ts';
 import { webhooksIn } from './webhooks-file.ts';
 
 /**
@@ -38,6 +48,18 @@ export async function isExportSuspended(disk: Disk, folder: string): Promise<boo
   return isSuspended({ configurations: webhooksIn(await disk.readFile(join(folder, WEBHOOKS))) });
 }
 
+/**
+ * The patch that makes Flux skip all objects but the webhook configurations, which alone lack the annotation `DIGEST`.
+ * Flux applies nothing if its dry run of one object is refused. Webhooks up to 0.9.0, and those of Kubernetes before
+ * 1.29, can refuse the sender's roles. A skipped object stays in Flux's inventory, and so is not pruned.
+ *
+ * It is in the kustomization and not in the manifests, because Argo CD would send each changed object to the cluster.
+ */
+const ONLY_WEBHOOKS = {
+  target: { annotationSelector: DIGEST },
+  patch: '[{"op": "add", "path": "/metadata/annotations/kustomize.toolkit.fluxcd.io~1reconcile", "value": "disabled"}]',
+};
+
 /** As `suspendCluster` does in a cluster: the webhooks match nothing, and the native policies lose their bindings. */
 async function suspendExport(disk: Disk, folder: string): Promise<readonly string[]> {
   const webhooks = webhooksIn(await disk.readFile(join(folder, WEBHOOKS)));
@@ -54,6 +76,7 @@ async function suspendExport(disk: Disk, folder: string): Promise<readonly strin
     // Leave out the chart's check of the token. During a rotation Argo CD can have a token that the check refuses, and
     // would then apply nothing.
     [TEMPLATE]: templateText(suspended),
+    [KUSTOMIZATION]: kustomizationText({ patches: [ONLY_WEBHOOKS] }),
   };
 
   for (const [file, text] of Object.entries(files)) await disk.writeFile(join(folder, file), withHeader(text), {});

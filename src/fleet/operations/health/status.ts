@@ -229,11 +229,14 @@ async function areFilesSuspended(fleet: Fleet, name: string, cluster: Cluster): 
   return delivery.kind === 'export' && isExportSuspended(fleet, join(delivery.folder, name));
 }
 
-/** Rewrites the status of a cluster whose files are suspended. `problem` is that of the function. */
+/**
+ * Rewrites the status of a cluster whose files are suspended. `problem` is that of the function. The fail mode stays,
+ * because the cluster may not have applied the files.
+ */
 function asSuspended(status: ClusterStatus, problem: string): ClusterStatus {
-  const reason = `its files admit everything since \`postern suspend\`, and ${problem}`;
+  const reason = `its files admit everything since \`postern suspend\`, but its sender cannot report whether the cluster has applied them: ${problem}`;
   const rest = without(status, 'outage', 'denyBindings', 'outageWarnings', 'unmet');
-  return { ...rest, state: 'failing', failClosed: false, suspended: true, reason };
+  return { ...rest, state: 'failing', suspended: true, reason };
 }
 
 /**
