@@ -1,6 +1,6 @@
 /** Faults in the files that `postern import` wrote up to 0.8.0. Those have no version, so their shape must tell. */
-import { type NamedRule, splitResource, type Validation } from '#engine/kubernetes';
 import { objectAt } from '#engine/values';
+import { canDenyApply, rulesOf, updatedResources, validationsOf } from './denied-updates.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 
 /** What an import keeps of its original, and the names that it gives. */
@@ -14,13 +14,8 @@ const EXCUSES_UPDATES = /(?:^|\|\|)\s*request\.operation == "UPDATE"\s*(?:$|&&|\
 export const deletedByForce: Trap = {
   code: 'imported-reason',
   find: (policy) => {
-    const { bindings } = policy;
-    const denies =
-      bindings.length === 0 || bindings.some(({ validationActions }) => validationActions?.includes('Deny'));
     const index = validationsOf(policy).findIndex(({ reason }) => !reason || reason === 'Invalid');
-    // A forced apply updates only the resource itself.
-    const isApplied = updatedResources(policy).some(({ subresource }) => subresource === '' || subresource === '*');
-    if (index < 0 || !denies || !isApplied || !seemsImported(policy)) return [];
+    if (index < 0 || !canDenyApply(policy) || !seemsImported(policy)) return [];
 
     return [
       {
@@ -62,20 +57,6 @@ function wronglyExcused(policy: TrapPolicy): readonly string[] {
   return updated
     .filter(({ resource, subresource }) => subresource === 'scale' || (subresource !== '' && !hasParent(resource)))
     .map(({ resource, subresource }) => `${resource}/${subresource}`);
-}
-
-function updatedResources(policy: TrapPolicy): readonly ReturnType<typeof splitResource>[] {
-  return rulesOf(policy)
-    .filter(({ operations = [] }) => operations.includes('UPDATE') || operations.includes('*'))
-    .flatMap(({ resources = [] }) => resources.map(splitResource));
-}
-
-function validationsOf({ spec }: TrapPolicy): readonly Partial<Validation>[] {
-  return ('validations' in spec && spec.validations) || [];
-}
-
-function rulesOf({ spec }: TrapPolicy): readonly NamedRule[] {
-  return spec.matchConstraints?.resourceRules ?? [];
 }
 
 function seemsImported(policy: TrapPolicy): boolean {

@@ -21,6 +21,7 @@ import { foughtController } from './controllers.ts';
 import { blockedDeletion } from './deletions.ts';
 import { deletedByForce, excusedSubresource } from './earlier-imports.ts';
 import { nameBeforeGeneration } from './generated-names.ts';
+import { immutableWords } from './immutable-words.ts';
 import { expressionInMessage } from './message-texts.ts';
 import { missingParent, replacedMap } from './mutations.ts';
 import { namespaceInConditions, nullObjects } from './null-objects.ts';
@@ -60,6 +61,7 @@ export const TRAPS: readonly Trap[] = [
   nameBeforeGeneration,
   selectorWithoutLabels,
   deletedByForce,
+  immutableWords,
   excusedSubresource,
 ];
 
