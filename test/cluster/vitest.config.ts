@@ -16,6 +16,7 @@ const LONGEST = [
   ...[
     'production',
     'equal',
+    'delivery',
     'benchmarks',
     'from-clone',
     'upgrade',

@@ -19,6 +19,7 @@ import (
 	"github.com/fluxcd/pkg/ssa"
 	"github.com/fluxcd/pkg/ssa/normalize"
 	"github.com/fluxcd/pkg/ssa/utils"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -71,6 +72,30 @@ func stale(kustomization unstructured.Unstructured, wanted objects) objects {
 	return gone
 }
 
+const (
+	controller = "kustomize-controller"
+	group      = "kustomize.toolkit.fluxcd.io"
+)
+
+// The options with which kustomize-controller 1.9.4 applies. Before an apply, it takes over the fields of each manager whose name
+// begins with one of these names. The fields of all other managers stay.
+func applyOptions(kustomization unstructured.Unstructured) ssa.ApplyOptions {
+	options := ssa.DefaultApplyOptions()
+	options.Force, _, _ = unstructured.NestedBool(kustomization.Object, "spec", "force")
+	options.ExclusionSelector = map[string]string{group + "/reconcile": "disabled", group + "/ssa": "Ignore"}
+	options.IfNotPresentSelector = map[string]string{group + "/ssa": "IfNotPresent"}
+	options.ForceSelector = map[string]string{group + "/force": "enabled"}
+
+	options.Cleanup.Annotations = []string{"kubectl.kubernetes.io/last-applied-configuration"}
+	options.Cleanup.Exclusions = map[string]string{group + "/ssa": "Merge"}
+	options.Cleanup.FieldManagers = []ssa.FieldManager{{Name: "kubectl", OperationType: metav1.ManagedFieldsOperationApply}}
+	for _, name := range []string{"kubectl", "before-first-apply", controller} {
+		updater := ssa.FieldManager{Name: name, OperationType: metav1.ManagedFieldsOperationUpdate}
+		options.Cleanup.FieldManagers = append(options.Cleanup.FieldManagers, updater)
+	}
+	return options
+}
+
 func reconcile(ctx context.Context, root string) error {
 	var kustomization unstructured.Unstructured
 	if err := json.NewDecoder(os.Stdin).Decode(&kustomization); err != nil {
@@ -90,16 +115,16 @@ func reconcile(ctx context.Context, root string) error {
 		return err
 	}
 	poller := polling.NewStatusPoller(cluster, cluster.RESTMapper(), polling.Options{})
-	manager := ssa.NewResourceManager(cluster, poller, ssa.Owner{Field: "kustomize-controller", Group: "kustomize.toolkit.fluxcd.io"})
+	manager := ssa.NewResourceManager(cluster, poller, ssa.Owner{Field: controller, Group: group})
 	name, namespace := kustomization.GetName(), kustomization.GetNamespace()
 	manager.SetOwnerLabels(wanted, name, namespace)
-	if _, err := manager.ApplyAllStaged(ctx, wanted, ssa.DefaultApplyOptions()); err != nil {
+	if _, err := manager.ApplyAllStaged(ctx, wanted, applyOptions(kustomization)); err != nil {
 		return err
 	}
 	if prunes, _, _ := unstructured.NestedBool(kustomization.Object, "spec", "prune"); prunes {
 		options := ssa.DefaultDeleteOptions()
 		options.Inclusions = manager.GetOwnerLabels(name, namespace)
-		options.Exclusions = map[string]string{"kustomize.toolkit.fluxcd.io/prune": "disabled"}
+		options.Exclusions = map[string]string{group + "/prune": "disabled", group + "/reconcile": "disabled"}
 		if _, err := manager.DeleteAll(ctx, stale(kustomization, wanted), options); err != nil {
 			return err
 		}
