@@ -24,7 +24,7 @@ export {
   type VersionKind,
   withoutManagedFields,
 } from './listing.ts';
-export { type PodApi, podApi, StatusError } from './pod-api.ts';
-export { podClient, readerOf } from './pod-client.ts';
+export { type PodApi, podApi, readerOf, StatusError } from './pod-api.ts';
+export { podClient } from './pod-client.ts';
 export { pathOf } from './pod-discovery.ts';
 export { eventsSince, WatchEnded } from './pod-watch.ts';

@@ -11,6 +11,7 @@ import { COMMAND_MANAGER, managerFor, ownershipPatch, withLastApplied } from './
 import type { ClientIo } from './io.ts';
 import { getObjects, inContext, kubectl, runKubectl } from './kubectl.ts';
 import { discover, keptObjects, nameSelector, pagesOf, rawReader, readPage } from './listing.ts';
+import { pathDespiteDiscovery, whileStarted, withConfirmedRefusal } from './starting-server.ts';
 
 /**
  * To validate a List, kubectl downloads and parses the cluster's whole OpenAPI document, which is two thirds of its CPU time. A server-side
@@ -24,16 +25,17 @@ export function kubectlClient(io: ClientIo, context: string): ClusterClient {
     items.length === 0
       ? ''
       : kubectl(io, context, [...args, '--filename=-'], stringifyJson({ apiVersion: 'v1', kind: 'List', items }));
-  const get: ClusterClient['get'] = async (references) =>
-    objectsIn(
-      await run(['get', '--ignore-not-found', '--show-managed-fields', '--output=json'], references.map(stubOf)),
-    );
+  const read = rawReader(io, context);
+  const get: ClusterClient['get'] = async (references) => {
+    const args = ['get', '--ignore-not-found', '--show-managed-fields', '--output=json'];
+    return objectsIn(await withConfirmedRefusal(read, () => run(args, references.map(stubOf))));
+  };
   return {
     get,
     info: () => clusterInfo(io, context),
     list: (query) => list(io, context, query),
     pages: (query) => pages(io, context, query),
-    resources: () => discover(io, context),
+    resources: () => whileStarted(read, () => discover(io, context)),
     page: (request) => readPage(io, context, request),
     endpoint: () => endpointOf(io, context),
     credentials: (namespace, account) => credentialsOf(io, context, namespace, account),
@@ -118,7 +120,12 @@ async function* pages(io: ClientIo, context: string, query: Query): AsyncGenerat
 }
 
 function getWhole(io: ClientIo, context: string, query: Query): Promise<readonly JsonObject[]> {
-  return getObjects(io, context, ...queryArguments(query), '--show-managed-fields');
+  const read = rawReader(io, context);
+  return withConfirmedRefusal(read, () =>
+    getObjects(io, context, ...queryArguments(query), '--show-managed-fields').catch(async (error: unknown) =>
+      keptObjects(read, await pathDespiteDiscovery(read, query, error), { resource: query.resource }),
+    ),
+  );
 }
 
 function queryArguments({ resource, namespace, name, selector }: Query): readonly string[] {

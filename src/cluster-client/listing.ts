@@ -113,6 +113,14 @@ export async function pageOf(
   };
 }
 
+/** The selectors of a query, as the parameters of a URL. */
+export function selectorParameters({ name, selector }: Query): URLSearchParams {
+  return new URLSearchParams({
+    ...(name !== undefined && { fieldSelector: nameSelector(name) }),
+    ...(selector && { labelSelector: selector }),
+  });
+}
+
 function isRbac(object: JsonObject): boolean {
   return stringAt(object, 'apiVersion').startsWith('rbac.authorization.k8s.io/');
 }

@@ -10,6 +10,7 @@ import { openResponse, readWhole } from '#runtime/http-client/client.ts';
 import { isBrokenConnection, parseRetryAfter, RETRIES, retryForStatus, withRetries } from '#runtime/retry';
 import { ClusterError, ResponseTooLong } from './cluster-error.ts';
 import type { ClientIo } from './io.ts';
+import type { ReadText } from './listing.ts';
 
 const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** The API server's own limit for a request that is no watch. */
@@ -122,6 +123,10 @@ export async function readBody(api: PodApi, path: string, options?: ApiRequest):
   const result = await exchange(api, path, options);
   if (result.response.statusCode !== 200) throw statusError(path, result);
   return result.text;
+}
+
+export function readerOf(api: PodApi, signal?: AbortSignal): ReadText {
+  return (path, maxBytes) => readBody(api, path, { signal, maxBytes });
 }
 
 export function statusError(path: string, { response, text }: Exchange): StatusError {

@@ -5,8 +5,8 @@ import { collectionPath } from '#runtime/facts';
 import type { ClusterClient, Query } from './client.ts';
 import { ClusterError, withoutTokens } from './cluster-error.ts';
 import { infoOfVersion } from './cluster-info.ts';
-import { keptObjects, pageOf, pagesOf, type ReadText } from './listing.ts';
-import { exchange, objectIn, type PodApi, readBody } from './pod-api.ts';
+import { keptObjects, pageOf, pagesOf } from './listing.ts';
+import { exchange, objectIn, type PodApi, readerOf } from './pod-api.ts';
 import { discoverInPod, pathOf } from './pod-discovery.ts';
 import { eventsSince } from './pod-watch.ts';
 import { applyInPod, deleteInPod } from './pod-write.ts';
@@ -47,10 +47,6 @@ export function podClient(api: PodApi): ClusterClient {
     endpoint: unsupported,
     credentials: unsupported,
   };
-}
-
-export function readerOf(api: PodApi, signal?: AbortSignal): ReadText {
-  return (path, maxBytes) => readBody(api, path, { signal, maxBytes });
 }
 
 /**

@@ -4,8 +4,9 @@ import { isList, type JsonObject, objectsAt, stringAt, valueAt } from '#engine/v
 import { collectionPath, versionPath } from '#runtime/facts';
 import type { Discovery, Query, ServedResource } from './client.ts';
 import { ClusterError } from './cluster-error.ts';
-import { nameSelector } from './listing.ts';
-import { objectIn, type PodApi, readBody, StatusError } from './pod-api.ts';
+import { selectorParameters } from './listing.ts';
+import { objectIn, type PodApi, readBody, readerOf, StatusError } from './pod-api.ts';
+import { pathDespiteDiscovery, whileStarted, withConfirmedRefusal } from './starting-server.ts';
 
 interface Group {
   /** Empty for the core group. */
@@ -17,7 +18,11 @@ interface Group {
 const CORE: Group = { group: '', versions: ['v1'] };
 
 /** The resources that can be listed, each in the most preferred version that has it. Throws `ClusterError`. */
-export async function discoverInPod(api: PodApi): Promise<Discovery> {
+export function discoverInPod(api: PodApi): Promise<Discovery> {
+  return whileStarted(readerOf(api), () => discoverAll(api));
+}
+
+async function discoverAll(api: PodApi): Promise<Discovery> {
   const served = new Map<string, ServedResource>();
   const unavailable: string[] = [];
   for (const { group, versions } of [CORE, ...(await groupsOf(api))]) {
@@ -38,14 +43,18 @@ export async function discoverInPod(api: PodApi): Promise<Discovery> {
  * The path of a query for one resource, with its selectors after a `?`. Throws `ClusterError`. Its code is `not-served` only when discovery
  * has answered and lacks the resource: a 404 alone can also come from a proxy that has lost its backend.
  */
-export async function pathOf(api: PodApi, { resource: text, namespace, name, selector }: Query): Promise<string> {
-  const { resource, group, version = '', namespaced } = await find(api, text);
+export function pathOf(api: PodApi, query: Query): Promise<string> {
+  const read = readerOf(api);
+  return withConfirmedRefusal(read, () =>
+    discoveredPath(api, query).catch((error: unknown) => pathDespiteDiscovery(read, query, error)),
+  );
+}
+
+async function discoveredPath(api: PodApi, query: Query): Promise<string> {
+  const { namespace } = query;
+  const { resource, group, version = '', namespaced } = await find(api, query.resource);
   const apiVersion = apiVersionOf({ group, version });
-  const parameters = new URLSearchParams({
-    ...(name !== undefined && { fieldSelector: nameSelector(name) }),
-    ...(selector && { labelSelector: selector }),
-  });
-  return `${collectionPath({ apiVersion, resource, ...(namespaced && namespace !== undefined && { namespace }) })}?${parameters}`;
+  return `${collectionPath({ apiVersion, resource, ...(namespaced && namespace !== undefined && { namespace }) })}?${selectorParameters(query)}`;
 }
 
 /** `text` is as kubectl takes it: `pods`, `widgets.example.com` or `widgets.v1.example.com`. */
