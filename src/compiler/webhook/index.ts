@@ -36,7 +36,7 @@ export {
 } from './generate.ts';
 export { PREFILTER_SINCE } from './generation-warnings.ts';
 export { footprintOf, overlap } from './order/footprint.ts';
-export { inversionsIn } from './order/inversions.ts';
+export { inversionsIn, lateNamespaceSelectorsIn } from './order/inversions.ts';
 export { inWebhookOrder } from './order/webhook-order.ts';
 export { type DenyCount, denyBindingsIn, type Outage, outageInPhase, outageOf, WIDENED } from './outage.ts';
 export { keptConditions, part } from './parts.ts';

@@ -1,10 +1,12 @@
 /** Beside other webhooks, a mutation gives the object that a native policy gives, and an imported rule that of its engine. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, describe, expect, it } from 'vitest';
+import { lateNamespaceSelectorsIn, planRouting } from '#compiler/webhook';
 import { apply, kyvernoCommand, nameOf } from '../../fuzz/kyverno.ts';
-import { add, object } from '../../support/fixtures/manifests.ts';
+import { add, compile, object } from '../../support/fixtures/manifests.ts';
 import { random } from '../../support/random.ts';
 import { askGatekeeper, gatekeeperMutators, imported, kyvernoPolicies, LABELS } from './imports.ts';
+import { NAMESPACES, namespaceScenes } from './namespaces.ts';
 import { APP, GATEWAY, joinedScene, ofPods, PODS, podWith, randomScenes, shipped } from './scenes.ts';
 import { openSite } from './site.ts';
 
@@ -33,6 +35,30 @@ it('seeded mutations store what native policies store, and without `mutateFirst`
     }
 
   expect(differences).toBeGreaterThan(count / 2);
+});
+
+it('so do seeded mutations of Namespaces, unless the plan names a selector that is matched too late', async () => {
+  const scenes = namespaceScenes(seed, 2 * count);
+  const senders = await site.stage(scenes, ['native', 'plain', 'filtered', 'unordered']);
+  const counts = { compared: 0, unordered: 0 };
+
+  for (const [index, send] of senders.entries()) {
+    const compiled = compile(scenes[index].manifests);
+    const { routing } = planRouting([compiled], { mutateFirst: true });
+    if (lateNamespaceSelectorsIn(routing, compiled).length > 0) continue;
+
+    counts.compared++;
+    for (const sent of NAMESPACES) {
+      const { native, unordered, ...first } = await send(sent);
+      expect(native.refusal).toBeUndefined();
+      expect(first, `scene ${index} of seed ${seed}`).toEqual({ plain: native, filtered: native });
+      if (!isDeepStrictEqual(unordered, native)) counts.unordered++;
+    }
+  }
+
+  // The warning must not excuse most scenes, and the order must matter in some.
+  expect(counts.compared).toBeGreaterThanOrEqual(scenes.length / 2);
+  expect(counts.unordered).toBeGreaterThan(0);
 });
 
 it('so do mutations that share one call, also for a sidecar that arrives after it', async () => {

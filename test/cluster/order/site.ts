@@ -64,7 +64,7 @@ export async function openSite() {
   }
 
   async function install(
-    { manifests, neighbours = [], hasLimitRange, hasFacts, failClosed, labels = { env: 'prod' } },
+    { manifests, neighbours = [], hasLimitRange, hasFacts, isOfNamespaces, failClosed, labels = { env: 'prod' } },
     ways,
   ) {
     const scene = `s${scenes++}`;
@@ -77,7 +77,7 @@ export async function openSite() {
     for (const way of ways) {
       const place = `${scene}-${way}`;
       const created = namespace(place, { scene, ...labels });
-      await client.create('api/v1/namespaces', created);
+      if (!isOfNamespaces) await client.create('api/v1/namespaces', created);
       if (hasFacts) await putFacts(store, place, { time: new Date().toISOString(), namespaces: [created] });
       if (hasLimitRange) await client.create(`api/v1/namespaces/${place}/limitranges`, SMALL_RANGE);
 
@@ -97,13 +97,17 @@ export async function openSite() {
 
   /** What mutations can change in the object that the API server would store, or why it refuses that. */
   async function stored(sent, place) {
-    const { status, text } = await client.send(
-      'POST',
-      `api/v1/namespaces/${place}/${resourceOf(sent)}?dryRun=All`,
-      sent,
-    );
+    // A Namespace gets the name that selects its way.
+    const [path, body] =
+      sent.kind === 'Namespace'
+        ? ['namespaces', { ...sent, metadata: { ...sent.metadata, name: place } }]
+        : [`namespaces/${place}/${resourceOf(sent)}`, sent];
+    const { status, text } = await client.send('POST', `api/v1/${path}?dryRun=All`, body);
+
     const { metadata, spec, message } = JSON.parse(text);
-    return status < 300 ? { labels: metadata.labels, annotations: metadata.annotations, spec } : { refusal: message };
+    if (status >= 300) return { refusal: message };
+    delete metadata.labels?.[NAMESPACE_NAME];
+    return { labels: metadata.labels, annotations: metadata.annotations, spec };
   }
 
   return {

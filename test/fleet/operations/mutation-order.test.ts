@@ -173,6 +173,39 @@ describe("postern's own order", () => {
     expect(await run()).toBe('abc');
   });
 
+  const labelling = (name, label, value, requirement) =>
+    patching(name, add(`/metadata/labels/${label}`, value), {
+      resources: ['namespaces'],
+      binding: requirement && { matchResources: { namespaceSelector: { matchExpressions: [requirement] } } },
+    });
+  const lacking = (key) => ({ key, operator: 'DoesNotExist' });
+  const DEFAULT_TEAM = labelling('a', 'team', "'none'");
+
+  it.each([
+    ['selects by its label', [DEFAULT_TEAM, labelling('b', 'level', "'high'", lacking('team'))], false],
+    [
+      'would match only after its patch',
+      [
+        labelling('a', 'team', "'none'", lacking('team')),
+        labelling('b', 'level', "'high'", { key: 'team', operator: 'In', values: ['none'] }),
+      ],
+      false,
+    ],
+    [
+      'also reads that label',
+      [DEFAULT_TEAM, labelling('b', 'level', 'object.metadata.labels.team', lacking('team'))],
+      true,
+    ],
+    [
+      'writes the label of its selector in turn',
+      [labelling('a', 'team', "'none'", lacking('level')), labelling('b', 'level', "'high'", lacking('team'))],
+      true,
+    ],
+  ])('warns of Namespaces only if no order helps: another mutation %s', async (_, manifests, warns) => {
+    const { sync } = await running(manifests);
+    expect(warningsOf(await sync({ mutateFirst: true }), 'late-selector')).toHaveLength(warns ? 1 : 0);
+  });
+
   it('follows an edit that changes only what a policy reads', async () => {
     const first = patching('a', add('/data/pool', "'new'"), inEnv('prod'));
     const { world, prod } = await running([first, patching('b', add('/data/copy', "'x'"))], { mutateFirst: true });

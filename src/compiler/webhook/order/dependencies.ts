@@ -5,6 +5,7 @@
  *
  * In doubt, the order matters. A needless dependency can cost a call, but a missed one can change the patched object.
  */
+import type { LabelSelectorRequirement, NamedRule } from '#engine/kubernetes';
 import type { CompiledException } from '#engine/policy';
 import { commonRule } from '#engine/webhook';
 import type { Bound } from '../entries.ts';
@@ -32,10 +33,45 @@ function affects({ writes, creates }: Footprint, other: Footprint): boolean {
   return overlap(writes, [...other.reads, ...other.writes]) || overlap(creates, other.needs);
 }
 
-/** Whether `writer` can change a label that an object selector of `selecting` tests. */
+/** Whether `writer` can change a label that a selector of `selecting` tests. */
 export function selectsByLabelOf(selecting: Bound, writer: Bound): boolean {
-  const labels = selecting.terms.flatMap(({ objects }) => objects.flat()).map(({ key }) => ['metadata', 'labels', key]);
-  return labels.length > 0 && canMeet(selecting, writer) && overlap(labels, footprintOf(writer.policy).writes);
+  const isWritten = writesLabelOf(writer, objectRequirements(selecting));
+  return (isWritten && canMeet(selecting, writer)) || selectsNamespaceByLabelOf(selecting, writer);
+}
+
+/**
+ * Whether `writer` can change a label of a Namespace that a selector of `selecting` tests. k8s: both kinds of selector
+ * test the labels of a Namespace that is created or updated.
+ *
+ * Their namespace selectors need not be able to hold together. A patch that sets `team=none` where there is no team can
+ * also make a selector for `team=none` match.
+ */
+export function selectsNamespaceByLabelOf(selecting: Bound, writer: Bound): boolean {
+  const shareNamespaces = (): boolean =>
+    selecting.terms.some((term) =>
+      writer.terms.some((other) => {
+        const rule = commonRule(term.rule, other.rule);
+        return rule !== undefined && commonRule(rule, NAMESPACE_WRITES) !== undefined;
+      }),
+    );
+  return writesLabelOf(writer, [...selecting.checks.namespace, ...objectRequirements(selecting)]) && shareNamespaces();
+}
+
+const NAMESPACE_WRITES: NamedRule = {
+  apiGroups: [''],
+  apiVersions: ['*'],
+  operations: ['CREATE', 'UPDATE'],
+  resources: ['namespaces'],
+  scope: 'Cluster',
+};
+
+function objectRequirements({ terms }: Bound): readonly LabelSelectorRequirement[] {
+  return terms.flatMap(({ objects }) => objects.flat());
+}
+
+function writesLabelOf(writer: Bound, requirements: readonly LabelSelectorRequirement[]): boolean {
+  const labels = requirements.map(({ key }) => ['metadata', 'labels', key]);
+  return labels.length > 0 && overlap(labels, footprintOf(writer.policy).writes);
 }
 
 /** Whether one request can match both bindings. Object selectors do not count, because a mutation can change labels. */

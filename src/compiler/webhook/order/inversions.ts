@@ -8,7 +8,7 @@
 import type { CompiledPolicies } from '#engine/policy';
 import { type Bound, boundIn, type EntrySettings } from '../entries.ts';
 import { bindingsByCall, type NamedEntry } from './calls.ts';
-import { mustPrecede, selectsByLabelOf } from './dependencies.ts';
+import { mustPrecede, selectsByLabelOf, selectsNamespaceByLabelOf } from './dependencies.ts';
 
 /** The part of a routing that these functions need. */
 interface RoutingOutline extends EntrySettings {
@@ -48,17 +48,17 @@ export function inversionsIn(routing: RoutingOutline, compiled: CompiledPolicies
 }
 
 /**
- * Lists the mutations that run at the wrong time: against the order of names, or too late for their object selectors.
+ * Lists the mutations that run at the wrong time: against the order of names, or too late for their selectors.
  */
 export function misplacedIn(routing: RoutingOutline, compiled: CompiledPolicies): readonly Bound[] {
   return [...inversionsIn(routing, compiled).map(({ second }) => second), ...lateSelectorsIn(routing, compiled)];
 }
 
 /**
- * Lists the mutations whose object selector is matched after another call has written its label, although no dependency
+ * Lists the mutations whose selector is matched after another call has written its label, although no dependency
  * puts them after that call.
  *
- * The API server matches the object selectors of native policies before any of them runs, but that of a webhook only
+ * The API server matches the selectors of native policies before any of them runs, but that of a webhook only
  * when its turn comes. This must accept the orders that `placeAmong` in sort-entries.ts chooses.
  */
 function lateSelectorsIn(routing: RoutingOutline, compiled: CompiledPolicies): readonly Bound[] {
@@ -79,6 +79,28 @@ function lateSelectorsIn(routing: RoutingOutline, compiled: CompiledPolicies): r
         following.add(next.position);
     return selecting.filter(({ position }) => !following.has(position)).map(({ bound }) => bound);
   });
+}
+
+/** A mutation of Namespaces whose selector is matched after `writer` can have changed its label. */
+export interface LateNamespaceSelector {
+  readonly selecting: Bound;
+  readonly writer: Bound;
+}
+
+/**
+ * Lists the mutations of Namespaces that an earlier call can hide a Namespace from, or show one to. That remains where
+ * a mutation must follow the writer, or where each of two writes the label of the other's selector.
+ */
+export function lateNamespaceSelectorsIn(
+  routing: RoutingOutline,
+  compiled: CompiledPolicies,
+): readonly LateNamespaceSelector[] {
+  const mutations = mutationsInCallOrder(routing, compiled);
+  return mutations.flatMap((later) =>
+    mutations
+      .filter(({ bound, position }) => position < later.position && selectsNamespaceByLabelOf(later.bound, bound))
+      .map(({ bound }) => ({ selecting: later.bound, writer: bound })),
+  );
 }
 
 /** Lists the mutations with the index of their call, in that order. It is empty if there is only one call. */

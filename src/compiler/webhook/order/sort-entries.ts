@@ -75,7 +75,7 @@ function slicesOf(
 /**
  * The slices that must run before and after the bindings of the next policy.
  *
- * k8s: the object selectors of all native policies are matched before any policy runs, and that of a webhook when its
+ * k8s: the selectors of all native policies are matched before any policy runs, and that of a webhook when its
  * turn comes. So a binding also runs before those that write the labels of its selector, unless it depends on them.
  */
 function placeAmong(

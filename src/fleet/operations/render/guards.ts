@@ -21,7 +21,7 @@ import { refuseConflicts } from '../rollout/views.ts';
 import { accessWarnings } from './access-warnings.ts';
 import { aksAutomaticWarnings } from './aks-automatic.ts';
 import type { RenderInput } from './input.ts';
-import { inversionWarnings, switchWarning } from './mutation-order.ts';
+import { inversionWarnings, lateSelectorWarnings, switchWarning } from './mutation-order.ts';
 import { unseenNamespaceWarning } from './namespace-roles.ts';
 import { patchWarnings } from './outage-risks.ts';
 import { podLookupWarning } from './pod-lookup-warning.ts';
@@ -103,6 +103,7 @@ export function renderingWarnings(
     ...earlierWebhookWarnings(input, wanted),
     ...(connection.mutateFirst ? placeholderWarnings(view) : []),
     ...inversionWarnings(input, connection, made.routing, view),
+    ...lateSelectorWarnings(connection, made.routing, view),
     ...switchWarning(input, connection, view),
     ...kubeSystemWarning(connection),
     ...keptForRollback(made, view),

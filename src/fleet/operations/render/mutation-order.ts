@@ -6,9 +6,16 @@
 
 import { someOf } from '#authoring/output';
 import { mayDenyFirstConfiguration } from '#compiler/native';
-import { type CommentedDocument, inversionsIn, NO_AKS_EXEMPTIONS, type Routing } from '#compiler/webhook';
+import {
+  type CommentedDocument,
+  inversionsIn,
+  lateNamespaceSelectorsIn,
+  NO_AKS_EXEMPTIONS,
+  type Routing,
+} from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
+import { groupsOf } from '#engine/values';
 import { FIRST_FORMAT } from '#runtime/bundle';
 import { type Connection, connectionOf } from '../documents/connection.ts';
 import { earlyConfigurations, hasBothNames, mutatingName } from '../objects/installed.ts';
@@ -155,4 +162,24 @@ function inversionFix(input: RenderInput, connection: Connection): string {
   return readsNameRanges(input, connection)
     ? 'give these policies shorter names'
     : 'sync again once its sender reports that the Pods of this release run';
+}
+
+/** Warns of each mutation of Namespaces whose selector sees the patch of another. A native policy's would not. */
+export function lateSelectorWarnings(
+  { mutateFirst }: Connection,
+  routing: Routing,
+  view: CompiledPolicies,
+): readonly Diagnostic[] {
+  const pairs = lateNamespaceSelectorsIn(routing, view);
+  const merge = 'let one policy set both labels, or test the label in a match condition instead of the selector';
+
+  return groupsOf(pairs, ({ selecting }) => selecting.policy.name).map((group) => {
+    const writers = [...new Set(group.map(({ writer }) => writer.policy.name))];
+    return {
+      severity: 'warning',
+      code: 'late-selector',
+      message: `${someOf(writers, 'policies')} can change a Namespace's label before the selector of the mutation ${group[0].selecting.policy.name} is matched, so that mutation can get other Namespaces than a native policy would`,
+      help: `${mutateFirst ? merge : `set \`mutateFirst: true\` in postern.yaml, or ${merge}`}: ${ORDER_PAGE}`,
+    };
+  });
 }
