@@ -5,11 +5,11 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { inject } from 'vitest';
-import { connect } from '../../compiler/webhook/api-client.ts';
 import { startCluster } from '../harness/cluster.ts';
 import { kubernetesVersion } from '../harness/programs.ts';
 import { listOf } from '../harness/project.ts';
 import { createAuditLog } from './audit-log.ts';
+import { movableClient } from './control-plane.ts';
 import { definitionOf, VERB } from './policies.ts';
 import { USERS } from './story.ts';
 
@@ -65,7 +65,7 @@ export async function startProvider(folder, onEnd) {
 export async function startApiServer(flags, onEnd) {
   const { auditOf, ...audit } = await createAuditLog(onEnd);
   const server = await startCluster(inject('programs'), { ...flags, ...audit.flags });
-  const api = connect({ url: server.url, token: 'admin' });
+  const api = movableClient(server.url);
   onEnd(server.stop);
   onEnd(api.close);
 

@@ -13,6 +13,7 @@ import { listOf } from '../harness/project.ts';
 import { soon } from '../harness/soon.ts';
 import { tools } from '../production/world.ts';
 import { startApiServer, startProvider } from './api-server.ts';
+import { UPGRADE } from './faults.ts';
 import { startJoined } from './joined.ts';
 import { createJudge } from './judge.ts';
 import { changeFact, play } from './play.ts';
@@ -86,6 +87,17 @@ it.skipIf(!tools || !(await lambdaRuntime())).each(isShortest ? CASES.slice(0, 1
     console.log(`${platform}, seed ${seed}, with faults: ${JSON.stringify(tallyInFaults)}`);
 
     await playUntil(RUN.requests);
+
+    let isUpgraded = false;
+    const upgrading = joined.upgrade().finally(() => {
+      isUpgraded = true;
+    });
+    const playMeanwhile = async () => {
+      while (!isUpgraded) await judge([{ ...stories(1)[0], fault: UPGRADE }], 1);
+    };
+    const [{ falsehoods, refusals }] = await Promise.all([upgrading, playMeanwhile()]);
+    console.log(`${platform}, seed ${seed}, with the upgrade: ${JSON.stringify({ ...tallyInFaults, refusals })}`);
+    expect([...new Set(falsehoods)]).toEqual([]);
 
     // Both verdicts must be common, or equal results would prove little.
     expect(tally.denied / tally.requests).toBeGreaterThan(0.1);

@@ -17,13 +17,17 @@ const DEFINITION = `apis/apiextensions.k8s.io/v1/customresourcedefinitions/limit
 /** A listing, and one whole watch. */
 const RECOVERY_MS = 1.5 * MIRROR_TIMES.watchSeconds * 1000;
 
+/** It lasts for several stories, so it is not among `faultsOf`. */
+export const UPGRADE = 'the control plane is upgraded';
+
 /** For each fault that makes sources old: those that it may. */
 export const OLD_SOURCES = {
   'a conversion fails': /Limit params/,
   'the sender is away for an hour': /./,
+  [UPGRADE]: /./,
 };
 /** During these, the sender is behind by design. */
-export const STOPS_SENDER = ['the sender is away for seconds', 'the sender is away for an hour'];
+export const STOPS_SENDER = ['the sender is away for seconds', 'the sender is away for an hour', UPGRADE];
 
 export function faultsOf({ server, host, pods, relay, postern, warm }) {
   const { api } = server;
@@ -133,11 +137,12 @@ export function faultsOf({ server, host, pods, relay, postern, warm }) {
   };
 }
 
-/** A load balancer before the API server, which can cut all connections. */
+/** A load balancer before the API server, which can cut all connections, and move them to another server. */
 export async function startRelay(url, onEnd) {
+  let target = Number(new URL(url).port);
   const open = new Set();
   const relay = createServer((client) => {
-    const upstream = connect(Number(new URL(url).port), '127.0.0.1');
+    const upstream = connect(target, '127.0.0.1');
     open.add(client);
     for (const [one, other] of [
       [client, upstream],
@@ -155,5 +160,9 @@ export async function startRelay(url, onEnd) {
     for (const client of open) client.destroy();
   };
   onEnd(() => [relay.close(), cut()]);
-  return { port: relay.address().port, cut };
+  const moveTo = (port) => {
+    if (port !== target) cut();
+    target = port;
+  };
+  return { port: relay.address().port, cut, moveTo };
 }

@@ -21,6 +21,7 @@ import { startIsolation } from '../production/isolation.ts';
 import { mustBash } from '../production/shell.ts';
 import { tools } from '../production/world.ts';
 import { startApiServer } from './api-server.ts';
+import { BEFORE_UPGRADE, upgradeControlPlane } from './control-plane.ts';
 import { collectEvidence } from './evidence.ts';
 import { faultsOf, startRelay } from './faults.ts';
 
@@ -36,7 +37,7 @@ export async function startJoined({ folder, flags, platform, manifests, seed, qu
 
   const isolation = hasCopy && (await startIsolation(folder, async () => pods.podOf('postern')?.port, ['cluster']));
   if (isolation) onEnd(isolation.stop);
-  const server = await startApiServer({ ...flags, ...isolation.flags }, onEnd);
+  const server = await startApiServer({ ...flags, ...isolation.flags, ...BEFORE_UPGRADE }, onEnd);
   const relay = await startRelay(server.url, onEnd);
   const pods = await startPods(folder, server, host, relay);
   onEnd(pods.stop);
@@ -66,7 +67,8 @@ export async function startJoined({ folder, flags, platform, manifests, seed, qu
   await warm();
 
   const faults = faultsOf({ server, host, pods, relay, postern, warm });
-  return { ...server, host, postern, sync, wasThrottled, snapshotsOf, faults, logs: pods.logs };
+  const upgrade = () => upgradeControlPlane(server, relay);
+  return { ...server, host, postern, sync, wasThrottled, snapshotsOf, faults, upgrade, logs: pods.logs };
 }
 
 function recordsIn(log) {

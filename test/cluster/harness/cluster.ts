@@ -23,6 +23,8 @@ export interface ClusterAccess {
 export interface Cluster extends ClusterAccess {
   /** The URL for clients of its etcd. */
   readonly etcd: string;
+  /** The flags of its API server. */
+  readonly flags: Readonly<Record<string, string>>;
   /** Process ids, by the name of the program. */
   readonly processes: Readonly<Record<string, number>>;
   /**
@@ -152,6 +154,7 @@ export async function startCluster(
     certificate: cert,
     kubeconfig: file('kubeconfig'),
     etcd: apiServerFlags['etcd-servers'],
+    flags: apiServerFlags,
     processes,
     kubectl: kubectlWith(programs, file('kubeconfig')),
     start,
