@@ -7,7 +7,7 @@ const WRONG_ETAG = `"${'0'.repeat(32)}"`;
 /** Senders of facts and functions may write nothing but these, so they cannot make the test. */
 const UNTESTED = prefixesFor('create');
 
-/** A store that tests both conditions on an object of its own before its first write, and rejects with `invalid` if one is ignored. */
+/** A store that tests both conditions on an object of its own before its first write, and rejects with `invalid` if one does not work. */
 export function requireConditionalWrites(store: BundleStore): BundleStore {
   let tested: Promise<void> | undefined;
   const before = async (key: string): Promise<void> => {
@@ -32,6 +32,21 @@ async function testConditions(store: BundleStore): Promise<void> {
   const isNew = await creates();
   if (isNew && (await creates())) throw ignored('If-None-Match');
   if ((await store.putIfMatch(TEST_KEY, unique(), WRONG_ETAG)).kind === 'stored') throw ignored('If-Match');
+  if (await refusesRightEtag(store, unique())) throw new StoreError('invalid', REFUSES_OWN_ETAG);
+}
+
+const REFUSES_OWN_ETAG =
+  'the store refuses its own ETag in If-Match, so nothing in it could ever be changed. Some versions of ' +
+  "Ceph's gateway and DigitalOcean Spaces take an ETag only without its quotes: upgrade the server, or use another";
+
+/** Whether a write fails although its ETag is the present one. Another command may run this test at the same time. */
+async function refusesRightEtag(store: BundleStore, bytes: Uint8Array<ArrayBuffer>): Promise<boolean> {
+  const before = await store.get(TEST_KEY);
+  if (before.kind !== 'object') return false;
+  if ((await store.putIfMatch(TEST_KEY, bytes, before.etag)).kind === 'stored') return false;
+
+  const after = await store.get(TEST_KEY);
+  return after.kind === 'object' && after.etag === before.etag;
 }
 
 function ignored(header: string): StoreError {

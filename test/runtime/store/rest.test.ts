@@ -99,6 +99,16 @@ it('on Azure, a write to a leased blob is a failure, and not a conflict', async 
   await expect(store.putIfMatch('a', BYTES, AZURE.etag)).rejects.toThrow('LeaseIdMissing');
 });
 
+it("on Google Cloud, a write that an organization's policy forbids is a failure, and not a conflict", async () => {
+  const error = {
+    message: 'violates constraints/gcp.restrictNonCmekServices',
+    errors: [{ reason: 'orgPolicyConstraintFailed' }],
+  };
+  const store = await open(GCS, answer(412, JSON.stringify({ error })));
+
+  await expect(store.putIfAbsent('a', BYTES)).rejects.toThrow('restrictNonCmekServices');
+});
+
 describe('limits', () => {
   const stalls = [
     ['the response', () => undefined],

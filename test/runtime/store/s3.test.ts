@@ -145,6 +145,21 @@ describe('S3 with faults', () => {
     expect((await store.putIfAbsent('channels/a', bytes)).kind).toBe('stored');
   });
 
+  it('a server that refuses its own ETag gets no document, also from a later command', async () => {
+    const server = { ...open(), putIfMatch: async () => ({ kind: 'conflict' }) };
+    for (const store of [requireConditionalWrites(server), requireConditionalWrites(server)])
+      await expect(store.putIfAbsent('channels/a', bytes)).rejects.toThrow('refuses its own ETag in If-Match');
+    expect(await server.list('channels/')).toEqual([]);
+  });
+
+  it('commands that test one server at the same time all pass', async () => {
+    const server = open();
+    const writes = ['a', 'b', 'c', 'd'].map((name) =>
+      requireConditionalWrites(server).putIfAbsent(`channels/${name}`, bytes),
+    );
+    expect((await Promise.all(writes)).map(({ kind }) => kind)).toEqual(Array(4).fill('stored'));
+  });
+
   it.each(['facts/prod.json.gz', 'probes/prod.json.gz', 'audits/prod.json.gz', 'violations/prod/1'])(
     'the writer of %s writes nothing else',
     async (key) => {

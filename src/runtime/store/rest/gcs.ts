@@ -50,7 +50,9 @@ export function gcsProtocol(bucket: string, endpoint = 'https://storage.googleap
     parseListing,
     parseFailure: ({ status, body }) => {
       const message = errorMessage(body.toString());
-      return { kind: failureKind(status, message), message };
+      // An organization's policy refuses a write with the same status as a condition that does not hold.
+      const isForbidden = body.includes('orgPolicyConstraintFailed');
+      return { kind: isForbidden ? 'other' : failureKind(status, message), message };
     },
   };
 }
