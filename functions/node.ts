@@ -1,8 +1,10 @@
 /** A Node server. `POSTERN_STORE` says where its bundles are: in a folder, in a bucket, or behind another function. */
 import { CLOUD_RUN, createApp, NODE_SERVER } from '#runtime/serve';
 import { createLog, createPool, listen, renewTls } from '#runtime/serve/node';
-import { readRegistryAuth, readSettings, writeToConsole } from '#runtime/settings';
+import { readSettings, writeToConsole } from '#runtime/settings';
+import { watchRegistryAuth } from '#runtime/settings/mounted-logins.ts';
 import { openTrustedStore } from '#runtime/settings/open-store.ts';
+import { withRegistryIdentity } from '#runtime/settings/registry-identity.ts';
 import { readReserveFile } from '#runtime/settings/reserve-file.ts';
 import { readSecretFiles } from '#runtime/settings/secret-files.ts';
 import { readServerSettings, readThreads } from '#runtime/settings/server.ts';
@@ -16,6 +18,7 @@ const GRACE_MS = IS_CLOUD_RUN ? 7_000 : undefined;
 
 /** Rejects when a setting cannot be used, or the port is taken. */
 async function start(): Promise<void> {
+  const ownVariables = { ...process.env };
   // The AWS SDK reads its credentials only from there.
   Object.assign(process.env, readSecretFiles(process.env));
 
@@ -32,7 +35,7 @@ async function start(): Promise<void> {
     thread,
     threads: readThreads(process.env),
     unsealingKey,
-    credentials: readRegistryAuth(process.env),
+    credentials: withRegistryIdentity(watchRegistryAuth(ownVariables, settings.log), process.env),
   });
   const app = createApp({
     store: trustedStore,

@@ -27,7 +27,7 @@ const lazyFiles = {
 const lazyLogins = {
   name: 'lazy-logins',
   setup: ({ onResolve }) =>
-    onResolve({ filter: /^\.\/(google|azure)-login\.ts$/ }, ({ path }) => ({
+    onResolve({ filter: /^\.\/(ecr|google-login|azure-login)\.ts$/ }, ({ path }) => ({
       path: path.replace('./', '../node/').replace('.ts', '.mjs'),
       external: true,
     })),
@@ -77,6 +77,7 @@ const products = [
   { entry: 'src/runtime/settings/ecr.ts', file: 'lambda/ecr.mjs', ...node, minify: true, plugins: [lazySdkExtras] },
   { entry: 'functions/node.ts', file: 'node/index.mjs', ...node, external: [RESERVE], plugins: [lazyFiles] },
   { file: 'node/sigstore.mjs', ...sigstore },
+  { entry: 'src/runtime/settings/ecr.ts', file: 'node/ecr.mjs', ...node, minify: true },
   { entry: 'src/runtime/settings/google-login.ts', file: 'node/google-login.mjs', ...node, minify: true },
   { entry: 'src/runtime/settings/azure-login.ts', file: 'node/azure-login.mjs', ...node, minify: true },
   { entry: 'src/runtime/serve/node/thread.ts', file: 'node/thread.mjs', ...node, plugins: [lazyFiles] },

@@ -40,6 +40,12 @@ async function review(cluster, images) {
 
 const fresh = (length) => Promise.all(Array.from({ length }, async () => (await sign(push(registry), key)).pinned));
 
+/** A signed image under a year of scans of 1 MB. They share one blob, which no search for a signature reads. */
+async function scanned() {
+  const scan = { type: 'scan', predicate: 'x'.repeat(750_000), copies: 365 };
+  return [(await sign(await sign(push(registry), key), key, 'bundle', scan)).pinned];
+}
+
 /** Each lane is its name, what makes its images, and what is timed. Ratios are to the first. */
 async function compare(rounds, lanes) {
   const results = lanes.map(() => ({ times: [], requests: 0 }));
@@ -63,13 +69,17 @@ try {
   const verify = (images) => review('signed', images);
   const cached = await fresh(1);
   await verify(cached);
+  const cachedScanned = await scanned();
+  await verify(cachedScanned);
   await compare(sized(5_000, 1), [
     ['without image policies', () => cached, (images) => review('plain', images)],
     ['a cached digest', () => cached, verify],
+    ['cached, with 365 scans', () => cachedScanned, verify],
   ]);
   if (cosign) await writeFile(join(cosign.home, 'cosign.pub'), key.pem);
   await compare(sized(9, 1), [
     ['one new image', () => fresh(1), verify],
+    ['new, with 365 scans', scanned, verify],
     ['five new images', () => fresh(5), verify],
     [`${PODS} Pods of one new image`, () => fresh(1), (images) => Promise.all(Array(PODS).fill(images).map(verify))],
     ...(cosign ? [['cosign verify', () => fresh(1), ([image]) => cosign.verify(image)]] : []),

@@ -1,9 +1,11 @@
 /** `postern check --verify-images`: the command asks registries as the function would. */
 import type { Io } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
 import type { ImageSource } from '#runtime/facts';
 import { registryFetch } from '#runtime/http-client/registry-fetch.ts';
-import { createImageVerifier } from '#runtime/images';
+import { type Credentials, createImageVerifier } from '#runtime/images';
 import { readRegistryAuth } from '#runtime/settings';
+import { withRegistryIdentity } from '#runtime/settings/registry-identity.ts';
 import type { Targets } from './targets.ts';
 
 const TIMEOUT_MS = 20_000;
@@ -12,7 +14,7 @@ const CACHE_BYTES = 64 * 2 ** 20;
 /** Returns the targets with a source of images in their surroundings, which verifies images at their registries. */
 export function withRegistries(targets: Targets, io: Io): Targets {
   const verifier = createImageVerifier({
-    credentials: readRegistryAuth(io.env),
+    credentials: readCredentials(io),
     cacheBytes: CACHE_BYTES,
     registryFetch,
   });
@@ -21,4 +23,12 @@ export function withRegistries(targets: Targets, io: Io): Targets {
   // `known` asks no registry, so its source's deadline does not matter.
   const images: ImageSource = { known: source().known, fetch: (needs) => source().fetch(needs) };
   return { ...targets, surroundings: async (compiled) => ({ ...(await targets.surroundings(compiled)), images }) };
+}
+
+function readCredentials({ env }: Io): Credentials {
+  try {
+    return withRegistryIdentity(readRegistryAuth(env), env);
+  } catch (error) {
+    throw new InputError((error as Error).message);
+  }
 }

@@ -11,7 +11,7 @@ export const registryFetch: RegistryFetch = async (url, init) => {
 
   // The derived signal keeps the listeners off the review's own.
   const signal = AbortSignal.any([init.signal]);
-  const request = { method: init.method, headers: init.headers, signal };
+  const request = { method: init.method, headers: init.headers, body: init.body, signal };
   const response = await openResponse(url.href, request).catch((cause: unknown) => {
     throw signal.aborted ? cause : new TypeError('fetch failed', { cause });
   });

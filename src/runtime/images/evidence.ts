@@ -1,8 +1,8 @@
 /** Finds what is filed for an image, in both of cosign's formats. Nothing here is verified yet. */
 import { isObject, type Json, type JsonObject, objectsAt, stringAt } from '#engine/values';
-import { ImageFailure } from './failure.ts';
+import { excerpt, ImageFailure, LimitExceeded } from './failure.ts';
 import { jsonOf } from './http.ts';
-import { MAX_BODY_BYTES, MAX_SIGNATURE_BYTES, MAX_SIGNATURES } from './limits.ts';
+import { MAX_BODY_BYTES, MAX_SIGNATURE_BYTES, MAX_SIGNATURES, SMALL_BLOB_BYTES } from './limits.ts';
 import type { Registry } from './registry.ts';
 import { BEGINNING_BYTES, statedType } from './stated-type.ts';
 
@@ -14,8 +14,15 @@ export type Evidence =
   /** Something that may be filed for the image could not be read, and trying again will probably not help. */
   | { readonly kind: 'gap'; readonly reason: string };
 
+/** A step that costs much, and so waits until the cheaper ones have found nothing. */
+export interface Postponed {
+  readonly kind: 'postponed';
+  readonly until: 'beginnings' | 'downloads';
+  readonly read: Candidate;
+}
+
 /** Fetches one piece, or a manifest that lists further ones. `undefined` when it is something else. Rejects with `ImageFailure`. */
-export type Candidate = () => Promise<Evidence | Candidate[] | undefined>;
+export type Candidate = () => Promise<Evidence | Postponed | Candidate[] | undefined>;
 
 /** In the bundle format, a signature is a statement of this type. */
 export const SIGNATURE_TYPE = 'https://sigstore.dev/cosign/sign/v1';
@@ -29,6 +36,9 @@ const UNTYPED = ['', 'application/vnd.oci.empty.v1+json'];
 const legacyType = (predicateType: string): string =>
   `application/vnd.dev.cosign.artifact.${legacyKind(predicateType)}.v1+json`;
 const legacyKind = (predicateType: string): 'sig' | 'att' => (predicateType === SIGNATURE_TYPE ? 'sig' : 'att');
+
+/** Noted in place of the type of a referrer that is too large for a signature. A predicate type is never empty. */
+const NO_SIGNATURE = '';
 
 const DELETED: Evidence = {
   kind: 'gap',
@@ -56,64 +66,110 @@ async function referrersOf(registry: Registry, digest: string, predicateType: st
       ['', SIGNATURE_TYPE, predicateType].includes(stated)
     );
   };
+  const isRuledOut = (referrer: JsonObject): boolean => {
+    const known = registry.knownType(stringAt(referrer, 'digest'));
+    return known === NO_SIGNATURE ? predicateType === SIGNATURE_TYPE : known !== undefined && known !== predicateType;
+  };
+
   const { descriptors, gap } = await registry.referrers(digest);
-  const candidates = bounded(descriptors.filter(canFit)).map(
+  const candidates = fromBothEnds(descriptors.filter((referrer) => canFit(referrer) && !isRuledOut(referrer))).map(
     (referrer): Candidate =>
       async () => {
         if (referrer['artifactType'] === NOTATION) return { kind: 'notation' };
-        const bytes = await registry.content('manifests', stringAt(referrer, 'digest'));
+        const name = stringAt(referrer, 'digest');
+        const bytes = await registry.content('manifests', name);
         if (!bytes) return DELETED;
         const manifest = jsonOf(bytes);
         if (!isObject(manifest) || !canFit(manifest)) return undefined;
         const types = [stringAt(manifest, 'artifactType'), stringAt(manifest, 'config', 'mediaType')];
         if (types.includes(legacyType(predicateType))) return layersOf(registry, manifest, predicateType);
+
         const layer = objectsAt(manifest, 'layers').find((one) => stringAt(one, 'mediaType').startsWith(BUNDLE));
-        const content = layer && (await contentOf(registry, layer, predicateType));
-        return content instanceof Uint8Array ? { kind: 'bundle', bundle: jsonOf(content) } : content;
+        return (
+          layer &&
+          readLayer(registry, layer, predicateType, {
+            toEvidence: (content) => ({ kind: 'bundle', bundle: jsonOf(content) }),
+            onType: (type) => registry.noteType(name, type),
+          })
+        );
       },
   );
   return gap === undefined ? candidates : [...candidates, async () => ({ kind: 'gap', reason: gap })];
 }
 
+/**
+ * Orders descriptors as oldest, newest, second oldest, and so on. Signatures and provenance are filed at the build, or
+ * else lately, and scans pile up in between. The dates are not signed, so nothing but this order may depend on them.
+ */
+function fromBothEnds(descriptors: readonly JsonObject[]): readonly JsonObject[] {
+  const dateOf = (descriptor: JsonObject): number =>
+    Date.parse(stringAt(descriptor, 'annotations', 'org.opencontainers.image.created')) || 0;
+  const byDate = [...descriptors].sort((left, right) => dateOf(left) - dateOf(right));
+  return byDate.map((same, index) => byDate.at(index % 2 === 0 ? index / 2 : -(index + 1) / 2) ?? same);
+}
+
 /** The layers of a manifest in the legacy format that can have a statement of this type. */
 function layersOf(registry: Registry, manifest: JsonObject | undefined, predicateType: string): Candidate[] {
+  const kind = legacyKind(predicateType);
   const layers = objectsAt(manifest, 'layers').filter((layer) =>
     ['', predicateType].includes(stringAt(layer, 'annotations', 'predicateType')),
   );
-  // All signatures without annotations have the same content.
-  const contents = new Map<string, ReturnType<typeof contentOf>>();
-  return bounded(layers).map((layer) => async () => {
-    const name = stringAt(layer, 'digest');
-    if (!contents.has(name)) contents.set(name, contentOf(registry, layer, predicateType));
-    const content = await contents.get(name);
-    return content instanceof Uint8Array ? { kind: legacyKind(predicateType), layer, content } : content;
-  });
+  if (kind === 'sig' && layers.length > MAX_SIGNATURES) throw tooMany(predicateType);
+
+  return fromBothEnds(layers).map(
+    (layer) => () => readLayer(registry, layer, predicateType, { toEvidence: (content) => ({ kind, layer, content }) }),
+  );
 }
 
-/** The blob of a layer, or a gap. A large blob is downloaded only if it can be of this type; otherwise the result is `undefined`. */
-async function contentOf(
+interface LayerReader {
+  toEvidence(content: Uint8Array<ArrayBuffer>): Evidence;
+  /** Gets the predicate type that the blob states, or `NO_SIGNATURE`. */
+  onType?(type: string): void;
+}
+
+/** Reads the blob of a layer. One that is not small takes two more steps: its beginning, and the rest if it can fit. */
+async function readLayer(
   registry: Registry,
   layer: JsonObject,
   predicateType: string,
-): Promise<Uint8Array<ArrayBuffer> | Evidence | undefined> {
+  { toEvidence, onType }: LayerReader,
+): ReturnType<Candidate> {
   const [digest, size] = [stringAt(layer, 'digest'), Number(layer['size'])];
-  if (size > MAX_SIGNATURE_BYTES) {
-    if (predicateType === SIGNATURE_TYPE) return undefined;
-    const beginning = await registry.beginning(digest, BEGINNING_BYTES);
+  const typeIn = (beginning: Uint8Array | undefined): string | undefined => {
     const stated = beginning && statedType(beginning);
+    if (stated !== undefined) onType?.(stated);
+    return stated;
+  };
+
+  const download: Candidate = async () => {
+    const content = await registry.content('blobs', digest);
+    typeIn(content?.subarray(0, BEGINNING_BYTES));
+    return content ? toEvidence(content) : DELETED;
+  };
+
+  const peek: Candidate = async () => {
+    const stated =
+      typeIn(await registry.beginning(digest, SMALL_BLOB_BYTES)) ??
+      typeIn(await registry.beginning(digest, BEGINNING_BYTES));
     if (stated !== undefined && stated !== predicateType) return undefined;
-    if (size > MAX_BODY_BYTES) {
-      const reason = `it has an attestation of more than ${MAX_BODY_BYTES} bytes`;
-      if (stated === undefined) return { kind: 'gap', reason };
-      throw new ImageFailure(reason);
-    }
-  }
-  return (await registry.content('blobs', digest)) ?? DELETED;
+    if (size <= MAX_BODY_BYTES) return { kind: 'postponed', until: 'downloads', read: download };
+
+    const reason = `it has an attestation of more than ${MAX_BODY_BYTES} bytes`;
+    if (stated === undefined) return { kind: 'gap', reason };
+    throw new ImageFailure(reason);
+  };
+
+  if (!(size > SMALL_BLOB_BYTES)) return download();
+  if (size <= MAX_SIGNATURE_BYTES || predicateType !== SIGNATURE_TYPE)
+    return { kind: 'postponed', until: 'beginnings', read: peek };
+
+  onType?.(NO_SIGNATURE);
+  return undefined;
 }
 
-function bounded(descriptors: readonly JsonObject[]): readonly JsonObject[] {
-  if (descriptors.length > MAX_SIGNATURES) throw new ImageFailure(`it has more than ${MAX_SIGNATURES} signatures`);
-  return descriptors;
+export function tooMany(predicateType: string): LimitExceeded {
+  const what = predicateType === SIGNATURE_TYPE ? 'signatures' : `attestations of type ${excerpt(predicateType)}`;
+  return new LimitExceeded(`it has more than ${MAX_SIGNATURES} ${what}`);
 }
 
 /** Whether a bundle says that it has a statement of another type. It is then neither checked nor named in a denial. */

@@ -6,6 +6,22 @@ export class ImageFailure extends Error {}
 /** An outage of a registry: the only failure that `onUnavailable: Allow` passes. */
 export class Unavailable extends ImageFailure {}
 
+/** A host has not answered within the time that the review had for it. */
+export class TimedOut extends Unavailable {}
+
+/** The work for an image or a review would exceed a bound in `limits.ts`. */
+export class LimitExceeded extends ImageFailure {}
+
+/** A host does not accept the login, or demands one. */
+export class Refused extends ImageFailure {
+  readonly status: number;
+
+  constructor(message: string, status: number) {
+    super(message);
+    this.status = status;
+  }
+}
+
 /** A registry refers to a host that the function may not call. */
 export class UnlistedHost extends ImageFailure {}
 
@@ -24,15 +40,21 @@ export function untrustedFailure(host: string, code: string): ImageFailure {
 export function timeoutFailure(host: string, connections: Connections): ImageFailure {
   return connections.isStarved(host)
     ? new ImageFailure('the images of this request need more requests than the Worker can send in time')
-    : new Unavailable(`${host} did not answer in time`);
+    : new TimedOut(`${host} did not answer in time`);
 }
 
 /** The failure for a status that is neither a success nor a redirect. */
 export function statusFailure(host: string, status: number): ImageFailure {
   if (isOutageStatus(status)) return new Unavailable(`${host} answers ${status}`);
   if (TLS_STATUSES.includes(status)) return untrustedFailure(host, String(status));
-  const hint = status === 401 || status === 403 ? ': check its credentials in POSTERN_REGISTRY_AUTH' : '';
-  return new ImageFailure(`${host} answers ${status}${hint}`);
+  if (!isRefusal(status)) return new ImageFailure(`${host} answers ${status}`);
+
+  const identity = "or, for a cloud's registry, POSTERN_REGISTRY_IDENTITY and the rights of that identity";
+  return new Refused(`${host} answers ${status}: check its credentials in POSTERN_REGISTRY_AUTH ${identity}`, status);
+}
+
+export function isRefusal(status: number): boolean {
+  return status === 401 || status === 403;
 }
 
 /** A text that somebody else wrote, as one short line of ASCII. */

@@ -7,6 +7,20 @@ type Hosts = Pick<CompiledAttestor, 'tokenHosts' | 'redirectHosts'>;
 /** `<account>.dkr.ecr.<region>.amazonaws.com`, its dual-stack form `<account>.dkr-ecr.<region>.on.aws`, and both with `-fips`. The group is the region. */
 export const ECR_HOST = /^\d{12}\.dkr[.-]ecr(?:-fips)?\.([a-z0-9-]+)\.(?:amazonaws\.com|on\.aws)$/;
 
+/** The registries of each cloud. Google's are Artifact Registry, and gcr.io, which it serves too. */
+const CLOUD_HOSTS = {
+  aws: ECR_HOST,
+  google: /^(?:[a-z0-9-]+-docker\.pkg\.dev|(?:(?:us|eu|asia)\.)?gcr\.io)$/,
+  azure: /^[a-z0-9-]+\.azurecr\.io$/,
+};
+
+export type Cloud = keyof typeof CLOUD_HOSTS;
+
+/** Returns the cloud whose identities can log in to a registry; `undefined` for any other host. */
+export function cloudOf(host: string): Cloud | undefined {
+  return (Object.keys(CLOUD_HOSTS) as Cloud[]).find((cloud) => CLOUD_HOSTS[cloud].test(host));
+}
+
 /** From the vendors' lists for firewalls; `$1` is the group of the pattern. Artifact Registry redirects within its own host. */
 const KNOWN: readonly (readonly [RegExp, Hosts])[] = [
   [

@@ -9,7 +9,7 @@ import { MAX_BODY_BYTES, type Spend } from './limits.ts';
 /** As much of `fetch` as requests to registries need. */
 export type RegistryFetch = (
   url: URL,
-  init: { method: string; headers: Record<string, string>; redirect: 'manual'; signal: AbortSignal },
+  init: { method: string; headers: Record<string, string>; redirect: 'manual'; signal: AbortSignal; body?: string },
 ) => Promise<Response>;
 
 export interface Bounds {

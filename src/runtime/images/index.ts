@@ -1,4 +1,5 @@
-export { type Credentials, dockerCredentials } from './credentials.ts';
+export { type Credentials, checkDockerConfig, dockerCredentials } from './credentials.ts';
 export { ImageFailure } from './failure.ts';
-export { ECR_HOST } from './hosts.ts';
-export { createImageVerifier, type ImageVerifier, type RegistryReport } from './verifier.ts';
+export { type Cloud, cloudOf, ECR_HOST } from './hosts.ts';
+export { UNPROVEN_LOGIN } from './probe-registry.ts';
+export { createImageVerifier, type ImageReview, type ImageVerifier, type RegistryReport } from './verifier.ts';

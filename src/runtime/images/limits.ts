@@ -1,7 +1,7 @@
 /** The bounds of image verification. Beyond any of them an image is not verified, also with `onUnavailable: Allow`. */
-import { ImageFailure } from './failure.ts';
+import { ImageFailure, LimitExceeded } from './failure.ts';
 
-/** Of one image in one format. */
+/** Signatures, or attestations of one type, of one image in one format. */
 export const MAX_SIGNATURES = 100;
 export const MAX_PAGES = 20;
 export const MAX_REDIRECTS = 3;
@@ -9,6 +9,9 @@ export const MAX_REDIRECTS = 3;
 export const MAX_BODY_BYTES = 4 * 2 ** 20;
 /** A larger bundle is an attestation, such as an SBOM, and is not fetched for a signature. */
 export const MAX_SIGNATURE_BYTES = 256 * 1024;
+
+/** A blob up to this size is downloaded whole. Of a larger one, so much is read first, to learn its type. */
+export const SMALL_BLOB_BYTES = 16 * 1024;
 
 const PER_REVIEW = { requests: 1_000, bytes: 12 * 2 ** 20, 'signature checks': 256 };
 
@@ -19,7 +22,8 @@ export function reviewBudget(): Spend {
   const left = { ...PER_REVIEW };
   return (what, amount = 1) => {
     left[what] -= amount;
-    if (left[what] < 0) throw new ImageFailure(`the images of this request need more than ${PER_REVIEW[what]} ${what}`);
+    if (left[what] < 0)
+      throw new LimitExceeded(`the images of this request need more than ${PER_REVIEW[what]} ${what}`);
   };
 }
 

@@ -3,7 +3,7 @@ import type { CompiledAttestor } from '#engine/policy';
 import { stringAt } from '#engine/values';
 import type { Cache, SingleFlight } from '#runtime/facts';
 import type { Credentials } from './credentials.ts';
-import { ImageFailure, statusFailure } from './failure.ts';
+import { ImageFailure, isRefusal, statusFailure } from './failure.ts';
 import { allowedUrl, originOf } from './hosts.ts';
 import { type Bounds, jsonOf, type Reply, type Sent, send } from './http.ts';
 import { MAX_REDIRECTS } from './limits.ts';
@@ -17,6 +17,12 @@ export interface Session extends Bounds {
   /** By host: whether its referrers had to be taken from the fallback tag. */
   readonly withoutApi: Cache<boolean>;
   readonly once: SingleFlight;
+  /** What this review has read by digest, so that its questions about one image share the requests. */
+  readonly reads: Map<string, Promise<Uint8Array<ArrayBuffer> | undefined>>;
+  /** What referrers have turned out to be (`evidence.ts`). They are named by digest, so that never changes. */
+  readonly referrerTypes: Cache<string>;
+  /** By digest: how many signatures and attestations a recent search had before it, if they were more than a few. */
+  readonly piles: Cache<number>;
 }
 
 export interface Repository {
@@ -32,7 +38,7 @@ const REDIRECTS = [301, 302, 303, 307, 308];
 /** The last response, whatever its status. Rejects with `ImageFailure`. */
 export async function request(session: Session, place: Repository, first: URL, sent: Sent): Promise<Reply> {
   const { host, repository } = place;
-  const key = `${host}/${repository}`;
+  const key = `${host}/${repository} ${session.credentials.version?.() ?? 0}`;
   let authorization = session.tokens.get(key);
   let url = first;
   let isLoggedIn = false;
@@ -49,7 +55,10 @@ export async function request(session: Session, place: Repository, first: URL, s
       );
       session.tokens.set(key, authorization, TOKEN_MS);
       isLoggedIn = true;
-    } else return reply;
+    } else {
+      if (isOwn && isRefusal(reply.status)) session.credentials.onRefused?.(host);
+      return reply;
+    }
   }
   throw new ImageFailure(`${host} redirects more than ${MAX_REDIRECTS} times`);
 }
@@ -64,10 +73,15 @@ async function login(session: Session, { host, repository }: Repository, { heade
   }
   const field = (name: string): string => new RegExp(`[ ,]${name}="([^"]*)"`, 'i').exec(challenge)?.[1] ?? '';
   const url = allowedUrl(field('realm'), new URL(originOf(host)), host, 'tokenHosts', session.attestor);
+  if (url.origin !== originOf(host) && session.credentials.usesIdentity?.(host))
+    throw new ImageFailure(
+      `${host} asks for its login at ${url.host}, which may not get a token of the cloud identity`,
+    );
   if (field('service')) url.searchParams.set('service', field('service'));
   if (repository) url.searchParams.set('scope', `repository:${repository}:pull`);
   const sent = secret === undefined ? {} : { headers: { authorization: `Basic ${secret}` } };
   const { status, body } = await send(url, sent, session);
+  if (isRefusal(status)) session.credentials.onRefused?.(host);
   if (status !== 200) throw statusFailure(url.host, status);
   const answer = jsonOf(body);
   const token = stringAt(answer, 'token') || stringAt(answer, 'access_token');

@@ -19,6 +19,9 @@ export interface Registry {
   beginning(digest: string, bytes: number): Promise<Uint8Array | undefined>;
   /** All that refers to a manifest, from the referrers API or else from the fallback tag. */
   referrers(digest: string): Promise<Referrers>;
+  /** What `noteType` was told of a referrer, also in an earlier review. These two make no request. */
+  knownType(digest: string): string | undefined;
+  noteType(digest: string, type: string): void;
 }
 
 export interface Referrers {
@@ -33,6 +36,8 @@ const NO_API: readonly number[] = [400, 404, 405, 406, 501];
 
 /** How long it is remembered that a registry has no referrers API. That changes only the order of requests, never a result. */
 const WITHOUT_API_MS = 3_600_000;
+
+const REFERRER_TYPE_MS = 24 * 3_600_000;
 
 const INDEX = 'application/vnd.oci.image.index.v1+json';
 const MANIFESTS = [
@@ -54,6 +59,13 @@ export function openRegistry(session: Session, place: Repository): Registry {
     if (status === 404) return undefined;
     if (status !== 200) throw statusFailure(host, status);
     return body;
+  };
+
+  const readOnce = (kind: string, digest: string, firstBytes?: number): ReturnType<typeof read> => {
+    const key = `${host}/${repository}/${kind}/${digest} ${firstBytes}`;
+    const reading = session.reads.get(key) ?? read(kind, digest, firstBytes === undefined ? {} : { firstBytes });
+    session.reads.set(key, reading);
+    return reading;
   };
 
   const checked = (digest: string): string => {
@@ -99,8 +111,12 @@ export function openRegistry(session: Session, place: Repository): Registry {
     throw new ImageFailure(`it has more than ${MAX_PAGES} pages of referrers`);
   };
 
+  const typeKey = (digest: string): string => `${host}/${repository}@${digest}`;
+
   return {
     tagged,
+    knownType: (digest) => session.referrerTypes.get(typeKey(digest)),
+    noteType: (digest, type) => session.referrerTypes.set(typeKey(digest), type, REFERRER_TYPE_MS),
     // Docker Hub counts each GET of a manifest as a pull, but no HEAD. The header needs no proof: what is verified and pinned is this digest.
     async resolve(tag) {
       const sent = { method: 'HEAD', headers: { accept: MANIFESTS } } as const;
@@ -113,12 +129,12 @@ export function openRegistry(session: Session, place: Repository): Registry {
       return (await tagged(tag))?.digest;
     },
     async content(kind, digest) {
-      const body = await read(kind, checked(digest));
+      const body = await readOnce(kind, checked(digest));
       if (body && (await ociDigestOf(body)) !== digest)
         throw new ImageFailure(`${host} sent content that does not have its digest`);
       return body;
     },
-    beginning: async (digest, firstBytes) => read('blobs', checked(digest), { firstBytes }),
+    beginning: async (digest, firstBytes) => readOnce('blobs', checked(digest), firstBytes),
     async referrers(digest) {
       // For a registry that lacked the API the last time, both requests go out at once, which saves a round trip.
       const early = session.withoutApi.get(host) ? fallbackTag(digest) : undefined;

@@ -4,11 +4,13 @@ import { memo, once } from '#engine/values';
 import { createCache, type ImageSource, orAfter, type SingleFlight, singleFlight } from '#runtime/facts';
 import { createConnections } from './connections.ts';
 import type { Credentials } from './credentials.ts';
-import { ImageFailure, timeoutFailure, Unavailable } from './failure.ts';
+import { ImageFailure, TimedOut, timeoutFailure, Unavailable } from './failure.ts';
 import type { RegistryFetch } from './http.ts';
-import { downloadLimit, reviewBudget } from './limits.ts';
-import { ping, type Repository, type Session } from './login.ts';
+import { downloadLimit, reviewBudget, type Spend } from './limits.ts';
+import type { Repository, Session } from './login.ts';
+import { probeRegistry } from './probe-registry.ts';
 import { openRegistry } from './registry.ts';
+import { blamePile } from './search.ts';
 import { loadSigstore, verifyDigest } from './verify-digest.ts';
 
 export interface VerifierOptions {
@@ -25,9 +27,20 @@ export interface VerifierOptions {
   readonly now?: () => number;
 }
 
+/** What the decisions of one review share. A review is decided again if the store brings another revision or snapshot. */
+export interface ImageReview {
+  /** What registries have answered so far. Only the verifier that has filled this can read it. */
+  readonly answers: Map<string, ImageAnswer>;
+  /**
+   * A decision that begins after this time, in milliseconds since the epoch, leaves registries too little of theirs.
+   * A timeout is then no outage, or a slow store would let `onUnavailable: Allow` admit any image.
+   */
+  readonly lateAfter: number;
+}
+
 export interface ImageVerifier {
-  /** The source for one review. It answers by the deadline, in milliseconds since the epoch. */
-  source(deadline: number): Required<ImageSource>;
+  /** The source for one decision. It answers by the deadline, in milliseconds since the epoch. */
+  source(deadline: number, review?: ImageReview): Required<ImageSource>;
   /** Tries each registry of the attestors. It never rejects. */
   probe(attestors: readonly CompiledAttestor[], deadline: number): Promise<readonly RegistryReport[]>;
 }
@@ -48,9 +61,11 @@ const GRACE_MS = 50;
 
 export function createImageVerifier(options: VerifierOptions): ImageVerifier {
   const { credentials = async () => undefined, cacheBytes, sharesRequests = false, now = Date.now } = options;
-  const verdicts = createCache<ImageAnswer>(cacheBytes * 0.75, now);
-  const tokens = createCache<string>(cacheBytes * 0.2, now);
-  const withoutApi = createCache<boolean>(cacheBytes * 0.05, now);
+  const verdicts = createCache<ImageAnswer>(cacheBytes * 0.6, now);
+  const tokens = createCache<string>(cacheBytes * 0.15, now);
+  const referrerTypes = createCache<string>(cacheBytes * 0.2, now);
+  const piles = createCache<number>(cacheBytes * 0.025, now);
+  const withoutApi = createCache<boolean>(cacheBytes * 0.025, now);
   const shared = sharesRequests ? singleFlight() : undefined;
   const withDownloads = downloadLimit(2 * cacheBytes);
   const idOf = attestorIds();
@@ -59,11 +74,16 @@ export function createImageVerifier(options: VerifierOptions): ImageVerifier {
     { host, repository }: Repository,
     digest: string,
   ): string => `${idOf(attestor)} ${host}/${repository}@${digest} ${asks} ${predicateType}`;
+  const questionOf = ({ attestor, image, asks, predicateType }: ImageNeed): string =>
+    `${idOf(attestor)} ${image} ${asks} ${predicateType}`;
   const timeLeft = (deadline: number): number => Math.max(1, Math.floor(deadline - now()));
   const sessionFor = (deadline: number, flights?: SingleFlight): Omit<Session, 'attestor'> => ({
     credentials,
     tokens,
     withoutApi,
+    referrerTypes,
+    piles,
+    reads: new Map(),
     fetch: options.registryFetch,
     once: flights ?? singleFlight(),
     spend: reviewBudget(),
@@ -94,7 +114,9 @@ export function createImageVerifier(options: VerifierOptions): ImageVerifier {
         verdicts.set(
           key,
           answer,
-          LIFETIME_MS[answer.failure || answer.gap ? 'failure' : answer.statements ? 'statements' : 'signature'],
+          LIFETIME_MS[
+            answer.failure || answer.gap ? 'failure' : need.asks === 'signature' ? 'signature' : 'statements'
+          ],
         );
         return answer;
       })
@@ -106,7 +128,7 @@ export function createImageVerifier(options: VerifierOptions): ImageVerifier {
     session: Session,
     need: ImageNeed,
     tags: Map<string, Promise<string>>,
-    deadline: number,
+    { deadline, isLate }: { readonly deadline: number; readonly isLate: boolean },
   ): Promise<ImageAnswer> => {
     const image = parseImage(need.image);
     if (!image) return INVALID;
@@ -123,13 +145,16 @@ export function createImageVerifier(options: VerifierOptions): ImageVerifier {
         digest = await inTime(resolving);
       }
       return need.asks === 'digest' ? { digest } : await inTime(verdict(session, need, image, digest));
-    } catch (error) {
+    } catch (cause) {
+      if (isLate && cause instanceof TimedOut) return { digest, failure: LITTLE_TIME };
+      const error = blamePile(cause, piles.get(digest));
       return { digest, failure: reasonOf(error), isUnavailable: error instanceof Unavailable };
     }
   };
 
   return {
-    source(deadline) {
+    source(deadline, review) {
+      const time = { deadline, isLate: review !== undefined && now() > review.lateAfter };
       const begin = once(() => ({
         session: sessionFor(deadline, shared),
         tags: new Map<string, Promise<string>>(),
@@ -137,26 +162,29 @@ export function createImageVerifier(options: VerifierOptions): ImageVerifier {
       return {
         known,
         async fetch(needs) {
+          const earlier = (need: ImageNeed): ImageAnswer | undefined => review?.answers.get(questionOf(need));
           // No registry has failed here, so this is no outage.
-          if (now() >= deadline) return needs.map((need) => known(need) ?? TOO_LATE);
+          if (now() >= deadline) return needs.map((need) => earlier(need) ?? known(need) ?? TOO_LATE);
+
           const { session, tags } = begin();
+          const ask = async (need: ImageNeed, spend: Spend): Promise<ImageAnswer> => {
+            const found = await answer({ ...session, spend, attestor: need.attestor }, need, tags, time);
+            review?.answers.set(questionOf(need), found);
+            return found;
+          };
           return withDownloads(session.spend, (spend) =>
-            Promise.all(
-              needs.map((need) => answer({ ...session, spend, attestor: need.attestor }, need, tags, deadline)),
-            ),
+            Promise.all(needs.map((need) => earlier(need) ?? ask(need, spend))),
           );
         },
       };
     },
     probe(attestors, deadline) {
       const session = sessionFor(deadline);
-      const hosts = new Map(
-        attestors.flatMap((attestor) => registriesOf(attestor).map((host) => [host, attestor] as const)),
-      );
+      const hosts = new Set(attestors.flatMap(registriesOf));
       return Promise.all(
-        [...hosts].map(([host, attestor]) =>
-          Promise.all([loadSigstore(), ping({ ...session, attestor }, host)]).then(
-            ([, isLoggedIn]) => ({ host, isReached: true, message: isLoggedIn ? 'logged in' : 'without credentials' }),
+        [...hosts].map((host) =>
+          Promise.all([loadSigstore(), probeRegistry(session, host, attestors)]).then(
+            ([, message]) => ({ host, isReached: true, message }),
             (error: unknown) => ({ host, isReached: false, message: reasonOf(error) }),
           ),
         ),
@@ -167,6 +195,8 @@ export function createImageVerifier(options: VerifierOptions): ImageVerifier {
 
 const INVALID: ImageAnswer = { digest: '', failure: 'it is not a valid reference with a tag or a SHA-256 digest' };
 const TOO_LATE: ImageAnswer = { digest: '', failure: 'no time was left to ask its registry' };
+
+const LITTLE_TIME = 'too little time was left to ask its registry, because the store or the start was slow: try again';
 
 async function resolve(session: Session, image: Repository, tag: string): Promise<string> {
   const digest = await openRegistry(session, image).resolve(tag);

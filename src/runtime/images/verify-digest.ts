@@ -1,11 +1,16 @@
 /** Verifies one digest for one attestor. */
 import { type CompiledAttestor, type ImageAnswer, type ImageNeed, parseImage, rootOriginOf } from '#engine/policy';
 import { objection } from './claims.ts';
-import { type Candidate, candidatesFor, hasOtherType, SIGNATURE_TYPE } from './evidence.ts';
+import { candidatesFor, type Evidence, hasOtherType, SIGNATURE_TYPE, tooMany } from './evidence.ts';
 import { excerpt, ImageFailure, Unavailable } from './failure.ts';
 import { legacyBundle } from './legacy.ts';
+import { MAX_SIGNATURES } from './limits.ts';
 import type { Repository, Session } from './login.ts';
 import { openRegistry } from './registry.ts';
+import { searchEvidence } from './search.ts';
+
+/** As long as the longest review. Those that join a search must learn of its pile too. */
+const PILE_MS = 30_000;
 
 /** Rejects with `ImageFailure` where the library cannot run. */
 export function loadSigstore(): Promise<typeof import('./sigstore.ts')> {
@@ -30,19 +35,18 @@ export async function verifyDigest(
   const { verifyBundle } = await loadSigstore();
   const statements = new Set<string>();
   const objections = new Set<string>();
-  const errors: unknown[] = [];
   const gaps = new Set<string>();
-  // One signature is enough. Of attestations a policy must see all, or none: it may look for a bad one.
-  const isDone = (): boolean => isSignature && statements.size > 0;
+  const checked = { bundle: 0, sig: 0, att: 0 };
+  // One signature is enough. A policy that reads attestations must see all, or none: it may look for a bad one.
+  const needsAll = need.asks === 'attestations';
+  const isDone = (): boolean => !needsAll && statements.size > 0;
 
-  const examine = async (candidate: Candidate): Promise<void> => {
-    const evidence = await candidate();
-    if (!evidence || isDone()) return;
-    if (Array.isArray(evidence)) return examineAll(evidence);
+  const examine = async (evidence: Evidence): Promise<void> => {
     if (evidence.kind === 'gap') return void gaps.add(evidence.reason);
     if (evidence.kind === 'notation') return void objections.add('it is by Notation, which is not supported');
     const bundle = evidence.kind === 'bundle' ? evidence.bundle : await legacyBundle(evidence).catch(() => null);
     if (isDone() || hasOtherType(bundle, type)) return;
+    if (++checked[evidence.kind] > MAX_SIGNATURES) throw tooMany(type);
     spend('signature checks');
     try {
       const signed = verifyBundle(bundle, evidence.kind === 'sig' ? evidence.content : undefined, attestor);
@@ -53,10 +57,8 @@ export async function verifyDigest(
       objections.add(whyInvalid(error, attestor));
     }
   };
-  const examineAll = async (candidates: readonly Candidate[]): Promise<void> => {
-    await Promise.all(candidates.map((one) => examine(one).catch((error: unknown) => errors.push(error))));
-  };
-  await examineAll(candidatesFor(registry, digest, type));
+  const onPile = (length: number): void => session.piles.set(digest, length, PILE_MS);
+  const errors = await searchEvidence(candidatesFor(registry, digest, type), { needsAll, examine, isDone, onPile });
 
   if (isDone()) return { digest };
   if (errors.length > 0) throw errors.find((error) => !(error instanceof Unavailable)) ?? errors[0];

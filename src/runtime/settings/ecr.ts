@@ -2,11 +2,25 @@
 
 import { ECRClient, GetAuthorizationTokenCommand } from '@aws-sdk/client-ecr';
 import { awsProxyConfig } from '#runtime/store/aws-proxy.ts';
+import type { LoginResult } from './login-cache.ts';
+import { loginFailureOf } from './login-failure.ts';
 
-/** `AWS:<password>` in base64. It lasts 12 hours, for all registries of the region that the role may read. */
-export async function ecrLogin(region: string, abortSignal: AbortSignal): Promise<string | undefined> {
-  const answer = await new ECRClient({ region, ...awsProxyConfig() }).send(new GetAuthorizationTokenCommand(), {
-    abortSignal,
-  });
-  return answer.authorizationData?.[0]?.authorizationToken;
+// Node 20 is supported. The warning of the AWS SDK about it is for developers, not for users of a command.
+process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
+
+/** ECR's API reference, `GetAuthorizationToken`. */
+const LIFETIME_MS = 12 * 3_600_000;
+
+/** Gets `AWS:<password>` in base64, for all registries of the region that the role may read. Never rejects. */
+export async function ecrLogin(region: string, abortSignal: AbortSignal): Promise<LoginResult> {
+  try {
+    const client = new ECRClient({ region, ...awsProxyConfig() });
+    const { authorizationData } = await client.send(new GetAuthorizationTokenCommand(), { abortSignal });
+
+    const { authorizationToken: value, expiresAt } = authorizationData?.[0] ?? {};
+    if (!value) return { reason: 'an empty answer', isOutage: false };
+    return { value, expiresAt: expiresAt?.getTime() ?? Date.now() + LIFETIME_MS };
+  } catch (error) {
+    return loginFailureOf(error);
+  }
 }

@@ -1,5 +1,5 @@
 /** Attestors in a fleet: the warning of `sync`, `doctor`, groups and rollbacks. */
-import { afterAll, afterEach, expect, it } from 'vitest';
+import { afterAll, afterEach, expect, it, onTestFinished } from 'vitest';
 import { diagnose } from '#fleet/operations';
 import { createImageVerifier } from '#runtime/images';
 import { policy } from '../../support/fixtures/manifests.ts';
@@ -62,6 +62,9 @@ it('only doctor makes the function probe its registries', async () => {
     result: 'ok',
     message: `the function reaches ${registry.host}, without credentials`,
   });
+  registry.options.fault = (path) => path.includes('/manifests/') && [403];
+  expect(await last()).toMatchObject({ result: 'skipped', message: expect.stringContaining('has no login for it') });
+  registry.options.fault = undefined;
   registry.options.login = 'robot:test';
   expect(await last()).toMatchObject({ result: 'failed', message: expect.stringContaining('answers 401') });
 });
@@ -78,6 +81,7 @@ it('doctor fails for an old trusted root, also if only a sender reports on the c
   const findings = async () => (await diagnose(fleet.ci(), 'prod')).clusters[0].findings;
   const stale = { check: 'trusted root', result: 'failed', message: expect.stringContaining('renew it') };
   expect((await findings()).slice(-2)).toMatchObject([{ check: 'sender', result: 'ok' }, stale]);
+  expect(await findings()).toContainEqual(expect.objectContaining({ check: 'registry', result: 'skipped' }));
   fleet.world.tick(3600);
   expect((await findings()).at(-1)).toMatchObject(stale);
 });
@@ -91,6 +95,35 @@ it.each([false, true])('the probe tries the login; with tokens: %s', async (toke
     );
   expect(await probe('robot:test')).toMatchObject([{ isReached: true, message: 'logged in' }]);
   expect(await probe('robot:old')).toMatchObject([{ isReached: false }]);
+});
+
+it.each([
+  ['its token service refuses anonymous callers', 'shop/*', '/token', 401, { isReached: false }],
+  ['it refuses a repository that the attestor names', 'shop/api', '/manifests/', 401, { isReached: false }],
+  [
+    'it refuses a name that it may not know',
+    'shop/*',
+    '/manifests/',
+    401,
+    { message: expect.stringMatching(/^but has no login/) },
+  ],
+  [
+    'its token service refuses such a name',
+    'shop/*',
+    '/token',
+    403,
+    { message: expect.stringMatching(/^but has no login/) },
+  ],
+  ['it is public', 'shop/*', '/manifests/', 404, { isReached: true, message: 'without credentials' }],
+])('the probe of a registry with tokens, without a login, if %s', async (_, images, part, status, expected) => {
+  const own = await startRegistry({ token: true });
+  onTestFinished(own.close);
+  // The first request for a manifest gets the challenge.
+  own.options.fault = (path, { headers }) =>
+    path.includes(part) && (part === '/token' || headers.authorization) && [status];
+  const { attestors } = compiledOf([attestorOf({ images: [`${own.host}/${images}`], key: key.pem })]);
+
+  expect(await createImageVerifier({ cacheBytes: 0 }).probe(attestors, Date.now() + 60_000)).toMatchObject([expected]);
 });
 
 it.each([

@@ -18,8 +18,12 @@ export const PLATFORMS = {
 const FROZEN = policy('frozen', "!('frozen' in namespaceObject.metadata.labels)");
 const BUNDLES = { mild: await build([FROZEN]), strict: await build([FROZEN, policy('closed', 'false')]) };
 
-/** The caller must have called `controlThreads`. With `hasHead`, one read of the store's head can confirm the documents. */
-export async function slowStore(platform, hasHead = true) {
+/**
+ * The caller must have called `controlThreads`. With `hasHead`, one read of the store's head can confirm the documents.
+ * `more` can replace the `bundles` (the first is `mild`) and the cluster's `facts`, and has `deciderOptions`.
+ */
+export async function slowStore(platform, hasHead = true, more = {}) {
+  const { bundles = BUNDLES, facts = { source: 'snapshot', maxAgeSeconds: 300 }, deciderOptions } = more;
   const scheduler = createScheduler(random(1));
   const now = () => scheduler.time + world.clockErrorMs;
   const sleep = (milliseconds) => scheduler.call({ id: 'timer' }, '', () => undefined, milliseconds);
@@ -58,12 +62,12 @@ export async function slowStore(platform, hasHead = true) {
 
   function startInstance() {
     const log = (record) => world.logs.push(record);
-    const app = createApp({ store: { ...bucket, get }, decider: createDecider({ now }), log, platform, now, sleep });
+    const decider = createDecider({ now, ...deciderOptions });
+    const app = createApp({ store: { ...bucket, get }, decider, log, platform, now, sleep });
 
-    return async function ask(entry = 'fail.ignore') {
+    return async function ask(entry = 'fail.ignore', body = review(requestOf(object('ConfigMap', 'web', 'shop')))) {
       const started = scheduler.time;
       const url = `https://postern.test/v1/clusters/prod/${TOKEN}/validate/${entry}?timeout=5s`;
-      const body = review(requestOf(object('ConfigMap', 'web', 'shop')));
       const headers = { 'content-type': 'application/json', 'content-length': String(body.length) };
       const reply = await app.fetch(new Request(url, { method: 'POST', body, headers }));
 
@@ -93,7 +97,7 @@ export async function slowStore(platform, hasHead = true) {
       }),
 
     async publish(name) {
-      const { bundle } = BUNDLES[name];
+      const { bundle } = bundles[name];
       await storeBundle(bucket, bundle);
       const channel = { revision: ++revision, digest: bundle.digest, createdAt: '', ...(hasHead && { pins: [] }) };
       await putDocument(bucket, channelKey('stable'), encodeChannel(channel));
@@ -112,7 +116,6 @@ export async function slowStore(platform, hasHead = true) {
   };
 
   await world.publish('mild');
-  const facts = { source: 'snapshot', maxAgeSeconds: 300 };
   await putCluster(bucket, 'prod', [TOKEN], { ...(hasHead && { cluster: 2, routings: [] }), facts });
   return world;
 }

@@ -5,6 +5,7 @@ import { createApp, logLine, NODE_SERVER } from '#runtime/serve';
 import { createPool, renewTls, type Tls } from '#runtime/serve/node';
 import { readRegistryAuth, readSettings } from '#runtime/settings';
 import { openTrustedStore } from '#runtime/settings/open-store.ts';
+import { withRegistryIdentity } from '#runtime/settings/registry-identity.ts';
 import { readThreads, withClientCa } from '#runtime/settings/server.ts';
 import type { Arguments, Flag } from '../arguments.ts';
 import { PROJECT_FLAG } from '../project-flag.ts';
@@ -69,11 +70,12 @@ export const serve: Verb = defineVerb({
     const tls = await readTls();
 
     const threads = asInput(() => readThreads(io.env));
+    const credentials = asInput(() => withRegistryIdentity(readRegistryAuth(io.env), io.env));
     const pool = createPool({
       thread: new URL('node/thread.mjs', io.built),
       threads,
       unsealingKey,
-      credentials: readRegistryAuth(io.env),
+      credentials,
     });
     const keepsRecords = io.env['POSTERN_VIOLATIONS'] ? settings.keepsViolations : served.keepsRecords;
     const app = createApp({

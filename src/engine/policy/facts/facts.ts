@@ -83,7 +83,8 @@ export interface ImageNeed {
   /** As the object spells it. It can be invalid. */
   readonly image: string;
   readonly attestor: CompiledAttestor;
-  readonly asks: 'digest' | 'signature' | 'attestations';
+  /** `attestation` is answered by any one of the type. `attestations` asks for the statements of all. */
+  readonly asks: 'digest' | 'signature' | 'attestation' | 'attestations';
   /** Empty unless it asks for attestations. */
   readonly predicateType: string;
 }

@@ -20,7 +20,7 @@ const digest: Run = (facts, work, image) => {
 const verify: Run = (facts, work, image, name, type) => {
   const attestor = facts.attestorFor(image, name, work);
   if (!attestor) return { verified: false, digest: '', reason: 'it is not among the images of the attestor' };
-  const answer = facts.read(image, attestor, type === undefined ? 'signature' : 'attestations', type);
+  const answer = facts.read(image, attestor, type === undefined ? 'signature' : 'attestation', type);
   if (answer instanceof CelError) return answer;
   const { failure } = answer;
   const verified = failure === undefined || passesOutage(facts, image, attestor, answer);

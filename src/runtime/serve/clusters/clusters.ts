@@ -69,6 +69,8 @@ export interface Clusters extends Pick<Refresh, 'recentFacts'> {
    * it only after the caller's token was verified.
    */
   withRouting(name: string, routing: RoutingId, budgetMs: number): Promise<ClusterState>;
+  /** Whether `current` would wait for the store, although the cluster has a state. */
+  isDue(name: string): boolean;
   /** Whether a check now would spare later requests the wait. */
   isDueSoon(name: string): boolean;
   /** Checks the store. Never rejects. */
@@ -167,6 +169,7 @@ export function createClusters(options: ClustersOptions): Clusters {
     recentFacts,
     peek: states.peek,
     current: (name, budgetMs, ageSeconds) => currentState(parts, name, budgetMs, ageSeconds),
+    isDue: (name) => isDue(parts, name),
     isDueSoon: (name) => isDueSoon(parts, name),
     check: (name) => confirmOrCheck(parts, name),
     known: () => [...states.known],
@@ -298,6 +301,12 @@ async function stateWithRouting(
   return checked.serving?.has(routing) || isFailing(checked)
     ? checked
     : withDeadline(checks.begin(name, signal, { deadline }), signal);
+}
+
+/** Whether a cluster's state is older than `refreshMs`, and is not in its backoff. */
+function isDue({ states, now, refreshSeconds, refreshMs }: ClustersParts, name: string): boolean {
+  const state = states.known.get(name);
+  return state !== undefined && stalenessOf(state, now) > refreshMs && !isInBackoff(state, refreshSeconds, now);
 }
 
 /** Whether a cluster's state is older than half of `refreshMs`, is not in its backoff, and is not being checked. */

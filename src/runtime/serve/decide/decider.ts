@@ -13,7 +13,7 @@ import {
   snapshotWithChanges,
   sourcesBehind,
 } from '#runtime/facts';
-import { type Credentials, createImageVerifier, type ImageVerifier } from '#runtime/images';
+import { type Credentials, createImageVerifier, type ImageReview, type ImageVerifier } from '#runtime/images';
 import type { RegistryFetch } from '#runtime/images/http.ts';
 import { type LoadPolicies, loadEngine, MAX_STEPS, PROBE_REGISTRIES } from '#runtime/review';
 import type { PlatformLimits } from '../platform.ts';
@@ -53,6 +53,8 @@ export interface ReviewTask extends EngineChoice {
   readonly pair?: Pair;
   /** Set for a call of the probe entry: no policy decides. */
   readonly probe?: ProbeTask;
+  /** What all decisions of the review share about images. Absent for a bundle without attestors. */
+  readonly images?: ImageReview | undefined;
   /** Fewer steps than a review may take, for a first try. */
   readonly maxSteps?: number;
   /**
@@ -80,6 +82,8 @@ export interface Decider {
   checkBundle(digest: string): Promise<void>;
   /** Takes a snapshot of facts into use, or its base, or its changes. Rejects with `FactError` or `BundleError`. */
   loadFacts(id: string, bytes: Uint8Array<ArrayBuffer>): Promise<LoadedFacts>;
+  /** Whether a bundle in use has attestors. */
+  readonly verifiesImages?: ((digest: string) => boolean) | undefined;
   /** Forgets all bundles and snapshots but these. */
   retain(ids: ReadonlySet<string>): void;
   readonly onCacheMiss?: ObjectCache['onMiss'] | undefined;
@@ -161,15 +165,23 @@ export function createDecider({
     cacheBytes: sharesOf(memoryBytes).images,
   });
   const answerOrDefer = deferringAnswerer();
+  /** The digests of the bundles with attestors. The cache knows that only while a bundle is decoded. */
+  const withAttestors = new Set<string>();
 
   const parts: DeciderParts = { bundles, snapshots, live, images, answerOrDefer, now };
   return {
     memoryBytes,
     images,
     bytesOf: cache.bytesOf,
-    retain: cache.retain,
+    retain(ids) {
+      cache.retain(ids);
+      for (const digest of withAttestors) if (!ids.has(digest)) withAttestors.delete(digest);
+    },
     onCacheMiss: cache.onMiss,
-    loadBundle: async (digest, bytes) => void (await bundles.add(digest, bytes)),
+    async loadBundle(digest, bytes) {
+      if ((await bundles.add(digest, bytes)).attestors) withAttestors.add(digest);
+    },
+    verifiesImages: (digest) => withAttestors.has(digest),
     checkBundle: async (digest) => (bundles.peek(digest) ?? (await restoreBundle(bundles, digest))).check(),
     loadFacts: (id, bytes) => addSnapshot(snapshots, id, bytes, maxFactsBytes),
     decide: (task, onWait) => decideTask(parts, task, onWait),
@@ -254,7 +266,7 @@ async function decideTask(
     failsOpen,
     pair: task.pair,
     fingerprint: engine.fingerprint,
-    images: bundle.attestors && images.source(imageDeadline),
+    images: bundle.attestors && images.source(imageDeadline, task.images),
     carriedAccess: engine.carriedAccess,
     bySnapshot:
       storedFacts && ((decoded) => decideBySnapshot(decoded, storedFacts, { isStrict: engine.isStrict, failsOpen })),

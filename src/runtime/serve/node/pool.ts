@@ -94,6 +94,7 @@ export function createPool(options: PoolOptions): Pool {
     memoryBytes,
     loadBundle: local.loadBundle,
     loadFacts: local.loadFacts,
+    verifiesImages: local.verifiesImages,
     onCacheMiss: local.onCacheMiss,
     checkBundle: (digest) => checkInThread(local, threads, digest),
     retain(ids) {
@@ -119,7 +120,7 @@ async function decideInPool(
   const stopsAtDenial = isOverloaded();
   const ticket = ticketFor(task.cluster, task.budgetMs);
   const deadline = Date.now() + task.budgetMs * FETCH_SHARE;
-  const fetchers = { images: local.images.source(deadline).fetch, objects: lookups(task, deadline) };
+  const fetchers = { images: local.images.source(deadline, task.images).fetch, objects: lookups(task, deadline) };
 
   const answer = await withDeferredFacts(task.text, fetchers, async (fetched) => {
     const placed = await place({ stopsAtDenial, fetched, ...task }, { ...ticket, since: performance.now() });

@@ -13,13 +13,19 @@ import { storeRejection } from '../telemetry/store-failures.ts';
 import { createThrottledCounter } from '../telemetry/throttled-counter.ts';
 import { isProbe, type ReviewRequest } from './review-request.ts';
 
-/** Resolves to why the caller is refused, or to `undefined`. Rejects when the cluster cannot be looked up in time. */
-export type Authenticate = (review: ReviewRequest) => Promise<Rejection | undefined>;
+export interface Authenticator {
+  /** Resolves to why the caller is refused, or to `undefined`. Rejects when the cluster cannot be looked up in time. */
+  authenticate(review: ReviewRequest): Promise<Rejection | undefined>;
+  /** Whether a state that may be out of date accepts the caller. That allows work, but no response. */
+  isAcceptedBy(state: ClusterState, review: ReviewRequest): Promise<boolean>;
+}
 
 /** Creates the step. Call it once for an instance: it remembers accepted tokens, and limits its lines in the log. */
-export function createAuthenticate({ clusters, metrics, log, now }: Instance): Authenticate {
+export function createAuthenticator({ clusters, metrics, log, now }: Instance): Authenticator {
   const isAccepted = createTokenCheck();
   const isFromCluster = createSourceCheck(now, log);
+  // `authenticate` follows, and logs the refusal.
+  const isFromClusterQuietly = createSourceCheck(now, () => undefined);
   const wrongTokens = createThrottledCounter(now, (cluster, count) => log({ event: 'rejected-token', cluster, count }));
 
   const hasToken = ({ document }: ClusterState, token: string): Promise<boolean> =>
@@ -37,7 +43,7 @@ export function createAuthenticate({ clusters, metrics, log, now }: Instance): A
     return NOT_FOUND;
   };
 
-  return async (review) => {
+  const authenticate: Authenticator['authenticate'] = async (review) => {
     const { cluster, token, deadline, waits } = review;
     if (!isName(cluster)) return NOT_FOUND;
 
@@ -56,4 +62,9 @@ export function createAuthenticate({ clusters, metrics, log, now }: Instance): A
     metrics.refused(cluster);
     return NOT_FOUND;
   };
+
+  const isAcceptedBy: Authenticator['isAcceptedBy'] = async (state, review) =>
+    (await hasToken(state, review.token)) && isFromClusterQuietly(review, clusterOf(state)?.sources, false);
+
+  return { authenticate, isAcceptedBy };
 }

@@ -35,14 +35,15 @@ export interface Attempt {
 
 /**
  * Decides a review, and again with a newer snapshot where the two rules above ask for that. On Lambda the answer can
- * instead tell the API server to call again (see `repeat-call.ts`).
+ * instead tell the API server to call again (see `repeat-call.ts`). `known` is the task's answer, if that is at hand.
  */
 export async function decideWithFreshFacts(
   instance: Instance,
   review: ReviewRequest,
   task: ReviewTask,
+  known?: ReviewAnswer,
 ): Promise<Attempt> {
-  const first = { task, answer: await instance.decider.decide(task) };
+  const first = { task, answer: known ?? (await instance.decider.decide(task)) };
   review.waits.add(first.answer.waited);
   if (!first.answer.snapshotUse) return first;
 

@@ -8,6 +8,9 @@
  * 5. Compare with the shadow, a bundle that is tried without being enforced (`shadow.ts`).
  * 6. Add warnings about late facts (`late-facts.ts`), and those of suspended policies (`suspended-warnings.ts`).
  *
+ * While steps 1 and 2 wait for the store, steps 3 and 4 can begin for a caller that was accepted before
+ * (`head-start.ts`).
+ *
  * A rejection without a body becomes an HTTP error, on which a webhook that fails open admits the request. So what a
  * user can cause with one request, such as a body that is too large, is answered with a denial (`denyAsExcessive`).
  */
@@ -23,10 +26,11 @@ import { hasMoreContainers, readBody } from '../http/body.ts';
 import { createMemoryBudget } from '../http/memory-budget.ts';
 import type { Instance } from '../instance.ts';
 import { stackOf } from '../telemetry/log.ts';
-import { createAuthenticate } from './authenticate.ts';
+import { type Authenticator, createAuthenticator } from './authenticate.ts';
 import { decideWithFreshFacts } from './fresh-facts.ts';
+import { answerOfHeadStart, beginHeadStart, callsOut } from './head-start.ts';
 import { withLateFactsWarning } from './late-facts.ts';
-import type { InBackground, ReviewRequest, ReviewResult } from './review-request.ts';
+import { type InBackground, isProbe, type ReviewRequest, type ReviewResult } from './review-request.ts';
 import { taskOf } from './review-task.ts';
 import { compareShadow } from './shadow.ts';
 import { withSuspendedWarnings } from './suspended-warnings.ts';
@@ -42,61 +46,126 @@ const LONGEST_SHADOW_MS = 1_000;
 /** Answers a review. Never rejects. */
 export type AnswerReview = (review: ReviewRequest, inBackground: InBackground) => Promise<ReviewResult>;
 
+/** The revision that answers a review, and the state of the cluster that names it. */
+interface Revision {
+  readonly state: ClusterState;
+  readonly served: Served;
+}
+
+/** The result of steps 1 and 2. */
+type Found = Revision | { readonly rejection: Rejection; readonly served?: Served };
+
 /** Creates the function that answers reviews. Call it once for an instance: all reviews share its memory budget. */
 export function reviewSteps(instance: Instance): AnswerReview {
-  const { clusters, decider, now, refreshSeconds } = instance;
-  const authenticate = createAuthenticate(instance);
+  const { clusters, decider, now } = instance;
+  const authenticator = createAuthenticator(instance);
   const memory = createMemoryBudget(sharesOf(decider.memoryBytes).bodies, now);
+  const failed = (error: unknown): { readonly rejection: Rejection } => ({ rejection: rejectionOf(instance, error) });
 
   const answer: AnswerReview = async (review, inBackground) => {
-    const { cluster, routing, deadline, waits } = review;
+    const { cluster, deadline } = review;
 
-    // Who calls?
-    const refusal = await authenticate(review);
-    if (refusal) return { rejection: refusal };
-
-    // Which revision answers the webhooks that made this call?
-    const state = await waits.during('store', () => clusters.withRouting(cluster, routing, deadline - now()));
-    const serving = state.serving?.get(routing);
-    if (!serving) return { rejection: noBundleRejection(state) };
-
-    const served = servedAt(serving, now(), refreshSeconds * 1000);
-    const outdated = refuseOutdated(instance, state);
-    if (outdated) return { rejection: outdated, served };
+    // Who calls, and which revision answers? With a head start, the next steps do not wait for that.
+    const held = clusters.isDue(cluster) ? await revisionForHeadStart(instance, authenticator, review) : undefined;
+    const finding = findRevision(instance, authenticator, review).catch(failed);
+    if (!held) {
+      const found = await finding;
+      if ('rejection' in found) return found;
+    }
 
     // Read the body when there is memory for it, and decide.
     const result = await memory.reserve(cluster, bodyBytesOf(instance, review), deadline, () =>
-      decideBody(instance, review, state, served, inBackground),
+      decideBody(instance, review, held, finding, inBackground),
     );
-    return { served, ...(result ?? { rejection: reject(429, 'too many large reviews at the same time', 1) }) };
+
+    const found = await finding;
+    if ('rejection' in found) return found;
+    return {
+      served: found.served,
+      ...(result ?? { rejection: reject(429, 'too many large reviews at the same time', 1) }),
+    };
   };
 
-  return (review, inBackground) =>
-    answer(review, inBackground).catch((error: unknown) => ({ rejection: rejectionOf(instance, error) }));
+  return (review, inBackground) => answer(review, inBackground).catch(failed);
 }
 
-/** Reads the body, decides, compares with the shadow if there is one, and adds postern's own warnings. */
+/** Authenticates the caller, and finds the revision that answers the webhooks which made the call. */
+async function findRevision(
+  instance: Instance,
+  { authenticate }: Authenticator,
+  review: ReviewRequest,
+): Promise<Found> {
+  const { clusters, now, refreshSeconds } = instance;
+  const { cluster, routing, deadline, waits } = review;
+
+  const refusal = await authenticate(review);
+  if (refusal) return { rejection: refusal };
+
+  const state = await waits.during('store', () => clusters.withRouting(cluster, routing, deadline - now()));
+  const serving = state.serving?.get(routing);
+  if (!serving) return { rejection: noBundleRejection(state) };
+
+  const served = servedAt(serving, now(), refreshSeconds * 1000);
+  const outdated = refuseOutdated(instance, state);
+  return outdated ? { rejection: outdated, served } : { state, served };
+}
+
+/** Returns the revision that the instance holds for this caller, if a decision by it gains from a head start. */
+async function revisionForHeadStart(
+  { clusters, decider, now, refreshSeconds }: Instance,
+  { isAcceptedBy }: Authenticator,
+  review: ReviewRequest,
+): Promise<Revision | undefined> {
+  const state = clusters.peek(review.cluster);
+  const serving = state?.serving?.get(review.routing);
+  if (!state || !serving || isProbe(review)) return undefined;
+
+  const served = servedAt(serving, now(), refreshSeconds * 1000);
+  return callsOut(decider, state, served.digest) && (await isAcceptedBy(state, review)) ? { state, served } : undefined;
+}
+
+/**
+ * Reads the body, decides, compares with the shadow if there is one, and adds postern's own warnings. With `held`, it
+ * begins to decide by that revision before `finding` has settled.
+ */
 async function decideBody(
   instance: Instance,
   review: ReviewRequest,
-  state: ClusterState,
-  served: Served,
+  held: Revision | undefined,
+  finding: Promise<Found>,
   inBackground: InBackground,
 ): Promise<ReviewAnswer> {
-  const { now } = instance;
+  const { decider, now } = instance;
 
   const text = await readReviewText(instance, review);
   if (typeof text !== 'string') return text;
 
-  // The spread comes last. If a literal begins with one and then adds fields, Node 20 makes a new hidden class for
-  // each object, which slows all code that reads it. Four such places took a quarter of a review's time.
-  const task = {
-    text,
-    budgetMs: decisionBudgetMs(review.deadline, now()),
-    listsMatches: instance.violations !== undefined,
-    ...taskOf(review, state, served, now()),
+  let images: ReviewTask['images'];
+  const taskFor = ({ state, served }: Revision): ReviewTask => {
+    if (decider.verifiesImages?.(served.digest))
+      images ??= { answers: new Map(), lateAfter: (review.arrivedAt + review.deadline) / 2 };
+
+    // The spread comes last. If a literal begins with one and then adds fields, Node 20 makes a new hidden class for
+    // each object, which slows all code that reads it. Four such places took a quarter of a review's time.
+    return {
+      text,
+      budgetMs: decisionBudgetMs(review.deadline, now()),
+      listsMatches: instance.violations !== undefined,
+      images,
+      ...taskOf(review, state, served, now()),
+    };
   };
-  const attempt = await decideWithFreshFacts(instance, review, task);
+
+  const headStart = held && beginHeadStart(decider, taskFor(held));
+  const found = await finding;
+  if ('rejection' in found) return found;
+
+  const { served } = found;
+  const task = taskFor(found);
+  const earlyAnswer = headStart && (await answerOfHeadStart(headStart, task));
+  // Waiting for a head start that does not count has used some of the time.
+  const timedTask = headStart ? { ...task, budgetMs: decisionBudgetMs(review.deadline, now()) } : task;
+  const attempt = await decideWithFreshFacts(instance, review, timedTask, earlyAnswer);
   if (attempt.answer.isPostponed) return attempt.answer;
 
   // Compare with the shadow before warnings are added, or those would count as a difference. Like the suspended

@@ -1,0 +1,50 @@
+/**
+ * Logins to the clouds' registries by the identity of a Node server or of the command, for the hosts in
+ * `POSTERN_REGISTRY_IDENTITY`. A vendor's library is loaded when its registry first asks for a login.
+ */
+import { type Cloud, type Credentials, cloudOf, ECR_HOST } from '#runtime/images';
+import { acrLogin } from './acr.ts';
+import { createLoginCache, type LoginResult } from './login-cache.ts';
+import { SettingError, textOf } from './variables.ts';
+
+const LOGINS: Readonly<Record<Cloud, (host: string, signal: AbortSignal) => Promise<LoginResult>>> = {
+  aws: async (host, signal) => (await import('./ecr.ts')).ecrLogin(ECR_HOST.exec(host)?.[1] ?? '', signal),
+  google: async () => (await import('./google-login.ts')).artifactRegistryLogin(),
+  azure: acrLogin,
+};
+
+const IDENTITY_HOSTS =
+  'hosts of ECR, Artifact Registry or ACR, like 111122223333.dkr.ecr.eu-west-1.amazonaws.com, europe-docker.pkg.dev or shop.azurecr.io';
+
+/** Adds the identity to `logins`. For its hosts, it wins. Throws `SettingError` for a host of no cloud's registry. */
+export function withRegistryIdentity(logins: Credentials, variables: object, now?: () => number): Credentials {
+  const clouds = readIdentityHosts(variables);
+  if (clouds.size === 0) return logins;
+
+  const cache = createLoginCache("postern's cloud identity", now);
+  const tokenName = (host: string): string => `a token for ${host}`;
+  const credentials: Credentials = (host, signal) => {
+    const cloud = clouds.get(host);
+    return cloud ? cache.get(tokenName(host), () => LOGINS[cloud](host, signal), signal) : logins(host, signal);
+  };
+
+  return Object.assign(credentials, {
+    version: logins.version,
+    usesIdentity: (host: string) => clouds.has(host),
+    onRefused: (host: string) => cache.doubt(tokenName(host)),
+  });
+}
+
+function readIdentityHosts(variables: object): ReadonlyMap<string, Cloud> {
+  const hosts = textOf(variables, 'POSTERN_REGISTRY_IDENTITY')
+    .toLowerCase()
+    .split(/[\s,]+/);
+
+  const clouds = new Map<string, Cloud>();
+  for (const host of hosts.filter((name) => name !== '')) {
+    const cloud = cloudOf(host);
+    if (!cloud) throw new SettingError(`POSTERN_REGISTRY_IDENTITY must hold ${IDENTITY_HOSTS}`);
+    clouds.set(host, cloud);
+  }
+  return clouds;
+}
