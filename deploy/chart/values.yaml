@@ -25,6 +25,13 @@ tls:
 # A ConfigMap with `ca.crt`: the private certificate authorities of a proxy, or of registries whose images are verified.
 registryCaConfigMap: ""
 
+# Registries of ECR, Artifact Registry or ACR to which the server logs in by its workload identity.
+registryIdentity: []
+
+# For an API server that cannot reach Pods, or only on certain ports (docs/operate/pods.md#the-hosts-network-and-another-port).
+hostNetwork: false
+port: 8443
+
 service:
   port: 443
   type: "" # ClusterIP, unless you name another

@@ -1,3 +1,11 @@
+{{- /* `helm upgrade --reuse-values` has no defaults for newer values. */}}
+{{- $port := .Values.port | default 8443 | int }}
+{{- if or (lt $port 1024) (gt $port 65535) }}
+{{- fail "`port` must be from 1024 to 65535, because the server does not run as root" }}
+{{- end }}
+{{- if and .Values.hostNetwork (eq $port 10250) }}
+{{- fail "with `hostNetwork`, the port 10250 is the kubelet's: choose another" }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -5,7 +13,12 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   strategy:
+    {{- if and .Values.hostNetwork (gt (int .Values.replicas) 1) }}
+    # A node has room for one Pod, so an old one may have to go first.
+    rollingUpdate: {maxUnavailable: 1}
+    {{- else }}
     rollingUpdate: {maxUnavailable: 0}
+    {{- end }}
   selector:
     matchLabels: {{ include "postern.labels" . }}
   template:
@@ -17,6 +30,10 @@ spec:
       # A Service named postern would set POSTERN_PORT to tcp://<address>.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 45
+      {{- if .Values.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       priorityClassName: {{ include "postern.priorityClassName" . | quote }}
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ merge (dict) (.Values.nodeSelector | default dict) (dict "kubernetes.io/os" "linux") | toJson }}
@@ -55,6 +72,12 @@ spec:
           value: {{ join "," .Values.clusters | quote }}
         - {name: POSTERN_TLS_CERT, value: /tls/tls.crt}
         - {name: POSTERN_TLS_KEY, value: /tls/tls.key}
+        {{- if ne $port 8443 }}
+        - {name: POSTERN_PORT, value: {{ quote $port }}}
+        {{- end }}
+        {{- with .Values.registryIdentity }}
+        - {name: POSTERN_REGISTRY_IDENTITY, value: {{ join "," . | quote }}}
+        {{- end }}
         {{- if .Values.envSecret }}
         - {name: POSTERN_SECRETS_DIR, value: /secrets}
         {{- end }}
@@ -72,7 +95,7 @@ spec:
           value: {{ quote $value }}
         {{- end }}
         ports:
-        - {name: https, containerPort: 8443}
+        - {name: https, containerPort: {{ $port }}{{ if .Values.hostNetwork }}, hostPort: {{ $port }}{{ end }}}
         lifecycle:
           preStop:
             # Requests still arrive until the Service has dropped the Pod.

@@ -9,5 +9,11 @@ spec:
   policyTypes: [Ingress]
   # The API server is not a Pod, so no selector can name it as the only caller.
   ingress:
-  - ports: [{port: 8443}]
+  - ports:
+    - port: 8443
+    {{- /* The default port stays open, for the old Pods while new ones move to another. */}}
+    {{- $port := .Values.port | default 8443 | int }}
+    {{- if ne $port 8443 }}
+    - port: {{ $port }}
+    {{- end }}
 {{- end }}

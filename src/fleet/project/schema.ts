@@ -5,6 +5,7 @@ import { HELP_FIELDS } from '#compiler/compile/annotations/help.ts';
 import { EXACT_VERSIONS, parseSelector } from '#engine/kubernetes';
 import { described, type Read } from '#engine/schema';
 import { MINOR_VERSION, NAME, SOURCE_RANGES } from '#runtime/bundle';
+import { cloudOf } from '#runtime/images/hosts.ts';
 import { PROVIDERS } from '#runtime/report-schemas';
 import { STORE_FORMS } from '#runtime/settings/schemes.ts';
 import { AFFINITY } from './affinity.ts';
@@ -143,6 +144,19 @@ const VARIABLE = v.pipe(
   v.check(({ value, valueFrom }) => !(value && valueFrom), 'a variable with `value` or `valueFrom`, not with both'),
 );
 
+/** The server does not run as root, so it cannot listen on a lower port. */
+const SERVER_PORT = v.pipe(
+  v.number(),
+  v.integer('a port from 1024 to 65535'),
+  v.minValue(1024, 'a port from 1024 to 65535'),
+  v.maxValue(65_535, 'a port from 1024 to 65535'),
+);
+
+const CLOUD_REGISTRY = v.pipe(
+  v.string(),
+  v.check((host) => cloudOf(host) !== undefined, 'the host of ECR, Artifact Registry or ACR, like shop.azurecr.io'),
+);
+
 /** Each field without a description has the form that it has in a Pod. */
 const POD = v.strictObject({
   annotations: v.exactOptional(STRINGS),
@@ -156,6 +170,22 @@ const POD = v.strictObject({
     described(
       'The number of Pods of the local copy. By default 2.',
       v.pipe(v.number(), v.integer('a whole number from 1 on'), v.minValue(1, 'a whole number from 1 on')),
+    ),
+  ),
+  hostNetwork: v.exactOptional(
+    described("Run the local copy in its node's network, for an API server that cannot reach Pods.", v.boolean()),
+  ),
+  port: v.exactOptional(described('The port on which the local copy listens. By default 8443.', SERVER_PORT)),
+  serviceAccountAnnotations: v.exactOptional(
+    described("Annotations of the local copy's service account, for a workload identity.", STRINGS),
+  ),
+  registryIdentity: v.exactOptional(
+    described('Registries to which the local copy logs in by its workload identity.', v.array(CLOUD_REGISTRY)),
+  ),
+  registryAuthSecret: v.exactOptional(
+    described(
+      "A Secret in the namespace postern whose key POSTERN_REGISTRY_AUTH has the local copy's registry logins.",
+      v.pipe(v.string(), v.regex(/^[a-z\d.-]+$/, 'the name of a Secret')),
     ),
   ),
   caConfigMap: v.exactOptional(

@@ -60,11 +60,32 @@ it('`env` replaces a variable of postern, and `caConfigMap` adds authorities', (
   expect(volumes.at(-1).configMap).toEqual({ name: 'proxy' });
 });
 
+it('a local copy gets its own registry logins, and a port that it can listen on', () => {
+  const serviceAccountAnnotations = { 'azure.workload.identity/client-id': 'id' };
+  const registryIdentity = ['shop.azurecr.io', 'europe-docker.pkg.dev'];
+  const objects = copyOf({ serviceAccountAnnotations, registryIdentity, registryAuthSecret: 'logins', port: 10_250 });
+
+  const { containers, volumes } = podOf(objects);
+  expect(objects.find(({ kind }) => kind === 'ServiceAccount').metadata.annotations).toEqual(serviceAccountAnnotations);
+  expect(variablesOf(objects)).toMatchObject({
+    POSTERN_PORT: '10250',
+    POSTERN_REGISTRY_IDENTITY: 'shop.azurecr.io,europe-docker.pkg.dev',
+    POSTERN_SECRETS_DIR: containers[0].volumeMounts.at(-1).mountPath,
+  });
+  expect(volumes.at(-1)).toMatchObject({
+    name: containers[0].volumeMounts.at(-1).name,
+    secret: { secretName: 'logins' },
+  });
+  expect(() => copyOf({ hostNetwork: true, port: 10_250 })).toThrow("is the kubelet's");
+});
+
 describe.skipIf(!helm)('the chart (needs micromamba)', () => {
   const rules = { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'rack' }] };
   it.each([
     [{}, '1.27'],
     [{}, '1.26'],
+    [{ hostNetwork: true, port: 9443 }, '1.36'],
+    [{ hostNetwork: true, replicas: 1 }, '1.36'],
     [
       { replicas: 3, nodeSelector: { pool: 'system' }, priorityClassName: 'high', affinity: { podAffinity: rules } },
       '1.36',
@@ -78,6 +99,17 @@ describe.skipIf(!helm)('the chart (needs micromamba)', () => {
       ...settings,
     };
     expect(essence(await chartOf(values, kubernetes))).toEqual(essence(copyOf(settings, kubernetes)));
+  });
+
+  it("takes the host's network, another port, and registries for its identity", async () => {
+    const objects = await chartOf({ hostNetwork: true, port: 9443, registryIdentity: ['a.azurecr.io', 'gcr.io'] });
+
+    expect(podOf(objects)).toMatchObject({ hostNetwork: true, containers: [{ ports: [{ containerPort: 9443 }] }] });
+    expect(variablesOf(objects)).toMatchObject({
+      POSTERN_PORT: '9443',
+      POSTERN_REGISTRY_IDENTITY: 'a.azurecr.io,gcr.io',
+    });
+    await expect(chartOf({ hostNetwork: true, port: 10_250 })).rejects.toThrow("is the kubelet's");
   });
 
   it('takes a Service and a workload identity, and a label of the Pods cannot replace that of the selector', async () => {
