@@ -5,7 +5,7 @@
  * It then makes `builtin-shapes.json` from the newest types.
  * With `--libraries` it does without the module of the API server, and takes what only that has from the version before.
  * With `--servers` it records what real API servers accept instead, with `--vectors` what the oracle answers: test/cluster/record.
- * With `--custom-resources` it records what an API server hands to admission for seeded custom resources.
+ * With `--custom-resources` it records what an API server hands to admission for seeded custom resources, with `--updates` for seeded updates.
  */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -20,6 +20,7 @@ const options = {
   servers: { type: 'boolean' },
   vectors: { type: 'string' },
   'custom-resources': { type: 'boolean' },
+  updates: { type: 'boolean' },
 };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 if (values.servers) {
@@ -31,6 +32,11 @@ if (values['custom-resources']) {
   console.log(`recorded ${await recordCustomResources(positionals[0])} custom resources`);
   process.exit(0);
 }
+if (values.updates) {
+  const { recordUpdates } = await importSource('test/cluster/record/updates.ts');
+  console.log(`recorded ${await recordUpdates(positionals[0])} updates`);
+  process.exit(0);
+}
 if (values.vectors) {
   const { recordVectors } = await importSource('test/cluster/record/vectors.ts');
   console.log(`${await recordVectors(values.vectors, values.kubernetes)} rows have a new outcome`);
@@ -40,7 +46,7 @@ const { kubernetes = '' } = values;
 const [, minor, patch] = /^1\.(\d+)\.(\d+)$/.exec(kubernetes) ?? [];
 if (minor === undefined) {
   console.error(
-    'usage: npm run data -- --kubernetes 1.<minor>.<patch> [--libraries] | --servers [1.<minor>...] | --vectors <file> | --custom-resources',
+    'usage: npm run data -- --kubernetes 1.<minor>.<patch> [--libraries] | --servers [1.<minor>...] | --vectors <file> | --custom-resources | --updates',
   );
   process.exit(2);
 }

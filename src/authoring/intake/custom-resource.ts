@@ -52,7 +52,7 @@ export function takeInUndefined(object: JsonObject, types: NativeSchema): JsonOb
 }
 
 /** What validating admission gets of a new object. With the subresource `status`, a creation cannot set that. */
-export function preparedCustom(object: JsonObject, version: JsonObject): JsonObject {
+export function preparedCustom(object: JsonObject, version: JsonObject | undefined): JsonObject {
   const counted = editAt(object, ['metadata'], (metadata) => ({ ...metadata, generation: 1 }));
   return objectAt(version, 'subresources', 'status') ? withMember(counted, 'status', undefined) : counted;
 }

@@ -154,11 +154,13 @@ function nameLabel(namespace: JsonObject): JsonObject {
   }));
 }
 
-const GENERATION = 'deprecated.daemonset.template.generation';
+export const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
 
 function raiseTemplateGeneration(object: JsonObject): JsonObject {
   return editAt(object, ['metadata', 'annotations'], (annotations) =>
-    Number(stringAt(annotations, GENERATION)) < 1 ? { ...annotations, [GENERATION]: '1' } : annotations,
+    Number(stringAt(annotations, TEMPLATE_GENERATION)) < 1
+      ? { ...annotations, [TEMPLATE_GENERATION]: '1' }
+      : annotations,
   );
 }
 

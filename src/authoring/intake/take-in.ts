@@ -18,6 +18,7 @@ import { converted } from './conversions.ts';
 import { definedVersion, preparedCustom, takeInCustom, takeInUndefined } from './custom-resource.ts';
 import { madeUpUid } from './made-up-uid.ts';
 import { type Generated, prepared } from './strategies.ts';
+import { preparedUpdate, type UpdatedKind } from './updates.ts';
 
 export interface IntakeOptions {
   /** CustomResourceDefinitions. Of an object of an unknown kind, only the metadata is read. */
@@ -46,6 +47,8 @@ export interface Intake {
   create(manifest: JsonObject, namespace: string): Taken | Refused;
   /** What validating admission gets: the object after the mutating policies, with what the API server generates. */
   prepare(object: JsonObject): JsonObject;
+  /** The same for an update of `stored`. `subResource` is empty for one of the object itself. */
+  prepareUpdate(object: JsonObject, stored: JsonObject, subResource: string): JsonObject;
 }
 
 export interface Taken {
@@ -66,6 +69,11 @@ export function createIntake(
   const schema = linkNative(builtinNative(version), rulesOf({ kubernetes: version }));
   const withAccount = (pod: JsonObject): JsonObject =>
     hasServiceAccounts ? withServiceAccount(pod, (generated ?? GENERATED).suffix, accountOf(pod, lookup)) : pod;
+  const versionOf = (kind: Parameters<typeof isOf>[1]): JsonObject | undefined => {
+    const definition = definitions.find((candidate) => isOf(candidate, kind));
+    return definition && definedVersion(definition, kind.apiVersion);
+  };
+
   return {
     create(manifest, namespace) {
       const kind = { apiVersion: stringAt(manifest, 'apiVersion'), kind: stringAt(manifest, 'kind') };
@@ -108,11 +116,19 @@ export function createIntake(
         status,
       );
 
-      const definition = definitions.find((candidate) => isOf(candidate, kind));
-      const custom = definition && definedVersion(definition, kind.apiVersion);
-      return custom ? preparedCustom(result, custom) : result;
+      return nativeStruct(schema, kind) ? result : preparedCustom(result, versionOf(kind));
+    },
+    prepareUpdate(object, stored, subResource) {
+      const kind = { apiVersion: stringAt(object, 'apiVersion'), kind: stringAt(object, 'kind') };
+      const status = nativeStruct(schema, kind) ? 'own' : customStatus(versionOf(kind));
+      return preparedUpdate({ name: `${kind.apiVersion}/${kind.kind}`, status }, object, stored, subResource);
     },
   };
+}
+
+function customStatus(version: JsonObject | undefined): UpdatedKind['status'] {
+  if (!version) return 'unknown';
+  return objectAt(version, 'subresources', 'status') ? 'subresource' : 'plain';
 }
 
 function isOf(

@@ -1,5 +1,6 @@
 /** Makes a request as the API server sends it: from manifests, an operation and a user. */
 
+import { withGeneratedValues, withStoredIdentity } from '#authoring/intake';
 import { InputError } from '#engine/diagnostics';
 import {
   type AdmissionRequest,
@@ -12,6 +13,7 @@ import {
 import { subresourceTargets } from '#engine/kubernetes/types/author.ts';
 import {
   editAt,
+  filled,
   isObject,
   type Json,
   type JsonObject,
@@ -79,15 +81,15 @@ function requestFields(test: JsonObject, kinds: Kinds): JsonObject {
   const options =
     own(test, 'options') ?? (OPTIONS[operation] ? { kind: OPTIONS[operation], apiVersion: 'meta.k8s.io/v1' } : null);
   const isRaw = own<Json>(test, 'raw') === true;
-  const objectInRequest = (manifest: JsonObject | undefined): JsonObject | null => {
+  const objectInRequest = (manifest: JsonObject | undefined, stored?: JsonObject | null): JsonObject | null => {
     if (!manifest) return null;
     if (!hasMetadata(kind)) return withMember(manifest, 'metadata', undefined);
     if (isRaw)
       return namespaced ? { ...manifest, metadata: { namespace, ...objectAt(manifest, 'metadata') } } : manifest;
-    return operation === 'CREATE'
-      ? createdObject(manifest, namespace, kinds)
-      : storedObject(manifest, namespace, kinds);
+    if (operation === 'CREATE') return createdObject(manifest, namespace, kinds);
+    return stored ? updatedObject(manifest, stored, namespace, kinds) : storedObject(manifest, namespace, kinds);
   };
+  const stored = objectInRequest(oldObject);
   return {
     uid: UID,
     kind,
@@ -100,8 +102,8 @@ function requestFields(test: JsonObject, kinds: Kinds): JsonObject {
     namespace,
     operation,
     userInfo: userOf(own(test, 'user')),
-    object: objectInRequest(object),
-    oldObject: objectInRequest(oldObject),
+    object: objectInRequest(object, stored),
+    oldObject: stored,
     dryRun: own(test, 'dryRun') ?? false,
     options,
   };
@@ -119,15 +121,36 @@ export function createdObject(manifest: JsonObject, namespace: string, { intake,
   return decoded.object;
 }
 
-/** What the cluster has after it created an object of a manifest, with the status and the deletion time of the manifest. */
+/** A manifest can state these, although the API server sets them. */
+const STATED: readonly string[] = [
+  'generation',
+  'creationTimestamp',
+  'deletionTimestamp',
+  'deletionGracePeriodSeconds',
+];
+
+/** What the cluster has after it created an object of a manifest, with the status, generation and times of the manifest. */
 export function storedObject(manifest: JsonObject, namespace: string, kinds: Kinds): JsonObject {
   const object = createdObject(manifest, namespace, kinds);
-  const kept = Object.entries(objectAt(object, 'metadata') ?? {}).filter(([field]) => field.startsWith('deletion'));
+  const kept = Object.entries(objectAt(object, 'metadata') ?? {}).filter(
+    ([field, value]) => STATED.includes(field) && value !== null,
+  );
   const prepared = editAt(kinds.intake.prepare(object), ['metadata'], (metadata) => ({
     ...metadata,
     ...Object.fromEntries(kept),
   }));
   return own(manifest, 'status') === undefined ? prepared : { ...prepared, status: own(object, 'status') ?? null };
+}
+
+/** What mutating admission gets for an update. As in a patch, the stored metadata stands where the manifest has none. */
+function updatedObject(manifest: JsonObject, stored: JsonObject, namespace: string, kinds: Kinds): JsonObject {
+  const versions = Object.entries(objectAt(stored, 'metadata') ?? {}).filter(([field]) =>
+    ['generation', 'resourceVersion'].includes(field),
+  );
+  const whole = editAt(withGeneratedValues(manifest, stored), ['metadata'], (metadata) =>
+    filled(metadata, Object.fromEntries(versions)),
+  );
+  return withStoredIdentity(storedObject(whole, namespace, kinds), stored);
 }
 
 type Kind = { readonly group: string; readonly version: string; readonly kind: string };

@@ -3,7 +3,7 @@
 import { PLUGIN_KINDS } from '#authoring/intake';
 import { type AdmissionRequest, POLICY_GROUP } from '#engine/kubernetes';
 import { type CompiledPolicies, clusterSelectorOf } from '#engine/policy';
-import { groupBy, type Json, type JsonObject, own, stringAt } from '#engine/values';
+import { editAt, groupBy, type Json, type JsonObject, own, stringAt, valueAt } from '#engine/values';
 import { readRbac, type Snapshot } from '#runtime/facts';
 import { type Kinds, kindsOf, typeOf } from './kinds.ts';
 import { buildRequest, RequestError, storedObject } from './request.ts';
@@ -45,15 +45,29 @@ export function simulate(compiled: Partial<CompiledPolicies>, manifests: readonl
 
 export interface Submission {
   readonly request: AdmissionRequest;
-  /** For `admission`: what the API server does to a new object between the phases. */
+  /** For `admission`: what the API server does to the object between the phases. */
   prepare?(object: JsonObject): JsonObject;
 }
 
-/** The request for a test in the form of docs/guides/testing.md. Throws `InputError`, or `RequestError`. */
+/**
+ * The request for a test in the form of docs/guides/testing.md. An update keeps a generation that its `object` states.
+ * Throws `InputError`, or `RequestError`.
+ */
 export function submit(test: JsonObject, kinds: Kinds): Submission {
   const request = buildRequest(test, kinds);
   const isManifest = own(test, 'request') === undefined && own<Json>(test, 'raw') !== true;
-  return isManifest && request.operation === 'CREATE' ? { request, prepare: kinds.intake.prepare } : { request };
+  const { operation, oldObject, subResource = '' } = request;
+  if (isManifest && operation === 'CREATE') return { request, prepare: kinds.intake.prepare };
+  if (!isManifest || operation !== 'UPDATE' || !oldObject) return { request };
+
+  const generation = valueAt(test, 'object', 'metadata', 'generation') ?? undefined;
+  const prepare = (object: JsonObject): JsonObject => {
+    const updated = kinds.intake.prepareUpdate(object, oldObject, subResource);
+    return generation === undefined
+      ? updated
+      : editAt(updated, ['metadata'], (metadata) => ({ ...metadata, generation }));
+  };
+  return { request, prepare };
 }
 
 function stored(manifest: JsonObject, kinds: Kinds): JsonObject | undefined {

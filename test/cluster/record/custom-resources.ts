@@ -1,18 +1,14 @@
 /** `npm run data -- --custom-resources [<version>]`: records what an API server hands to admission for seeded custom resources. */
 import { writeFile } from 'node:fs/promises';
-import https from 'node:https';
-import type { AddressInfo } from 'node:net';
-import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { type AdmissionReview, DEFAULT_VERSION } from '#engine/kubernetes';
-import { editAt, type JsonObject, stringAt, withMember } from '#engine/values';
-import { selfSigned } from '#fleet/project/self-signed.ts';
+import { DEFAULT_VERSION } from '#engine/kubernetes';
+import { editAt, type JsonObject, stringAt } from '#engine/values';
 import { type Client, connect } from '../../compiler/webhook/api-client.ts';
 import { random } from '../../support/random.ts';
 import { inLanes } from '../harness/in-lanes.ts';
 import { startVersion } from '../harness/releases.ts';
-import { REGISTRATION } from './language.ts';
+import { observe, type Seen } from './observer.ts';
 import { randomResource, randomSchema } from './seeded-resources.ts';
 
 const VECTORS = 'test/vectors/intake/custom-resources.jsonl.gz';
@@ -20,15 +16,12 @@ const GROUP = 'example.com';
 const DEFINITIONS = 60;
 const OBJECTS_OF_EACH = 20;
 
-/** By `<phase> <name of the object>`. */
-type Seen = Map<string, JsonObject>;
-
 /** Writes the vectors anew, and returns their number. */
 export async function recordCustomResources(version: string = DEFAULT_VERSION): Promise<number> {
   const cluster = await startVersion(version);
   const client = connect({ url: cluster.url, token: 'admin' });
   const seen: Seen = new Map();
-  const observer = await observe(client, seen);
+  const observer = await observe(client, seen, { apiGroups: [GROUP], operations: ['CREATE'], resources: ['*'] });
 
   try {
     const rows: (readonly JsonObject[])[] = [];
@@ -95,42 +88,4 @@ async function rowsOfSeed(client: Client, seen: Seen, seed: number): Promise<rea
     });
   }
   return rows;
-}
-
-/** Registers a webhook for each phase. They admit everything, and put what they get into `seen`. */
-async function observe(client: Client, seen: Seen): Promise<https.Server> {
-  const { cert, key } = await selfSigned(['127.0.0.1'], Date.now());
-  const server = https.createServer({ cert, key }, async (request, response) => {
-    const { request: sent, ...review } = (await json(request)) as AdmissionReview;
-    const phase = new URL(request.url ?? '', 'https://localhost').pathname.slice(1);
-    seen.set(`${phase} ${sent?.name}`, settled(sent?.object ?? {}));
-
-    response.setHeader('content-type', 'application/json');
-    response.end(JSON.stringify({ ...review, response: { uid: sent?.uid, allowed: true } }));
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-
-  for (const [phase, resource] of [
-    ['mutate', 'mutatingwebhookconfigurations'],
-    ['validate', 'validatingwebhookconfigurations'],
-  ]) {
-    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}/${phase}`;
-    const webhook = {
-      name: `observer.${GROUP}`,
-      clientConfig: { url, caBundle: Buffer.from(cert).toString('base64') },
-      rules: [{ apiGroups: [GROUP], apiVersions: ['*'], operations: ['CREATE'], resources: ['*'] }],
-      sideEffects: 'None',
-      admissionReviewVersions: ['v1'],
-    };
-    await client.create(`${REGISTRATION}/${resource}`, { metadata: { name: 'observer' }, webhooks: [webhook] });
-  }
-  return server;
-}
-
-/** Without the managed fields, which postern does not simulate, and with fixed values for what the API server makes up. */
-function settled(object: JsonObject): JsonObject {
-  return editAt(object, ['metadata'], (metadata) => ({
-    ...withMember(metadata, 'managedFields', undefined),
-    ...(stringAt(metadata, 'uid') !== '' && { uid: 'UID', creationTimestamp: 'NOW' }),
-  }));
 }

@@ -16,7 +16,7 @@ import {
   type Verdict,
   warningText,
 } from '#engine/policy';
-import { type JsonObject, stringAt } from '#engine/values';
+import { editAt, type JsonObject, stringAt, withMember } from '#engine/values';
 import { isUncovered } from '../drafts/failing-containers.ts';
 import { failureCauses } from '../drafts/failure-causes.ts';
 import { namesToExcept } from '../drafts/violators.ts';
@@ -83,8 +83,11 @@ export async function evaluateRequest(
   const dependentFields =
     dependent === undefined ? { isAboutPods: false } : { isAboutPods: dependent === 'Pod', dependent };
 
+  // Unlike a test, a manifest cannot choose its generation. It has one if it was merged with a stored object.
+  const test = editAt(description, ['object', 'metadata'], (metadata) => withMember(metadata, 'generation', undefined));
+
   try {
-    return await evaluateSubmission(submit(description, context.kinds), origin, dependentFields, context);
+    return await evaluateSubmission(submit(test, context.kinds), origin, dependentFields, context);
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     const message = context.withoutDetails ? NOT_DECODED : error.message;
