@@ -2,6 +2,7 @@
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
 import { activeExceptions, viewOf } from '#engine/policy';
+import { memo } from '#engine/values';
 import { clusterNames, policiesOf, readCluster } from '#fleet/operations';
 import {
   type BundleStore,
@@ -12,6 +13,8 @@ import {
   StoreError,
   type ViolationBatch,
 } from '#runtime/bundle';
+import { mayBeDeniedNow } from './denied-now.ts';
+import { policiesSince } from './earlier-policies.ts';
 import { createMerger, inOrderOfTime } from './merge-batches.ts';
 import { CLUSTERS_AT_ONCE, daysOf, hourAt, type Period, readDay } from './read-day.ts';
 import { type Rollup, rollupKey, writeRollup } from './rollup.ts';
@@ -45,6 +48,13 @@ export async function readViolations(store: BundleStore, options: ReadOptions): 
 
   const found: ClusterViolations[] = [];
   const channels = new Map<string | undefined, ClusterViolations['policies']>();
+  const histories = memo<ReturnType<typeof policiesSince>>(clusters.length);
+  const historyOf = (channel: string): ReturnType<typeof policiesSince> =>
+    histories(channel, async () => {
+      const stored = await readChannel(store, channel);
+      return stored && policiesSince(store, channel, stored.channel, options.since);
+    });
+
   for (const { cluster, records, document } of clusters) {
     if (!records) continue;
     const { channel, connection } = document ?? {};
@@ -59,7 +69,14 @@ export async function readViolations(store: BundleStore, options: ReadOptions): 
     const enforced = (policies ? viewOf(policies, { labels: connection?.labels }).validating : []).filter(
       ({ name }) => !suspended.some(({ policy }) => policy === name),
     );
-    found.push({ cluster, ...records, policies, enforced, exceptions, ...(isFiltered && { isFiltered }) });
+
+    // `why` lists the records, and does not ask what became of them.
+    const needsHistory =
+      !options.isDetailed &&
+      records.batch.violations.some((violation) => violation.action !== 'Deny' && mayBeDeniedNow(violation, enforced));
+    const history = needsHistory && channel !== undefined ? await historyOf(channel) : undefined;
+    const earlier = history?.flatMap((version) => viewOf(version, { labels: connection?.labels }).validating);
+    found.push({ cluster, ...records, policies, enforced, earlier, exceptions, ...(isFiltered && { isFiltered }) });
   }
   return found;
 }

@@ -3,25 +3,23 @@
 import {
   type CompiledException,
   type CompiledPolicies,
-  type CompiledValidatingPolicy,
   exemptsByName,
   namesValues,
   notedExceptions,
 } from '#engine/policy';
 import { groupBy, order } from '#engine/values';
 import type { Violation, ViolationBatch } from '#runtime/bundle';
+import { isDeniedNow, type PolicyVersions } from './denied-now.ts';
 import { type PatchSummary, patchSummaryOf } from './patch-summary.ts';
 
 /** The merged batches of one cluster, and the policies that it runs. */
-export interface ClusterViolations {
+export interface ClusterViolations extends PolicyVersions {
   readonly cluster: string;
   readonly batch: ViolationBatch;
   /** Files that are not batches. */
   readonly unreadable: number;
   readonly policies: CompiledPolicies | undefined;
-  /** Its validating policies that are not suspended, with the bindings for this cluster. */
-  readonly enforced?: readonly CompiledValidatingPolicy[];
-  /** Those that hold for it now. */
+  /** The exceptions that hold for it now. */
   readonly exceptions?: readonly CompiledException[];
   /** Some cluster of the report has a prefilter, so the function does not see all requests that policies match. */
   readonly isFiltered?: boolean;
@@ -63,7 +61,7 @@ export interface Count {
 export interface PolicySummary extends Count {
   /** Different objects. */
   readonly objects: number;
-  /** Objects that it only warns about, or audits. Warnings from before a switch to `Deny` do not count. */
+  /** Objects that it only warns about, or audits. Those that are certainly denied by now do not count. */
   readonly wouldDeny: readonly string[];
   /** Those of them without an exception: a switch to `Deny` would hit them. */
   readonly wouldHit: readonly string[];
@@ -94,7 +92,7 @@ export function summaryOf(
   const patches = clusters.flatMap(
     ({ cluster, batch }) => batch.patches?.map((patch) => ({ cluster, ...patch })) ?? [],
   );
-  const enforced = new Map(clusters.map((found) => [found.cluster, found.enforced ?? []]));
+  const versions = new Map(clusters.map((found) => [found.cluster, found]));
   const groups = groupBy(objects, ({ policy }) => policy);
   return {
     clusters: clusters.map(({ cluster }) => cluster),
@@ -104,7 +102,7 @@ export function summaryOf(
     unreadable: sum(clusters.map(({ unreadable }) => unreadable)),
     policies: counts(objects, ({ policy }) => policy).map((count) => ({
       ...count,
-      ...hits(groups.get(count.name) ?? [], enforced),
+      ...hits(groups.get(count.name) ?? [], versions),
     })),
     objects: [...objects].sort((a, b) => b.count - a.count),
     byNamespace: counts(objects, ({ namespace = '' }) => namespace),
@@ -163,37 +161,27 @@ function unused(clusters: readonly ClusterViolations[]): Pick<Summary, 'unusedEx
   };
 }
 
-/**
- * Whether the request of a warning would be denied today: its binding denies, or another one that matches as much or
- * more. Under such a binding, an exception still gives a warning.
- */
-function isDeniedNow(violation: ObjectViolation, enforced: readonly CompiledValidatingPolicy[]): boolean {
-  if (violation.exception) return false;
-
-  const { bindings = [] } = enforced.find(({ name }) => name === violation.policy) ?? {};
-  const own = bindings.find(({ name }) => name === violation.binding);
-  const denying = bindings.filter(({ validationActions }) => validationActions.includes('Deny'));
-  if (!own) return denying.length > 0 && denying.length === bindings.length;
-
-  const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
-  return denying.some(
-    ({ matchResources, paramRef }) =>
-      isSame(paramRef, own.paramRef) && (!matchResources || isSame(matchResources, own.matchResources)),
-  );
-}
-
-/** `enforced` is by cluster. */
+/** `versions` are by cluster. */
 function hits(
   violations: readonly ObjectViolation[],
-  enforced: ReadonlyMap<string, readonly CompiledValidatingPolicy[]>,
+  versions: ReadonlyMap<string, PolicyVersions>,
 ): Omit<PolicySummary, keyof Count> {
-  const denied = new Set(violations.filter(({ action }) => action === 'Deny').map(objectText));
+  // Under a binding that denies, an exception still gives a warning.
+  const isDenied = (violation: ObjectViolation): boolean =>
+    !violation.exception && isDeniedNow(violation, versions.get(violation.cluster) ?? {});
+  const requestOf = (violation: ObjectViolation): string => `${violation.operation} ${objectText(violation)}`;
+
+  // A denial shows that a request meets the selectors of its binding, which a warning by another binding does not.
+  const denied = new Set(
+    violations.filter((violation) => violation.action === 'Deny' && isDenied(violation)).map(requestOf),
+  );
   const listed = (some: readonly ObjectViolation[]): readonly string[] =>
-    [...new Set(some.map(objectText))].filter((object) => !denied.has(object)).sort(order);
+    [
+      ...new Set(some.filter((violation) => violation.exception || !denied.has(requestOf(violation))).map(objectText)),
+    ].sort(order);
 
   const warnings = violations.filter(({ action }) => action === 'Warn' || action === 'Audit');
-  const isStillWarning = (violation: ObjectViolation): boolean =>
-    !isDeniedNow(violation, enforced.get(violation.cluster) ?? []);
+  const isStillWarning = (violation: ObjectViolation): boolean => !isDenied(violation);
   const others = warnings.filter((violation) => isStillWarning(violation) || violation.message.startsWith(SUSPENDED));
 
   const wouldHit = listed(others.filter(({ exception }) => !exception));
