@@ -6,9 +6,9 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join, resolve, sep } from 'node:path';
 import { isOwnOutput, type Package, withParents } from '#authoring/files';
-import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { editAt, stringAt } from '#engine/values';
 import { formatObjectName, type ObjectToJudge, type Skipped, skipped } from '../results.ts';
+import { builtinResourceOf } from './builtin-kinds.ts';
 import type { Delivery } from './gitops.ts';
 
 /** A delivery with the place of its files on this machine. */
@@ -113,11 +113,10 @@ export function delivered(subject: ObjectToJudge, deliveries: readonly Delivery[
   if (deliveries.every(({ namespace }) => namespace === undefined)) return [];
 
   const { object } = subject;
-  const kind = stringAt(object, 'kind');
+  const { kind, namespaced = true } = builtinResourceOf(object) ?? {};
   // kustomize also renames a Namespace.
   const field = kind === 'Namespace' ? 'name' : 'namespace';
-  const isClusterScoped = BUILTIN_RESOURCES.some((row) => row.kind === kind && !row.namespaced);
-  if (isClusterScoped && field === 'namespace') return [subject];
+  if (!namespaced && field === 'namespace') return [subject];
 
   const written = stringAt(object, 'metadata', field);
   const namespaces = deliveries.map(

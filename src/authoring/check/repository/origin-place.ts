@@ -12,6 +12,7 @@ import type { Io } from '#authoring/output';
 import { readYaml } from '#compiler/manifest';
 import { groupBy, type Json, stringAt } from '#engine/values';
 import { type FileLine, isSkipped, type ObjectToJudge } from '../results.ts';
+import { groupOf } from './builtin-kinds.ts';
 import { documentsIn, type PlaceFinder, type TextInput } from './documents.ts';
 import { render } from './render.ts';
 
@@ -52,12 +53,12 @@ async function readPlaces(kustomization: Package, file: string, io: Io): Promise
   }
 }
 
-/** Yields the objects of a text, each reduced to its kind and metadata. */
+/** Yields the objects of a text, each reduced to its API version, kind and metadata. */
 function* objectHeadsIn(input: TextInput): Generator<ObjectToJudge> {
   for (const document of documentsIn(input)) {
     if (isSkipped(document)) continue;
-    const { kind = null, metadata = null } = document.object;
-    yield { ...document, object: { kind, metadata } };
+    const { apiVersion = null, kind = null, metadata = null } = document.object;
+    yield { ...document, object: { apiVersion, kind, metadata } };
   }
 }
 
@@ -74,13 +75,18 @@ function localOrigin({ object }: ObjectToJudge): string {
  */
 function lineOfRenamed(rendered: Json, written: readonly ObjectToJudge[]): number {
   const nameOf = (object: Json): string => stringAt(object, 'metadata', 'name');
-  const kind = stringAt(rendered, 'kind');
   const name = nameOf(rendered);
-  const candidates = written.filter(({ object }) => object['kind'] === kind && name.includes(nameOf(object)));
+  const candidates = written.filter(
+    ({ object }) => kindOf(object) === kindOf(rendered) && name.includes(nameOf(object)),
+  );
   const [longest] = candidates.sort((left, right) => nameOf(right.object).length - nameOf(left.object).length);
   return longest?.place?.line ?? 1;
 }
 
 function manifestIdentity(object: Json): string {
-  return `${stringAt(object, 'kind')} ${stringAt(object, 'metadata', 'namespace')} ${stringAt(object, 'metadata', 'name')}`;
+  return `${kindOf(object)} ${stringAt(object, 'metadata', 'namespace')} ${stringAt(object, 'metadata', 'name')}`;
+}
+
+function kindOf(object: Json): string {
+  return `${groupOf(object)}/${stringAt(object, 'kind')}`;
 }

@@ -4,8 +4,9 @@
  * every valid object has.
  */
 import { isList, isObject, type Json, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
+import { builtinResourceOf } from './builtin-kinds.ts';
 
-/** By kind: fields that the API server requires. Patches of other kinds cannot be told from objects. */
+/** By built-in kind: fields that the API server requires. Patches of other kinds cannot be told from objects. */
 const REQUIRED_FIELDS: Readonly<Record<string, readonly string[]>> = {
   ClusterRoleBinding: ['roleRef'],
   CronJob: ['spec.schedule'],
@@ -43,7 +44,7 @@ const POD_SPECS: Readonly<Record<string, readonly string[]>> = {
  * object is judged.
  */
 export function isWholeObject(object: JsonObject): boolean {
-  const kind = stringAt(object, 'kind');
+  const kind = builtinResourceOf(object)?.kind ?? '';
   const has = (field: string): boolean => (valueAt(object, ...field.split('.')) ?? null) !== null;
   const ofKind = (table: typeof POD_SPECS): readonly string[] | undefined =>
     Object.hasOwn(table, kind) ? table[kind] : undefined;
