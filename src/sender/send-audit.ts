@@ -274,7 +274,7 @@ async function sendAudit(
     ...(excludes && { excludes }),
     ...scan,
     owners: [...ownersOfDeleted, ...surroundings.owners],
-    ...(views.shadow && { shadow: { view: views.shadow, changes } }),
+    ...(views.shadow && { shadow: { view: views.shadow, changes, countsAudits: true } }),
     history: trend,
   };
   await storeAudit(store, name, audit, etag);

@@ -85,7 +85,7 @@ export const test: Verb = defineVerb({
     };
     if (args.given('update')) {
       const count = await updateTests(files, io, options);
-      io.err(count === 0 ? 'no expectation had to change\n' : `wrote the expectations of ${plural(count, 'test')}\n`);
+      io.err(count === 0 ? 'wrote no expectation\n' : `wrote the expectations of ${plural(count, 'test')}\n`);
     }
     const hasCoverage = args.given('coverage') || args.texts('coverage-file').length > 0;
     const { covered, load } = coveringEngines();

@@ -1,10 +1,10 @@
 /** The changes of many clusters as rows: one workload in many clusters is one row. */
-import { plural } from '#authoring/output/plural.ts';
+import { plural, someOf } from '#authoring/output/plural.ts';
 import { groupsOf, order } from '#engine/values';
 import type { AuditGap, ClusterImpact, Effect } from '#fleet/operations';
 
 export interface ImpactRow {
-  readonly effect: Effect;
+  readonly effect: Effect | 'audits';
   readonly kind: string;
   /** Empty for a cluster-scoped object. */
   readonly namespace: string;
@@ -16,19 +16,22 @@ export interface ImpactRow {
 }
 
 /** In the order of the report. */
-export const EFFECT_WORDS: Readonly<Record<Effect, string>> = {
+export const EFFECT_WORDS: Readonly<Record<ImpactRow['effect'], string>> = {
   denies: 'denies',
   undecided: 'cannot decide',
   redenies: 'has a new reason to deny',
   admits: 'stops denying',
   patches: 'changes the patch of',
   warns: 'warns about',
+  audits: 'audits violations by',
 };
 
 const EFFECT_ORDER = Object.keys(EFFECT_WORDS);
 
 export function impactRows(clusters: readonly Pick<ClusterImpact, 'cluster' | 'changes'>[]): readonly ImpactRow[] {
-  const all = clusters.flatMap(({ cluster, changes }) => changes.map((change) => ({ cluster, ...change })));
+  const all = clusters.flatMap(({ cluster, changes }) =>
+    changes.map((change) => ({ cluster, ...change, effect: change.onlyAudits ? ('audits' as const) : change.effect })),
+  );
   const rows = groupsOf(all, ({ effect, kind, namespace, name }) =>
     JSON.stringify([effect, kind, namespace, name]),
   ).map((group): ImpactRow => {
@@ -57,6 +60,12 @@ export function impactSentences(rows: readonly ImpactRow[]): readonly string[] {
     const ofTeams = teams > 0 ? ` of ${plural(teams, 'team')}` : '';
     return `${EFFECT_WORDS[group[0].effect]} ${plural(group.length, 'workload')}${ofTeams} in ${plural(clusters, 'cluster')}`;
   });
+}
+
+/** For a summary. Empty unless the audits of these clusters come from senders before 0.10.0. */
+export function omittedAuditsTexts(clusters: readonly string[]): readonly string[] {
+  if (clusters.length === 0) return [];
+  return [`leaves out bindings that only audit in ${someOf(clusters, 'clusters')}, whose sender is older`];
 }
 
 /** `<what>: <reason>` for the gaps of one cluster. A missing role refuses many resources at once, so those share a text. */

@@ -1,5 +1,5 @@
 export { type AskedObject, askedObject, relationOf } from './asked-object.ts';
-export { EFFECT_WORDS, gapTexts, type ImpactRow, impactRows, impactSentences } from './impact.ts';
+export { EFFECT_WORDS, gapTexts, type ImpactRow, impactRows, impactSentences, omittedAuditsTexts } from './impact.ts';
 export { eventsOf, type ObjectEvent } from './object-events.ts';
 export { reportPage } from './page.ts';
 export type { PatchSummary, WorkloadPatches } from './patch-summary.ts';

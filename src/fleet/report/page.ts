@@ -70,12 +70,12 @@ ${clusters.length > 1 ? bars('By cluster', byCluster, '') : ''}
 </div>
 <section>
 <h2>Who would be hit by Deny</h2>
-${warned.length === 0 ? html`<p>Nobody. The policies that only warn or audit found nothing else.</p>` : html`<p>These policies only warn or audit. If they denied, they would also refuse:</p>`}
+${warned.length === 0 ? html`<p>No recorded request. An object that nobody wrote in this period leaves no record: an audit finds those.</p>` : html`<p>These policies only warn or audit. If they denied, they would also refuse:</p>`}
 ${warned.map(hits)}
 </section>
 <section>
 <h2>Policies that no request matched</h2>
-${unmatched.length === 0 ? html`<p>None that the function can tell.</p>` : html`<ul class="names">${unmatched.map((name) => html`<li>${name}</li>`)}</ul>`}
+${unmatched.length === 0 ? html`<p>None is known. With a prefilter, the function does not see all requests, so it cannot tell.</p>` : html`<ul class="names">${unmatched.map((name) => html`<li>${name}</li>`)}</ul>`}
 </section>
 ${unused(summary)}${violations(objects)}${patchesSection(summary.patches)}${standing}
 </main>

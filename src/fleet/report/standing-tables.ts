@@ -2,7 +2,7 @@
 import { plural, someOf } from '#authoring/output/plural.ts';
 import { age } from '#authoring/output/table.ts';
 import { groupsOf } from '#engine/values';
-import { gapTexts, impactSentences } from './impact.ts';
+import { gapTexts, impactSentences, omittedAuditsTexts } from './impact.ts';
 import { type ResultCount, type Results, type Standing, violationsIn } from './standing.ts';
 
 export interface Table {
@@ -84,10 +84,11 @@ export function standingNotes({ clusters }: Pick<Standing, 'clusters'>): readonl
   });
 }
 
-export function shadowHeadline({ workloads, unknown }: NonNullable<Standing['shadow']>): string {
+export function shadowHeadline({ workloads, unknown, omitsAudits = [] }: NonNullable<Standing['shadow']>): string {
   const parts = [
     ...impactSentences(workloads),
     ...(unknown.length > 0 ? [`is not fully audited in ${someOf(unknown, 'clusters')}`] : []),
   ];
-  return `the shadow ${parts.join('; ') || 'changes no stored object in the audited clusters'}`;
+  const found = parts.join('; ') || 'changes no stored object in the audited clusters';
+  return `the shadow ${[found, ...omittedAuditsTexts(omitsAudits)].join('; ')}`;
 }

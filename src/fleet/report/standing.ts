@@ -59,7 +59,12 @@ export interface Standing {
   readonly byControl: readonly ResultCount[];
   readonly trend: readonly TrendDay[];
   /** What the shadow would change, and the clusters that have not audited it whole. Absent without a shadow. */
-  readonly shadow?: { readonly workloads: readonly ImpactRow[]; readonly unknown: readonly string[] };
+  readonly shadow?: {
+    readonly workloads: readonly ImpactRow[];
+    readonly unknown: readonly string[];
+    /** Those whose sender does not count bindings that only audit. Absent if there is none. */
+    readonly omitsAudits?: readonly string[];
+  };
 }
 
 /** One row for a finding, with all clusters that have it. */
@@ -195,5 +200,14 @@ function shadowOf(all: readonly Selected[]): Pick<Standing, 'shadow'> {
       .map((change) => ({ ...change, owner: ownerOf(change.namespace) })),
   }));
   const unknown = shadowed.filter(({ state, lacksShadow }) => lacksShadow || state !== 'current');
-  return { shadow: { workloads: impactRows(changed), unknown: unknown.map(({ cluster }) => cluster) } };
+  const omitsAudits = shadowed
+    .filter(({ audit }) => audit?.shadow && !audit.shadow.countsAudits)
+    .map(({ cluster }) => cluster);
+  return {
+    shadow: {
+      workloads: impactRows(changed),
+      unknown: unknown.map(({ cluster }) => cluster),
+      ...(omitsAudits.length > 0 && { omitsAudits }),
+    },
+  };
 }

@@ -24,7 +24,7 @@ export const GAP_CODES = ['forbidden', 'failed', 'secrets', 'limit'] as const;
  * - `redenies`: it was denied already, and another check denies it now.
  * - `admits`: it was denied.
  * - `patches`: it or its Pods get another patch.
- * - `warns`: it gets a new warning.
+ * - `warns`: it gets a new warning, or with `onlyAudits` a new entry in the audit log.
  */
 export const EFFECTS = ['denies', 'undecided', 'redenies', 'admits', 'patches', 'warns'] as const;
 
@@ -39,6 +39,7 @@ interface Finding extends Workload, Readonly<Record<'policy' | 'check' | 'messag
 interface Change extends Workload {
   readonly effect: (typeof EFFECTS)[number];
   readonly reasons: readonly string[];
+  readonly onlyAudits?: true;
 }
 
 const COUNT = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
@@ -77,7 +78,14 @@ const AUDIT = v.object({
   findings: listOf<Finding>(isFinding, 'findings'),
   /** For each namespace that has an owner. A list, because `constructor` is a valid name. */
   owners: listOf<readonly [namespace: string, owner: string]>(isOwner, 'namespaces with their owners'),
-  shadow: v.exactOptional(v.object({ view: VIEW, changes: listOf<Change>(isChange, 'changes') })),
+  shadow: v.exactOptional(
+    v.object({
+      view: VIEW,
+      changes: listOf<Change>(isChange, 'changes'),
+      /** The changes include those by bindings that only audit. Senders before 0.10.0 leave them out. */
+      countsAudits: v.exactOptional(v.literal(true)),
+    }),
+  ),
   /** The last audit of each day in UTC, the oldest first: the violations of each of `namespaces`, in that order. */
   history: v.object({
     namespaces: listOf<string>(isText, 'namespaces'),

@@ -9,6 +9,7 @@ import { fleetImpact, syncFleet } from '#fleet/operations';
 import { auditReader } from '#fleet/operations/audit/reader.ts';
 import { scanCluster } from '#fleet/operations/audit/scan.ts';
 import { readSurroundings } from '#fleet/operations/audit/surroundings.ts';
+import { auditAwaitsSync } from '#fleet/operations/audit/unsynced-setting.ts';
 import { auditKey, toBytes } from '#runtime/bundle';
 import { createAuditor } from '#sender';
 import { deployment, noLatest, replica } from '../../authoring/check/stored.ts';
@@ -62,6 +63,31 @@ denies:
     no-latest: write a version
 `);
   expect([impact.complete, world.writes]).toEqual([true, []]);
+});
+
+it('counts the violators of a binding that only audits, and says where an older sender has not', async () => {
+  await world.sync([BASE]);
+  const impact = await plan([BASE, noLatest({ binding: { validationActions: ['Audit'] } })]);
+
+  expect(impact.summary).toBe('audits violations by 2 workloads of 2 teams in 3 clusters');
+  expect(rowsOf(impact)).toEqual(['audits web dev,eu,us', 'audits cms eu']);
+  expect(
+    impactOf([{ cluster: 'eu', source: 'sender', objects: 1, changes: [], gaps: [], omitsAudits: true }]).summary,
+  ).toBe('changes no stored object in 1 cluster; leaves out bindings that only audit in eu, whose sender is older');
+});
+
+it('a setting for audits counts only after a sync, and `facts push` can tell', async () => {
+  await world.sync([BASE]);
+  const fleet = world.fleet();
+  const declaring = (dev) => ({ ...fleet, project: { ...fleet.project, clusters: { dev } } });
+  expect([
+    await auditAwaitsSync(declaring({}), 'dev'),
+    await auditAwaitsSync(declaring({ audit: true }), 'dev'),
+  ]).toEqual([false, true]);
+
+  await start({ dev: { audit: true }, eu: {} });
+  await world.sync([BASE]);
+  expect(await auditAwaitsSync(world.fleet(), 'dev')).toBe(false);
 });
 
 const excepted = exception('e', {

@@ -2,7 +2,8 @@
 
 import { type ExitCode, type Io, oneLine, plural } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type Audit, isComplete, type Sent } from '#fleet/operations';
+import { type Audit, type Fleet, isComplete, type Sent } from '#fleet/operations';
+import { auditAwaitsSync } from '#fleet/operations/audit/unsynced-setting.ts';
 import { createAuditor, pushSnapshot, readSenderSettings, runSender, type SentProbe, sendProbe } from '#sender';
 import { FACTS_MAX_AGE_SECONDS, queriesOf } from '#snapshots';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
@@ -44,6 +45,7 @@ export const facts: Verb = defineVerb({
       const fleet = await (await readSenderSettings(target, io)).open();
       const code = print(name, await pushSnapshot(fleet, name, context), io);
       const ofProbe = printProbe(name, await sendProbe(fleet, name, context), io);
+      await warnOfUnsyncedAudit(fleet, name, io);
       let ofReports: ExitCode = 0;
       const onReports = (failure: string | undefined): void => {
         ofReports = printReports(name, failure, io);
@@ -69,6 +71,11 @@ export const facts: Verb = defineVerb({
     return 0;
   },
 });
+
+async function warnOfUnsyncedAudit(fleet: Fleet, name: string, io: Io): Promise<void> {
+  if (await auditAwaitsSync(fleet, name))
+    io.err(`warning: ${name} is not audited yet: its setting for that takes effect with the next \`postern sync\`\n`);
+}
 
 function print(name: string, result: Sent | Error, io: Io): ExitCode {
   const failures = result instanceof Error ? [result.message] : result.failures;

@@ -3,7 +3,7 @@ import { workloadText } from '#authoring/check';
 import { markdownCell, oneLine, plural, someOf } from '#authoring/output';
 import { cutUtf8, groupsOf } from '#engine/values';
 import type { ClusterImpact } from '#fleet/operations';
-import { EFFECT_WORDS, gapTexts, type ImpactRow, impactRows, impactSentences } from '#fleet/report';
+import { EFFECT_WORDS, gapTexts, type ImpactRow, impactRows, impactSentences, omittedAuditsTexts } from '#fleet/report';
 
 export interface Impact {
   /** The result in one sentence. If the impact on a cluster is unknown, the sentence names that cluster. */
@@ -28,8 +28,10 @@ export function impactOf(clusters: readonly ClusterImpact[]): Impact {
     ...(unknown.length > 0 ? [`not fully known in ${someOf(unknown, 'clusters')}`] : []),
     ...(unjudged.length > 0 ? [`does not judge some requests of ${someOf(unjudged, 'policies')}`] : []),
   ];
+  const found = parts.join('; ') || `changes no stored object in ${plural(clusters.length, 'cluster')}`;
+  const omitting = clusters.filter(({ omitsAudits }) => omitsAudits).map(({ cluster }) => cluster);
   return {
-    summary: parts.join('; ') || `changes no stored object in ${plural(clusters.length, 'cluster')}`,
+    summary: [found, ...omittedAuditsTexts(omitting)].join('; '),
     complete: unknown.length === 0 && workloads.every(({ effect }) => effect !== 'undecided'),
     workloads,
     clusters: clusters.map(({ changes: _, ...cluster }) => cluster),

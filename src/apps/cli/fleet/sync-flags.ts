@@ -11,7 +11,7 @@ export const SYNC_FLAGS = {
   ...FLEET_FLAGS,
   'dry-run': { help: 'print the plan, and change nothing; needs no signing key' },
   impact: {
-    help: 'with --dry-run or --shadow: also name the stored workloads that the change denies, stops denying or patches otherwise',
+    help: 'with --dry-run or --shadow: also name the stored workloads that the change denies, stops denying, patches otherwise, warns about or audits',
   },
   selector: {
     short: 'l',

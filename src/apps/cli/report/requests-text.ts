@@ -10,7 +10,7 @@ const MOST_OBJECTS = 5;
 export function printRequests(summary: Summary, period: string, io: Io): void {
   const { clusters, reviews, dropped, unreadable, policies, byNamespace, byCluster, byDay, unmatched } = summary;
   io.out(`${period}: ${plural(reviews, 'request')} in ${plural(clusters.length, 'cluster')}\n`);
-  if (policies.length === 0) io.out('\nno violations\n');
+  if (policies.length === 0) io.out('\nno violations are recorded\n');
   else {
     printCounts('POLICY', policies, io);
     printCounts('NAMESPACE', byNamespace, io);
@@ -32,6 +32,10 @@ export function printRequests(summary: Summary, period: string, io: Io): void {
   if (unused !== '') io.out(`\n${wrap(`exceptions that no request used: ${unused}`).join('\n')}\n`);
   if (summary.unusedChecks.length > 0) io.out('\nchecks of exceptions that no request needed:\n');
   for (const { exception, checks } of summary.unusedChecks) io.out(`  ${exception}: ${checks.join(', ')}\n`);
+
+  const namesUnused = unmatched.length + summary.unusedExceptions.length + summary.unusedChecks.length > 0;
+  if (namesUnused && dropped + summary.throttled + unreadable > 0)
+    io.out('\nsome records are missing, so a request may have matched or used these after all\n');
   if (dropped > 0) io.out(`\n${plural(dropped, 'more violation')} did not fit into the store\n`);
   if (summary.throttled > 0)
     io.out(

@@ -17,6 +17,8 @@ export interface WorkloadChange extends Workload {
   readonly effect: Effect;
   /** `<policy>: <message>`, or the paths that are patched otherwise. */
   readonly reasons: readonly string[];
+  /** It violates a binding that only audits. `effect` is then `warns`, which older commands can read. */
+  readonly onlyAudits?: true;
 }
 
 /** What two sets of policies say about one workload. */
@@ -107,12 +109,12 @@ function contentsOf(view: CompiledPolicies): ReadonlyMap<string, string> {
 
 /**
  * Returns what the next policies change for a workload, with the reasons: the first of `EFFECTS` that holds, such as
- * `denies`. `undefined` if the workload notices nothing.
+ * `denies`. `undefined` if there is no such change, and no new violation to audit.
  */
 export function noticedEffect(
   { present, next, patched }: Verdicts,
   { policies, mutating }: Difference,
-): Pick<WorkloadChange, 'effect' | 'reasons'> | undefined {
+): Pick<WorkloadChange, 'effect' | 'reasons' | 'onlyAudits'> | undefined {
   const withResult = (all: readonly Objection[], result: Objection['result']): readonly Objection[] =>
     all.filter((objection) => objection.result === result);
   const gained = (result: Objection['result']): readonly Objection[] =>
@@ -137,7 +139,10 @@ export function noticedEffect(
     warns: isDenied ? [] : objectionTexts(gained('warned')),
   };
   const effect = EFFECTS.find((candidate) => reasonsOf[candidate].length > 0);
-  return effect && { effect, reasons: reasonsOf[effect] };
+  if (effect) return { effect, reasons: reasonsOf[effect] };
+
+  const audited = objectionTexts(gained('audited'));
+  return audited.length > 0 ? { effect: 'warns', reasons: audited, onlyAudits: true } : undefined;
 }
 
 function objectionTexts(objections: readonly Objection[]): readonly string[] {

@@ -43,6 +43,8 @@ export interface ClusterImpact {
    * The requests that no stored object stands for, so that no source can tell their impact. Absent if there are none.
    */
   readonly unjudged?: readonly UnjudgedRequests[];
+  /** The audit is from a sender that does not count the violators of bindings that only audit. */
+  readonly omitsAudits?: true;
 }
 
 /** A sender looks for a new revision each minute. */
@@ -220,7 +222,9 @@ async function fromSender(fleet: Fleet, { name, present, next }: Transition, clu
   const problem = timeProblem(audit, fleet.now());
   if (problem !== undefined) return unknownImpact(name, problem);
   const { objects, shadow, owners, gaps, time: auditedAt } = audit;
-  return { cluster: name, source: 'sender', auditedAt, objects, changes: withOwners(shadow, new Map(owners)), gaps };
+  const changes = withOwners(shadow, new Map(owners));
+  const omitted = !shadow.countsAudits && ({ omitsAudits: true } as const);
+  return { cluster: name, source: 'sender', auditedAt, objects, changes, gaps, ...omitted };
 }
 
 function unknownImpact(cluster: string, reason: string): ClusterImpact {
