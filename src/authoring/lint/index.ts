@@ -1,6 +1,8 @@
 export { deadRules } from './dead-rules.ts';
 export { fleetSlips } from './fleet-slips.ts';
 export { correct, type Linted, lintAll } from './lint-sources.ts';
+export { type RepairedObject, repairedObject } from './patch-evidence.ts';
+export type { TestedObjects } from './tested-objects.ts';
 export { findTraps } from './traps/index.ts';
 export type { FilteringCluster } from './unfiltered.ts';
 export { lintWebhooks } from './webhooks/lint.ts';

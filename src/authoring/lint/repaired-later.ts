@@ -10,8 +10,8 @@ import { type CompiledPolicies, type Decision, viewOf, withoutGroups } from '#en
 import { groupsOf, type JsonObject, objectAt, once } from '#engine/values';
 import { WORKLOADS } from './other-denials.ts';
 import { OWN_NAMESPACE } from './own-requests.ts';
-import { BARE_POD, trialPods } from './trial-pods.ts';
-import { denyingEverywhere, inEveryNamespace, runnerOf } from './trial-runs.ts';
+import { BARE_POD, trialPods, usualImages } from './trial-pods.ts';
+import { ANY_REGISTRY, denyingEverywhere, inEveryNamespace, runnerOf } from './trial-runs.ts';
 
 /** The `metadata` and `spec` of a Pod before and after one mutating policy. */
 interface Repair {
@@ -19,9 +19,6 @@ interface Repair {
   readonly before: JsonObject;
   readonly after: JsonObject;
 }
-
-/** Each tag has a digest, so that a mutation can pin it. */
-const ANY_REGISTRY = { images: () => ({ digest: `sha256:${'0'.repeat(64)}` }) };
 
 export function deniedBeforeRepair(
   documents: readonly PolicyDocument[],
@@ -94,20 +91,11 @@ function repairsBy(mutation: CompiledPolicies['mutating'][number], view: Compile
   return matching ? repairsOf(matching.pod) : [];
 }
 
-/** Such as `quay.io`, the key of a registry in the params of a mirror. */
-const HOST_NAME = /^[a-z\d-]+(?:\.[a-z\d-]+)+$/;
-/** Bounds the trials for a param with many keys. */
-const MOST_REGISTRIES = 8;
-
-/** Mutations of images look for a public registry, one in their params, a moving tag, or the scope of an attestor. */
-function usualPods({ attestors = [], params }: CompiledPolicies): readonly JsonObject[] {
-  const keys = params.flatMap((param) => Object.keys(objectAt(param, 'data') ?? {}));
-  const mirrored = keys.filter((key) => HOST_NAME.test(key)).map((host) => `${host}/team/app`);
-  const attested = attestors.flatMap(({ images }) => images).map((glob) => glob.replace(/\*+/g, 'app'));
-  const repositories = ['nginx', ...mirrored.slice(0, MOST_REGISTRIES), ...attested];
-
-  const withImage = (image: string): JsonObject => ({ ...BARE_POD, spec: { containers: [{ name: 'app', image }] } });
-  return [BARE_POD, ...repositories.map((repository) => withImage(`${repository}:latest`))];
+function usualPods(view: CompiledPolicies): readonly JsonObject[] {
+  return [
+    BARE_POD,
+    ...usualImages(view).map((image) => ({ ...BARE_POD, spec: { containers: [{ name: 'app', image }] } })),
+  ];
 }
 
 const builtinKinds = once(() => kindsOf({}));

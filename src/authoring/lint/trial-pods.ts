@@ -2,7 +2,8 @@
 import { linkNative, type NativeType } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/builtin-types.ts';
 import type { StructType } from '#engine/kubernetes/types/go-types.ts';
-import { isList, isObject, type Json, type JsonObject } from '#engine/values';
+import type { CompiledPolicies } from '#engine/policy';
+import { isList, isObject, type Json, type JsonObject, objectAt } from '#engine/values';
 
 export interface TrialPod {
   /** The path of the field from the Pod, without the indexes of lists: `spec.volumes.nfs`. */
@@ -15,6 +16,19 @@ export const BARE_POD: JsonObject = {
   metadata: { name: 'trial' },
   spec: { containers: [{ name: 'app', image: 'registry.example.com/app:1' }] },
 };
+
+/** Such as `quay.io`, the key of a registry in the params of a mirror. */
+const HOST_NAME = /^[a-z\d-]+(?:\.[a-z\d-]+)+$/;
+/** Bounds the trials for a param with many keys. */
+const MOST_REGISTRIES = 8;
+
+/** Mutations of images look for a public registry, one in their params, a moving tag, or the scope of an attestor. */
+export function usualImages({ attestors = [], params }: CompiledPolicies): readonly string[] {
+  const keys = params.flatMap((param) => Object.keys(objectAt(param, 'data') ?? {}));
+  const mirrored = keys.filter((key) => HOST_NAME.test(key)).map((host) => `${host}/team/app`);
+  const attested = attestors.flatMap(({ images }) => images).map((glob) => glob.replace(/\*+/g, 'app'));
+  return ['nginx', ...mirrored.slice(0, MOST_REGISTRIES), ...attested].map((repository) => `${repository}:latest`);
+}
 
 /** Bounds the work for a check with a long list of strings. */
 const MOST_LITERALS = 12;

@@ -14,6 +14,9 @@ import {
 import { unbounded } from '#engine/values';
 import { OWN_NAMESPACE } from './own-requests.ts';
 
+/** Each tag has a digest, so that a mutation can pin it. */
+export const ANY_REGISTRY = { images: () => ({ digest: `sha256:${'0'.repeat(64)}` }) };
+
 /** With only its bindings that deny, for any namespace. */
 export function denyingEverywhere(policy: CompiledValidatingPolicy): CompiledValidatingPolicy {
   const bindings = policy.bindings.filter(({ validationActions }) => validationActions.includes('Deny'));

@@ -9,6 +9,7 @@ export { placeOf } from './expressions/place.ts';
 export { expressionCompiler, type WrittenExpression } from './expressions/policy-expressions.ts';
 export { expressionsOf } from './expressions/written-expressions.ts';
 export { formatFieldPath } from './fields/paths.ts';
+export type { KnownParams } from './fields/reads.ts';
 export { canTrigger, repairableFields } from './fields/repairs.ts';
 export { customResource, isDefinition } from './kinds/custom-resources.ts';
 export { BUILTIN_GROUPS, type MatchedKinds, matchedKinds } from './kinds/matched-kinds.ts';

@@ -40,7 +40,7 @@ export { inversionsIn, lateNamespaceSelectorsIn } from './order/inversions.ts';
 export { inWebhookOrder } from './order/webhook-order.ts';
 export { type DenyCount, denyBindingsIn, type Outage, outageInPhase, outageOf, WIDENED } from './outage.ts';
 export { keptConditions, part } from './parts.ts';
-export { patchDependencies } from './patch-dependencies.ts';
+export { type PatchDependency, patchDependencies } from './patch-dependencies.ts';
 export { PROBE_WEBHOOK, type ProbeKind, probeObject, probeWebhook } from './probe-entry.ts';
 export { AKS_LABEL, NO_AKS_EXEMPTIONS, PROVIDERS, type Provider } from './providers.ts';
 export { replacementBy } from './replacement.ts';

@@ -5,9 +5,15 @@
  * An outage is a time in which the function does not answer (outage.ts). The result only feeds a warning, and changes
  * no webhook.
  */
-import { repairableFields } from '#compiler/compile';
-import type { CompiledMutatingPolicy, CompiledPolicies, CompiledValidatingPolicy } from '#engine/policy';
-import { groupsOf } from '#engine/values';
+import { type KnownParams, repairableFields } from '#compiler/compile';
+import type {
+  CompiledBinding,
+  CompiledMutatingPolicy,
+  CompiledPolicies,
+  CompiledValidatingPolicy,
+} from '#engine/policy';
+import { bundledParams } from '#engine/policy/matching/params.ts';
+import type { JsonObject } from '#engine/values';
 import type { BoundPolicy } from '#engine/webhook';
 import { type Bound, boundIn, type EntrySettings } from './entries.ts';
 import { isSatisfiable } from './label-sets.ts';
@@ -15,15 +21,18 @@ import { canMeet } from './order/dependencies.ts';
 import { outageInPhase } from './outage.ts';
 import type { RoutingEntry } from './routing-entry.ts';
 
-/** The names of two policies. */
+/** Two policies, each with only one of its bindings, and with only the rules that this matches too. */
 export interface PatchDependency {
-  readonly validation: string;
-  readonly mutation: string;
+  readonly validation: CompiledValidatingPolicy;
+  readonly mutation: CompiledMutatingPolicy;
+  /** Those through which the mutation may repair a violation. `*` stands for any index or key. */
+  readonly fields: readonly (readonly string[])[];
 }
 
 /**
  * Lists the pairs of a validation that holds in an outage, and a mutation that is skipped then and may repair what the
- * validation checks. In doubt, a pair is listed. `native` names the policies that the API server runs too.
+ * validation checks. It leaves out a pair only if the fields, or the keys in the policies' params, rule that out.
+ * `native` names the policies that the API server runs too.
  */
 export function patchDependencies(
   routing: EntrySettings & { readonly entries: readonly RoutingEntry[] },
@@ -45,9 +54,7 @@ export function patchDependencies(
       .filter((mutation) => shareNamespace(mutation, denial) || canMeet(mutation, denial))
       .map((mutation) => ({ denial, mutation })),
   );
-  return groupsOf(candidates, ({ denial, mutation }) => `${denial.policy.name} ${mutation.policy.name}`)
-    .filter((pairs) => pairs.some(({ denial, mutation }) => canRepair(mutation, denial)))
-    .map(([{ denial, mutation }]) => ({ validation: denial.policy.name, mutation: mutation.policy.name }));
+  return candidates.flatMap(({ denial, mutation }) => dependencyOf(mutation, denial, compiled) ?? []);
 }
 
 /**
@@ -59,11 +66,30 @@ function shareNamespace(first: Bound, second: Bound): boolean {
   return isSatisfiable([...requirementsOf(first), ...requirementsOf(second)]);
 }
 
-/** Whether the mutation may write a field in a way that satisfies the validation. */
-function canRepair(mutation: Bound, denial: Bound): boolean {
+function dependencyOf(writer: Bound, denial: Bound, { params }: CompiledPolicies): PatchDependency | undefined {
   // INVARIANT: `boundIn` gives each phase the policies of its kind.
-  const writer = narrowedToBinding(mutation) as CompiledMutatingPolicy;
-  return repairableFields(writer, narrowedToBinding(denial) as CompiledValidatingPolicy).length > 0;
+  const mutation = narrowedToBinding(writer) as CompiledMutatingPolicy;
+  const validation = narrowedToBinding(denial) as CompiledValidatingPolicy;
+
+  const known = { mutation: paramsOf(writer, params), validation: paramsOf(denial, params) };
+  const fields = repairableFields(mutation, validation, undefined, known);
+  if (fields.length === 0) return undefined;
+
+  const isBinding = (bound: Bound) => (binding: CompiledBinding) => binding.name === bound.binding.name;
+  return {
+    mutation: { ...mutation, bindings: mutation.bindings.filter(isBinding(writer)) },
+    validation: { ...validation, bindings: validation.bindings.filter(isBinding(denial)) },
+    fields,
+  };
+}
+
+/** The params that a binding has for every request. `undefined` if they come from the cluster. */
+function paramsOf({ policy: { paramKind }, binding: { paramRef } }: Bound, all: readonly JsonObject[]): KnownParams {
+  if (!paramKind || !paramRef) return [];
+
+  const ofKind = all.filter(({ apiVersion, kind }) => apiVersion === paramKind.apiVersion && kind === paramKind.kind);
+  const found = bundledParams(paramKind, paramRef, ofKind);
+  return found.length > 0 ? found : undefined;
 }
 
 /** Returns the policy with its rules narrowed to those that its binding matches too. */

@@ -5,6 +5,7 @@ import { mkdir, rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf, writeWhole } from '#authoring/files';
+import { readTestedObjects, type TestedObjects } from '#authoring/lint/tested-objects.ts';
 import type { Io } from '#authoring/output';
 import { type ClusterClient, contextNames, kubectlClient, toolEnvironment } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
@@ -66,6 +67,8 @@ export interface Fleet {
    * Reads the project's Git checkout. `undefined` for a project without Git. Rejects with `InputError` when Git fails.
    */
   checkout(): Promise<Checkout | undefined>;
+  /** Reads the objects of the project's tests, as evidence for warnings. Absent where there are no tests. */
+  testedObjects?(): Promise<TestedObjects>;
   /** Inside `withLease`, rejects once the lease is lost. Outside, it does nothing. */
   requireLease(): Promise<unknown>;
   /** Reads a file of an export. Returns `undefined` if it cannot be read. */
@@ -164,6 +167,7 @@ export async function openFleet(
     hasPresentSignature: (key) => hasPresentSignature(project, io, signer, key),
     origin: once(() => originOf(project, io)),
     checkout: () => checkoutOf(project, io),
+    testedObjects: once(() => readTestedObjects(project.policies, io)),
     requireLease: async () => undefined,
     ...DISK,
     now: io.now,

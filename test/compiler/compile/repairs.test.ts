@@ -148,6 +148,17 @@ it('a write into a named container repairs only a Pod that has it', () => {
   expect([fieldsFor('app'), fieldsFor('other')]).toEqual([['spec.containers[*].image'], []]);
 });
 
+it('what a check spares only in an update does not count for a creation', () => {
+  const annotation = mutating("Object{metadata: Object.metadata{annotations: {'example.com/keep': 'true'}}}");
+  const passes =
+    "object.metadata.annotations.all(key, !key.startsWith('container.') || object.metadata.annotations[key] == '')";
+  const sparing = (operation) => validating(`${passes} || (request.operation == '${operation}' && !${passes})`);
+
+  expect([fieldsOf(annotation, sparing('UPDATE')).length, fieldsOf(annotation, sparing('CREATE')).length]).toEqual([
+    0, 1,
+  ]);
+});
+
 it('a pointer that cannot be followed counts as its outer field', () => {
   const at = (path) => mutating(`[JSONPatch{op: 'add', path: ${path}, value: 'x'}]`);
   const paths = ['request.name', "'/spec/' + string(request.name) + '/x'", "'/metadata/' + request.name"];
@@ -188,7 +199,7 @@ it('of the shipped policies, these depend on a mutation', () => {
     'default-resource-requests': ['resource-limits'],
     'image-mirror': ['image-digests', 'image-registries', 'latest-tag'],
     'image-pinning': ['image-digests', 'image-registries', 'latest-tag'],
-    'inject-sidecar': [],
+    'inject-sidecar': ['resource-limits'],
     'namespace-labels': ['bare-pods'],
     'namespace-scheduling': [],
     'pull-secrets': [],

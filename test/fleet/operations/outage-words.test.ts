@@ -1,9 +1,14 @@
 /** What the plan, `status` and `doctor` say of an outage, and of a function that is too old. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { readTestedObjects } from '#authoring/lint/tested-objects.ts';
 import { allNamesHint, warningText } from '#authoring/output';
-import { diagnose, fleetStatus, readCluster, suspendPolicy } from '#fleet/operations';
+import { diagnose, fleetStatus, readCluster, suspendPolicy, syncFleet } from '#fleet/operations';
 import { outageText, outageWarningLines } from '#fleet/report/status-words.ts';
-import { add, inEnv, NATIVE, patching, policy, withParam } from '../../support/fixtures/manifests.ts';
+import { testIo } from '../../support/fake-io.ts';
+import { add, build, inEnv, NATIVE, object, patching, policy, withParam } from '../../support/fixtures/manifests.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { exportedFleet } from './exported-fleet.ts';
 import { createWorld } from './world.ts';
 
@@ -11,6 +16,9 @@ const READS_FACTS = "namespaceObject.metadata.name != 'bad'";
 const IGNORE = { spec: { failurePolicy: 'Ignore' } };
 const HAS_TEAM = "'team' in object.metadata.?labels.orValue({})";
 const labelling = (label, more) => patching('label', add(`/metadata/labels/${label}`, "'none'"), more);
+const RARE = labelling('team', {
+  spec: { matchConditions: [{ name: 'rare', expression: 'size(object.metadata.name) == 40' }] },
+});
 
 async function synced(manifests, settings) {
   const world = await createWorld({ prod: settings });
@@ -45,13 +53,58 @@ describe('a denial that depends on a patch', () => {
     const { world, plan, status } = await synced([policy('teams', HAS_TEAM), labelling('team')], { prefilter: true });
     const [text] = warningsOf(plan).map(warningText);
 
-    expect(text).toMatch(/satisfy teams only through a patch of label\..*manifests.*failurePolicy: Ignore.*local copy/);
+    expect(text).toMatch(
+      /a ConfigMap can satisfy teams only through a patch of label, as this one does: \{"metadata.*manifests.*local copy.*Ignore`, with which an outage admits all that it denies/,
+    );
     expect(plan).toMatchObject({ enforcing: 1 });
     expect(await status()).toMatchObject({ state: 'enforcing' });
     expect(outageWarningLines([await status()])).toEqual([`in prod, ${text}`]);
 
     const [{ findings }] = (await diagnose(world.fleet(), 'prod')).clusters;
     expect(findings).toContainEqual({ check: 'outage', result: 'ok', warning: true, message: text });
+  });
+
+  it('is one short line, and not in the row, if no object shows it', async () => {
+    const { plan, status } = await synced([policy('teams', HAS_TEAM), RARE], { prefilter: true });
+    const text =
+      'it is not known whether an object needs a patch of label to satisfy teams; `postern check --outage` shows whether one of yours does';
+
+    expect(plan.diagnostics.map(warningText)).toEqual([text]);
+    expect([outageText(await status()), outageWarningLines([await status()])]).toEqual([
+      'refuses violators',
+      [`in prod, ${text}`],
+    ]);
+  });
+
+  it('names the test whose object shows it, where no simple one does', async () => {
+    const folder = temporaryFolder('evidence');
+    const tests = ['short', 'x'.repeat(40)].map((name) => ({
+      object: object('ConfigMap', name, 'shop', { labels: { app: 'web' } }),
+    }));
+    await writeFile(join(folder, 'tests.yaml'), JSON.stringify(tests));
+
+    const world = await createWorld({ prod: { prefilter: true } });
+    const fleet = world.fleet({ testedObjects: () => readTestedObjects([folder], testIo()) });
+    const { clusters } = await syncFleet(fleet, await build([policy('teams', HAS_TEAM), RARE]));
+    const [status] = (await fleetStatus(fleet, true)).clusters;
+
+    expect(warningsOf(clusters[0]).map(warningText)).toEqual([
+      expect.stringContaining(`as that in tests[1] of ${folder}`),
+    ]);
+    expect(outageText(status)).toContain('can refuse what needs a patch');
+  });
+
+  it.each([
+    ['team,owner', ['depends-on-patch']],
+    ['owner,tier', []],
+  ])('goes by the keys in a param: %s', async (keys, codes) => {
+    const patch =
+      "params.data.keys.split(',').map(key, JSONPatch{op: 'add', path: '/metadata/labels/' + jsonpatch.escapeKey(key), value: 'none'})";
+    const param = object('ConfigMap', 'keys', 'kube-system', { data: { keys } });
+    const mutation = patching('label', patch, withParam({ name: 'keys', namespace: 'kube-system' }));
+    const { plan } = await synced([policy('teams', HAS_TEAM), mutation, param], { prefilter: true });
+
+    expect(plan.diagnostics.map(({ code }) => code).filter((code) => code.includes('patch'))).toEqual(codes);
   });
 
   it('is no problem with a local copy, which goes on patching', async () => {

@@ -46,7 +46,7 @@ export function falseStatements({ status, revision, results, rehearsed }) {
     const isSurprise = isAdmittedUsually && outcome === 'refused';
     if (rehearsed && isSurprise !== rehearsed.includes(name))
       findings.push(`${name} was ${outcome}, against \`check --outage\``);
-    if (isSurprise && !status.connection.failClosed && !warned('depends-on-patch'))
+    if (isSurprise && !status.connection.failClosed && !['depends-on-patch', 'depends-on-patch-unknown'].some(warned))
       findings.push(`${name} complies through a patch and was refused, and the status does not warn of that`);
   }
 

@@ -6,6 +6,7 @@
  */
 import { children, type Expr, isSelecting, qualifiedName, selectionOf } from '#engine/cel';
 import { escapeToken } from '#engine/jsonpatch';
+import type { PossibleKeys } from '../lookups/possible-keys.ts';
 import { ANY_STEPS, type Path } from './paths.ts';
 import { variableName } from './reads.ts';
 
@@ -48,10 +49,12 @@ export class BuiltValues {
   readonly #variables = new Map<string, Alternatives>();
   readonly #definitions = new Map<string, Expr>();
   readonly #absent: readonly string[];
+  readonly #keys: PossibleKeys | undefined;
   #patches: BuiltRecord[] = [];
 
-  /** `matchConditions` are those of the policy, which hold wherever it runs. */
-  constructor(matchConditions: readonly Expr[]) {
+  /** `matchConditions` are those of the policy, which hold wherever it runs. `keys` knows its params, if they are fixed. */
+  constructor(matchConditions: readonly Expr[], keys?: PossibleKeys) {
+    this.#keys = keys;
     this.#absent = matchConditions.flatMap((condition) => absentFields(condition, true, new Map()));
   }
 
@@ -61,6 +64,7 @@ export class BuiltValues {
    */
   add(expr: Expr, variable?: string): { readonly values: Alternatives; readonly patches: readonly BuiltRecord[] } {
     this.#patches = [];
+    this.#keys?.add(expr, variable);
     const values = this.#follow(expr, { locals: new Map(), absent: this.#absent });
     if (variable !== undefined) {
       this.#variables.set(variable, values);
@@ -70,8 +74,25 @@ export class BuiltValues {
   }
 
   #follow(node: Expr, scope: Scope): Alternatives {
-    const values = [...new Set(this.#valuesOf(node, scope))];
+    const followed = [...new Set(this.#valuesOf(node, scope))];
+    const values = followed.some(({ kind }) => kind === 'unknown') ? (this.#fromParams(node) ?? followed) : followed;
     return values.length > MAX_ALTERNATIVES ? unknown(node) : values;
+  }
+
+  /** The strings that the variable of a loop takes from the params, as in `params.data.keys.split(',').map(key, …)`. */
+  #fromParams(node: Expr): Alternatives | undefined {
+    const isLoopVariable = node.kind === 'ident' && node.name !== '@result';
+    const keys = isLoopVariable ? this.#keys?.of(node) : undefined;
+    return keys?.map((pattern) => ({ kind: 'string', node, pattern }));
+  }
+
+  /** A turn of `transformMap` adds a key, and one of `transformMapEntry` a map. */
+  #inserted(node: Call, [earlier = [], key = [], values]: readonly Alternatives[]): Alternatives {
+    if (!values) return [...earlier, ...key];
+    return [
+      ...earlier,
+      { kind: 'record', node, members: keysOf(key).map((name) => ({ key: name, values })), absent: [] },
+    ];
   }
 
   #valuesOf(node: Expr, scope: Scope): Alternatives {
@@ -105,6 +126,7 @@ export class BuiltValues {
         return [record];
       }
       case 'call':
+        if (node.name === 'cel.@mapInsert' && this.#keys) return this.#inserted(node, children(node).map(follow));
         return node.name === '_?_:_' ? this.#conditional(node, scope) : resultOf(node, children(node).map(follow));
       case 'comprehension':
         return this.#comprehension(node, scope);

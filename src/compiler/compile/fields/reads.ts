@@ -1,6 +1,7 @@
 /** The fields of `object` on which some expressions of a policy depend. */
 import { children, type Expr, qualifiedName } from '#engine/cel';
 import type { CompiledVariable } from '#engine/policy';
+import type { JsonObject } from '#engine/values';
 import { syntaxOf } from '../expressions/parse-expression.ts';
 import { FieldsRead } from '../lookups/fields-read.ts';
 import { PossibleKeys } from '../lookups/possible-keys.ts';
@@ -21,18 +22,23 @@ export interface Reads {
   wholeFieldsAt(node: Expr): readonly Path[];
 }
 
+/** All params that a policy can get. `undefined` if they are not known. */
+export type KnownParams = readonly JsonObject[] | undefined;
+
 export interface ReadOptions {
+  /** With them, a key that comes from a param is not any key. */
+  readonly params?: KnownParams;
   /** Leaves out what is read only to compare it with `oldObject`. */
   readonly isCreation?: boolean;
   /** Also follows the variables that no source uses. */
   readonly withAllVariables?: boolean;
 }
 
-/** Follows `sources` and the variables that they use. Params count as unknown, so a new one cannot change the result. */
+/** Follows `sources` and the variables that they use. Without `params`, the result holds for any param. */
 export function readsOf(
   sources: readonly string[],
   declared: readonly CompiledVariable[] = [],
-  { isCreation = false, withAllVariables = false }: ReadOptions = {},
+  { isCreation = false, withAllVariables = false, params }: ReadOptions = {},
 ): Reads {
   const definitions = new Map<string, Expr>();
   const simplified = (tree: Expr): Expr => (isCreation ? onCreation(tree, definitions) : tree);
@@ -43,7 +49,7 @@ export function readsOf(
   const used = usedVariables(trees, definitions);
   const variables = new Map([...definitions].filter(([name]) => withAllVariables || used.has(name)));
 
-  const keys = new PossibleKeys(undefined);
+  const keys = new PossibleKeys(params);
   const read = new FieldsRead(['object'], (key) => keys.of(key), { followsMaps: true });
   for (const [name, tree] of [...variables, ...trees.map((unnamed) => [undefined, unnamed] as const)]) {
     keys.add(tree, name);
@@ -83,7 +89,7 @@ function usedVariables(trees: readonly Expr[], definitions: ReadonlyMap<string, 
 }
 
 /**
- * Simplifies an expression for a request whose `oldObject` is null. Many policies spare the containers that already
+ * Simplifies an expression for a creation, whose `oldObject` is null. Many policies spare the containers that already
  * run, by `c.image in variables.running`. For a new Pod that list is empty, so its images decide nothing.
  */
 function onCreation(original: Expr, variables: ReadonlyMap<string, Expr>): Expr {
@@ -113,6 +119,8 @@ function onCreation(original: Expr, variables: ReadonlyMap<string, Expr>): Expr 
   switch (expr.name) {
     case '_==_':
     case '_!=_':
+      if (qualifiedName(first) === 'request.operation' && second.kind === 'const')
+        return constant((second.value === 'CREATE') === (expr.name === '_==_'));
       return qualifiedName(first) === 'oldObject' && isConstant(second, null) ? constant(expr.name === '_==_') : expr;
     case '_||_':
     case '_&&_': {

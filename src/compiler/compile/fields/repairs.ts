@@ -6,7 +6,7 @@ import { type CompiledMutatingPolicy, type CompiledValidatingPolicy, checkOf, ex
 import { isList, isObject, type Json, type JsonObject, memoFor, own } from '#engine/values';
 import { commonRule, EVERYTHING } from '#engine/webhook';
 import { ANY_STEPS, deepestReads, knownPart, overlap, type Path } from './paths.ts';
-import { type Reads, readsOf } from './reads.ts';
+import { type KnownParams, type Reads, readsOf } from './reads.ts';
 import { canPassAfter, type Edit } from './trends.ts';
 import { type FieldWrite, type NamedItem, pathOfSteps, withDefaults, writesOf } from './writes.ts';
 
@@ -43,12 +43,13 @@ const cachedReads = memoFor<Reads>();
  *
  * The policies' resource rules must meet, if only in the Pods of a mutated workload. Their bindings' rules, namespace
  * selectors and actions are left to the caller. Without `denial`, the answer is for creations if the validation gets
- * any, and otherwise for updates.
+ * any, and otherwise for updates. With `params`, the answer holds only for those.
  */
 export function repairableFields(
   mutation: CompiledMutatingPolicy,
   validation: CompiledValidatingPolicy,
   denial?: KnownDenial,
+  params?: Readonly<Record<'mutation' | 'validation', KnownParams>>,
 ): readonly Path[] {
   const validated = validation.matchConstraints?.resourceRules ?? [];
   const { check, isCreation, object } = denial ?? {
@@ -64,7 +65,9 @@ export function repairableFields(
   ];
 
   const checks = validation.validations.filter((candidate) => check === undefined || checkOf(candidate) === check);
-  const checkReads = checks.map(({ expression }) => policyReads(validation, [expression.source], isCreation));
+  const checkReads = checks.map(({ expression }) =>
+    policyReads(validation, [expression.source], isCreation, params?.validation),
+  );
   const matchPaths = deepestPaths(matchReadsOf(validation, isCreation));
 
   // A check such as `false` leaves the decision to the match conditions. Otherwise a label exempts only if the
@@ -74,7 +77,7 @@ export function repairableFields(
     checkReads.some((reads) => canSatisfy(change, reads, object)) ||
     ((isDecidedByMatch || isNamedField(change)) && overlap([change.path], matchPaths));
 
-  const paths = changesOf(mutation)
+  const paths = changesOf(mutation, params?.mutation)
     .filter((change) => formsOf(change).some(repairs))
     .map(({ path }) => path);
   return [...new Map(paths.map((path) => [String(path), path])).values()];
@@ -100,21 +103,36 @@ function meet(rules: readonly NamedRule[], others: readonly NamedRule[]): boolea
   return rules.some((rule) => others.some((other) => commonRule(rule, other) !== undefined));
 }
 
-function changesOf(mutation: CompiledMutatingPolicy): readonly Change[] {
-  return writesOf(mutation).flatMap(({ path, effect, leaves, namedItems, missing, patch }): readonly Change[] => {
-    const canRemove = ['remove', 'move', '*'].includes(patch?.op ?? '');
-    const change: Change = { path, effect, namedItems, missing, canRemove, makesParents: patch?.op !== 'replace' };
-    if (effect === 'read') return [];
-    if (effect === 'append') return [change];
+function changesOf(mutation: CompiledMutatingPolicy, params?: KnownParams): readonly Change[] {
+  return writesOf(mutation, params).flatMap(
+    ({ path, effect, leaves, namedItems, missing, patch }): readonly Change[] => {
+      const canRemove = ['remove', 'move', '*'].includes(patch?.op ?? '');
+      const change: Change = { path, effect, namedItems, missing, canRemove, makesParents: patch?.op !== 'replace' };
+      if (effect === 'read') return [];
+      if (effect === 'append') return [change, ...inPodResources(change, leaves)];
 
-    const members = (effect === 'create' ? leaves.map(pathOfSteps) : [])
-      .filter((leaf) => leaf.length > path.length)
-      .map((leaf): Change => ({ ...change, path: leaf, effect: 'set', makesParents: true }));
-    const defaulted = [change, ...members]
-      .flatMap((written) => withDefaults(written.path).slice(1))
-      .map((field): Change => ({ ...change, path: field, effect: 'set', missing: undefined, makesParents: true }));
-    return [change, ...members, ...defaulted];
-  });
+      const members = (effect === 'create' ? leaves.map(pathOfSteps) : [])
+        .filter((leaf) => leaf.length > path.length)
+        .map((leaf): Change => ({ ...change, path: leaf, effect: 'set', makesParents: true }));
+      const defaulted = [change, ...members]
+        .flatMap((written) => withDefaults(written.path).slice(1))
+        .map((field): Change => ({ ...change, path: field, effect: 'set', missing: undefined, makesParents: true }));
+      return [change, ...members, ...defaulted, ...inPodResources(change, leaves)];
+    },
+  );
+}
+
+/** k8s: a Pod that has limits of its own gets the sum of its containers' requests as its own, also after a mutation. */
+function inPodResources(change: Change, leaves: readonly Path[]): readonly Change[] {
+  const lists = [
+    ['spec', 'containers'],
+    ['spec', 'initContainers'],
+  ];
+  const writesResources = [change.path, ...leaves].some((path) => path[3] === 'resources');
+  if (!writesResources || !overlap([change.path], lists)) return [];
+
+  const path = ['spec', 'resources', 'requests'];
+  return [{ path, effect: 'set', namedItems: [], canRemove: false, makesParents: true }];
 }
 
 /** A change of a workload's template as it shows in the Job and the Pods that are made from it. */
@@ -205,8 +223,9 @@ function policyReads(
   policy: CompiledValidatingPolicy | CompiledMutatingPolicy,
   sources: readonly string[],
   isCreation: boolean,
+  params?: KnownParams,
 ): Reads {
-  return cachedReads(policy, JSON.stringify([sources, isCreation]), () =>
-    readsOf(sources, policy.variables, { isCreation }),
+  return cachedReads(policy, JSON.stringify([sources, isCreation, params]), () =>
+    readsOf(sources, policy.variables, { isCreation, params }),
   );
 }

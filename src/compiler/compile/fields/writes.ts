@@ -7,6 +7,7 @@ import { unescapeToken } from '#engine/jsonpatch';
 import type { CompiledMutatingPolicy } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { syntaxOf } from '../expressions/parse-expression.ts';
+import { PossibleKeys } from '../lookups/possible-keys.ts';
 import {
   type Alternatives,
   type Built,
@@ -18,6 +19,7 @@ import {
   patternOf,
 } from './built-values.ts';
 import { ANY_STEPS, isSameField, knownPart, type Path } from './paths.ts';
+import type { KnownParams } from './reads.ts';
 
 /** In `FieldWrite.steps`: an item of a list. */
 export const ITEM = '[]';
@@ -64,25 +66,34 @@ export interface MutationPart {
 
 const cachedWrites = memoFor<readonly FieldWrite[]>();
 
-/** The writes of a compiled policy. An expression that does not parse fails, and so writes nothing. */
-export function writesOf(policy: CompiledMutatingPolicy): readonly FieldWrite[] {
+/**
+ * The writes of a compiled policy. An expression that does not parse fails, and so writes nothing. With `params`, a key
+ * that comes from them is not `*`.
+ */
+export function writesOf(policy: CompiledMutatingPolicy, params?: KnownParams): readonly FieldWrite[] {
   const parts = (use: MutationPart['use'], source = '', name?: string): readonly MutationPart[] =>
     syntaxOf(source).map((expr) => ({ use, name, expr }));
 
-  return cachedWrites(policy, '', () =>
-    writesIn([
-      ...policy.matchConditions.flatMap(({ expression }) => parts('matchCondition', expression.source)),
-      ...policy.variables.flatMap(({ name, expression }) => parts('variable', expression.source, name)),
-      ...policy.mutations.flatMap(({ patchType, expression }) =>
-        parts(patchType === 'ApplyConfiguration' ? 'applyConfiguration' : 'jsonPatch', expression?.source),
-      ),
-    ]),
+  return cachedWrites(policy, JSON.stringify([params]), () =>
+    writesIn(
+      [
+        ...policy.matchConditions.flatMap(({ expression }) => parts('matchCondition', expression.source)),
+        ...policy.variables.flatMap(({ name, expression }) => parts('variable', expression.source, name)),
+        ...policy.mutations.flatMap(({ patchType, expression }) =>
+          parts(patchType === 'ApplyConfiguration' ? 'applyConfiguration' : 'jsonPatch', expression?.source),
+        ),
+      ],
+      params,
+    ),
   );
 }
 
 /** The writes of a policy's expressions, which come in the order of their evaluation. */
-export function writesIn(parts: readonly MutationPart[]): readonly FieldWrite[] {
-  const built = new BuiltValues(parts.filter(({ use }) => use === 'matchCondition').map(({ expr }) => expr));
+export function writesIn(parts: readonly MutationPart[], params?: KnownParams): readonly FieldWrite[] {
+  const built = new BuiltValues(
+    parts.filter(({ use }) => use === 'matchCondition').map(({ expr }) => expr),
+    params && new PossibleKeys(params),
+  );
 
   return parts.flatMap(({ use, name, expr }) => {
     const { values, patches } = built.add(expr, use === 'variable' ? name : undefined);

@@ -238,6 +238,7 @@ async function inputOf(
     certificate: await fleet.certificate(),
     now: fleet.now(),
     makeRouting: fleet.archive.makeRouting,
+    testedObjects: await fleet.testedObjects?.(),
   };
 }
 

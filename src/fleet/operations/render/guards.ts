@@ -23,7 +23,7 @@ import { aksAutomaticWarnings } from './aks-automatic.ts';
 import type { RenderInput } from './input.ts';
 import { inversionWarnings, lateSelectorWarnings, switchWarning } from './mutation-order.ts';
 import { unseenNamespaceWarning } from './namespace-roles.ts';
-import { patchWarnings } from './outage-risks.ts';
+import { patchWarnings } from './patch-warnings.ts';
 import { podLookupWarning } from './pod-lookup-warning.ts';
 import { noNodeWarning, usageWarning } from './snapshot-warnings.ts';
 import type { WantedState } from './wanted.ts';
@@ -91,7 +91,7 @@ export function renderingWarnings(
 
   return [
     ...made.diagnostics,
-    ...patchWarnings(made.routing, view, nativeCopies.policies, connection),
+    ...patchWarnings(made.routing, view, nativeCopies.policies, connection, input.testedObjects),
     ...(document.kubernetes ? clusterWarnings(view, document.kubernetes) : []),
     ...(wanted.lacksSecrets ? [secretsWarning(request.name)] : []),
     ...(given.lacksFlowControl && facts.source !== 'none' && facts.objects.length > 0 ? [NO_FLOW_SCHEMA] : []),

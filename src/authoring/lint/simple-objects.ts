@@ -1,0 +1,135 @@
+/** Small objects that a mutation and a validation both match, and that lack what the mutation may write. */
+import { withMetadata } from '#authoring/simulate';
+import { apiVersionOf, BUILTIN_RESOURCES, type NamedRule, resourceCovers } from '#engine/kubernetes';
+import type { CompiledPolicies } from '#engine/policy';
+import { editAt, isList, isObject, type Json, type JsonObject, objectAt } from '#engine/values';
+import { requirementsOf } from '#engine/webhook';
+import { WORKLOADS } from './other-denials.ts';
+import { BARE_POD, trialPods, usualImages } from './trial-pods.ts';
+
+/** A field with `*` for any index or key. */
+type Path = readonly string[];
+
+/** These bound the trials for one pair of policies. Each takes about a millisecond. */
+const MOST_KINDS = 3;
+const MOST_VARIANTS = 150;
+
+const RESOURCES = { requests: { cpu: '100m', memory: '128Mi' }, limits: { cpu: '100m', memory: '128Mi' } };
+
+/** It meets the usual rules for Pods. Without one field, it breaks only the rule about that. */
+const HARDENED_POD: JsonObject = {
+  ...BARE_POD,
+  spec: {
+    automountServiceAccountToken: false,
+    securityContext: { runAsNonRoot: true, runAsUser: 1_000, seccompProfile: { type: 'RuntimeDefault' } },
+    containers: [
+      {
+        name: 'app',
+        image: 'registry.example.com/app:1',
+        resources: RESOURCES,
+        securityContext: {
+          allowPrivilegeEscalation: false,
+          readOnlyRootFilesystem: true,
+          capabilities: { drop: ['ALL'] },
+        },
+      },
+    ],
+  },
+};
+
+/** `pair` has one policy of each kind. `fields` are those through which the mutation may repair a violation. */
+export function* simpleObjects(pair: CompiledPolicies, fields: readonly Path[]): Generator<JsonObject> {
+  const policies = [...pair.validating, ...pair.mutating];
+  const kinds = BUILTIN_RESOURCES.filter(({ group, resource }) =>
+    policies.every(({ matchConstraints }) =>
+      matchConstraints?.resourceRules?.some((rule) => creates(rule, group, resource)),
+    ),
+  );
+  const isWorkload = (kind: string): boolean => WORKLOADS.some(({ head }) => head['kind'] === kind);
+  const chosen = kinds.toSorted((a, b) => rankOf(a.kind) - rankOf(b.kind)).slice(0, MOST_KINDS);
+  const labels = selectedLabels(pair);
+
+  for (const [index, row] of chosen.entries()) {
+    const { bodyOf = (): JsonObject => ({}) } = WORKLOADS.find(({ head }) => head['kind'] === row.kind) ?? {};
+    const pods = isWorkload(row.kind) ? podsFor(pair, fields, index === 0) : [BARE_POD];
+
+    for (const pod of pods) {
+      const body = bodyOf(row.kind === 'Pod' ? pod : { spec: objectAt(pod, 'spec') ?? {} });
+      const named = { apiVersion: apiVersionOf(row), kind: row.kind, metadata: { name: 'trial' }, ...body };
+      const object = Object.keys(labels).length > 0 ? withMetadata(named, 'labels', labels) : named;
+
+      if (pod === HARDENED_POD) yield* withoutFields(object, fields);
+      else yield object;
+      // A JSON Patch that adds a label or an annotation needs the map.
+      if (pod === BARE_POD)
+        yield withMetadata(withMetadata(object, 'labels', { app: 'trial' }), 'annotations', { note: 'trial' });
+    }
+  }
+}
+
+function creates(
+  { operations = [], apiGroups = [], resources = [] }: NamedRule,
+  group: string,
+  resource: string,
+): boolean {
+  return (
+    operations.some((operation) => operation === 'CREATE' || operation === '*') &&
+    apiGroups.some((entry) => entry === group || entry === '*') &&
+    resources.some((entry) => resourceCovers(entry, resource, ''))
+  );
+}
+
+/** Pods come first, then their workloads. */
+function rankOf(kind: string): number {
+  const index = WORKLOADS.findIndex(({ head }) => head['kind'] === kind);
+  return index < 0 ? WORKLOADS.length : index;
+}
+
+/** `withVariants` adds Pods that each set one field which the policies name, for a mutation that is only for some. */
+function* podsFor(pair: CompiledPolicies, fields: readonly Path[], withVariants: boolean): Generator<JsonObject> {
+  yield BARE_POD;
+  for (const image of usualImages(pair)) yield { ...BARE_POD, spec: { containers: [{ name: 'app', image }] } };
+  yield HARDENED_POD;
+  if (!withVariants) return;
+
+  const conditions = pair.mutating.flatMap(({ matchConditions, variables }) => [...matchConditions, ...variables]);
+  const source = conditions.map(({ expression }) => expression.source).join('\n');
+  const variants = trialPods(source)
+    .slice(0, MOST_VARIANTS)
+    .map(({ pod }) => pod);
+  yield* variants;
+
+  // Only a Pod with limits of its own gets the requests of its containers.
+  if (!fields.some((field) => field[1] === 'resources')) return;
+  const resources = { limits: { memory: '1Gi' } };
+  for (const pod of variants) yield editAt(pod, ['spec'], (spec) => ({ ...spec, resources }));
+}
+
+/** The labels that the object selectors of the policies and their bindings ask for. */
+function selectedLabels({ validating, mutating }: CompiledPolicies): JsonObject {
+  const requirements = [...validating, ...mutating]
+    .flatMap(({ matchConstraints, bindings }) => [matchConstraints, bindings[0]?.matchResources])
+    .flatMap((match) => requirementsOf(match?.objectSelector))
+    .filter(({ operator }) => operator === 'In' || operator === 'Exists');
+  return Object.fromEntries(requirements.map(({ key, values }) => [key, values?.[0] ?? 'true']));
+}
+
+/** The object without all of the fields, and without each. A missing request becomes its limit, so that goes too. */
+function withoutFields(object: JsonObject, fields: readonly Path[]): readonly JsonObject[] {
+  const cpu = fields
+    .filter((field) => field.includes('requests'))
+    .map((field) => [...field.slice(0, field.indexOf('requests')), '*', 'cpu']);
+  const removals = [fields, ...[...fields, ...cpu].map((field) => [field])];
+  return removals.map((paths) => paths.reduce<Json>(without, object) as JsonObject);
+}
+
+function without(value: Json, [step, ...rest]: Path): Json {
+  if (isList(value)) return value.map((item) => without(item, rest));
+  if (!isObject(value) || step === undefined) return value;
+
+  const entries = Object.entries(value).flatMap(([key, member]) => {
+    if (step !== '*' && step !== key) return [[key, member] as const];
+    return rest.length > 0 ? [[key, without(member, rest)] as const] : [];
+  });
+  return Object.fromEntries(entries);
+}

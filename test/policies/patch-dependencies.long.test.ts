@@ -1,0 +1,113 @@
+/** For each pair of shipped policies: whether an outage can refuse an object that complies through the patch. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { repairedObject } from '#authoring/lint';
+import { ANY_REGISTRY, runnerOf } from '#authoring/lint/trial-runs.ts';
+import { buildRequest, kindsOf, RequestError } from '#authoring/simulate';
+import { patchDependencies, planRouting } from '#compiler/webhook';
+import { viewOf } from '#engine/policy';
+import { compile, namespace } from '../support/fixtures/manifests.ts';
+import { random } from '../support/random.ts';
+import { documentsOf } from './all-denying.ts';
+
+const NAMES = readdirSync('policies');
+const fileOf = (path) => parse(readFileSync(`policies/${path}`, 'utf8'), { maxAliasCount: -1 });
+
+/** What a team fills in. Without it, these two mutations do nothing. */
+const MIRRORS = { 'docker.io': 'registry.example.com/hub', 'quay.io': 'registry.example.com/quay' };
+const SIGNING = fileOf('image-pinning/test/attestor.yaml.off');
+const ATTESTOR = { ...SIGNING, spec: { ...SIGNING.spec, images: ['ghcr.io/shop/*'] } };
+
+const manifests = NAMES.flatMap(documentsOf).map(({ kind, name, object }) => {
+  if (kind === 'ConfigMap' && name === 'image-mirror') return { ...object, data: MIRRORS };
+  // An outage skips a validation that ignores failures.
+  return kind === 'ValidatingAdmissionPolicy' ? { ...object, spec: { ...object.spec, failurePolicy: 'Fail' } } : object;
+});
+const view = viewOf(compile([...manifests, ATTESTOR], { checkTypes: false }), { now: 0 });
+
+const { routing } = planRouting([view], { prefilter: true });
+/** Only the function can verify images and look objects up, so the other policies are those that can hold in an outage. */
+const local = view.validating.filter(({ name, lookups }) => !lookups && !/^image-(?:provenance|signatures)/.test(name));
+const native = local.map(({ name }) => name);
+const candidates = patchDependencies(routing, view, native);
+const keyOf = (mutation, validation) => `${mutation.name} ${validation.name}`;
+
+it('these pairs are shown or unknown, and all others are ruled out', () => {
+  const outcomes = {};
+  for (const pair of candidates)
+    if (outcomes[keyOf(pair.mutation, pair.validation)] !== 'shown')
+      outcomes[keyOf(pair.mutation, pair.validation)] = repairedObject(pair, view) ? 'shown' : 'unknown';
+
+  expect(outcomes).toEqual({
+    'default-resource-requests resource-limits': 'shown',
+    'image-mirror image-registries': 'shown',
+    'image-pinning image-digests': 'shown',
+    'image-pinning latest-tag': 'shown',
+    // The sidecar's request for CPU becomes that of a Pod which has limits of its own.
+    'inject-sidecar resource-limits': 'shown',
+    'secure-defaults pod-security-restricted': 'shown',
+    'security-context-defaults pod-security-restricted': 'shown',
+    // A mirror keeps the end of an image's name, and a digest its start. The analysis does not follow parts of strings.
+    'image-mirror image-digests': 'unknown',
+    'image-mirror latest-tag': 'unknown',
+    'image-pinning image-registries': 'unknown',
+  });
+});
+
+/** The Pods of all shipped tests. */
+const PODS = NAMES.flatMap((name) => fileOf(`${name}/test/tests.yaml`).tests)
+  .map(({ object }) => object)
+  .filter((object) => object?.kind === 'Pod' && object.spec?.containers);
+
+/** Mixes two values: each field comes from one of them, from both, or is left out. */
+function mixed(first, second, seeded) {
+  if (Array.isArray(first)) return first.map((item, index) => mixed(item, second?.[index], seeded));
+  if (typeof first !== 'object' || first === null) return second !== undefined && seeded.chance(0.4) ? second : first;
+
+  const kept = (key) => ['name', 'image', 'containers', 'metadata', 'spec', 'kind', 'apiVersion'].includes(key);
+  const keys = Object.keys({ ...first, ...second }).filter((key) => kept(key) || seeded.chance(0.75));
+  return Object.fromEntries(keys.map((key) => [key, mixed(first[key] ?? second?.[key], second?.[key], seeded)]));
+}
+
+it('seeded Pods are repaired only in pairs that are not ruled out', () => {
+  const seeded = random(Number(process.env['POSTERN_TEST_SEED'] ?? 1));
+  const kinds = { ...kindsOf({}), onUnknownField: () => {} };
+  const shop = namespace('shop', { team: 'shop', owner: 'ann', 'velero.io/restore-name': 'nightly' });
+  const facts = { ...ANY_REGISTRY, namespaces: new Map([['shop', { kind: 'found', value: shop }]]) };
+
+  const mutators = view.mutating.map((policy) => [policy, runnerOf({ ...view, mutating: [policy] }, 'mutate', facts)]);
+  const validate = runnerOf({ ...view, validating: local }, 'validate', facts);
+  const denying = (request) =>
+    new Set(
+      validate(request)
+        .decisions.filter(({ action }) => action === 'Deny')
+        .map(({ policy }) => policy),
+    );
+
+  const repairs = new Set();
+  for (let round = 0; round < (process.env['POSTERN_TEST_ALL'] ? 3_000 : 300); round++) {
+    const object = mixed(seeded.pick(PODS), seeded.pick(PODS), seeded);
+    let request: ReturnType<typeof buildRequest>;
+    try {
+      request = buildRequest(
+        { object: { ...object, metadata: { ...object.metadata, name: 'web', namespace: 'shop' } } },
+        kinds,
+      );
+    } catch (error) {
+      if (error instanceof RequestError) continue;
+      throw error;
+    }
+
+    const before = denying(request);
+    for (const [mutation, mutate] of mutators) {
+      const { object: patched, patch = [] } = mutate(request) ?? {};
+      const after = patch.length > 0 ? denying({ ...request, object: patched }) : before;
+      for (const name of before) if (!after.has(name)) repairs.add(keyOf(mutation, { name }));
+    }
+  }
+
+  const open = candidates.map(({ mutation, validation }) => keyOf(mutation, validation));
+  expect([...repairs].filter((pair) => !open.includes(pair))).toEqual([]);
+  expect(repairs.size).toBeGreaterThan(2);
+});
