@@ -59,6 +59,11 @@ export async function openCosign() {
         ...formats[format],
         image,
       ),
+    async attest(image, type, predicate) {
+      await writeFile(join(home, 'predicate.json'), JSON.stringify(predicate));
+      const flags = ['--key=cosign.key', '--trusted-root=root.json', '--oidc-disable-ambient-providers'];
+      await run('attest', '-y', ...flags, ...formats.bundle, `--type=${type}`, '--predicate=predicate.json', image);
+    },
     verify: (image) =>
       run(
         'verify',

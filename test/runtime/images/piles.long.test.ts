@@ -1,19 +1,26 @@
 /** Images under a pile of nightly scans, which are labelled as signatures, as by cosign 3.0. */
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createImageVerifier } from '#runtime/images';
 import { TimedOut, Unavailable } from '#runtime/images/failure.ts';
 import { blamePile } from '#runtime/images/search.ts';
 import { attestorOf, compiledOf } from '../../support/images/documents.ts';
 import { startRegistry } from '../../support/images/registry.ts';
 import { newKey, PROVENANCE, push, sign } from '../../support/images/signing.ts';
+import { openCosign } from './cosign.ts';
+
+const cosign = await openCosign();
+afterAll(() => cosign?.close());
 
 const key = newKey();
 const TOO_MANY = /^its \d+ signatures and attestations are too many to read .*: delete the old ones/;
 
-async function start(options = {}) {
+async function start(options = {}, pem = key.pem) {
   const registry = await startRegistry({ referrers: true, ...options });
   onTestFinished(registry.close);
-  const spec = { images: [`${registry.host}/shop/*`], key: key.pem, transparencyLog: false };
+  const spec = { images: [`${registry.host}/shop/*`], key: pem, transparencyLog: false };
   const [attestor] = compiledOf([attestorOf(spec)]).attestors;
 
   let ahead = 0;
@@ -105,5 +112,40 @@ it('a pile that makes the registry throttle is no outage', async () => {
   expect(await ask(image, 'signature')).toMatchObject({
     failure: expect.stringMatching(TOO_MANY),
     isUnavailable: false,
+  });
+});
+
+/** Lets the registry take uploads. */
+const acceptPushes = (registry) => async (path, request) => {
+  const [, repository, kind, name] = /^\/v2\/(.+)\/(blobs|manifests)\/(.*)$/.exec(path) ?? [];
+  if (!['POST', 'PATCH', 'PUT'].includes(request.method)) return undefined;
+
+  const body = String(await buffer(request));
+  // A blob is stored under its digest as soon as it comes, so an upload needs no state.
+  if (body !== '') registry.put(repository, kind, body, kind === 'manifests' ? name : undefined);
+  return request.method === 'PUT' ? [201] : [202, '', { location: `/v2/${repository}/blobs/uploads/1` }];
+};
+
+describe.skipIf(!cosign)('the real cosign (needs micromamba)', () => {
+  it('files scans that hide nothing and are no signature, in both kinds of registry', async () => {
+    const [built, scan] = ['https://example.com/build', 'https://example.com/scan'];
+    await cosign.generateKey();
+
+    for (const referrers of [true, false]) {
+      const { registry, ask } = await start({ referrers }, readFileSync(join(cosign.home, 'cosign.pub'), 'utf8'));
+      registry.options.fault = acceptPushes(registry);
+      const image = push(registry);
+      await cosign.attest(image.pinned, scan, { padding: 'x'.repeat(4_000_000) });
+      expect((await ask(image, 'signature')).failure).toBe('it has no signature');
+
+      const other = push(registry);
+      await cosign.sign(other.pinned, 'bundle');
+      await cosign.attest(other.pinned, built, {});
+      // Too large to download: without its type, the provenance would have a gap.
+      await cosign.attest(other.pinned, scan, { padding: 'x'.repeat(4_000_000) });
+      expect(await ask(other, 'signature')).toEqual({ digest: other.digest });
+      expect((await ask(other, 'attestations', built)).statements).toHaveLength(1);
+    }
+    expect(cosign.strays).toEqual([]);
   });
 });
