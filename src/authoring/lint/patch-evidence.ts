@@ -10,7 +10,7 @@ import type { AdmissionRequest } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, memoFor } from '#engine/values';
 import { OWN_NAMESPACE } from './own-requests.ts';
-import { simpleObjects } from './simple-objects.ts';
+import { podsPatchedBy, simpleObjects } from './simple-objects.ts';
 import type { TestedObjects } from './tested-objects.ts';
 import { ANY_REGISTRY, inEveryNamespace, runnerOf } from './trial-runs.ts';
 
@@ -21,6 +21,7 @@ export interface RepairedObject {
 }
 
 const kindsOfViews = memoFor<Kinds>();
+const specialPods = memoFor<readonly JsonObject[]>();
 const requestsOfManifests = memoFor<AdmissionRequest | undefined>();
 
 /** `view` has the cluster's params and exceptions. */
@@ -38,15 +39,27 @@ export function repairedObject(
   const admits = (request: AdmissionRequest, object: JsonObject): boolean | undefined =>
     validate({ ...request, object: kinds.intake.prepare(object) })?.verdict.allowed;
 
-  const isRepaired = (manifest: JsonObject): boolean => {
+  /** `undefined` unless the mutation changes the object. */
+  const patchOf = (manifest: JsonObject) => {
     const request = requestsOfManifests(manifest, '', () => creationOf(manifest, kinds));
-    const { object: patched, patch = [] } = (request && mutate(request)) ?? {};
-    if (!request?.object || !patched || patch.length === 0) return false;
-
-    return admits(request, request.object) === false && admits(request, patched) === true;
+    const { object: after, patch = [] } = (request && mutate(request)) ?? {};
+    return request?.object && after && patch.length > 0 ? { request, before: request.object, after } : undefined;
+  };
+  const isRepaired = (manifest: JsonObject): boolean => {
+    const trial = patchOf(manifest);
+    return (
+      trial !== undefined &&
+      admits(trial.request, trial.after) === true &&
+      admits(trial.request, trial.before) === false
+    );
   };
 
-  for (const manifest of simpleObjects(pair, fields)) if (isRepaired(manifest)) return { manifest };
+  // This search is most of the work, and the same for each validation.
+  const special = specialPods(view, mutation.bindings[0]?.name ?? '', () =>
+    podsPatchedBy(mutation, (manifest) => patchOf(manifest) !== undefined),
+  );
+
+  for (const manifest of simpleObjects(pair, fields, special)) if (isRepaired(manifest)) return { manifest };
   return tested().find(({ manifest }) => isRepaired(manifest));
 }
 

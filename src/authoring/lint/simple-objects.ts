@@ -1,7 +1,7 @@
 /** Small objects that a mutation and a validation both match, and that lack what the mutation may write. */
 import { withMetadata } from '#authoring/simulate';
 import { apiVersionOf, BUILTIN_RESOURCES, type NamedRule, resourceCovers } from '#engine/kubernetes';
-import type { CompiledPolicies } from '#engine/policy';
+import type { CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
 import { editAt, isList, isObject, type Json, type JsonObject, objectAt } from '#engine/values';
 import { requirementsOf } from '#engine/webhook';
 import { WORKLOADS } from './other-denials.ts';
@@ -10,9 +10,10 @@ import { BARE_POD, trialPods, usualImages } from './trial-pods.ts';
 /** A field with `*` for any index or key. */
 type Path = readonly string[];
 
-/** These bound the trials for one pair of policies. Each takes about a millisecond. */
+/** These bound the trials. Each takes about a millisecond. */
 const MOST_KINDS = 3;
 const MOST_VARIANTS = 150;
+const MOST_PATCHED = 4;
 
 const RESOURCES = { requests: { cpu: '100m', memory: '128Mi' }, limits: { cpu: '100m', memory: '128Mi' } };
 
@@ -37,8 +38,15 @@ const HARDENED_POD: JsonObject = {
   },
 };
 
-/** `pair` has one policy of each kind. `fields` are those through which the mutation may repair a violation. */
-export function* simpleObjects(pair: CompiledPolicies, fields: readonly Path[]): Generator<JsonObject> {
+/**
+ * `pair` has one policy of each kind. `fields` are those through which the mutation may repair a violation, and `special`
+ * the result of `podsPatchedBy`.
+ */
+export function* simpleObjects(
+  pair: CompiledPolicies,
+  fields: readonly Path[],
+  special: readonly JsonObject[],
+): Generator<JsonObject> {
   const policies = [...pair.validating, ...pair.mutating];
   const kinds = BUILTIN_RESOURCES.filter(({ group, resource }) =>
     policies.every(({ matchConstraints }) =>
@@ -49,9 +57,9 @@ export function* simpleObjects(pair: CompiledPolicies, fields: readonly Path[]):
   const chosen = kinds.toSorted((a, b) => rankOf(a.kind) - rankOf(b.kind)).slice(0, MOST_KINDS);
   const labels = selectedLabels(pair);
 
-  for (const [index, row] of chosen.entries()) {
+  for (const row of chosen) {
     const { bodyOf = (): JsonObject => ({}) } = WORKLOADS.find(({ head }) => head['kind'] === row.kind) ?? {};
-    const pods = isWorkload(row.kind) ? podsFor(pair, fields, index === 0) : [BARE_POD];
+    const pods = isWorkload(row.kind) ? podsFor(pair, fields, row.kind === 'Pod' ? special : []) : [BARE_POD];
 
     for (const pod of pods) {
       const body = bodyOf(row.kind === 'Pod' ? pod : { spec: objectAt(pod, 'spec') ?? {} });
@@ -85,24 +93,36 @@ function rankOf(kind: string): number {
   return index < 0 ? WORKLOADS.length : index;
 }
 
-/** `withVariants` adds Pods that each set one field which the policies name, for a mutation that is only for some. */
-function* podsFor(pair: CompiledPolicies, fields: readonly Path[], withVariants: boolean): Generator<JsonObject> {
-  yield BARE_POD;
-  for (const image of usualImages(pair)) yield { ...BARE_POD, spec: { containers: [{ name: 'app', image }] } };
-  yield HARDENED_POD;
-  if (!withVariants) return;
-
-  const conditions = pair.mutating.flatMap(({ matchConditions, variables }) => [...matchConditions, ...variables]);
-  const source = conditions.map(({ expression }) => expression.source).join('\n');
-  const variants = trialPods(source)
-    .slice(0, MOST_VARIANTS)
-    .map(({ pod }) => pod);
-  yield* variants;
+function podsFor(
+  pair: CompiledPolicies,
+  fields: readonly Path[],
+  special: readonly JsonObject[],
+): readonly JsonObject[] {
+  const withImages = usualImages(pair).map((image) => ({
+    ...BARE_POD,
+    spec: { containers: [{ name: 'app', image }] },
+  }));
 
   // Only a Pod with limits of its own gets the requests of its containers.
-  if (!fields.some((field) => field[1] === 'resources')) return;
   const resources = { limits: { memory: '1Gi' } };
-  for (const pod of variants) yield editAt(pod, ['spec'], (spec) => ({ ...spec, resources }));
+  const limited = fields.some((field) => field[1] === 'resources') ? [BARE_POD, ...special] : [];
+  const withLimits = limited.map((pod) => editAt(pod, ['spec'], (spec) => ({ ...spec, resources })));
+
+  return [BARE_POD, ...withImages, HARDENED_POD, ...special, ...withLimits];
+}
+
+/** A few Pods that a mutation patches, each with one field that it names. It may be only for Pods with an annotation. */
+export function podsPatchedBy(
+  { matchConditions, variables }: CompiledMutatingPolicy,
+  isPatched: (manifest: JsonObject) => boolean,
+): readonly JsonObject[] {
+  const source = [...matchConditions, ...variables].map(({ expression }) => expression.source).join('\n');
+  const found: JsonObject[] = [];
+
+  for (const { pod } of trialPods(source).slice(0, MOST_VARIANTS)) {
+    if (found.length < MOST_PATCHED && isPatched({ apiVersion: 'v1', kind: 'Pod', ...pod })) found.push(pod);
+  }
+  return found;
 }
 
 /** The labels that the object selectors of the policies and their bindings ask for. */
