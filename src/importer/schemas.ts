@@ -24,6 +24,16 @@ const MERGE_KEYS: readonly (readonly [string, RegExp])[] = [
   ['', /\.ObjectMeta\.finalizers$/],
 ];
 
+/**
+ * Kyverno merges by `x-kubernetes-list-map-keys` where its schema of Kubernetes has them. These lists have a second one,
+ * by their first.
+ */
+const SECOND_MERGE_KEYS: Readonly<Record<string, string>> = {
+  containerPort: 'protocol',
+  port: 'protocol',
+  topologyKey: 'whenUnsatisfiable',
+};
+
 /** Optional in Go, but no valid object lacks them. */
 const ALWAYS_THERE = /\.PodSpec\.containers$|Container\.image$|\.HTTPIngressRuleValue\.paths$/;
 const PLAIN_FIELDS =
@@ -82,10 +92,12 @@ function nativeField(struct: Extract<NativeType, { kind: 'struct' }>, name: stri
   const field = struct.fields.get(name);
   if (!field) return undefined;
   const path = `${struct.go}.${name}`;
+  const mergeKey = MERGE_KEYS.find(([, fields]) => fields.test(path))?.[0];
   const type = {
     ...fromNative(field.type, PLAIN_FIELDS.test(name)),
     isHost: path.endsWith('.IngressRule.host'),
-    mergeKey: MERGE_KEYS.find(([, fields]) => fields.test(path))?.[0],
+    mergeKey,
+    secondMergeKey: SECOND_MERGE_KEYS[mergeKey ?? ''],
   };
   if (ALWAYS_THERE.test(path)) return required(type);
   const isAlways = field.presence === 'always';

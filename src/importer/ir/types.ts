@@ -25,6 +25,8 @@ export interface Type {
   readonly choices?: readonly string[];
   /** The field by which a strategic merge pairs the items of a list; empty for a set of strings. */
   readonly mergeKey?: string | undefined;
+  /** A second field that must be equal too, such as the `protocol` of a port. */
+  readonly secondMergeKey?: string | undefined;
   readonly select?: (of: Expr, key: Expr) => Value;
   readonly values?: (of: Expr) => Expr;
 }
@@ -76,6 +78,7 @@ export function commonType(given: readonly (Type | undefined)[]): Type | undefin
     isQuantity: types.some((type) => type.isQuantity),
     isHost: types.every((type) => type.isHost),
     mergeKey: first.mergeKey,
+    secondMergeKey: first.secondMergeKey,
     ...(first.numeric && types.every((type) => type.numeric === first.numeric) && { numeric: first.numeric }),
   };
 }

@@ -107,9 +107,9 @@ function isPlainItem({ value }: Input): boolean {
   return !hasAnchor(value, '', '<', '+') && hasContent(value);
 }
 
-function mapSteps(patch: Input, map: Target, scope: Scope, mergeKey?: string): readonly Step[] {
+function mapSteps(patch: Input, map: Target, scope: Scope, mergeKeys: readonly string[] = []): readonly Step[] {
   return changesOf(patch, scope).flatMap(({ anchor, key, inner }) => {
-    if (mergeKey !== undefined && key.value === mergeKey) return [];
+    if (mergeKeys.some((name) => key.value === name)) return [];
     const target = childOf(map, key);
     if (anchor !== '+') return inner.within(() => valueSteps(inner, target, scope));
     const { expr, present } =
@@ -182,7 +182,7 @@ function forItems(
 
 /** An item with anchors is merged into each item that meets its conditions, whatever `name` it has. */
 function anchoredSteps(patch: Input, list: Target, scope: Scope): readonly Step[] {
-  const steps = (item: Target): readonly Step[] => mapSteps(patch, item, scope, 'name');
+  const steps = (item: Target): readonly Step[] => mapSteps(patch, item, scope, ['name']);
   const element = currentElement(list, 'name', patch.at('(name)'), scope);
   if (element) return onlyIf(anchorsHold(patch, element, scope), steps(element));
   const isByElement = !isClosed(valueIn(patch.at('(name)'), scope).expr);
@@ -193,24 +193,39 @@ function anchoredSteps(patch: Input, list: Target, scope: Scope): readonly Step[
   return forItems(list, (item) => anchorsHold(patch, item, scope), steps);
 }
 
+/**
+ * Merges an item into those with the same keys, or inserts it. In a list with two keys, Kyverno merges an item that lacks
+ * the second one into no other, and inserts it only if none has its first key.
+ */
 function keyedSteps(
   patch: Input,
   field: string,
   list: Target,
   scope: Scope,
 ): { readonly updates: readonly Step[]; readonly insertion?: Step } {
-  const key = field === '' ? patch : patch.at(field);
-  if (!key.isGiven) patch.refuse(`an item of this list needs \`${field}\``);
-  const steps = (item: Target): readonly Step[] => (field === '' ? [] : mapSteps(patch, item, scope, field));
-  const element = currentElement(list, field, key, scope);
-  if (element) return { updates: steps(element) };
-  const hasKey = (item: Value): Expr =>
-    satisfies(field === '' ? item : fieldOf(item, field), (one) => compare(one, '==', valueIn(key, scope).expr));
+  const keyAt = (name: string): Input => (name === '' ? patch : patch.at(name));
+  if (!keyAt(field).isGiven) patch.refuse(`an item of this list needs \`${field}\``);
+
+  const { secondMergeKey } = list.expr.type;
+  const lacksSecondKey = secondMergeKey !== undefined && !keyAt(secondMergeKey).isGiven;
+  if (lacksSecondKey)
+    scope.note(`as in Kyverno, an item without \`${secondMergeKey}\` changes no item that has its \`${field}\``);
+  const keys = secondMergeKey === undefined || lacksSecondKey ? [field] : [field, secondMergeKey];
+
+  const steps = (item: Target): readonly Step[] =>
+    field === '' || lacksSecondKey ? [] : mapSteps(patch, item, scope, keys);
+  const [element, ...bySecondKey] = keys.map((name) => currentElement(list, name, keyAt(name), scope));
+  if (element && bySecondKey.every(Boolean)) return { updates: steps(element) };
+
+  const hasKey = (item: Value, name: string): Expr =>
+    satisfies(name === '' ? item : fieldOf(item, name), (one) => compare(one, '==', valueIn(keyAt(name), scope).expr));
+  const hasKeys = (item: Value): Expr => and(...keys.map((name) => hasKey(item, name)));
   if (/^(env|initContainers)$/.test(String(patch.path.at(-2))))
     scope.note(`an item that is already in \`${patch.path.at(-2)}\` keeps its position; Kyverno moves it to the front`);
-  const isNew = not(some(orElse(list, EMPTY), (item) => hasKey(known(item))));
+
+  const isNew = not(some(orElse(list, EMPTY), (item) => hasKeys(known(item))));
   return {
-    updates: forItems(list, hasKey, steps),
+    updates: lacksSecondKey ? [] : forItems(list, hasKeys, steps),
     insertion: {
       ...patchStep('add', concat(list.pointer, '/0'), freshValue(patch, scope), isNew),
       shifts: isClosed(list.pointer),
