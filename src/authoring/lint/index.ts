@@ -4,5 +4,6 @@ export { correct, type Linted, lintAll } from './lint-sources.ts';
 export { type RepairedObject, repairedObject } from './patch-evidence.ts';
 export type { TestedObjects } from './tested-objects.ts';
 export { findTraps } from './traps/index.ts';
+export { unnamedVersions } from './traps/other-versions.ts';
 export type { FilteringCluster } from './unfiltered.ts';
 export { lintWebhooks } from './webhooks/lint.ts';

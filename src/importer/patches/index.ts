@@ -6,6 +6,7 @@ import type { Entry } from '../entry.ts';
 import { unique } from '../kinds.ts';
 import { isMutatingPolicy } from '../native.ts';
 import { withNeedsPatch } from './needs-patch.ts';
+import { withOtherVersions } from './other-versions.ts';
 import { withoutVainPatches } from './vain-patches.ts';
 
 export function withPatchesChecked(entry: Entry): Entry {
@@ -13,7 +14,7 @@ export function withPatchesChecked(entry: Entry): Entry {
   const policies = entry.policies.map((one) => {
     if (!isMutatingPolicy(one)) return one;
     // The variable comes first: it cannot look into the filter that skips a patch.
-    const translated = objectAt(one.policy, 'spec') ?? {};
+    const translated = withOtherVersions(objectAt(one.policy, 'spec') ?? {}, (text) => notes.push(text));
     const promising = withNeedsPatch(translated);
     const isUsable = promising === translated || lastVariableCompiles({ ...one.policy, spec: promising });
     const spec = withoutVainPatches(isUsable ? promising : translated, (text) => notes.push(text));

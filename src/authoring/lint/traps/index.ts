@@ -26,6 +26,7 @@ import { expressionInMessage } from './message-texts.ts';
 import { missingParent, replacedMap } from './mutations.ts';
 import { namespaceInConditions, nullObjects } from './null-objects.ts';
 import { selectorWithoutLabels } from './object-selectors.ts';
+import { refusedVersion } from './other-versions.ts';
 import { patternInLoop } from './patterns.ts';
 import { initContainers } from './pod-containers.ts';
 import { privateMessage } from './private-messages.ts';
@@ -51,6 +52,7 @@ export const TRAPS: readonly Trap[] = [
   repeatedChange,
   sharedFields,
   refusedByPlugin,
+  refusedVersion,
   immutableUpdate,
   refusedReapply,
   foughtController,
