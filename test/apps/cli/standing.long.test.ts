@@ -39,7 +39,8 @@ const policies = [
   policy('maps', '', {
     spec: { validations: checks },
     binding: { validationActions: ['Warn'] },
-    annotations: { 'postern/severity': HOSTILE },
+    // As an import leaves it.
+    annotations: { 'policies.kyverno.io/severity': HOSTILE },
   }),
 ];
 const clusters = {

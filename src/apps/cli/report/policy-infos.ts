@@ -36,9 +36,10 @@ export async function policyInfos({ policies, help }: Project, io: Io): Promise<
       const isOldCopy = annotation(CHECK_CONTROLS_ANNOTATION) === '' && annotation('postern/category') !== '';
       const labelled = isOldCopy ? await shippedPolicy(name, io) : policy;
       const ofChecks = parseCheckControls(stringAt(labelled, 'metadata', 'annotations', CHECK_CONTROLS_ANNOTATION));
+      // An imported policy keeps Kyverno's annotations.
       const info = {
-        severity: annotation('postern/severity'),
-        category: annotation('postern/category'),
+        severity: annotation('postern/severity') || annotation('policies.kyverno.io/severity').toLowerCase(),
+        category: annotation('postern/category') || annotation('policies.kyverno.io/category'),
         helpUrl: annotation('postern/help-url') || help?.url,
         controls: namesOf(controls),
         checkControls: new Map([...ofChecks].map(([check, own]) => [check, namesOf(own.controls)])),
