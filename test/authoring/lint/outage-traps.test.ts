@@ -15,6 +15,12 @@ const patch = (rule: string, path: string, guard = '') =>
     spec: neverReinvoked(jsonPatch(`${guard}[JSONPatch{op: "replace", path: "${path}", value: "a"}]`)),
   });
 
+const adding = (path: string, value: string, guard = '') =>
+  mutating({
+    rule: rule('pods'),
+    spec: neverReinvoked(jsonPatch(`${guard}[JSONPatch{op: "add", path: "${path}", value: ${value}}]`)),
+  });
+
 function messages(code: string, text: string): string {
   const { documents, diagnostics } = loadManifests([{ name: 'a.yaml', text }]);
   expect(diagnostics).toEqual([]);
@@ -45,6 +51,15 @@ it.each([
     '',
   ],
   ['a label', patch(rule('pods'), '/metadata/labels/a'), ''],
+  ['a field that a Pod lacks', patch(rule('pods'), '/spec/template/metadata/annotations/a'), ''],
+  [
+    'a test for DELETE',
+    patch(rule('pods'), '/spec/hostname', 'request.operation == "DELETE" ? [] : '),
+    'spec.hostname',
+  ],
+  ['all tolerations', adding('/spec/tolerations', '[{"key": "a"}]'), 'spec.tolerations'],
+  ['one more toleration', adding('/spec/tolerations/-', '{"key": "a"}'), ''],
+  ['the first toleration', adding('/spec/tolerations', '[{"key": "a"}]', 'has(object.spec.tolerations) ? [] : '), ''],
   ['the template of a Deployment', patch(rule('deployments'), '/spec/template/spec/hostname'), ''],
 ])('immutable-update: %s', (_, text, field) => {
   expect(named(messages('immutable-update', text))).toBe(field);

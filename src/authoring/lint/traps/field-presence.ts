@@ -1,4 +1,5 @@
 /** Which fields an object of a built-in kind can lack when a policy sees it. */
+import { NEEDS_PATCH } from '#compiler/prefilter';
 import type { NativeType } from '#engine/kubernetes';
 import type { ParsedExpression } from './readings.ts';
 import type { TrapPolicy } from './trap.ts';
@@ -61,7 +62,10 @@ function isAlwaysSet(go: string, path: string): boolean {
  * match condition or in a variable. Variables are only evaluated where they are used, so for them any test will do.
  */
 export function isTested(field: string, { tests, spec }: TrapPolicy, user: ParsedExpression): boolean {
-  const testing = [...(tests.get(`object.${field}`) ?? []), ...(tests.get(`oldObject.${field}`) ?? [])];
+  // Only a prefilter evaluates `posternNeedsPatch`, so its tests guard nothing unless an expression reads it.
+  const guards = ({ variable }: ParsedExpression): boolean =>
+    variable !== NEEDS_PATCH || user.variable === NEEDS_PATCH || user.source.includes(NEEDS_PATCH);
+  const testing = [...(tests.get(`object.${field}`) ?? []), ...(tests.get(`oldObject.${field}`) ?? [])].filter(guards);
   const isBefore = (one: ParsedExpression): boolean =>
     one === user || one.use === 'matchCondition' || one.variable !== undefined;
   if (testing.some((one) => user.variable !== undefined || user.use === 'message' || isBefore(one))) return true;

@@ -1,7 +1,8 @@
 /** Policies that make objects from before them impossible to update, and so impossible to delete while they have a finalizer. */
 import { BUILTIN_GROUPS } from '#compiler/compile';
-import { BUILTIN_RESOURCES, groupResourceText } from '#engine/kubernetes';
+import { apiVersionOf, BUILTIN_RESOURCES, groupResourceText } from '#engine/kubernetes';
 import { covering, fieldsRead, mentions } from './coverage.ts';
+import { isTested } from './field-presence.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 import { type WrittenField, writtenFields } from './written-fields.ts';
 
@@ -26,10 +27,15 @@ const IMMUTABLE: Readonly<Record<string, RegExp>> = {
 export const immutableUpdate: Trap = {
   code: 'immutable-update',
   find: (policy) => {
-    if (mentions(policy, /\boldObject\b|\brequest\.operation\b/)) return [];
+    if (tellsUpdatesApart(policy)) return [];
     const written = writtenFields(policy.expressions).filter(({ patch }) => patch?.op !== 'test');
     return Object.entries(IMMUTABLE).flatMap(([resource, immutable]) => {
-      const fields = written.filter((field) => immutable.test(field.steps.join('.')) && !selectsItem(field));
+      const isRefused = (field: WrittenField): boolean =>
+        immutable.test(field.steps.join('.')) ||
+        (resource === 'pods' && replacesTolerations(field) && !isTested(TOLERATIONS, policy, field.expression));
+      const fields = written.filter(
+        (field) => isRefused(field) && !selectsItem(field) && hasField(resource, field, policy),
+      );
       const [field] = fields;
       if (!field || !covering(policy, resource, 'UPDATE')) return [];
       return {
@@ -40,6 +46,36 @@ export const immutableUpdate: Trap = {
     });
   },
 };
+
+/** What an import writes for a rule that also matches DELETE. Neither tells a creation from an update. */
+const ABOUT_DELETION =
+  /request\.operation\s*==\s*["']DELETE["']\s*\?\s*oldObject\b|request\.operation\s*[!=]=\s*["']DELETE["']/g;
+
+/** Whether a policy can treat the update of an older object differently from a creation. */
+function tellsUpdatesApart({ expressions }: TrapPolicy): boolean {
+  return expressions.some(({ source }) =>
+    /\boldObject\b|\brequest\.operation\b/.test(source.replace(ABOUT_DELETION, '')),
+  );
+}
+
+const TOLERATIONS = 'spec.tolerations';
+
+/** An update may only add tolerations to a Pod, and a list that is written as a whole drops those that the Pod has. */
+function replacesTolerations({ steps, patch, value }: WrittenField): boolean {
+  const isWhole = steps.join('.') === TOLERATIONS && !patch?.appends;
+  return isWhole && value?.kind === 'list' && value.elements.length > 0;
+}
+
+/**
+ * Whether a resource has the field of `spec` that a write begins with. A policy for Pods and workloads chooses its path
+ * by the kind, so its write of `spec.template` is not for Pods.
+ */
+function hasField(resource: string, { steps }: WrittenField, { native }: TrapPolicy): boolean {
+  const [top, name = '*'] = steps.map((step) => step.replaceAll('[]', ''));
+  const row = BUILTIN_RESOURCES.find((candidate) => groupResourceText(candidate) === resource);
+  const spec = row && native.kinds.get(apiVersionOf(row))?.get(row.kind)?.fields.get('spec')?.type;
+  return top !== 'spec' || name.includes('*') || spec?.kind !== 'struct' || spec.fields.has(name);
+}
 
 /** An update can change the images of a Pod, so `newOrReset` cannot compare its containers. */
 const ONLY_NEW_PODS =
@@ -99,7 +135,7 @@ export const blockedFinalizers: Trap = {
   code: 'blocks-finalizers',
   find: (policy) => {
     if (policy.document.kind !== 'ValidatingAdmissionPolicy' || fieldsRead(policy).length === 0) return [];
-    if (mentions(policy, /\boldObject\b|\brequest\.operation\b|\bdeletionTimestamp\b/)) return [];
+    if (tellsUpdatesApart(policy) || mentions(policy, /\bdeletionTimestamp\b/)) return [];
     const bindings = policy.bindings.filter(({ validationActions }) => validationActions?.includes('Deny'));
     if (bindings.length === 0) return [];
     const [place] = [...FINALIZED, ...customResourcesOf(policy)]
