@@ -5,7 +5,7 @@ import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import { normalised, type Situation } from '../importer/imported-engine.ts';
 import { type Random, random } from '../support/random.ts';
 import type { Finding } from './finding.ts';
-import { apply, firstDifference, nameOf, sorted } from './kyverno.ts';
+import { apply, firstDifference, losesPatch, nameOf, sorted } from './kyverno.ts';
 import {
   type Documents,
   IMAGES,
@@ -102,7 +102,8 @@ async function comparePatches(
 
       const wanted = patched.findLast((one) => nameOf(one) === nameOf(object)) ?? object;
       const changes = diff(sorted(normalised(wanted)), sorted(normalised(outcome.object ?? object)));
-      return changes.length > 0 ? JSON.stringify(changes) : undefined;
+      if (changes.length > 0) return JSON.stringify(changes);
+      return losesPatch(imported, creationOf(object), outcome) ? 'a prefilter would lose this' : undefined;
     }),
   );
 }

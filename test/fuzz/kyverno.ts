@@ -100,9 +100,19 @@ async function comparePatches(
         return JSON.stringify(outcome.verdict);
       const wanted = patched.findLast((one) => nameOf(one) === nameOf(object)) ?? object;
       const changes = outcome.object ? diff(sorted(normalised(wanted)), sorted(normalised(outcome.object))) : [];
-      return changes.length > 0 ? JSON.stringify(changes) : undefined;
+      if (changes.length > 0) return JSON.stringify(changes);
+      return losesPatch([policy], changeOf(object, oldLabels), outcome) ? 'a prefilter would lose this' : undefined;
     }),
   );
+}
+
+/** Whether `posternNeedsPatch` is false for an object that the mutation changes or refuses. */
+export function losesPatch(documents: readonly JsonObject[], situation, outcome): boolean {
+  const asked = engineFor([...documents, WIDGETS, settings()], { asksNeedsPatch: true })('mutate', situation);
+  const calls = !asked.verdict.allowed || asked.object?.metadata.generateName === 'needs-patch';
+
+  const isChanged = outcome.object && diff(normalised(situation.object), normalised(outcome.object)).length > 0;
+  return !calls && (!outcome.verdict.allowed || isChanged);
 }
 
 /** The CLI's old object is the new one, with some values merged in. */

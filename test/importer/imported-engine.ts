@@ -22,10 +22,20 @@ export interface Situation {
 
 const isIngress = ({ kind }: JsonObject): boolean => kind === 'Ingress';
 
-/** Throws if anything is left out. */
+/** Makes a mutation change each object for which its `posternNeedsPatch` is true, and no other. */
+function askingNeedsPatch(policy) {
+  const { mutations, variables = [] } = policy.spec;
+  if (!mutations) return policy;
+
+  const isNeeded = variables.some(({ name }) => name === 'posternNeedsPatch') ? 'variables.posternNeedsPatch' : 'true';
+  const expression = `${isNeeded} ? [JSONPatch{op: 'add', path: '/metadata/generateName', value: 'needs-patch'}] : []`;
+  return { ...policy, spec: { ...policy.spec, mutations: [{ patchType: 'JSONPatch', jsonPatch: { expression } }] } };
+}
+
+/** Throws if anything is left out. With `asksNeedsPatch`, the mutations only show whether a prefilter would call. */
 export function engineFor(
   documents: readonly JsonObject[],
-  { importedAt = 0, now = 0, kubernetes = undefined } = {},
+  { importedAt = 0, now = 0, kubernetes = undefined, asksNeedsPatch = false } = {},
 ): (phase: Phase, situation: Situation) => Outcome {
   const entries = translate(
     documents.flatMap((one) => manifestOf(one).documents),
@@ -35,7 +45,11 @@ export function engineFor(
   for (const { refusal } of entries) if (refusal) throw refusal;
   const native = entries
     .flatMap(({ policies }) => policies)
-    .flatMap(({ policy, bindings, exceptions = [] }) => [policy, ...bindings, ...exceptions]);
+    .flatMap(({ policy, bindings, exceptions = [] }) => [
+      asksNeedsPatch ? askingNeedsPatch(policy) : policy,
+      ...bindings,
+      ...exceptions,
+    ]);
   const definitions = documents.filter(({ kind }) => kind === 'CustomResourceDefinition');
   const sources = [...native, ...definitions].flatMap((one) => manifestOf(one).documents);
   const { compiled } = compilePolicies(sources, { kubernetes });

@@ -72,13 +72,49 @@ function someItemChanges(macro: string, range: Cel, args: readonly Cel[], contex
   return { ...node('loop', 'exists', [copied(range, context), ...declared, body], BOOL), arity: declared.length };
 }
 
-/** Only `add` and `replace` of a constant can be told to change nothing. */
+/** Only `add` and `replace` can be told to change nothing. */
 function setsAnotherValue(operation: Struct, context: Surroundings): Expr {
   const [path, value] = [fieldOf(operation, 'path'), fieldOf(operation, 'value')];
   const isSetting = ['add', 'replace'].includes(constantString(fieldOf(operation, 'op')) ?? '');
   const present = isSetting && path && valueAtPath(path, context);
-  if (!present || !value || !isConstant(value)) return TRUE;
-  return node('operator', '!=', [identifier(`${present}.orValue(dyn(null))`), copied(value, context)], BOOL);
+  return present && value ? differsFrom(present, value, context) : TRUE;
+}
+
+/**
+ * Whether `value` differs from the optional field `present`, or that is absent.
+ *
+ * A rewrite such as `image.matches(…) ? "mirror/" + … : image` differs at most where its test holds. That leaves the
+ * computation out, which a prefilter could often not translate.
+ */
+function differsFrom(present: string, value: Cel, context: Surroundings): Expr {
+  const isAbsent = not(identifier(`${present}.hasValue()`, BOOL));
+  const isSameField = (part: Cel | undefined): boolean =>
+    part !== undefined && plainPath(textOf(context.parsed, part)) === plainPath(present);
+  const keepsField = (part: Cel | undefined): boolean =>
+    isSameField(part) || (part?.kind === 'call' && part.name === '_?_:_' && part.args.slice(1).some(keepsField));
+
+  const rewrites = (part: Cel | undefined): Expr => {
+    if (isSameField(part)) return FALSE;
+    if (part?.kind !== 'call' || !part.args[0] || !keepsField(part)) return TRUE;
+    return ifThen(copied(part.args[0], context), rewrites(part.args[1]), rewrites(part.args[2]));
+  };
+  if (keepsField(value)) return or(isAbsent, rewrites(value));
+
+  const differs = node('operator', '!=', [identifier(`${present}.orValue(dyn(null))`), copied(value, context)], BOOL);
+  if (isConstant(value)) return differs;
+  // A computed value can be null, which is what an absent field is compared as.
+  return isComputed(value) ? or(isAbsent, differs) : TRUE;
+}
+
+/** `dyn(container).?image` and `container.image` both give `container.image`. */
+function plainPath(text: string): string {
+  return text.replace(/^dyn\(([\w.]+)\)/, '$1').replace(/([.[])\?/g, '$1');
+}
+
+/** Whether a value is read from the request or from a variable. A struct such as `Object.spec{…}` equals no stored map. */
+function isComputed(value: Cel): boolean {
+  const parts = partsOf(value);
+  return parts.some(({ kind }) => kind === 'ident') && !parts.some(({ kind }) => kind === 'struct');
 }
 
 /** An empty map or list is written only where the field is missing, so it needs no comparison. */
