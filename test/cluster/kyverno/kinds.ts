@@ -14,7 +14,7 @@ export async function installKyvernoKinds(cluster) {
       versions: [{name: ${version}, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]`;
     return document('apiextensions.k8s.io/v1', 'CustomResourceDefinition', spec, `${plural}.${group}`);
   });
-  await cluster.kubectl(['apply', '-f', '-'], listOf(definitions));
+  await cluster.kubectl(['apply', '--validate=false', '-f', '-'], listOf(definitions));
   await soon(() => cluster.kubectl(['get', definitions.map(({ metadata }) => metadata.name).join()]));
 }
 
@@ -31,10 +31,16 @@ export async function allowReadingOriginals(cluster) {
   ];
   const subjects = ['postern-plan', 'postern-sync'].map((name) => ({ kind: 'Group', name }));
   await cluster.kubectl(
-    ['apply', '-f', '-'],
+    ['apply', '--validate=false', '-f', '-'],
     listOf([
       { apiVersion, kind: 'ClusterRole', metadata, rules },
-      { apiVersion, kind: 'ClusterRoleBinding', metadata, subjects, roleRef: { kind: 'ClusterRole', ...metadata } },
+      {
+        apiVersion,
+        kind: 'ClusterRoleBinding',
+        metadata,
+        subjects,
+        roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', ...metadata },
+      },
     ]),
   );
 }

@@ -26,6 +26,7 @@ export async function startKyverno(cluster) {
   const program = relative(await programsOf(CONTROLLERS_VERSION), join(inject('programs'), KYVERNO.program));
   const flags = {
     serverIP: `127.0.0.1:${port}`,
+    ...(await metricsFlags()),
     webhookTimeout: '30',
     enablePolicyException: 'true',
     exceptionNamespace: '*',
@@ -39,6 +40,11 @@ export async function startKyverno(cluster) {
     process.kill(cluster.processes[program], 'SIGKILL');
     await cluster.kubectl(['delete', 'validatingwebhookconfigurations,mutatingwebhookconfigurations', '--all']);
   };
+}
+
+/** Each of Kyverno's programs listens on port 8000, even with `disableMetrics`, and ends if that is taken. */
+export async function metricsFlags() {
+  return { metricsHost: '127.0.0.1', metricsPort: String(await freePort()) };
 }
 
 /** Filters with templates name Kyverno's own objects, which are not there. */
