@@ -28,6 +28,7 @@ export async function startKyverno(cluster) {
     serverIP: `127.0.0.1:${port}`,
     ...(await metricsFlags()),
     webhookTimeout: '30',
+    backgroundServiceAccountName: 'system:serviceaccount:kyverno:kyverno',
     enablePolicyException: 'true',
     exceptionNamespace: '*',
   };
