@@ -116,9 +116,9 @@ withEngines(
     const { cluster, soon, apply } = await clusterWith(startKyverno);
     await startKyvernoController(cluster, 'background');
     await allowReadingOriginals(cluster);
-  // Kyverno refuses a rule that generates what its account may not write.
-  const account = '--serviceaccount=kyverno:kyverno';
-  await cluster.kubectl(['create', 'clusterrolebinding', 'kyverno', '--clusterrole=cluster-admin', account]);
+    // Kyverno refuses a rule that generates what its account may not write.
+    const account = '--serviceaccount=kyverno:kyverno';
+    await cluster.kubectl(['create', 'clusterrolebinding', 'kyverno', '--clusterrole=cluster-admin', account]);
 
     const original = clusterPolicy(NEEDS_TEAM);
     const generate = `name: settings, match: {any: [{resources: {kinds: [Namespace]}}]},
