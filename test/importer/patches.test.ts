@@ -68,6 +68,12 @@ it.each([
     pod(),
   ],
   [
+    'a computed value',
+    inCel(`[${add("'/spec/hostname'", 'object.metadata.name')}]`),
+    pod('', 'hostname: a'),
+    pod('', 'hostname: b'),
+  ],
+  [
     'a test that fails',
     inCel(`object.metadata.labels.a == 'b' ? [${add("'/spec/hostname'", "'a'")}] : []`),
     pod('labels: {a: b}', 'hostname: a'),
@@ -91,7 +97,7 @@ it.each([
     'an insertion at a computed index',
     `object.spec.containers.map(c, ${add("'/metadata/finalizers/' + string(0)", "'a/b'")}) + [${add("'/metadata/finalizers/-'", "'a/b'")}]`,
   ],
-  ['a computed value', `[${add("'/spec/hostname'", 'object.metadata.name')}]`],
+  ['a struct', `[${add("'/spec/os'", 'Object.spec.os{name: object.metadata.name}')}]`],
   ['a removal', "[JSONPatch{op: 'remove', path: '/spec/hostname'}]"],
   [
     'a loop variable that hides another',
