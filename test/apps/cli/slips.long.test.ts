@@ -153,6 +153,11 @@ const POD = {
     },
   ],
   replicas: 3,
+  hostNetwork: true,
+  port: 10_250,
+  serviceAccountAnnotations: { note: 'text' },
+  registryIdentity: ['shop.azurecr.io'],
+  registryAuthSecret: 'logins',
   caConfigMap: 'proxy',
   annotations: { note: 'text' },
   labels: { team: 'platform' },
@@ -301,9 +306,9 @@ const DOCUMENTS = {
         },
       },
     },
-    free: /^(name|store|policies|url|branch|certificate|image|out|clusterFolder|ownerLabel|help|s\w+Key)|context|inventoryFields|labels\.|pod\.(annotations|resources\.\w+\.|imagePullSecrets.*name|tolerations.*(key|value)|affinity.*([kK]ey|values\.\d)$|env.*(name|key|value|fieldPath|resource|divisor)$)|localCertificate|credentials.*key|auditExcludes.*(kind|name)$/,
+    free: /^(name|store|policies|url|branch|certificate|image|out|clusterFolder|ownerLabel|help|s\w+Key)|context|inventoryFields|labels\.|pod\.(annotations|serviceAccountAnnotations|resources\.\w+\.|imagePullSecrets.*name|tolerations.*(key|value)|affinity.*([kK]ey|values\.\d)$|env.*(name|key|value|fieldPath|resource|divisor)$)|localCertificate|credentials.*key|auditExcludes.*(kind|name)$/,
     names:
-      /credentials.*token|channel|prod$|service|excludedNamespaces|auditExcludes.*namespace|sourceRanges|kubernetes|uid|priorityClassName|caConfigMap/,
+      /credentials.*token|channel|prod$|service|excludedNamespaces|auditExcludes.*namespace|sourceRanges|kubernetes|uid|priorityClassName|caConfigMap|registry(Identity|AuthSecret)/,
     patterns: /excludedNamespaces|auditExcludes.*namespace/,
   },
   'tests.yaml': {
@@ -395,6 +400,8 @@ const malformed = (word) => [
   word.replace('.dev', ''),
 ];
 
+const FREE_KEYS = /labels$|(spec|pod).annotations$|serviceAccountAnnotations$|resources.(requests|limits)$/;
+
 /** Each is `[path, the value with one slip]`. A string in `<<>>` loses its quotes. */
 function* slipsIn(value, path, row, dice) {
   const { free = /^$/, names = /^$/, patterns = /^$/ } = row;
@@ -412,7 +419,7 @@ function* slipsIn(value, path, row, dice) {
     const below = path ? `${path}.${key}` : key;
     for (const [at, slipped] of slipsIn(inner, below, row, dice))
       yield [at, Array.isArray(value) ? value.with(Number(key), slipped) : { ...value, [key]: slipped }];
-    if (Array.isArray(value) || /labels$|(spec|pod).annotations$|resources.(requests|limits)$/.test(path)) continue;
+    if (Array.isArray(value) || FREE_KEYS.test(path)) continue;
     const { [key]: _, ...rest } = value;
     const keys = [
       ...spellings(key, path === 'clusters'),
