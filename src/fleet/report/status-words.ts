@@ -41,7 +41,10 @@ const OUTAGE_NOTES: Readonly<Record<string, string>> = {
 
 /** What happens to the requests that policies match, while the function does not answer. It is true without the lines below the table. */
 export function outageText(cluster: Cluster): string {
-  const { outage, failClosed, outageWarnings = [] } = cluster;
+  const { outage, failClosed, outageWarnings = [], suspended, remainingBindings } = cluster;
+  if (remainingBindings) return 'native copies deny';
+  // Only its files are known to be suspended. `failClosed` is that of the webhooks before, which it may still have.
+  if (suspended && failClosed) return 'not verified';
   if (outage?.isAssumed) return 'not verified';
   if (outage?.outdated) return 'out of date';
   if (!outage && failClosed === undefined) return '-';

@@ -15,6 +15,7 @@ import {
   uninstallCluster,
   verifyStore,
 } from '#fleet/operations';
+import { outageText } from '#fleet/report/status-words.ts';
 import { clusterKey, createSigningKey, readSigningKey, StoreError, signedStore, toBytes } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { withReserve } from '#runtime/store/reserve.ts';
@@ -108,9 +109,20 @@ describe.each([
     async 'Open a cluster in an outage'() {
       world.app = undefined;
       expect(await verdicts()).toBe('refused refused');
+      const binding = prod.objects.get('ValidatingAdmissionPolicyBinding maps');
       await suspendCluster(prod.client, 'prod', world.sleep);
       expect([await verdicts(), await status()]).toMatchObject(['admitted admitted', { suspended: true }]);
       expect(prod.objects.has('ValidatingAdmissionPolicyBinding maps')).toBe(false);
+      expect((await status()).reason.endsWith('resume it')).toBe(Boolean(out));
+      expect(outageText(await status())).toBe('admits requests');
+      // Of a cluster that is not seen, only the files show the suspension.
+      expect(outageText({ ...(await status()), failClosed: true })).toBe('not verified');
+
+      // Nobody has pruned a native copy.
+      prod.put(binding);
+      expect((await status()).reason).toContain('such as maps: run `postern suspend prod --context prod`');
+      expect(outageText(await status())).toBe('native copies deny');
+      await suspendCluster(prod.client, 'prod', world.sleep);
       world.app = world.startFunction();
       await sync();
       expect(await status()).toMatchObject({ state: 'enforcing', failClosed: true });

@@ -29,6 +29,13 @@ const AFTER_EXPORT = [
   'if it prints none, `flux get kustomization postern` or the Application in Argo CD says why. Or open the cluster directly, with --context',
 ];
 
+const UNDONE_BY_SYNC =
+  '`postern sync` undoes this. So do Flux and Argo CD, unless you pause them, or suspend through Git with --out';
+
+/** With `out` in postern.yaml, a sync writes only files, and a direct suspension has not changed those. */
+const UNDONE_BY_APPLY =
+  'Flux or Argo CD undoes this with its next apply, unless you have paused it. To end the suspension, resume it';
+
 export const suspend: Verb = defineVerb({
   name: 'suspend',
   summary: 'in an emergency: stop one policy, or all, from blocking requests',
@@ -123,7 +130,7 @@ async function suspendBy(
       return {
         results: await suspendClusters(contexts, io),
         done: 'suspended',
-        next: '`postern sync` undoes this. So do Flux and Argo CD, unless you pause them, or suspend through Git with --out',
+        next: project.out === undefined ? UNDONE_BY_SYNC : UNDONE_BY_APPLY,
       };
     case 'export':
       return {

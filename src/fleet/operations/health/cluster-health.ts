@@ -13,6 +13,7 @@ import type { ClusterState } from '../state/cluster-state.ts';
 import type { UnmetCondition } from '../state/condition.ts';
 import { unmetConditions } from '../state/conditions.ts';
 import { hasOldWebhooks } from '../state/older-webhooks.ts';
+import { denyingBindings } from '../state/suspension.ts';
 
 /**
  * A part of each cluster in `status -o json`. Fields may be added, but existing ones must keep their names
@@ -41,6 +42,8 @@ export interface Health extends OutageRisks {
   readonly fix?: string;
   /** After `postern suspend`. The state is `failing`. */
   readonly suspended?: true;
+  /** The native bindings that still deny in a suspended cluster. Absent if none was seen. */
+  readonly remainingBindings?: readonly string[];
   /** Its webhooks are too old to have a probe entry. */
   readonly lacksProbe?: true;
   /** Present while another cluster has a copy of its Secrets. `time` is when that was last heard of. */
@@ -61,9 +64,15 @@ export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Healt
 
   const unmet = unmetConditions(state);
   if (installed && isSuspended(installed)) {
-    // Nothing else matters while it admits everything.
+    // Nothing else matters while its webhooks are off.
     const suspension = unmet.filter(({ type }) => type === 'webhooks');
-    return { ...observedFields, ...summarizeUnmet(suspension), suspended: true };
+    const remainingBindings = denyingBindings(state);
+    return {
+      ...observedFields,
+      ...summarizeUnmet(suspension),
+      suspended: true,
+      ...(remainingBindings.length > 0 && { remainingBindings }),
+    };
   }
 
   const needsSync = unmet.length === 0 && outage?.outdated;

@@ -16,6 +16,7 @@ import { areNativeCopiesDue, wantedNativeCopies } from '../installation/native-c
 import { outageIn } from '../installation/outage.ts';
 import { endpointOf, failsClosed, type Installed, installedIn, nativeObjectsIn } from '../objects/installed.ts';
 import { joinReferences } from '../objects/objects.ts';
+import { isSuspended } from '../objects/suspend.ts';
 import { uidOf } from '../observe/directly.ts';
 import { observeInStore } from '../observe/in-store.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -150,7 +151,12 @@ async function observeReached(
 ): Promise<Observation> {
   if (hasOldWebhooks(installed)) return { installed };
   const probed = await probeSettled(fleet, request, client);
-  if (probed.kind === 'failed' || probed.kind === 'uncalled') return { installed, probed };
+  if (probed.kind === 'failed' || probed.kind === 'uncalled') {
+    if (!isSuspended(installed)) return { installed, probed };
+
+    // A suspended cluster is open only if no native copy is left.
+    return { installed, probed, natives: await readNatives(fleet, request, client).catch(() => undefined) };
+  }
 
   try {
     const [info, uid, natives] = await Promise.all([

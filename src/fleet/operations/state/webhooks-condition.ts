@@ -15,6 +15,7 @@ import type { ClusterState } from './cluster-state.ts';
 import { failing, type Problem, pending } from './condition.ts';
 import { leftoverManagerProblem } from './leftover-manager.ts';
 import { hasOldWebhooks, oldWebhooksProblem } from './older-webhooks.ts';
+import { suspensionText } from './suspension.ts';
 import type { WebhookEdit } from './webhook-edit.ts';
 
 /** Returns the first thing that is wrong with a cluster's webhooks, or `undefined`. */
@@ -24,7 +25,7 @@ export function webhooksProblem(state: ClusterState): Problem | undefined {
   if (!installed) return problemInStore(state);
 
   // This must come first: `healthOf` takes this condition's reason as that of the suspension.
-  if (isSuspended(installed)) return failing(`it admits everything since \`postern suspend\`: ${fix}`);
+  if (isSuspended(installed)) return failing(suspensionText(state));
   if (isExempting(state, installed))
     return failing(`AKS exempts each namespace with the label control-plane=true from its webhooks: ${fix}`);
 

@@ -1,0 +1,32 @@
+/** Describes a cluster whose webhooks `postern suspend` has switched off. */
+import { plural, shellCommand } from '#authoring/output';
+import { referenceOf } from '#cluster-client';
+import { listAt } from '#engine/values';
+import { contextOf } from '../documents/connection.ts';
+import type { ClusterState } from './cluster-state.ts';
+
+/**
+ * Returns the names of the native bindings that deny. A suspension through Git removes only those that Flux or Argo CD
+ * prunes, so one of a direct sync stays. Empty if they were not read.
+ */
+export function denyingBindings({ observed: { natives = [] } }: ClusterState): readonly string[] {
+  return natives
+    .filter((object) => listAt(object, 'spec', 'validationActions').includes('Deny'))
+    .map((binding) => referenceOf(binding).name);
+}
+
+/** Says what a suspended cluster does, and what to do next. */
+export function suspensionText(state: ClusterState): string {
+  const { project, name, cluster, delivery, fix } = state;
+
+  const remaining = denyingBindings(state);
+  if (remaining.length > 0) {
+    const command = shellCommand(['postern', 'suspend', name, '--context', contextOf(project, name, cluster)]);
+    const bindings = `${plural(remaining.length, 'native binding')} that can deny, such as ${remaining[0]}`;
+    return `its webhooks are off since \`postern suspend\`, but it still has ${bindings}: run \`${command}\``;
+  }
+
+  // After a direct suspension the files are right already, and only their next apply ends it.
+  const resume = delivery.kind === 'export' ? '. If you have paused Flux or Argo CD, resume it' : '';
+  return `it admits everything since \`postern suspend\`: ${fix}${resume}`;
+}
