@@ -12,7 +12,7 @@ import { attempt, Input, refuse } from './input.ts';
 import { withLibraries } from './kyverno/cel/libraries.ts';
 import { fromMutatingPolicy, fromValidatingPolicy } from './kyverno/cel/policy.ts';
 import { fromClusterPolicy } from './kyverno/cluster-policy.ts';
-import { notesOnEnd } from './kyverno/exceptions/exception-ends.ts';
+import { endOf, notesOnEnd } from './kyverno/exceptions/exception-ends.ts';
 import { exceptedPolicies } from './kyverno/exceptions/exceptions.ts';
 import { withExemptions } from './kyverno/exceptions/exemptions.ts';
 import { fromImageValidatingPolicy } from './kyverno/images/image-policy.ts';
@@ -148,11 +148,23 @@ function unusedTemplate(template: Input, inventory: Inventory): readonly Entry[]
 
 /** The exception itself goes into its policies, and so does a fault in its end. */
 function exceptionRemarks(exception: Input, inventory: Inventory): readonly Entry[] {
+  const unused = unusedException(exception, inventory);
   const notes = attempt(
-    () => notesOnEnd(exception, inventory.now),
+    () => [
+      ...notesOnEnd(exception, inventory.now),
+      ...(unused.length === 0 ? notesIfEndless(exception, inventory) : []),
+    ],
     () => [],
   );
-  return [...notes.flatMap((text) => remark(exception, text)), ...unusedException(exception, inventory)];
+  return [...notes.flatMap((text) => remark(exception, text)), ...unused];
+}
+
+/** Without an end it gets no document of its own, so nothing else would tell the user of it. */
+function notesIfEndless(exception: Input, { now }: Inventory): readonly string[] {
+  if (endOf(exception, now) !== undefined) return [];
+
+  const policies = [...new Set(exceptedPolicies(exception))].join(', ');
+  return [`it has no end, so it becomes a part of ${policies}, and \`check\` counts its workloads as compliant`];
 }
 
 function unusedException(exception: Input, { documents, isComplete }: Inventory): readonly Entry[] {
