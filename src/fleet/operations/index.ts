@@ -25,6 +25,8 @@ export {
 export { contextOf, declaredIn, labelsOf } from './documents/connection.ts';
 export { connectionSummary } from './documents/connection-summary.ts';
 export { withLease } from './documents/lease.ts';
+export type { Exemption } from './exemptions/exemption.ts';
+export { type ClusterExemptions, readExemptions } from './exemptions/read-exemptions.ts';
 export { type Sent, sendFacts } from './facts/send.ts';
 export { type Fleet, openFleet } from './fleet.ts';
 export { suspendExports } from './gitops/suspend.ts';

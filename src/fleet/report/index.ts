@@ -1,4 +1,13 @@
 export { type AskedObject, askedObject, relationOf } from './asked-object.ts';
+export {
+  type ExemptionList,
+  type ExemptionRow,
+  exemptionList,
+  exemptionNotes,
+  exemptionTable,
+  policiesText,
+} from './exemptions.ts';
+export { exemptionsSection } from './exemptions-page.ts';
 export { EFFECT_WORDS, gapTexts, type ImpactRow, impactRows, impactSentences, omittedAuditsTexts } from './impact.ts';
 export { eventsOf, type ObjectEvent } from './object-events.ts';
 export { reportPage } from './page.ts';

@@ -37,7 +37,13 @@ const RESULT_OF: Readonly<Record<keyof Actions, string>> = {
 const MOST_BARS = 12;
 const MOST_ROWS = 200;
 
-export function reportPage(summary: Summary, days: Days, note = '', standing: Markup = html``): string {
+export function reportPage(
+  summary: Summary,
+  days: Days,
+  note = '',
+  standing: Markup = html``,
+  exemptions: Markup = html``,
+): string {
   const { clusters, reviews, dropped, policies, objects, byNamespace, byCluster, byDay, unmatched } = summary;
   const warned = warningPolicies(summary);
   const sums = RESULTS.map(([name, count]) => {
@@ -77,7 +83,7 @@ ${warned.map(hits)}
 <h2>Policies that no request matched</h2>
 ${unmatched.length === 0 ? html`<p>None is known. With a prefilter, the function does not see all requests, so it cannot tell.</p>` : html`<ul class="names">${unmatched.map((name) => html`<li>${name}</li>`)}</ul>`}
 </section>
-${unused(summary)}${violations(objects)}${patchesSection(summary.patches)}${standing}
+${unused(summary)}${violations(objects)}${patchesSection(summary.patches)}${standing}${exemptions}
 </main>
 </body>
 </html>
@@ -236,6 +242,8 @@ small { display: block; font-size: 12px; }
 .standing table { margin-top: 16px; table-layout: fixed; }
 .standing td { white-space: normal; overflow-wrap: anywhere; }
 .standing th:first-child { width: 28%; }
+.exemptions td { white-space: normal; overflow-wrap: anywhere; }
+.exemptions td:nth-child(2) { width: 36%; }
 .number { font-variant-numeric: tabular-nums; }
 @media (max-width: 640px) {
   thead { display: none; }
@@ -244,6 +252,8 @@ small { display: block; font-size: 12px; }
   td:nth-child(3), td:nth-child(4) { grid-column: 1 / -1; order: 1; }
   .number::after { content: "×"; }
   td:last-child { color: var(--muted); text-align: right; }
+  .exemptions tr { display: block; }
+  .exemptions td, .exemptions td:nth-child(2) { display: block; width: auto; }
 }
 @media print { body { max-width: none; } section { break-inside: avoid; } }
 `);

@@ -122,6 +122,7 @@ it.each([
   ['status', PROJECT],
   ['history', PROJECT],
   ['report', PROJECT],
+  ['report --exemptions', PROJECT],
   ['why', ['deploy/web', '-n', 'shop', ...PROJECT]],
   ['check', [pathOf('objects.json'), ...POLICIES]],
   ['diff', [pathOf('fewer.json'), pathOf('policies.json'), '--over', pathOf('objects.json')]],

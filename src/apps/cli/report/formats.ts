@@ -2,6 +2,8 @@
 import type { Io } from '#authoring/output';
 import { iso } from '#fleet/operations';
 import {
+  type ExemptionList,
+  exemptionsSection,
   type PolicyInfo,
   prometheusText,
   reportPage,
@@ -11,6 +13,7 @@ import {
   standingRows,
   standingSection,
 } from '#fleet/report';
+import { csvText, findingTable, violationTable } from './csv.ts';
 import { openReports } from './open-reports.ts';
 import { printRequests } from './requests-text.ts';
 import { standingText } from './standing-text.ts';
@@ -32,6 +35,10 @@ export interface Report {
   /** By the name of the policy. Empty unless a cluster is audited, or the format has `needsInfos`. */
   readonly infos: ReadonlyMap<string, PolicyInfo>;
   readonly isFiltered: boolean;
+  /** Present for a page that is not filtered. */
+  readonly exemptions?: ExemptionList | undefined;
+  /** A format with one table should have the findings of the audits, and not the violations of requests. */
+  readonly wantsFindings: boolean;
 }
 
 interface ReportFormat {
@@ -51,6 +58,7 @@ export const REPORT_FORMATS: Readonly<Record<string, ReportFormat>> = {
   text: TEXT,
   json: { print: printJson },
   html: { print: printPage },
+  csv: { print: printCsv },
   openreports: {
     print: ({ summary, audits, infos, now }, io) => io.out(openReports(summary, audits, infos, iso(now))),
     needsInfos: true,
@@ -89,8 +97,11 @@ function printJson({ summary, native, standing, audits }: Report, io: Io): void 
   io.out(`${JSON.stringify(whole, null, 2)}\n`);
 }
 
-function printPage({ summary, days, native, standing, audits, now }: Report, io: Io): void {
-  io.out(
-    reportPage(summary, days, nativeNote(native), standing && standingSection(standing, standingRows(audits), now)),
-  );
+function printCsv({ summary, audits, wantsFindings }: Report, io: Io): void {
+  io.out(csvText(wantsFindings ? findingTable(standingRows(audits)) : violationTable(summary)));
+}
+
+function printPage({ summary, days, native, standing, audits, exemptions, now }: Report, io: Io): void {
+  const ofAudits = standing && standingSection(standing, standingRows(audits), now);
+  io.out(reportPage(summary, days, nativeNote(native), ofAudits, exemptions && exemptionsSection(exemptions)));
 }

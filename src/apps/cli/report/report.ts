@@ -2,15 +2,16 @@
 
 import { type ExitCode, type Io, oneLine, plural, wrap } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { iso, nativePolicies, readAudits } from '#fleet/operations';
+import { iso, nativePolicies, readAudits, readExemptions } from '#fleet/operations';
 import { isAddress, openProjectStore, type Project } from '#fleet/project';
-import { lacksAudits, selected, standingNotes, standingOf, summaryOf } from '#fleet/report';
+import { exemptionList, lacksAudits, selected, standingNotes, standingOf, summaryOf } from '#fleet/report';
 import { deleteOldViolations, readViolations } from '#fleet/report/store.ts';
 import type { Arguments } from '../arguments.ts';
 import { durationOf } from '../duration.ts';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { nativeNote, REPORT_FORMATS, reportFormat } from './formats.ts';
+import { EXEMPTION_FORMATS, listExemptions } from './list-exemptions.ts';
 import { requireOwners, unknownNamespaces } from './mistyped-filters.ts';
 import { policyInfos } from './policy-infos.ts';
 import { rollUp, rollupAdvice } from './roll-up.ts';
@@ -27,6 +28,7 @@ export const report: Verb = defineVerb({
     'changed, and the policies that no request matched. The function keeps this only if records are on (docs/guides/exceptions.md).',
     'For audited clusters it also counts the violations of stored objects: by owner, policy, check, severity and control',
     '(docs/guides/audit.md). Exit code 3: an audit is missing, old, unsigned or cut short, or a finding is undecided.',
+    'With --exemptions it lists who is exempt from which policy instead. Exit code 3 then: a cluster could not be read.',
   ].join(' '),
   flags: {
     project: PROJECT_FLAG,
@@ -44,6 +46,8 @@ export const report: Verb = defineVerb({
       choices: Object.keys(REPORT_FORMATS),
       help: 'format of the report',
     },
+    exemptions: { help: 'list all exceptions, excluded namespaces and suspensions' },
+    findings: { help: 'with -o csv: the findings of the audits, instead of the violations of requests' },
     prune: { value: 'time', help: 'make no report; delete what is older than this: 90d. For stores that are a folder' },
     'roll-up': { help: 'make no report; add new records up in the store, so that `why` and `report` read few files' },
     'dry-run': {
@@ -53,6 +57,7 @@ export const report: Verb = defineVerb({
   examples: [
     ['postern report', 'who breaks the rules?'],
     ['postern report --owner checkout', 'what does this team have to fix?'],
+    ['postern report --exemptions -o csv > exemptions.csv', 'who is exempt from what?'],
     ['postern report --since 30d -o html > report.html', 'a page with charts'],
     ['postern report --cluster prod -o openreports | kubectl apply -f -', 'for the dashboards of a cluster'],
   ],
@@ -69,22 +74,22 @@ export const report: Verb = defineVerb({
     const store = await openProjectStore(project, io);
     if (args.given('roll-up')) return rollUp(store, { names, since, isDryRun: args.given('dry-run') }, io);
 
-    const found = await readViolations(store, {
-      names,
-      since,
-      now,
-      onProgress: io.progress,
-      onUncached: rollupAdvice(io),
-    });
+    const output = args.text('output') ?? 'text';
+    const period = { names, since, now, onProgress: io.progress, onUncached: rollupAdvice(io) };
+    if (args.given('exemptions') && output !== 'html') return listExemptions(store, period, output, io);
+
+    const found = await readViolations(store, period);
     const native = await nativePolicies(store, names, { project, now: io.now });
-    const format = reportFormat(args.text('output'));
+    const format = reportFormat(output);
     if (native.length > 0) (format.includesNotes ? io.out : io.err)(`${wrap(nativeNote(native)).join('\n')}\n\n`);
     const filter = { namespaces: args.texts('namespace'), owners: args.texts('owner') };
     const audits = (await readAudits(store, names, now, io.progress, project.clusters)).map((one) =>
       selected(one, filter),
     );
     const isAudited = audits.some(({ state }) => state !== 'off');
-    if (found.length === 0 && !isAudited)
+    if (args.given('findings') && !isAudited)
+      throw new InputError('no cluster is audited, so there are no findings: give a cluster `audit: true`, and sync');
+    if (found.length === 0 && !isAudited && !args.given('exemptions'))
       throw new InputError(
         `the store has nothing since ${iso(since).slice(0, 16)}Z; the function keeps violations if POSTERN_VIOLATIONS is true. For stored objects, run \`postern check --all\`, or give a cluster \`audit: true\``,
       );
@@ -98,10 +103,16 @@ export const report: Verb = defineVerb({
     const infos = isAudited || format.needsInfos ? await policyInfos(project, io) : new Map();
     const standing = isAudited ? standingOf(audits, infos, days.from) : undefined;
     const isFiltered = filter.namespaces.length + filter.owners.length > 0;
+    // A page for one team must not show the exemptions of the others.
+    const hasList = output === 'html' && !isFiltered;
+    const exemptions = hasList ? exemptionList(await readExemptions(store, names, now), found) : undefined;
+    const [hasRequests, wantsFindings] = [found.length > 0, args.given('findings')];
     format.print(
-      { now, days, summary, hasRequests: found.length > 0, native, audits, standing, infos, isFiltered },
+      { now, days, summary, hasRequests, native, audits, standing, infos, isFiltered, exemptions, wantsFindings },
       io,
     );
+    if (args.given('exemptions') && exemptions?.unknown.length) return 3;
+
     const isUndecided = audits.some(({ findings }) =>
       findings.some((one) => one.result === 'undecided' && !one.dependsOnWriter),
     );
@@ -112,14 +123,26 @@ export const report: Verb = defineVerb({
   },
 });
 
-const NOT_FOR_ROLLUPS = ['prune', 'namespace', 'owner', 'output'] as const;
+const NOT_FOR_ROLLUPS = ['prune', 'namespace', 'owner', 'output', 'exemptions'] as const;
+const NOT_FOR_EXEMPTIONS = ['prune', 'namespace', 'owner', 'findings'] as const;
+
+type CheckedFlag = 'roll-up' | 'dry-run' | (typeof NOT_FOR_ROLLUPS | typeof NOT_FOR_EXEMPTIONS)[number];
 
 /** Above all, `--prune 30d --dry-run` must not delete. */
-function refuseMixedFlags(args: Arguments<'roll-up' | 'dry-run' | (typeof NOT_FOR_ROLLUPS)[number]>): void {
+function refuseMixedFlags(args: Arguments<CheckedFlag>): void {
   if (args.given('dry-run') && !args.given('roll-up')) throw new InputError('--dry-run is only for --roll-up');
 
   const other = NOT_FOR_ROLLUPS.find((flag) => args.given(flag));
   if (args.given('roll-up') && other) throw new InputError(`give only one of --roll-up and --${other}`);
+
+  const output = args.text('output') ?? 'text';
+  if (args.given('findings') && output !== 'csv') throw new InputError('--findings is only for -o csv');
+  if (!args.given('exemptions')) return;
+
+  const mixed = NOT_FOR_EXEMPTIONS.find((flag) => args.given(flag));
+  if (mixed) throw new InputError(`give only one of --exemptions and --${mixed}`);
+  if (!EXEMPTION_FORMATS.includes(output))
+    throw new InputError(`--exemptions has no format ${output}: choose one of ${EXEMPTION_FORMATS.join(', ')}`);
 }
 
 async function prune({ store }: Project, before: number, io: Io): Promise<ExitCode> {

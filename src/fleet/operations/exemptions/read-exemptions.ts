@@ -1,0 +1,78 @@
+/** Reads from the store what is exempt in each cluster. */
+import pMap from 'p-map';
+import { excludedNamespacesOf } from '#compiler/webhook';
+import { viewOf } from '#engine/policy';
+import { memo } from '#engine/values';
+import { type BundleStore, type Cluster, isInEffect, readChannel, StoreError } from '#runtime/bundle';
+import { type Archive, createArchive } from '../bundles/archive.ts';
+import { readClusters } from '../documents/clusters.ts';
+import { connectionOf, routingOptionsOf } from '../documents/connection.ts';
+import { IN_PARALLEL } from '../fleet.ts';
+import { presentPins } from '../rollout/pins.ts';
+import { firstLabels, wantedView } from '../rollout/views.ts';
+import { lastRouting } from '../state/read-state.ts';
+import { type Exemption, exemptionsInView, ofExcludedNamespace, ofSuspension } from './exemption.ts';
+
+/** The exemptions of one cluster, or why they are not known. */
+export type ClusterExemptions =
+  | { readonly cluster: string; readonly exemptions: readonly Exemption[] }
+  | { readonly cluster: string; readonly problem: string };
+
+interface Sources {
+  readonly archive: Archive;
+  readonly channelNamed: (name: string) => ReturnType<typeof readChannel>;
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+}
+
+/**
+ * Reads the exemptions that hold at `now` in the named clusters, or without `names` in all. Rejects with `StoreError`
+ * if the store does not answer.
+ */
+export async function readExemptions(
+  store: BundleStore,
+  names: readonly string[],
+  now: number,
+): Promise<readonly ClusterExemptions[]> {
+  const { clusters, unreadable } = await readClusters(store, names);
+  const channels = memo<ReturnType<typeof readChannel>>(clusters.size);
+  const sources = {
+    archive: createArchive(store),
+    channelNamed: (name: string) => channels(name, () => readChannel(store, name)),
+    now,
+  };
+
+  const readOne = ([name, cluster]: readonly [string, Cluster]): Promise<ClusterExemptions> =>
+    exemptionsOf(sources, name, cluster).catch((error: Error) => {
+      if (error instanceof StoreError && error.code === 'unavailable') throw error;
+      return { cluster: name, problem: error.message };
+    });
+
+  return [
+    ...(await pMap(clusters, readOne, IN_PARALLEL)),
+    ...[...unreadable].map(([cluster, problem]) => ({ cluster, problem })),
+  ];
+}
+
+async function exemptionsOf(sources: Sources, name: string, cluster: Cluster): Promise<ClusterExemptions> {
+  const { archive, channelNamed, now } = sources;
+  const { channel } = (await channelNamed(cluster.channel)) ?? {};
+  if (!channel) return { cluster: name, problem: `the channel ${cluster.channel} does not exist` };
+
+  // A cluster that needs new webhooks for the channel's revision still runs the older one of its pin.
+  const pins = await presentPins(archive, channel, name, cluster);
+  const pin = pins.find(({ routing }) => routing === lastRouting(name, cluster)) ?? pins.at(-1);
+  const { digest, labels } = pin ?? wantedView(channel, name, firstLabels(name, cluster));
+  const view = viewOf(await archive.policies(digest), { cluster: name, labels, now });
+
+  const excluded =
+    pin && !pin.legacy
+      ? (await archive.routing(pin.routing)).excluded
+      : excludedNamespacesOf(routingOptionsOf(connectionOf(name, cluster)));
+  const suspensions = (cluster.suspensions ?? []).filter((suspension) => isInEffect(suspension, now));
+
+  return {
+    cluster: name,
+    exemptions: [...exemptionsInView(view), ...excluded.map(ofExcludedNamespace), ...suspensions.map(ofSuspension)],
+  };
+}
