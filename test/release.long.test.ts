@@ -15,8 +15,7 @@ const READY: Files = {
   'package.json': '{"version": "1.1.0", "devDependencies": {"a": "1.0.0", "b": "1.0.0-beta.0"}}',
   'package-lock.json': lockFile('1.1.0'),
   'deploy/chart/Chart.yaml': 'version: 1.1.0\n',
-  'CHANGELOG.md': '## 1.1.0 (store format 7)\n\n## 1.0.0 (store format 6)\n',
-  'docs/operate/upgrade.md': '\n### From 1.0.0 (store format 6)\n',
+  'CHANGELOG.md': '## 1.1.0 (store format 7)\n### From 1.0.0 (store format 6)\n## 1.0.0 (store format 6)\n',
   'test/compat/fixtures/format-7/bundle': '',
 };
 
@@ -46,8 +45,8 @@ it.each([
   ['deploy/chart/Chart.yaml', 'version: 1.0.0\n', 'write the version 1.1.0'],
   ['package.json', '{"version": "1.1.0", "dependencies": {"a": "~1.0.0"}}', 'give a an exact version, not ~1.0.0'],
   ['package.json', '{"version": "1.1.0", "devDependencies": {"a": "^1.0.0"}}', 'give a an exact version, not ^1.0.0'],
-  ['CHANGELOG.md', '## Unreleased\n## 1.0.0 (store format 6)\n', 'name the first section "1.1.0 (store format 7)"'],
-  ['docs/operate/upgrade.md', '', 'add the section "From 1.0.0 (store format 6)"'],
+  ['CHANGELOG.md', '## Unreleased\n', 'name the first section "1.1.0 (store format 7)"'],
+  ['CHANGELOG.md', '## 1.1.0 (store format 7)\n## 1.0.0\n', 'add the section "From 1.0.0"'],
 ])('names a wrong %s', (file, text, problem) => {
   expect(releaseProblems(repositoryWith({ [file]: text }), 7)).toEqual([`${file}: ${problem}`]);
 });

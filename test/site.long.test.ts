@@ -161,7 +161,7 @@ describe.skipIf(!browserPath)('the site', () => {
     await page.locator('.results a').first().waitFor();
 
     const hits = await page.locator('.results a').evaluateAll((links) => links.map((link) => link.href));
-    const isHistory = hits.map((link) => /adr\/|CHANGELOG|older-upgrades|#from-0/.test(link));
+    const isHistory = hits.map((link) => /adr\/|CHANGELOG/.test(link));
     expect([isHistory[0], isHistory]).toEqual([false, isHistory.toSorted()]);
   });
 

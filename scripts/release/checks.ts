@@ -55,16 +55,17 @@ export function olderUpgradeProblems(root: string): readonly string[] {
   const { status } = spawnSync(process.execPath, vitest, { cwd: root, env, stdio: ['ignore', 2, 2] });
   return status === 0
     ? []
-    : [`${test} fails for the release before the last: undo each difference, or explain it in docs/operate/upgrade.md`];
+    : [`${test} fails for the release before the last: undo each difference, or explain it in CHANGELOG.md`];
 }
 
 function notesProblems(root: string, version: string, format: number): readonly string[] {
   const problems: string[] = [];
-  const [newest, previous] = textOf(root, 'CHANGELOG.md').match(/(?<=^## ).+/gm) ?? [];
+  const changelog = textOf(root, 'CHANGELOG.md');
+  const [newest, previous] = changelog.match(/(?<=^## ).+/gm) ?? [];
   const heading = `${version} (store format ${format})`;
   if (newest !== heading) problems.push(`CHANGELOG.md: name the first section "${heading}"`);
-  if (previous !== undefined && !textOf(root, 'docs/operate/upgrade.md').includes(`\n### From ${previous}\n`))
-    problems.push(`docs/operate/upgrade.md: add the section "From ${previous}"`);
+  if (previous !== undefined && !changelog.includes(`\n### From ${previous}\n`))
+    problems.push(`CHANGELOG.md: add the section "From ${previous}"`);
   const fixture = `test/compat/fixtures/format-${format}`;
   if (!existsSync(join(root, fixture))) problems.push(`${fixture}: freeze an example of the new store format`);
   return problems;

@@ -20,7 +20,7 @@ const ALIASES = {
  * VitePress sends this function to the browser as text, so it can use nothing outside its body.
  */
 export function boostOfHit(address: string): number {
-  if (/\/adr\/|CHANGELOG|older-upgrades|upgrade\.html#from-/.test(address)) return 0.001;
+  if (/\/adr\/|CHANGELOG/.test(address)) return 0.001;
 
   return /\/(?:reference|maintainers)\//.test(address) ? 0.6 : 1;
 }

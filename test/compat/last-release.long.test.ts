@@ -1,6 +1,6 @@
 /**
  * The last release judges the upgrade. It makes projects, this tree upgrades them, and what then runs must be the same.
- * Each difference needs a row on the upgrade page, with the reason: upgrade/explained.ts says which.
+ * Each difference needs a row in the changelog, with the reason: upgrade/explained.ts says which.
  */
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';

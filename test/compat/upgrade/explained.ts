@@ -1,4 +1,4 @@
-/** Which row of the upgrade page explains a difference. A row has three cells: what changes, why, and what to do. */
+/** Which row of the changelog explains a difference. A row has three cells: what changes, why, and what to do. */
 import { readFileSync } from 'node:fs';
 import { VERSION } from './release.ts';
 
@@ -43,13 +43,11 @@ const EXPLANATIONS = [
   [/^policies\.yml: jobs\.alarm\.uses\["actions\/checkout@/, '`alarm` checks out'],
 ];
 
-/** The notes for the judging release and for all later ones, which come before them on these pages. */
+/** The notes for the judging release and for all later ones, which come before them in the changelog. */
 function notes() {
-  const sections = ['docs/operate/upgrade.md', 'docs/reference/older-upgrades.md'].flatMap((page) =>
-    readFileSync(page, 'utf8')
-      .split(/^(?=#+ From )/m)
-      .slice(1),
-  );
+  const sections = readFileSync('CHANGELOG.md', 'utf8')
+    .split(/^(?=#+ From )/m)
+    .slice(1);
   return sections.slice(0, sections.findIndex((section) => section.includes(`# From ${VERSION} `)) + 1).join('');
 }
 
