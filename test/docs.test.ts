@@ -207,5 +207,5 @@ it.each([
   ['docs/reference/differences.md', /\*\*late match\*\*.*\n.*\*\*early default\*\*/],
   ['policies/image-mirror/README.md', /later webhook sees the mirror's name/],
   ['docs/guides/application-teams.md', /merge request pipeline.*`merge-request-pipeline: true`/],
-  ['docs/operate/rollouts.md', /0\.7\.0 or older ends the suspensions/],
+  ['docs/operate/upgrade.md', /0\.7\.0 or older ends the suspensions/],
 ])('%s keeps its caveat', (page, caveat) => expect(textOf(page)).toMatch(caveat));
