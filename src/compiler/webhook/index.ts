@@ -3,7 +3,7 @@
  *
  * The central value is a *routing*: the webhooks without address, token and CA. It consists of *entries*, each a set of
  * bindings that the function (postern's server) evaluates in one call. A *view* is the compiled policies as one cluster
- * sees them. docs/reference/glossary.md has the other terms.
+ * sees them. docs/maintainers/architecture.md#terms-of-the-code has the other terms.
  *
  * routing.ts plans a routing in the first four of these steps:
  *
