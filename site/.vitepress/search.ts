@@ -4,15 +4,30 @@ import type { MarkdownEnv, MarkdownRenderer } from 'vitepress';
 /** What users call the topic of a heading. The search shows it beside the heading, and ranks it as a title. */
 const ALIASES = {
   'A cluster that cannot call out': 'private cluster',
+  'A mirror': 'air-gapped',
   'A policy blocks production': 'disable a policy',
   'Audits by the sender': 'background scan',
+  Benchmarks: 'latency, performance',
+  'Fail modes and the prefilter': 'high availability',
+  'Go back': 'downgrade',
+  'Mixed versions': 'version skew',
+  Monitoring: 'metrics, logs, Prometheus',
   'Open a cluster in an outage': 'break glass',
   'Pods and their workloads': 'autogen',
   Providers: 'GKE, AKS, OpenShift',
   'Remove postern': 'uninstall',
   'Reports and the console': 'most denied',
+  'Requests are slow': 'latency',
+  Rights: 'RBAC',
+  'Run a fleet from Git': 'multi-cluster',
+  'Run postern in a cluster': 'Helm chart',
+  'Test policies': 'unit tests',
   'The modes': 'failurePolicy, fail open, fail closed',
+  'Troubleshooting and recovery': 'disaster recovery',
+  'Try a change first': 'canary, shadow',
+  Tutorial: 'quickstart, getting started',
   'What stays in Kyverno': 'generate, cleanup',
+  'Write an exception': 'waiver',
 };
 
 /**
