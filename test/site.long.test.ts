@@ -142,6 +142,7 @@ describe.skipIf(!browserPath)('the site', () => {
       ['IRSA', 'start/kyverno-on-eks.html#3-test-the-roles-of-service-accounts-irsa'],
       ['failurePolicy', 'guides/fail-modes.html#the-modes'],
       ['cost', 'operate/function.html#cost'],
+      ['list exceptions', 'guides/exceptions.html#list-all-exceptions'],
       ['pricing', 'operate/function.html#cost'],
       ['latency', 'operate/troubleshooting.html#requests-are-slow'],
       ['most denied', 'guides/reports.html#reports-and-the-console'],
