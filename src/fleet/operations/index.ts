@@ -25,14 +25,14 @@ export {
 export { contextOf, declaredIn, labelsOf } from './documents/connection.ts';
 export { connectionSummary } from './documents/connection-summary.ts';
 export { withLease } from './documents/lease.ts';
-export type { Exemption } from './exemptions/exemption.ts';
-export { type ClusterExemptions, readExemptions } from './exemptions/read-exemptions.ts';
 export { type Sent, sendFacts } from './facts/send.ts';
 export { type Fleet, openFleet } from './fleet.ts';
 export { suspendExports } from './gitops/suspend.ts';
 export type { HealthFinding } from './health/checks.ts';
 export { type Diagnosis, diagnose } from './health/doctor.ts';
+export type { Exemption } from './health/exemption.ts';
 export { type FleetMatrix, type MatrixCell, type MatrixRow, policyMatrix } from './health/matrix.ts';
+export { type ClusterExemptions, readExemptions } from './health/read-exemptions.ts';
 export { reminders } from './health/reminders.ts';
 export { type FleetStatus, fleetStatus } from './health/status.ts';
 export { verifyStore } from './health/verify.ts';

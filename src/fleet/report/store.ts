@@ -1,4 +1,5 @@
-/** The part of the layer that needs a store and Node. Pages in the browser import `index.ts`. */
+/** The part of the layer that needs a store or Node. Pages in the browser import `index.ts`. */
+export { csvText, findingTable, violationTable } from './csv.ts';
 export { deleteOldViolations } from './delete-old.ts';
 export { chosenClusters, type ReadOptions, readViolations } from './read-violations.ts';
 export { firstDueCluster, updateRollups } from './update-rollups.ts';

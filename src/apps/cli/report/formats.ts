@@ -13,7 +13,7 @@ import {
   standingRows,
   standingSection,
 } from '#fleet/report';
-import { csvText, findingTable, violationTable } from './csv.ts';
+import { csvText, findingTable, violationTable } from '#fleet/report/store.ts';
 import { openReports } from './open-reports.ts';
 import { printRequests } from './requests-text.ts';
 import { standingText } from './standing-text.ts';

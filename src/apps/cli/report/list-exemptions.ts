@@ -10,9 +10,8 @@ import {
   exemptionTable,
   policiesText,
 } from '#fleet/report';
-import { chosenClusters, type ReadOptions, readViolations } from '#fleet/report/store.ts';
+import { chosenClusters, csvText, type ReadOptions, readViolations } from '#fleet/report/store.ts';
 import type { BundleStore } from '#runtime/bundle';
-import { csvText } from './csv.ts';
 
 /** By the value of `--output`. The format `html` is the whole report, which has the list. */
 const FORMATS: Readonly<Record<string, (list: ExemptionList) => string>> = {

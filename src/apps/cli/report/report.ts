@@ -54,6 +54,7 @@ export const report: Verb = defineVerb({
       help: 'with --roll-up: write nothing, and say whether one is due; if not, the standard output is empty',
     },
   },
+  usualFlags: ['cluster', 'namespace', 'owner', 'since', 'exemptions', 'output', 'project'],
   examples: [
     ['postern report', 'who breaks the rules?'],
     ['postern report --owner checkout', 'what does this team have to fix?'],

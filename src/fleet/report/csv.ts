@@ -1,6 +1,8 @@
 /** The tables of `postern report` for a spreadsheet. */
 import { stringify } from 'csv-stringify/sync';
-import type { StandingRow, Summary, Table } from '#fleet/report';
+import type { StandingRow } from './standing.ts';
+import type { Table } from './standing-tables.ts';
+import type { Summary } from './summary.ts';
 
 /** Formats a table as CSV. A cell that a spreadsheet would run as a formula, such as `=1+1`, gets a leading `'`. */
 export function csvText({ head, rows }: Table): string {
