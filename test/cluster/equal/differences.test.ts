@@ -1,6 +1,7 @@
 /** Faults of a sender that the judge must not excuse. They cannot be planted in a result alone, so the evidence is made up too. */
 import { describe, expect, it } from 'vitest';
 import { differenceOf } from './differences.ts';
+import { UPGRADE } from './faults.ts';
 import { FACTS } from './story.ts';
 
 const NOW = 10_000_000;
@@ -61,6 +62,16 @@ it.each([
   const rowWith = (warnings) => rowOf(ADMITTED, { ...joined, warnings }, STALE);
 
   expect([await rowWith([SLOW_STORE]), await rowWith([])]).toEqual(['unconfirmed', 'none']);
+});
+
+it('in an upgrade, a policy is skipped for a new namespace only with a warning, and while that source fails', async () => {
+  const skipped = { ...ADMITTED, warnings: [skipping('validate-label')] };
+  const failing = { facts: undefined, failing: ['namespaces'] };
+
+  expect(await rowOf(DENIED, skipped, failing, UPGRADE, ALWAYS_DENIES.cluster)).toBe('old source');
+  expect(await rowOf(DENIED, ADMITTED, failing, UPGRADE, ALWAYS_DENIES.cluster)).toBe('none');
+  expect(await rowOf(DENIED, skipped, { facts: undefined }, UPGRADE, ALWAYS_DENIES.cluster)).toBe('none');
+  expect(await rowOf(DENIED, skipped, failing, undefined, ALWAYS_DENIES.cluster)).toBe('none');
 });
 
 /** By row: evidence that proves it for "native denies, we admit", and what takes the proof away, by another cause. */

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { OLD_SOURCES, STOPS_SENDER } from './faults.ts';
+import { OLD_SOURCES, STOPS_SENDER, UPGRADE } from './faults.ts';
 import { FACTS } from './story.ts';
 
 const PAGE = 'docs/reference/differences.md';
@@ -176,10 +176,14 @@ function lateRowOf({ warnings }) {
 
 /**
  * Only a policy that would not deny may be skipped for a namespace that the snapshot lacks. Any may be if that snapshot
- * has expired, and the store has not given the instance a newer one in time.
+ * has expired, and the store has not given the instance a newer one in time, or if the sender cannot list namespaces.
  */
 async function isForLackOfNamespace(difference, snapshots, cluster) {
-  const { native, joined, remarks } = difference;
+  const { native, joined, fault, remarks } = difference;
+  const isSourceOld =
+    fault === UPGRADE && snapshots.some(({ facts, failing }) => !facts && failing.includes('namespaces'));
+
+  if (isSourceOld && /cannot renew its facts/.test(joined.denial)) return true;
   if (joined.denial) return /not in the cluster's facts yet/.test(joined.denial);
   // A binding that only warns or audits is skipped without a remark.
   if (remarks.length === 0) return haveSameOutcome({ ...native, ...commonNotices(native, joined) }, joined);
@@ -188,7 +192,7 @@ async function isForLackOfNamespace(difference, snapshots, cluster) {
     lateRowOf(joined)?.row === 'slow store' &&
     joined.tookMs >= LEAST_WAIT_MS &&
     snapshots.some((snapshot) => !snapshot.facts && isExpired(snapshot, joined));
-  const mayBeSkipped = (name) => isStranded || cluster.mayBeSkipped(name);
+  const mayBeSkipped = (name) => isStranded || isSourceOld || cluster.mayBeSkipped(name);
 
   const skipped = remarks.flatMap((remark) => [...remark.matchAll(/policy '(.+?)'/g)].map(([, name]) => name));
   if (skipped.length === 0 || !skipped.every(mayBeSkipped)) return false;
@@ -217,6 +221,11 @@ function rowForDelay({ native, joined, fault, remarks }, snapshots, changedAt) {
   const isOldSource = snapshots.length > 0 && snapshots.every((snapshot) => isExpired(snapshot, joined));
   if (fault === 'the sender is away for an hour' && isOldSource)
     return joined.denial || remarks.length > 0 ? { row: 'old source' } : undefined;
+
+  // The sender's address leads to a server that is not ready, and a slow start makes sources old.
+  const hasOldSource = fault === UPGRADE && snapshots.some(({ failing }) => failing.length > 0);
+  const admitsInSilence = native.denial && joined.stored && remarks.length === 0;
+  if (hasOldSource && !admitsInSilence) return { row: 'old source' };
 
   // A source that lags has an earlier time than its snapshot.
   const lateRow = lateRowOf(joined);
