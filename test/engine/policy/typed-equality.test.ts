@@ -1,33 +1,53 @@
-/** Since Kubernetes 1.37, two structs are compared by `Semantic.DeepEqual` of k8s.io/apimachinery. */
+/** The results of comparing Go types are vectors: test/vectors/admission/go-types.jsonl. */
 import { expect, it } from 'vitest';
-import { loadPolicies, viewOf } from '#engine/policy';
-import { compile, policy, requestOf } from '../../support/fixtures/manifests.ts';
-import { decide } from '../../support/fixtures/policies.ts';
+import { LEFT_OUT } from '#authoring/check/stored/left-out.ts';
+import { leftOutEngine } from '#authoring/check/stored/left-out-engine.ts';
+import { compilePolicies } from '#compiler/compile';
+import { loadManifests } from '#compiler/manifest';
+import { EXACT_VERSIONS } from '#engine/kubernetes';
+import { builtinNative } from '#engine/kubernetes/types/author.ts';
+import { admit, loadPolicies, NO_FACTS } from '#engine/policy';
+import { unbounded, Work } from '#engine/values';
+import { storedShapes } from '../../../scripts/data/go-shapes.ts';
+import table from '../../../src/engine/kubernetes/types/builtin-shapes.json' with { type: 'json' };
+import { podWith, request, validating, validation } from '../../support/fixtures/policies.ts';
 
-const resourceRules = [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['UPDATE'], resources: ['*'] }];
-const UNCHANGED = policy('unchanged', 'object.spec == oldObject.spec', {
-  spec: { matchConstraints: { resourceRules } },
-});
-const set = loadPolicies(viewOf(compile([UNCHANGED], { kubernetes: '1.37' }), { now: 0 }));
-
-function areEqual(spec, oldSpec) {
-  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web', namespace: 'shop' } };
-  const request = {
-    ...requestOf({ ...deployment, spec }),
-    operation: 'UPDATE',
-    oldObject: { ...deployment, spec: oldSpec },
-  };
-  return decide(set, 'validate', request).verdict.allowed;
+/** Compiles a policy for each expression. */
+function compiledFor138(expressions) {
+  const text = expressions.map((expression, index) => validating({ name: `p${index}`, spec: validation(expression) }));
+  const { documents } = loadManifests([{ name: 'policies.yaml', text: text.join('') }]);
+  return compilePolicies(documents, { validate: false, kubernetes: '1.38' }).compiled;
 }
 
-it('a nil pointer does not equal a pointer to an empty struct', () => {
-  expect(areEqual({ selector: null }, { selector: null })).toBe(true);
-  expect(areEqual({ selector: null }, { selector: {} })).toBe(false);
-  expect(areEqual({ selector: {} }, { selector: null })).toBe(false);
+function updateWith(env) {
+  const pod = podWith({ containers: [{ name: 'app', env, securityContext: { runAsNonRoot: true } }] });
+  return request(pod, { operation: 'UPDATE', oldObject: structuredClone(pod) });
+}
+
+const isUnchanged = (field) => `object.spec.containers[0].${field} == oldObject.spec.containers[0].${field}`;
+const ADMITTED = { kind: 'outcome', verdict: { allowed: true } };
+
+it('the table of shapes is that of the newest version', () => {
+  expect(table).toEqual(storedShapes(builtinNative(EXACT_VERSIONS.at(-1))));
 });
 
-it('a nil slice equals an empty one', () => {
-  const withContainers = (containers) => ({ template: { spec: { containers } } });
+it.for([
+  ['200 policies that compare a small part', Array(200).fill(isUnchanged('securityContext'))],
+  ['a set of 900 structs', ['sets.contains(object.spec.containers[0].env, oldObject.spec.containers[0].env)']],
+  ['a search for each of them', ['object.spec.containers[0].env.all(e, e in oldObject.spec.containers[0].env)']],
+])("a large object takes under a fiftieth of a review's work for %s", ([, expressions]) => {
+  const env = Array.from({ length: 900 }, (_, index) => ({ name: 'IP', value: `10.0.${index >> 8}.${index & 255}` }));
+  const set = loadPolicies(compiledFor138(expressions));
 
-  expect(areEqual(withContainers(null), withContainers([]))).toBe(true);
+  expect(admit(set, 'validate', updateWith(env), NO_FACTS, new Work(2_000_000))).toMatchObject(ADMITTED);
+});
+
+it.for([
+  ['securityContext', ADMITTED],
+  ['env', { kind: 'undecided' }],
+])('in an inventory, comparing %s is undecided only if that has a placeholder', ([field, expected]) => {
+  const engine = leftOutEngine(compiledFor138([isUnchanged(field)]));
+  const update = updateWith([{ name: 'PASSWORD', value: LEFT_OUT }]);
+
+  expect(engine.admit('validate', update, NO_FACTS, unbounded())).toMatchObject(expected);
 });
