@@ -76,7 +76,7 @@ ${clusters.length > 1 ? bars('By cluster', byCluster, '') : ''}
 </div>
 <section>
 <h2>Who would be hit by Deny</h2>
-${warned.length === 0 ? html`<p>No recorded request. An object that nobody wrote in this period leaves no record: an audit finds those.</p>` : html`<p>These policies only warn or audit. If they denied, they would also refuse:</p>`}
+${warned.length === 0 ? html`<p>No recorded request. Only objects that were created or changed in this period have records. To check the others, run an audit.</p>` : html`<p>These policies only warn or audit. If they denied, they would also refuse:</p>`}
 ${warned.map(hits)}
 </section>
 <section>

@@ -59,7 +59,7 @@ export async function readKyvernoResults(
   const indexOf = ruleFinder(rules);
   const objects = new Map<string, ObjectResults>();
   const violatorKinds = new Map<number, Map<string, GroupKind>>();
-  // Most results are equal but for their object, so they share one value.
+  // Many objects have the same result. To save memory, each distinct result is stored once.
   const shared = new Map<string, TimedResult>();
 
   const add = (result: JsonObject, subject: JsonObject, isCut: boolean): void => {

@@ -59,7 +59,8 @@ export async function searchEvidence(first: readonly Candidate[], search: Search
 /**
  * Returns the failure with its cause and its remedy, if a pile of this length explains it.
  *
- * Whoever can push can make a pile. So it is no outage if one uses up the time, or makes the registry throttle.
+ * Anybody who can push to the repository can attach many signatures, and so cause a timeout or throttling. That must not
+ * count as an outage of the registry, because `onUnavailable: Allow` would then admit the image.
  */
 export function blamePile(error: unknown, length = 0): unknown {
   const isExplained =

@@ -19,7 +19,7 @@ export interface IssuedLogin {
 export interface LoginFailure {
   /** A status or the name of an error. Never its message, which can quote a credential. */
   readonly reason: string;
-  /** The service is down or throttles. Missing credentials or rights are no outage. */
+  /** True if the login service is down or throttles requests. False if credentials or rights are missing. */
   readonly isOutage: boolean;
 }
 

@@ -2,7 +2,7 @@
 import { isOutageStatus } from '#runtime/images/failure.ts';
 import type { LoginFailure } from './login-cache.ts';
 
-/** Node's codes for a host that does not answer. An untrusted certificate is not among them: it is no outage. */
+/** Node's error codes for a host that does not answer. Certificate errors are left out, because that host did answer. */
 const NO_CONNECTION = /\b(?:ECONNREFUSED|ECONNRESET|ETIMEDOUT|EPIPE|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH)\b/;
 /** AWS sends these with the status 400. */
 const AWS_OUTAGES = /^(?:Throttling|ThrottlingException|TooManyRequestsException|IDPCommunicationErrorException)$/;

@@ -89,7 +89,9 @@ export const report: Verb = defineVerb({
     );
     const isAudited = audits.some(({ state }) => state !== 'off');
     if (args.given('findings') && !isAudited)
-      throw new InputError('no cluster is audited, so there are no findings: give a cluster `audit: true`, and sync');
+      throw new InputError(
+        'no cluster is audited: set `audit: true` for a cluster in postern.yaml, then run `postern sync`',
+      );
     if (found.length === 0 && !isAudited && !args.given('exemptions'))
       throw new InputError(
         `the store has nothing since ${iso(since).slice(0, 16)}Z; the function keeps violations if POSTERN_VIOLATIONS is true. For stored objects, run \`postern check --all\`, or give a cluster \`audit: true\``,

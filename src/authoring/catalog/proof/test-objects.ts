@@ -47,7 +47,7 @@ export interface Sample extends TestObject {
   readonly failed: ReadonlySet<string>;
 }
 
-/** Judges the object of each test as a new one, in its own namespace and in one that nothing exempts. */
+/** Judges the creation of each test's object twice: in its own namespace, and in a namespace without exemptions. */
 export async function judgedSamples(
   tests: readonly TestObject[],
   judge: TrialJudge,

@@ -174,9 +174,9 @@ function withTargetNamespace(
 
     if (!namespaced || !target) return subject;
     const namespace = stringAt(object, 'metadata', 'namespace') || target.namespace;
-    // `kubectl apply --namespace` refuses such an object too, so it would never reach a policy.
     if (namespace !== target.namespace && target.isRequired && !isReadByPolicies(compiled, object))
       return {
+        // `kubectl apply --namespace` refuses such an object too, so it is reported as invalid, and no policy judges it.
         ...skip('invalid', `its namespace does not match --namespace \`${target.namespace}\``),
         otherNamespace: namespace,
       };

@@ -43,8 +43,8 @@ export function selectsByLabelOf(selecting: Bound, writer: Bound): boolean {
  * Whether `writer` can change a label of a Namespace that a selector of `selecting` tests. k8s: both kinds of selector
  * test the labels of a Namespace that is created or updated.
  *
- * Their namespace selectors need not be able to hold together. A patch that sets `team=none` where there is no team can
- * also make a selector for `team=none` match.
+ * This is possible even if no Namespace matches both selectors at once. For example, `writer` selects Namespaces without
+ * the label `team` and sets `team=none`. After that patch, a selector for `team=none` matches.
  */
 export function selectsNamespaceByLabelOf(selecting: Bound, writer: Bound): boolean {
   const shareNamespaces = (): boolean =>

@@ -109,7 +109,7 @@ function contentsOf(view: CompiledPolicies): ReadonlyMap<string, string> {
 
 /**
  * Returns what the next policies change for a workload, with the reasons: the first of `EFFECTS` that holds, such as
- * `denies`. `undefined` if there is no such change, and no new violation to audit.
+ * `denies`. Returns `undefined` if none of them holds and the workload gets no new `Audit` violation.
  */
 export function noticedEffect(
   { present, next, patched }: Verdicts,

@@ -2,8 +2,8 @@
  * Recognises what a cluster changes in a Deployment while postern writes it. GKE Autopilot and the safeguards of AKS
  * raise requests, set limits and add tolerations. The API server also writes a quantity such as `0.5` as `500m`.
  *
- * Applying the Deployment again would give the same result, so such a change is no drift. An edit is still drift: it
- * leaves its own field manager on the field, and a change during admission does not.
+ * Applying the Deployment again would give the same result, so such a change does not count as drift. A user's edit
+ * does count. The two can be told apart, because only an edit records its own field manager on the field.
  */
 import { isOwnEntry } from '#cluster-client';
 import { isObject, type Json, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
