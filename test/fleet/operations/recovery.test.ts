@@ -118,6 +118,12 @@ describe.each([
       // Of a cluster that is not seen, only the files show the suspension.
       expect(outageText({ ...(await status()), failClosed: true })).toBe('not verified');
 
+      expect((await status()).reason).not.toContain('could not be checked');
+      const list = (query) =>
+        /policies/.test(query.resource) ? Promise.reject(new Error('timeout')) : prod.client.list(query);
+      const unread = await fleetStatus({ ...fleet(), cluster: () => ({ ...prod.client, list }) }, true);
+      expect(unread.clusters[0].reason).toContain('unless a native copy is left, which could not be checked');
+
       // Nobody has pruned a native copy.
       prod.put(binding);
       expect((await status()).reason).toContain('such as maps: run `postern suspend prod --context prod`');

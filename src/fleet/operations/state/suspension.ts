@@ -28,5 +28,6 @@ export function suspensionText(state: ClusterState): string {
 
   // After a direct suspension the files are right already, and only their next apply ends it.
   const resume = delivery.kind === 'export' ? '. If you have paused Flux or Argo CD, resume it' : '';
-  return `it admits everything since \`postern suspend\`: ${fix}${resume}`;
+  const doubt = state.observed.natives ? '' : ', unless a native copy is left, which could not be checked';
+  return `it admits everything since \`postern suspend\`${doubt}: ${fix}${resume}`;
 }
