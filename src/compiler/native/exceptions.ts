@@ -1,4 +1,10 @@
-/** Which requests an exception is for: in CEL, what `exempts` of the engine says. CEL has no clock, so an exception never ends here. */
+/**
+ * Writes the CEL that tells whether an exception covers a request, by its namespaces and objects.
+ *
+ * It must agree with `exempts` of the engine, which decides the same in the function. One thing differs: CEL has no
+ * clock, so an exception never expires here. with-exceptions.ts and the prefilter use it, in two parts: `conditionOf`
+ * for each exception, and `withRequestNames` once around all of them.
+ */
 import { literalText } from '#compiler/cel-text';
 import {
   CLAIM_CREATORS,
@@ -19,8 +25,10 @@ import {
 } from '#engine/policy';
 
 /**
- * Binds the names that the conditions of these exceptions read around `body`. A match condition has no variables, so a list of one
- * item binds each name. `body` is a boolean, unless `type` says otherwise. The exceptions are those of one phase (`exceptionsInPhase`).
+ * Wraps `body` in the bindings of the names that `conditionOf` reads. A match condition has no variables, so a macro
+ * over a list of one item binds each name: `[<the namespace>].all(ns, <body>)`.
+ *
+ * `body` is CEL for a boolean, unless `type` is `any`. The exceptions must be those of one phase (`exceptionsInPhase`).
  */
 export function withRequestNames(
   exceptions: readonly CompiledException[],
@@ -31,8 +39,10 @@ export function withRequestNames(
   const isMutating = exceptions.some(({ mutations }) => mutations);
   const variables = Object.entries({
     ns: "has(request.namespace) ? request.namespace : ''",
-    ...(kinds.length > 0 ? variablesFor(kinds, isMutating) : {}),
+    ...(kinds.length > 0 ? objectVariables(kinds, isMutating) : {}),
   });
+
+  // A variable can read those before it, so the first one is bound outermost.
   return variables.reduceRight(
     (inner, [name, value]) =>
       type === 'bool' ? `[${value}].all(${name},\n${inner})` : `[${value}].map(${name},\n${inner})[0]`,
@@ -40,7 +50,10 @@ export function withRequestNames(
   );
 }
 
-/** True for the requests of the exception's namespaces and objects. It must stand inside of `withRequestNames`. */
+/**
+ * Writes the CEL that is true for requests in the exception's namespaces and for its objects, such as
+ * `ns in ["shop"] && (trusted.exists(id, id in ["ConfigMap/web"]))`. It must stand inside of `withRequestNames`.
+ */
 export function conditionOf(exception: CompiledException): string {
   const { namespaces, objects } = exception;
   const parts = namespaces ? [isOneOf('ns', namespaces)] : [];
@@ -50,44 +63,67 @@ export function conditionOf(exception: CompiledException): string {
       const pattern = patternOf(exception);
       return pattern === undefined ? [] : [` || ${resource}.exists(n, n.matches(${literalText(pattern)}))`];
     });
-    parts.push(`(${namespaces ? 'trusted' : 'ids'}.exists(id, ${isOneOf('id', named)})${generated.join('')})`);
+
+    // As in `exempts`, an unknown controller counts only for an exception that names namespaces.
+    const ids = namespaces ? 'trusted' : 'ids';
+    parts.push(`(${ids}.exists(id, ${isOneOf('id', named)})${generated.join('')})`);
   }
+
   return parts.join(' && ') || 'true';
 }
 
-/** A regular expression for the whole of a name that is one of these names or patterns. */
+/** Builds a regular expression that matches a whole name if it is one of these names or patterns. */
 export function regexOfNames(names: readonly string[]): string {
   return `^(?:${names.map(regexOfName).join('|')})$`;
 }
 
+/** Writes the CEL that tests whether a string variable is one of these names, or matches one of these patterns. */
 function isOneOf(variable: string, names: readonly string[]): string {
-  const [patterns, exact] = [names.filter(isPattern), names.filter((name) => !isPattern(name))];
-  const [isListed, matches] = [
-    `${variable} in ${literalText(exact)}`,
-    `${variable}.matches(${literalText(regexOfNames(patterns))})`,
-  ];
+  const patterns = names.filter(isPattern);
+  const exact = names.filter((name) => !isPattern(name));
+
+  const isListed = `${variable} in ${literalText(exact)}`;
+  const matches = `${variable}.matches(${literalText(regexOfNames(patterns))})`;
   if (patterns.length === 0) return isListed;
   return exact.length === 0 ? matches : `(${isListed} || ${matches})`;
 }
 
-/** As `nameToCome` of the engine. */
+/**
+ * CEL for the name of an object that has only a `generateName`, such as `runner-*`. The API server generates the name
+ * after the mutating phase. It must agree with `nameToCome` of the engine.
+ */
 const NAME_TO_COME =
   "[string(dyn(object).?metadata.?generateName.orValue(''))]" +
   `.map(g, g == '' ? g : (size(g) > ${MAX_GENERATE_NAME} ? g.substring(0, ${MAX_GENERATE_NAME}) : g) + '*')[0]`;
 
 /**
- * What all exceptions ask about a request. `ids` has `<kind>/<name>` of the object and its workloads, `trusted` adds an unknown
- * controller, and each resource of `GENERATED_NAMES` has the names to match. `kinds` are those that the exceptions name.
+ * Returns the CEL of the variables that describe the request's object, by name. Each can read those before it. `kinds`
+ * are those that the exceptions name.
+ *
+ * - `byName`: whether the request's resource and name may identify the object. That holds for a subresource with a
+ *   kind of its own, such as `deployments/scale`, and for a claim, unless just anybody creates it.
+ * - `claimed`: `{meta, ref}` for the new and the old object, if it names a controller (`ref`).
+ * - `owners`: those of `claimed` whose controller is known to create this kind.
+ * - `ids`: `<kind>/<name>` of the object and of the workloads above it. A Deployment's Pod has `Pod/web-5d9c-x2x4z`,
+ *   `ReplicaSet/web-5d9c` and `Deployment/web`.
+ * - `trusted`: `ids`, and a controller of a custom kind, of which nobody knows what it creates.
+ * - `pods` and `persistentvolumeclaims`: the names to match against generated names. `conditionOf` needs one such
+ *   variable for each key of `GENERATED_NAMES`.
  */
-function variablesFor(kinds: readonly string[], isMutating: boolean): Readonly<Record<string, string>> {
+function objectVariables(kinds: readonly string[], isMutating: boolean): Readonly<Record<string, string>> {
   // k8s: a server-side apply of a custom resource can leave `ownerReferences` and `controller` null
   const controller = 'r, has(r.controller) && r.controller == true';
-  const links = [...CREATES].flatMap(([owner, children]) => children.map((child) => `${owner}/${child}`));
+  const ownerChildPairs = [...CREATES].flatMap(([owner, children]) => children.map((child) => `${owner}/${child}`));
+
+  /** CEL for a list with the request's name, if `byName` holds and the request is for one of these resources. */
   const nameIn = (resources: readonly string[], prefix = ''): string =>
     `(byName && request.resource.resource in ${literalText(resources)} ? [${literalText(prefix)} + name] : [])`;
-  const above = (workload: string, owner: string, suffix: string): string =>
+
+  /** CEL for the ids of the workloads above owners of one kind: the owner's name without `suffix`, which is CEL too. */
+  const workloadIds = (workload: string, owner: string, suffix: string): string =>
     `owners.filter(o, o.ref.kind == '${owner}').map(o, [string(o.ref.name), ${suffix}])` +
     `.map(p, p[1] != '' && p[0].endsWith(p[1]), '${workload}/' + p[0].substring(0, size(p[0]) - size(p[1])))`;
+
   const id = "string(o.ref.kind) + '/' + string(o.ref.name)";
   return {
     kind: 'request.kind.kind',
@@ -99,15 +135,15 @@ function variablesFor(kinds: readonly string[], isMutating: boolean): Readonly<R
     claimed:
       `[dyn(object), dyn(oldObject)].filter(o, o != null && o.?metadata.?ownerReferences.orValue(null) != null && o.metadata.ownerReferences.exists(${controller}))` +
       `.map(o, {'meta': dyn(o.metadata), 'ref': dyn(o.metadata.ownerReferences.filter(${controller})[0])})`,
-    owners: `claimed.filter(o, o.ref.kind + '/' + kind in ${literalText(links)})`,
+    owners: `claimed.filter(o, o.ref.kind + '/' + kind in ${literalText(ownerChildPairs)})`,
     ids: [
       `[kind + '/' + name] + owners.map(o, ${id})`,
       ...kinds.map((kind) => nameIn(pluralsOf(kind), `${kind}/`)),
       ...Object.entries(HASH_LABELS).map(([workload, label]) =>
-        above(workload, 'ReplicaSet', `'-' + string(o.meta.?labels[?'${label}'].orValue(''))`),
+        workloadIds(workload, 'ReplicaSet', `'-' + string(o.meta.?labels[?'${label}'].orValue(''))`),
       ),
       // The shortest suffix counts: `a-manual-29453760` is a Job of `a-manual`.
-      above(
+      workloadIds(
         'CronJob',
         'Job',
         `[o.ref.name.find('-[^-]+$')].map(s, s.matches('^${JOB_SUFFIX}$') ? s : o.ref.name.find('${JOB_SUFFIX}$'))[0]`,
@@ -120,16 +156,22 @@ function variablesFor(kinds: readonly string[], isMutating: boolean): Readonly<R
   };
 }
 
+/** Writes the CEL that tests whether the object has a label. `key` is CEL too. */
 function hasLabel(key: string): string {
   return `dyn(object).?metadata.?labels[?${key}].hasValue()`;
 }
 
-/** What `restoredWorkloads` finds, as a term of `ids`. No term if it can find none of these kinds. */
+/**
+ * Writes the term of `ids` for an object from a backup that no controller has adopted yet. Its workloads are inferred
+ * from its labels and its name, as in `restoredWorkloads` of the engine. Returns no term if that can give none of these
+ * kinds.
+ */
 function restoredIds(kinds: readonly string[]): readonly string[] {
   const forms = RESTORED_FORMS.filter(([, , workload]) => kinds.includes(workload));
   if (forms.length === 0) return [];
 
   const label = `(${literalText(CONTROLLER_LABELS)}.filter(l, ${hasLabel('l')}) + [''])[0]`;
+  // `f` is a row of `RESTORED_FORMS`: the object's kind, its label, the workload's kind, and the name's suffix.
   const fits = `f[0] == kind && f[1] == ${label} && name.matches(f[3])`;
   const id = "f[2] + '/' + name.substring(0, size(name) - size(name.find(f[3])))";
   const isOrphan = `size(claimed) == 0 && ${hasLabel(literalText(RESTORE_LABEL))}`;

@@ -1,3 +1,8 @@
+/**
+ * Writes compiled policies as manifests that an API server runs itself: for native copies (native-copies.ts), and for
+ * `postern export` (native-files.ts). What only the function knows, such as exceptions and bundled params, becomes
+ * plain CEL.
+ */
 export { conditionOf, regexOfNames, withRequestNames } from './exceptions.ts';
 export { withInlineParams } from './inline-params.ts';
 export { exceededLimits } from './limits.ts';

@@ -1,41 +1,49 @@
 /**
- * A native copy holds its bundled params as CEL literals. So both change in one write, and there is no param object that a policy could
- * block or a user could edit.
+ * Writes bundled params into a policy as CEL literals, for a native copy. The policy and its params then change in one
+ * write, and there is no param object that a policy could block or a user could edit.
+ *
+ * `params.data.max > 1` becomes `[variables.posternParams].map(params, params.data.max > 1)[0]`.
  */
 import { literalText, UNTYPED } from '#compiler/cel-text';
 import { type MatchResources, NAMESPACE_NAME } from '#engine/kubernetes';
 import { type CompiledValidatingPolicy, isAlwaysBundled } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
+import { defaultMessage, sourceOnly } from './expressions.ts';
 
 type Binding = CompiledValidatingPolicy['bindings'][number];
 type Expression = CompiledValidatingPolicy['variables'][number]['expression'];
 
-/** A binding with one bundled param, or without: then it reads the cluster. */
-interface Use {
+/** A binding with one bundled param. Without `param`, the binding has no params, or reads them from the cluster. */
+interface ParamUse {
   readonly binding: Binding;
   readonly param?: JsonObject;
 }
 
-const VARIABLE = 'posternParams';
+const PARAMS_VARIABLE = 'posternParams';
 
-/** For `manifestsOf`: one policy for each param. Where that makes several of a policy or binding, their names end in `.<namespace>.<param>`. */
+/**
+ * Splits a policy into one copy for each bundled param that its bindings use, and one for the bindings that use none.
+ * Where that makes several of a policy or a binding, the names of those with a param end in `.<namespace>.<param>`.
+ *
+ * The rewritten expressions have no valid compiled code, so the result is only fit for `manifestsOf`.
+ */
 export function withInlineParams(
   policy: CompiledValidatingPolicy,
   params: readonly JsonObject[],
 ): readonly CompiledValidatingPolicy[] {
-  const uses = policy.bindings.flatMap((binding) =>
-    usesOf(policy, binding, params).map((use, _, all) => ({
-      ...use,
-      binding: named(use.binding, use.param, all.length),
-    })),
-  );
-  return [...new Set(uses.map(({ param }) => param))].map((param, _, all) => ({
-    ...named(param ? inlined(policy, param) : policy, param, all.length),
+  const uses = policy.bindings.flatMap((binding) => {
+    const bindingUses = usesOf(policy, binding, params);
+    return bindingUses.map((use) => ({ ...use, binding: namedAfterParam(use.binding, use.param, bindingUses.length) }));
+  });
+
+  const usedParams = [...new Set(uses.map(({ param }) => param))];
+  return usedParams.map((param) => ({
+    ...namedAfterParam(param ? inlineParam(policy, param) : policy, param, usedParams.length),
     bindings: uses.filter((use) => use.param === param).map(({ binding }) => binding),
   }));
 }
 
-/** Narrows a match by the names of namespaces. */
+/** Narrows a match to the namespaces with these names (`In`), or to all others. Without names it stays as it is. */
 export function byNamespace(
   operator: 'In' | 'NotIn',
   values: readonly string[],
@@ -52,64 +60,84 @@ export function byNamespace(
   };
 }
 
+/** Pairs a binding with each bundled param that it selects. A binding that gets such a param loses its `paramRef`. */
 function usesOf(
   { paramKind }: CompiledValidatingPolicy,
   binding: Binding,
   params: readonly JsonObject[],
-): readonly Use[] {
-  const { paramRef, ...bare } = binding;
+): readonly ParamUse[] {
+  const { paramRef, ...withoutParamRef } = binding;
   if (!paramKind || !paramRef) return [{ binding }];
-  const isOfRequest = paramKind.resource?.namespaced && !paramRef.namespace;
+
+  const usesRequestNamespace = paramKind.resource?.namespaced && !paramRef.namespace;
   const namespaceOf = (param: JsonObject): string => stringAt(param, 'metadata', 'namespace');
-  const found = params
+  const selectedParams = params
     .filter(({ apiVersion, kind }) => apiVersion === paramKind.apiVersion && kind === paramKind.kind)
     .filter((param) =>
-      isAlwaysBundled(paramKind, isOfRequest ? { ...paramRef, namespace: namespaceOf(param) } : paramRef, [param]),
+      isAlwaysBundled(paramKind, usesRequestNamespace ? { ...paramRef, namespace: namespaceOf(param) } : paramRef, [
+        param,
+      ]),
     );
-  if (found.length === 0) return [{ binding }];
-  if (!isOfRequest) return found.map((param) => ({ binding: bare, param }));
-  // The param is in the namespace of each request, and the bundle has those of some namespaces.
+  if (selectedParams.length === 0) return [{ binding }];
+  if (!usesRequestNamespace) return selectedParams.map((param) => ({ binding: withoutParamRef, param }));
+
+  // The param is looked up in the namespace of each request, and the bundle has it only for some namespaces. Each of
+  // those gets a binding of its own, and the original binding serves all others from the cluster.
   const { matchResources } = binding;
   return [
-    ...found.map((param) => ({
-      binding: { ...bare, matchResources: byNamespace('In', [namespaceOf(param)], matchResources) },
+    ...selectedParams.map((param) => ({
+      binding: { ...withoutParamRef, matchResources: byNamespace('In', [namespaceOf(param)], matchResources) },
       param,
     })),
-    { binding: { ...binding, matchResources: byNamespace('NotIn', found.map(namespaceOf), matchResources) } },
+    { binding: { ...binding, matchResources: byNamespace('NotIn', selectedParams.map(namespaceOf), matchResources) } },
   ];
 }
 
-function named<Named extends { readonly name: string }>(
-  one: Named,
+/** Appends the param's namespace and name to the name of a policy or binding, if there are several `copies` of it. */
+function namedAfterParam<Named extends { readonly name: string }>(
+  original: Named,
   param: JsonObject | undefined,
   copies: number,
 ): Named {
-  if (!param || copies === 1) return one;
-  const place = ['namespace', 'name'].map((field) => stringAt(param, 'metadata', field)).filter(Boolean);
-  return { ...one, name: [one.name, ...place].join('.') };
+  if (!param || copies === 1) return original;
+
+  const paramId = ['namespace', 'name'].map((field) => stringAt(param, 'metadata', field)).filter(Boolean);
+  return { ...original, name: [original.name, ...paramId].join('.') };
 }
 
-function inlined({ paramKind: _, ...policy }: CompiledValidatingPolicy, param: JsonObject): CompiledValidatingPolicy {
+/** Removes the policy's `paramKind`, and binds `params` to the literal in each expression that mentions it. */
+function inlineParam(
+  { paramKind: _, ...policy }: CompiledValidatingPolicy,
+  param: JsonObject,
+): CompiledValidatingPolicy {
   const literal = `dyn(${literalText(param, UNTYPED)})`;
-  // The line break ends a comment.
-  const bound = (expression: Expression, value = `variables.${VARIABLE}`): Expression =>
+
+  // The line break ends a comment that the source may end in.
+  const bindParams = (expression: Expression, value = `variables.${PARAMS_VARIABLE}`): Expression =>
     /\bparams\b/.test(expression.source)
       ? { ...expression, source: `[${value}].map(params, ${expression.source}\n)[0]` }
       : expression;
+
   return {
     ...policy,
     // k8s: match conditions have no variables
-    matchConditions: policy.matchConditions.map((one) => ({ ...one, expression: bound(one.expression, literal) })),
-    variables: [
-      { name: VARIABLE, expression: { source: literal, code: undefined, type: 'dyn' } },
-      ...policy.variables.map((one) => ({ ...one, expression: bound(one.expression) })),
-    ],
-    validations: policy.validations.map((one) => ({
-      ...one,
-      expression: bound(one.expression),
-      message: one.message || `failed expression: ${one.expression.source.trim().replace(/\s*[\r\n]\s*/g, ' ')}`,
-      ...(one.messageExpression && { messageExpression: bound(one.messageExpression) }),
+    matchConditions: policy.matchConditions.map((condition) => ({
+      ...condition,
+      expression: bindParams(condition.expression, literal),
     })),
-    auditAnnotations: policy.auditAnnotations.map((one) => ({ ...one, valueExpression: bound(one.valueExpression) })),
+    variables: [
+      { name: PARAMS_VARIABLE, expression: sourceOnly(literal) },
+      ...policy.variables.map((variable) => ({ ...variable, expression: bindParams(variable.expression) })),
+    ],
+    validations: policy.validations.map((validation) => ({
+      ...validation,
+      expression: bindParams(validation.expression),
+      message: validation.message || defaultMessage(validation.expression),
+      ...(validation.messageExpression && { messageExpression: bindParams(validation.messageExpression) }),
+    })),
+    auditAnnotations: policy.auditAnnotations.map((annotation) => ({
+      ...annotation,
+      valueExpression: bindParams(annotation.valueExpression),
+    })),
   };
 }

@@ -1,4 +1,7 @@
-/** Native copies: policies that the API server runs too, so that they hold while the function does not answer. */
+/**
+ * Builds native copies: policies that the API server runs too, so that they hold while the function does not answer. A
+ * validating policy gets one if it is marked as a `backstop`, has a binding, and the cluster's version can run it.
+ */
 
 import { compileExpression, lowestVersion, whyNotNative } from '#compiler/compile';
 import { minorOf } from '#engine/kubernetes';
@@ -14,12 +17,16 @@ import { withConditionsOf, withExceptions } from './with-exceptions.ts';
 export interface NativeCopies {
   /** Param watches first, then each policy with its bindings: the order in which to apply them. */
   readonly objects: readonly JsonObject[];
+  /** The names of the policies that have a copy. */
   readonly policies: readonly string[];
   /** For each marked policy that only the function runs, its name and the reason. */
   readonly leftOut: readonly string[];
 }
 
-/** `view` is that of the cluster (`viewOf`), `kubernetes` its minor version, and `excluded` its namespaces without policies. */
+/**
+ * Builds the native copies for one cluster. `view` has the policies as that cluster sees them (`viewOf`), `kubernetes`
+ * is its minor version, such as `1.32`, and `excluded` has the names and patterns of its namespaces without policies.
+ */
 export function nativeCopiesOf(
   view: CompiledPolicies,
   kubernetes: string | undefined,
@@ -29,23 +36,33 @@ export function nativeCopiesOf(
   const leftOut: string[] = [];
   const policies = view.validating.filter((policy) => {
     if (!policy.backstop || policy.bindings.length === 0) return false;
+
     const { minor, because } = lowestVersion(withConditionsOf(policy, view.activeExceptions));
-    const extension = whyNotNative(policy);
-    if (!extension && kubernetes !== undefined && minor <= minorOf(kubernetes)) return true;
-    const why =
+    const extensionReason = whyNotNative(policy);
+    if (!extensionReason && kubernetes !== undefined && minor <= minorOf(kubernetes)) return true;
+
+    const versionReason =
       kubernetes === undefined ? 'the version of the cluster is not known' : `${because} needs Kubernetes 1.${minor}`;
-    leftOut.push(`${policy.name}: ${extension ?? why}`);
+    leftOut.push(`${policy.name}: ${extensionReason ?? versionReason}`);
     return false;
   });
+
   const copies = policies.flatMap((policy) => {
-    const narrowed = outside(excluded, policy);
-    return withInlineParams(withExceptions(withoutOwnRequests(narrowed, own), view.activeExceptions), view.params);
+    const narrowed = withoutOwnRequests(outside(excluded, policy), own);
+    const excepted = withExceptions(narrowed, view.activeExceptions);
+    return withInlineParams(excepted, view.params);
   });
+
+  // Only a copy that still reads params from the cluster has a `paramKind`.
   const watches = paramWatches(copies.flatMap(({ paramKind }) => paramKind ?? []));
   return { objects: [...watches, ...copies.flatMap(manifestsOf)], policies: policies.map(({ name }) => name), leftOut };
 }
 
-/** The policy without the namespaces of these names and patterns. */
+/**
+ * Narrows a policy so that it skips the excluded namespaces. Names go into its `namespaceSelector`. A selector cannot
+ * match a pattern, so patterns become match conditions. Those are compiled, because simulations run the result in the
+ * engine.
+ */
 export function outside<Policy extends BoundPolicy>(excluded: readonly string[], policy: Policy): Policy {
   const names = excluded.filter((name) => !isPattern(name));
   const conditions = outsideOfPatterns(excluded).map(({ name, expression: source }) => {

@@ -1,4 +1,7 @@
-/** What an API server of some version can run itself. */
+/**
+ * Builds the files of `postern export`: the policies that an API server of a given version can run itself. Unlike
+ * native copies, they include mutating policies, and their params stay objects.
+ */
 
 import { lowestVersion, whyNotNative } from '#compiler/compile';
 import { minorOf } from '#engine/kubernetes';
@@ -15,7 +18,10 @@ export interface NativeFiles {
   readonly leftOut: readonly string[];
 }
 
-/** The policies are the view of a cluster (`viewOf`). `version` is a minor version, such as `1.32`. */
+/**
+ * Writes each policy with its exceptions as manifests, or gives the reason why it is left out. The policies are the
+ * view of a cluster (`viewOf`). `version` is a minor version, such as `1.32`.
+ */
 export function nativeFiles(
   { validating, mutating, params, activeExceptions }: CompiledPolicies,
   version: string,
@@ -24,15 +30,16 @@ export function nativeFiles(
   // A validating policy, a mutating one and the file of the params can have the same name.
   const add = (name: string, objects: readonly JsonObject[]) =>
     files.set(name, [...(files.get(name) ?? []), ...objects]);
-  const excepted = (policy: BoundPolicy): BoundPolicy =>
+  const withOwnExceptions = (policy: BoundPolicy): BoundPolicy =>
     'mutations' in policy ? mutationWithExceptions(policy, activeExceptions) : withExceptions(policy, activeExceptions);
   const leftOut: string[] = [];
+
   for (const policy of [...validating, ...mutating]) {
     const { minor, because } = lowestVersion(withConditionsOf(policy, activeExceptions));
-    const extension = whyNotNative(policy);
-    if (extension) leftOut.push(`${policy.name}: ${extension}`);
+    const extensionReason = whyNotNative(policy);
+    if (extensionReason) leftOut.push(`${policy.name}: ${extensionReason}`);
     else if (minor > minorOf(version)) leftOut.push(`${policy.name}: ${because} needs Kubernetes 1.${minor}`);
-    else add(policy.name, manifestsOf(excepted(policy)));
+    else add(policy.name, manifestsOf(withOwnExceptions(policy)));
   }
   if (params.length > 0) add('params', params);
   return { files: Object.fromEntries(files), leftOut };

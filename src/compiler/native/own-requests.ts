@@ -1,9 +1,18 @@
-/** A native copy must not block the sync that would change it. A name alone gains nobody anything. */
+/**
+ * Adds match conditions to a native copy, so that it skips postern's own requests. A copy must not block the sync that
+ * would change it.
+ *
+ * Anybody can give an object one of postern's names. So a name alone is never enough: the request must also be a dry
+ * run, or come from a user who could delete the copy anyway.
+ */
 import type { CompiledValidatingPolicy } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { NOT_OWN_OBJECT, type OwnObjects, unlessOwnObject } from './own-objects.ts';
 
-/** A dry run stores nothing. */
+/**
+ * CEL that is false for postern's probe, a dry run of an IngressClass. It needs no access check, because a dry run
+ * stores nothing.
+ */
 export const NOT_PROBE =
   "!(request.resource.resource == 'ingressclasses' && request.dryRun && has(request.name) && request.name == 'postern-probe')";
 
@@ -11,11 +20,14 @@ const SYNC_CONDITION = 'postern-sync';
 const OWN_NAMES = "'postern', 'zzz-postern', 'postern-preflight', 'postern-facts'";
 const FIRST_NAME = "'0-postern'";
 
-/** Whoever may delete the binding gains nothing by passing it. */
+/** CEL that is true if the user may delete policy bindings. Such a user gains nothing by bypassing a copy. */
 const MAY_DELETE_BINDING =
   "authorizer.group('admissionregistration.k8s.io').resource('validatingadmissionpolicybindings').check('delete').allowed()";
 
-/** Keep this text as it is: after a change, `status` reports each copy that has it as out of date. */
+/**
+ * Writes the CEL that is false for a sync's request for a webhook configuration or an RBAC object with one of these
+ * names. Keep this text as it is: after a change, `status` reports each copy that has it as out of date.
+ */
 function notSync(names: string): string {
   return `!(request.resource.group in ['admissionregistration.k8s.io', 'rbac.authorization.k8s.io'] &&
   has(request.name) && request.name in [${names}] &&
@@ -29,19 +41,23 @@ export interface OwnRequests {
   readonly ownObjects?: readonly OwnObjects[];
 }
 
-/** The policy, for `manifestsOf`, without the probe and without writes of postern's webhooks and other objects. */
+/**
+ * Adds the match conditions that skip the probe and the writes of postern's webhooks and other objects. Each is added
+ * only if the policy's rules can match such a request. They are not compiled, so the result is only fit for
+ * `manifestsOf`.
+ */
 export function withoutOwnRequests(
   policy: CompiledValidatingPolicy,
   { usesFirstName, ownObjects = [] }: OwnRequests = {},
 ): CompiledValidatingPolicy {
   const rules = policy.matchConstraints?.resourceRules ?? [];
-  const matches = (group: string): boolean =>
+  const matchesGroup = (group: string): boolean =>
     rules.some(({ apiGroups = [] }) => apiGroups.includes('*') || apiGroups.includes(group));
 
   const configurations = usesFirstName ? `${FIRST_NAME}, ${OWN_NAMES}` : OWN_NAMES;
   const guards = [
-    { name: 'postern-probe', source: matches('networking.k8s.io') && NOT_PROBE },
-    { name: SYNC_CONDITION, source: matches('admissionregistration.k8s.io') && notSync(configurations) },
+    { name: 'postern-probe', source: matchesGroup('networking.k8s.io') && NOT_PROBE },
+    { name: SYNC_CONDITION, source: matchesGroup('admissionregistration.k8s.io') && notSync(configurations) },
     { name: NOT_OWN_OBJECT, source: unlessOwnObject(ownObjects, rules, MAY_DELETE_BINDING) },
   ];
 
@@ -51,7 +67,10 @@ export function withoutOwnRequests(
   return { ...policy, matchConditions: [...policy.matchConditions, ...conditions] };
 }
 
-/** Whether a native copy can match webhook configurations, and was made without `usesFirstName`. */
+/**
+ * Whether the manifest of a native copy could deny a write of the webhook configuration `0-postern`: it can match
+ * webhook configurations, and was made without `usesFirstName`.
+ */
 export function mayDenyFirstConfiguration(copy: JsonObject): boolean {
   const groups = objectsAt(copy, 'spec', 'matchConstraints', 'resourceRules').flatMap((rule) => rule['apiGroups']);
   if (!groups.includes('*') && !groups.includes('admissionregistration.k8s.io')) return false;
