@@ -1,6 +1,14 @@
 /**
- * Narrows a look-up of all objects to one by value. A uniqueness rule goes through every object of a resource to find those that share a
- * value with the request, and in a large cluster that exceeds the cost limit of CEL. `resource.ListBy` returns only those objects.
+ * Narrows a look-up of all objects to one by value. A uniqueness rule goes through every object of a resource to find
+ * those that share a value with the request, and in a large cluster that exceeds the cost limit of CEL.
+ * `resource.ListBy` returns only those objects.
+ *
+ * With `L` for `resource.List("v1", "services", "")`, the test
+ *
+ *   L.items.exists(other, other.spec.clusterIP == object.spec.clusterIP)
+ *
+ * runs over `resource.ListBy("v1", "services", "", "spec.clusterIP", [object.spec.clusterIP]).items` instead. The loop
+ * keeps its test, so the look-up may return too many objects, but never too few.
  */
 
 import {
@@ -25,27 +33,34 @@ import { every, flattened, loop, some } from './loops.ts';
 import { comparedByLike, like } from './strings.ts';
 import { BOOL, type Expr, listType } from './types.ts';
 
-/** Loop variables, each with something that is known of it. */
+/** A fact for each of some loop variables, by the variable's `id`. */
 type Known<Fact> = ReadonlyMap<symbol | undefined, Fact>;
 
-/** A test that only holds for objects with one of these values in the field. */
+/** What a test requires of a listed object: it can only hold for one that has one of these values in the field. */
 interface Demand {
+  /** A path such as `spec.rules[*].host`. */
   readonly field: string;
+  /** An expression for a list of strings. It reads no loop variable. */
   readonly values: Expr;
   readonly match: keyof typeof LOOK_UPS;
 }
 
-/** The function, and its option. The last two also find the objects whose wildcard covers a value, or that a wildcard among the values covers. */
+/**
+ * The function for each way to match, and its last argument if it has one. `host` and `wildcards` also find the objects
+ * whose wildcard covers a value, or that a wildcard among the values covers.
+ */
 const LOOK_UPS = {
   equal: ['resource.ListBy'],
   host: ['resource.ListByHost'],
   wildcards: ['resource.ListBy', 'wildcards'],
 } as const;
 
+/** Replaces each `resource.List` with a look-up by value, where the loop over its items allows that. */
 export function withLookUpsByValue(expr: Expr): Expr {
   return hasListing(expr) ? narrowed(expr, new Map()) : expr;
 }
 
+/** Whether the node is `resource.List(apiVersion, resource, namespace)`. */
 function isListing({ kind, name, args }: Expr): boolean {
   return kind === 'call' && name === 'resource.List' && args.length === 3;
 }
@@ -54,9 +69,10 @@ export function hasListing(expr: Expr): boolean {
   return isListing(expr) || expr.args.some(hasListing);
 }
 
-/** `lists`: what each variable of the loops around it runs over. */
+/** Narrows the listings in an expression. `lists` has the list that each variable of the enclosing loops runs over. */
 function narrowed(expr: Expr, lists: Known<Expr>): Expr {
   if (!hasListing(expr)) return expr;
+  // Fusing changes how the CEL reads, so it is kept only if it removes all listings.
   const fused = fusedTest(expr);
   if (fused) {
     const result = narrowed(fused, lists);
@@ -65,9 +81,12 @@ function narrowed(expr: Expr, lists: Known<Expr>): Expr {
   const [item] = expr.arity === 1 ? declaredBy(expr) : [];
   const inner = item ? new Map(lists).set(item.id, arg(expr, 0)) : lists;
   const args = expr.args.map((part, index) => narrowed(part, index === 0 ? lists : inner));
+
+  // Only a loop that tests the items of a listing can be narrowed.
   const items = unnamed(arg(expr, 0));
   const listing = unnamed(arg(items, 0));
   if (!item || expr.name === 'map' || items.kind !== 'select' || !isListing(listing)) return { ...expr, args };
+  // The result of `all` depends only on the items that fail its test.
   const test = expr.name === 'all' ? not(arg(expr, 2)) : arg(expr, 2);
   const demand = demandOf(test, new Map([[item.id, '']]), lists);
   if (!demand) return { ...expr, args };
@@ -77,7 +96,10 @@ function narrowed(expr: Expr, lists: Known<Expr>): Expr {
   return { ...expr, args: args.with(0, named(name, select(found, 'items', items.type))) };
 }
 
-/** A test of a list that is computed from a listing, such as `host in items.map(…)`, as a loop over the listed objects themselves. */
+/**
+ * Rewrites a test of a list that is computed from a listing, such as `host in items.map(…)`, as a loop over the listed
+ * objects themselves. Returns `undefined` for any other expression.
+ */
 function fusedTest(expr: Expr): Expr | undefined {
   const isSearch = expr.kind === 'loop' && expr.arity === 1 && expr.type.kind === 'bool';
   const list = arg(expr, isSearch ? 0 : 1);
@@ -87,22 +109,26 @@ function fusedTest(expr: Expr): Expr | undefined {
   return quantifier(pipeline(list), (item) => substitute(arg(expr, 2), arg(expr, 1), item));
 }
 
+/** Whether the node is a loop with one variable, or `flatten`: a step that `some` can fuse. */
 function isStep({ kind, name, arity }: Expr): boolean {
   return (kind === 'loop' && arity === 1) || (kind === 'method' && name === 'flatten');
 }
 
-/** The list without the names of its steps, which would keep `some` from fusing them. */
+/** Removes the `named` wrappers from the steps that compute a list. They would keep `some` from fusing the steps. */
 function pipeline(given: Expr): Expr {
   const list = unnamed(given);
   return isStep(list) ? { ...list, args: list.args.with(0, pipeline(arg(list, 0))) } : list;
 }
 
-/** `a.?b.orValue([])` has the items of `a.b`. */
+/** Removes an `.orValue([])`, which adds no items to a list. */
 function withoutDefault(list: Expr): Expr {
   return list.kind === 'method' && list.name === 'orValue' && same(arg(list, 1), EMPTY) ? arg(list, 0) : list;
 }
 
-/** The field of the listed object that an expression reads, such as `.spec.rules[*].host`. */
+/**
+ * Returns the path in the listed object that an expression reads, such as `.spec.rules[*].host`, or `undefined` if it
+ * is no such read. `fields` has the path for which each loop variable stands, which is empty for the object itself.
+ */
 function fieldRead(expr: Expr, fields: Known<string>): string | undefined {
   if (expr.id) return fields.get(expr.id);
   const key = expr.kind === 'select' || expr.kind === 'optional' ? constant(arg(expr, 1)) : undefined;
@@ -111,19 +137,27 @@ function fieldRead(expr: Expr, fields: Known<string>): string | undefined {
   return /^[A-Za-z]\w*$/.test(key ?? '') ? `${parent}.${key}` : `${parent}["${key}"]`;
 }
 
-/** The two values that the term compares: for equality, or with one or each of them as a pattern. */
+/** Returns the two values that a term compares, and how: for equality, or with one or each of them as a glob. */
 function comparisonIn(term: Expr): readonly [Expr, Expr, Demand['match']] | undefined {
   if (isOperator(term, '==')) return [arg(term, 0), arg(term, 1), 'equal'];
   const [text, pattern] = comparedByLike(termsOf(term, '||')[0] ?? term) ?? [];
   if (!text || !pattern) return undefined;
   const isCompared = same(term, like(text, pattern)) || same(term, or(like(text, pattern), like(pattern, text)));
-  return isCompared ? [text, pattern, text.type.isHost && pattern.type.isHost ? 'host' : 'wildcards'] : undefined;
+  if (!isCompared) return undefined;
+  return [text, pattern, text.type.isHost && pattern.type.isHost ? 'host' : 'wildcards'];
 }
 
-/** `before`: the terms of the tests around this one that read no loop variable. They may guard the value. */
+/**
+ * Finds the first term of a test that compares a field of the listed object with a string from the request. `fields` is
+ * as in `fieldRead`, and `lists` as in `narrowed`.
+ *
+ * `before` has the terms of the enclosing tests that read no loop variable. The value moves out of the loop, so it
+ * takes along such terms, which may guard it.
+ */
 function demandOf(test: Expr, fields: Known<string>, lists: Known<Expr>, before: Expr = TRUE): Demand | undefined {
   const terms = termsOf(test, '&&');
   const guard = and(before, ...terms.filter((term) => isClosed(term) && !hasListing(term)));
+
   const demand = (field: string | undefined, value: Expr, match: Demand['match'] = 'equal'): Demand | undefined => {
     const isText = value.type.kind === 'string' && !value.type.isNullable;
     // A look-up by namespace would return all objects of that namespace, which can still be too many.
@@ -131,54 +165,76 @@ function demandOf(test: Expr, fields: Known<string>, lists: Known<Expr>, before:
     const values = allValues(value, lists) ?? computedValue(value, guard);
     return values && { field: field.slice(1), values, match };
   };
-  const inTerm = (term: Expr): Demand | undefined => {
+  const demandOfTerm = (term: Expr): Demand | undefined => {
     const [first, second, match] = comparisonIn(term) ?? [];
     if (first && second)
       return demand(fieldRead(first, fields), second, match) ?? demand(fieldRead(second, fields), first, match);
-    const [a, b] = [arg(term, 0), arg(term, 1)];
-    const list = fieldRead(withoutDefault(isOperator(term, 'in') ? b : a), fields);
-    if (list === undefined) return undefined;
-    if (isOperator(term, 'in')) return b.type.kind === 'list' ? demand(`${list}[*]`, a) : undefined;
-    const isSearch = term.kind === 'loop' && term.name === 'exists' && term.arity === 1 && a.type.kind === 'list';
-    return isSearch ? demandOf(arg(term, 2), new Map(fields).set(b.id, `${list}[*]`), lists, guard) : undefined;
+
+    // `value in <list of the object>`
+    if (isOperator(term, 'in')) {
+      const searched = arg(term, 1);
+      const path = fieldRead(withoutDefault(searched), fields);
+      return path !== undefined && searched.type.kind === 'list' ? demand(`${path}[*]`, arg(term, 0)) : undefined;
+    }
+
+    // `<list of the object>.exists(item, …)`
+    const range = arg(term, 0);
+    const path = fieldRead(withoutDefault(range), fields);
+    const isSearch = term.kind === 'loop' && term.name === 'exists' && term.arity === 1 && range.type.kind === 'list';
+    if (path === undefined || !isSearch) return undefined;
+    return demandOf(arg(term, 2), new Map(fields).set(arg(term, 1).id, `${path}[*]`), lists, guard);
   };
-  return terms.map(inTerm).find(Boolean);
+  return terms.map(demandOfTerm).find(Boolean);
 }
 
-/** A value that is computed from the request alone. A constant, such as a phase, can be that of most objects. */
+/**
+ * Builds `guard ? [value] : []` for a value that is computed from the request alone. Returns `undefined` for any other,
+ * also for a constant: one such as a phase can be that of most objects.
+ */
 function computedValue(value: Expr, guard: Expr): Expr | undefined {
   return value.kind !== 'literal' && isClosed(value) && !hasListing(value)
     ? choose(guard, listOf([value]), EMPTY)
     : undefined;
 }
 
-/** A list with at least these items that needs no look-up, if filters are all that do. */
+/** Drops the outer filters of a list while it depends on a listing. The result has at least the same items. */
 function unfiltered(list: Expr): Expr {
   const inner = unnamed(list);
   return hasListing(list) && inner.kind === 'loop' && inner.name === 'filter' ? unfiltered(arg(inner, 0)) : list;
 }
 
-/** All values that a field of the request takes in the turns of the loops around it, so that one look-up serves them all. */
+/**
+ * Builds the list of all values that a field of the request takes in the enclosing loops, so that one look-up serves
+ * them all. For `rule.host` in a loop over `rules`, that is `rules.filter(rule, has(rule.host)).map(rule, rule.host)`.
+ * Returns `undefined` if the value is not such a field.
+ */
 function allValues(given: Expr, lists: Known<Expr>): Expr | undefined {
+  // Write the path with plain selections, and collect the `has` that each needs.
   const guards: Expr[] = [];
-  const plain = (expr: Expr): Expr => {
+  const plainPath = (expr: Expr): Expr => {
     if (expr.kind !== 'select' && expr.kind !== 'optional') return expr;
-    const parent = plain(unnamed(arg(expr, 0)));
+    const parent = plainPath(unnamed(arg(expr, 0)));
     if (!expr.type.isRequired) guards.push(node('has', '', [parent, arg(expr, 1)], BOOL));
     return select(parent, arg(expr, 1), expr.type);
   };
-  const value = plain(withoutDefault(unnamed(given)));
+  const value = plainPath(withoutDefault(unnamed(given)));
+
+  // Find where the path begins. All of its keys must be constant.
   let root = value;
   for (; root.kind === 'select'; root = arg(root, 0)) if (constant(arg(root, 1)) === undefined) return undefined;
-  const isThere = and(...guards);
+  const isPresent = and(...guards);
+
   // A policy that matches DELETE chooses between `object` and `oldObject`.
   const objects = isOperator(root, '?') ? root.args.slice(1) : [root];
-  if (objects.every(({ kind }) => kind === 'name')) return choose(isThere, listOf([value]), EMPTY);
+  if (objects.every(({ kind }) => kind === 'name')) return choose(isPresent, listOf([value]), EMPTY);
+
+  // Otherwise it must begin at a loop variable. The list of that loop can in turn be a field of an outer loop's item.
   const over = root.id && unfiltered(lists.get(root.id) ?? EMPTY);
   if (!over || !lists.has(root.id) || over.type.kind !== 'list' || hasListing(over)) return undefined;
   const nested = isClosed(over) ? undefined : allValues(over, lists);
   const items = nested ? flattened(nested) : over;
   if (!isClosed(items)) return undefined;
-  const present = mentions(isThere, root) ? loop('filter', items, [root], [isThere], items.type) : items;
+
+  const present = mentions(isPresent, root) ? loop('filter', items, [root], [isPresent], items.type) : items;
   return same(value, root) ? present : loop('map', present, [root], [value], listType(value.type));
 }

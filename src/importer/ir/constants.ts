@@ -1,4 +1,4 @@
-/** Evaluates a call whose arguments are literals, as the prefilter does. */
+/** Folds calls whose arguments are literals, with the evaluator of the prefilter. */
 
 import { evaluatorFor } from '#compiler/prefilter/constants.ts';
 import { constant, node } from '#compiler/prefilter/tree/node.ts';
@@ -9,7 +9,10 @@ import type { Expr } from './types.ts';
 
 const evaluator = once(() => evaluatorFor(DEFAULT_VERSION));
 
-/** The call stays if it fails, or if its result is no string, bool or int. */
+/**
+ * Evaluates a function or method whose arguments are all string, bool or int literals: `"ab".startsWith("a")` becomes
+ * `true`. The call stays if it fails, or if its result has another type.
+ */
 export function folded(expr: Expr): Expr {
   const { kind, name, args } = expr;
   if ((kind !== 'call' && kind !== 'method') || name === 'dyn') return expr;

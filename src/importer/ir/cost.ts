@@ -1,6 +1,7 @@
 /**
- * Estimates what an expression costs for a large but ordinary object. CEL stops at a limit that the other engines do not have, and the
- * failure policy then decides. Each node counts as 1, and a loop multiplies its body by the length of its list.
+ * Estimates what an expression costs for a large but ordinary object. CEL stops at a limit that the other engines do
+ * not have, and the failure policy then decides. Each node counts as 1, and a loop multiplies its body by the length of
+ * its list.
  */
 
 import { isList } from '#engine/values';
@@ -27,41 +28,53 @@ const OTHER_LENGTH = 10;
 /** Objects of one kind, in a namespace and in the cluster. */
 const [IN_NAMESPACE, IN_CLUSTER] = [500, 3_000];
 
-/** The values of the variables that expressions refer to by name. */
+/** The policy's variables by name, without `variables.` in front. */
 type Variables = ReadonlyMap<string, Expr>;
 
+/** Estimates the number of items in a list. */
 function lengthOf(list: Expr, variables: Variables): number {
-  const inner = (part: Expr): number => lengthOf(part, variables);
+  const lengthOfPart = (part: Expr): number => lengthOf(part, variables);
   if (isList(list.value)) return list.value.length;
   if (list.kind === 'list') return list.args.length;
+
   if (list.kind === 'name') {
     const value = variables.get(list.name.replace('variables.', ''));
-    return value?.kind === 'literal' ? inner(value) : OTHER_LENGTH;
+    return value?.kind === 'literal' ? lengthOfPart(value) : OTHER_LENGTH;
   }
-  if (isOperator(list, '+')) return list.args.reduce((sum, part) => sum + inner(part), 0);
-  if (isOperator(list, '?')) return Math.max(...list.args.slice(1).map(inner));
+
+  if (isOperator(list, '+')) return list.args.reduce((sum, part) => sum + lengthOfPart(part), 0);
+  if (isOperator(list, '?')) return Math.max(...list.args.slice(1).map(lengthOfPart));
   if (list.kind === 'select' || list.kind === 'optional') {
-    const [parent, field = ''] = [arg(list, 0), constant(arg(list, 1))];
+    const parent = arg(list, 0);
+    const field = constant(arg(list, 1)) ?? '';
+    // The third argument of a look-up is the namespace.
     if (parent.name === 'resource.List') return arg(parent, 2).value === '' ? IN_CLUSTER : IN_NAMESPACE;
     return (Object.hasOwn(LENGTHS, field) && LENGTHS[field]) || OTHER_LENGTH;
   }
+
+  // A list that is computed from another is taken to be as long as that one.
   const isDerived = ['named', 'loop', 'method', 'call'].includes(list.kind) && list.args[0]?.type.kind !== 'string';
-  return isDerived ? inner(arg(list, 0)) : OTHER_LENGTH;
+  return isDerived ? lengthOfPart(arg(list, 0)) : OTHER_LENGTH;
 }
 
-/** Whether the expression, or a variable that it defines, would exceed the limit. */
+/**
+ * Whether the expression, or a `named` part of it, would exceed the limit. Such a part becomes a variable of the
+ * policy, which has a limit of its own.
+ */
 export function exceedsCostLimit(whole: Expr, variables: Variables): boolean {
-  const ofVariables = new Map<Expr, number>();
+  const variableCosts = new Map<Expr, number>();
   const costOf = (expr: Expr): number => {
     if (expr.kind === 'named') {
-      if (!ofVariables.has(expr)) ofVariables.set(expr, costOf(arg(expr, 0)));
+      if (!variableCosts.has(expr)) variableCosts.set(expr, costOf(arg(expr, 0)));
       return 1;
     }
-    const [first = 0, ...others] = expr.args.filter(({ kind }) => kind !== 'literal').map(costOf);
-    const rest = others.reduce((sum, cost) => sum + cost, 0);
-    if (expr.kind === 'loop') return first + lengthOf(arg(expr, 0), variables) * rest;
+
+    const [firstCost = 0, ...laterCosts] = expr.args.filter(({ kind }) => kind !== 'literal').map(costOf);
+    const laterCost = laterCosts.reduce((sum, cost) => sum + cost, 0);
+    if (expr.kind === 'loop') return firstCost + lengthOf(arg(expr, 0), variables) * laterCost;
+
     const isSearch = isOperator(expr, 'in') && arg(expr, 1).type.kind === 'list';
-    return first + rest + (isSearch ? lengthOf(arg(expr, 1), variables) : 1);
+    return firstCost + laterCost + (isSearch ? lengthOf(arg(expr, 1), variables) : 1);
   };
-  return [costOf(whole), ...ofVariables.values()].some((cost) => cost > COST_LIMIT);
+  return [costOf(whole), ...variableCosts.values()].some((cost) => cost > COST_LIMIT);
 }

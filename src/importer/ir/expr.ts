@@ -1,9 +1,15 @@
-/** Makes and compares nodes of the intermediate form. */
+/**
+ * Builds and compares the nodes of the intermediate representation (IR): the expression trees into which Kyverno's
+ * rules and Rego are translated, and which print.ts writes as CEL. types.ts defines `Expr`.
+ *
+ * The builders here make a node as it is asked for. Those of logic.ts and loops.ts also fold constants, so use them for
+ * operators and loops.
+ */
 
 import { isList, type Json, stringifyJson } from '#engine/values';
 import { commonType, DYN, type Expr, listType, type Type, typeOfJson } from './types.ts';
 
-/** JSON scalars stand for their literals. */
+/** An expression, or a JSON scalar that stands for its literal. */
 export type Operand = Expr | string | number | boolean | null;
 
 export function exprOf(operand: Operand): Expr {
@@ -23,18 +29,25 @@ export const FALSE: Expr = literal(false);
 export const NULL: Expr = literal(null);
 export const EMPTY: Expr = literal([]);
 
+/** Builds a reference to a name that CEL has in scope, such as `object`. */
 export function identifier(name: string, type: Type = DYN): Expr {
   return node('name', name, [], type);
 }
 
+/** Builds a new loop variable. It is identified by its `id`, and the printer changes its name if that is taken. */
 export function local(name: string, type: Type): Expr {
   return { ...node('local', name, [], type), id: Symbol(name) };
 }
 
+/**
+ * Marks a value to become a variable of the policy (`hoist` in print.ts), with `name` as a proposal. A literal or a
+ * plain name is returned as it is.
+ */
 export function named(name: string, value: Expr): Expr {
   return value.args.length === 0 ? value : node('named', name, [value], value.type);
 }
 
+/** Gives an expression another static type. The printed CEL gets no conversion. */
 export function typed(expr: Expr, type: Type): Expr {
   return { ...expr, type };
 }
@@ -47,35 +60,44 @@ export function method(target: Expr, name: string, type: Type, ...args: readonly
   return node('method', name, [target, ...args], type);
 }
 
+/**
+ * Builds `of.key` or `of[key]`, which fails in CEL if the key is absent. `fieldOf` in value.ts also tracks presence.
+ */
 export function select(of: Expr, key: Operand, type: Type = of.type.item ?? DYN): Expr {
   return node('select', '', [of, key], type);
 }
 
+/** Builds a list. If all items are literals, the result is one literal. */
 export function listOf(items: readonly Expr[]): Expr {
   if (items.every(({ kind }) => kind === 'literal')) return literal(items.map(({ value }) => value ?? null));
   return node('list', '', items, listType(commonType(items.map(({ type }) => type))));
 }
 
-/** A map, or with `typeName` a message such as `JSONPatch{…}`. */
+/** Builds a map, or with `typeName` a message such as `JSONPatch{…}`. */
 export function mapOf(entries: readonly (readonly [Operand, Operand])[], typeName = ''): Expr {
   return node('map', typeName, entries.flat(), { kind: 'map' });
 }
 
-/** The items of a list that is written out. */
+/** Returns the items of a list that is written out, and `undefined` for any other expression. */
 export function itemsOf(expr: Expr): readonly Expr[] | undefined {
   if (isList(expr.value)) return expr.value.map(literal);
   return expr.kind === 'list' ? expr.args : undefined;
 }
 
+/** Returns the value behind any `named` wrappers. */
 export function unnamed(expr: Expr): Expr {
   return expr.kind === 'named' ? unnamed(arg(expr, 0)) : expr;
 }
 
-/** The value of a string literal. */
+/** Returns the value of a string literal, and `undefined` for any other expression. */
 export function constant({ value }: Expr): string | undefined {
   return typeof value === 'string' ? value : undefined;
 }
 
+/**
+ * Returns an argument of a node, or the literal `null` if it has none there. So a pattern can be tested without checks
+ * of lengths.
+ */
 export function arg(expr: Expr, index: number): Expr {
   return expr.args[index] ?? NULL;
 }
@@ -84,31 +106,40 @@ export function isOperator(expr: Expr, name: string): boolean {
   return expr.kind === 'operator' && expr.name === name;
 }
 
+/** Returns the variables that a loop declares, and none for any other node. */
 export function declaredBy(expr: Expr): readonly Expr[] {
   return expr.args.slice(1, 1 + (expr.arity ?? 0));
 }
 
-/** Equality up to the names of loop variables. */
+/**
+ * Whether two expressions are equal, apart from their static types and the names of loop variables: `l.all(x, x)` is
+ * the same as `l.all(y, y)`. `pairs` has the variables of the enclosing loops that correspond to each other.
+ */
 export function same(a: Expr, b: Expr, pairs: readonly (readonly [Expr, Expr])[] = []): boolean {
   if (a === b) return true;
   if (a.kind !== b.kind || a.args.length !== b.args.length) return false;
   if (a.id) return a.id === b.id || pairs.some(([left, right]) => left.id === a.id && right.id === b.id);
-  if (a.kind === 'literal')
-    return (
-      a.value === b.value ||
-      (typeof a.value !== 'string' && stringifyJson(a.value ?? null) === stringifyJson(b.value ?? null))
-    );
+  if (a.kind === 'literal') return isSameLiteral(a, b);
   if (a.name !== b.name) return false;
-  const inner = a.arity ? [...pairs, ...declaredBy(a).map((one, index) => [one, arg(b, index + 1)] as const)] : pairs;
-  return a.args.every((one, index) => same(one, arg(b, index), inner));
+
+  const innerPairs = a.arity
+    ? [...pairs, ...declaredBy(a).map((variable, index) => [variable, arg(b, index + 1)] as const)]
+    : pairs;
+  return a.args.every((child, index) => same(child, arg(b, index), innerPairs));
 }
 
+function isSameLiteral(a: Expr, b: Expr): boolean {
+  if (a.value === b.value) return true;
+  return typeof a.value !== 'string' && stringifyJson(a.value ?? null) === stringifyJson(b.value ?? null);
+}
+
+/** Whether `part` occurs anywhere in the expression. */
 export function mentions(expr: Expr, part: Expr): boolean {
-  return same(expr, part) || expr.args.some((one) => mentions(one, part));
+  return same(expr, part) || expr.args.some((child) => mentions(child, part));
 }
 
-/** Whether it uses no variable of a loop around it. */
+/** Whether an expression reads no variable of a loop around it, so that it can be moved out of that loop. */
 export function isClosed(expr: Expr, bound: readonly Expr[] = []): boolean {
   if (expr.id) return bound.some(({ id }) => id === expr.id);
-  return expr.args.every((one) => isClosed(one, [...bound, ...declaredBy(expr)]));
+  return expr.args.every((child) => isClosed(child, [...bound, ...declaredBy(expr)]));
 }

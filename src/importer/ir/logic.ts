@@ -1,4 +1,9 @@
-/** Operators of the intermediate form. Each folds constants, so that front ends can state the general case. */
+/**
+ * Builds the operators of the IR (expr.ts). Each builder folds constants, so a translator can state the general case
+ * and still get short CEL: `and(TRUE, x)` is `x`, and `isIn(x, ["a"])` is `x == "a"`.
+ *
+ * A result can therefore be any kind of node. To ask whether it is always true, test `result.value === true`.
+ */
 
 import { builderFor, type Nodes } from '#compiler/cel-logic';
 import { folded } from './constants.ts';
@@ -22,10 +27,12 @@ import {
 } from './expr.ts';
 import { BOOL, commonType, DYN, type Expr, NUMBER } from './types.ts';
 
+/** Returns the operands of `&&`, `||` or `+`. Any other expression is its own only term. */
 export function termsOf(expr: Expr, operator: string): readonly Expr[] {
   return isOperator(expr, operator) ? expr.args : [expr];
 }
 
+/** Adapts `Expr` to the boolean algebra of `#compiler/cel-logic`. */
 export const NODES: Nodes<Expr> = {
   bool: literal,
   operatorOf: ({ kind, name }) => (kind === 'operator' ? name : undefined),
@@ -52,7 +59,10 @@ const OPPOSITES: Readonly<Record<string, string>> = {
   '<=': '>',
 };
 
-/** A reader follows `a >= b` and `all(x, !y)` more easily than a `!` in front. */
+/**
+ * Negates an expression without a `!` in front, which is easier to read: `a < b` becomes `a >= b`, and `exists(x, y)`
+ * becomes `all(x, !y)`. Returns `undefined` if there is no such form.
+ */
 function opposite(expr: Expr): Expr | undefined {
   if (expr.kind === 'literal') return literal(!expr.value);
   if (isOperator(expr, '?')) return choose(arg(expr, 0), not(arg(expr, 1)), not(arg(expr, 2)));
@@ -62,11 +72,12 @@ function opposite(expr: Expr): Expr | undefined {
       name: expr.name === 'all' ? 'exists' : 'all',
       args: expr.args.with(-1, not(expr.args.at(-1) ?? NULL)),
     };
+
   const name = expr.kind === 'operator' && OPPOSITES[expr.name];
   return name ? { ...expr, name } : undefined;
 }
 
-/** `test ? yes : no`. */
+/** Builds `test ? yes : no`. A choice between bools with a literal side becomes `&&` or `||`. */
 export function choose(test: Expr, yes: Expr, no: Expr): Expr {
   if (test.kind === 'literal') return test.value ? yes : no;
   if (same(yes, no)) return yes;
@@ -75,40 +86,49 @@ export function choose(test: Expr, yes: Expr, no: Expr): Expr {
   return node('operator', '?', [test, yes, no], type);
 }
 
-/** Whether a comparison holds for two values with this difference. */
+/** Whether `a <operator> b` holds, given a number with the sign of `a - b`. */
 export function holdsFor(operator: string, difference: number): boolean {
   if (operator === '!=') return difference !== 0;
-  return operator.includes(difference === 0 ? '=' : difference < 0 ? '<' : '>');
+  if (difference === 0) return operator.includes('=');
+  return operator.includes(difference < 0 ? '<' : '>');
 }
 
+/**
+ * Builds a comparison with `==`, `!=`, `<`, `<=`, `>` or `>=`. In an equality, a literal moves to the right side, where
+ * other code looks for it.
+ */
 export function compare(left: Expr, operator: string, operand: Operand): Expr {
   const right = exprOf(operand);
   if (typeof left.value === 'number' && typeof right.value === 'number')
     return literal(holdsFor(operator, left.value - right.value));
   if (operator === '!=') return not(compare(left, '==', right));
+
   if (operator === '==') {
     if (same(left, right)) return TRUE;
     if (left.kind === 'literal')
       return right.kind === 'literal' ? literal(same(left, right)) : compare(right, '==', left);
     if (left.type.kind === 'bool' && typeof right.value === 'boolean') return right.value ? left : not(left);
   }
+
   return node('operator', operator, [left, right], BOOL);
 }
 
+/** Builds `item in list`. It becomes plain comparisons for a list of at most one item, or if those can be folded. */
 export function isIn(item: Expr, list: Expr): Expr {
   const items = itemsOf(list);
   if (items && (items.length < 2 || item.kind === 'literal'))
-    return or(...items.map((one) => compare(item, '==', one)));
+    return or(...items.map((candidate) => compare(item, '==', candidate)));
   return node('operator', 'in', [item, list], BOOL);
 }
 
-/** Joins strings, or lists. */
+/** Builds `a + b + …` for strings or for lists. It drops empty operands, and merges neighbours that are written out. */
 export function concat(...operands: readonly Operand[]): Expr {
   const given = operands.map(exprOf);
   const parts: Expr[] = [];
-  for (const part of given.flatMap((one) => termsOf(one, '+'))) {
+  for (const part of given.flatMap((operand) => termsOf(operand, '+'))) {
     const last = parts.at(-1) ?? NULL;
-    const [before, after] = [itemsOf(last), itemsOf(part)];
+    const before = itemsOf(last);
+    const after = itemsOf(part);
     if (part.value === '' || after?.length === 0) continue;
     if (before && after) parts.splice(-1, 1, listOf([...before, ...after]));
     else if (constant(last) && constant(part)) parts.splice(-1, 1, literal(`${last.value}${part.value}`));
@@ -123,7 +143,7 @@ export function sizeOf(expr: Expr): Expr {
   return known === undefined ? call('size', NUMBER, expr) : literal(known);
 }
 
-/** The node with other arguments, folded again. */
+/** Builds a node again with other arguments, and folds it as its builder would. Code that rewrites a tree uses this. */
 export function rebuild(expr: Expr, args: readonly Expr[]): Expr {
   const [a = NULL, b = NULL, c = NULL] = args;
   const { kind, name } = expr;
@@ -135,18 +155,26 @@ export function rebuild(expr: Expr, args: readonly Expr[]): Expr {
     if (name === '+' && expr.type.kind !== 'number') return concat(...args);
     if (name in OPPOSITES) return compare(a, name, b);
   }
-  const hasNoTurn = kind === 'loop' && (same(a, EMPTY) || same(a, literal({})));
-  if (hasNoTurn && expr.type.kind === 'list') return typed(EMPTY, expr.type);
-  if (kind === 'loop' && expr.type.kind === 'bool' && (hasNoTurn || args.at(-1)?.value === (name === 'all')))
-    return literal(name === 'all');
+
+  if (kind === 'loop') {
+    const isOverNothing = same(a, EMPTY) || same(a, literal({}));
+    if (isOverNothing && expr.type.kind === 'list') return typed(EMPTY, expr.type);
+
+    // `all(x, true)` and `exists(x, false)` have the same result for any list as for an empty one.
+    const resultIfEmpty = name === 'all';
+    const isConstant = isOverNothing || args.at(-1)?.value === resultIfEmpty;
+    if (expr.type.kind === 'bool' && isConstant) return literal(resultIfEmpty);
+  }
+
   if (kind === 'call' && name === 'size') return sizeOf(a);
   return kind === 'named' ? named(name, a) : folded({ ...expr, args });
 }
 
+/** Replaces each occurrence of `part` in an expression, and folds the result. */
 export function substitute(expr: Expr, part: Expr, replacement: Expr): Expr {
   if (same(expr, part)) return replacement;
   return rebuild(
     expr,
-    expr.args.map((one) => substitute(one, part, replacement)),
+    expr.args.map((child) => substitute(child, part, replacement)),
   );
 }

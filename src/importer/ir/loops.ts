@@ -1,4 +1,7 @@
-/** Loops of the intermediate form. A test over a computed list is fused with the loops that compute it. */
+/**
+ * Builds the loops of the IR (expr.ts), which are printed as CEL's macros. A `Body` is called at once, with the loop's
+ * variable, and returns the expression for one item.
+ */
 
 import { refuse } from '../input.ts';
 import {
@@ -20,35 +23,54 @@ import { BOOL, DYN, type Expr, listType, PLAIN, type Type } from './types.ts';
 
 type Body = (item: Expr) => Expr;
 
+/** Names that a loop variable must not get, because they mean something else in CEL or in a policy. */
 const RESERVED =
   /^(?:object|param|request|variable|namespace|type|list|map|string|int|bool|var|function|import|package|loop|const)$/;
 
-/** A variable for the items of a list: `container` for `containers`. */
+/** Builds a new variable for the items of a list, or for the keys of a map. */
 export function itemVariable(list: Expr): Expr {
   return list.type.kind === 'map' ? local('key', PLAIN) : local(itemName(list), list.type.item ?? DYN);
 }
 
+/**
+ * Proposes a name for an item: the singular of the last word of the list's field or variable, such as `container` for
+ * `initContainers`, or else `item`.
+ */
 function itemName(list: Expr): string {
   const isField = list.kind === 'select' || list.kind === 'optional';
-  if (!isField && list.kind !== 'named') return list.args[0] && list.name !== 'map' ? itemName(list.args[0]) : 'item';
+  if (!isField && list.kind !== 'named') {
+    // A list that is derived from another, as by `filter`, has the same items. That does not hold for `map`.
+    const [source] = list.args;
+    return source && list.name !== 'map' ? itemName(source) : 'item';
+  }
+
   const [word = ''] = /[A-Z]?[a-z]{3,}s$/.exec(constant(arg(list, 1)) ?? list.name) ?? [];
   const name = word
     .toLowerCase()
     .replace(/ies$/, 'y')
     .replace(/(?<=ss|x)es$|(?<!s)s$/, '');
+
   return name === '' || RESERVED.test(name) ? 'item' : name;
 }
 
+/** Builds the macro `list.<name>(variables…, bodies…)`, whose result has this type, and folds it. */
 export function loop(name: string, list: Expr, variables: readonly Expr[], bodies: readonly Expr[], type: Type): Expr {
   const made = { ...node('loop', name, [list, ...variables, ...bodies], type), arity: variables.length };
   return rebuild(made, made.args);
 }
 
+/**
+ * Builds `list.exists(item, body)`. `body` can be called more than once, or never.
+ *
+ * The test is fused with the loops that compute the list, so that the list is not built: over `l.filter(x, x.on)` it is
+ * `l.exists(x, x.on && body)`. A body `item == value` gives `value in list`.
+ */
 export function some(list: Expr, body: Body): Expr {
   const items = itemsOf(list);
   if (items && items.length < 2) return or(...items.map(body));
   if (isOperator(list, '?')) return choose(arg(list, 0), some(arg(list, 1), body), some(arg(list, 2), body));
   if (list.kind === 'method' && list.name === 'flatten') return some(arg(list, 0), (inner) => some(inner, body));
+
   if (list.kind === 'loop' && list.arity === 1) {
     return some(arg(list, 0), (item) => {
       const inner = substitute(arg(list, 2), arg(list, 1), item);
@@ -56,6 +78,7 @@ export function some(list: Expr, body: Body): Expr {
       return list.name === 'filter' ? and(inner, body(typed(item, type))) : body(typed(inner, type));
     });
   }
+
   const item = itemVariable(list);
   const test = body(item);
   if (isOperator(test, '==') && same(arg(test, 0), item) && !mentions(arg(test, 1), item))
@@ -63,10 +86,12 @@ export function some(list: Expr, body: Body): Expr {
   return loop('exists', list, [item], [test], BOOL);
 }
 
+/** Builds `list.all(item, body)`, fused as in `some`. */
 export function every(list: Expr, body: Body): Expr {
   return not(some(list, (item) => not(body(item))));
 }
 
+/** Builds `list.filter(item, body)`. */
 export function filtered(list: Expr, body: Body): Expr {
   const item = itemVariable(list);
   const test = body(item);
@@ -74,7 +99,7 @@ export function filtered(list: Expr, body: Body): Expr {
   return loop('filter', list, [item], [test], listType(item.type));
 }
 
-/** For a map, the body gets the keys. */
+/** Builds `list.map(item, body)`. For a map, the body gets the keys. */
 export function mapped(list: Expr, body: Body): Expr {
   const item = itemVariable(list);
   const result = body(item);
@@ -101,6 +126,7 @@ export function keysOf(map: Expr): Expr {
   return mapped(typed(map, { kind: 'map' }), (key) => key);
 }
 
+/** Builds the list of a map's values. Refuses a virtual object that cannot list them. */
 export function valuesOf(map: Expr): Expr {
   if (map.type.kind === 'virtual') return map.type.values?.(map) ?? refuse('this variable can only be read by field');
   return mapped(typed(map, { kind: 'map' }), (key) => select(map, key));

@@ -1,4 +1,10 @@
-/** Mutations in the intermediate form: guarded JSON Patch operations, whose guards all read the object before the patch. */
+/**
+ * Builds mutations in the IR (expr.ts), as steps: JSON Patch operations with a guard. `patchOf` joins them into the
+ * expression of a JSONPatch mutation.
+ *
+ * All guards and values read the object as it is before the patch, while each operation works on the result of those
+ * before it. So the order of steps matters, and `isSetup` and `shifts` mark those that affect others.
+ */
 
 import { escapeToken } from '#engine/jsonpatch';
 import type { Json } from '#engine/values';
@@ -33,8 +39,9 @@ export interface Target extends Value {
 }
 
 export interface Step {
+  /** The guard: the operations are applied only where it is true. */
   readonly when: Expr;
-  /** A list of JSONPatch. */
+  /** An expression for a list of `JSONPatch`. */
   readonly operations: Expr;
   /** It creates an empty parent, so it must not run again after the parent is filled. */
   readonly isSetup?: boolean;
@@ -42,16 +49,19 @@ export interface Step {
   readonly shifts?: boolean;
 }
 
+/** Returns the place of a field or key below `parent`. The key is escaped for the pointer. */
 export function childOf(parent: Target, key: Operand): Target {
   const name = constant(exprOf(key));
   const token = name === undefined ? call('jsonpatch.escapeKey', STRING, key) : escapeToken(name);
   return { ...fieldOf(parent, key), pointer: concat(parent.pointer, '/', token) };
 }
 
+/** Returns the place of an item of a list. In a loop, pass the loop's variable as `item`. */
 export function itemTarget(list: Target, index: Expr, item: Value = itemAt(list, index)): Target {
   return { ...item, pointer: concat(list.pointer, '/', stringOf(index)) };
 }
 
+/** Builds a step with one operation, such as `JSONPatch{op: "add", path: pointer, value: value}`. */
 export function patchStep(op: string, pointer: Expr, value?: Expr, when: Expr = TRUE): Step {
   const entries: (readonly [string, Operand])[] = [
     ['op', op],
@@ -60,37 +70,46 @@ export function patchStep(op: string, pointer: Expr, value?: Expr, when: Expr = 
   return { when, operations: listOf([mapOf(value ? [...entries, ['value', value]] : entries, 'JSONPatch')]) };
 }
 
-/** Creates the map or list if it is missing. */
+/** Builds the step that creates a map or list, as `empty`, if it is missing. */
 export function ensure(target: Target, empty: Json): Step {
   return { ...patchStep('add', target.pointer, literal(empty), not(target.present)), isSetup: true };
 }
 
+/** Adds a condition in front of the guard of each step. */
 export function onlyIf(condition: Expr, steps: readonly Step[]): readonly Step[] {
   return steps.map((step) => ({ ...step, when: and(condition, step.when) }));
 }
 
-/** One expression for the steps. Neighbours share the guard that they begin with. */
+/**
+ * Joins steps into one expression for a list of operations, in their order. Neighbours whose guards begin with the
+ * same term share their common terms. Steps `x` if `a && b` and `y` if `a` give `a ? (b ? [x] : []) + [y] : []`.
+ */
 export function patchOf(given: readonly Step[]): Expr {
   const steps = given.filter(({ when }) => when.value !== false);
   const [first] = steps;
   if (!first) return EMPTY;
-  const [guard = TRUE] = termsOf(first.when, '&&');
-  const end = steps.findIndex(({ when }) => !same(termsOf(when, '&&')[0] ?? TRUE, guard));
-  const run = end < 0 ? steps : steps.slice(0, end);
-  const shared = and(
-    ...termsOf(first.when, '&&').filter((term) =>
-      run.every(({ when }) => termsOf(when, '&&').some((one) => same(one, term))),
-    ),
-  );
-  const rest = (when: Expr): Expr =>
-    and(...termsOf(when, '&&').filter((term) => !termsOf(shared, '&&').some((one) => same(one, term))));
+
+  const leadingTerm = ({ when }: Step): Expr => termsOf(when, '&&')[0] ?? TRUE;
+  const guard = leadingTerm(first);
+  const groupEnd = steps.findIndex((step) => !same(leadingTerm(step), guard));
+  const group = groupEnd < 0 ? steps : steps.slice(0, groupEnd);
+
+  const shared = and(...termsOf(first.when, '&&').filter((term) => group.every(({ when }) => hasTerm(when, term))));
+  const withoutShared = (step: Step): Step => ({
+    ...step,
+    when: and(...termsOf(step.when, '&&').filter((term) => !hasTerm(shared, term))),
+  });
+
   const body =
-    guard.value === true
-      ? concat(...run.map(({ operations }) => operations))
-      : patchOf(run.map((step) => ({ ...step, when: rest(step.when) })));
-  return concat(choose(shared, body, EMPTY), patchOf(steps.slice(run.length)));
+    guard.value === true ? concat(...group.map(({ operations }) => operations)) : patchOf(group.map(withoutShared));
+  return concat(choose(shared, body, EMPTY), patchOf(steps.slice(group.length)));
 }
 
+function hasTerm(conjunction: Expr, term: Expr): boolean {
+  return termsOf(conjunction, '&&').some((candidate) => same(candidate, term));
+}
+
+/** A list, and the variables of a loop over it. Steps are built with these first, and put into the loop afterwards. */
 export interface Iteration {
   readonly list: Expr;
   readonly index: Expr;
@@ -101,15 +120,19 @@ export function iterationOver(list: Expr): Iteration {
   return { list, index: local('i', NUMBER), item: { ...itemVariable(list), over: list } };
 }
 
-/** Whether the test holds for an item. */
+/** Builds the condition that `test`, which reads the iteration's variables, holds for at least one item. */
 export function inSomeTurn({ list, index, item }: Iteration, test: Expr): Expr {
   if (test.value === true) return compare(sizeOf(list), '>', 0);
   return mentions(test, index)
     ? loop('exists', list, [index, item], [test], BOOL)
-    : some(list, (one) => substitute(test, item, one));
+    : some(list, (element) => substitute(test, item, element));
 }
 
-/** Runs the steps for each item that passes the filter. */
+/**
+ * Builds one step that runs `steps` for each item that passes the filter:
+ * `list.transformList(i, item, filter, <patch>)`. With `isDescending` the last item comes first, so that a removal does
+ * not shift the indexes of those still to come.
+ */
 export function repeated(
   { list, index, item }: Iteration,
   filter: Expr,
@@ -120,8 +143,8 @@ export function repeated(
   if (same(patch, EMPTY) || same(list, EMPTY)) return { when: FALSE, operations: EMPTY };
   const isSingle = itemsOf(patch)?.length === 1;
   const bodies = [...(filter.value === true ? [] : [filter]), isSingle ? arg(patch, 0) : patch];
-  const each = loop('transformList', list, [index, item], bodies, listType(DYN));
-  const ordered = isDescending ? method(each, 'reverse', each.type) : each;
+  const patches = loop('transformList', list, [index, item], bodies, listType(DYN));
+  const ordered = isDescending ? method(patches, 'reverse', patches.type) : patches;
   return { when: TRUE, operations: isSingle ? ordered : flattened(ordered) };
 }
 
@@ -134,28 +157,35 @@ export interface Turns {
   readonly iteration: Iteration;
   readonly filter: Expr;
   readonly isDescending: boolean;
-  /** A step that is the same in all turns only needs to run once. */
+  /** Whether a step that is the same for all items only needs to run once. */
   readonly isIdempotent: boolean;
 }
 
-/** Like `repeated`, for steps that also patch what the items share. */
+/**
+ * Like `repeated`, for steps that can also patch places outside of the item. A step whose operations read neither the
+ * index nor the item runs only once, if any item needs it, provided that it is a setup step or `isIdempotent` is set.
+ *
+ * The result has those setup steps first, then the steps that shift no indexes, and last those that do.
+ */
 export function inEachTurn(
   steps: readonly Step[],
   { iteration, filter, isDescending, isIdempotent }: Turns,
 ): readonly Step[] {
   const usesIndex = ({ operations }: Step): boolean => mentions(operations, iteration.index);
   const shared = steps.filter(
-    (one) => (one.isSetup || isIdempotent) && !usesIndex(one) && !mentions(one.operations, iteration.item),
+    (step) => (step.isSetup || isIdempotent) && !usesIndex(step) && !mentions(step.operations, iteration.item),
   );
-  const single = (step: Step): Step => ({ ...step, when: inSomeTurn(iteration, and(filter, step.when)) });
-  const pass = (shifts: boolean): readonly Step[] => {
-    const due = steps.filter((one) => (one.shifts ?? false) === shifts);
-    const each = due.filter((one) => !shared.includes(one));
-    const isOrdered = !isIdempotent || !each.every(usesIndex);
+  const runOnce = (step: Step): Step => ({ ...step, when: inSomeTurn(iteration, and(filter, step.when)) });
+
+  const phase = (shifts: boolean): readonly Step[] => {
+    const due = steps.filter((step) => (step.shifts ?? false) === shifts);
+    const perItem = due.filter((step) => !shared.includes(step));
+    const orderMatters = !isIdempotent || !perItem.every(usesIndex);
     return [
-      { ...repeated(iteration, filter, each, isDescending && isOrdered), shifts },
-      ...due.filter((one) => shared.includes(one) && !one.isSetup).map(single),
+      { ...repeated(iteration, filter, perItem, isDescending && orderMatters), shifts },
+      ...due.filter((step) => shared.includes(step) && !step.isSetup).map(runOnce),
     ];
   };
-  return [...shared.filter(({ isSetup }) => isSetup).map(single), ...pass(false), ...pass(true)];
+
+  return [...shared.filter(({ isSetup }) => isSetup).map(runOnce), ...phase(false), ...phase(true)];
 }

@@ -1,4 +1,7 @@
-/** Writes the intermediate form as CEL. */
+/**
+ * Writes the IR (expr.ts) as CEL that people will read and maintain. It builds a `Doc` for each node, and
+ * `#compiler/cel-text` breaks that into lines.
+ */
 
 import {
   bracketed,
@@ -27,37 +30,50 @@ import { DYN, type Expr } from './types.ts';
 /** The names of the loop variables in scope. */
 type Locals = ReadonlyMap<symbol | undefined, string>;
 
-/** `named` parts are written in place; `hoist` makes variables of them first. */
+/** Writes an expression as CEL. `named` parts are written in place, unless `hoist` has made variables of them first. */
 export function printCel(expr: Expr): string {
   return layOut(docOf(expr, new Map()));
 }
 
-/** Replaces `named` parts with references to `variables`, to which it adds them in the order of their dependencies. */
+/**
+ * Replaces each `named` part with `variables.<name>`, and adds its value to `variables`, after those that it reads.
+ * Equal values with the same name share a variable. A part that reads a loop variable stays in place.
+ */
 export function hoist(expr: Expr, variables: Map<string, Expr>): Expr {
-  const inner = { ...expr, args: expr.args.map((one) => hoist(one, variables)) };
+  const inner = { ...expr, args: expr.args.map((child) => hoist(child, variables)) };
   if (expr.kind !== 'named') return inner;
+
   const value = arg(inner, 0);
   if (!isClosed(value)) return value;
-  const isFree = (one: string): boolean => !KEYWORDS.test(one) && same(variables.get(one) ?? value, value);
+
+  const isFree = (candidate: string): boolean =>
+    !KEYWORDS.test(candidate) && same(variables.get(candidate) ?? value, value);
   const name = isFree(expr.name) ? expr.name : otherName(expr.name, value, variables.get(expr.name) ?? NULL, isFree);
   variables.set(name, value);
   return identifier(`variables.${name}`, expr.type);
 }
 
-/** For a name that `holder` has already: with a word that tells the two values apart, such as `limit_memory`, or else `other_limit`. */
+/**
+ * Finds a name for `value` if the variable `holder` has the proposed one already. It adds a word that tells the two
+ * values apart, as in `limit_memory`, or else falls back to `other_limit`.
+ */
 function otherName(name: string, value: Expr, holder: Expr, isFree: (name: string) => boolean): string {
   const common = new Set([name, ...wordsOf(holder)]);
   const proposals = wordsOf(value).flatMap((word) => (common.has(word) ? [] : [`${name}_${word}`]));
   return proposals.find(isFree) ?? freeName(`other_${name}`, isFree);
 }
 
-/** The last word of each field, key, variable and short string in the expression, from left to right. */
+/**
+ * Collects words from which to make a name: the last word of each field, key, variable and string without spaces, from
+ * left to right.
+ */
 export function wordsOf(expr: Expr): readonly string[] {
   const text = expr.kind === 'name' || expr.kind === 'local' ? expr.name : (constant(expr) ?? '');
-  const [word] = (!/\s/.test(text) && /[A-Za-z]\w{2,30}$/.exec(text.slice(-40))) || [];
+  const word = /\s/.test(text) ? undefined : /[A-Za-z]\w{2,30}$/.exec(text.slice(-40))?.[0];
   return word === undefined ? expr.args.flatMap(wordsOf) : [word];
 }
 
+/** Returns the proposal if it is free, and otherwise the first free one of `<proposal>2`, `<proposal>3` and so on. */
 export function freeName(proposal: string, isFree: (name: string) => boolean): string {
   let name = proposal;
   for (let count = 2; !isFree(name); count++) name = `${proposal}${count}`;
@@ -67,6 +83,9 @@ export function freeName(proposal: string, isFree: (name: string) => boolean): s
 const KEYWORDS =
   /^(?:true|false|null|in|as|break|const|continue|else|for|function|if|import|let|loop|package|return|var|void|while)$/;
 
+/**
+ * Returns how tightly an expression binds. Nothing is known of an author's CEL (`source`), so it has the lowest level.
+ */
 function levelOf(expr: Expr): number {
   if (expr.kind === 'named') return levelOf(arg(expr, 0));
   if (expr.kind === 'source') return 0;
@@ -76,13 +95,18 @@ function levelOf(expr: Expr): number {
   return expr.name === '||' ? LEVELS.and : operatorLevel(expr.name, expr.args.length);
 }
 
+/**
+ * Returns the key of a `select`, `optional` or `has` node if it can be written after a dot, and otherwise `undefined`.
+ */
 function fieldName(expr: Expr): string | undefined {
   const name = constant(arg(expr, 1)) ?? '';
   return /^[A-Za-z]\w*$/.test(name) && !KEYWORDS.test(name) ? name : undefined;
 }
 
+/** Writes an operand, in parentheses unless it binds more tightly than `level`. */
 function operandDoc(expr: Expr, level: number, locals: Locals): Doc {
   if (levelOf(expr) > level) return docOf(expr, locals);
+  // `(test ? [] : [` stays together, so that only the items of the list break into lines.
   if (isOperator(expr, '?') && same(arg(expr, 1), EMPTY) && arg(expr, 2).kind === 'list')
     return ['(', operandDoc(arg(expr, 0), LEVELS.choice, locals), ' ? [] : ', docOf(arg(expr, 2), locals), ')'];
   const endsInComment = expr.kind === 'source' && /\/\/.*$/.test(expr.name);
@@ -90,9 +114,10 @@ function operandDoc(expr: Expr, level: number, locals: Locals): Doc {
 }
 
 function docOf(expr: Expr, locals: Locals): Doc {
-  const doc = (one: Expr): Doc => docOf(one, locals);
+  const doc = (child: Expr): Doc => docOf(child, locals);
   const target = (): Doc => operandDoc(arg(expr, 0), LEVELS.unary, locals);
   const field = fieldName(expr);
+
   switch (expr.kind) {
     case 'literal':
       return literalDoc(expr.value ?? null, READABLE);
@@ -129,32 +154,39 @@ function docOf(expr: Expr, locals: Locals): Doc {
   }
 }
 
+/** Writes a loop. A variable whose name is taken by an enclosing loop becomes `other_<name>`. */
 function macroDoc(range: Doc, expr: Expr, outer: Locals): Doc {
   const locals = new Map(outer);
   const names = declaredBy(expr).map(({ id, name }) => {
-    const isFree = (one: string): boolean => ![...locals.values()].includes(one);
+    const isFree = (candidate: string): boolean => ![...locals.values()].includes(candidate);
     const free = isFree(name) ? name : freeName(`other_${name}`, isFree);
     locals.set(id, free);
     return free;
   });
+
   const bodies = expr.args.slice(1 + names.length).map((body) => docOf(body, locals));
   return loopDoc(range, expr.name, names, bodies);
 }
 
+/** Writes an operator with its operands. */
 function operationDoc(expr: Expr, locals: Locals): Doc {
   const isChoice = expr.name === '?';
+  // The checker refuses a choice between different types, unless one side is `dyn`.
   const isMixed = isChoice && expr.type.kind === 'dyn' && arg(expr, 2).name !== 'dyn';
   const args = isMixed ? expr.args.with(2, call('dyn', DYN, arg(expr, 2))) : expr.args;
+
   // A choice in the last operand continues the chain, without parentheses.
-  const continues = (one: Expr, index: number): boolean => isChoice && index === 2 && isOperator(one, '?');
-  const operands = args.map((one, index) => operandDoc(one, continues(one, index) ? 0 : levelOf(expr), locals));
+  const continues = (operand: Expr, index: number): boolean => isChoice && index === 2 && isOperator(operand, '?');
+  const operands = args.map((operand, index) =>
+    operandDoc(operand, continues(operand, index) ? 0 : levelOf(expr), locals),
+  );
   const doc = operatorDoc(expr.name, operands);
   return expr.type.kind === 'string' && !isChoice ? [{ indented: [doc].flat() }] : doc;
 }
 
 const PACKED_WIDTH = 80;
 
-/** Items of a list, with the short ones joined so that several share a line. */
+/** Joins neighbouring short items of a list, so that several share a line. */
 function packed(items: readonly Doc[]): readonly Doc[] {
   const lines: Doc[] = [];
   for (const item of items) {
@@ -166,9 +198,10 @@ function packed(items: readonly Doc[]): readonly Doc[] {
   return lines;
 }
 
-/** An operation reads best on one line, even a long one. */
+/** Up to this many characters, a JSON Patch operation stays on one line, where it reads best. */
 const PATCH_WIDTH = 125;
 
+/** Writes a map, or a message such as `JSONPatch{…}` if the node has a name. Its `args` alternate keys and values. */
 function entriesDoc({ name, args }: Expr, locals: Locals): Doc {
   const values = args.filter((_, index) => index % 2 === 1);
   const entries = (name ? values : homogeneous(values)).map((value, index): readonly [Doc, Doc] => {
@@ -177,17 +210,23 @@ function entriesDoc({ name, args }: Expr, locals: Locals): Doc {
   });
   if (!name && values.length > 0 && values.every(({ kind, type }) => kind === 'literal' && type.kind === 'number'))
     return bracketed('{', packed(entries.map(([key, value]) => [key, ': ', value])), '}');
+
   const doc = mapDoc(entries, name);
   return name === 'JSONPatch' && flatText(doc).length <= PATCH_WIDTH ? flatText(doc) : doc;
 }
 
-/** Kubernetes refuses a literal whose members have different types. */
+/**
+ * Wraps the members of a list or map in `dyn`, unless they certainly have the same type. Kubernetes refuses a literal
+ * whose members have different types.
+ */
 function homogeneous(members: readonly Expr[]): readonly Expr[] {
-  const types = new Set(members.map((one) => checkedType(one) ?? one));
-  return types.size > 1 ? members.map((one) => (one.name === 'dyn' ? one : call('dyn', DYN, one))) : members;
+  const types = new Set(members.map((member) => checkedType(member) ?? member));
+  return types.size > 1
+    ? members.map((member) => (member.name === 'dyn' ? member : call('dyn', DYN, member)))
+    : members;
 }
 
-/** A name for the type that CEL's checker gives the expression, where that is certain. */
+/** Returns a name for the type that CEL's checker gives the expression, or `undefined` if that is not certain. */
 function checkedType({ kind, name, type, value }: Expr): string | undefined {
   if (kind === 'map' && name) return name;
   if (kind === 'name' && /^(object|oldObject)$/.test(name)) return 'object';

@@ -1,4 +1,7 @@
-/** Strings in the intermediate form: conversion, wildcards, and comparison as quantities or durations. */
+/**
+ * Builds string operations in the IR (expr.ts): conversion, matching of globs, and comparison as quantities or
+ * durations. In a glob, `*` stands for any text and `?` for one character.
+ */
 
 import { RE2JS } from 're2js';
 import { compareQuantities, parseQuantity } from '#engine/kubernetes';
@@ -16,43 +19,56 @@ export function hasWildcard(text: string): boolean {
   return /[*?]/.test(text);
 }
 
+/** Converts a glob to a regular expression: `a.*` becomes `^a\..*$`. */
 function globSource(glob: string): string {
   const escaped = glob.replace(/[.+^${}()|[\]\\]/g, '\\$&');
   return `^${escaped.replace(/\*+/g, '.*').replace(/\?/g, '.')}$`;
 }
 
+/** Matches a glob now, during the import. `like` builds the CEL that does it for a request. */
 export function globMatches(glob: string, text: string): boolean {
   return compiledGlobs(glob, () => RE2JS.compile(`(?s)${globSource(glob)}`)).matches(text);
 }
 
+/**
+ * Builds the conversion of a scalar to a string. Refuses a list or a map, unless it is a literal, which becomes JSON.
+ */
 export function stringOf(expr: Expr): Expr {
-  return perBranch(expr, (one) => {
-    const { kind } = one.type;
-    if (kind === 'string') return one;
-    if (one.value !== undefined) return literal(goJson(one.value));
+  return perBranch(expr, (branch) => {
+    const { kind } = branch.type;
+    if (kind === 'string') return branch;
+    if (branch.value !== undefined) return literal(goJson(branch.value));
     if (kind === 'list' || kind === 'map' || kind === 'virtual')
       refuse('a list or a map is used as a string here, and CEL cannot write one as JSON');
-    return call('string', kind === 'dyn' ? STRING : PLAIN, one);
+    return call('string', kind === 'dyn' ? STRING : PLAIN, branch);
   });
 }
 
+/** Builds `text.replace(from, to)` for each pair, in order. */
 export function replaced(text: Expr, ...pairs: readonly (readonly [string, string])[]): Expr {
   return pairs.reduce((result, [from, to]) => method(result, 'replace', STRING, from, to), text);
 }
 
-/** Whether a string matches a pattern with `*` and `?`. */
+/**
+ * Builds the condition that a string matches a glob, in its simplest form: `nginx:*` gives `text.startsWith("nginx:")`,
+ * and `a?c` gives `text.matches("(?s)^a.c$")`.
+ */
 export function like(text: Expr, pattern: Operand): Expr {
   const glob = constant(exprOf(pattern));
   if (glob === undefined) return likeComputed(text, exprOf(pattern));
   if (typeof text.value === 'string') return literal(globMatches(glob, text.value));
   if (glob === '*') return TRUE;
   if (glob === '?*' || glob === '*?') return compare(text, '!=', '');
-  const [, before, core, after] = /^(\*?)([^*?]*)(\*?)$/.exec(glob) ?? [];
+
+  const [, leadingStar, core, trailingStar] = /^(\*?)([^*?]*)(\*?)$/.exec(glob) ?? [];
   if (core === undefined) return method(text, 'matches', BOOL, `(?s)${globSource(glob)}`);
-  if (!before && !after) return compare(text, '==', core);
-  return method(text, before && after ? 'contains' : before ? 'endsWith' : 'startsWith', BOOL, core);
+  if (leadingStar && trailingStar) return method(text, 'contains', BOOL, core);
+  if (leadingStar) return method(text, 'endsWith', BOOL, core);
+  if (trailingStar) return method(text, 'startsWith', BOOL, core);
+  return compare(text, '==', core);
 }
 
+/** Like `like`, for a glob that is computed from the request. A part whose type `isPlain` has no wildcards. */
 function likeComputed(text: Expr, glob: Expr): Expr {
   if (glob.type.isPlain) return compare(text, '==', glob);
   const parts = termsOf(glob, '+');
@@ -62,24 +78,28 @@ function likeComputed(text: Expr, glob: Expr): Expr {
   return matchesPattern(text, glob);
 }
 
-/** RE2 takes what is between \Q and \E literally. */
+/** The replacements that turn a glob into the inside of `\Q…\E`, which RE2 takes literally. */
 const QUOTING: readonly (readonly [string, string])[] = [
   ['\\E', '\\E\\\\E\\Q'],
   ['*', '\\E.*\\Q'],
   ['?', '\\E.\\Q'],
 ];
 
+/** Builds the CEL that converts a glob to a regular expression at run time, and matches it. */
 function matchesPattern(text: Expr, glob: Expr): Expr {
   return method(text, 'matches', BOOL, concat('(?s)^\\Q', replaced(glob, ...QUOTING), '\\E$'));
 }
 
-/** The text and the pattern, if the test is what `like` makes of a pattern that is computed. */
+/** Recognises the result of `matchesPattern`, and returns its text and its glob. Otherwise it returns `undefined`. */
 export function comparedByLike(test: Expr): readonly [text: Expr, pattern: Expr] | undefined {
   const quoted = arg(arg(test, 1), 1);
-  const [text, pattern] = [arg(test, 0), QUOTING.reduce((expr) => arg(expr, 0), quoted)];
+  const text = arg(test, 0);
+  // Unwrap one `replace` for each pair.
+  const pattern = QUOTING.reduce((expr) => arg(expr, 0), quoted);
   return same(test, matchesPattern(text, pattern)) ? [text, pattern] : undefined;
 }
 
+/** Builds the condition that a string matches at least one of the globs. */
 export function likeAny(text: Expr, globs: readonly string[]): Expr {
   const exact = globs.filter((glob) => !hasWildcard(glob));
   return or(isIn(text, literal(exact)), ...globs.filter(hasWildcard).map((glob) => like(text, glob)));
@@ -87,6 +107,10 @@ export function likeAny(text: Expr, globs: readonly string[]): Expr {
 
 const DURATION = '^[-+]?([0-9]*[.]?[0-9]+(ns|us|ms|s|m|h))+$';
 
+/**
+ * Builds the condition that a string is a duration, such as `1h30m`. A quantity field never counts: its `5m` is no
+ * time.
+ */
 export function isDuration(text: Expr): Expr {
   if (typeof text.value === 'string') return literal(RE2JS.matches(DURATION, text.value));
   return text.type.isQuantity ? FALSE : method(text, 'matches', BOOL, DURATION);
@@ -107,7 +131,7 @@ export function compareAsQuantities(left: Expr, operator: string, right: Expr): 
   return compare(method(call('quantity', DYN, left), 'compareTo', NUMBER, call('quantity', DYN, right)), operator, 0);
 }
 
-/** Compares two strings as durations if both are, else as quantities if both are. */
+/** Builds a comparison of two strings: as durations if both are, else as quantities if both are, else `otherwise`. */
 export function compareAmounts(left: Expr, operator: string, right: Expr, otherwise: Expr): Expr {
   return choose(
     and(isDuration(left), isDuration(right)),
@@ -116,7 +140,7 @@ export function compareAmounts(left: Expr, operator: string, right: Expr, otherw
   );
 }
 
-/** The number in a literal such as `5` or `"2.5"`. */
+/** Returns the number in a literal such as `5` or `"2.5"`, and `undefined` for any other expression. */
 export function numberIn(expr: Expr): number | undefined {
   const text = constant(expr) ?? stringifyJson(expr.value ?? null);
   return /^[-+]?\d{1,15}(\.\d+)?$/.test(text) ? Number(text) : undefined;
