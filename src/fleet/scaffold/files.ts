@@ -1,4 +1,10 @@
-/** The files of a project that come from the package: templates, which the user then owns, and copies in `postern/`. */
+/**
+ * Produces the files of a project that come from the package. `init` and `upgrade` both call this. There are two sorts:
+ *
+ * - Templates, such as `.gitignore` and the CI workflow. The user owns them afterwards, so this file only renders
+ *   their text. The caller writes them, or merges them with the user's changes.
+ * - Copies in `postern/`, such as the built command. They belong to postern, and an upgrade overwrites them.
+ */
 import { existsSync } from 'node:fs';
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -12,10 +18,11 @@ import { HOOK, readPackaged } from './disk.ts';
 import { APPLICATION_SET, type Platform } from './platforms/platform.ts';
 import { filled, type ProjectValues } from './values.ts';
 
-/** For new projects. It needs Node 22, so postern's own package.json has an older one. */
+/** The version of Wrangler for new projects. It needs Node 22, so postern's own package.json has an older one. */
 export const WRANGLER_VERSION = '4.173.1';
 
-const IGNORED = `${SECRETS}/*
+/** The text of a project's `.gitignore`. */
+const GITIGNORE = `${SECRETS}/*
 !${SECRETS}/.gitignore
 # The certificate is public, and each clone needs it.
 !${SECRETS}/tls.crt
@@ -28,7 +35,10 @@ node_modules/
 /*-facts.yaml
 `;
 
-/** The filled templates, by their paths in the project. `source` is the folder of the package. */
+/**
+ * Renders the templates of a project, and returns their texts by their paths in it. It writes nothing. `source` is the
+ * folder of the package. Only a platform that is deployed by an npm package (`tool`) gets a `package.json`.
+ */
 export async function renderTemplates(
   source: string,
   { files, tool, deployment }: Platform,
@@ -38,12 +48,13 @@ export async function renderTemplates(
   const texts: Record<string, string> = {
     // The project can be in a repository that has another .gitignore already.
     [`${SECRETS}/.gitignore`]: '*\n!.gitignore\n!tls.crt\n',
-    '.gitignore': IGNORED,
+    '.gitignore': GITIGNORE,
     // A hook with Windows line ends does not run.
     '.gitattributes': '* text=auto eol=lf\n',
     [HOOK]: HOOK_TEXT,
     [workflowPath(values)]: CI_SYSTEMS[values.ci].text(values, deployment),
   };
+
   for (const [name, [template, fill]] of Object.entries(files)) texts[name] = fill(await read(template), values);
   if (tool === undefined) return texts;
 
@@ -55,6 +66,7 @@ export async function renderTemplates(
   return { ...texts, 'package.json': `${JSON.stringify({ private: true, devDependencies }, null, 2)}\n` };
 }
 
+/** The paths of the package that every project has in `postern/`. `Platform.copies` adds to them. */
 const COMMON_COPIES = [
   'dist/postern.mjs',
   'dist/THIRD_PARTY_NOTICES.txt',
@@ -63,15 +75,24 @@ const COMMON_COPIES = [
   'deploy/ci',
 ];
 
-/** GitHub and GitLab fold such files in a diff. A script with Windows line ends does not run. */
-const GENERATED = '* linguist-generated=true gitlab-generated text=auto eol=lf\n';
+/**
+ * The text of `postern/.gitattributes`. GitHub and GitLab collapse generated files in a diff, and a script with Windows
+ * line ends does not run.
+ */
+const GENERATED_ATTRIBUTES = '* linguist-generated=true gitlab-generated text=auto eol=lf\n';
 
-/** Where a project has its copy of a path of the package. */
+/** Returns where a project has its copy of a path of the package: `deploy/ci` is in `<folder>/postern/ci`. */
 export function copyOf(folder: string, path: string): string {
   return join(folder, 'postern', basename(path));
 }
 
-/** Fills `postern/`. A reserve that is there always stays. */
+/**
+ * Fills `postern/` in the project's `folder` from the package in `source`. `copies` are the paths that the platform
+ * needs besides `COMMON_COPIES`.
+ *
+ * Existing copies are overwritten only with `force`, as in an upgrade. Generated files are always written. An existing
+ * `reserve.mjs` always stays, because `postern reserve` may have filled it.
+ */
 export async function copyBuilt(
   source: string,
   folder: string,
@@ -79,27 +100,44 @@ export async function copyBuilt(
   values: ProjectValues,
   force: boolean,
 ): Promise<void> {
-  const applicationSet = copyOf(folder, APPLICATION_SET);
-  const filter = (_: string, to: string): boolean => !(basename(to) === 'reserve.mjs' && existsSync(to));
-  for (const path of new Set([...COMMON_COPIES, ...copies.filter((copy) => copy !== APPLICATION_SET)])) {
-    await cp(join(source, path), copyOf(folder, path), { recursive: true, force, filter });
-    if (SCRIPT_FOLDERS.includes(path)) await makeScriptsRunnable(copyOf(folder, path));
+  const plainCopies = new Set([...COMMON_COPIES, ...copies.filter((copy) => copy !== APPLICATION_SET)]);
+  const mayWrite = (_: string, to: string): boolean => !(basename(to) === 'reserve.mjs' && existsSync(to));
+  for (const path of plainCopies) {
+    await cp(join(source, path), copyOf(folder, path), { recursive: true, force, filter: mayWrite });
+    if (SCRIPT_FOLDERS.includes(path)) await normalizeScriptLineEnds(copyOf(folder, path));
   }
 
-  await writeFile(join(folder, 'postern/.gitattributes'), GENERATED);
+  await writeGeneratedFiles(source, folder, values);
+  if (copies.includes(APPLICATION_SET)) await writeApplicationSet(source, folder, values);
+  await copyImageFile(source, folder, force);
+}
+
+/** Writes the files in `postern/` that are not plain copies, apart from the ApplicationSet. */
+async function writeGeneratedFiles(source: string, folder: string, values: ProjectValues): Promise<void> {
+  await writeFile(join(folder, 'postern/.gitattributes'), GENERATED_ATTRIBUTES);
   await writeFile(join(folder, 'postern/ci/project.sh'), projectScript(values));
   await writeApplicationCheck(source, folder, values);
+
+  // The AWS roles for GitLab are derived from those for GitHub.
   if (values.ci === 'gitlab' && values.address.scheme === 's3') {
     const roles = await readPackaged(join(source, 'deploy/aws/github.yaml'));
     await writeFile(join(folder, 'postern/aws/gitlab.yaml'), gitLabRolesText(roles, values.gitHost ?? 'gitlab.com'));
   }
-  if (copies.includes(APPLICATION_SET)) {
-    const template = await readPackaged(join(source, APPLICATION_SET));
-    const before = existsSync(applicationSet) ? await readFile(applicationSet, 'utf8') : '';
-    await writeFile(applicationSet, withOwnSource(applicationSetText(template, values), before, values));
-  }
+}
 
+/** Writes Argo CD's ApplicationSet. The fields that the user sets keep their values from an existing file. */
+async function writeApplicationSet(source: string, folder: string, values: ProjectValues): Promise<void> {
+  const path = copyOf(folder, APPLICATION_SET);
+  const template = await readPackaged(join(source, APPLICATION_SET));
+  const existing = existsSync(path) ? await readFile(path, 'utf8') : '';
+
+  await writeFile(path, withUserFields(applicationSetText(template, values), existing, values));
+}
+
+/** Copies the file that names the container image of a release. A build from a clone has no such file. */
+async function copyImageFile(source: string, folder: string, force: boolean): Promise<void> {
   const image = join('dist', IMAGE_FILE);
+
   // The image of an earlier release must not stay beside a build from a clone.
   if (force) await rm(copyOf(folder, image), { force: true });
   if (existsSync(join(source, image))) await cp(join(source, image), copyOf(folder, image), { force });
@@ -107,23 +145,34 @@ export async function copyBuilt(
 
 const SCRIPT_FOLDERS: readonly string[] = ['deploy/ci', 'deploy/setup'];
 
-/** Bash does not run a script with Windows line ends, and the setup runs before Git has converted them. */
-async function makeScriptsRunnable(folder: string): Promise<void> {
+/**
+ * Gives the shell scripts in a folder Unix line ends. Bash does not run a script with those of Windows, and the setup
+ * runs before Git has converted them.
+ */
+async function normalizeScriptLineEnds(folder: string): Promise<void> {
   for (const name of (await readdir(folder)).filter((file) => file.endsWith('.sh')))
     await writeFile(join(folder, name), await readPackaged(join(folder, name)));
 }
 
-/** The user sets the repository in the ApplicationSet, and in a project without `branch` also the revision and the path. */
-function withOwnSource(template: string, before: string, { branch }: ProjectValues): string {
-  const ownFields = branch === undefined ? 'repoURL|targetRevision|path' : 'repoURL';
+/**
+ * Replaces lines of a rendered ApplicationSet with those of the `existing` file, for the fields that the user sets.
+ * That is the repository, and in a project without `branch` also the revision and the path. Each gets the first line
+ * that has its field in `existing`, and stays as it is if there is none.
+ */
+function withUserFields(rendered: string, existing: string, { branch }: ProjectValues): string {
+  const userFields = branch === undefined ? 'repoURL|targetRevision|path' : 'repoURL';
 
-  return template.replace(new RegExp(`(?<=^ +)(${ownFields}): .+`, 'gm'), (line, field) => {
-    const [ownLine = line] = new RegExp(`(?<=^ +)${field}: .+`, 'm').exec(before) ?? [];
-    return ownLine;
+  return rendered.replace(new RegExp(`(?<=^ +)(${userFields}): .+`, 'gm'), (line, field) => {
+    const [userLine = line] = new RegExp(`(?<=^ +)${field}: .+`, 'm').exec(existing) ?? [];
+    return userLine;
   });
 }
 
-/** Two projects can share one Argo CD, so each has its own ApplicationSet, Applications and label. */
+/**
+ * Fills the template of the ApplicationSet. Two projects can share one Argo CD, so the names of the ApplicationSet, its
+ * Applications and its label get the project's id. If CI pushes the manifests to a `branch`, it also sets that branch
+ * and their folder. Throws if a pattern no longer fits the template.
+ */
 function applicationSetText(template: string, { name, branch, out }: ProjectValues): string {
   const named = filled(template, [[/(?<=\{name: '?)postern|postern(?=\/cluster)/g, namesOf(name).id]]);
   if (branch === undefined || out === undefined) return named;

@@ -8,6 +8,10 @@
  *
  * A *choice* is the symbolic form of `test ? yes : no`. A symbolic list consists of *segments*, each with the loops and
  * conditions that produce its items. `materialized` writes such a value as CEL, and `sure` wraps one that cannot fail.
+ *
+ * Nothing here may rely on the value of an operand where its `ok` is false. `guarded(test, result)` makes a result fail
+ * unless `test` holds, `condition(ok, node)` builds a bool, and `apply` calls a function for each side of a choice.
+ * `NONE` is the value of an operand that always fails. Operators have the names of CEL's syntax tree, such as `_==_`.
  */
 import { compare, equal, sizeOf } from '#engine/cel/runtime.ts';
 import { unbounded } from '#engine/values';
@@ -52,15 +56,18 @@ export function strict(
   if (values.some(({ kind }) => kind === 'none')) return { ok, value: NONE };
 
   // Only the first operand that is not constant can give the test. Other choices with the same test split with it.
-  const first = values.find((value) => constantOf(value) === undefined);
-  const test = first?.kind === 'choice' ? first.test : FALSE;
+  const firstVariable = values.find((value) => constantOf(value) === undefined);
+  const test = firstVariable?.kind === 'choice' ? firstVariable.test : FALSE;
   const side = (name: 'yes' | 'no'): readonly Symbolic[] =>
-    values.map((operand) => (operand.kind === 'choice' && operand.test.text === test.text ? operand[name] : operand));
+    values.map((operand) => {
+      const hasSameTest = operand.kind === 'choice' && operand.test.text === test.text;
+      return hasSameTest ? operand[name] : operand;
+    });
   const yes = side('yes');
   const no = side('no');
 
   const areConstant = (list: readonly Symbolic[]): boolean => list.every((value) => constantOf(value) !== undefined);
-  if (!first || !(areConstant(yes) || areConstant(no))) return guarded(ok, operation(values));
+  if (!firstVariable || !(areConstant(yes) || areConstant(no))) return guarded(ok, operation(values));
   return guarded(ok, branch(test, strict(yes.map(sure), operation), strict(no.map(sure), operation)));
 }
 
@@ -80,6 +87,7 @@ export function size(of: Translated): Translated {
   });
 }
 
+/** Builds the CEL `size(value)`, or the number itself for a constant. */
 function sizeNode(value: Symbolic): Node {
   const { node } = materialized(value);
   return node.kind === 'const' ? constant(sizeOf(node.value)) : call('size', node);
@@ -90,16 +98,27 @@ function sizeNode(value: Symbolic): Node {
  * `flatten`, are summed, in the form `outer.map(x, <count of the inner list>).sum()`.
  */
 function itemCount(segments: readonly Segment[]): Node {
-  const loopsOf = ({ steps }: Pick<Segment, 'steps'>): number => steps.filter((step) => 'range' in step).length;
-  const nested = (steps: Segment['steps']): Node => {
-    const [first, ...rest] = steps;
-    if (!first || loopsOf({ steps }) < 2) return itemCount([{ steps, item: NONE }]);
-    if ('guard' in first) return call('_?_:_', first.guard, nested(rest), constant(0));
-    return method('sum', loop('map', first.range, [first.variable], nested(rest)));
-  };
-  const flat = segments.filter((segment) => loopsOf(segment) < 2).map(({ steps }) => ({ steps, item: literal(0) }));
-  const counts = segments.filter((segment) => loopsOf(segment) >= 2).map(({ steps }) => nested(steps));
-  return counts.reduce((sum, count) => call('_+_', sum, count), sizeNode({ kind: 'list', segments: flat }));
+  const flatSegments = segments
+    .filter(({ steps }) => loopDepth(steps) < 2)
+    .map(({ steps }) => ({ steps, item: literal(0) }));
+  const nestedCounts = segments.filter(({ steps }) => loopDepth(steps) >= 2).map(({ steps }) => nestedCount(steps));
+
+  const flatCount = sizeNode({ kind: 'list', segments: flatSegments });
+  return nestedCounts.reduce((sum, count) => call('_+_', sum, count), flatCount);
+}
+
+/** Builds the CEL that counts the items of one segment, from its outermost step inwards. */
+function nestedCount(steps: Segment['steps']): Node {
+  const [outer, ...innerSteps] = steps;
+  if (!outer || loopDepth(steps) < 2) return itemCount([{ steps, item: NONE }]);
+
+  if ('guard' in outer) return call('_?_:_', outer.guard, nestedCount(innerSteps), constant(0));
+  return method('sum', loop('map', outer.range, [outer.variable], nestedCount(innerSteps)));
+}
+
+/** Counts the loops among the steps of a segment. The other steps are guards. */
+function loopDepth(steps: Segment['steps']): number {
+  return steps.filter((step) => 'range' in step).length;
 }
 
 /** Translates `size(of) == 0` without counting, so that a filtered list need not be built. */
@@ -110,14 +129,20 @@ export function emptiness(of: Translated): Translated {
 }
 
 /** For each operator, the results of `compare` for which it is true. */
-const ORDERS: Readonly<Record<string, readonly number[]>> = {
+const TRUE_FOR_ORDERS: Readonly<Record<string, readonly number[]>> = {
   '_<_': [-1],
   '_<=_': [-1, 0],
   '_>_': [1],
   '_>=_': [0, 1],
 };
 /** The groups of types whose values can be ordered against each other. */
-const ORDERED = [['int', 'double'], ['string'], ['bool'], ['google.protobuf.Duration'], ['google.protobuf.Timestamp']];
+const ORDERABLE_TYPES = [
+  ['int', 'double'],
+  ['string'],
+  ['bool'],
+  ['google.protobuf.Duration'],
+  ['google.protobuf.Timestamp'],
+];
 
 /**
  * Translates `==`, `!=`, `<`, `<=`, `>` and `>=`.
@@ -132,22 +157,26 @@ export function comparison(operator: string, left: Translated, right: Translated
     return operator === '_==_' ? isEqual : negation(asCondition(isEqual));
   }
 
-  return binary(left, right, (first, other) => {
-    const a = materialized(first);
-    const b = materialized(other);
-    const ok = or(...ORDERED.map((types) => and(isOfType(a, ...types), isOfType(b, ...types))));
+  return binary(left, right, (a, b) => ordering(operator, materialized(a), materialized(b)));
+}
 
-    // One form for a size, so that the simplifier sees that `size(a) <= 1` is the opposite of `size(a) > 1`.
-    if (operator === '_<=_' && isCall(a.node, 'size') && Number.isInteger(b.node.value))
-      return condition(ok, not(call('_>_', a.node, b.node)));
-    if (a.node.value === undefined || b.node.value === undefined) return condition(ok, call(operator, a.node, b.node));
-    const order = Math.sign(Number(compare(a.node.value, b.node.value, unbounded())));
-    return condition(ok, constant(ORDERS[operator]?.includes(order) ?? false));
-  });
+/** Translates `<`, `<=`, `>` or `>=` for two values without errors. It fails unless their types can be ordered. */
+function ordering(operator: string, a: Computed, b: Computed): Translated {
+  const ok = or(...ORDERABLE_TYPES.map((types) => and(isOfType(a, ...types), isOfType(b, ...types))));
+
+  // One form for a size, so that the simplifier sees that `size(a) <= 1` is the opposite of `size(a) > 1`.
+  if (operator === '_<=_' && isCall(a.node, 'size') && Number.isInteger(b.node.value))
+    return condition(ok, not(call('_>_', a.node, b.node)));
+
+  // Only a constant node has a `value`. Two constants are compared now.
+  if (a.node.value === undefined || b.node.value === undefined) return condition(ok, call(operator, a.node, b.node));
+  const order = Math.sign(Number(compare(a.node.value, b.node.value, unbounded())));
+  return condition(ok, constant(TRUE_FOR_ORDERS[operator]?.includes(order) ?? false));
 }
 
 /** Translates `left == right` for two values without errors. `mayDiffer` is as in `comparison`. */
 function equality(left: Symbolic, right: Symbolic, mayDiffer: Node): Translated {
+  // Two optionals are equal if both are empty, or if both hold equal values.
   if (left.kind === 'optional' && right.kind === 'optional') {
     const ifPresent = branch(
       right.isPresent,
@@ -160,12 +189,15 @@ function equality(left: Symbolic, right: Symbolic, mayDiffer: Node): Translated 
 
   const a = materialized(left);
   const b = materialized(right);
+  // The types that each side can have, such as `string` or `list,map`.
   const types = a.shape.types.join();
   const otherTypes = b.shape.types.join();
   if (a.node.value !== undefined && b.node.value !== undefined)
     return sure(literal(equal(a.node.value, b.node.value, unbounded()) === true));
   if (types !== otherTypes && !(isJson(a.shape) && isJson(b.shape)))
     throw new Unsupported('it compares different types');
+
+  // `a == null` is a test of the type, and `a == true` is `a`. Neither can fail.
   if (b.node.value === null) return condition(TRUE, isOfType(a, 'null_type'));
   if (types === 'bool' && typeof b.node.value === 'boolean')
     return condition(TRUE, b.node.value ? a.node : not(a.node));
@@ -184,6 +216,8 @@ function equality(left: Symbolic, right: Symbolic, mayDiffer: Node): Translated 
  */
 function areComparable(a: Computed, b: Computed): Node {
   if (a.shape.isPlain) return TRUE;
+
+  // If each side can be a list or a map, comparing their types is shorter than a test for each case.
   if ([a, b].every(({ shape }) => shape.types.includes('list') && shape.types.includes('map')))
     return or(call('_==_', call('type', dyn(a.node)), call('type', dyn(b.node))), not(isOfType(a, 'list', 'map')));
   return and(...['list', 'map'].map((type) => or(not(isOfType(a, type)), isOfType(b, type, 'null_type'))));
@@ -202,7 +236,7 @@ const strictKeepingChoices: typeof strict = (operands, operation) => {
  * `strict` would turn `a.?b.orValue('') in list` into `has(a.b) ? a.b in list : '' in list`. For such a list,
  * `'' in list` cannot be folded, so that would only write the search twice.
  */
-function isSearched(values: Symbolic): boolean {
+function needsLoopToSearch(values: Symbolic): boolean {
   return isOfType(values, 'list').value !== false && hasLoop(values);
 }
 
@@ -217,7 +251,7 @@ function hasLoop(value: Symbolic): boolean {
  */
 export function membership(item: Translated, collection: Translated, mayDiffer: Node): Translated {
   return apply(collection, (values) => {
-    const applyToItem = isSearched(values) ? strictKeepingChoices : strict;
+    const applyToItem = needsLoopToSearch(values) ? strictKeepingChoices : strict;
     return applyToItem([item], ([value = NONE]) => searchCollection(materialized(value), values, mayDiffer));
   });
 }
@@ -238,11 +272,12 @@ function searchCollection(wanted: Computed, values: Symbolic, mayDiffer: Node): 
   // Write a real `in`, unless the comparisons below fold to less: `x in ['a']` to `x == 'a'`, or all to a constant.
   const known = constantOf(values);
   const isFolded = Array.isArray(known) && (known.length < 2 || wanted.node.kind === 'const');
-  const whole = values.kind === 'computed' ? values : searchedList(wanted, values);
+  const whole = values.kind === 'computed' ? values : hoistableList(wanted, values);
   if (whole && !isFolded) {
     const isList = isOfType(whole, 'list');
     const ok = or(isList, and(isOfType(whole, 'map'), takesAnyKey ? TRUE : isString));
     const isTyped = wanted.shape.types.join() === 'string' && whole.shape.item().types.join() === 'string';
+
     // `in` costs 1 on a `dyn` operand of any size (../cost/estimate.ts). So a search for a constant in a field, such as
     // `'admins' in request.userInfo.groups`, needs no size test.
     const isConstantInField = whole.node.kind === 'select' && wanted.node.kind === 'const';
@@ -251,9 +286,15 @@ function searchCollection(wanted: Computed, values: Symbolic, mayDiffer: Node): 
       isTyped ? wanted.node : dyn(wanted.node),
       isConstantInField ? dyn(whole.node) : whole.node,
     );
+
     return condition(ok, and(or(isList, isString), isIn));
   }
 
+  return searchByComparing(wanted, values, mayDiffer);
+}
+
+/** Translates `wanted in values` as a comparison with each item. It fails if any of the comparisons does. */
+function searchByComparing(wanted: Computed, values: Symbolic, mayDiffer: Node): Translated {
   const tested = segmentsOf(values).map((segment) => ({
     ...segment,
     test: asCondition(comparison('_==_', sure(wanted), sure(segment.item), mayDiffer)),
@@ -271,11 +312,14 @@ function searchCollection(wanted: Computed, values: Symbolic, mayDiffer: Node): 
  * Returns `undefined` for a single search, which is cheaper than building the list, and for a list that cannot be built
  * before the loop.
  */
-function searchedList(wanted: Computed, values: Symbolic): Computed | undefined {
+function hoistableList(wanted: Computed, values: Symbolic): Computed | undefined {
+  // A node is open if it reads the variable of a loop around it.
   if (values.kind !== 'list' || !isOpen(wanted.node)) return undefined;
-  const ranges = values.segments.map(({ steps }) => steps.filter((step) => 'range' in step).length);
-  const isPlain = ({ item }: Segment): boolean => item.kind === 'computed' || item.kind === 'choice';
-  if (Math.max(0, ...ranges) !== 1 || !values.segments.every(isPlain)) return undefined;
+
+  const depths = values.segments.map(({ steps }) => loopDepth(steps));
+  const hasPlainItem = ({ item }: Segment): boolean => item.kind === 'computed' || item.kind === 'choice';
+  if (Math.max(0, ...depths) !== 1 || !values.segments.every(hasPlainItem)) return undefined;
+
   try {
     const whole = materialized(values);
     return isOpen(whole.node) || !isJson(whole.shape.item()) ? undefined : whole;
@@ -288,8 +332,9 @@ function searchedList(wanted: Computed, values: Symbolic): Computed | undefined 
 /** Translates `left + right` if one side can only be a list or null. Otherwise it returns `undefined`. */
 export function concatenation(left: Translated, right: Translated): Translated | undefined {
   const values = [left.value, right.value];
-  if (!values.some((operand) => isOfType(operand, 'list', 'null_type').value === true) || values.includes(NONE))
-    return undefined;
+  const hasListOperand = values.some((operand) => isOfType(operand, 'list', 'null_type').value === true);
+  if (!hasListOperand || values.includes(NONE)) return undefined;
+
   const areLists = and(...values.map((operand) => isOfType(operand, 'list')));
   const parts = values.filter((operand) => operand.kind !== 'computed' || operand.node.text !== '[]');
   return guarded(areLists, {
@@ -330,12 +375,14 @@ function joinedLists(parts: readonly Symbolic[]): Symbolic {
 export function flattened(lists: Translated): Translated {
   return apply(lists, (value) => {
     if (isOfType(value, 'list').value === false) return ERROR;
+
     const outer = segmentsOf(value);
     const segments = outer.flatMap((segment) => within(segment, segmentsOf(segment.item)));
     const ok = and(
       isOfType(value, 'list'),
       every(outer, ({ item }) => isOfType(item, 'list')),
     );
+
     return { ok, value: { kind: 'list', segments } };
   });
 }

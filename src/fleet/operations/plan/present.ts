@@ -1,4 +1,10 @@
-/** Reads the objects that `diff` compares. */
+/**
+ * Reads the present state of a cluster that postern has access to, and checks the rights of the account there. It
+ * changes nothing.
+ *
+ * plan.ts calls `missingRights` while it renders the wanted state, then `readPresent`, whose result it compares with
+ * that state (../diff), and last `requireSwitchRights`.
+ */
 
 import type { ClusterClient, ClusterReader, ObjectReference } from '#cluster-client';
 import { hasCode, referenceOf } from '#cluster-client';
@@ -17,8 +23,12 @@ import type { WantedState } from '../render/wanted.ts';
 import { routingOf } from './observation.ts';
 
 /**
- * Reads the objects that the cluster has of those that postern wants or owns. A dry run reads no Secret, and `connect`
- * only what it applies itself. Throws `InputError`.
+ * Reads the cluster's present version of each object that postern wants or owns. *Wanted* objects are those that this
+ * run has rendered. *Owned* ones are those that an earlier run may have installed: they are read so that the diff can
+ * prune them.
+ *
+ * `document` is the cluster's stored document, which is only passed on. A dry run reads no Secret, because its account
+ * may lack the right. `connect` reads only what it applies itself. Throws `InputError`.
  */
 export async function readPresent(
   fleet: Fleet,
@@ -35,6 +45,7 @@ export async function readPresent(
   const wantedAdmission = isByHand ? [] : [...wantedWebhooks(target), ...nativeCopies.objects];
   const ownedAdmission = isByHand ? [] : joinReferences(ownedWebhooks(target), connection.record.native, natives);
 
+  // `record.rights` lists all that postern has installed besides webhooks and native copies, and not only roles.
   const mayRead = (object: JsonObject | ObjectReference): boolean => !isDryRun || isPublic(object);
   const wanted = [...facts.secrets, ...facts.objects, ...wantedAdmission].filter(mayRead);
   const owned = joinReferences(connection.record.rights, ownedAdmission).filter(mayRead);
@@ -58,37 +69,47 @@ export function nativesIfListed(client: ClusterReader): Promise<readonly ObjectR
 }
 
 /**
- * Finds out whether the command lacks the rights for API Priority and Fairness, or for the quota and the NetworkPolicy
- * of postern's Pods. Roles that an older release has printed lack them, and that must not stop the sync. Throws
- * `InputError`.
+ * Finds out whether the account may not read the wanted objects for API Priority and Fairness, or the quota and the
+ * NetworkPolicy of postern's Pods. Roles that an older release has printed lack these rights, and that must not stop
+ * the sync: the caller renders again without those objects. Throws `InputError` for any other failure.
  */
 export async function missingRights(
   client: ClusterReader,
   { facts: { objects } }: WantedState,
 ): Promise<Pick<Preconditions, 'lacksFlowControl' | 'lacksPodRights'>> {
-  const isForbidden = (checkedObjects: readonly JsonObject[]): Promise<boolean> =>
-    client.get(checkedObjects.map(referenceOf)).then(
-      () => false,
-      (error: unknown) => hasCode(error, 'forbidden') || Promise.reject(error),
-    );
-  const ofFlowControl = objects.filter((object) => stringAt(object, 'apiVersion').startsWith(FLOW_CONTROL_GROUP));
+  const isForbidden = async (checkedObjects: readonly JsonObject[]): Promise<boolean> => {
+    try {
+      await client.get(checkedObjects.map(referenceOf));
+      return false;
+    } catch (error) {
+      if (hasCode(error, 'forbidden')) return true;
+      throw error;
+    }
+  };
+
+  const flowControlObjects = objects.filter((object) => stringAt(object, 'apiVersion').startsWith(FLOW_CONTROL_GROUP));
   return {
-    lacksFlowControl: await isForbidden(ofFlowControl),
+    lacksFlowControl: await isForbidden(flowControlObjects),
     lacksPodRights: await isForbidden(objects.filter(needsPodRights)),
   };
 }
 
 /**
- * Checks the right to write `0-postern` before a change of `mutateFirst`. The role of 0.7.0 may not write `0-postern`.
- * A switch with it would stop halfway, so it must not begin. Throws `ClusterError`.
+ * Checks the right to write the webhook configuration `0-postern` (`FIRST`) before a change of `mutateFirst`. That
+ * setting moves the mutating webhooks to a configuration with another name, so a change shows as a plan that prunes the
+ * old one.
+ *
+ * The role of 0.7.0 may not write `0-postern`. A switch with that role would stop halfway, so it must not begin. Throws
+ * `ClusterError`.
  */
 export async function requireSwitchRights(
   client: ClusterClient,
   { connection, configurations }: WantedState,
   { prune }: ObjectChanges,
 ): Promise<void> {
-  if (!prune.some((reference) => isVacated(reference, connection.mutateFirst))) return;
+  const isSwitching = prune.some((reference) => isVacated(reference, connection.mutateFirst));
+  if (!isSwitching) return;
 
-  const first = configurations.filter(({ object }) => object.metadata.name === FIRST);
-  await client.checkRights(first.map(({ object }) => asObject(object)));
+  const firstConfigurations = configurations.filter(({ object }) => object.metadata.name === FIRST);
+  await client.checkRights(firstConfigurations.map(({ object }) => asObject(object)));
 }

@@ -1,10 +1,15 @@
 /**
- * Keeps a cluster from changing to its declared channel while its sender or local copy is too old to read that
- * channel's store format. Such a cluster is "held". It still gets newer Pods from the sync, and moves with the first
- * sync after they have reported.
+ * Keeps a cluster away from a channel whose store format its sender or local copy is too old to read. Such a cluster is
+ * "held". It still gets newer Pods from the sync, and follows its channel with the first sync after they have reported.
  *
- * publish/older-readers.ts handles the opposite case: a channel that gets too new for a cluster which follows it.
- * `revisionKeptBy` and `holdWarnings` say what such a hold means for a sync.
+ * A cluster's *declared* channel is the one in postern.yaml, and its *present* channel is the one in its stored
+ * document. There are two ways to be held:
+ *
+ * - The declared channel differs from the present one, and is too new. `withHeldClusters` and `withReadableChannel`
+ *   then keep the present one.
+ * - A move (../publish/move.ts) gives the present channel a revision that is too new. ../publish/older-readers.ts
+ *   then puts the cluster into a holding channel, a copy of the old revision. `revisionKeptBy` and `holdWarnings` say
+ *   what that means for a sync. Later syncs see the first case.
  */
 import type { DeclaredCluster, Project } from '#fleet/project';
 import { bundleFormatOf, type Channel, type Cluster, channelFormatOf, readChannel } from '#runtime/bundle';
@@ -25,6 +30,9 @@ interface HeldClusters {
 /**
  * Keeps a cluster in its present channel if its sender or local copy could not read the declared one after this sync.
  * Rejects with `StoreError`.
+ *
+ * `stored` has the clusters' documents by name. A cluster without one is new, and is never held. The project is changed
+ * only in memory.
  */
 export async function withHeldClusters(
   fleet: Fleet,
@@ -40,18 +48,21 @@ export async function withHeldClusters(
     const declared = settings.channel ?? project.channel;
     if (!cluster || cluster.channel === declared) continue;
 
-    const reader = await olderReaderIn(fleet, name, cluster, await formatAfter(fleet, request, declared));
+    const format = await formatAfterSync(fleet, request, declared);
+    const reader = await olderReaderIn(fleet, name, cluster, format);
     if (!reader) continue;
     clusters[name] = { ...settings, channel: cluster.channel };
     warnings.push(heldText(reader, declared));
   }
 
-  return { fleet: warnings.length > 0 ? { ...fleet, project: { ...project, clusters } } : fleet, warnings };
+  if (warnings.length === 0) return { fleet, warnings };
+  return { fleet: { ...fleet, project: { ...project, clusters } }, warnings };
 }
 
 /**
- * Returns the settings for `connect` and `rotate`. They keep a cluster in its holding channel while it cannot read the
- * declared one. Rejects with `StoreError`.
+ * Returns the settings with which `connect` and `rotate` work on a cluster. If the cluster is in a holding channel and
+ * still cannot read the declared one, they name the holding channel, and the user is told. Otherwise they are
+ * `settings` unchanged. Rejects with `StoreError`.
  */
 export async function withReadableChannel(
   fleet: Fleet,
@@ -70,28 +81,42 @@ export async function withReadableChannel(
   return { ...settings, channel: cluster.channel };
 }
 
-/** Returns the revision that a cluster keeps because one of the moves holds it, or `undefined` if none does. */
+/**
+ * Returns the revision that a cluster keeps because one of the planned moves holds it: what the channel has before that
+ * move. Returns `undefined` if no move holds it.
+ */
 export function revisionKeptBy(project: Project, name: string, moves: readonly MovePlan[]): Channel | undefined {
-  return moves.find((move) => stayingHeld(project, move).some(({ cluster }) => cluster === name))?.found?.channel;
+  return moves.find((move) => readersStillHeld(project, move).some(({ cluster }) => cluster === name))?.found?.channel;
 }
 
 /** Returns a warning for each cluster that keeps its policies because one of the moves holds it. */
 export function holdWarnings(project: Project, moves: readonly MovePlan[]): readonly string[] {
-  return moves.flatMap((move) => stayingHeld(project, move).map((reader) => heldText(reader, move.intent.channel)));
+  return moves.flatMap((move) =>
+    readersStillHeld(project, move).map((reader) => heldText(reader, move.intent.channel)),
+  );
 }
 
-/** The readers that a move holds, without those whose cluster the same sync then takes to another declared channel. */
-function stayingHeld(project: Project, { held, intent }: MovePlan): MovePlan['held'] {
+/**
+ * Returns the older readers that a move holds, and that are still held after the sync. That leaves out a cluster which
+ * is declared for another channel than the moved one, because the same sync takes it there.
+ */
+function readersStillHeld(project: Project, { held, intent }: MovePlan): MovePlan['held'] {
   return held.filter(({ cluster }) => {
     const settings = declaredIn(project, cluster);
     return !settings || (settings.channel ?? project.channel) === intent.channel;
   });
 }
 
-/** The newest format that a channel can have after the sync. */
-async function formatAfter({ project, store }: Fleet, request: SyncJob, name: string): Promise<number> {
+/**
+ * Returns the newest store format that a channel can have after this sync: its present one, or that of the compiled
+ * policies if the sync publishes them there. It is 0 for a channel that does not exist and gets none.
+ */
+async function formatAfterSync({ project, store }: Fleet, request: SyncJob, name: string): Promise<number> {
   const found = await readChannel(store, name);
   // As in `planChannels`, the policies go to the project's channel, and to channels that do not exist yet.
   const getsPolicies = !request.keepsChannels && (name === project.channel || !found);
-  return Math.max(found ? channelFormatOf(found.channel) : 0, getsPolicies ? bundleFormatOf(request.compiled) : 0);
+
+  const presentFormat = found ? channelFormatOf(found.channel) : 0;
+  const publishedFormat = getsPolicies ? bundleFormatOf(request.compiled) : 0;
+  return Math.max(presentFormat, publishedFormat);
 }
