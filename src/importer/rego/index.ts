@@ -1,6 +1,13 @@
 /**
- * Translates a template's Rego to CEL, for one constraint. The rules are evaluated symbolically from `violation`: constants are
- * folded, and everything that depends on the request becomes an expression.
+ * Translates the Rego of a Gatekeeper template to CEL, for one constraint. The rules are evaluated symbolically,
+ * starting from `violation`: constants are folded, and all that depends on the request becomes an expression. So
+ *
+ *   violation[{"msg": "no tty"}] { input.review.object.spec.containers[_].tty }
+ *
+ * gives a validation that fails if a container has `tty`, with the message `no tty`.
+ *
+ * syntax/ parses the modules. evaluate/ runs them on the symbolic values of values/, with the functions of builtins/.
+ * The result is a flow (flow/), a tree of tests and loops, which violations.ts turns into validations.
  */
 
 import type { Json } from '#engine/values';
@@ -35,7 +42,12 @@ export interface RegoSource {
   readonly libs: readonly Input[];
 }
 
-/** Each body of `violation` becomes validations of its own. Throws `Unsupported`, with the line, unless all have an exact translation. */
+/**
+ * Translates a template for the requests that a constraint matches (`subject`), and for its `parameters`. Each body of
+ * `violation` gives validations of its own. `given` has the other documents of the import, for `data.inventory`.
+ *
+ * Throws `Unsupported`, with the line, unless all bodies have an exact translation.
+ */
 export function fromRego(
   { rego, libs }: RegoSource,
   subject: MatchedRequest,
@@ -48,7 +60,9 @@ export function fromRego(
   if (rules.length === 0 || rules.some(({ form }) => form !== 'set' && form !== 'object'))
     rego.refuse('Rego: `violation` must be a rule like `violation contains {"msg": msg} if { … }`');
   const translate = (variables: readonly Parameter[]): Translated =>
-    translated(program, inputOf(subject, parametersValue(parameters, variables)), given, parameters, variables);
+    translateProgram(program, inputOf(subject, parametersValue(parameters, variables)), given, parameters, variables);
+
+  // Translate with all parameters as constants first. A translation with variables must be as good as this one.
   const folded = translate([]);
   for (const text of folded.notes) note(text);
   if (folded.validations.length === 0) {
@@ -56,8 +70,8 @@ export function fromRego(
     return { validations: [{ expression: TRUE }] };
   }
   const { length } = folded.text;
-  if (length > MOST_CHARACTERS)
-    rego.refuse(`Rego: its CEL would have ${length} characters, and more than ${MOST_CHARACTERS} cannot be maintained`);
+  if (length > MAX_CHARACTERS)
+    rego.refuse(`Rego: its CEL would have ${length} characters, and more than ${MAX_CHARACTERS} cannot be maintained`);
   const { result, variables, constants } = withVariables(parameters, folded, translate);
   return {
     variables: [...variables, ...result.variables],
@@ -66,10 +80,13 @@ export function fromRego(
   };
 }
 
-/** Without the lists of constants, which are as long in the original. */
-const MOST_CHARACTERS = 20_000;
+/**
+ * The limit on the CEL of one constraint. It does not count the lists of constants, which are as long in the original.
+ */
+const MAX_CHARACTERS = 20_000;
 
 interface Translated extends Translation {
+  /** The lists of constants that have got a name. */
   readonly variables: readonly Condition[];
   /** For each validation, the bodies of `violation` that it comes from. */
   readonly bodies: readonly (readonly Body[])[];
@@ -81,7 +98,11 @@ interface Body {
   readonly rules: readonly UsedRule[];
 }
 
-function translated(
+/**
+ * Translates the program once. `variables` are the parameters that `input` holds as variables. The notes are returned
+ * instead of reported, because the caller may discard this attempt.
+ */
+function translateProgram(
   program: Program,
   input: Value,
   given: Inventory,
@@ -91,26 +112,31 @@ function translated(
   const notes: string[] = [];
   const note: Note = (text) => notes.push(text);
   const evaluator = evaluatorFor(program, input, inventoryOf(given, note), note);
+
   const branches = program.rules(program.entry).flatMap(({ clauses: [clause] }) => {
+    // `usedRules` keeps its order, so what is added after this point was first used by this body.
     const { size } = evaluator.usedRules;
     const flows = at(clause.place, () => messagesOf(mapLeaves(entriesOfClause(clause, evaluator), ({ key }) => key)));
     const body = { place: clause.place, rules: [...evaluator.usedRules.values()].slice(size) };
     return flows.map((flow) => ({ flow, body }));
   });
-  const found = checksOf(branches.map(({ flow }) => flow));
+
+  const checksWithBranches = checksOf(branches.map(({ flow }) => flow));
   const shortened = (expr: Expr): Expr => simplify(withoutNeedlessTests(withExactCase(withOwnNamespace(expr), note)));
-  const checks = found.map(([check]) => ({
+  const checks = checksWithBranches.map(([check]) => ({
     ...check,
     expression: shortened(check.expression),
     messageExpression: check.messageExpression && shortened(check.messageExpression),
   }));
+
   const constants = [[fromJson(parameters), 'parameters'] as const, ...evaluator.namedConstants];
   const logic = withNamedLists(checks, constants, variables);
-  const bodies = found.map(([, indexes]) => indexes.flatMap((index) => branches[index]?.body ?? []));
-  return { ...logic, text: textOf(logic.validations), notes, bodies };
+  const bodies = checksWithBranches.map(([, indexes]) => indexes.flatMap((index) => branches[index]?.body ?? []));
+  return { ...logic, text: printChecks(logic.validations), notes, bodies };
 }
 
-function textOf(checks: readonly Check[]): string {
+/** Prints the CEL of the checks and of the variables that they define, to measure and compare translations. */
+function printChecks(checks: readonly Check[]): string {
   const variables = new Map<string, Expr>();
   const expressions = checks
     .flatMap(({ expression, messageExpression }) => [expression, ...(messageExpression ? [messageExpression] : [])])
@@ -118,23 +144,25 @@ function textOf(checks: readonly Check[]): string {
   return [...expressions, ...variables.values()].map(printCel).join('\n');
 }
 
+/**
+ * Collects the author's comments for the written policy: that above the package, and those of each body of `violation`
+ * and of the rules that it is the first to use.
+ */
 function commentsOf({ bodies }: Translated, rego: Input): readonly Comment[] {
   const read = commentReader();
   const ofBodies = unique(bodies.flat()).flatMap((body) => {
-    const validation = bodies.findIndex((own) => own.includes(body));
+    const validation = bodies.findIndex((validationBodies) => validationBodies.includes(body));
     const ofRules = body.rules.map(({ name, places }) => ({ text: read(places), variable: name, validation }));
     return [{ text: read([body.place]), validation }, ...ofRules];
   });
   return [{ text: read([{ source: rego, line: 0 }]) }, ...ofBodies].filter(({ text }) => text !== '');
 }
 
+/** Builds the comment that names the parameters whose values are written into the expressions. */
 function constantsComment(constants: readonly Parameter[]): readonly Comment[] {
   const names = constants.map(({ path }) => path.join('.')).join(', ');
-  return names === ''
-    ? []
-    : [
-        {
-          text: `The expressions hold only for the present values of these parameters. To change one, import again: ${names}`,
-        },
-      ];
+  if (names === '') return [];
+
+  const text = `The expressions hold only for the present values of these parameters. To change one, import again: ${names}`;
+  return [{ text }];
 }

@@ -1,4 +1,13 @@
-/** `data.inventory`, Gatekeeper's copy of other objects, as look-ups. */
+/**
+ * Translates `data.inventory`, Gatekeeper's cache of other objects, to the look-ups `resource.List` and
+ * `resource.Find`. Its layout is:
+ *
+ *   data.inventory.namespace[<namespace>][<API version>][<kind>][<name>]
+ *   data.inventory.cluster[<API version>][<kind>][<name>]
+ *
+ * A look-up needs a constant resource. Where the API version or the kind is not constant, the result has a branch for
+ * each kind that Gatekeeper syncs. evaluate/terms.ts splits a reference into its keys, and calls this.
+ */
 
 import { apiVersionOf, BUILTIN_RESOURCES, parseApiVersion } from '#engine/kubernetes';
 import { objectAt, objectsAt, order, stringAt } from '#engine/values';
@@ -19,9 +28,9 @@ import {
   loopVariable,
   mapLeaves,
   NONE,
-  one,
   type Precision,
   provided,
+  single,
   when,
 } from './flow/flow.ts';
 import { isOpen } from './flow/measure.ts';
@@ -42,10 +51,12 @@ export interface Inventory {
   readonly note: Note;
 }
 
+/** Reads which kinds Gatekeeper syncs from its `Config` and `SyncSet` documents, sorted and without repeats. */
 export function inventoryOf(given: Given, note: Note): Inventory {
   const configs = documentsOf(given, 'config.gatekeeper.sh/Config').filter(
     ({ manifest }) => manifest.name === 'config',
   );
+
   const rows = [
     ...configs.flatMap((config) => config.at('spec', 'sync', 'syncOnly').items()),
     ...documentsOf(given, 'syncset.gatekeeper.sh/SyncSet').flatMap((set) => set.at('spec', 'gvks').items()),
@@ -53,26 +64,28 @@ export function inventoryOf(given: Given, note: Note): Inventory {
     apiVersion: apiVersionOf({ group: row.at('group').string(), version: row.at('version').string() }),
     kind: row.at('kind').string(),
   }));
+
   const distinct = new Map(rows.map((row) => [`${row.apiVersion} ${row.kind}`, row]));
   return { synced: [...distinct].sort(([a], [b]) => order(a, b)).map(([, row]) => row), given, note };
 }
 
-/** A key of a reference; `undefined` where it goes through all. */
+/** A key of a reference, or `undefined` for an unbound variable, which loops over all keys. */
 export type InventoryStep = Value | undefined;
 
 export interface Found {
-  /** One for each step. */
+  /** The key under which the value was found, for each step. The caller binds its variables to them. */
   readonly keys: readonly Value[];
   readonly value: Value;
 }
 
 /** How to go through the objects. */
-interface Loop {
+interface LoopOptions {
   readonly precision: Precision;
   /** The author's name for one of them. */
   readonly variable?: string | undefined;
 }
 
+/** A kind that the cluster can have, with what a look-up needs. */
 interface Listable extends VersionKind {
   readonly resource: string;
   readonly namespaced: boolean;
@@ -81,69 +94,80 @@ interface Listable extends VersionKind {
 }
 
 /**
- * `steps` are the namespace (if `isNamespaced`), the API version, the kind, and perhaps the name. Without a name, the value is the object
- * that has all of the kind by name. Throws `Unsupported`.
+ * Builds the flow of the objects that a reference finds. `steps` are the namespace (if `isNamespaced`), the API
+ * version, the kind, and perhaps the name. Without that last step, the value is a map of all objects of the kind by
+ * name, which is defined only if there is one. Throws `Unsupported`.
  */
 export function inventoryObjects(
   inventory: Inventory,
   isNamespaced: boolean,
   steps: readonly InventoryStep[],
-  how: Loop,
+  loopOptions: LoopOptions,
 ): Flow<Found> {
-  const [namespace, version, kind, ...last] = isNamespaced ? steps : [fromJson(''), ...steps];
+  const [namespace, version, kind, ...nameSteps] = isNamespaced ? steps : [fromJson(''), ...steps];
   const fits = (step: InventoryStep, text: string): Expr => (step ? equal(step, fromJson(text)) : literal(true));
-  const branches = candidates(inventory, stringIn(version), stringIn(kind)).map((candidate) =>
+  const branches = candidateKinds(inventory, stringIn(version), stringIn(kind)).map((candidate) =>
     provided(and(fits(version, candidate.apiVersion), fits(kind, candidate.kind)), () => {
       const target = listable(candidate, inventory);
       if (target?.namespaced !== isNamespaced) return NONE;
       if (target.resource === 'secrets') refuse('Secrets cannot be looked up');
-      // The function would get the right to read each custom resource that Gatekeeper syncs, whether the rule is about it or not.
+      // The function would get the right to read each custom resource that Gatekeeper syncs, whether the rule is about
+      // it or not.
       if (target.isCustom && kind && !isConstant(kind))
         refuse(
           `the request chooses the kind in \`data.inventory\`, which is only translated for built-in kinds: import it with a Config that lacks ${target.kind}`,
         );
+
       const keysOf = (where: Value, ...name: readonly Value[]): readonly Value[] =>
         [where, fromJson(target.apiVersion), fromJson(target.kind), ...name].slice(isNamespaced ? 0 : 1);
       const objects = (name: InventoryStep): Flow<Expr> =>
         bind(namespaceOf(namespace, isNamespaced), (where) =>
-          objectsOf(target, where, name, last.length > 0 ? how : { precision: 'members' }),
+          objectsOf(target, where, name, nameSteps.length > 0 ? loopOptions : { precision: 'members' }),
         );
-      if (last.length > 0)
-        return mapLeaves(objects(last[0]), (object) => ({
+
+      if (nameSteps.length > 0)
+        return mapLeaves(objects(nameSteps[0]), (object) => ({
           keys: keysOf(metadataField(object, 'namespace'), metadataField(object, 'name')),
           value: computed(object),
         }));
+
       const entries = (): Flow<Entry> =>
         mapLeaves(objects(undefined), (object) => ({ key: metadataField(object, 'name'), value: computed(object) }));
       const lookUp = (name: Value): Flow<Value> => mapLeaves(objects(name), computed);
       const value: Value = { kind: 'collection', shape: 'object', entries, lookUp };
-      return when(exists(entries()), one({ keys: keysOf(namespace ?? fromJson('')), value }));
+      return when(exists(entries()), single({ keys: keysOf(namespace ?? fromJson('')), value }));
     }),
   );
+
   return all(branches);
 }
 
 /**
- * What has several kinds: a namespace, or an API version of a namespace or of the cluster. `keys` begin with `namespace` or `cluster`. It
- * is defined if it has an object. Throws `Unsupported`.
+ * Builds the value of a part that holds several kinds: a namespace, or an API version of a namespace or of the cluster.
+ * `keys` begin with `namespace` or `cluster`. The part is defined if it has an object, and can only be read by key.
+ * Throws `Unsupported`.
  */
 export function inventoryPart(inventory: Inventory, keys: readonly Value[]): Flow<Value> {
   const [area, ...steps] = keys;
   const isNamespaced = stringIn(area) === 'namespace';
-  const toKind = isNamespaced ? 3 : 2;
+  const stepsToKind = isNamespaced ? 3 : 2;
   const objects = (wanted: readonly InventoryStep[]): Flow<Value> =>
     mapLeaves(inventoryObjects(inventory, isNamespaced, wanted, { precision: 'members' }), ({ value }) => value);
+
   const value: Value = {
     kind: 'collection',
     shape: 'object',
     inventoryKeys: keys,
     entries: () => refuse('a loop over `data.inventory` must go as far as the kind'),
-    lookUp: (key) => (steps.length + 1 < toKind ? inventoryPart(inventory, [...keys, key]) : objects([...steps, key])),
+    lookUp: (key) =>
+      steps.length + 1 < stepsToKind ? inventoryPart(inventory, [...keys, key]) : objects([...steps, key]),
   };
-  return when(exists(objects(Array.from({ length: toKind }, (_, index) => steps[index]))), one(value));
+
+  return when(exists(objects(Array.from({ length: stepsToKind }, (_, index) => steps[index]))), single(value));
 }
 
-function candidates(
+/** Returns the kinds that a reference can mean: the named one, or all synced ones if it does not name both parts. */
+function candidateKinds(
   { synced, note }: Inventory,
   apiVersion: string | undefined,
   kind: string | undefined,
@@ -160,7 +184,10 @@ function candidates(
   return [{ apiVersion, kind }];
 }
 
-/** `undefined` if the cluster cannot have such objects. */
+/**
+ * Finds the resource and the type of a kind. Returns `undefined` if the cluster cannot have such objects, and refuses a
+ * kind of which that is not known.
+ */
 function listable({ apiVersion, kind }: VersionKind, { given }: Inventory): Listable | undefined {
   const { group = '', version = '' } = parseApiVersion(apiVersion) ?? {};
   const builtin = BUILTIN_RESOURCES.find((row) => apiVersionOf(row) === apiVersion && row.kind === kind);
@@ -170,26 +197,32 @@ function listable({ apiVersion, kind }: VersionKind, { given }: Inventory): List
       stringAt(definition, 'spec', 'names', 'kind') === kind &&
       objectsAt(objectAt(definition, 'spec'), 'versions').some((row) => stringAt(row, 'name') === version),
   );
+
   const [custom] = isDefined ? resourcesFor({ group, version, kind, subresource: '' }, given.definitions) : [];
   const row = builtin ? { ...builtin, type: builtinType(apiVersion, kind) } : custom;
   if (row) {
     const type = withMetadata(row.type, row.namespaced ? ['name', 'namespace'] : ['name']);
     return { apiVersion, kind, resource: row.resource, namespaced: row.namespaced ?? false, isCustom: !builtin, type };
   }
+
   // Kubernetes has removed such a version, as `extensions/v1beta1` of Ingress.
   const isRemoved = group === 'extensions' || BUILTIN_RESOURCES.some((other) => other.group === group);
   if (isRemoved || given.isComplete) return undefined;
+
   return refuse(
     `the kind ${kind} (${apiVersion}) is not known: give its CustomResourceDefinition too, or use --context`,
   );
 }
 
-/** For a list, the empty namespace means all. In the inventory it means none. */
+/**
+ * Builds the namespace for a look-up, or `undefined` for all. An empty string finds nothing in the inventory, but would
+ * list all namespaces in a look-up, so it gets a guard. A required `namespace` field needs none.
+ */
 function namespaceOf(step: InventoryStep, isNamespaced: boolean): Flow<Expr | undefined> {
-  if (!step) return one(undefined);
+  if (!step) return single(undefined);
   return bind(asKind(step, 'string'), (text) => {
     const isNamespace = unnamed(text).args[1]?.value === 'namespace' && text.type.isRequired;
-    return isNamespaced && !isNamespace ? when(compare(text, '!=', ''), one(text)) : one(text);
+    return isNamespaced && !isNamespace ? when(compare(text, '!=', ''), single(text)) : single(text);
   });
 }
 
@@ -198,19 +231,24 @@ function metadataField(object: Expr, name: string): Value {
   return computed(select(metadata, name, metadata.type.field?.(name)));
 }
 
+/**
+ * Builds the flow of the objects of one kind. With a namespace and a name that is `resource.Find`, and otherwise a loop
+ * over `resource.List`. A look-up that reads no loop variable becomes a variable of the policy.
+ */
 function objectsOf(
   target: Listable,
   namespace: Expr | undefined,
   name: InventoryStep,
-  { precision, variable }: Loop,
+  { precision, variable }: LoopOptions,
 ): Flow<Expr> {
   const { apiVersion, resource, kind, type } = target;
   if (namespace && name)
     return bind(asKind(name, 'string'), (text) => {
       const found = call('resource.Find', { ...type, isNullable: true }, apiVersion, resource, namespace, text);
       const stored = isOpen(found) ? found : named(`stored${kind}`, found);
-      return when(compare(stored, '!=', null), one(typed(stored, type)));
+      return when(compare(stored, '!=', null), single(typed(stored, type)));
     });
+
   const list = call(
     'resource.List',
     structType({ items: required(listType(type)) }),
@@ -218,25 +256,26 @@ function objectsOf(
     resource,
     namespace ?? '',
   );
+
   const items = select(list, 'items', listType(type));
   const source = isOpen(items) ? items : named(celName(resource) ?? 'stored', items);
   const item = loopVariable(source, variable ?? 'other');
   const hasName = name ? equal(metadataField(item, 'name'), name) : literal(true);
+
   return binder(
-    { kind: 'each', source: precision === 'order' ? byName(source, target) : source, item },
-    when(hasName, one(item)),
+    { kind: 'each', source: precision === 'order' ? sortedByName(source, target) : source, item },
+    when(hasName, single(item)),
   );
 }
 
-/** Rego goes through the inventory by namespace, then by name. A space sorts before every character of a namespace. */
-function byName(objects: Expr, { namespaced, type }: Listable): Expr {
+/**
+ * Sorts objects as Rego goes through the inventory: by namespace, then by name. The key is `<namespace> <name>`, since
+ * a space sorts before every character of a namespace.
+ */
+function sortedByName(objects: Expr, { namespaced, type }: Listable): Expr {
   const item = local('other', type);
-  const [namespace, name] = ['namespace', 'name'].map((field) => select(select(item, 'metadata'), field, STRING));
-  return loop(
-    'sortBy',
-    objects,
-    [item],
-    [concat(...(namespaced ? [namespace ?? '', ' '] : []), name ?? '')],
-    objects.type,
-  );
+  const field = (name: string): Expr => select(select(item, 'metadata'), name, STRING);
+
+  const sortKey = namespaced ? concat(field('namespace'), ' ', field('name')) : field('name');
+  return loop('sortBy', objects, [item], [sortKey], objects.type);
 }

@@ -1,29 +1,42 @@
-/** Rego tests things in the order of its statements, so a later test can make an earlier one needless. `simplify` only looks back. */
+/**
+ * Removes tests that a later test makes needless. Rego tests things in the order of its statements, and `simplify` only
+ * uses what earlier terms say.
+ */
 
 import { arg, isOperator, same } from '../ir/expr.ts';
 import { and, not, or } from '../ir/logic.ts';
 import type { Expr } from '../ir/types.ts';
 
-/** The result is the same for every request: in CEL, the order of the terms of `&&` and `||` does not count, even where one fails. */
+/**
+ * Drops and reorders terms of `&&` and `||`. The result is the same for every request: in CEL, the order of these terms
+ * does not count, even where one fails.
+ */
 export function withoutNeedlessTests(expr: Expr): Expr {
   const args = expr.args.map(withoutNeedlessTests);
   const isConjunction = isOperator(expr, '&&');
   if (!isConjunction && !isOperator(expr, '||')) return { ...expr, args };
+
+  // `a || b` is `!(!a && !b)`, so the rule for `&&` also serves the negated terms of `||`.
   const asDemand = (term: Expr): Expr => (isConjunction ? term : not(term));
   const demands = args.map(asDemand);
   const kept = args.filter((term) => !demands.some((other) => excludesFalse(other, asDemand(term))));
   return isConjunction ? and(...withDecidingFirst(kept, '||')) : or(...withDecidingFirst(kept, '&&'));
 }
 
-/** `type(a) == map` makes `a != false` hold. */
+/** Whether `test` implies `other`, in the one way that is looked for: `type(a) == map` implies `a != false`. */
 function excludesFalse(test: Expr, other: Expr): boolean {
   if (!isOperator(other, '!=') || arg(other, 1).value !== false || !isOperator(test, '==')) return false;
-  const [typeOf, type] = [arg(test, 0), arg(test, 1)];
+  const typeOf = arg(test, 0);
+  const type = arg(test, 1);
   const isTypeOfIt = typeOf.kind === 'call' && typeOf.name === 'type' && same(arg(typeOf, 0), arg(other, 0));
   return isTypeOfIt && type.name !== 'bool';
 }
 
-/** `(!has(a.b) || a.b == 1) && has(a.b)` becomes `has(a.b) && (!has(a.b) || a.b == 1)`, from which `simplify` removes the second test. */
+/**
+ * Moves a term in front of an earlier one that contains its opposite. `inner` is the operator of that earlier term.
+ * `(!has(a.b) || a.b == 1) && has(a.b)` becomes `has(a.b) && (!has(a.b) || a.b == 1)`, from which `simplify` removes
+ * the second test.
+ */
 function withDecidingFirst(terms: readonly Expr[], inner: string): readonly Expr[] {
   const result: Expr[] = [];
   for (const term of terms) {

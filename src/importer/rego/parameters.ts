@@ -1,6 +1,9 @@
 /**
- * Parameters as variables of the policy, so that each keeps its name and can be changed in one place. The Rego is translated again with a
- * parameter as an unknown value. That result counts if it is as good as the one with the constant.
+ * Turns a constraint's parameters into variables of the policy, so that each keeps its name and can be changed in one
+ * place: `repos: [a]` becomes `variables.repos`.
+ *
+ * The Rego is translated again with a parameter as an unknown value. That result is used if it is about as good as the
+ * one with the constant (`isAsGood`).
  */
 
 import { isList, isObject, type Json, type JsonObject } from '#engine/values';
@@ -26,35 +29,43 @@ export interface Translation {
   readonly validations: readonly Check[];
 }
 
-/** A switch or an empty list turns rules off, so it stays a constant. */
+/**
+ * Whether a value may become a variable: a non-empty list or string, or an integer. A bool or an empty value often
+ * turns rules off, so it stays a constant.
+ */
 function canVary(value: Json): boolean {
   return isList(value) ? value.length > 0 : (typeof value === 'string' && value !== '') || Number.isSafeInteger(value);
 }
 
+/** Lists the values in nested maps, each with its path. */
 function leavesOf(object: JsonObject, path: readonly string[] = []): readonly (readonly [readonly string[], Json])[] {
   return Object.entries(object).flatMap(([key, value]) =>
     isObject(value) ? leavesOf(value, [...path, key]) : [[[...path, key], value] as const],
   );
 }
 
-/** The parameters that can become variables. `runAsUser.ranges` gets the name `runAsUser_ranges`. */
+/** Returns the parameters that can become variables. `runAsUser.ranges` gets the name `runAsUser_ranges`. */
 function candidatesIn(parameters: Json): readonly Parameter[] {
   const names = new Set<string>();
   return (isObject(parameters) ? leavesOf(parameters) : [])
     .filter(([, value]) => canVary(value))
     .map(([path, value]) => {
       const written = path.join('_').replace(/\W/g, '_');
-      const name = freeName(celName(written) ?? `parameter_${written}`, (one) => !names.has(one));
+      const name = freeName(celName(written) ?? `parameter_${written}`, (proposal) => !names.has(proposal));
       names.add(name);
       return { name, path, expression: constantExpr(value) };
     });
 }
 
-/** `input.parameters`, with references to the variables in the place of their values. */
+/**
+ * Builds `input.parameters`, with references to the variables in place of their values. In the recursion, `value` is
+ * `depth` levels down, and `variables` are those at or below it.
+ */
 export function parametersValue(value: Json, variables: readonly Parameter[], depth = 0): Value {
   const [first] = variables;
   if (first?.path.length === depth) return computed(identifier(`variables.${first.name}`, first.expression.type));
   if (!first || !isObject(value)) return fromJson(value);
+
   return struct(
     Object.entries(value).map(([key, inner]) => {
       const below = variables.filter(({ path }) => path[depth] === key);
@@ -63,15 +74,15 @@ export function parametersValue(value: Json, variables: readonly Parameter[], de
   );
 }
 
-/** These need a newer Kubernetes, or all objects of a kind. */
+/** Calls that need a newer Kubernetes, or all objects of a kind. */
 const COSTLY = /\.(?:distinct|flatten|sort|sortBy|slice|reverse|range|List)\(/g;
 
 /** In characters: a variable may cost a short test, such as `size(variables.repos) > 0`, which a constant decides. */
 const ALLOWED_GROWTH = 250;
-/** Each parameter that is tried alone costs a translation. */
-const MOST_TRIED = 8;
+/** How many parameters are tried alone. Each costs a translation. */
+const MAX_TRIED_ALONE = 8;
 
-/** CEL compiles a pattern that is not a constant again for each item of a loop. */
+/** Whether a loop matches a pattern that is not a constant, which CEL compiles again for each item. */
 function hasPatternInLoop(expr: Expr, isInLoop = false): boolean {
   if (isInLoop && expr.kind === 'method' && expr.name === 'matches' && arg(expr, 1).kind !== 'literal') return true;
   return expr.args.some((part, index) => hasPatternInLoop(part, isInLoop || (expr.kind === 'loop' && index > 0)));
@@ -79,10 +90,14 @@ function hasPatternInLoop(expr: Expr, isInLoop = false): boolean {
 
 function isSlow({ validations }: Translation): boolean {
   return validations.some(({ expression, messageExpression = expression }) =>
-    [expression, messageExpression].some((one) => hasPatternInLoop(one)),
+    [expression, messageExpression].some((expr) => hasPatternInLoop(expr)),
   );
 }
 
+/**
+ * Whether a translation with variables can replace the `folded` one: it is not much longer, and adds no pattern in a
+ * loop, no note and no costly call.
+ */
 function isAsGood(next: Translation, folded: Translation): boolean {
   const { text, notes } = next;
   // A pattern in a variable counts as computed. It is valid if the translation with constants met no invalid one.
@@ -103,29 +118,39 @@ export interface Chosen<Result> {
   readonly constants: readonly Parameter[];
 }
 
-/** `folded` is the translation without any variable. `translate` may throw `Unsupported`. */
+/**
+ * Chooses the parameters that become variables. It tries all at once, and if that fails adds them one at a time.
+ * `folded` is the translation without any variable. `translate` may throw `Unsupported`, which only rejects that
+ * attempt.
+ */
 export function withVariables<Result extends Translation>(
   parameters: Json,
   folded: Result,
   translate: (variables: readonly Parameter[]) => Result,
 ): Chosen<Result> {
   const candidates = candidatesIn(parameters);
-  let [result, chosen]: [Result, readonly Parameter[]] = [folded, []];
-  const tryWith = (more: readonly Parameter[]): boolean => {
+  let result = folded;
+  let chosen: readonly Parameter[] = [];
+  const tryWith = (added: readonly Parameter[]): boolean => {
     const next = attempt(
-      () => translate([...chosen, ...more]),
+      () => translate([...chosen, ...added]),
       () => undefined,
     );
     if (!next || !isAsGood(next, folded)) return false;
-    [result, chosen] = [next, [...chosen, ...more]];
+
+    result = next;
+    chosen = [...chosen, ...added];
     return true;
   };
-  if (candidates.length > 0 && !tryWith(candidates) && candidates.length > 1)
-    for (const candidate of candidates.slice(0, MOST_TRIED)) tryWith([candidate]);
+
+  const acceptsAll = candidates.length === 0 || tryWith(candidates);
+  if (!acceptsAll && candidates.length > 1)
+    for (const candidate of candidates.slice(0, MAX_TRIED_ALONE)) tryWith([candidate]);
+
   const used = new Set(result.text.match(/(?<=\bvariables\.)\w+/g));
   return {
     result,
     variables: chosen.filter(({ name }) => used.has(name)),
-    constants: candidates.filter((one) => !chosen.includes(one)),
+    constants: candidates.filter((candidate) => !chosen.includes(candidate)),
   };
 }

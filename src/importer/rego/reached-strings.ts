@@ -1,10 +1,16 @@
-/** Whether a string stands in the rules that `violation` can reach. A library has many rules that a template never uses. */
+/**
+ * Searches the rules that `violation` can reach for a string. A search of the text would not do, because a library has
+ * many rules that a template never uses.
+ */
 import { attempt } from '../input.ts';
 import type { RegoSource } from './index.ts';
 import { type Body, partsOf, type Statement, stringIn, type Term } from './syntax/ast.ts';
 import { programOf } from './syntax/program.ts';
 
-/** True also when the rules cannot be read. Their translation then reports why. */
+/**
+ * Whether a reachable rule has a literal that equals `wanted`. It is also true if the rules cannot be read: their
+ * translation then reports why.
+ */
 export function reachesString({ rego, libs }: RegoSource, wanted: string): boolean {
   const search = (): boolean => {
     const program = programOf(rego, libs);
@@ -16,11 +22,13 @@ export function reachesString({ rego, libs }: RegoSource, wanted: string): boole
           if (stringIn(term) === wanted) return true;
           for (const used of ruleNamesIn(term)) names.add(used);
         }
+
     return false;
   };
   return attempt(search, () => true);
 }
 
+/** Returns the outermost terms of a body whose names are resolved (syntax/resolve.ts). */
 function termsIn(body: Body | readonly Statement[]): readonly Term[] {
   return body.flatMap((statement: Statement): readonly Term[] => {
     if (statement.kind === 'term') return [statement.term];
@@ -35,7 +43,10 @@ function withInnerTerms(term: Term): readonly Term[] {
   return [term, ...inner.flatMap(withInnerTerms)];
 }
 
-/** Any prefix of `data.lib.core.operation[0]` can be the name of the rule. */
+/**
+ * Returns the names of the rules that a term may refer to. Any prefix of `data.lib.core.operation[0]` can be the name
+ * of the rule.
+ */
 function ruleNamesIn(term: Term): readonly string[] {
   if (term.kind === 'call') return [term.name];
   if (term.kind !== 'reference' || term.head.kind !== 'root' || term.head.name !== 'data') return [];

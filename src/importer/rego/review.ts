@@ -1,4 +1,10 @@
-/** `input` of a template, in the terms of CEL (Gatekeeper pkg/target and pkg/webhook). */
+/**
+ * Builds the symbolic `input` of a template from CEL's `request`, `object` and `oldObject`: `input.review.name` reads
+ * `request.name`. The fields are those that Gatekeeper provides (pkg/target and pkg/webhook).
+ *
+ * What the constraint's match decides is a constant here. For a constraint on Pods alone, `input.review.kind.kind` is
+ * `"Pod"`, so the rules for other kinds fold away.
+ */
 
 import { apiVersionOf } from '#engine/kubernetes';
 import { SUBRESOURCES } from '../gatekeeper/subresources.ts';
@@ -13,13 +19,17 @@ import { equal } from './values/equality.ts';
 import { unionOf } from './values/types.ts';
 import { computed, type Field, fromJson, type Struct, struct, type Value } from './values/value.ts';
 
+/** The fields of `input.review` that a template is refused for, each with the reason. */
 const UNAVAILABLE = new Map([
   ['uid', 'CEL does not see `review.uid`'],
   ['_unstable', '`review._unstable` has no translation'],
   ['namespaceObject', '`review.namespaceObject` depends on the version of Gatekeeper'],
 ]);
 
-/** What the object of a request is. For a subresource such as `pods/exec`, that is not the kind of the resource. */
+/**
+ * Returns the kind and type of the object in a request. For a subresource such as `pods/exec`, that is not the kind of
+ * the resource.
+ */
 function sentKind({ group, kind, subresource, type }: Matched): {
   readonly group: string;
   readonly kind: string;
@@ -35,13 +45,17 @@ function sentKind({ group, kind, subresource, type }: Matched): {
   };
 }
 
-/** A string that is one of these, unless one is a wildcard. With one choice, it is a constant. */
-function among(expr: Expr, given: readonly string[]): Value {
+/**
+ * Builds the value of a string that is known to be one of `given`. With one choice it is a constant, and with a
+ * wildcard nothing is known.
+ */
+function stringAmong(expr: Expr, given: readonly string[]): Value {
   const choices = unique(given);
   if (choices.some((choice) => /[*?]/.test(choice))) return computed(expr);
   return choices.length === 1 ? fromJson(choices[0] ?? '') : computed(typed(expr, { ...expr.type, choices }));
 }
 
+/** Builds the static type of `object`: what holds for all matched resources. */
 function typeOfObject(resources: readonly Matched[]): Type {
   const types = resources.map((resource) => {
     const { kind, type } = sentKind(resource);
@@ -50,6 +64,7 @@ function typeOfObject(resources: readonly Matched[]): Type {
     if (!isStored) return type === DYN ? { ...objectType(DYN), field: () => DYN } : type;
     return withMetadata(type, resource.namespaced ? ['name', 'namespace'] : ['name']);
   });
+
   const union = unionOf(types);
   const choices = unique(resources.map((resource) => sentKind(resource).kind));
   const kind = required(choices.includes('*') ? PLAIN : { ...PLAIN, choices });
@@ -66,36 +81,36 @@ function reviewOf(subject: MatchedRequest): Struct {
   const { resources, operation } = subject;
   const type = typeOfObject(resources);
   const sent = resources.map(sentKind);
-  const part = (name: string): Expr => fieldOf(REQUEST, 'kind', name).expr;
-  const kind = among(
-    part('kind'),
-    sent.map((one) => one.kind),
+  const kindField = (name: string): Expr => fieldOf(REQUEST, 'kind', name).expr;
+  const group = stringAmong(
+    kindField('group'),
+    sent.map((row) => row.group),
   );
+  const kind = stringAmong(
+    kindField('kind'),
+    sent.map((row) => row.kind),
+  );
+
+  const groupVersionKind = struct([
+    ['group', group],
+    ['version', computed(kindField('version'))],
+    ['kind', kind],
+  ]);
+
   const hasOld = isOneOf(operation, ['UPDATE', 'DELETE']);
   const oldObject = identifier('oldObject', { ...type, isNullable: hasOld.value !== true });
   const namespace = requestNamespace(subject);
   const isNamespaced = resources.every(({ namespaced }) => namespaced);
-  const always = struct([
-    [
-      'kind',
-      struct([
-        [
-          'group',
-          among(
-            part('group'),
-            sent.map(({ group }) => group),
-          ),
-        ],
-        ['version', computed(part('version'))],
-        ['kind', kind],
-      ]),
-    ],
-    ['operation', among(operation, operation.type.choices ?? ['*'])],
+
+  const alwaysPresent = struct([
+    ['kind', groupVersionKind],
+    ['operation', stringAmong(operation, operation.type.choices ?? ['*'])],
     ['object', computed(typed(subject.object, type))],
     ['oldObject', computed(hasOld.value === false ? NULL : oldObject)],
     ['options', computed(typed(fieldOf(REQUEST, 'options').expr, DYN))],
   ]);
-  const others = [
+
+  const copiedFields = [
     'resource',
     'subResource',
     'requestKind',
@@ -105,19 +120,22 @@ function reviewOf(subject: MatchedRequest): Struct {
     'userInfo',
     'dryRun',
   ];
+
   // Gatekeeper removes the namespace from the request for a Namespace.
   const hasNamespace = and(namespace.present, not(equal(kind, fromJson('Namespace'))));
   const fields = new Map<string, Field>([
-    ...always.fields,
-    ...others.map((name) => [name, requestField(name)] as const),
+    ...alwaysPresent.fields,
+    ...copiedFields.map((name) => [name, requestField(name)] as const),
     [
       'namespace',
       { present: hasNamespace, value: computed(typed(namespace.expr, isNamespaced ? required(PLAIN) : PLAIN)) },
     ],
   ]);
+
   return { kind: 'struct', fields, unavailable: UNAVAILABLE };
 }
 
+/** Builds `input`, with `review` for the matched requests, and these `parameters`. */
 export function inputOf(subject: MatchedRequest, parameters: Value): Value {
   return struct([
     ['review', reviewOf(subject)],

@@ -1,4 +1,10 @@
-/** The solutions of `violation`, as validations with their messages. */
+/**
+ * Turns the solutions of `violation` into validations. A validation fails if its flow has a solution, and its message
+ * joins the `msg` of all solutions with `; `.
+ *
+ * A loop over `containers` gives the variable `offending_containers`, a validation that this list is empty, and a
+ * message that maps its items to their texts.
+ */
 
 import { refuse } from '../input.ts';
 import { hasListing } from '../ir/by-value.ts';
@@ -10,7 +16,7 @@ import type { Check } from '../native.ts';
 import { limitedCall } from './builtins/letter-case.ts';
 import { isApproximate, withConstants } from './builtins/text.ts';
 import { collected, mappedOver, matching, valueIn } from './flow/collect.ts';
-import { all, type Binder, bind, branchesOf, celName, type Flow, one, when } from './flow/flow.ts';
+import { all, type Binder, bind, branchesOf, celName, type Flow, single, when } from './flow/flow.ts';
 import { weightOf } from './flow/measure.ts';
 import { withSharedBodies } from './flow/share.ts';
 import { exists, tidy } from './flow/tidy.ts';
@@ -19,7 +25,10 @@ import { fromJson, type Value } from './values/value.ts';
 
 const SEPARATOR = '; ';
 
-/** The messages of what one body adds to `violation`, in branches that each become a validation. Throws `Unsupported`. */
+/**
+ * Takes the `msg` of each result that one body adds to `violation`. Returns them in branches, which each become a
+ * validation. Throws `Unsupported`.
+ */
 export function messagesOf(results: Flow<Value>): readonly Flow<Expr>[] {
   const messages = bind(results, (result) => {
     const text = bind(member(result, fromJson('msg')), (value) => asKind(value, 'string'));
@@ -32,8 +41,9 @@ export function messagesOf(results: Flow<Value>): readonly Flow<Expr>[] {
 }
 
 /**
- * Bodies that differ only in the list that they go through, such as `containers` and `initContainers`, share a validation. Each comes with
- * the indexes of the branches that it may stand for.
+ * Builds the validations for the branches of all bodies. Branches that differ only in the list that they loop over,
+ * such as `containers` and `initContainers`, share one. Each comes with the indexes of the branches that it may stand
+ * for.
  */
 export function checksOf(branches: readonly Flow<Expr>[]): readonly (readonly [Check, readonly number[]])[] {
   const shared = withSharedBodies(branches);
@@ -43,42 +53,61 @@ export function checksOf(branches: readonly Flow<Expr>[]): readonly (readonly [C
   );
 }
 
-/** In nodes. A message repeats the tests that tell its branches apart; beyond this, the verdict reads the list of messages instead. */
-const MOST_REPEATED = 250;
+/**
+ * In nodes. A message repeats the tests that tell its branches apart; beyond this, the verdict reads the list of
+ * messages instead.
+ */
+const MAX_REPEATED = 250;
 
+/**
+ * Builds the validation for one branch, or none if it can never have a solution. A constant text becomes `message`, and
+ * any other `messageExpression`.
+ */
 function checkOf(flow: Flow<Expr>): readonly Check[] {
   const guard = flow.kind === 'when' ? flow.test : TRUE;
-  const rest = flow.kind === 'when' ? flow.rest : flow;
+  const guardedFlow = flow.kind === 'when' ? flow.child : flow;
   if (assuming(TRUE, exists(flow)).value === false) return [];
-  const { isFound, text } = rest.kind === 'each' ? overLoop(rest) : { isFound: exists(rest), text: textOf(rest) };
+
+  const { isFound, text } =
+    guardedFlow.kind === 'each'
+      ? overLoop(guardedFlow)
+      : { isFound: exists(guardedFlow), text: joinedMessages(guardedFlow) };
   const isViolated = and(guard, isFound);
-  const message = written(assuming(isViolated, text));
+  const message = asMessage(assuming(isViolated, text));
   const known = constant(message);
   if (known === undefined) return [{ expression: not(isViolated), messageExpression: asString(message) }];
   return [{ expression: not(isViolated), fields: { message: known.trim() || undefined } }];
 }
 
-/** A message must be a string for CEL's checker too, which takes a field of the object for `dyn`. */
+/**
+ * Wraps a message in `string()`, unless it certainly is one. CEL's checker requires that type, and takes a field of the
+ * object for `dyn`.
+ */
 function asString(text: Expr): Expr {
   const { kind, name } = unnamed(text);
   return kind === 'method' && ['format', 'join'].includes(name) ? text : call('string', STRING, text);
 }
 
-/** The validation and its message share a variable. */
+/**
+ * Builds the test and the message for a loop, which share a variable. That is the list of the offending items, or the
+ * list of the messages if this makes long CEL at least a fifth shorter.
+ */
 function overLoop(flow: Binder<Expr>): { readonly isFound: Expr; readonly text: Expr } {
   const name = listName(flow.source);
   const items = matching(flow);
   const offenders = same(items, flow.source) ? items : named(`offending_${name}`, items);
-  const text = textOf(flow, offenders);
+  const text = joinedMessages(flow, offenders);
+
   // Only a loop that filters its objects can be narrowed to a look-up by value.
-  const messages = weightOf(text) > MOST_REPEATED && !hasListing(items) ? collected(flow, 'members') : undefined;
+  const messages = weightOf(text) > MAX_REPEATED && !hasListing(items) ? collected(flow, 'members') : undefined;
   if (!messages || weightOf(messages) > (weightOf(items) + weightOf(text)) * 0.8)
     return { isFound: compare(sizeOf(offenders), '>', 0), text };
-  const shared = named(`messages_of_${name}`, written(messages));
+
+  const shared = named(`messages_of_${name}`, asMessage(messages));
   return { isFound: compare(sizeOf(shared), '>', 0), text: method(shared, 'join', STRING, SEPARATOR) };
 }
 
-/** The rule or field that a list comes from. */
+/** Returns the name of the rule or field that a list comes from, or `items`. */
 function listName(list: Expr): string {
   if (list.kind === 'named') return list.name.replace(/^(?:get|input)_/, '');
   if (list.kind === 'name') return celName(list.name.replace('variables.', '')) ?? 'items';
@@ -90,35 +119,47 @@ function hasApproximate(expr: Expr): boolean {
   return isApproximate(expr) || expr.args.some(hasApproximate);
 }
 
-/** All messages of a flow that has a solution, in one string. `offenders` are the items of its loop that have one. */
-function textOf(flow: Flow<Expr>, offenders?: Expr): Expr {
+/**
+ * Builds one string with all messages of a flow. It may only be evaluated where the flow has a solution. `offenders`
+ * are the items of its loop that have one, if the caller has that list already.
+ */
+function joinedMessages(flow: Flow<Expr>, offenders?: Expr): Expr {
   switch (flow.kind) {
-    case 'one':
+    case 'single':
       return flow.leaf.name === 'msg' ? unnamed(flow.leaf) : flow.leaf;
     case 'when':
-      return assuming(flow.test, textOf(flow.rest));
+      return assuming(flow.test, joinedMessages(flow.child));
     case 'let':
-      return valueIn({ ...flow, rest: one(textOf(flow.rest)) });
+      return valueIn({ ...flow, child: single(joinedMessages(flow.child)) });
     case 'each':
-      return method(mappedOver(flow, offenders ?? matching(flow), textOf(flow.rest)), 'join', STRING, SEPARATOR);
+      return method(
+        mappedOver(flow, offenders ?? matching(flow), joinedMessages(flow.child)),
+        'join',
+        STRING,
+        SEPARATOR,
+      );
     case 'all': {
-      const texts = flow.branches.map((branch) => when(exists(branch), one(textOf(branch))));
+      const texts = flow.branches.map((branch) => when(exists(branch), single(joinedMessages(branch))));
       return method(collected(all(texts), 'order'), 'join', STRING, SEPARATOR);
     }
   }
 }
 
-/** The API server replaces a message that has a line break. */
-function written(expr: Expr): Expr {
-  if (isApproximate(expr) || (expr.kind === 'named' && expr.name === 'msg')) return written(arg(expr, 0));
+/**
+ * Prepares the text of a message for printing. It removes the marks of approximate texts (builtins/text.ts), writes
+ * constants into formats, and replaces line breaks, because the API server discards a message that has one.
+ */
+function asMessage(expr: Expr): Expr {
+  if (isApproximate(expr) || (expr.kind === 'named' && expr.name === 'msg')) return asMessage(arg(expr, 0));
   // A letter in the wrong case is better than no message.
   const changeOfCase = limitedCall(expr);
   if (changeOfCase) return withoutMarks(changeOfCase);
+
   const text = constant(expr);
   if (text !== undefined) return literal(text.replace(/[ \t]*[\r\n]\s*/g, ' '));
   const isText = expr.kind === 'method' && ['format', 'join', 'flatten'].includes(expr.name);
   const args = expr.args.map((part, index) =>
-    isText || carriesText(expr, index) ? written(part) : withoutMarks(part),
+    isText || carriesText(expr, index) ? asMessage(part) : withoutMarks(part),
   );
   if (expr.kind === 'method' && expr.name === 'format')
     return withConstants(constant(args[0] ?? expr) ?? '', args[1]?.args ?? []);
@@ -132,6 +173,7 @@ function carriesText({ kind, name, args }: Expr, index: number): boolean {
   return kind === 'list' || kind === 'named' || (kind === 'select' && index === 0);
 }
 
+/** Removes the marks of approximate texts, and changes nothing else. */
 function withoutMarks(expr: Expr): Expr {
   return isApproximate(expr) ? withoutMarks(arg(expr, 0)) : { ...expr, args: expr.args.map(withoutMarks) };
 }

@@ -1,15 +1,18 @@
-/** What a built-in function is to the translation, and helpers that check the types of its arguments. */
+/** Defines how a built-in function of Rego is translated, and has the helpers that declare one. */
 
 import { type Note, refuse } from '../../input.ts';
 import { constant } from '../../ir/expr.ts';
 import type { Expr } from '../../ir/types.ts';
-import { bind, combined, type Flow, mapLeaves, one } from '../flow/flow.ts';
+import { bind, combined, type Flow, mapLeaves, single } from '../flow/flow.ts';
 import { asKind } from '../values/access.ts';
 import { asInteger } from '../values/numbers.ts';
 import type { Kind } from '../values/types.ts';
 import { computed, fromJson, type Value } from '../values/value.ts';
 
-/** A call with an argument of the wrong type is undefined: Gatekeeper does not make errors of built-in functions fatal. */
+/**
+ * The translation of a built-in function. A call with an argument of the wrong type is undefined: Gatekeeper does not
+ * make errors of built-in functions fatal.
+ */
 export interface Builtin {
   readonly arity: number;
   /** At most one solution. Throws `Unsupported`. */
@@ -18,9 +21,10 @@ export interface Builtin {
 
 export type Builtins = Readonly<Record<string, Builtin>>;
 
+/** A tuple with one `Item` for each element of `Shape`. */
 type Each<Shape extends readonly unknown[], Item> = { readonly [Index in keyof Shape]: Item };
 
-/** A function of values of any type. `names` only give their number. */
+/** Declares a function that takes values of any type, and checks them itself. `names` only give their number. */
 export function onValues<const Names extends readonly string[]>(
   names: Names,
   translate: (args: Each<Names, Value>, note: Note) => Flow<Value>,
@@ -28,7 +32,10 @@ export function onValues<const Names extends readonly string[]>(
   return { arity: names.length, translate: (args, note) => translate(args as Each<Names, Value>, note) };
 }
 
-/** A function whose arguments must have these kinds. */
+/**
+ * Declares a function whose arguments must have these kinds. `translate` gets them as expressions, under the tests of
+ * their types. It returns an expression, or a flow if the result can be undefined.
+ */
 export function onKinds<const Kinds extends readonly (Kind | 'integer')[]>(
   kinds: Kinds,
   translate: (args: Each<Kinds, Expr>, note: Note) => Expr | Flow<Value>,
@@ -40,7 +47,7 @@ export function onKinds<const Kinds extends readonly (Kind | 'integer')[]>(
     translate: (args, note) =>
       bind(combined(kinds.map((kind, index) => checked(kind, args[index]))), (exprs) => {
         const result = translate(exprs as Each<Kinds, Expr>, note);
-        return 'type' in result ? one(computed(result)) : result;
+        return 'type' in result ? single(computed(result)) : result;
       }),
   };
 }
@@ -49,7 +56,9 @@ export function asValues(flow: Flow<Expr>): Flow<Value> {
   return mapLeaves(flow, computed);
 }
 
-/** Throws `Unsupported`. */
+/**
+ * Returns the value of a constant string. Otherwise it throws `Unsupported`, with `what` as the subject of the message.
+ */
 export function constantText(expr: Expr, what: string): string {
   return constant(expr) ?? refuse(`${what} must be a constant or a parameter`);
 }

@@ -1,4 +1,8 @@
-/** The built-in functions on arrays, sets and objects. */
+/**
+ * Translates the built-in functions on arrays, sets and objects. Most results stay symbolic (../values/value.ts):
+ * `a - b` is the flow of `a`'s members under the test that `b` lacks them, and CEL builds no list for it unless a
+ * consumer needs one.
+ */
 
 import { refuse } from '../../input.ts';
 import { literal, method, TRUE, typed } from '../../ir/expr.ts';
@@ -14,9 +18,9 @@ import {
   leavesOf,
   mapLeaves,
   NONE,
-  one,
   type Precision,
   provided,
+  single,
   when,
 } from '../flow/flow.ts';
 import { exists } from '../flow/tidy.ts';
@@ -41,54 +45,59 @@ import { type Builtin, type Builtins, onValues } from './builtin.ts';
 import { operation } from './numbers.ts';
 import { lengthOf } from './strings.ts';
 
-/** The value where it is an array. */
+/** Returns the value under the test that it is an array. */
 export function asArray(value: Value): Flow<Value> {
   const isArray = value.kind === 'tuple' || (value.kind === 'collection' && value.shape === 'array');
-  return value.kind === 'computed' ? mapLeaves(asKind(value, 'list'), computed) : when(literal(isArray), one(value));
+  return value.kind === 'computed' ? mapLeaves(asKind(value, 'list'), computed) : when(literal(isArray), single(value));
 }
 
-/** The value where it is an object. */
+/** Returns the value under the test that it is an object. */
 export function asObject(value: Value): Flow<Value> {
   const isObject = value.kind === 'struct' || (value.kind === 'collection' && value.shape === 'object');
-  return value.kind === 'computed' ? mapLeaves(asKind(value, 'map'), computed) : when(literal(isObject), one(value));
+  return value.kind === 'computed' ? mapLeaves(asKind(value, 'map'), computed) : when(literal(isObject), single(value));
 }
 
 function asArrayOrSet(value: Value): Flow<Value> {
-  return isSet(value) ? one(value) : asArray(value);
+  return isSet(value) ? single(value) : asArray(value);
 }
 
 function filtered(members: Flow<Value>, test: (value: Value) => Expr): Flow<Value> {
-  return bind(members, (value) => when(test(value), one(value)));
+  return bind(members, (value) => when(test(value), single(value)));
 }
 
 function keysOf(object: Value): Value {
   return collectionOf('set', () => mapLeaves(entriesOf(object, 'members'), ({ key }) => key));
 }
 
+/** Translates `count`. For a collection, the result also has `isPositive`, so that `count(x) > 0` need not count. */
 function count(value: Value): Flow<Value> {
   if (value.kind === 'computed') {
     const kinds = (['string', 'list', 'map'] as const).map((kind) => asKind(value, kind));
-    return when(exists(all(kinds)), one(computed(lengthOf(value.expr))));
+    return when(exists(all(kinds)), single(computed(lengthOf(value.expr))));
   }
-  if (value.kind === 'tuple') return one(fromJson(value.items.length));
+
+  if (value.kind === 'tuple') return single(fromJson(value.items.length));
   if (value.kind === 'struct' || value.shape === 'object') return count(keysOf(value));
-  if (value.constants) return one(fromJson(value.constants.length));
+  if (value.constants) return single(fromJson(value.constants.length));
+
   const members = mapLeaves(value.entries('counts'), () => TRUE);
   const canList =
     value.shape === 'set' ||
     (value.name && leavesOf(value.entries('members')).every((entry) => entry.value.kind === 'computed'));
   const expr = typed(sizeOf(canList ? membersAsList(value, 'counts') : collected(members, 'counts')), INTEGER);
+
   // The size of a named list reads best, and a message that prints the list then shares its variable.
   const isShared = value.name !== undefined && canList && leavesOf(members).length > 1;
   const isPositive = isShared
     ? compare(sizeOf(membersAsList(value, 'members')), '>', 0)
     : exists(value.entries('members'));
-  return one({ kind: 'computed', expr, isPositive });
+  return single({ kind: 'computed', expr, isPositive });
 }
 
+/** Declares an operator on two sets, by the members of its result. It is undefined for other types. */
 function setOperation(members: (a: Value, b: Value) => Flow<Value>): Builtin {
   return onValues(['a', 'b'], ([a, b]) =>
-    isSet(a) && isSet(b) ? one(collectionOf('set', () => members(a, b))) : NONE,
+    isSet(a) && isSet(b) ? single(collectionOf('set', () => members(a, b))) : NONE,
   );
 }
 
@@ -112,23 +121,27 @@ function asList(collection: Value, precision: Precision): Expr {
   return collection.kind === 'collection' ? membersAsList(collection, precision) : toCel(collection);
 }
 
+/** Translates `sort`, whose result is an array. */
 function sort(collection: Value): Value {
   if (isConstant(collection)) return tuple(leavesOf(valuesOf(collection, 'order')).toSorted(compareConstants));
   return computed(isSet(collection) ? asList(collection, 'order') : sorted(asList(collection, 'counts')));
 }
 
+/** Declares `min` or `max`, which are undefined for an empty collection. */
 function extreme(name: 'min' | 'max'): Builtin {
   return onValues(['collection'], ([value]) =>
     bind(asArrayOrSet(value), (collection) => {
       if (isConstant(collection)) {
         const found = leavesOf(valuesOf(sort(collection), 'order')).at(name === 'min' ? 0 : -1);
-        return found ? one(found) : NONE;
+        return found ? single(found) : NONE;
       }
+
       const [a, b, third] = collection.kind === 'tuple' ? collection.items : [];
-      if (a && b && !third) return merged(all([when(inOrder(a, name === 'min' ? '<' : '>', b), one(a)), one(b)]));
+      if (a && b && !third) return merged(all([when(inOrder(a, name === 'min' ? '<' : '>', b), single(a)), single(b)]));
+
       const list = asList(collection, 'members');
       if (!canSort(list)) refuse(`CEL has \`${name}\` only for strings or numbers`);
-      return when(compare(sizeOf(list), '>', 0), one(computed(method(list, name, list.type.item ?? INTEGER))));
+      return when(compare(sizeOf(list), '>', 0), single(computed(method(list, name, list.type.item ?? INTEGER))));
     }),
   );
 }
@@ -136,66 +149,71 @@ function extreme(name: 'min' | 'max'): Builtin {
 function sum(collection: Value): Flow<Value> {
   const list = asList(collection, 'counts');
   if (list.type.item?.numeric !== 'int' || list.type.item.isNullable) refuse('`sum` is only translated for integers');
-  return one(computed(method(list, 'sum', INTEGER)));
+  return single(computed(method(list, 'sum', INTEGER)));
 }
 
-/** A key that is an array is a path. */
-function get(object: Value, key: Value, fallback: Value): Flow<Value> {
+/** Translates `object.get(object, key, fallback)`. A key that is an array is a path. */
+function objectGet(object: Value, key: Value, fallback: Value): Flow<Value> {
   if (key.kind !== 'tuple' && !isNone(asArray(key))) refuse('the key of `object.get` may be a path of unknown length');
   const path = key.kind === 'tuple' ? key.items : [key];
-  const found = path.reduce((flow: Flow<Value>, step) => bind(flow, (value) => member(value, step)), one(object));
-  return merged(all([found, one(fallback)]));
+  const found = path.reduce((flow: Flow<Value>, step) => bind(flow, (value) => member(value, step)), single(object));
+  return merged(all([found, single(fallback)]));
 }
 
-function union(a: Value, b: Value): Value {
+/**
+ * Translates `object.union(a, b)`. The fields of `b` win, but two objects under the same key are merged in turn. Throws
+ * `Unsupported` unless the keys of `b`, and of all objects to merge, are known.
+ */
+function objectUnion(a: Value, b: Value): Value {
   if (b.kind !== 'struct' || !isWhole(b) || a.kind === 'collection' || a.kind === 'tuple')
     return refuse('`object.union` is only translated if the keys of its second object are constants');
+
   const added = [...b.fields].map(([key, field]) => {
     if (isNone(asObject(field.value))) return [key, field] as const;
     const [old, ...others] = leavesOf(member(a, fromJson(key)));
     if (!old) return [key, field] as const;
     const isKnown = a.kind === 'struct' && isWhole(a) && old.kind === 'struct' && others.length === 0;
-    return [
-      key,
-      {
-        ...field,
-        value: isKnown ? union(old, field.value) : refuse('`object.union` would merge objects that are not known'),
-      },
-    ] as const;
+    if (!isKnown) refuse('`object.union` would merge objects that are not known');
+    return [key, { ...field, value: objectUnion(old, field.value) }] as const;
   });
+
   const fields = new Map(
     [...(a.kind === 'struct' ? a.fields : []), ...added].sort(([x], [y]) => compareConstants(fromJson(x), fromJson(y))),
   );
   return a.kind === 'struct' ? { ...a, fields } : { kind: 'struct', fields, base: a.expr };
 }
 
-/** `object.remove` and `object.filter`. The keys are an array, a set, or those of an object. */
+/** Declares `object.filter` (`keeps`) or `object.remove`. The keys are an array, a set, or those of an object. */
 function selection(keeps: boolean): Builtin {
   return onValues(['object', 'keys'], ([value, given]) =>
     bind(asObject(value), (object) =>
       mapLeaves(all([asArrayOrSet(given), mapLeaves(asObject(given), keysOf)]), (keys): Value => {
         const isKept = (key: Value): Expr => (keeps ? contains(keys, key) : not(contains(keys, key)));
-        const entries = () => bind(entriesOf(object, 'members'), (entry) => when(isKept(entry.key), one(entry)));
+        const entries = () => bind(entriesOf(object, 'members'), (entry) => when(isKept(entry.key), single(entry)));
         return { kind: 'collection', shape: 'object', entries };
       }),
     ),
   );
 }
 
+/** Translates `array.slice`. Rego clamps both ends to the array, where CEL fails. */
 function slice(array: Value, start: Value, end: Value): Flow<Value> {
   const [from, to] = [numberIn(start), numberIn(end)].map((index) => index !== undefined && Math.max(Number(index), 0));
   if (array.kind === 'tuple' && typeof from === 'number' && typeof to === 'number')
-    return one(tuple(array.items.slice(from, to)));
+    return single(tuple(array.items.slice(from, to)));
+
   const list = toCel(array);
   const [first, last] = [start, end].map((index) => toCel(index));
   if (!first || !last || [first, last].some(({ type }) => type.numeric !== 'int' || type.isNullable))
     return refuse('the ends of `array.slice` must be integers');
+
   const clamp = (index: Expr): Expr =>
     choose(compare(index, '<', 0), literal(0), choose(compare(index, '>', sizeOf(list)), sizeOf(list), index));
   const part = method(sliceable(list), 'slice', listType(list.type.item), clamp(first), clamp(last));
-  return one(computed(typed(choose(compare(first, '<', last), part, literal([])), list.type)));
+  return single(computed(typed(choose(compare(first, '<', last), part, literal([])), list.type)));
 }
 
+/** Declares `any` or `all`, which compare the items with `true`. */
 function quantifier(name: 'any' | 'all'): Builtin {
   const decides = (value: Value): Expr =>
     name === 'any' ? equal(value, fromJson(true)) : not(equal(value, fromJson(true)));
@@ -215,11 +233,12 @@ export const COLLECTIONS: Builtins = {
   max: extreme('max'),
   sum: onValues(['collection'], ([value]) => bind(asArrayOrSet(value), sum)),
   sort: onValues(['collection'], ([value]) => mapLeaves(asArrayOrSet(value), sort)),
+  // OPA's names for `value in collection` and `key, value in collection`.
   'internal.member_2': onValues(['value', 'collection'], ([value, collection]) =>
-    one(computed(contains(collection, value))),
+    single(computed(contains(collection, value))),
   ),
   'internal.member_3': onValues(['key', 'value', 'collection'], ([key, value, collection]) =>
-    one(computed(exists(filtered(member(collection, key), (found) => equal(found, value))))),
+    single(computed(exists(filtered(member(collection, key), (found) => equal(found, value))))),
   ),
   minus: {
     arity: 2,
@@ -231,7 +250,7 @@ export const COLLECTIONS: Builtins = {
   union: onValues(['sets'], ([sets]) =>
     provided(
       and(literal(isSet(sets)), not(exists(filtered(valuesOf(sets, 'members'), (set) => literal(!isSet(set)))))),
-      () => one(collectionOf('set', () => bind(valuesOf(sets, 'members'), (set) => valuesOf(set, 'members')))),
+      () => single(collectionOf('set', () => bind(valuesOf(sets, 'members'), (set) => valuesOf(set, 'members')))),
     ),
   ),
   'array.concat': onValues(['a', 'b'], ([a, b]) =>
@@ -248,11 +267,11 @@ export const COLLECTIONS: Builtins = {
     ),
   ),
   'object.get': onValues(['object', 'key', 'default'], ([value, key, fallback]) =>
-    bind(asObject(value), (object) => get(object, key, fallback)),
+    bind(asObject(value), (object) => objectGet(object, key, fallback)),
   ),
   'object.keys': onValues(['object'], ([value]) => mapLeaves(asObject(value), keysOf)),
   'object.union': onValues(['a', 'b'], ([a, b]) =>
-    bind(asObject(a), (first) => mapLeaves(asObject(b), (second) => union(first, second))),
+    bind(asObject(a), (first) => mapLeaves(asObject(b), (second) => objectUnion(first, second))),
   ),
   'object.remove': selection(false),
   'object.filter': selection(true),

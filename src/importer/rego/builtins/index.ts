@@ -1,11 +1,15 @@
-/** All built-in functions that have a translation, and the reasons for those that cannot have one. */
+/**
+ * Lists the built-in functions of Rego that have a translation, and the reasons for those that cannot have one. To add
+ * one, put it into the table of the file for its topic (builtin.ts has the helpers). Operators are here too, under
+ * OPA's names such as `lt` and `plus`.
+ */
 
 import { JsonError, parseJson } from '#engine/values';
 import { refuse } from '../../input.ts';
 import { literal } from '../../ir/expr.ts';
 import { not } from '../../ir/logic.ts';
 import type { Expr } from '../../ir/types.ts';
-import { all, type Flow, mapLeaves, NONE, one, when } from '../flow/flow.ts';
+import { all, type Flow, mapLeaves, NONE, single, when } from '../flow/flow.ts';
 import { exists } from '../flow/tidy.ts';
 import { asKind } from '../values/access.ts';
 import { equal, inOrder } from '../values/equality.ts';
@@ -22,18 +26,18 @@ import { SUBSETS } from './subsets.ts';
 import { TEXTS } from './text.ts';
 
 function comparison(test: (a: Value, b: Value) => Expr): Builtin {
-  return onValues(['a', 'b'], ([a, b]) => one(computed(test(a, b))));
+  return onValues(['a', 'b'], ([a, b]) => single(computed(test(a, b))));
 }
 
 function ordering(operator: string): Builtin {
   return onValues(['a', 'b'], ([a, b], note) => {
     if ([a, b].every((value) => value.kind === 'computed' && value.expr.type.kind === 'dyn'))
       note('it orders two values of unknown type: if both are arrays or objects, the request is denied');
-    return one(computed(inOrder(a, operator, b)));
+    return single(computed(inOrder(a, operator, b)));
   });
 }
 
-/** By the name that `type_name` gives. */
+/** For each name that `type_name` gives, a flow that has a solution where a value has that type. */
 const TYPES: readonly (readonly [string, (value: Value) => Flow<unknown>])[] = [
   ['null', (value) => asKind(value, 'null')],
   ['boolean', (value) => asKind(value, 'bool')],
@@ -41,12 +45,13 @@ const TYPES: readonly (readonly [string, (value: Value) => Flow<unknown>])[] = [
   ['string', (value) => asKind(value, 'string')],
   ['array', asArray],
   ['object', asObject],
-  ['set', (value) => when(literal(isSet(value)), one(value))],
+  ['set', (value) => when(literal(isSet(value)), single(value))],
 ];
 
+/** Parses a constant as JSON. Invalid JSON is undefined. */
 function unmarshalled(text: string): Flow<Value> {
   try {
-    return one(fromJson(parseJson(text)));
+    return single(fromJson(parseJson(text)));
   } catch (error) {
     if (error instanceof JsonError) return NONE;
     throw error;
@@ -64,7 +69,10 @@ const BUILTINS: ReadonlyMap<string, Builtin> = new Map(
     ...SUBSETS,
     ...TEXTS,
     ...Object.fromEntries(
-      TYPES.map(([name, flow]) => [`is_${name}`, onValues(['value'], ([value]) => one(computed(exists(flow(value)))))]),
+      TYPES.map(([name, flow]) => [
+        `is_${name}`,
+        onValues(['value'], ([value]) => single(computed(exists(flow(value))))),
+      ]),
     ),
     type_name: onValues(['value'], ([value]) =>
       merged(all(TYPES.map(([name, flow]) => mapLeaves(flow(value), () => fromJson(name))))),
@@ -89,12 +97,13 @@ const IMPOSSIBLE: readonly (readonly [RegExp, string])[] = [
   [/^walk$/, 'goes to any depth, which CEL cannot'],
 ];
 
+/** Returns the number of a function's parameters, without its output, or `undefined` for an unknown function. */
 export function builtinArity(name: string): number | undefined {
   // `walk` is only ever written with its output.
   return name === 'walk' ? 1 : BUILTINS.get(name)?.arity;
 }
 
-/** Throws `Unsupported` for a function without a translation. */
+/** Finds a built-in function. Throws `Unsupported` for one without a translation. */
 export function builtinNamed(name: string): Builtin {
   const [, reason = 'has no exact translation to CEL'] = IMPOSSIBLE.find(([names]) => names.test(name)) ?? [];
   return BUILTINS.get(name) ?? refuse(`\`${name}\` ${reason}`);

@@ -1,6 +1,10 @@
 /**
- * `lower` and `upper`. CEL only changes the case of ASCII letters. So a call first becomes an expression that fails for a text with other
- * letters to change. `withExactCase` then removes that limit wherever the result is only compared with constants.
+ * Translates `lower` and `upper`, in two steps, because CEL only changes the case of ASCII letters.
+ *
+ * A call first becomes a *limited call*, which fails for a text with other letters to change:
+ * `{true: x.lowerAscii()}[!x.lowerAscii().matches(<such a letter>)]`. On the finished validation, `withExactCase` then
+ * removes that limit wherever the result is only compared with constants, so `lower(x) == "a"` ends as
+ * `x.lowerAscii() == "a"`.
  */
 
 import { isList, once } from '#engine/values';
@@ -32,7 +36,10 @@ const CHANGING: Readonly<Record<Direction, string>> = {
   upper: String.raw`[\p{Ll}\p{Lt}\x{345}ⅰ-ⅿⓐ-ⓩ]`,
 };
 
-/** Go maps one character to one. JavaScript makes two of some: `ß` becomes `SS`, and `İ` an `i` with a separate dot. */
+/**
+ * Changes the case of a character as Go does, which maps one character to one. JavaScript makes two of some: `ß`
+ * becomes `SS`, and `İ` an `i` with a separate dot.
+ */
 function changedCharacter(character: string, direction: Direction): string {
   const [first = character, second] = direction === 'lower' ? character.toLowerCase() : character.toUpperCase();
   return second === undefined || direction === 'lower' ? first : character;
@@ -56,6 +63,7 @@ function isAscii(text: string): boolean {
   return /^[\0-\x7f]*$/.test(text);
 }
 
+/** Declares `lower` or `upper`. A constant is folded, and a text that is known to be ASCII needs no limit. */
 function changeOfCase(direction: Direction): Builtin {
   return onKinds(['string'], ([text]) => {
     const known = constant(text);
@@ -63,11 +71,13 @@ function changeOfCase(direction: Direction): Builtin {
       if (WITH_IOTA.test(known)) refuse(`\`${direction}\` of \`${known}\` has no translation`);
       return literal([...known].map((character) => changedCharacter(character, direction)).join(''));
     }
+
     const changed = method(text, `${direction}Ascii`, STRING);
     const { choices } = text.type;
     if (choices?.every(isAscii))
       return typed(changed, { ...STRING, choices: choices.map(CASE_CHANGES[`${direction}Ascii`]) });
     if (text.type.isAscii) return changed;
+
     // Reading a key that the map lacks is an error, so no text is judged wrongly.
     return select(mapOf([[true, changed]]), not(method(changed, 'matches', BOOL, CHANGING[direction])), STRING);
   });
@@ -75,7 +85,7 @@ function changeOfCase(direction: Direction): Builtin {
 
 export const LETTER_CASE: Builtins = { lower: changeOfCase('lower'), upper: changeOfCase('upper') };
 
-/** The call of `lowerAscii` or `upperAscii` in the expression that `changeOfCase` makes; `undefined` for any other expression. */
+/** Recognises a limited call, and returns the `lowerAscii` or `upperAscii` in it. Otherwise it returns `undefined`. */
 export function limitedCall(given: Expr): Expr | undefined {
   const expr = unnamed(given);
   const call = arg(arg(expr, 0), 1);
@@ -90,6 +100,10 @@ function directionOf({ name }: Expr): Direction {
 /** The strings that each variable of a loop over constants can be. */
 type Constants = ReadonlyMap<symbol | undefined, readonly string[]>;
 
+/**
+ * Returns the strings of a constant string or list, or those that a loop variable can be. `undefined` if they are not
+ * known.
+ */
 function stringsOf(given: Expr, loops: Constants): readonly string[] | undefined {
   const { id, value } = unnamed(given);
   if (id) return loops.get(id);
@@ -105,7 +119,10 @@ function withLoopVariable(expr: Expr, loops: Constants): Constants {
 /** A pattern without these treats all characters beyond ASCII alike. */
 const BEYOND_ASCII = /[^\0-\x7f]|\\[pPx0-7]/;
 
-/** The characters that a test of its argument at `index` can tell from others; `undefined` unless it compares that with constants. */
+/**
+ * Returns the characters that `test` compares its argument at `index` with. The case of no other character can change
+ * its result. Returns `undefined` unless it compares that argument with constants.
+ */
 function comparedCharacters(test: Expr, index: number, loops: Constants): string | undefined {
   const isSearch = test.kind === 'method' && ['contains', 'startsWith', 'endsWith'].includes(test.name);
   const isEquality = ['==', '!=', 'in'].some((name) => isOperator(test, name));
@@ -116,7 +133,7 @@ function comparedCharacters(test: Expr, index: number, loops: Constants): string
   return BEYOND_ASCII.test(others) ? undefined : 'ikIS';
 }
 
-/** `comparedCharacters` of all uses of a variable. */
+/** Joins `comparedCharacters` of all uses of a variable. Returns `undefined` if any use is not such a comparison. */
 function charactersOfUses(expr: Expr, variable: Expr, outer: Constants): string | undefined {
   if (usesOf(expr, variable) === 0) return '';
   if (expr.id) return undefined;
@@ -127,7 +144,10 @@ function charactersOfUses(expr: Expr, variable: Expr, outer: Constants): string 
   return parts.includes(undefined) ? undefined : parts.join('');
 }
 
-/** For the characters `café`: `text.lowerAscii().replace("É", "é")`. Any other character differs from these in both of its cases. */
+/**
+ * Extends a change of case to the non-ASCII letters that matter for these characters. For the characters `café`:
+ * `text.lowerAscii().replace("É", "é")`. Any other character differs from these in both of its cases.
+ */
 function exactFor(call: Expr, characters: string): Expr {
   // The Kelvin sign looks like a `K`.
   const written = (from: string): Expr => (from === '\u212a' ? identifier('"\\u212a"', STRING) : literal(from));
@@ -145,6 +165,7 @@ export function withExactCase(expr: Expr, note: Note, outer: Constants = new Map
     if (!call || compared === undefined || WITH_IOTA.test(compared)) return withExactCase(part, note, loops);
     return exactFor(withExactCase(call, note, loops), compared);
   };
+
   const limited = limitedCall(expr);
   if (limited)
     note(

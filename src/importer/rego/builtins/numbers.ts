@@ -1,11 +1,11 @@
-/** Arithmetic, and numbers that are read from strings. */
+/** Translates the built-in functions for arithmetic, and those that read numbers from strings. */
 
 import { double, normalizeInt } from '#engine/values';
 import { type Note, refuse } from '../../input.ts';
 import { call, constant, mapOf, method, named, node, select, typed } from '../../ir/expr.ts';
 import { choose, compare } from '../../ir/logic.ts';
 import { BOOL, DOUBLE, type Expr, INTEGER, STRING } from '../../ir/types.ts';
-import { all, bind, type Flow, mapLeaves, NONE, one, when } from '../flow/flow.ts';
+import { all, bind, type Flow, mapLeaves, NONE, single, when } from '../flow/flow.ts';
 import { asKind } from '../values/access.ts';
 import { merged } from '../values/merge.ts';
 import { arithmetic, asDouble, type Operator, ROUNDING } from '../values/numbers.ts';
@@ -13,6 +13,7 @@ import { constantExpr } from '../values/types.ts';
 import { computed, fromJson, numberIn, type Value } from '../values/value.ts';
 import { asValues, type Builtin, type Builtins, onKinds, onValues } from './builtin.ts';
 
+/** Declares an arithmetic operator. ../values/numbers.ts builds its CEL. */
 export function operation(operator: Operator): Builtin {
   const kind = operator === '%' ? 'integer' : 'number';
   return onKinds([kind, kind], ([a, b], note) => asValues(arithmetic(a, operator, b, note)));
@@ -21,22 +22,24 @@ export function operation(operator: Operator): Builtin {
 const DECIMAL = '[-+]?([0-9]+[.]?[0-9]*|[.][0-9]+)([eE][-+]?[0-9]+)?';
 
 /**
- * The strings of Go's `ParseFloat`, which both languages call. It also reads hexadecimal numbers and `1_000`. The pattern lets through
- * all that begin like those; `double` fails for the rest of them, and the request is denied.
+ * The strings of Go's `ParseFloat`, which both languages call. It also reads hexadecimal numbers and `1_000`. The
+ * pattern lets through all that begin like those; `double` fails for the rest of them, and the request is denied.
  */
 const NUMBER = `^${DECIMAL}$|^[-+]?(0[xX].*[pP]|[0-9.]+_[0-9])`;
 
+/** Parses a constant number. An integer keeps all of its digits. */
 function exactNumber(text: string): Expr {
   const number = /^[-+]?\d+$/.test(text) ? BigInt(text.replace('+', '')) : Number(text);
   if (typeof number === 'number' && !Number.isFinite(number)) refuse(`the number \`${text}\` has no translation`);
   return constantExpr(typeof number === 'bigint' || Number.isInteger(number) ? normalizeInt(BigInt(number)) : number);
 }
 
+/** Translates `to_number` of a string, which is undefined unless that is a number. */
 function parsed(text: Expr, note: Note): Flow<Expr> {
   const known = constant(text);
-  if (known !== undefined) return new RegExp(NUMBER).test(known) ? one(exactNumber(known)) : NONE;
+  if (known !== undefined) return new RegExp(NUMBER).test(known) ? single(exactNumber(known)) : NONE;
   note(ROUNDING);
-  return when(method(text, 'matches', BOOL, NUMBER), one(call('double', DOUBLE, text)));
+  return when(method(text, 'matches', BOOL, NUMBER), single(call('double', DOUBLE, text)));
 }
 
 function toNumber(value: Value, note: Note): Flow<Value> {
@@ -55,12 +58,16 @@ const MULTIPLES: readonly (readonly [string, bigint])[] = [...'kmgtpe'].flatMap(
   [`${letter}i`, 1024n ** BigInt(index + 1)] as const,
 ]);
 
-/** `units.parse_bytes` takes `1.5GiB` in any case, and drops the fraction of a byte. In `units.parse`, `m` is a thousandth. */
+/**
+ * Translates `units.parse_bytes` (`isBytes`) or `units.parse`. `units.parse_bytes` takes `1.5GiB` in any case, and
+ * drops the fraction of a byte. In `units.parse`, `m` is a thousandth. Both ignore quotes in the text.
+ */
 function parseUnits(given: Expr, isBytes: boolean, note: Note): Flow<Value> {
   const pattern = `^${DECIMAL}([kmgtpeKMGTPE][iI]?${isBytes ? '[bB]?' : ''})?$`;
   const known = constant(given)?.replaceAll('"', '');
   if (known !== undefined) {
     if (!new RegExp(pattern).test(known)) return NONE;
+
     const [, amount = '', unit = ''] = /^(.*?)([a-z]*)$/i.exec(known) ?? [];
     const multiple = new Map(MULTIPLES).get(unit.toLowerCase().replace('b', '')) ?? 1n;
     const isMilli = !isBytes && unit === 'm';
@@ -69,6 +76,7 @@ function parseUnits(given: Expr, isBytes: boolean, note: Note): Flow<Value> {
       computed(isBytes ? rounded(total, Math.trunc) : total),
     );
   }
+
   note(ROUNDING);
   const text = given.type.isQuantity ? given : method(given, 'replace', STRING, '"', '');
   const rows = [['', 1n] as const, ...MULTIPLES].map(
@@ -77,22 +85,28 @@ function parseUnits(given: Expr, isBytes: boolean, note: Note): Flow<Value> {
   const multiples = named('multiples', typed(mapOf(rows), { kind: 'map', item: DOUBLE }));
   const unit = method(method(text, 'lowerAscii', STRING), 'find', STRING, '[a-z]*$');
   const amount = call('double', DOUBLE, method(text, 'find', STRING, `^${DECIMAL}`));
+
   const total = node(
     'operator',
     '*',
     [amount, select(multiples, isBytes ? method(unit, 'replace', STRING, 'b', '') : unit)],
     DOUBLE,
   );
+
   const milli = node('operator', '/', [amount, constantExpr(double(1000))], DOUBLE);
   const result = isBytes ? call('int', INTEGER, total) : choose(method(text, 'endsWith', BOOL, 'm'), milli, total);
-  return when(method(text, 'matches', BOOL, pattern), one(computed(typed(result, isBytes ? INTEGER : DOUBLE))));
+  return when(method(text, 'matches', BOOL, pattern), single(computed(typed(result, isBytes ? INTEGER : DOUBLE))));
 }
 
+/** Rounds a constant. Any other expression is returned as it is. */
 function rounded(number: Expr, round: (value: number) => number): Expr {
   return typeof number.value === 'number' ? constantExpr(normalizeInt(BigInt(round(number.value)))) : number;
 }
 
-/** `int` drops the fraction, so it rounds towards zero. `isBeyond` says where the result is one `step` further. */
+/**
+ * Declares `floor` (with `<`) or `ceil` (with `>`). CEL has only `int`, which rounds towards zero, so `floor(x)` is
+ * `x < double(int(x)) ? int(x) - 1 : int(x)`.
+ */
 function rounding(round: (value: number) => number, operator: '<' | '>'): Builtin {
   return onKinds(['number'], ([number]) => {
     if (number.kind === 'literal' || number.type.numeric === 'int') return rounded(number, round);
@@ -102,7 +116,7 @@ function rounding(round: (value: number) => number, operator: '<' | '>'): Builti
   });
 }
 
-const MOST_IN_RANGE = 1000;
+const MAX_RANGE_LENGTH = 1000;
 
 export const NUMBERS: Builtins = {
   plus: operation('+'),
@@ -110,7 +124,9 @@ export const NUMBERS: Builtins = {
   div: operation('/'),
   rem: operation('%'),
   abs: onKinds(['number'], ([number], note) =>
-    merged(asValues(all([when(compare(number, '<', 0), arithmetic(constantExpr(0), '-', number, note)), one(number)]))),
+    merged(
+      asValues(all([when(compare(number, '<', 0), arithmetic(constantExpr(0), '-', number, note)), single(number)])),
+    ),
   ),
   floor: rounding(Math.floor, '<'),
   ceil: rounding(Math.ceil, '>'),
@@ -120,7 +136,9 @@ export const NUMBERS: Builtins = {
   'numbers.range': onKinds(['integer', 'integer'], (ends) => {
     const [first = Number.NaN, last = Number.NaN] = ends.map((end) => Number(numberIn(computed(end))));
     const length = Math.abs(last - first) + 1;
-    if (!(length <= MOST_IN_RANGE)) refuse(`\`numbers.range\` is only translated for up to ${MOST_IN_RANGE} constants`);
-    return one(fromJson(Array.from({ length }, (_, index) => first + index * Math.sign(last - first))));
+    // The length is NaN if an end is not a constant, which is refused too.
+    if (!(length <= MAX_RANGE_LENGTH))
+      refuse(`\`numbers.range\` is only translated for up to ${MAX_RANGE_LENGTH} constants`);
+    return single(fromJson(Array.from({ length }, (_, index) => first + index * Math.sign(last - first))));
   }),
 };

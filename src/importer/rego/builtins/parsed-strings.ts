@@ -1,13 +1,14 @@
 /**
- * Networks and versions, by the libraries of Kubernetes. A string that neither language can read is undefined, as in Rego. OPA also reads
- * a few spellings that CEL refuses: they pass the guard and fail in the call, so the request is denied, and never judged wrongly.
+ * Translates the functions on networks and versions, with the CEL libraries of Kubernetes. A string that neither
+ * language can read is undefined, as in Rego. OPA also reads a few spellings that CEL refuses: they pass the guard and
+ * fail in the call, so the request is denied, and never judged wrongly.
  */
 
 import { folded } from '../../ir/constants.ts';
 import { call, method } from '../../ir/expr.ts';
 import { and, choose, or } from '../../ir/logic.ts';
 import { BOOL, DYN, type Expr, INTEGER } from '../../ir/types.ts';
-import { one, when } from '../flow/flow.ts';
+import { single, when } from '../flow/flow.ts';
 import { computed } from '../values/value.ts';
 import { type Builtins, onKinds } from './builtin.ts';
 import { stringMethod } from './strings.ts';
@@ -15,6 +16,7 @@ import { stringMethod } from './strings.ts';
 /** An IPv4 address in IPv6 form, such as `::ffff:10.0.0.1`, or a prefix length with a leading zero. */
 const UNUSUAL_ADDRESS = '^[0:]+:[fF]{4}:|/0[0-9]';
 
+/** Builds the guard for an address: it passes one of these CEL functions, or has a spelling that only OPA reads. */
 function isReadable(text: Expr, ...tests: readonly string[]): Expr {
   return or(
     ...tests.map((name) => folded(call(name, BOOL, text))),
@@ -32,12 +34,12 @@ export const PARSED_STRINGS: Builtins = {
     );
     const contains = (name: string): Expr => method(call('cidr', DYN, network), name, BOOL, part);
     const result = choose(stringMethod(part, 'contains', BOOL, '/'), contains('containsCIDR'), contains('containsIP'));
-    return when(and(isReadable(network, 'isCIDR'), isReadable(part, 'isIP', 'isCIDR')), one(computed(result)));
+    return when(and(isReadable(network, 'isCIDR'), isReadable(part, 'isIP', 'isCIDR')), single(computed(result)));
   }),
   'semver.compare': onKinds(['string', 'string'], ([a, b], note) => {
     note('if its Rego compares a version with a malformed suffix, such as `1.0.0-01`, the request is denied');
     // The second argument drops a `v` and leading zeros, as OPA does.
     const result = method(call('semver', DYN, a, true), 'compareTo', INTEGER, call('semver', DYN, b, true));
-    return when(and(...[a, b].map((text) => stringMethod(text, 'matches', BOOL, VERSION))), one(computed(result)));
+    return when(and(...[a, b].map((text) => stringMethod(text, 'matches', BOOL, VERSION))), single(computed(result)));
   }),
 };

@@ -1,4 +1,7 @@
-/** Regular expressions and globs. OPA and CEL both use RE2. */
+/**
+ * Translates the functions on regular expressions and globs. OPA and CEL both use RE2, so `regex.match(p, x)` is
+ * `x.matches(p)`. An invalid pattern is undefined in Rego, but an error in CEL.
+ */
 
 import { RE2JS } from 're2js';
 import { refuse } from '../../input.ts';
@@ -6,7 +9,7 @@ import { constant, EMPTY, literal, local, method, typed } from '../../ir/expr.ts
 import { choose, concat, not } from '../../ir/logic.ts';
 import { loop } from '../../ir/loops.ts';
 import { BOOL, type Expr, listType, STRING } from '../../ir/types.ts';
-import { all, bind, combined, type Flow, leavesOf, NONE, one, provided, when } from '../flow/flow.ts';
+import { all, bind, combined, single, type Flow, leavesOf, NONE, provided, when } from '../flow/flow.ts';
 import { asKind, valuesOf } from '../values/access.ts';
 import { computed, fromJson, isConstant, stringIn, tuple, type Value } from '../values/value.ts';
 import { type Builtins, constantText, onKinds, onValues } from './builtin.ts';
@@ -26,6 +29,7 @@ function escaped(text: string): string {
   return text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
 }
 
+/** ../parameters.ts looks for these two notes, to decide whether a pattern may become a variable. */
 export const COMPUTED_PATTERN = 'a regular expression is computed: if it is not valid, the request is denied';
 export const INVALID_PATTERN = 'a regular expression is not valid, so no text matches it, as in Gatekeeper';
 
@@ -38,7 +42,7 @@ const MATCH = onKinds(['string', 'string'], ([pattern, text], note) => {
   return NONE;
 });
 
-/** The class of all other characters, if the pattern is one class with a `+`, such as `[,;]+` or `\s+`. */
+/** Returns the class of all other characters, if the pattern is one class with a `+`: `[^,;]` for `[,;]+`. */
 function complementOf(pattern: string): string | undefined {
   const [, letter] = /^\\([dswDSW])\+$/.exec(pattern) ?? [];
   if (letter) return `[^\\${letter}]`;
@@ -46,22 +50,32 @@ function complementOf(pattern: string): string | undefined {
   return members && `[${negation ? '' : '^'}${members}]`;
 }
 
-/** The parts are the runs of other characters. A separator at an end of the text has an empty part beside it. */
+/**
+ * Splits a text at the runs of a class, by finding the runs of the `others`. A separator at an end of the text has an
+ * empty part beside it.
+ */
 function splitByClass(pattern: string, others: string, text: Expr): Value {
   const emptyIf = (end: string): Expr => choose(stringMethod(text, 'matches', BOOL, end), literal(['']), EMPTY);
   const runs = method(text, 'findAll', listType(STRING), `${others}+`);
   return computed(typed(concat(emptyIf(`^(?:${pattern}|$)`), runs, emptyIf(`${pattern}$`)), listType(STRING)));
 }
 
-/** A plain text, a run of the characters of one class, or one character with optional white space around it such as `\s*,\s*`. */
+/**
+ * Translates `regex.split`, which CEL lacks, for three forms of pattern: a plain text, a run of the characters of one
+ * class, or one character with optional white space around it, such as `\s*,\s*`. Refuses any other.
+ */
 function splitBy(pattern: string, text: Expr): Value {
   if (/^(?:[^\\.+*?()|[\]{}^$]|\\[^\w\s])+$/.test(pattern))
     return split(text, literal(pattern.replace(/\\(.)/g, '$1')));
+
   const others = complementOf(pattern);
   if (others) return splitByClass(pattern, others, text);
+
   const [, separator] = /^\\s\*([,;:=/])\\s\*$/.exec(pattern) ?? [];
   if (separator === undefined) return refuse(`CEL cannot split by the regular expression \`${pattern}\``);
-  // White space at the two ends of the text is beside no separator, and must stay. A character around the text protects it.
+
+  // White space at the two ends of the text is beside no separator, and must stay. A character around the text protects
+  // it.
   const part = local('part', STRING);
   const parts = method(concat('<', text, '>'), 'split', listType(STRING), separator);
   const trimmed = loop('map', parts, [part], [method(part, 'find', STRING, '(?s)\\S(?:.*\\S)?')], listType(STRING));
@@ -69,37 +83,55 @@ function splitBy(pattern: string, text: Expr): Value {
   return split(method(whole, 'substring', STRING, 1, offset(lengthOf(whole), '-', literal(1))), literal(separator));
 }
 
-/** The syntax of github.com/gobwas/glob: `*`, `**`, `?`, `[a-c]`, `[!a]` and `{a,b}`. Throws `Unsupported`. */
+/**
+ * Converts a glob to a regular expression. The syntax is that of github.com/gobwas/glob: `*`, `**`, `?`, `[a-c]`,
+ * `[!a]` and `{a,b}`. `*` and `?` match none of the `delimiters`. Throws `Unsupported`.
+ */
 function globSource(glob: string, delimiters: string): string {
-  const other = delimiters === '' ? '.' : `[^${escapedInClass(delimiters)}]`;
+  const nonDelimiter = delimiters === '' ? '.' : `[^${escapedInClass(delimiters)}]`;
   let depth = 0;
   const source = glob.replace(/\*\*|\\.|\[!?(?:\w-\w|\w+)\]|./gsu, (part) => {
     if (part === '{' || (part === '}' && depth > 0)) depth += part === '{' ? 1 : -1;
     else if (/^[[\]}\\]$/.test(part)) refuse(`the glob \`${glob}\` has no translation`);
     if (part.startsWith('[')) return part.replace('[!', '[^');
-    const special = { '**': '.*', '*': `${other}*`, '?': other, '{': '(?:', '}': ')', ',': depth > 0 ? '|' : ',' };
+    const special = {
+      '**': '.*',
+      '*': `${nonDelimiter}*`,
+      '?': nonDelimiter,
+      '{': '(?:',
+      '}': ')',
+      ',': depth > 0 ? '|' : ',',
+    };
     return new Map(Object.entries(special)).get(part) ?? escaped(part.replace(/^\\/, ''));
   });
+
   return depth === 0 ? `(?s)^${source}$` : refuse(`the glob \`${glob}\` has no translation`);
 }
 
+/** Translates `glob.match`. The delimiters are single characters. An empty array means `.`, and `null` means none. */
 function globMatch(pattern: Value, delimiters: Value, subject: Value): Flow<Value> {
   if (!isConstant(delimiters)) refuse('the delimiters of a glob must be constants');
+
   const given = leavesOf(valuesOf(delimiters, 'members')).map(stringIn);
   const isNull = delimiters.kind === 'computed' && delimiters.expr.value === null;
-  if (!isNull && (delimiters.kind !== 'tuple' || given.some((one) => [...(one ?? '')].length !== 1))) return NONE;
+  if (!isNull && (delimiters.kind !== 'tuple' || given.some((delimiter) => [...(delimiter ?? '')].length !== 1)))
+    return NONE;
+
   const characters = isNull ? '' : given.join('') || '.';
   return bind(combined([asKind(pattern, 'string'), asKind(subject, 'string')]), ([glob, text]) =>
     glob && text
-      ? one(computed(stringMethod(text, 'matches', BOOL, globSource(constantText(glob, 'a glob'), characters))))
+      ? single(computed(stringMethod(text, 'matches', BOOL, globSource(constantText(glob, 'a glob'), characters))))
       : NONE,
   );
 }
 
-/** The result of `rest`, if the pattern is valid. Throws `Unsupported` if the pattern is not a constant. */
-function withPattern(expr: Expr, rest: (pattern: string) => Flow<Value>): Flow<Value> {
+/**
+ * Continues with `next` if the pattern is valid, and is undefined otherwise. Throws `Unsupported` if it is not a
+ * constant.
+ */
+function withPattern(expr: Expr, next: (pattern: string) => Flow<Value>): Flow<Value> {
   const pattern = constantText(expr, 'this regular expression');
-  return provided(literal(isValid(pattern)), () => rest(pattern));
+  return provided(literal(isValid(pattern)), () => next(pattern));
 }
 
 export const PATTERNS: Builtins = {
@@ -109,17 +141,17 @@ export const PATTERNS: Builtins = {
     literal(isValid(constantText(pattern, 'this regular expression'))),
   ),
   'regex.split': onKinds(['string', 'string'], ([expr, text]) =>
-    withPattern(expr, (pattern) => one(splitBy(pattern, text))),
+    withPattern(expr, (pattern) => single(splitBy(pattern, text))),
   ),
-  'regex.find_n': onKinds(['string', 'string', 'integer'], ([expr, text, most]) =>
-    withPattern(expr, (pattern) => one(computed(method(text, 'findAll', listType(STRING), pattern, most)))),
+  'regex.find_n': onKinds(['string', 'string', 'integer'], ([expr, text, limit]) =>
+    withPattern(expr, (pattern) => single(computed(method(text, 'findAll', listType(STRING), pattern, limit)))),
   ),
-  'regex.find_all_string_submatch_n': onKinds(['string', 'string', 'integer'], ([expr, text, most]) =>
+  'regex.find_all_string_submatch_n': onKinds(['string', 'string', 'integer'], ([expr, text, limit]) =>
     withPattern(expr, (pattern) => {
-      if (most.kind !== 'literal') refuse('the number of matches must be a constant');
-      const isFound = most.value === 0 ? literal(false) : stringMethod(text, 'matches', BOOL, pattern);
-      const found = provided(isFound, () => one(tuple([tuple(submatches(text, pattern).map(computed))])));
-      return all([found, when(not(isFound), one(fromJson([])))]);
+      if (limit.kind !== 'literal') refuse('the number of matches must be a constant');
+      const isFound = limit.value === 0 ? literal(false) : stringMethod(text, 'matches', BOOL, pattern);
+      const found = provided(isFound, () => single(tuple([tuple(submatches(text, pattern).map(computed))])));
+      return all([found, when(not(isFound), single(fromJson([])))]);
     }),
   ),
   'glob.match': onValues(['pattern', 'delimiters', 'text'], (args) => globMatch(...args)),

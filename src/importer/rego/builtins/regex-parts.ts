@@ -1,7 +1,9 @@
 /**
- * The groups of a regular expression, for CEL, which only finds whole matches. That is possible where the text of the match shows where
- * a group begins and ends: what stands beside the group has a fixed length, or a fixed number of a character that borders on the group.
- * In `^v(\d+)\.\d+$`, the group begins after one character and ends at the last dot.
+ * Extracts the groups of a regular expression in CEL, which only finds whole matches.
+ *
+ * That is possible where the text of the match shows where a group begins and ends: what stands beside the group has a
+ * fixed length, or a fixed number of a character that borders on the group. In `^v(\d+)\.\d+$`, the group begins after
+ * one character and ends at the last dot.
  */
 
 import { RE2JS } from 're2js';
@@ -30,12 +32,16 @@ interface Parts {
   readonly groups: readonly (readonly [number, number])[];
 }
 
-/** `undefined` unless the pattern is `^`, a row of atoms and plain groups of atoms, and perhaps `$`. */
+/**
+ * Parses a pattern. Returns `undefined` unless it is ASCII, and is `^`, a row of atoms and plain groups of atoms, and
+ * perhaps `$`.
+ */
 function partsOf(pattern: string): Parts | undefined {
   const atoms: Atom[] = [];
   const groups: (readonly [number, number])[] = [];
   let start: number | undefined;
   if (!pattern.startsWith('^') || /[^\0-\x7f]/.test(pattern)) return undefined;
+
   for (let position = 1; position < pattern.length; ) {
     const source = matchAt(ATOM, pattern, position);
     const quantifier = source && matchAt(QUANTIFIER, pattern, position + source.length);
@@ -46,14 +52,21 @@ function partsOf(pattern: string): Parts | undefined {
       groups.push([start, atoms.length]);
       start = undefined;
     } else if (character !== '$' || position < pattern.length - 1) return undefined;
+
     position += source.length + quantifier.length || 1;
   }
+
   return { atoms, groups };
 }
 
-/** The length of what the atoms match at one end of `match`. `atoms` run from the group to that end. */
+/**
+ * Builds the length of what the atoms match at one end of `match`. `atoms` run from the group to that end. Returns
+ * `undefined` if the length does not follow from the match.
+ */
 function lengthBeside(match: Expr, atoms: readonly Atom[], end: 'start' | 'finish'): Expr | undefined {
   if (atoms.every(({ isRepeated }) => !isRepeated)) return literal(atoms.length);
+
+  // The atom beside the group must be one literal character, and the atoms must match that a fixed number of times.
   const [, border] = /^\\?([^\w.[])$|^\\(\.)$|^(\w)$/.exec(atoms[0]?.source ?? '')?.filter(Boolean) ?? [];
   if (border === undefined) return undefined;
   const hits = atoms.filter(({ source }) => RE2JS.matches(source, border));
@@ -64,12 +77,16 @@ function lengthBeside(match: Expr, atoms: readonly Atom[], end: 'start' | 'finis
   return lengthOf(stringMethod(match, 'find', STRING, pattern));
 }
 
-/** The whole match and each group, where the text matches. Such a pattern matches at most once. Throws `Unsupported`. */
+/**
+ * Builds the whole match and each group, for a text that matches. The pattern is anchored, so it matches at most once.
+ * Throws `Unsupported`.
+ */
 export function submatches(text: Expr, pattern: string): readonly Expr[] {
   const fail = (): never =>
     refuse(
       `CEL finds no groups of a regular expression, and those of \`${pattern}\` do not follow from the whole match`,
     );
+
   const { atoms, groups } = partsOf(pattern) ?? fail();
   const match = stringMethod(text, 'find', STRING, pattern);
   const texts = groups.map(([start, end]) => {
@@ -77,5 +94,6 @@ export function submatches(text: Expr, pattern: string): readonly Expr[] {
     const after = lengthBeside(match, atoms.slice(end), 'finish') ?? fail();
     return stringMethod(match, 'substring', STRING, before, offset(lengthOf(match), '-', after));
   });
+
   return [match, ...texts];
 }

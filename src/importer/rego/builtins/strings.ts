@@ -1,4 +1,7 @@
-/** The built-in functions on strings. Both languages count characters, not bytes. */
+/**
+ * Translates the built-in functions on strings: `startswith(a, b)` becomes `a.startsWith(b)`. Both languages count
+ * characters, not bytes.
+ */
 
 import { refuse } from '../../input.ts';
 import { folded } from '../../ir/constants.ts';
@@ -6,7 +9,7 @@ import { arg, call, constant, isOperator, literal, method, node, same, TRUE } fr
 import { and, choose, compare, concat, not, sizeOf } from '../../ir/logic.ts';
 import { replaced } from '../../ir/strings.ts';
 import { BOOL, type Expr, INTEGER, listType, STRING } from '../../ir/types.ts';
-import { all, bind, type Flow, mapLeaves, one, provided, when } from '../flow/flow.ts';
+import { all, bind, type Flow, mapLeaves, provided, single, when } from '../flow/flow.ts';
 import { exists } from '../flow/tidy.ts';
 import { asKind, valuesOf } from '../values/access.ts';
 import { membersAsList } from '../values/materialize.ts';
@@ -14,7 +17,7 @@ import { hasKind } from '../values/types.ts';
 import { computed, fromJson, isSet, stringIn, type Value } from '../values/value.ts';
 import { type Builtin, type Builtins, constantText, onKinds, onValues } from './builtin.ts';
 
-/** A method call, folded if its arguments are constants. */
+/** Builds a method call, which is folded if its target and arguments are constants. */
 export function stringMethod(
   target: Expr,
   name: string,
@@ -29,19 +32,24 @@ export function lengthOf(text: Expr): Expr {
   return { ...(known === undefined ? sizeOf(text) : literal([...known].length)), type: INTEGER };
 }
 
+/** Builds `a + b` or `a - b` for two ints, and folds constants. */
 export function offset(a: Expr, operator: '+' | '-', b: Expr): Expr {
   if (b.value === 0) return a;
   if (typeof a.value !== 'number' || typeof b.value !== 'number') return node('operator', operator, [a, b], INTEGER);
   return { ...literal(operator === '+' ? a.value + b.value : a.value - b.value), type: INTEGER };
 }
 
-function test(name: string): Builtin {
+/** Declares a test of a string for a part, by the CEL method with this name. An empty part always passes. */
+function partTest(name: string): Builtin {
   return onKinds(['string', 'string'], ([text, part]) =>
     part.value === '' ? literal(true) : stringMethod(text, name, BOOL, part),
   );
 }
 
-/** Rego cuts an offset or a length that is too large; CEL fails. A negative length means the rest. */
+/**
+ * Translates `substring(text, start, length)`. Rego cuts a start or a length that is too large, where CEL fails, so
+ * both get a guard. A negative length means up to the end, and a negative start is undefined.
+ */
 function substring(text: Expr, start: Expr, length: Expr): Flow<Value> {
   const size = lengthOf(text);
   // `count(text) - 2` is the usual way to the end of a text, and never beyond it.
@@ -49,22 +57,26 @@ function substring(text: Expr, start: Expr, length: Expr): Flow<Value> {
     const distance = isOperator(index, '-') && same(arg(index, 0), size) ? arg(index, 1).value : undefined;
     return typeof distance === 'number' && distance > 0 ? distance : undefined;
   };
+
   const end = start.value === 0 ? length : offset(start, '+', length);
-  const rest = start.value === 0 ? text : stringMethod(text, 'substring', STRING, start);
-  const isPositive = (index: Expr): Expr => {
+  const toEnd = start.value === 0 ? text : stringMethod(text, 'substring', STRING, start);
+  const isNotNegative = (index: Expr): Expr => {
     const distance = fromEnd(index);
     return distance === undefined ? compare(index, '>=', 0) : compare(size, '>', distance - 1);
   };
-  const isCut = and(isPositive(length), fromEnd(end) ? TRUE : compare(end, '<', size));
-  const part = choose(isCut, stringMethod(text, 'substring', STRING, start, end), rest);
+
+  const isCut = and(isNotNegative(length), fromEnd(end) ? TRUE : compare(end, '<', size));
+  const part = choose(isCut, stringMethod(text, 'substring', STRING, start, end), toEnd);
   const result = start.value === 0 || fromEnd(start) ? part : choose(compare(start, '<', size), part, literal(''));
-  return when(isPositive(start), one(computed(result)));
+  return when(isNotNegative(start), single(computed(result)));
 }
 
+/** Escapes characters for use inside of `[…]` in a regular expression. */
 export function escapedInClass(characters: string): string {
   return characters.replace(/[\\\]^[-]/g, '\\$&');
 }
 
+/** Builds a text without what a regular expression matches at its start. */
 export function withoutLeading(text: Expr, pattern: string): Expr {
   return stringMethod(text, 'substring', STRING, lengthOf(stringMethod(text, 'find', STRING, `^${pattern}`)));
 }
@@ -74,6 +86,7 @@ export function withoutTrailing(text: Expr, pattern: string): Expr {
   return stringMethod(text, 'substring', STRING, 0, end);
 }
 
+/** Declares a `trim` function. `trim` gets the constant characters to remove, escaped for a character class. */
 function trimming(trim: (text: Expr, characters: string) => Expr): Builtin {
   return onKinds(['string', 'string'], ([text, cutset]) => {
     const characters = escapedInClass(constantText(cutset, 'the characters to trim'));
@@ -82,57 +95,66 @@ function trimming(trim: (text: Expr, characters: string) => Expr): Builtin {
 }
 
 export function split(text: Expr, separator: Expr): Value {
-  const [whole, by] = [constant(text), constant(separator)];
+  const whole = constant(text);
+  const by = constant(separator);
   if (whole !== undefined && by !== undefined) return fromJson(by === '' ? [...whole] : whole.split(by));
   return computed(method(text, 'split', listType(STRING), separator));
 }
 
-/** Where the value is an array or a set with nothing but strings. */
-function whenStrings(value: Value, rest: (collection: Value) => Flow<Value>): Flow<Value> {
+/** Continues with `next`, under the test that the value is an array or a set of nothing but strings. */
+function whenStrings(value: Value, next: (collection: Value) => Flow<Value>): Flow<Value> {
   const lists =
-    value.kind === 'tuple' || (value.kind === 'collection' && value.shape !== 'object') ? one(value) : undefined;
+    value.kind === 'tuple' || (value.kind === 'collection' && value.shape !== 'object') ? single(value) : undefined;
   return bind(lists ?? mapLeaves(asKind(value, 'list'), computed), (list) => {
-    const isOther = (item: Value): Expr =>
+    const isNoString = (item: Value): Expr =>
       item.kind === 'computed' ? not(hasKind(item.expr, 'string')) : literal(true);
-    const others = bind(valuesOf(list, 'members'), (item) => when(isOther(item), one(item)));
-    return provided(not(exists(others)), () => rest(list));
+    const nonStrings = bind(valuesOf(list, 'members'), (item) => when(isNoString(item), single(item)));
+    return provided(not(exists(nonStrings)), () => next(list));
   });
 }
 
+/** Translates `concat(separator, list)` for an array or a set of strings. A set is joined in its sorted order. */
 function joined(separator: Expr, list: Value): Flow<Value> {
-  const items = list.kind === 'tuple' ? list.items : list.kind === 'collection' ? list.constants : undefined;
+  const constants = list.kind === 'collection' ? list.constants : undefined;
+  const items = list.kind === 'tuple' ? list.items : constants;
   if (items) {
     const texts = items.map((item) => (item.kind === 'computed' ? { ...item.expr, type: STRING } : literal('')));
-    return one(computed(concat('', ...texts.flatMap((text, index) => (index === 0 ? [text] : [separator, text])))));
+    return single(computed(concat('', ...texts.flatMap((text, index) => (index === 0 ? [text] : [separator, text])))));
   }
+
   if (!isSet(list))
     return mapLeaves(asKind(list, 'list'), (strings) => computed(method(strings, 'join', STRING, separator)));
+
   const entries = () =>
     bind(list.entries('members'), ({ value }) =>
       mapLeaves(asKind(value, 'string'), (text) => ({ key: computed(text), value: computed(text) })),
     );
-  return one(computed(method(membersAsList({ ...list, entries }, 'order'), 'join', STRING, separator)));
+
+  return single(computed(method(membersAsList({ ...list, entries }, 'order'), 'join', STRING, separator)));
 }
 
-/** Each argument is a string, or an array or a set of strings. */
+/**
+ * Declares a function that tests whether any string of its first argument matches any of its second, by the CEL method
+ * with this name. Each argument is a string, or an array or a set of strings.
+ */
 function anyMatch(name: string): Builtin {
   const texts = (value: Value): Flow<Expr> => {
     const items = whenStrings(value, (list) => valuesOf(list, 'members'));
     return all([asKind(value, 'string'), bind(items, (item) => asKind(item, 'string'))]);
   };
-  const isValid = (value: Value): Expr => exists(all<unknown>([asKind(value, 'string'), whenStrings(value, one)]));
+  const isValid = (value: Value): Expr => exists(all<unknown>([asKind(value, 'string'), whenStrings(value, single)]));
   return onValues(['search', 'base'], ([search, base]) => {
     const matches = bind(texts(search), (text) =>
-      bind(texts(base), (part) => when(stringMethod(text, name, BOOL, part), one(part))),
+      bind(texts(base), (part) => when(stringMethod(text, name, BOOL, part), single(part))),
     );
-    return when(and(isValid(search), isValid(base)), one(computed(exists(matches))));
+    return when(and(isValid(search), isValid(base)), single(computed(exists(matches))));
   });
 }
 
 export const STRINGS: Builtins = {
-  startswith: test('startsWith'),
-  endswith: test('endsWith'),
-  contains: test('contains'),
+  startswith: partTest('startsWith'),
+  endswith: partTest('endsWith'),
+  contains: partTest('contains'),
   'strings.any_prefix_match': anyMatch('startsWith'),
   'strings.any_suffix_match': anyMatch('endsWith'),
   'strings.count': onKinds(['string', 'string'], ([text, part]) => {
@@ -143,7 +165,7 @@ export const STRINGS: Builtins = {
     return offset(count, '-', literal(1));
   }),
   indexof: onKinds(['string', 'string'], ([text, part]) =>
-    when(compare(part, '!=', ''), one(computed(stringMethod(text, 'indexOf', INTEGER, part)))),
+    when(compare(part, '!=', ''), single(computed(stringMethod(text, 'indexOf', INTEGER, part)))),
   ),
   substring: onKinds(['string', 'integer', 'integer'], ([text, start, length]) => substring(text, start, length)),
   replace: onKinds(['string', 'string', 'string'], ([text, from, to]) =>
@@ -154,12 +176,13 @@ export const STRINGS: Builtins = {
       patterns.kind === 'struct'
         ? [...patterns.fields].map(([from, { value }]) => [from, stringIn(value)] as const)
         : [];
+
     const [[from, to] = [], second] = pairs;
     if (from === undefined || to === undefined || second)
       return refuse('`strings.replace_n` is only translated for one constant pair');
     return mapLeaves(asKind(text, 'string'), (whole) => computed(folded(replaced(whole, [from, to]))));
   }),
-  split: onKinds(['string', 'string'], ([text, separator]) => one(split(text, separator))),
+  split: onKinds(['string', 'string'], ([text, separator]) => single(split(text, separator))),
   concat: onValues(['separator', 'collection'], ([separator, collection]) =>
     bind(asKind(separator, 'string'), (text) => whenStrings(collection, (list) => joined(text, list))),
   ),

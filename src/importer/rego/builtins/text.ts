@@ -1,4 +1,9 @@
-/** Values as text: `sprintf` and `json.marshal`. */
+/**
+ * Translates `sprintf` and `json.marshal`: `sprintf("bad: %v", [name])` becomes `"bad: %s".format([name])`.
+ *
+ * CEL cannot write each value as OPA does. Such a text is wrapped in `approximate(…)`, which is no function of CEL.
+ * ../violations.ts removes that mark from messages, and refuses a template whose verdict depends on it.
+ */
 
 import { goJson, goQuote, numberOf } from '#engine/values';
 import { refuse } from '../../input.ts';
@@ -6,7 +11,7 @@ import { arg, call, constant, listOf, literal, local, method, node } from '../..
 import { choose, compare, sizeOf } from '../../ir/logic.ts';
 import { loop } from '../../ir/loops.ts';
 import { DYN, type Expr, listType, STRING } from '../../ir/types.ts';
-import { bind, type Flow, mapLeaves, one } from '../flow/flow.ts';
+import { bind, type Flow, mapLeaves, single } from '../flow/flow.ts';
 import { asKind } from '../values/access.ts';
 import { canSort, membersAsList, sorted, toCel } from '../values/materialize.ts';
 import { kindsOf } from '../values/types.ts';
@@ -16,7 +21,10 @@ import { asArray } from './collections.ts';
 
 const APPROXIMATE = 'approximate';
 
-/** Marks a text that may differ from OPA's, in white space, escapes or the form of a number. It may only become part of a message. */
+/**
+ * Marks a text that may differ from OPA's, in white space, escapes or the form of a number. It may only become part of
+ * a message.
+ */
 function approximate(text: Expr): Expr {
   return isApproximate(text) ? text : call(APPROXIMATE, text.type, text);
 }
@@ -25,7 +33,7 @@ export function isApproximate({ kind, name }: Expr): boolean {
   return kind === 'call' && name === APPROXIMATE;
 }
 
-/** `pattern` has one `%s` for each part. */
+/** Builds `pattern.format(parts)`, or something simpler with the same result. `pattern` has one `%s` for each part. */
 export function formatted(pattern: string, parts: readonly Expr[]): Expr {
   const [first] = parts;
   if (parts.every((part) => constant(part) !== undefined)) return withConstants(pattern, parts);
@@ -33,12 +41,12 @@ export function formatted(pattern: string, parts: readonly Expr[]): Expr {
   return method(literal(pattern), 'format', STRING, node('list', '', parts, listType(DYN)));
 }
 
-/** `pattern.format(parts)`, with the parts that are constants or formats themselves written into the pattern. */
+/** Builds `pattern.format(parts)`, with the parts that are constants or formats themselves written into the pattern. */
 export function withConstants(pattern: string, parts: readonly Expr[]): Expr {
-  const waiting = [...parts];
+  const remaining = [...parts];
   const kept: Expr[] = [];
   const whole = pattern.replace(/%[%s]/g, (verb) => {
-    const part = verb === '%s' ? waiting.shift() : undefined;
+    const part = verb === '%s' ? remaining.shift() : undefined;
     if (!part) return verb;
     const text = constant(part);
     if (text !== undefined) return text.replaceAll('%', '%%');
@@ -46,9 +54,11 @@ export function withConstants(pattern: string, parts: readonly Expr[]): Expr {
     kept.push(...(isFormat ? arg(part, 1).args : [part]));
     return isFormat ? String(arg(part, 0).value) : verb;
   });
+
   return kept.length === 0 ? literal(whole.replaceAll('%%', '%')) : formatted(whole, kept);
 }
 
+/** Builds the parts, separated by commas, between two brackets. */
 function enclosed(open: string, parts: readonly Expr[], close: string): Expr {
   return formatted(`${open}${parts.map(() => '%s').join(', ')}${close}`, parts);
 }
@@ -58,7 +68,10 @@ function quoted(text: Expr): Expr {
   return known === undefined ? approximate(call('strings.quote', STRING, text)) : literal(goQuote(known));
 }
 
-/** What `%s` of CEL prints as OPA prints the value inside a collection: `"a"`, `["a", 1]`, `{"k": true}`, `{1, 2}` or `set()`. */
+/**
+ * Builds an argument for CEL's `%s` that prints as OPA prints the value inside of a collection: `"a"`, `["a", 1]`,
+ * `{"k": true}`, `{1, 2}` or `set()`.
+ */
 function termText(value: Value): Expr {
   if (value.kind === 'tuple') return enclosed('[', value.items.map(termText), ']');
   if (value.kind === 'struct' && isWhole(value)) {
@@ -67,16 +80,20 @@ function termText(value: Value): Expr {
     );
     return enclosed('{', fields, '}');
   }
+
   if (isSet(value)) return setText(value);
+
   const expr = toCel(value);
   const kinds = kindsOf(expr.type);
   if (kinds.length === 1 && kinds[0] === 'string') return quoted(expr);
   if (!kinds.includes('string')) return plainText(expr);
+
   // Only inside a list does CEL put a string in quotes.
   const inList = formatted('%s', [listOf([expr])]);
   return approximate(method(inList, 'substring', STRING, 1, node('operator', '-', [sizeOf(inList), 1], DYN)));
 }
 
+/** Builds an argument for CEL's `%s` that prints a value without quotes. A list, a map or a double is approximate. */
 function plainText(expr: Expr): Expr {
   if (expr.kind === 'literal') return literal(String(numberOf(expr.value) ?? expr.value));
   const isExact = kindsOf(expr.type).every((kind) => kind !== 'list' && kind !== 'map') && expr.type.kind !== 'number';
@@ -86,46 +103,59 @@ function plainText(expr: Expr): Expr {
 function setText(set: Collection): Expr {
   if (set.constants)
     return set.constants.length === 0 ? literal('set()') : enclosed('{', set.constants.map(termText), '}');
+
   const members = membersAsList(set, 'members');
   const list = membersAsList(set, canSort(members) ? 'order' : 'counts');
   const item = local('item', list.type.item ?? DYN);
   const texts = loop('map', list, [item], [formatted('%s', [termText(computed(item))])], listType(STRING));
+
   // Objects cannot be sorted, but their texts can, which mostly gives the same order.
   const text = formatted('{%s}', [method(canSort(members) ? texts : sorted(texts), 'join', STRING, ', ')]);
   return approximate(choose(compare(sizeOf(members), '>', 0), text, literal('set()')));
 }
 
-/** OPA hands Go's `fmt` a number as a number, and any other value as a string. A verb that does not fit prints `%!d(string=a)`. */
+/**
+ * Builds what one verb, such as `%d`, prints for a value. OPA hands Go's `fmt` a number as a number, and any other
+ * value as a string. A verb that does not fit prints `%!d(string=a)`.
+ */
 function verbText(verb: string, value: Value): Expr {
   const expr = value.kind === 'computed' ? value.expr : undefined;
   const kinds = expr ? kindsOf(expr.type) : [];
   const text = expr ? plainText(expr) : termText(value);
   const isInteger = expr?.type.numeric === 'int' && kinds.length === 1;
   if (verb === '%v' || (verb === '%d' && isInteger)) return text;
+
   if (kinds.includes('number')) {
     if (isInteger && verb === '%s') return formatted('%%!s(int=%s)', [text]);
     return approximate(verb === '%q' ? quoted(formatted('%s', [text])) : text);
   }
+
   if (verb === '%s') return text;
   if (verb === '%q') return quoted(formatted('%s', [text]));
   return /^%[dtfg]$/.test(verb) ? formatted(`%%!${verb.charAt(1)}(string=%s)`, [text]) : approximate(text);
 }
 
+/**
+ * Translates a format of Go, where each verb becomes `%s`. Missing and extra arguments print Go's complaints, such as
+ * `%!s(MISSING)`.
+ */
 function sprintf(pattern: string, args: readonly Value[]): Expr {
-  const waiting = [...args];
+  const remaining = [...args];
   const parts: Expr[] = [];
   const whole = pattern.replace(/%[-+# 0]*[\d.]*(.?)/gs, (verb, letter: string) => {
     if (letter === '%') return '%%';
     if (letter === '[' || letter === '*') refuse('`sprintf` with `%[n]` or `%*` has no translation');
-    const value = letter === '' ? undefined : waiting.shift();
+    const value = letter === '' ? undefined : remaining.shift();
     parts.push(value ? verbText(verb, value) : literal(letter === '' ? '%!(NOVERB)' : `%!${letter}(MISSING)`));
     return '%s';
   });
-  if (waiting.length === 0) return formatted(whole, parts);
-  const extra = waiting.map((value) => {
+  if (remaining.length === 0) return formatted(whole, parts);
+
+  const extra = remaining.map((value) => {
     const isNumber = value.kind === 'computed' && value.expr.type.kind === 'number';
     return formatted(`${isNumber ? 'int' : 'string'}=%s`, [verbText('%v', value)]);
   });
+
   return formatted(`${whole}%s`, [...parts, approximate(enclosed('%%!(EXTRA ', extra, ')'))]);
 }
 
@@ -135,10 +165,11 @@ function marshalled(value: Value): Expr {
   return approximate(formatted('%s', [termText(array)]));
 }
 
-function withItems(args: Value, rest: (items: readonly Value[]) => Expr): Flow<Value> {
+/** Calls `build` with the items of `sprintf`'s array of arguments. Refuses an array of unknown length. */
+function withItems(args: Value, build: (items: readonly Value[]) => Expr): Flow<Value> {
   return mapLeaves(asArray(args), (array) => {
     if (array.kind !== 'tuple') return refuse('the number of the arguments of `sprintf` must be known');
-    return computed(rest(array.items));
+    return computed(build(array.items));
   });
 }
 
@@ -148,5 +179,5 @@ export const TEXTS: Builtins = {
       withItems(args, (items) => sprintf(constantText(pattern, 'the format of `sprintf`'), items)),
     ),
   ),
-  'json.marshal': onValues(['value'], ([value]) => one(computed(marshalled(value)))),
+  'json.marshal': onValues(['value'], ([value]) => single(computed(marshalled(value)))),
 };

@@ -1,10 +1,13 @@
-/** Solves a body: a conjunction of statements, each of which tests or binds. */
+/**
+ * Solves a body of Rego: a conjunction of statements, each of which tests something or binds variables. The result is a
+ * flow (../flow/flow.ts) whose leaves are the scopes after the last statement.
+ */
 
 import { refuse } from '../../input.ts';
 import { not } from '../../ir/logic.ts';
 import type { Expr } from '../../ir/types.ts';
 import { asArray, asObject } from '../builtins/collections.ts';
-import { all, bind, type Flow, leavesOf, nodesOf, one, when } from '../flow/flow.ts';
+import { all, bind, type Flow, leavesOf, nodesOf, single, when } from '../flow/flow.ts';
 import { extentOf } from '../flow/measure.ts';
 import { exists } from '../flow/tidy.ts';
 import { at, type Body, type Statement, type Term } from '../syntax/ast.ts';
@@ -15,10 +18,16 @@ import { isSet } from '../values/value.ts';
 import { nameOf, type Scope } from './scope.ts';
 import { evaluate, match, unify } from './terms.ts';
 
-/** In nodes, with those of variables. Inlining can double an expression at each level, so this bounds the time of every later pass. */
-const MOST_NODES = 60_000;
+/**
+ * In nodes, with those of variables. Inlining can double an expression at each level, so this bounds the time of every
+ * later pass.
+ */
+const MAX_NODES = 60_000;
 
-/** See `Evaluator.solve`. Throws `Unsupported`, with the line. */
+/**
+ * Solves a body, starting with the variables of `start`. `results` are the terms that the caller evaluates in each
+ * solution, so their variables must stay bound. Throws `Unsupported`, with the line.
+ */
 export function solve(body: Body, start: Scope, results: readonly Term[]): Flow<Scope> {
   const literals = ordered(body, start.variables.keys(), start.evaluator.arity);
   const inResults = results.flatMap((term) => variablesOf(term, true));
@@ -27,66 +36,78 @@ export function solve(body: Body, start: Scope, results: readonly Term[]): Flow<
       ...inResults,
       ...literals.slice(index + 1).flatMap((later) => variablesIn(later, true)),
     ]);
+
     const step = (scope: Scope): Flow<Scope> => {
-      const solutions = run(literal, scope);
+      const solutions = solveStatement(literal, scope);
       const bindsAny = variablesIn(literal, false).some((name) => readLater.has(name) && !scope.variables.has(name));
       // Where repeats do not count, a statement whose variables nobody reads is only a test.
-      return bindsAny || scope.precision !== 'members' ? solutions : when(exists(solutions), one(scope));
+      return bindsAny || scope.precision !== 'members' ? solutions : when(exists(solutions), single(scope));
     };
+
     // The sum is checked after each solution: a thousand solutions with a thousand more each would take long to make.
     let extent = extentOfFlow(flow) - leavesOf(flow).length;
     const boundedStep = (scope: Scope): Flow<Scope> => {
       const solutions = step(scope);
       extent += extentOfFlow(solutions);
-      return extent > MOST_NODES ? refuse('its CEL would be too large') : solutions;
+      return extent > MAX_NODES ? refuse('its CEL would be too large') : solutions;
     };
+
     return at(literal.place, () => bind(flow, boundedStep));
-  }, one(start));
+  }, single(start));
 }
 
+/** Measures a flow for `MAX_NODES`: the nodes of its tests and sources, and 1 for each leaf or branching. */
 function extentOfFlow(flow: Flow<Scope>): number {
-  return nodesOf(flow).reduce(
-    (sum, node) => sum + (node.kind === 'when' ? extentOf(node.test) : 'source' in node ? extentOf(node.source) : 1),
-    0,
-  );
+  const extentOfNode = (node: Flow<Scope>): number => {
+    if (node.kind === 'when') return extentOf(node.test);
+    return 'source' in node ? extentOf(node.source) : 1;
+  };
+  return nodesOf(flow).reduce((sum, node) => sum + extentOfNode(node), 0);
 }
 
+/** Builds the condition that a statement has a solution. */
 function canHold(statement: Statement, scope: Scope): Expr {
-  return exists(run(statement, { ...scope, precision: 'members' }));
+  return exists(solveStatement(statement, { ...scope, precision: 'members' }));
 }
 
-function run(statement: Statement, scope: Scope): Flow<Scope> {
+/** Solves one statement. ../syntax/resolve.ts has removed `:=` and `some`, so only `with` reaches the default case. */
+function solveStatement(statement: Statement, scope: Scope): Flow<Scope> {
   switch (statement.kind) {
     case 'term':
-      return bind(evaluate(statement.term, scope), (found) => when(holds(found.value), one(found.scope)));
+      return bind(evaluate(statement.term, scope), (found) => when(holds(found.value), single(found.scope)));
     case 'unify':
       return unify(statement.left, statement.right, scope);
     case 'not':
-      return when(not(canHold(statement.statement, scope)), one(scope));
+      return when(not(canHold(statement.statement, scope)), single(scope));
     case 'every':
-      return every(statement, scope);
+      return solveEvery(statement, scope);
     default:
       return refuse('`with` has no translation');
   }
 }
 
-/** It fails if the domain is undefined or a scalar. */
-function every({ key, value, domain, body }: Extract<Statement, { kind: 'every' }>, outer: Scope): Flow<Scope> {
+/**
+ * Solves `every key, value in domain { body }`, as "there is no entry for which the body has no solution". It fails if
+ * the domain is undefined or a scalar.
+ */
+function solveEvery({ key, value, domain, body }: Extract<Statement, { kind: 'every' }>, outer: Scope): Flow<Scope> {
   return bind(evaluate(domain, outer), (found) => {
     const scope: Scope = { ...found.scope, precision: 'members' };
-    const collections = isSet(found.value) ? one(found.value) : all([asArray(found.value), asObject(found.value)]);
+    const collections = isSet(found.value) ? single(found.value) : all([asArray(found.value), asObject(found.value)]);
     return bind(collections, (collection) => {
       const isArray = collection.kind === 'collection' && collection.shape === 'array';
       const entries =
         isArray && nameOf(key) === undefined
           ? collection.entries('members')
           : entriesOf(collection, 'members', { key: nameOf(key), value: nameOf(value) });
+
       const failures = bind(entries, (entry) =>
         bind(match(key, entry.key, scope), (withKey) =>
-          bind(match(value, entry.value, withKey), (inner) => when(not(exists(solve(body, inner, []))), one(inner))),
+          bind(match(value, entry.value, withKey), (inner) => when(not(exists(solve(body, inner, []))), single(inner))),
         ),
       );
-      return when(not(exists(failures)), one(found.scope));
+
+      return when(not(exists(failures)), single(found.scope));
     });
   });
 }

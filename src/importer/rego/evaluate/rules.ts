@@ -1,9 +1,12 @@
-/** Evaluates the rules of a template. Functions are written in place; a rule without arguments is evaluated once, and keeps its name. */
+/**
+ * Evaluates the rules and functions of a template. A function is inlined at each call. A rule without arguments is
+ * evaluated once, and its value keeps the rule's name as a variable of the policy.
+ */
 
 import { type Note, refuse } from '../../input.ts';
 import { named } from '../../ir/expr.ts';
 import { builtinArity, builtinNamed } from '../builtins/index.ts';
-import { all, bind, celName, type Flow, isNone, mapLeaves, NONE, one, when } from '../flow/flow.ts';
+import { all, bind, celName, type Flow, isNone, mapLeaves, NONE, single, when } from '../flow/flow.ts';
 import { isOpen, weightOf } from '../flow/measure.ts';
 import type { Inventory } from '../inventory.ts';
 import { at, type Clause, type Rule, stringIn } from '../syntax/ast.ts';
@@ -16,17 +19,20 @@ import { type Evaluator, type Scope, withName } from './scope.ts';
 import { entriesIn, match, objectOf } from './terms.ts';
 
 /** Terms that one constraint may evaluate. */
-const MOST_STEPS = 300_000;
+const MAX_STEPS = 300_000;
 /** How deep rules may use other rules. It keeps the translation within the stack. */
-const MOST_DEPTH = 30;
+const MAX_DEPTH = 30;
 
+/** Creates the evaluator for one translation of a program. It must not be used again after it has thrown. */
 export function evaluatorFor(program: Program, input: Value, inventory: Inventory, note: Note): Evaluator {
-  const values = new Map<string, Flow<Value>>();
+  const cachedValues = new Map<string, Flow<Value>>();
   const active: string[] = [];
   let steps = 0;
-  const inside = <Result>(name: string, evaluate: () => Result): Result => {
+
+  /** Evaluates a rule while it is on the stack `active`, which finds recursion. */
+  const withinRule = <Result>(name: string, evaluate: () => Result): Result => {
     if (active.includes(name)) refuse(`\`${shortName(name)}\` uses itself`);
-    if (active.length === MOST_DEPTH) refuse(`rules use each other more than ${MOST_DEPTH} levels deep`);
+    if (active.length === MAX_DEPTH) refuse(`rules use each other more than ${MAX_DEPTH} levels deep`);
     active.push(name);
     const result = evaluate();
     active.pop();
@@ -41,13 +47,15 @@ export function evaluatorFor(program: Program, input: Value, inventory: Inventor
     solve,
     arity: (name) => program.rules(name)[0]?.clauses[0].parameters.length ?? builtinArity(name),
     spend: () => {
-      if (++steps > MOST_STEPS) refuse('its CEL would be too large');
+      if (++steps > MAX_STEPS) refuse('its CEL would be too large');
     },
     rule: (name, known) => {
       const rules = program.rules(name);
       if (rules.length === 0) return undefined;
-      const flow = (!known && values.get(name)) || inside(name, () => ruleValue(name, rules, evaluator, known));
-      if (!known) values.set(name, flow);
+      // A value for `known` fields holds only for that caller, so it is not cached.
+      const flow =
+        (!known && cachedValues.get(name)) || withinRule(name, () => ruleValue(name, rules, evaluator, known));
+      if (!known) cachedValues.set(name, flow);
       return flow;
     },
     call: (name, args) => {
@@ -56,7 +64,7 @@ export function evaluatorFor(program: Program, input: Value, inventory: Inventor
       if (evaluator.arity(name) !== args.length) refuse(`\`${shortName(name)}\` gets the wrong number of arguments`);
       if (builtin) return builtin.translate(args.map(withinLimit), note);
       if (args.length === 0) return evaluator.rule(name) ?? NONE;
-      return inside(name, () => resultOf(name, rules, args, evaluator));
+      return withinRule(name, () => resultOf(name, rules, args, evaluator));
     },
   };
   return evaluator;
@@ -66,7 +74,10 @@ function shortName(name: string): string {
   return name.slice(name.lastIndexOf('.') + 1);
 }
 
-/** Records that the rules are used. Of two packages with a rule `pod`, the second gets a name like `openshift_pod`. */
+/**
+ * Records in `usedRules` that a rule is used, and returns its name for the policy. Of two packages with a rule `pod`,
+ * the second gets a name like `openshift_pod`.
+ */
 function nameInUse(whole: string, rules: readonly Rule[], { usedRules }: Evaluator): string {
   const short = shortName(whole);
   const isTaken = [...usedRules.values()].some(({ name }) => name === short);
@@ -79,29 +90,38 @@ function emptyScope(evaluator: Evaluator): Scope {
   return { evaluator, variables: new Map(), precision: 'members' };
 }
 
+/**
+ * Evaluates all definitions of a rule without arguments: to its one value, or to the set or object that they add to.
+ * `known` is as in `entriesOfClause`.
+ */
 function ruleValue(
   name: string,
   rules: readonly Rule[],
   evaluator: Evaluator,
   known?: ReadonlyMap<string, Value>,
 ): Flow<Value> {
-  const [form, other] = new Set(rules.map((rule) => rule.form));
-  if (other || form === 'nested' || form === 'function')
+  const [form, secondForm] = new Set(rules.map((rule) => rule.form));
+  if (secondForm || form === 'nested' || form === 'function')
     refuse(
       `\`${shortName(name)}\` is ${form === 'function' ? 'a function' : 'a rule with a nested head'}, and no value`,
     );
+
   if (form === 'value') return resultOf(name, rules, [], evaluator);
+
   const entries = (): Flow<Entry> =>
     all(rules.map(({ clauses: [clause] }) => entriesOfClause(clause, evaluator, known)));
   const value =
     form === 'set'
       ? collectionOf('set', () => mapLeaves(entries(), ({ key }) => key))
       : objectOf(entries, evaluator.note);
+
   return withName(value, nameInUse(name, rules, evaluator), evaluator, true);
 }
 
 /**
- * The members or entries that one body adds. As in OPA, a caller's constants bind the variables of the head first:
+ * Evaluates the members or entries that one body adds to a set or an object. A member of a set is in `key`.
+ *
+ * `known` has the constant fields that the caller asks for. As in OPA, they bind the variables of the head first:
  * `problem[{"field": "containers", "msg": m}]` binds `field` in `problem[{"field": field, "msg": msg}]`.
  */
 export function entriesOfClause(clause: Clause, evaluator: Evaluator, known?: ReadonlyMap<string, Value>): Flow<Entry> {
@@ -112,29 +132,34 @@ export function entriesOfClause(clause: Clause, evaluator: Evaluator, known?: Re
       const canBind = value && (term.kind === 'variable' || term.kind === 'scalar');
       return canBind ? bind(flow, (scope) => match(term, value, scope)) : flow;
     },
-    one(emptyScope(evaluator)),
+    single(emptyScope(evaluator)),
   );
   return at(clause.place, () => bind(start, (scope) => entriesIn(clause, scope)));
 }
 
-/** The one value of a function or rule. An `else` counts where the bodies before it have no solution, and `default` where none has. */
+/**
+ * Evaluates the one value of a function or rule. An `else` counts where the bodies before it have no solution, and
+ * `default` where none has. Both follow from the order of the results, because `merged` takes the first.
+ */
 function resultOf(name: string, rules: readonly Rule[], args: readonly Value[], evaluator: Evaluator): Flow<Value> {
   const resultsOf = (clause: Clause): Flow<Value> =>
     at(clause.place, () => {
       const start = clause.parameters.reduce(
         (flow: Flow<Scope>, parameter, index) => bind(flow, (scope) => match(parameter, args[index] as Value, scope)),
-        one(emptyScope(evaluator)),
+        single(emptyScope(evaluator)),
       );
       return mapLeaves(
         bind(start, (scope) => entriesIn(clause, scope)),
         ({ value }) => value,
       );
     });
+
   const chains = rules.filter(({ isDefault }) => !isDefault).map(({ clauses }) => clauses.map(resultsOf));
   const defaults = rules.filter(({ isDefault }) => isDefault).map(({ clauses }) => resultsOf(clauses[0]));
   checkConflicts(shortName(name), chains, evaluator.note);
   const results = all([...chains.flat(), ...defaults]);
   if (isNone(results)) return NONE;
+
   const short = nameInUse(name, rules, evaluator);
   const flow = merged(results, celName(short));
   return bind(withNamedTest(flow, short, args.length === 0), (value) =>
@@ -143,13 +168,16 @@ function resultOf(name: string, rules: readonly Rule[], args: readonly Value[], 
 }
 
 /** In nodes. A shorter call of a function reads better in place. */
-const LEAST_NAMED = 10;
+const MIN_NAMED_WEIGHT = 10;
 
-/** A rule that only says yes is its test, so that gets the name. */
+/**
+ * Names the test of a rule or function whose only value is `true`, so that the CEL reads `variables.is_exempt`. A test
+ * that reads a loop variable cannot be named.
+ */
 function withNamedTest(flow: Flow<Value>, name: string, isRule: boolean): Flow<Value> {
-  const leaf = flow.kind === 'when' && flow.rest.kind === 'one' ? flow.rest.leaf : undefined;
+  const leaf = flow.kind === 'when' && flow.child.kind === 'single' ? flow.child.leaf : undefined;
   if (flow.kind !== 'when' || leaf?.kind !== 'computed' || leaf.expr.value !== true || isOpen(flow.test)) return flow;
-  return isRule || weightOf(flow.test) >= LEAST_NAMED
-    ? when(named(celName(name) ?? 'holds', flow.test), flow.rest)
+  return isRule || weightOf(flow.test) >= MIN_NAMED_WEIGHT
+    ? when(named(celName(name) ?? 'holds', flow.test), flow.child)
     : flow;
 }

@@ -1,8 +1,11 @@
-/** What the evaluation of terms, bodies and rules shares. They call each other through `Evaluator`. */
+/**
+ * Defines what the evaluation of terms, bodies and rules shares. They are mutually recursive, and call each other
+ * through `Evaluator` (built in rules.ts), so that their files need no cycle of imports.
+ */
 
 import type { Note } from '../../input.ts';
 import { isOperator, local, named, unnamed } from '../../ir/expr.ts';
-import { binder, celName, type Flow, one, type Precision } from '../flow/flow.ts';
+import { binder, celName, type Flow, type Precision, single } from '../flow/flow.ts';
 import { isOpen, rootOf, weightOf } from '../flow/measure.ts';
 import type { Inventory } from '../inventory.ts';
 import type { Body, RegoLine, Term } from '../syntax/ast.ts';
@@ -19,10 +22,14 @@ export interface Evaluator {
   readonly usedRules: Map<string, UsedRule>;
   /** The solutions of a body. `results` are the terms that are evaluated in each of them. */
   solve(body: Body, scope: Scope, results: readonly Term[]): Flow<Scope>;
-  /** The value of the rules with this whole name; `undefined` if there are none. `known` has fields that a caller wants in a set's members. */
+  /**
+   * The value of the rules with this whole name; `undefined` if there are none. `known` has fields that a caller wants
+   * in a set's members.
+   */
   rule(name: string, known?: ReadonlyMap<string, Value>): Flow<Value> | undefined;
   /** Calls a function of the template, or a built-in one. */
   call(name: string, args: readonly Value[]): Flow<Value>;
+  /** The number of parameters of a function, or `undefined` for an unknown name. */
   arity(name: string): number | undefined;
   /** Counts a step. Throws `Unsupported` after too many. */
   spend(): void;
@@ -35,6 +42,7 @@ export interface UsedRule {
   readonly places: readonly RegoLine[];
 }
 
+/** The state at one place in a body: the bound variables, and how exactly the consumer needs the solutions. */
 export interface Scope {
   readonly evaluator: Evaluator;
   readonly variables: ReadonlyMap<string, Value>;
@@ -47,32 +55,35 @@ export interface Solution {
   readonly scope: Scope;
 }
 
-/** The author's name of a variable, if the term is one. */
+/** Returns the author's name of a variable, or `undefined` for `_` and for any other term. */
 export function nameOf(term: Term | undefined): string | undefined {
   return term?.kind === 'variable' && !isWildcard(term) ? writtenName(term.name) : undefined;
 }
 
 /** In nodes. A smaller expression is repeated rather than named. */
-const LEAST_NAMED = 5;
+const MIN_NAMED_WEIGHT = 5;
 
 /**
- * The value under a name, so that using it twice does not write it twice. One that depends on no loop becomes a variable of the policy.
- * The value of a rule keeps its name, unless it is a short path to something other than a list.
+ * Binds a value to a name, so that using it twice does not write it twice. A value that depends on no loop becomes a
+ * variable of the policy, and any other gets a `let`. A small one stays in place.
+ *
+ * The value of a rule (`isRule`) always keeps its name, unless it is a short path to something other than a list.
  */
-export function withName(value: Value, written: string, { namedConstants }: Evaluator, isRule = false): Flow<Value> {
-  const name = celName(written) ?? 'value';
+export function withName(value: Value, authorName: string, { namedConstants }: Evaluator, isRule = false): Flow<Value> {
+  const name = celName(authorName) ?? 'value';
   if (value.kind !== 'computed' && isConstant(value) && !namedConstants.has(value)) namedConstants.set(value, name);
-  if (value.kind === 'collection') return one({ ...value, name: isRule ? name : (value.name ?? name) });
-  if (value.kind !== 'computed' || value.isPositive) return one(value);
+  if (value.kind === 'collection') return single({ ...value, name: isRule ? name : (value.name ?? name) });
+  if (value.kind !== 'computed' || value.isPositive) return single(value);
   const { expr } = value;
   // It is read once, and a comparison can only fold a choice that it sees.
-  if (written === COMPARED && isOperator(expr, '?') && expr.type.kind === 'dyn') return one(value);
+  if (authorName === COMPARED && isOperator(expr, '?') && expr.type.kind === 'dyn') return single(value);
   const isPath = rootOf(expr).args.length === 0;
   // `object.metadata.name` is as short as a variable, and says more.
-  if (isPath && expr.type.kind !== 'list' && weightOf(expr) <= LEAST_NAMED && !isOpen(expr)) return one(value);
-  if (!isRule && ((isPath && !isOpen(expr)) || weightOf(expr) < LEAST_NAMED)) return one(value);
+  if (isPath && expr.type.kind !== 'list' && weightOf(expr) <= MIN_NAMED_WEIGHT && !isOpen(expr)) return single(value);
+  if (!isRule && ((isPath && !isOpen(expr)) || weightOf(expr) < MIN_NAMED_WEIGHT)) return single(value);
   if (!isOpen(expr))
-    return one({ ...value, expr: expr.kind === 'named' && !isRule ? expr : named(name, unnamed(expr)) });
+    return single({ ...value, expr: expr.kind === 'named' && !isRule ? expr : named(name, unnamed(expr)) });
+
   const item = local(name, expr.type);
-  return binder({ kind: 'let', source: expr, item }, one({ ...value, expr: item }));
+  return binder({ kind: 'let', source: expr, item }, single({ ...value, expr: item }));
 }

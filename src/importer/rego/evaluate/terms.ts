@@ -1,10 +1,16 @@
-/** Evaluates and unifies terms, with values that stand for every request. */
+/**
+ * Evaluates and unifies the terms of Rego, with symbolic values (../values/value.ts) that stand for every request.
+ *
+ * A term can have any number of solutions, and can bind variables: `containers[i]` has one for each item, and binds
+ * `i`. So each result is a flow, and each leaf has its own scope. A *pattern* is a term with an unbound variable
+ * (`isPattern`).
+ */
 
 import { type Note, refuse } from '../../input.ts';
 import { asArray, asObject } from '../builtins/collections.ts';
-import { all, bind, type Flow, mapLeaves, one, type Precision, provided, when } from '../flow/flow.ts';
+import { all, bind, type Flow, mapLeaves, type Precision, provided, single, when } from '../flow/flow.ts';
 import { type InventoryStep, inventoryObjects, inventoryPart } from '../inventory.ts';
-import { type Comprehension, type Term, stringIn as textOf } from '../syntax/ast.ts';
+import { type Comprehension, stringIn as stringOfTerm, type Term } from '../syntax/ast.ts';
 import { isPattern } from '../syntax/order.ts';
 import { isWildcard, writtenName } from '../syntax/resolve.ts';
 import { entriesOf, member, valuesOf } from '../values/access.ts';
@@ -24,53 +30,58 @@ import { nameOf, type Scope, type Solution, withName } from './scope.ts';
 
 type Reference = Extract<Term, { kind: 'reference' }>;
 
+/** Pairs each value with a scope. */
 function within(scope: Scope, values: Flow<Value>): Flow<Solution> {
   return mapLeaves(values, (value) => ({ value, scope }));
 }
 
-/** `name` is that of the variable that gets the value. Throws `Unsupported`. */
+/**
+ * Evaluates a term. `name` is that of the variable that will get the value, and names the variable of a loop. Throws
+ * `Unsupported`.
+ */
 export function evaluate(term: Term, scope: Scope, name?: string): Flow<Solution> {
   const { evaluator } = scope;
   evaluator.spend();
   switch (term.kind) {
     case 'scalar':
-      return one({ value: fromJson(term.value), scope });
+      return single({ value: fromJson(term.value), scope });
     case 'variable':
-      return one({
+      return single({
         value: scope.variables.get(term.name) ?? refuse(`nothing binds the variable \`${writtenName(term.name)}\``),
         scope,
       });
+    // A bare root is `input`: ../syntax/resolve.ts puts `data` only at the head of a reference.
     case 'root':
-      return one({ value: evaluator.input, scope });
+      return single({ value: evaluator.input, scope });
     case 'reference':
       if (term.head.kind === 'root' && term.head.name === 'data') return inData(term, scope, name);
       return bind(evaluate(term.head, scope), (head) => follow(head, term.path, name));
     case 'array':
-      return withAll(term.items, scope, (items) => one(tuple(items)));
+      return withAll(term.items, scope, (items) => single(tuple(items)));
     case 'set':
-      return withAll(term.items, scope, (items) => one(collectionOf('set', () => all(items.map(one)))));
+      return withAll(term.items, scope, (items) => single(collectionOf('set', () => all(items.map(single)))));
     case 'object':
       return withAll(term.entries.flat(), scope, (parts) => {
         const entries = term.entries.map((_, index) => ({
           key: parts[2 * index] as Value,
           value: parts[2 * index + 1] as Value,
         }));
-        return one(objectOf(() => all(entries.map(one)), evaluator.note));
+        return single(objectOf(() => all(entries.map(single)), evaluator.note));
       });
     case 'call':
       return withAll(term.args, scope, (args) => evaluator.call(term.name, args));
     case 'comprehension':
-      return one({ value: comprehension(term, scope), scope });
+      return single({ value: comprehension(term, scope), scope });
   }
 }
 
-/** Evaluates the terms from left to right. */
+/** Evaluates terms from left to right, and calls `result` for each combination of their values. */
 function withAll(
   terms: readonly Term[],
   start: Scope,
   result: (values: readonly Value[]) => Flow<Value>,
 ): Flow<Solution> {
-  let flow: Flow<{ readonly values: readonly Value[]; readonly scope: Scope }> = one({ values: [], scope: start });
+  let flow: Flow<{ readonly values: readonly Value[]; readonly scope: Scope }> = single({ values: [], scope: start });
   for (const term of terms)
     flow = bind(flow, ({ values, scope }) =>
       mapLeaves(evaluate(term, scope), (next) => ({ values: [...values, next.value], scope: next.scope })),
@@ -78,21 +89,26 @@ function withAll(
   return bind(flow, ({ values, scope }) => within(scope, result(values)));
 }
 
-/** An object whose keys are all known strings has fields. */
+/**
+ * Builds an object from its entries: a struct if they are unconditional and their keys are distinct constant strings,
+ * and otherwise a collection.
+ */
 export function objectOf(entries: () => Flow<Entry>, note: Note): Value {
   const flow = entries();
   const fields = (flow.kind === 'all' ? flow.branches : [flow]).map((branch) => {
-    const key = branch.kind === 'one' ? stringIn(branch.leaf.key) : undefined;
-    return key !== undefined && branch.kind === 'one' ? ([key, branch.leaf.value] as const) : undefined;
+    const key = branch.kind === 'single' ? stringIn(branch.leaf.key) : undefined;
+    return key !== undefined && branch.kind === 'single' ? ([key, branch.leaf.value] as const) : undefined;
   });
+
   const known = fields.filter((field) => field !== undefined);
   const isKnown = new Map(known).size === fields.length;
   if (isKnown) return struct(known);
+
   checkKeyConflicts(flow, note);
   return { kind: 'collection', shape: 'object', entries };
 }
 
-/** The key and the value in each solution of a body. */
+/** Solves a body, and evaluates the key and the value in each solution. */
 export function entriesIn({ key, value, body }: Omit<Comprehension, 'kind' | 'shape'>, scope: Scope): Flow<Entry> {
   return bind(scope.evaluator.solve(body, scope, [key, value]), (solved) =>
     bind(evaluate(key, solved), (first) =>
@@ -107,31 +123,42 @@ function comprehension(term: Comprehension, scope: Scope): Value {
   return collectionOf(term.shape, (precision) => mapLeaves(entries(precision), ({ value }) => value));
 }
 
-/** A step that has an unbound variable is a loop. */
+/**
+ * Follows the steps of a reference from a value. A step that is a pattern loops over all keys, and any other reads one.
+ * `name` is as in `evaluate`.
+ */
 function follow(from: Solution, path: readonly Term[], name: string | undefined): Flow<Solution> {
-  const [step, ...rest] = path;
-  if (!step) return one(from);
+  const [step, ...laterSteps] = path;
+  if (!step) return single(from);
+
   const { value, scope } = from;
   if (value.kind === 'collection' && value.inventoryKeys) return inInventory(value.inventoryKeys, path, scope, name);
-  const own = rest.length === 0 ? name : undefined;
+
+  const itemName = laterSteps.length === 0 ? name : undefined;
   const next = (): Flow<Solution> => {
     if (!isPattern(step, scope.variables))
       return bind(evaluate(step, scope), (key) => within(key.scope, member(value, key.value)));
-    if (isWildcard(step)) return within(scope, valuesOf(value, scope.precision, own));
-    return bind(entriesOf(value, scope.precision, { key: nameOf(step), value: own }), (entry) =>
+    if (isWildcard(step)) return within(scope, valuesOf(value, scope.precision, itemName));
+    return bind(entriesOf(value, scope.precision, { key: nameOf(step), value: itemName }), (entry) =>
       mapLeaves(match(step, entry.key, scope), (bound) => ({ value: entry.value, scope: bound })),
     );
   };
+
   return bind(next(), (solution) => {
     // A loop over constants is unrolled, so each of its items is a step.
     if (isPattern(step, scope.variables)) scope.evaluator.spend();
-    return follow(solution, rest, name);
+    return follow(solution, laterSteps, name);
   });
 }
 
+/**
+ * Evaluates a reference into `data`. Outside of the inventory, its shortest prefix that names a rule is evaluated, and
+ * the other steps read that value.
+ */
 function inData({ path }: Reference, scope: Scope, name: string | undefined): Flow<Solution> {
-  const names = path.map(textOf);
+  const names = path.map(stringOfTerm);
   if (names[0] === 'inventory') return inInventory([fromJson(names[1] ?? null)], path.slice(2), scope, name);
+
   for (let length = 1; length <= names.length && names[length - 1] !== undefined; length++) {
     const values = scope.evaluator.rule(
       ['data', ...names.slice(0, length)].join('.'),
@@ -139,25 +166,30 @@ function inData({ path }: Reference, scope: Scope, name: string | undefined): Fl
     );
     if (values) return bind(within(scope, values), (solution) => follow(solution, path.slice(length), name));
   }
+
   return refuse(
     `\`${['data', ...names.map((part) => part ?? '_')].join('.')}\` is neither a rule nor in \`data.inventory\``,
   );
 }
 
-/** The constants of a pattern such as `{"field": "containers", "msg": msg}`. */
+/**
+ * Returns the constant fields of a pattern such as `{"field": "containers", "msg": msg}`, or `undefined` if it has
+ * none.
+ */
 function knownFields(step: Term | undefined, scope: Scope): ReadonlyMap<string, Value> | undefined {
   if (step?.kind !== 'object') return undefined;
   const fields = step.entries.flatMap(([key, term]) => {
     const value =
       term.kind === 'scalar' ? fromJson(term.value) : term.kind === 'variable' && scope.variables.get(term.name);
-    const field = textOf(key);
+    const field = stringOfTerm(key);
     return field !== undefined && value && isConstant(value) ? [[field, value] as const] : [];
   });
   return fields.length > 0 ? new Map(fields) : undefined;
 }
 
 /**
- * `namespace[ns][version][kind][name]` or `cluster[version][kind][name]`. `known` are the first of these keys, and `path` has the others.
+ * Evaluates a reference into `data.inventory`: `namespace[ns][version][kind][name]` or `cluster[version][kind][name]`.
+ * `known` are the first of these keys. `path` has the others, and can go on into the object.
  */
 function inInventory(
   known: readonly Value[],
@@ -166,68 +198,79 @@ function inInventory(
   name: string | undefined,
 ): Flow<Solution> {
   const area = stringIn(known[0]);
-  const length = (area === 'cluster' ? 4 : 5) - known.length;
-  const steps = path.slice(0, length);
+  const missingKeys = (area === 'cluster' ? 4 : 5) - known.length;
+  const steps = path.slice(0, missingKeys);
   const isOpen = (step: Term): boolean => isPattern(step, start.variables);
-  const isPart = steps.length < length - 1;
+
+  // The reference ends above the kind.
+  const isPart = steps.length < missingKeys - 1;
   if (!/^(?:namespace|cluster)$/.test(area ?? '') || known.length + steps.length < 2 || (isPart && steps.some(isOpen)))
     refuse('a reference to `data.inventory` must go as far as the kind, or name one namespace or version');
-  if (steps.length < length && length === 4 && steps.slice(0, 1).some(isOpen))
+  if (steps.length < missingKeys && missingKeys === 4 && steps.slice(0, 1).some(isOpen))
     refuse('a reference to all namespaces of `data.inventory` must go as far as the name');
   const given = steps.filter((step) => !isOpen(step));
   const { inventory } = start.evaluator;
   return bind(
-    withAll(given, start, (values) => one(tuple(values))),
+    withAll(given, start, (values) => single(tuple(values))),
     ({ value: keys, scope }) => {
       const values = keys.kind === 'tuple' ? keys.items : [];
       if (isPart) return within(scope, inventoryPart(inventory, [...known, ...values]));
+
+      // An open step is not among `given`, and so becomes `undefined`, which loops over all keys.
       const wanted = [...known.slice(1), ...steps.map((step): InventoryStep => values[given.indexOf(step)])];
-      const how = { precision: scope.precision, variable: path.length === length ? name : undefined };
-      return bind(inventoryObjects(inventory, area === 'namespace', wanted, how), (found) => {
+      const loopOptions = { precision: scope.precision, variable: path.length === missingKeys ? name : undefined };
+      return bind(inventoryObjects(inventory, area === 'namespace', wanted, loopOptions), (found) => {
         const foundKeys = found.keys.slice(known.length - 1);
         const bound = steps.reduce(
           (flow: Flow<Scope>, step, index) =>
             isOpen(step) ? bind(flow, (before) => match(step, foundKeys[index] ?? fromJson(null), before)) : flow,
-          one(scope),
+          single(scope),
         );
-        return bind(bound, (after) => follow({ value: found.value, scope: after }, path.slice(length), name));
+        return bind(bound, (after) => follow({ value: found.value, scope: after }, path.slice(missingKeys), name));
       });
     },
   );
 }
 
-/** `left = right`. */
+/** Solves `left = right`. It evaluates the side that is no pattern, and matches the other against that value. */
 export function unify(left: Term, right: Term, scope: Scope): Flow<Scope> {
   const [source, target] = isPattern(left, scope.variables) ? [right, left] : [left, right];
   return bind(evaluate(source, scope, nameOf(target)), (found) => match(target, found.value, found.scope));
 }
 
-/** Unifies a term with a value. */
+/**
+ * Unifies a term with a value. A term without unbound variables is compared with it, and a variable is bound to it. An
+ * array or object pattern needs a value of the same size, whose parts match its own.
+ */
 export function match(term: Term, value: Value, scope: Scope): Flow<Scope> {
   if (!isPattern(term, scope.variables))
-    return bind(evaluate(term, scope), (found) => when(equal(value, found.value), one(found.scope)));
-  if (isWildcard(term)) return one(scope);
+    return bind(evaluate(term, scope), (found) => when(equal(value, found.value), single(found.scope)));
+  if (isWildcard(term)) return single(scope);
   if (term.kind === 'variable')
     return mapLeaves(withName(value, writtenName(term.name), scope.evaluator), (kept) => ({
       ...scope,
       variables: new Map(scope.variables).set(term.name, kept),
     }));
-  const parts = term.kind === 'object' ? term.entries : [];
-  const items =
-    term.kind === 'array' ? term.items.map((item, index) => [{ kind: 'scalar', value: index }, item] as const) : parts;
+
+  const objectEntries = term.kind === 'object' ? term.entries : [];
+  const entries =
+    term.kind === 'array'
+      ? term.items.map((item, index) => [{ kind: 'scalar', value: index }, item] as const)
+      : objectEntries;
+
   return bind(term.kind === 'array' ? asArray(value) : asObject(value), (whole) =>
     bind(scope.evaluator.call('count', [whole]), (count) =>
-      provided(equal(count, fromJson(items.length)), () =>
-        items.reduce(
-          (flow: Flow<Scope>, [key, part]) =>
-            bind(flow, (before) =>
-              bind(follow({ value: whole, scope: before }, [key], undefined), (found) =>
-                match(part, found.value, found.scope),
-              ),
-            ),
-          one(scope),
-        ),
-      ),
+      provided(equal(count, fromJson(entries.length)), () => matchEntries(entries, whole, scope)),
     ),
   );
+}
+
+/** Matches each part of a pattern against what `whole` has under its key, from left to right. */
+function matchEntries(entries: readonly (readonly [key: Term, part: Term])[], whole: Value, scope: Scope): Flow<Scope> {
+  let flow = single(scope);
+  for (const [key, part] of entries)
+    flow = bind(flow, (before) =>
+      bind(follow({ value: whole, scope: before }, [key], undefined), (found) => match(part, found.value, found.scope)),
+    );
+  return flow;
 }

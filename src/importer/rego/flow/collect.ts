@@ -1,4 +1,7 @@
-/** Writes the solutions of a flow as CEL: as a list, or as the first of them. */
+/**
+ * Writes the solutions of a flow (flow.ts) as CEL: all of them as a list, or the first.
+ * `each(containers, c, when(c.tty, single(c.name)))` becomes `containers.filter(c, c.tty).map(c, c.name)`.
+ */
 
 import { arg, EMPTY, isOperator, listOf, literal, local, method, node, same, select, typed } from '../../ir/expr.ts';
 import { choose, compare, concat, sizeOf } from '../../ir/logic.ts';
@@ -16,18 +19,19 @@ import {
   leavesOf,
   mapLeaves,
   nodesOf,
-  one,
   type Precision,
+  single,
 } from './flow.ts';
 import { exists, tidy } from './tidy.ts';
 
-/** The leaves with one static type, and what is known of all of them. */
+/** Wraps leaves in `dyn` where CEL's checker would refuse them side by side. Also returns the union of their types. */
 function withOneType(flow: Flow<Expr>): readonly [Flow<Expr>, Type] {
   const leaves = leavesOf(flow);
   const align = aligned(leaves);
   return [mapLeaves(flow, align), unionOf(leaves.map(({ type }) => type))];
 }
 
+/** Builds the list of all solutions. Their order and their repeats are only kept as far as `precision` demands. */
 export function collected(flow: Flow<Expr>, precision: Precision): Expr {
   const [uniform, type] = withOneType(flow);
   return typed(listIn(tidy(uniform, precision), listType(type)), listType(type));
@@ -35,37 +39,39 @@ export function collected(flow: Flow<Expr>, precision: Precision): Expr {
 
 /** Whether `collected` needs `flatten`, which Kubernetes has from 1.35 on. */
 export function needsFlatten(flow: Flow<Expr>): boolean {
-  return nodesOf(tidy(flow, 'members')).some((part) => part.kind === 'each' && !isStraight(part.rest));
+  return nodesOf(tidy(flow, 'members')).some((part) => part.kind === 'each' && !isStraight(part.child));
 }
 
+/** Builds the list of the solutions of a flow that is tidy and has one type of leaf. `type` is that of the list. */
 function listIn(flow: Flow<Expr>, type: Type): Expr {
   switch (flow.kind) {
-    case 'one':
+    case 'single':
       return typed(listOf([flow.leaf]), type);
     case 'all':
       return concat(...flow.branches.map((branch) => listIn(branch, type)), EMPTY);
     case 'when':
-      return choose(flow.test, listIn(flow.rest, type), EMPTY);
+      return choose(flow.test, listIn(flow.child, type), EMPTY);
     case 'let':
-      return bound(flow, listIn(flow.rest, type));
+      return bound(flow, listIn(flow.child, type));
     case 'each':
-      if (isStraight(flow.rest)) return mappedOver(flow, matching(flow), valueIn(flow.rest));
-      return method(mappedOver(flow, flow.source, listIn(flow.rest, type)), 'flatten', type);
+      if (isStraight(flow.child)) return mappedOver(flow, matching(flow), valueIn(flow.child));
+      return method(mappedOver(flow, flow.source, listIn(flow.child, type)), 'flatten', type);
   }
 }
 
-/** The items of the loop that have a solution. For a map that keeps all its keys, this is the map. */
-export function matching({ source, item, rest }: Binder<Expr>): Expr {
-  const test = exists(rest);
+/** Builds the list of the loop's items that have a solution. For a map that keeps all its keys, this is the map. */
+export function matching({ source, item, child }: Binder<Expr>): Expr {
+  const test = exists(child);
   return test.value === true ? source : loop('filter', source, [item], [test], listType(item.type));
 }
 
+/** Builds `source.map(item, result)` with the loop's variable, or just `source` if that would change nothing. */
 export function mappedOver({ item }: Binder<Expr>, source: Expr, result: Expr): Expr {
   if (same(result, item) && source.type.kind === 'list') return source;
   return loop('map', source, [item], [result], listType(result.type));
 }
 
-/** CEL has no `let` in Kubernetes, so a list of one item binds the name. */
+/** Builds `[source].map(item, result)[0]`. CEL has no `let` in Kubernetes, so a list of one item binds the name. */
 function bound({ source, item }: Binder<Expr>, result: Expr): Expr {
   return select(
     loop('map', node('list', '', [source], listType(item.type)), [item], [result], listType(result.type)),
@@ -73,64 +79,80 @@ function bound({ source, item }: Binder<Expr>, result: Expr): Expr {
   );
 }
 
-/** The first solution in a list, or the empty list. Unlike `exists` with `firstOf`, this writes each test once. */
+/**
+ * Builds a list with the first solution, which is empty if there is none. Unlike `exists` with `firstOf`, this writes
+ * each test once.
+ */
 export function firstAsList(flow: Flow<Expr>): Expr {
   const [uniform, item] = withOneType(flow);
   const type = listType(item);
+
   const first = (part: Flow<Expr>): Expr => {
-    if (part.kind === 'when') return choose(part.test, first(part.rest), EMPTY);
-    if (part.kind === 'let') return withBound(part, first(part.rest));
-    if (isNone(part) || isStraight(part) || (part.kind === 'each' && part.isOptional && isStraight(part.rest)))
-      return listIn(part, type);
+    if (part.kind === 'when') return choose(part.test, first(part.child), EMPTY);
+    if (part.kind === 'let') return withBound(part, first(part.child));
+
+    const isOptionalLoop = part.kind === 'each' && part.isOptional && isStraight(part.child);
+    if (isNone(part) || isStraight(part) || isOptionalLoop) return listIn(part, type);
+
     const [head, ...tail] = branchesOf(part);
-    if (head?.kind === 'when' && head.rest.kind === 'one') return choose(head.test, first(head.rest), first(all(tail)));
-    const results = local('results', type);
-    const whole = tail.length > 0 ? concat(...branchesOf(part).map(first)) : listIn(tidy(part, 'members'), type);
-    const filled = loop(
-      'filter',
-      node('list', '', [whole], listType(type)),
-      [results],
-      [compare(sizeOf(results), '>', 0)],
-      listType(type),
-    );
-    return loop('map', filled, [results], [select(results, 0)], type);
+    if (head?.kind === 'when' && head.child.kind === 'single')
+      return choose(head.test, first(head.child), first(all(tail)));
+
+    const solutions = tail.length > 0 ? concat(...branchesOf(part).map(first)) : listIn(tidy(part, 'members'), type);
+    return atMostFirstItem(solutions, type);
   };
+
   return typed(first(uniform), type);
 }
 
-/** The result with the variable of a `let` bound, or with its value in place if that is shorter. */
+/** Builds `[list].filter(results, size(results) > 0).map(results, results[0])`. `type` is that of the list. */
+function atMostFirstItem(list: Expr, type: Type): Expr {
+  const results = local('results', type);
+  const wrapped = node('list', '', [list], listType(type));
+
+  const nonEmpty = loop('filter', wrapped, [results], [compare(sizeOf(results), '>', 0)], listType(type));
+  return loop('map', nonEmpty, [results], [select(results, 0)], type);
+}
+
+/** Binds the variable of a `let` around `result`, or writes its value in place if that is shorter. */
 function withBound(flow: Binder<Expr>, result: Expr): Expr {
-  const tidied = tidy({ ...flow, rest: one(result) }, 'order');
+  const tidied = tidy({ ...flow, child: single(result) }, 'order');
   return tidied.kind === 'let' ? bound(tidied, result) : valueIn(tidied);
 }
 
-/** The first solution. It can only be evaluated where there is one. */
+/** Builds the first solution. The expression may only be evaluated where there is one (`exists`). */
 export function firstOf(flow: Flow<Expr>): Expr {
   const [uniform, type] = withOneType(flow);
   return typed(valueIn(uniform), type);
 }
 
+/**
+ * Like `firstOf`, for a flow whose leaves have one type already. The last branch needs no test, since a solution is
+ * assumed.
+ */
 export function valueIn(flow: Flow<Expr>): Expr {
   switch (flow.kind) {
-    case 'one':
+    case 'single':
       return flow.leaf;
     case 'when':
-      return valueIn(flow.rest);
+      return valueIn(flow.child);
     case 'each':
       return select(collected(flow, 'members'), 0);
     case 'let':
-      return withBound(flow, valueIn(flow.rest));
+      return withBound(flow, valueIn(flow.child));
     case 'all':
       return flow.branches
         .slice(0, -1)
         .reduceRight(
           (otherwise, branch) => either(exists(branch), valueIn(branch), otherwise),
-          valueIn(flow.branches.at(-1) ?? { kind: 'one', leaf: literal(null) }),
+          valueIn(flow.branches.at(-1) ?? { kind: 'single', leaf: literal(null) }),
         );
   }
 }
 
-/** `has(a.b) ? a.b : c` is `a.?b.orValue(c)`. */
+/**
+ * Builds `present ? expr : otherwise`. With a literal default, `has(a.b) ? a.b : c` is written as `a.?b.orValue(c)`.
+ */
 function either(present: Expr, expr: Expr, otherwise: Expr): Expr {
   const isDefault = otherwise.kind === 'literal' && optionalOf({ expr, present }) && present.kind !== 'literal';
   const result = isDefault ? orElse({ expr, present }, otherwise) : choose(present, expr, otherwise);

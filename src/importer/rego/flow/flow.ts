@@ -1,6 +1,10 @@
 /**
- * The solutions of a Rego query, as a tree of tests and loops that run at admission. Each leaf stands for the solutions that reach it:
- * `c := containers[_]; c.tty` is `each(containers, c, when(c.tty, one(c)))`. An undefined term has no leaf.
+ * Defines a *flow*: the solutions of a Rego query, as a tree of the tests and loops that run at admission. Each leaf
+ * stands for the solutions that reach it. `c := containers[_]; c.tty` is `each(containers, c, when(c.tty, single(c)))`,
+ * and an undefined term has no leaf.
+ *
+ * Build flows with the functions here, which fold constant tests and drop empty branches. tidy.ts shortens a flow and
+ * tests whether it has a solution, and collect.ts writes its solutions as CEL.
  */
 
 import { local } from '../../ir/expr.ts';
@@ -9,10 +13,14 @@ import { itemVariable } from '../../ir/loops.ts';
 import type { Expr } from '../../ir/types.ts';
 import { usesOf } from './measure.ts';
 
+/**
+ * `single` is one solution, `all` has the solutions of each branch in order, and `when` has those of its child where
+ * the test holds. An expression may rely on the tests above it, and read the variables that are bound above it.
+ */
 export type Flow<Leaf> =
-  | { readonly kind: 'one'; readonly leaf: Leaf }
+  | { readonly kind: 'single'; readonly leaf: Leaf }
   | { readonly kind: 'all'; readonly branches: readonly Flow<Leaf>[] }
-  | { readonly kind: 'when'; readonly test: Expr; readonly rest: Flow<Leaf> }
+  | { readonly kind: 'when'; readonly test: Expr; readonly child: Flow<Leaf> }
   | Binder<Leaf>;
 
 /** `each` binds `item` to the items of a list or the keys of a map, and `let` to the value itself. */
@@ -24,43 +32,49 @@ export interface Binder<Leaf> {
   readonly index?: Expr | undefined;
   /** The list has at most one item: the result of a function, where that is defined. */
   readonly isOptional?: boolean;
-  readonly rest: Flow<Leaf>;
+  readonly child: Flow<Leaf>;
 }
 
 /**
- * What a consumer can tell of the solutions: only which there are, also how often each occurs, or also their order. Sorting and removing
- * repeats are expensive in CEL, so they are only written where they can be observed.
+ * What a consumer can tell of the solutions: only which there are, also how often each occurs, or also their order.
+ * Sorting and removing repeats are expensive in CEL, so they are only written where they can be observed.
  */
 export type Precision = 'members' | 'counts' | 'order';
 
+/** The flow without a solution: Rego's "undefined". */
 export const NONE: Flow<never> = { kind: 'all', branches: [] };
 
 export function isNone(flow: Flow<unknown>): boolean {
   return flow.kind === 'all' && flow.branches.length === 0;
 }
 
-export function one<Leaf>(leaf: Leaf): Flow<Leaf> {
-  return { kind: 'one', leaf };
+export function single<Leaf>(leaf: Leaf): Flow<Leaf> {
+  return { kind: 'single', leaf };
 }
 
 export function branchesOf<Leaf>(flow: Flow<Leaf>): readonly Flow<Leaf>[] {
   return flow.kind === 'all' ? flow.branches : [flow];
 }
 
+/** Builds the flow with the solutions of each of these, in order. */
 export function all<Leaf>(flows: readonly Flow<Leaf>[]): Flow<Leaf> {
   const branches = flows.flatMap(branchesOf);
   return branches.length === 1 ? (branches[0] ?? NONE) : { kind: 'all', branches };
 }
 
-export function when<Leaf>(test: Expr, rest: Flow<Leaf>): Flow<Leaf> {
-  if (test.value === false || isNone(rest)) return NONE;
-  if (test.value === true) return rest;
-  return rest.kind === 'when' ? when(and(test, rest.test), rest.rest) : { kind: 'when', test, rest };
+/** Puts a test in front of a flow. Two tests in a row become one. */
+export function when<Leaf>(test: Expr, child: Flow<Leaf>): Flow<Leaf> {
+  if (test.value === false || isNone(child)) return NONE;
+  if (test.value === true) return child;
+  return child.kind === 'when' ? when(and(test, child.test), child.child) : { kind: 'when', test, child };
 }
 
-/** Like `when`, but the rest is only made if the test can hold. */
-export function provided<Leaf>(test: Expr, rest: () => Flow<Leaf>): Flow<Leaf> {
-  return test.value === false ? NONE : when(test, rest());
+/**
+ * Like `when`, but the child is only built if the test can hold. Use it where building the child can refuse the
+ * template.
+ */
+export function provided<Leaf>(test: Expr, child: () => Flow<Leaf>): Flow<Leaf> {
+  return test.value === false ? NONE : when(test, child());
 }
 
 /** Names that CEL reserves, or that the written expressions need for something else. */
@@ -70,55 +84,63 @@ const RESERVED = new Set(
   format ip lists optional resource sets strings operand compared_operand`.split(/\s+/),
 );
 
-/** The name that CEL gets for a name of Rego, or `undefined` if there is none like it. */
+/**
+ * Converts a name of Rego to one for CEL, without leading underscores. Returns `undefined` if that is reserved or
+ * invalid.
+ */
 export function celName(name: string): string | undefined {
   const bare = name.replace(/^_+/, '');
   return /^[A-Za-z]\w*$/.test(bare) && !RESERVED.has(bare) ? bare : undefined;
 }
 
-/** A variable for the items of a list or the keys of a map, with the author's name if that is possible. */
+/** Builds a variable for the items of a list or the keys of a map, with the author's name if that is possible. */
 export function loopVariable(source: Expr, name = ''): Expr {
   const proposal = itemVariable(source);
   return local(celName(name) ?? celName(proposal.name) ?? 'item', proposal.type);
 }
 
-export function binder<Leaf>(head: Omit<Binder<unknown>, 'rest'>, rest: Flow<Leaf>): Flow<Leaf> {
-  return isNone(rest) ? NONE : { ...head, rest };
+/** Puts a loop or a `let` in front of a flow. */
+export function binder<Leaf>(head: Omit<Binder<unknown>, 'child'>, child: Flow<Leaf>): Flow<Leaf> {
+  return isNone(child) ? NONE : { ...head, child };
 }
 
-/** Continues each solution. */
+/**
+ * Continues each solution, by replacing each leaf with the flow that `next` returns for it. `next` is called in the
+ * order of `leavesOf`.
+ */
 export function bind<From, To>(flow: Flow<From>, next: (leaf: From) => Flow<To>): Flow<To> {
   switch (flow.kind) {
-    case 'one':
+    case 'single':
       return next(flow.leaf);
     case 'all':
       return all(flow.branches.map((branch) => bind(branch, next)));
     case 'when':
-      return when(flow.test, bind(flow.rest, next));
+      return when(flow.test, bind(flow.child, next));
     default:
-      return binder(flow, bind(flow.rest, next));
+      return binder(flow, bind(flow.child, next));
   }
 }
 
 export function mapLeaves<From, To>(flow: Flow<From>, change: (leaf: From) => To): Flow<To> {
-  return bind(flow, (leaf) => one(change(leaf)));
+  return bind(flow, (leaf) => single(change(leaf)));
 }
 
-/** All combinations of one solution of each flow. */
+/** Builds all combinations of one solution of each flow. */
 export function combined<Leaf>(flows: readonly Flow<Leaf>[]): Flow<readonly Leaf[]> {
   return flows.reduce(
     (before: Flow<readonly Leaf[]>, flow) => bind(before, (leaves) => mapLeaves(flow, (leaf) => [...leaves, leaf])),
-    one([]),
+    single([]),
   );
 }
 
+/** Lists all nodes of a flow, each before its children. */
 export function nodesOf<Leaf>(flow: Flow<Leaf>): readonly Flow<Leaf>[] {
-  if (flow.kind === 'one') return [flow];
-  return [flow, ...(flow.kind === 'all' ? flow.branches.flatMap(nodesOf) : nodesOf(flow.rest))];
+  if (flow.kind === 'single') return [flow];
+  return [flow, ...(flow.kind === 'all' ? flow.branches.flatMap(nodesOf) : nodesOf(flow.child))];
 }
 
 export function leavesOf<Leaf>(flow: Flow<Leaf>): readonly Leaf[] {
-  return nodesOf(flow).flatMap((node) => (node.kind === 'one' ? [node.leaf] : []));
+  return nodesOf(flow).flatMap((node) => (node.kind === 'single' ? [node.leaf] : []));
 }
 
 export function hasLoop(flow: Flow<unknown>): boolean {
@@ -130,30 +152,33 @@ export function isStraight(flow: Flow<unknown>): boolean {
   return nodesOf(flow).every(({ kind }) => kind !== 'each' && kind !== 'all');
 }
 
-/** The variables that the flow declares. */
+/** Lists the variables that the flow declares, possibly with repeats. */
 export function declaredIn(flow: Flow<unknown>): readonly Expr[] {
   return nodesOf(flow).flatMap((node) => ('item' in node ? [node.item, node.index ?? node.item] : []));
 }
 
-/** All expressions in a flow: its tests, the sources of its variables, and its leaves. */
+/**
+ * Lists all expressions in a flow, in the order of `nodesOf`: its tests, the sources of its variables, and its leaves.
+ */
 export function expressionsOf(flow: Flow<Expr>): readonly Expr[] {
   return nodesOf(flow).flatMap((node) => {
     if (node.kind === 'all') return [];
-    return node.kind === 'one' ? [node.leaf] : [node.kind === 'when' ? node.test : node.source];
+    if (node.kind === 'single') return [node.leaf];
+    return [node.kind === 'when' ? node.test : node.source];
   });
 }
 
 /** Changes each of `expressionsOf`, in that order. */
 export function mapExpressions(flow: Flow<Expr>, change: (expr: Expr) => Expr): Flow<Expr> {
   switch (flow.kind) {
-    case 'one':
-      return one(change(flow.leaf));
+    case 'single':
+      return single(change(flow.leaf));
     case 'all':
       return all(flow.branches.map((branch) => mapExpressions(branch, change)));
     case 'when':
-      return when(change(flow.test), mapExpressions(flow.rest, change));
+      return when(change(flow.test), mapExpressions(flow.child, change));
     default:
-      return binder({ ...flow, source: change(flow.source) }, mapExpressions(flow.rest, change));
+      return binder({ ...flow, source: change(flow.source) }, mapExpressions(flow.child, change));
   }
 }
 
@@ -161,7 +186,7 @@ export function usesIn(flow: Flow<Expr>, variable: Expr): number {
   return expressionsOf(flow).reduce((sum, expr) => sum + usesOf(expr, variable), 0);
 }
 
-/** The flow with a value in the place of a loop variable. */
+/** Replaces each use of a loop variable with a value, and folds the result. */
 export function withValue(flow: Flow<Expr>, variable: Expr, value: Expr): Flow<Expr> {
   const replaced = (expr: Expr): Expr => {
     if (usesOf(expr, variable) === 0) return expr;

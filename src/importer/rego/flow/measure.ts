@@ -1,9 +1,12 @@
-/** Facts about expressions that the translation asks for many times. They are kept for each node, because nodes are shared. */
+/**
+ * Measures expressions. The translation asks for these facts many times, and nodes are shared, so the results are
+ * cached for each node.
+ */
 
 import { arg, declaredBy } from '../../ir/expr.ts';
 import type { Expr } from '../../ir/types.ts';
 
-function remembered<Result>(compute: (expr: Expr) => Result): (expr: Expr) => Result {
+function cachedByNode<Result>(compute: (expr: Expr) => Result): (expr: Expr) => Result {
   const results = new WeakMap<Expr, Result>();
   return (expr) => {
     const result = results.get(expr) ?? compute(expr);
@@ -13,7 +16,7 @@ function remembered<Result>(compute: (expr: Expr) => Result): (expr: Expr) => Re
 }
 
 /** The loop variables that the expression reads and does not declare, each with the number of its uses. */
-export const freeVariables: (expr: Expr) => ReadonlyMap<symbol, number> = remembered((expr) => {
+export const freeVariables: (expr: Expr) => ReadonlyMap<symbol, number> = cachedByNode((expr) => {
   const uses = new Map<symbol, number>(expr.id ? [[expr.id, 1]] : []);
   for (const part of expr.args)
     for (const [id, count] of freeVariables(part)) uses.set(id, count + (uses.get(id) ?? 0));
@@ -21,21 +24,23 @@ export const freeVariables: (expr: Expr) => ReadonlyMap<symbol, number> = rememb
   return uses;
 });
 
+/** Counts how often an expression reads a loop variable. */
 export function usesOf(expr: Expr, { id }: Expr): number {
   return (id && freeVariables(expr).get(id)) ?? 0;
 }
 
+/** Whether an expression reads the variable of a loop around it. It then cannot become a variable of the policy. */
 export function isOpen(expr: Expr): boolean {
   return freeVariables(expr).size > 0;
 }
 
-/** The number of nodes that are written. A variable of the policy counts as one. */
-export const weightOf: (expr: Expr) => number = remembered((expr) =>
+/** How long an expression is to read: the number of its nodes, where a variable of the policy counts as one. */
+export const weightOf: (expr: Expr) => number = cachedByNode((expr) =>
   expr.kind === 'named' && !isOpen(expr) ? 1 : expr.args.reduce((sum, part) => sum + weightOf(part), 1),
 );
 
-/** The number of nodes that a pass visits, those of variables too. */
-export const extentOf: (expr: Expr) => number = remembered((expr) =>
+/** How much work an expression is for a pass over it: the number of its nodes, with those of its variables. */
+export const extentOf: (expr: Expr) => number = cachedByNode((expr) =>
   expr.args.reduce((sum, part) => sum + extentOf(part), 1),
 );
 

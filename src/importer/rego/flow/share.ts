@@ -1,4 +1,4 @@
-/** Joins branches of a flow that repeat a loop's list, or a loop's body. */
+/** Joins branches of a flow that repeat a loop's list, or a loop's body. Both can change the order of the solutions. */
 
 import { same, typed } from '../../ir/expr.ts';
 import { concat } from '../../ir/logic.ts';
@@ -7,16 +7,18 @@ import { aligned, unionOf } from '../values/types.ts';
 import { all, type Binder, binder, type Flow, usesIn, when, withValue } from './flow.ts';
 import { isSameFlow } from './reroll.ts';
 
+/** Joins two loops, or two `let`s, into one. Returns `undefined` if they do not fit. */
 type Join = (a: Binder<Expr>, b: Binder<Expr>) => Flow<Expr> | undefined;
 
-/** Each branch is joined with the first earlier one that fits. Both must begin with the same test, or with none. */
+/** Joins each branch with the first earlier one that fits. Both must begin with the same test, or with none. */
 function joinedBy(join: Join, branches: readonly Flow<Expr>[]): readonly Flow<Expr>[] {
   const pair = (a: Flow<Expr>, b: Flow<Expr>): Flow<Expr> | undefined => {
     if (a.kind !== 'when' || b.kind !== 'when')
       return 'item' in a && 'item' in b && a.kind === b.kind ? join(a, b) : undefined;
-    const rest = same(a.test, b.test) ? pair(a.rest, b.rest) : undefined;
-    return rest && when(a.test, rest);
+    const child = same(a.test, b.test) ? pair(a.child, b.child) : undefined;
+    return child && when(a.test, child);
   };
+
   const result: Flow<Expr>[] = [];
   for (const branch of branches) {
     const joined = result.map((earlier) => pair(earlier, branch));
@@ -24,24 +26,31 @@ function joinedBy(join: Join, branches: readonly Flow<Expr>[]): readonly Flow<Ex
     if (position < 0) result.push(branch);
     else result[position] = joined[position] ?? branch;
   }
+
   return result;
 }
 
-/** Branches that bind a variable to the same source share that variable. */
+/**
+ * Joins branches that bind a variable to the same source: `each(l, x, A)` and `each(l, y, B)` become
+ * `each(l, x, all(A, B))`.
+ */
 export function withSharedSources(branches: readonly Flow<Expr>[]): readonly Flow<Expr>[] {
   return joinedBy((a, b) => {
-    if (!same(a.source, b.source) || (b.index && usesIn(b.rest, b.index) > 0)) return undefined;
-    return binder(a, all([a.rest, withValue(b.rest, b.item, a.item)]));
+    if (!same(a.source, b.source) || (b.index && usesIn(b.child, b.index) > 0)) return undefined;
+    return binder(a, all([a.child, withValue(b.child, b.item, a.item)]));
   }, branches);
 }
 
-/** Loops that do the same with the items of different lists become one, over `a + b`. The branches are tidy, so no index is read. */
+/**
+ * Joins loops that do the same with the items of different lists into one, over `a + b`. The branches must be tidy, so
+ * that none reads an index.
+ */
 export function withSharedBodies(branches: readonly Flow<Expr>[]): readonly Flow<Expr>[] {
   return joinedBy((a, b) => {
     const lists = [a.source, b.source];
     const canJoin = a.kind === 'each' && lists.every(({ type }) => type.kind === 'list');
     if (!canJoin || !isSameFlow({ ...b, source: a.source }, a)) return undefined;
     const source = typed(concat(...lists.map(aligned(lists))), unionOf(lists.map(({ type }) => type)));
-    return binder({ kind: 'each', source, item: a.item }, a.rest);
+    return binder({ kind: 'each', source, item: a.item }, a.child);
   }, branches);
 }

@@ -1,4 +1,4 @@
-/** Rewrites a flow into a shorter one with the same solutions, and writes the test that it has any. */
+/** Rewrites a flow (flow.ts) into a shorter one with the same solutions, and builds the test that it has any. */
 
 import { isList } from '#engine/values';
 import {
@@ -30,8 +30,8 @@ import {
   type Flow,
   leavesOf,
   mapLeaves,
-  one,
   type Precision,
+  single,
   usesIn,
   when,
   withValue,
@@ -40,90 +40,110 @@ import { rootOf, usesOf, weightOf } from './measure.ts';
 import { rerolled } from './reroll.ts';
 import { withSharedBodies, withSharedSources } from './share.ts';
 
-/** Whether the flow has a solution. */
+/** Builds the condition that a flow has a solution. For `each(l, x, when(x.on, …))` that is `l.exists(x, x.on)`. */
 export function exists(flow: Flow<unknown>): Expr {
-  return conditionOf(
-    tidy(
-      mapLeaves(flow, () => TRUE),
-      'members',
-    ),
-  );
+  // With equal leaves, more branches can be joined.
+  const withoutLeaves = mapLeaves(flow, () => TRUE);
+  return conditionOf(tidy(withoutLeaves, 'members'));
 }
 
+/** Like `exists`, for a flow that is tidy already. */
 function conditionOf(flow: Flow<Expr>): Expr {
-  if (flow.kind === 'one') return TRUE;
+  if (flow.kind === 'single') return TRUE;
   if (flow.kind === 'all') return or(...flow.branches.map(conditionOf));
-  if (flow.kind === 'when') return and(flow.test, conditionOf(flow.rest));
-  const terms = termsOf(conditionOf(flow.rest), '&&');
-  const inner = terms.filter((term) => usesOf(term, flow.item) > 0);
+  if (flow.kind === 'when') return and(flow.test, conditionOf(flow.child));
+
+  const terms = termsOf(conditionOf(flow.child), '&&');
+  const itemTerms = terms.filter((term) => usesOf(term, flow.item) > 0);
   const list = flow.kind === 'let' ? listOf([flow.source]) : flow.source;
-  const any = inner.length === 0 ? node('operator', '>', [sizeOf(list), 0], BOOL) : undefined;
+  const isNotEmpty = itemTerms.length === 0 ? node('operator', '>', [sizeOf(list), 0], BOOL) : undefined;
+
   // `false && error` is false in either order, so a test that does not depend on the item can leave the loop.
   return and(
-    ...terms.filter((term) => !inner.includes(term)),
-    any ?? loop('exists', list, [flow.item], [and(...inner)], BOOL),
+    ...terms.filter((term) => !itemTerms.includes(term)),
+    isNotEmpty ?? loop('exists', list, [flow.item], [and(...itemTerms)], BOOL),
   );
 }
 
+/**
+ * Shortens a flow. The order and the repeats of its solutions are only kept as far as `precision` demands. No loop of
+ * the result has an `index`, which the code that writes CEL relies on.
+ */
 export function tidy(flow: Flow<Expr>, precision: Precision): Flow<Expr> {
   switch (flow.kind) {
-    case 'one':
+    case 'single':
       return flow;
     case 'when':
-      return guarded(when(flow.test, tidy(flow.rest, precision)));
+      return withoutListGuards(when(flow.test, tidy(flow.child, precision)));
     case 'all':
-      return joined(flow.branches, precision);
+      return tidyBranches(flow.branches, precision);
     case 'let':
-      return tidyLet({ ...flow, rest: tidy(flow.rest, precision) });
+      return tidyLet({ ...flow, child: tidy(flow.child, precision) });
     case 'each':
-      return tidyLoop({ ...flow, rest: tidy(flow.rest, precision) }, precision);
+      return tidyLoop({ ...flow, child: tidy(flow.child, precision) }, precision);
   }
 }
 
 /** In nodes: what `[value].exists(name, …)` costs a reader. */
 const BINDING_WEIGHT = 12;
 
+/** Writes the value of a `let` in place, unless repeating it costs a reader more than the binding. */
 function tidyLet(flow: Binder<Expr>): Flow<Expr> {
-  const repeated = (usesIn(flow.rest, flow.item) - 1) * weightOf(flow.source);
+  const repeated = (usesIn(flow.child, flow.item) - 1) * weightOf(flow.source);
   // A path of fields reads well however often it is repeated, and the prefilter understands it.
   const isPath = rootOf(flow.source).kind === 'local';
-  return repeated > BINDING_WEIGHT * (isPath ? 4 : 1) ? flow : withValue(flow.rest, flow.item, flow.source);
+  return repeated > BINDING_WEIGHT * (isPath ? 4 : 1) ? flow : withValue(flow.child, flow.item, flow.source);
 }
 
-function tidyLoop({ source, item, index, rest }: Binder<Expr>, precision: Precision): Flow<Expr> {
-  if (index && usesIn(rest, index) > 0) {
+/**
+ * Shortens a loop whose child is tidy. One that reads its index runs over `lists.range(size(list))` instead. One that
+ * only looks for a given string needs no loop: `each(labels, k, when(k == "a", …))` becomes `when(has(labels.a), …)`.
+ */
+function tidyLoop({ source, item, index, child }: Binder<Expr>, precision: Precision): Flow<Expr> {
+  if (index && usesIn(child, index) > 0) {
     const range = call('lists.range', listType(INTEGER), sizeOf(source));
     return binder(
       { kind: 'each', source: range, item: index },
-      withValue(rest, item, select(source, index, item.type)),
+      withValue(child, item, select(source, index, item.type)),
     );
   }
-  const flow = binder({ kind: 'each', source, item }, rest);
+
+  const flow = binder({ kind: 'each', source, item }, child);
   const isMap = source.type.kind === 'map';
-  const wanted = rest.kind === 'when' && (precision === 'members' || isMap) ? onlyValue(rest.test, item) : undefined;
+  const wanted = child.kind === 'when' && (precision === 'members' || isMap) ? onlyValue(child.test, item) : undefined;
   if (wanted) {
-    const isThere = isMap ? node('has', '', [source, wanted.value], BOOL) : isAmong(wanted.value, source);
-    return when(and(wanted.guard, isThere), withValue(rest, item, wanted.value));
+    const isPresent = isMap ? node('has', '', [source, wanted.value], BOOL) : isAmong(wanted.value, source);
+    return when(and(wanted.guard, isPresent), withValue(child, item, wanted.value));
   }
-  return lifted(precision === 'members' ? collapsed(flow) : flow);
+
+  return withOuterTestsLifted(precision === 'members' ? collapsed(flow) : flow);
 }
 
-/** `request.operation in ["CREATE", "UPDATE"]` needs no test if the policy matches no other operation. */
+/**
+ * Builds `value in list`. `request.operation in ["CREATE", "UPDATE"]` needs no test if the policy matches no other
+ * operation.
+ */
 function isAmong(value: Expr, list: Expr): Expr {
   const texts =
     value.type.choices && isList(list.value) ? list.value.filter((item) => typeof item === 'string') : undefined;
   return texts ? isOneOf(value, texts) : isIn(value, list);
 }
 
-/** The terms of a loop's test that do not depend on the item come before the loop. */
-function lifted(flow: Flow<Expr>): Flow<Expr> {
-  if (flow.kind !== 'each' || flow.rest.kind !== 'when') return flow;
-  const terms = termsOf(flow.rest.test, '&&');
-  const inner = terms.filter((term) => usesOf(term, flow.item) > 0);
-  return when(and(...terms.filter((term) => !inner.includes(term))), binder(flow, when(and(...inner), flow.rest.rest)));
+/** Moves the terms of a loop's test that do not depend on the item in front of the loop. */
+function withOuterTestsLifted(flow: Flow<Expr>): Flow<Expr> {
+  if (flow.kind !== 'each' || flow.child.kind !== 'when') return flow;
+  const terms = termsOf(flow.child.test, '&&');
+  const itemTerms = terms.filter((term) => usesOf(term, flow.item) > 0);
+  return when(
+    and(...terms.filter((term) => !itemTerms.includes(term))),
+    binder(flow, when(and(...itemTerms), flow.child.child)),
+  );
 }
 
-/** The value that the test demands of the item, and the terms that do not read the item, which may guard that value. */
+/**
+ * Finds a term `item == <string>` in a test. Returns that string, and the terms that do not read the item, which may
+ * guard it.
+ */
 function onlyValue(test: Expr, item: Expr): { readonly value: Expr; readonly guard: Expr } | undefined {
   const terms = termsOf(test, '&&');
   const value = terms
@@ -133,54 +153,71 @@ function onlyValue(test: Expr, item: Expr): { readonly value: Expr; readonly gua
   return value && { value, guard: and(...terms.filter((term) => usesOf(term, item) === 0)) };
 }
 
-/** Where repeats do not count, a flow that always gives the same value is one test. */
+/**
+ * Replaces a flow whose solutions all have the same value with one test. That is only right where repeats do not count.
+ */
 function collapsed(flow: Flow<Expr>): Flow<Expr> {
   const [first, ...others] = leavesOf(flow);
   const isUniform = first && others.every((leaf) => same(leaf, first));
   if (!isUniform || declaredIn(flow).some((variable) => usesOf(first, variable) > 0)) return flow;
-  return when(conditionOf(flow), one(first));
+  return when(conditionOf(flow), single(first));
 }
 
-function joined(given: readonly Flow<Expr>[], precision: Precision): Flow<Expr> {
+/** Tidies branches, and joins those that share a list, a body or all but their strings. */
+function tidyBranches(given: readonly Flow<Expr>[], precision: Precision): Flow<Expr> {
   const shared = precision === 'order' ? given : withSharedSources(given);
   const tidied = shared.flatMap((branch) => branchesOf(tidy(branch, precision)));
   const branches = precision === 'order' ? tidied : withSharedBodies(tidied);
+
   const flow = all(
     rerolled(branches, precision === 'order').map((branch) =>
       branch.kind === 'each' && !branches.includes(branch) ? tidyLoop(branch, precision) : branch,
     ),
   );
+
   return precision === 'members' ? collapsed(flow) : flow;
 }
 
 /** The longest path of optional fields that is looked for. */
-const MOST_GUARDS = 6;
+const MAX_GUARDS = 6;
 
-/** A loop needs no test that its list is there, if it runs over the empty list otherwise: `a.?items.orValue([])`. */
-function guarded(flow: Flow<Expr>): Flow<Expr> {
-  if (flow.kind !== 'when' || flow.rest.kind !== 'each' || flow.rest.source.type.kind !== 'list') return flow;
+/**
+ * Drops the tests that a loop's list is present, by looping over `a.?items.orValue([])` instead. It tries each run of
+ * neighbouring terms as those tests, the longest first.
+ */
+function withoutListGuards(flow: Flow<Expr>): Flow<Expr> {
+  if (flow.kind !== 'when' || flow.child.kind !== 'each' || flow.child.source.type.kind !== 'list') return flow;
+
   const terms = termsOf(flow.test, '&&');
-  const longest = Math.min(terms.length, MOST_GUARDS);
+  const longest = Math.min(terms.length, MAX_GUARDS);
   for (let length = longest; length > 0; length--)
     for (let start = 0; start + length <= terms.length; start++) {
       const guards = terms.slice(start, start + length);
-      const source = emptyUnless(and(...guards), flow.rest.source);
+      const source = emptyUnless(and(...guards), flow.child.source);
       // A later term that reads what they guard still needs them.
-      const guardedValues = [flow.rest.source, ...guards.map((guard) => ({ ...guard, kind: 'select' as const }))];
+      const guardedValues = [flow.child.source, ...guards.map((guard) => ({ ...guard, kind: 'select' as const }))];
       const isNeeded = (later: Expr): boolean => guardedValues.some((value) => mentions(later, value));
       if (source && !terms.slice(start + length).some(isNeeded))
-        return when(and(...terms.toSpliced(start, length)), { ...flow.rest, source });
+        return when(and(...terms.toSpliced(start, length)), { ...flow.child, source });
     }
+
   return flow;
 }
 
+/**
+ * Builds a list that equals `list` where `present` holds, and is empty elsewhere. Returns `undefined` unless `list` is
+ * such a list already, or `present` tests only the fields on its path.
+ */
 function emptyUnless(present: Expr, list: Expr): Expr | undefined {
+  // Recognise `a ? x : b ? y : []`, where `present` is `a || b`.
   const tests: Expr[] = [];
   let last = unnamed(list);
   for (; isOperator(last, '?'); last = arg(last, 2)) tests.push(arg(last, 0));
   if (same(last, EMPTY) && same(or(...tests), unnamed(present))) return list;
+
   const value = { expr: unnamed(list), present };
   if (!optionalOf(value) || constant(arg(value.expr, 1)) === undefined) return undefined;
+
   const total = { ...orElse(value, EMPTY), type: list.type };
   return list.kind === 'named' ? named(list.name, total) : total;
 }

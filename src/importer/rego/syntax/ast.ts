@@ -33,6 +33,10 @@ export interface Iteration {
   readonly domain: Term;
 }
 
+/**
+ * A statement of a body. `declare` is `some x`, `some` is `some x in domain`, and `with` is any statement that has that
+ * modifier. resolve.ts removes `assign`, `declare` and `some`.
+ */
 export type Statement =
   | { readonly kind: 'term'; readonly term: Term }
   | { readonly kind: 'unify' | 'assign'; readonly left: Term; readonly right: Term }
@@ -49,6 +53,7 @@ export interface RegoLine {
   readonly line: number;
 }
 
+/** OPA's term for a statement of a body, here with its place. It is not a constant. */
 export type Literal = Statement & { readonly place: RegoLine };
 
 export type Body = readonly Literal[];
@@ -89,7 +94,9 @@ export function stringIn(term: Term | undefined): string | undefined {
   return term?.kind === 'scalar' && typeof term.value === 'string' ? term.value : undefined;
 }
 
-/** The terms directly inside a term. The inside of a comprehension is a scope of its own, and is not among them. */
+/**
+ * Returns the terms directly inside a term. The inside of a comprehension is a scope of its own, and is not among them.
+ */
 export function partsOf(term: Term): readonly Term[] {
   switch (term.kind) {
     case 'reference':
@@ -106,7 +113,7 @@ export function partsOf(term: Term): readonly Term[] {
   }
 }
 
-/** The term with each of `partsOf` changed. */
+/** Applies `change` to each of `partsOf`, and returns the changed term. */
 export function mapParts(term: Term, change: (part: Term) => Term): Term {
   switch (term.kind) {
     case 'reference':
@@ -123,7 +130,10 @@ export function mapParts(term: Term, change: (part: Term) => Term): Term {
   }
 }
 
-/** Gives a refusal that has no place yet this one. */
+/**
+ * Runs `translate`, and adds this module and line to an `Unsupported` that has no place yet. So the innermost call
+ * wins.
+ */
 export function at<Result>({ source, line }: RegoLine, translate: () => Result): Result {
   try {
     return translate();

@@ -1,6 +1,6 @@
 /**
- * Parses a module of Rego v0 or v1. The versions differ in what they refuse, not in what a text means, and Gatekeeper has accepted the
- * template. So `if`, `contains`, `in` and `every` are keywords wherever a name could not stand.
+ * Parses a module of Rego v0 or v1. The versions differ in what they refuse, not in what a text means, and Gatekeeper
+ * has accepted the template. So `if`, `contains`, `in` and `every` are keywords wherever a name could not stand.
  */
 
 import type { Input } from '../../input.ts';
@@ -23,26 +23,29 @@ import { TokenReader } from './tokens.ts';
 /** The most statements in one body. Each can nest the translation one level deeper, and so takes stack. */
 export const MAX_STATEMENTS = 200;
 
-/** `source` holds the text. Throws `Unsupported`, with the line. */
+/** Parses the module whose text is the value of `source`. Throws `Unsupported`, with the line. */
 export function parseModule(source: Input): Module {
   const tokens = new TokenReader(source);
-  const parser: Parser = { tokens, body: (close) => tokens.nested(() => statements(parser, close)) };
+  const parser: Parser = { tokens, body: (close) => tokens.nested(() => parseStatements(parser, close)) };
   tokens.expect('package');
   const packagePath = dottedName(parser);
   const imports = new Map<string, readonly string[]>();
   const rules: Rule[] = [];
+
   while (tokens.peek().kind !== 'end') {
     if (tokens.takes(';')) continue;
     if (!tokens.takes('import')) {
-      rules.push(...rulesOfHead(parser));
+      rules.push(...parseRules(parser));
       continue;
     }
+
     const path = dottedName(parser);
     const alias = tokens.takes('as') ? tokens.name() : (path.at(-1) ?? '');
     if (path[0] === 'data' || path[0] === 'input') imports.set(alias, path);
     else if (!/^(?:rego\.v1|future\.keywords(?:\.(?:in|if|every|contains))?)$/.test(path.join('.')))
       tokens.fail(`the import \`${path.join('.')}\` is not known`);
   }
+
   return { packagePath, imports, rules };
 }
 
@@ -51,8 +54,8 @@ function dottedName(parser: Parser): readonly string[] {
   return [first, ...parsePath(parser).map((part) => stringIn(part) ?? parser.tokens.fail('expected a constant path'))];
 }
 
-/** One head can have several bodies: `p { a } { b }`. */
-function rulesOfHead(parser: Parser): readonly Rule[] {
+/** Parses a rule's head and its bodies. Each body gives a rule, as in `p { a } { b }`, and has its `else` clauses. */
+function parseRules(parser: Parser): readonly Rule[] {
   const { tokens } = parser;
   const { place } = tokens;
   const isDefault = tokens.takes('default');
@@ -63,23 +66,32 @@ function rulesOfHead(parser: Parser): readonly Rule[] {
   // In v0, `p[x] { … }` adds to a set. With `if`, it is the object `p[x] := true`.
   const isOldSet = name.length === 2 && !parameters && !member && !value && !tokens.sees('if');
   const hasKey = !member && (isOldSet || stringIn(name.at(-1)) === undefined);
+
+  // The parts of the name without the key. One that is not a constant string is `undefined`.
   const parts = (hasKey ? name.slice(0, -1) : name).map(stringIn);
   const isNested = parts.includes(undefined);
-  const plainForm = parameters?.length ? 'function' : 'value';
-  const form = member || isOldSet ? 'set' : hasKey ? 'object' : plainForm;
+
+  let form: Rule['form'] = parameters?.length ? 'function' : 'value';
+  if (member || isOldSet) form = 'set';
+  else if (hasKey) form = 'object';
+
   const head = { parameters: parameters ?? [], key: member ?? (hasKey ? name.at(-1) : undefined) ?? scalar(null) };
   if (name.length === 1 && !parameters && !member && !value && !tokens.sees('if') && !tokens.sees('{'))
     tokens.expected('a value or a body');
+
   const rules: Rule[] = [];
   do {
-    const clauses: [Clause, ...Clause[]] = [{ ...head, value: value ?? scalar(true), body: ruleBody(parser), place }];
+    const clauses: [Clause, ...Clause[]] = [
+      { ...head, value: value ?? scalar(true), body: parseRuleBody(parser), place },
+    ];
     while (tokens.takes('else'))
       clauses.push({
         ...head,
         place: tokens.place,
         value: assignedValue(parser) ?? scalar(true),
-        body: ruleBody(parser),
+        body: parseRuleBody(parser),
       });
+
     const path = parts.slice(0, isNested ? parts.indexOf(undefined) : undefined).map(String);
     rules.push({ path, form: isNested ? 'nested' : form, isDefault, clauses });
   } while (tokens.sees('{'));
@@ -90,61 +102,76 @@ function assignedValue(parser: Parser): Term | undefined {
   return parser.tokens.takes(':=') || parser.tokens.takes('=') ? parseTerm(parser) : undefined;
 }
 
-function ruleBody(parser: Parser): Body {
+/** Parses `{ … }`, `if { … }` or `if <statement>`. A rule without any of them has an empty body. */
+function parseRuleBody(parser: Parser): Body {
   const hasIf = parser.tokens.takes('if');
   if (parser.tokens.takes('{')) return parser.body('}');
-  return hasIf ? [literal(parser)] : [];
+  return hasIf ? [parseLiteral(parser)] : [];
 }
 
-function statements(parser: Parser, close: string): Body {
+/** Parses the statements of a body, and the symbol that closes it. */
+function parseStatements(parser: Parser, close: string): Body {
   const { tokens } = parser;
   const body: Literal[] = [];
   do {
     if (body.length === MAX_STATEMENTS) tokens.fail(`a body has more than ${MAX_STATEMENTS} statements; split it`);
-    body.push(literal(parser));
+    body.push(parseLiteral(parser));
     if (!tokens.takes(';') && !tokens.sees(close) && tokens.peek().gap !== 'line')
       tokens.expected(`\`;\`, \`${close}\` or a new line`);
   } while (!tokens.takes(close));
+
   return body;
 }
 
-function literal(parser: Parser): Literal {
+/**
+ * Parses a statement with its `not` and its `with` modifiers. One with `with` keeps nothing else: it is refused if it
+ * is ever evaluated.
+ */
+function parseLiteral(parser: Parser): Literal {
   const { tokens } = parser;
   const { place } = tokens;
-  let result = tokens.takes('not') ? ({ kind: 'not', statement: statement(parser) } as const) : statement(parser);
+  let result = tokens.takes('not')
+    ? ({ kind: 'not', statement: parseStatement(parser) } as const)
+    : parseStatement(parser);
+
   while (tokens.takes('with')) {
     parseTerm(parser);
     tokens.expect('as');
     parseTerm(parser);
     result = { kind: 'with' };
   }
+
   return { ...result, place };
 }
 
-function statement(parser: Parser): Statement {
+function parseStatement(parser: Parser): Statement {
   const { tokens } = parser;
   if (tokens.takes('some')) {
-    const variables = declared(parser);
-    return tokens.sees('in') ? { kind: 'some', ...iteration(parser, variables) } : { kind: 'declare', variables };
+    const variables = parseDeclared(parser);
+    return tokens.sees('in') ? { kind: 'some', ...parseIteration(parser, variables) } : { kind: 'declare', variables };
   }
+
   if (tokens.sees('every') && tokens.peek(1).kind === 'name' && tokens.peek(1).gap === 'space') {
     tokens.next();
-    const over = iteration(parser, declared(parser));
+    const over = parseIteration(parser, parseDeclared(parser));
     tokens.expect('{');
     return { kind: 'every', ...over, body: parser.body('}') };
   }
+
   const left = parseMembership(parser);
   if (tokens.takes(':=')) return { kind: 'assign', left, right: parseMembership(parser) };
   return tokens.takes('=') ? { kind: 'unify', left, right: parseMembership(parser) } : { kind: 'term', term: left };
 }
 
-function declared(parser: Parser): readonly Term[] {
+/** Parses the terms after `some` or `every`, up to `in` if there is one. */
+function parseDeclared(parser: Parser): readonly Term[] {
   const terms = [parseTerm(parser, 'in')];
   while (parser.tokens.takes(',')) terms.push(parseTerm(parser, 'in'));
   return terms;
 }
 
-function iteration(parser: Parser, terms: readonly Term[]): Iteration {
+/** Parses `in <domain>` after the terms that `parseDeclared` has read. */
+function parseIteration(parser: Parser, terms: readonly Term[]): Iteration {
   if (terms.length > 2) parser.tokens.fail('only a key and a value can stand before `in`');
   parser.tokens.expect('in');
   return { key: terms.at(-2) ?? WILDCARD, value: terms.at(-1) ?? WILDCARD, domain: parseTerm(parser) };

@@ -1,4 +1,4 @@
-/** The rules of a template and its `libs`, by their whole names such as `data.lib.images.trusted`. */
+/** Indexes the rules of a template and its `libs` by their whole names, such as `data.lib.images.trusted`. */
 
 import { once } from '#engine/values';
 import { type Input, refuse } from '../../input.ts';
@@ -13,17 +13,20 @@ export interface Program {
   rules(name: string): readonly Rule[];
 }
 
-/** Throws `Unsupported`. */
+/** Parses the modules of a template. Throws `Unsupported` for a syntax error. */
 export function programOf(main: Input, libs: readonly Input[]): Program {
   const template = parseModule(main);
-  const written = new Map<string, (() => Rule)[]>();
+  const rulesByName = new Map<string, (() => Rule)[]>();
+  // For a rule `a.b.c` in the package `p`, `prefixes` has `data.p.a`, and `parents` has `data.p.a` and `data.p.a.b`.
   const prefixes = new Set<string>();
   const parents = new Set<string>();
+
   const globalsOf = (module: Module): Globals => ({
     module,
     hasRules: (path) => prefixes.has(path.join('.')),
-    isRule: (path) => written.has(path.join('.')),
+    isRule: (path) => rulesByName.has(path.join('.')),
   });
+
   for (const module of [template, ...libs.map(parseModule)])
     for (const rule of module.rules) {
       const inPackage = ['data', ...module.packagePath];
@@ -31,22 +34,28 @@ export function programOf(main: Input, libs: readonly Input[]): Program {
       prefixes.add([...inPackage, rule.path[0]].join('.'));
       for (let length = 1; length < rule.path.length; length++)
         parents.add([...inPackage, ...rule.path.slice(0, length)].join('.'));
+
       // Only a rule that is used is resolved, so that tests among the rules cannot cause a refusal.
-      const rules = written.get(name) ?? [];
+      const rules = rulesByName.get(name) ?? [];
       rules.push(once(() => resolveRule(rule, globalsOf(module))));
-      written.set(name, rules);
+      rulesByName.set(name, rules);
     }
+
   return {
     entry: ['data', ...template.packagePath, 'violation'].join('.'),
     rules: (name) => {
       // `a[key] := 1` and `a.b := 2` add to one object, and the first alone would lack a key.
-      if (written.has(name) && parents.has(name)) refuse(`rules with heads of different lengths define \`${name}\``);
-      return (written.get(name) ?? []).map((resolved) => resolved());
+      if (rulesByName.has(name) && parents.has(name))
+        refuse(`rules with heads of different lengths define \`${name}\``);
+      return (rulesByName.get(name) ?? []).map((resolved) => resolved());
     },
   };
 }
 
 function resolveRule(rule: Rule, globals: Globals): Rule {
   const [first, ...others] = rule.clauses;
-  return { ...rule, clauses: [resolveClause(first, globals), ...others.map((one) => resolveClause(one, globals))] };
+  return {
+    ...rule,
+    clauses: [resolveClause(first, globals), ...others.map((clause) => resolveClause(clause, globals))],
+  };
 }

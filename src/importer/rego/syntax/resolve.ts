@@ -1,6 +1,7 @@
 /**
- * Gives each name its meaning, as OPA's compiler does (ast/compile.go). Afterwards a rule or import is a reference from `data` or `input`,
- * each declared variable and each `_` has a name of its own such as `c#3`, and `:=` and `some` have become unifications.
+ * Gives each name its meaning, as OPA's compiler does (ast/compile.go). Afterwards a rule or import is a reference from
+ * `data` or `input`, each declared variable and each `_` has a name of its own such as `c#3`, and `:=` and `some` have
+ * become unifications.
  */
 
 import { refuse } from '../../input.ts';
@@ -20,7 +21,7 @@ import {
 /** The name of the variable that holds the result of a call on one side of a negated `==` or `=`. */
 export const COMPARED = 'compared_operand';
 
-/** The name of a variable as its author wrote it. */
+/** Returns the name of a variable as its author wrote it: `c` for `c#3`. */
 export function writtenName(name: string): string {
   return name.replace(/#\d+$/, '');
 }
@@ -39,48 +40,57 @@ export interface Globals {
 }
 
 interface Scope extends Globals {
+  /** For each declared variable, its unique name by its written one. */
   readonly declared: Map<string, string>;
   readonly fresh: (name: string) => string;
 }
 
-/** Throws `Unsupported`. */
+/**
+ * Resolves the names in a clause. The body comes before the key and the value, which read its variables. Throws
+ * `Unsupported`.
+ */
 export function resolveClause(clause: Clause, globals: Globals): Clause {
   let count = 0;
   const scope: Scope = { ...globals, declared: new Map(), fresh: (name) => `${name}#${++count}` };
   for (const parameter of clause.parameters) declare(parameter, scope);
-  const parameters = clause.parameters.map((one) => resolveTerm(one, scope));
+  const parameters = clause.parameters.map((term) => resolveTerm(term, scope));
   const body = resolveBody(clause.body, scope);
   return { ...clause, parameters, body, key: resolveTerm(clause.key, scope), value: resolveTerm(clause.value, scope) };
 }
 
+/** Gives each variable of a pattern a new unique name in this scope. */
 function declare(pattern: Term, scope: Scope): void {
   if (pattern.kind === 'variable') scope.declared.set(pattern.name, scope.fresh(pattern.name));
   if (pattern.kind === 'array') for (const item of pattern.items) declare(item, scope);
   if (pattern.kind === 'object') for (const [, value] of pattern.entries) declare(value, scope);
 }
 
-function inner(scope: Scope): Scope {
+/** Opens a nested scope, whose declarations are not seen outside. */
+function nestedScope(scope: Scope): Scope {
   return { ...scope, declared: new Map(scope.declared) };
 }
 
+/** Returns the whole path for which a name stands, if it is a root, an import, or a rule of this package. */
 function globalPath(name: string, { module, hasRules }: Scope): readonly string[] | undefined {
-  const own = ['data', ...module.packagePath, name];
+  const inPackage = ['data', ...module.packagePath, name];
   if (name === 'input' || name === 'data') return [name];
-  return module.imports.get(name) ?? (hasRules(own) ? own : undefined);
+  return module.imports.get(name) ?? (hasRules(inPackage) ? inPackage : undefined);
 }
 
 function resolveTerm(term: Term, scope: Scope): Term {
   if (term.kind === 'variable') return resolveName(term.name, scope);
   if (term.kind === 'comprehension') {
-    const own = inner(scope);
-    const body = resolveBody(term.body, own);
-    return { ...term, body, key: resolveTerm(term.key, own), value: resolveTerm(term.value, own) };
+    const innerScope = nestedScope(scope);
+    const body = resolveBody(term.body, innerScope);
+    return { ...term, body, key: resolveTerm(term.key, innerScope), value: resolveTerm(term.value, innerScope) };
   }
+
   const resolved = mapParts(term, (part) => resolveTerm(part, scope));
   if (resolved.kind === 'reference') return referenceTo(resolved.head, resolved.path);
   if (resolved.kind !== 'call') return resolved;
-  const [first = '', ...rest] = resolved.name.split('.');
-  const path = [...(globalPath(first, scope) ?? []), ...rest];
+
+  const [first = '', ...laterParts] = resolved.name.split('.');
+  const path = [...(globalPath(first, scope) ?? []), ...laterParts];
   return scope.isRule(path) ? { ...resolved, name: path.join('.') } : resolved;
 }
 
@@ -103,6 +113,10 @@ function resolveBody(body: Body, scope: Scope): Body {
   );
 }
 
+/**
+ * Resolves a statement into any number of them. `some k, v in xs` becomes `v = xs[k]`, and `print` and `some x` become
+ * none.
+ */
 function resolveStatement(statement: Statement, scope: Scope, place: RegoLine): readonly Statement[] {
   const resolve = (term: Term): Term => resolveTerm(term, scope);
   switch (statement.kind) {
@@ -125,21 +139,24 @@ function resolveStatement(statement: Statement, scope: Scope, place: RegoLine): 
       return [{ kind: 'unify', left: resolve(statement.value), right: referenceTo(domain, [resolve(statement.key)]) }];
     }
     case 'every': {
-      const own = inner(scope);
-      declare({ kind: 'array', items: [statement.key, statement.value] }, own);
-      const [key, value] = [resolveTerm(statement.key, own), resolveTerm(statement.value, own)];
-      return [{ kind: 'every', key, value, domain: resolve(statement.domain), body: resolveBody(statement.body, own) }];
+      const innerScope = nestedScope(scope);
+      declare({ kind: 'array', items: [statement.key, statement.value] }, innerScope);
+      const [key, value] = [resolveTerm(statement.key, innerScope), resolveTerm(statement.value, innerScope)];
+      return [
+        { kind: 'every', key, value, domain: resolve(statement.domain), body: resolveBody(statement.body, innerScope) },
+      ];
     }
     case 'not':
-      return resolveStatement(statement.statement, scope, place).flatMap((one) => negation(one, scope));
+      return resolveStatement(statement.statement, scope, place).flatMap((resolved) => negation(resolved, scope));
     case 'with':
       return [statement];
   }
 }
 
 /**
- * OPA evaluates the operands of a negated statement before the negation, so an undefined one fails the body: `not f(input.x)` is
- * `t = input.x; not f(t)`. Only a reference that stands alone, or on one side of `=` or `==`, stays inside.
+ * Negates a statement. OPA evaluates the operands of a negated statement before the negation, so an undefined one fails
+ * the body: `not f(input.x)` is `t = input.x; not f(t)`. Only a reference that stands alone, or on one side of `=` or
+ * `==`, stays inside.
  */
 function negation(statement: Statement, scope: Scope): readonly Statement[] {
   const before: Statement[] = [];
@@ -149,6 +166,7 @@ function negation(statement: Statement, scope: Scope): readonly Statement[] {
     before.push({ kind: 'unify', left, right: term });
     return left;
   };
+
   const moved = (term: Term): Term => movedTo('operand', term);
   const side = (term: Term): Term => (term.kind === 'call' ? movedTo(COMPARED, term) : mapParts(term, moved));
   const negated = (): Statement => {
@@ -157,6 +175,7 @@ function negation(statement: Statement, scope: Scope): readonly Statement[] {
     const { term } = statement;
     return { kind: 'term', term: mapParts(term, term.kind === 'call' && term.name === 'equal' ? side : moved) };
   };
+
   const result: Statement = { kind: 'not', statement: negated() };
   return [...before, result];
 }

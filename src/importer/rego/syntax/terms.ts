@@ -1,10 +1,13 @@
-/** Parses the terms of Rego. */
+/** Parses the terms of Rego, by recursive descent. parse.ts has the rules and statements. */
 
 import { normalizeInt } from '#engine/values';
 import { type Body, type Shape, scalar, stringIn, type Term } from './ast.ts';
 import type { TokenReader } from './tokens.ts';
 
-/** A term can hold a body, whose statements hold terms. */
+/**
+ * The state of the parser. A term can hold a body, so parse.ts passes its function for that, which avoids a cycle of
+ * imports.
+ */
 export interface Parser {
   readonly tokens: TokenReader;
   /** Reads statements, and the symbol that closes them. */
@@ -29,45 +32,62 @@ const WORDS: ReadonlyMap<string, Term> = new Map([
 
 const KEYWORDS = ['not', 'some', 'with', 'as', 'else', 'default', 'package', 'import'];
 
-/** Reads up to the operator `stop`, where that belongs to the construct around it: `[x | …]`, `some x in …`. */
+/**
+ * Parses a term. It ends at the operator `stop`, where that belongs to the construct around it: `[x | …]`,
+ * `some x in …`.
+ */
 export function parseTerm(parser: Parser, stop = ''): Term {
-  return parser.tokens.nested(() => operation(parser, 0, stop));
+  return parser.tokens.nested(() => parseOperation(parser, 0, stop));
 }
 
-function operation(parser: Parser, level: number, stop: string): Term {
+/**
+ * Parses a chain of the operators in this row of `OPERATORS`, which group to the left. Beyond the last row, it parses
+ * an operand.
+ */
+function parseOperation(parser: Parser, level: number, stop: string): Term {
   const { tokens } = parser;
   const row = OPERATORS[level];
-  if (!row) return withSuffixes(parser, primary(parser));
+  if (!row) return withSuffixes(parser, parsePrimary(parser));
+
   // Each operator of a chain makes the tree one level deeper.
   const extended = (left: Term): Term => {
     const name = tokens.sees(stop) ? undefined : row.get(tokens.peek().text);
     if (name === undefined) return left;
     tokens.next();
-    return tokens.nested(() => extended({ kind: 'call', name, args: [left, operation(parser, level + 1, stop)] }));
+    return tokens.nested(() => extended({ kind: 'call', name, args: [left, parseOperation(parser, level + 1, stop)] }));
   };
-  return extended(operation(parser, level + 1, stop));
+
+  return extended(parseOperation(parser, level + 1, stop));
 }
 
-function primary(parser: Parser): Term {
+/** Parses a scalar, a variable, a collection, a negation, or a term in parentheses. */
+function parsePrimary(parser: Parser): Term {
   const { tokens } = parser;
   const { kind, text } = tokens.peek();
-  if (kind === 'number') return number(tokens, '');
-  if (kind === 'string') return string(tokens);
+  if (kind === 'number') return parseNumber(tokens, '');
+  if (kind === 'string') return parseString(tokens);
   if (kind === 'name' && !KEYWORDS.includes(text))
     return WORDS.get(tokens.next().text) ?? { kind: 'variable', name: text };
-  if (tokens.takes('[')) return collection(parser, 'array', ']');
-  if (tokens.takes('{')) return collection(parser, 'set', '}');
+  if (tokens.takes('[')) return parseCollection(parser, 'array', ']');
+  if (tokens.takes('{')) return parseCollection(parser, 'set', '}');
+
   if (tokens.takes('-')) {
-    if (tokens.peek().kind === 'number') return number(tokens, '-');
-    return { kind: 'call', name: 'minus', args: [scalar(0), tokens.nested(() => operation(parser, Infinity, ''))] };
+    if (tokens.peek().kind === 'number') return parseNumber(tokens, '-');
+    return {
+      kind: 'call',
+      name: 'minus',
+      args: [scalar(0), tokens.nested(() => parseOperation(parser, Infinity, ''))],
+    };
   }
+
   if (!tokens.takes('(')) return tokens.expected('a term');
+
   const inner = parseMembership(parser);
   tokens.expect(')');
   return inner;
 }
 
-/** A term, or `key, value in collection`. */
+/** Parses a term, or `key, value in collection`. */
 export function parseMembership(parser: Parser): Term {
   const first = parseTerm(parser);
   if (!parser.tokens.takes(',')) return first;
@@ -78,7 +98,7 @@ export function parseMembership(parser: Parser): Term {
 
 const MAX_DIGITS = 100;
 
-function number(tokens: TokenReader, sign: string): Term {
+function parseNumber(tokens: TokenReader, sign: string): Term {
   const text = sign + tokens.peek().text;
   if (text.length > MAX_DIGITS || !Number.isFinite(Number(text))) tokens.fail('the number is too large');
   tokens.next();
@@ -87,7 +107,7 @@ function number(tokens: TokenReader, sign: string): Term {
   return scalar(Number(text));
 }
 
-function string(tokens: TokenReader): Term {
+function parseString(tokens: TokenReader): Term {
   const { text } = tokens.peek();
   const value = text.startsWith('`') ? text.slice(1, -1) : unquoted(text);
   if (value === undefined) return tokens.fail('the string has an escape that JSON lacks; write it in backquotes');
@@ -103,42 +123,49 @@ function unquoted(text: string): string | undefined {
   }
 }
 
-/** After the opening bracket. What begins like a set is an object if it is empty or has a colon. */
-function collection(parser: Parser, shape: 'array' | 'set', close: string): Term {
+/**
+ * Parses a collection or a comprehension, after its opening bracket. What begins like a set is an object if it is empty
+ * or has a colon.
+ */
+function parseCollection(parser: Parser, shape: 'array' | 'set', close: string): Term {
   const { tokens } = parser;
   if (tokens.takes(close)) return shape === 'array' ? { kind: shape, items: [] } : { kind: 'object', entries: [] };
+
   const comprehension = (made: Shape, key: Term, value: Term): Term => {
     return { kind: 'comprehension', shape: made, key, value, body: parser.body(close) };
   };
   const first = parseTerm(parser, '|');
   if (tokens.takes('|')) return comprehension(shape, scalar(null), first);
   if (shape === 'array' || !tokens.takes(':'))
-    return { kind: shape, items: [first, ...others(tokens, close, () => parseTerm(parser))] };
+    return { kind: shape, items: [first, ...parseLaterItems(tokens, close, () => parseTerm(parser))] };
+
   const value = parseTerm(parser, '|');
   if (tokens.takes('|')) return comprehension('object', first, value);
+
   const entry = (): readonly [Term, Term] => {
     const key = parseTerm(parser);
     tokens.expect(':');
     return [key, parseTerm(parser)];
   };
-  return { kind: 'object', entries: [[first, value], ...others(tokens, close, entry)] };
+
+  return { kind: 'object', entries: [[first, value], ...parseLaterItems(tokens, close, entry)] };
 }
 
-/** The items after the first, and the closing bracket. The last item may have a comma too. */
-function others<Item>(tokens: TokenReader, close: string, read: () => Item): readonly Item[] {
+/** Parses the items after the first, and the closing bracket. The last item may have a comma too. */
+function parseLaterItems<Item>(tokens: TokenReader, close: string, read: () => Item): readonly Item[] {
   const items: Item[] = [];
   while (tokens.takes(',') && !tokens.sees(close)) items.push(read());
   tokens.expect(close);
   return items;
 }
 
-/** After the opening parenthesis. */
+/** Parses the arguments of a call, after the opening parenthesis. */
 export function parseArguments(parser: Parser): readonly Term[] {
   if (parser.tokens.takes(')')) return [];
-  return [parseTerm(parser), ...others(parser.tokens, ')', () => parseTerm(parser))];
+  return [parseTerm(parser), ...parseLaterItems(parser.tokens, ')', () => parseTerm(parser))];
 }
 
-/** Any number of `.name` and `[term]`. */
+/** Parses any number of `.name` and `[term]`. */
 export function parsePath(parser: Parser): readonly Term[] {
   const { tokens } = parser;
   const path: Term[] = [];
@@ -151,12 +178,15 @@ export function parsePath(parser: Parser): readonly Term[] {
   }
 }
 
+/** Parses the path and the calls that follow a term, as in `a.b(c)[0]`. `set()` is the empty set. */
 function withSuffixes(parser: Parser, head: Term): Term {
   const { tokens } = parser;
   const path = parsePath(parser);
   if (!tokens.takesAttached('(')) return path.length === 0 ? head : { kind: 'reference', head, path };
+
   const parts = [head.kind === 'variable' ? head.name : undefined, ...path.map(stringIn)];
   if (parts.includes(undefined)) tokens.fail('only a name can be called');
+
   const name = parts.join('.');
   const args = parseArguments(parser);
   const isEmptySet = name === 'set' && args.length === 0;

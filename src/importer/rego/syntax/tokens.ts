@@ -25,6 +25,7 @@ const PATTERNS: readonly (readonly [Token['kind'] | 'blank', RegExp])[] = [
   ['symbol', /:=|[=!<>]=|[-+*/%&|<>=.,;:()[\]{}]/y],
 ];
 
+/** Splits a module into tokens, without white space and comments. The last token is `end`. */
 function tokensOf(source: Input): readonly Token[] {
   const text = source.string();
   const tokens: Token[] = [];
@@ -32,17 +33,20 @@ function tokensOf(source: Input): readonly Token[] {
   let gap: Token['gap'] = 'line';
   const fail = (reason: string): never => at({ source, line }, () => refuse(reason));
   if (text.length > MAX_LENGTH) fail(`the module has more than ${MAX_LENGTH} characters; split it into \`libs\``);
+
   for (let offset = 0; offset < text.length; ) {
-    const [kind, found] = matchAt(text, offset) ?? fail(unreadable(text.charAt(offset)));
+    const [kind, found] = matchAt(text, offset) ?? fail(unreadableReason(text.charAt(offset)));
     const breaks = found.split('\n').length - 1;
     if (kind === 'blank') gap = breaks > 0 || gap === 'line' ? 'line' : 'space';
     else {
       tokens.push({ kind, text: found, line, gap });
       gap = 'none';
     }
+
     line += breaks;
     offset += found.length;
   }
+
   return [...tokens, { kind: 'end', text: '', line, gap: 'line' }];
 }
 
@@ -55,12 +59,12 @@ function matchAt(text: string, offset: number): readonly [Token['kind'] | 'blank
   return undefined;
 }
 
-function unreadable(character: string): string {
+function unreadableReason(character: string): string {
   if (character === '$') return 'a template string has no translation; use `sprintf`';
   return /["`]/.test(character) ? 'the string does not end' : `unexpected character ${JSON.stringify(character)}`;
 }
 
-/** Its methods throw `Unsupported`, with the line. */
+/** A cursor over the tokens of a module. Its constructor and methods throw `Unsupported`, with the line. */
 export class TokenReader {
   private readonly source: Input;
   private readonly tokens: readonly Token[];
@@ -120,7 +124,7 @@ export class TokenReader {
     return at(this.place, () => refuse(reason));
   }
 
-  /** Reads something one level deeper. */
+  /** Runs `read` one level of nesting deeper, and fails beyond `MAX_DEPTH`. */
   nested<Result>(read: () => Result): Result {
     if (++this.depth > MAX_DEPTH) this.fail(`more than ${MAX_DEPTH} levels of nesting; move a part into a rule`);
     const result = read();

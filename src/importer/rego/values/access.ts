@@ -1,4 +1,10 @@
-/** `value[key]`: it indexes an array, reads an object or tests a set. Where the type does not say which, the request does. */
+/**
+ * Translates `value[key]`, and loops over a value. In Rego the same syntax indexes an array, reads an object or tests a
+ * set. Where the static type does not say which, the result has a branch for each, with a test of the type at
+ * admission.
+ *
+ * A read that finds nothing is undefined: `object.spec.a` gives `when(has(object.spec.a), …)`.
+ */
 
 import { refuse } from '../../input.ts';
 import { arg, call, constant, local, node, same, select, TRUE, typed, unnamed } from '../../ir/expr.ts';
@@ -17,9 +23,9 @@ import {
   loopVariable,
   mapLeaves,
   NONE,
-  one,
   type Precision,
   provided,
+  single,
   when,
 } from '../flow/flow.ts';
 import { rootOf } from '../flow/measure.ts';
@@ -39,14 +45,17 @@ import {
   type Value,
 } from './value.ts';
 
-/** The value as an expression, where it has this kind. */
+/**
+ * Returns the value as an expression, under the test that it has this kind. The flow has no solution if it cannot have
+ * it.
+ */
 export function asKind(value: Value, kind: Kind): Flow<Expr> {
-  if (value.kind === 'computed') return when(hasKind(value.expr, kind), one(narrowed(value.expr, kind)));
+  if (value.kind === 'computed') return when(hasKind(value.expr, kind), single(narrowed(value.expr, kind)));
   const shape = value.kind === 'collection' ? value.shape : { tuple: 'array', struct: 'object' }[value.kind];
-  return (kind === 'list' && shape === 'array') || (kind === 'map' && shape === 'object') ? one(toCel(value)) : NONE;
+  return (kind === 'list' && shape === 'array') || (kind === 'map' && shape === 'object') ? single(toCel(value)) : NONE;
 }
 
-/** At most one solution. Throws `Unsupported`. */
+/** Translates `of[key]` for a given key. It has at most one solution. Throws `Unsupported`. */
 export function member(of: Value, key: Value): Flow<Value> {
   switch (of.kind) {
     case 'computed':
@@ -55,69 +64,81 @@ export function member(of: Value, key: Value): Flow<Value> {
         bind(asKind(of, 'list'), (list) => itemOf(list, key)),
       ]);
     case 'tuple':
-      return all(of.items.map((item, index) => when(equal(key, fromJson(index)), one(item))));
+      return all(of.items.map((item, index) => when(equal(key, fromJson(index)), single(item))));
     case 'struct':
       return structField(of, key);
     case 'collection':
       if (of.lookUp) return of.lookUp(key);
-      if (of.shape === 'array') return numberKey(key) ? itemOf(toCel(of), key) : NONE;
-      if (of.shape === 'set') return when(contains(of, key), one(key));
-      return merged(bind(of.entries('members'), (entry) => when(equal(entry.key, key), one(entry.value))));
+      if (of.shape === 'array') return canBeNumber(key) ? itemOf(toCel(of), key) : NONE;
+      if (of.shape === 'set') return when(contains(of, key), single(key));
+      return merged(bind(of.entries('members'), (entry) => when(equal(entry.key, key), single(entry.value))));
   }
 }
 
-function numberKey(key: Value): boolean {
+function canBeNumber(key: Value): boolean {
   return leavesOf(asKind(key, 'number')).length > 0;
 }
 
-/** `wanted in collection`. */
+/** Builds the condition `wanted in collection`. */
 export function contains(collection: Value, wanted: Value): Expr {
-  return exists(bind(valuesOf(collection, 'members'), (value) => when(equal(wanted, value), one(value))));
+  return exists(bind(valuesOf(collection, 'members'), (value) => when(equal(wanted, value), single(value))));
 }
 
 /**
- * A built-in type may get more fields than postern knows, so an unknown field is looked for at admission. These are the exception: a
- * template for several kinds asks for them to find the Pod, and no kind will get them later.
+ * A built-in type may get more fields than postern knows, so an unknown field is looked for at admission. These are the
+ * exception: a template for several kinds asks for them to find the Pod, and no kind will get them later.
  */
 const POD_LOCATIONS = ['spec', 'template', 'jobTemplate', 'containers', 'initContainers', 'ephemeralContainers'];
 
-/** `request` has declared fields for CEL's checker. */
+/** Wraps a part of `request` in `dyn`. CEL's checker knows its fields, and would refuse a read of any other. */
 function openMap(map: Expr): Expr {
   return rootOf(map).name === 'request' && !map.type.item ? dynamic(map) : map;
 }
 
+/**
+ * Reads a key of a map. The test that it is present is left out for a required field, and for the key of a loop over
+ * this map.
+ */
 function fieldOf(map: Expr, key: Expr): Flow<Value> {
   const name = constant(key);
   const declared = name === undefined ? map.type.item : fieldType(map.type, name);
   if (!declared && POD_LOCATIONS.includes(name ?? '')) return NONE;
+
   const of = declared ? map : openMap(map);
-  const isThere = (name !== undefined && declared?.isRequired) || (key.over && same(key.over, map));
+  const isPresent = (name !== undefined && declared?.isRequired) || (key.over && same(key.over, map));
   return when(
-    isThere ? TRUE : node('has', '', [of, key], BOOL),
-    one(computed(select(of, key, checked(declared ?? DYN)))),
+    isPresent ? TRUE : node('has', '', [of, key], BOOL),
+    single(computed(select(of, key, checked(declared ?? DYN)))),
   );
 }
 
+/** Reads an item of a list, under the test that the key is a whole number within its bounds. */
 function itemOf(list: Expr, key: Value): Flow<Value> {
-  if (key.kind === 'computed' && key.position && same(key.position.list, list)) return one(computed(key.position.item));
+  if (key.kind === 'computed' && key.position && same(key.position.list, list))
+    return single(computed(key.position.item));
   return bind(asKind(key, 'number'), (number) => {
     const known = numberIn(key);
     if (known !== undefined && (known < 0 || !Number.isInteger(known))) return NONE;
+
     const isWhole = number.type.numeric === 'int';
     const index = isWhole ? number : call('int', INTEGER, number);
-    const isThere = known === 0 && isSplit(list);
-    const inRange = isThere ? TRUE : and(compare(number, '>=', 0), compare(sizeOf(list), '>', number));
+    const isPresent = known === 0 && isSplit(list);
+    const inRange = isPresent ? TRUE : and(compare(number, '>=', 0), compare(sizeOf(list), '>', number));
     const test = and(inRange, isWhole ? TRUE : compare(dynamic(index), '==', number));
-    return when(test, one(computed(select(list, index, checked(list.type.item ?? DYN)))));
+    return when(test, single(computed(select(list, index, checked(list.type.item ?? DYN)))));
   });
 }
 
-/** A text that is split at a separator has at least one part. */
+/** Whether a list is the result of `split` with a non-empty constant separator, and so has at least one item. */
 function isSplit(list: Expr): boolean {
   const parts = unnamed(list);
   return parts.kind === 'method' && parts.name === 'split' && Boolean(constant(arg(parts, 1)));
 }
 
+/**
+ * Reads a field of a struct, or else of its `base`. A computed key can be any field, so it is refused if one is
+ * unavailable.
+ */
 function structField({ fields, base, unavailable }: Struct, key: Value): Flow<Value> {
   const name = stringIn(key);
   for (const [hidden, reason] of unavailable ?? []) if ((name ?? hidden) === hidden) refuse(reason);
@@ -125,7 +146,7 @@ function structField({ fields, base, unavailable }: Struct, key: Value): Flow<Va
     .filter(([field]) => (name ?? field) === field)
     .map(([field, { present, value }]) => ({ test: and(equal(key, fromJson(field)), present), value }));
   const inBase = provided(not(or(...rows.map(({ test }) => test))), () => (base ? member(computed(base), key) : NONE));
-  return all([...rows.map(({ test, value }) => when(test, one(value))), inBase]);
+  return all([...rows.map(({ test, value }) => when(test, single(value))), inBase]);
 }
 
 /** The author's names for the variables of a loop. */
@@ -134,11 +155,12 @@ export interface LoopNames {
   readonly value?: string | undefined;
 }
 
-/** `of[_]`. */
+/** Translates `of[_]`: a solution for each item, member or value. `name` is the author's name for it. */
 export function valuesOf(of: Value, precision: Precision, name?: string): Flow<Value> {
   if (of.kind === 'collection' && of.shape !== 'object') return membersOf(of, precision, name);
   if (of.kind === 'computed' && of.expr.type.kind === 'dyn' && precision !== 'order') {
-    const lists = all([asKind(of, 'list'), mapLeaves(asKind(of, 'map'), valuesOfMap), one(toCel(fromJson([])))]);
+    // One loop serves a list, a map and any other type, so that what follows is written once.
+    const lists = all([asKind(of, 'list'), mapLeaves(asKind(of, 'map'), valuesOfMap), single(toCel(fromJson([])))]);
     return itemsOf(typed(firstOf(lists), listType(DYN)), name);
   }
   return mapLeaves(entriesOf(of, precision, { value: name }), ({ value }) => value);
@@ -153,18 +175,24 @@ function itemsOf(list: Expr, name: string | undefined): Flow<Value> {
   return mapLeaves(listEntries(list, { value: name }), ({ value }) => value);
 }
 
+/**
+ * Builds the flow of the items of an array, or of the members of a set. A set's own flow can repeat members and has no
+ * order, so it only serves the precision `members`.
+ */
 function membersOf(of: Collection, precision: Precision, name: string | undefined): Flow<Value> {
   const members = mapLeaves(of.entries(precision), ({ value }) => value);
   if (of.constants) return members;
   if (of.shape === 'set' && precision !== 'members')
     return candidatesOf(members) ?? itemsOf(membersAsList(of, precision), name);
-  // Several loops, as over three kinds of containers, would each get a copy of what follows. One list in between avoids that.
+
+  // Several loops, as over three kinds of containers, would each get a copy of what follows. One list in between avoids
+  // that.
   const leaves = leavesOf(members);
   const isList = leaves.length > 1 && hasLoop(members) && leaves.every(({ kind }) => kind === 'computed');
   return isList && !needsFlatten(mapLeaves(members, toCel)) ? itemsOf(membersAsList(of, precision), name) : members;
 }
 
-/** `of[key]` for each key. Throws `Unsupported`. */
+/** Translates `of[key]` for an unbound key: a solution for each key, with its value. Throws `Unsupported`. */
 export function entriesOf(of: Value, precision: Precision, names: LoopNames = {}): Flow<Entry> {
   switch (of.kind) {
     case 'computed':
@@ -173,10 +201,12 @@ export function entriesOf(of: Value, precision: Precision, names: LoopNames = {}
         bind(asKind(of, 'map'), (map) => mapEntries(openMap(map), precision, names)),
       ]);
     case 'tuple':
-      return all(of.items.map((value, index) => one({ key: fromJson(index), value })));
+      return all(of.items.map((value, index) => single({ key: fromJson(index), value })));
     case 'struct':
       if (of.base || of.unavailable) refuse('this object can only be read by field');
-      return all([...of.fields].map(([key, { present, value }]) => when(present, one({ key: fromJson(key), value }))));
+      return all(
+        [...of.fields].map(([key, { present, value }]) => when(present, single({ key: fromJson(key), value }))),
+      );
     case 'collection':
       if (of.shape === 'array') return listEntries(toCel(of), names);
       if (of.shape === 'set') return mapLeaves(membersOf(of, precision, names.key), (value) => ({ key: value, value }));
@@ -184,7 +214,10 @@ export function entriesOf(of: Value, precision: Precision, names: LoopNames = {}
   }
 }
 
-/** The flow of an object may repeat a key, and has no order. */
+/**
+ * Builds the entries of an object with each key once, and in order if `precision` demands it. Its own flow gives
+ * neither.
+ */
 function objectEntries(of: Collection, precision: Precision): Flow<Entry> {
   const keys = (): Flow<Entry> => mapLeaves(of.entries('members'), ({ key }) => ({ key, value: key }));
   return bind(membersOf({ kind: 'collection', shape: 'set', entries: keys }, precision, 'key'), (key) =>
@@ -198,13 +231,16 @@ function listEntries(list: Expr, names: LoopNames): Flow<Entry> {
   const index = local(celName(names.key ?? '') ?? 'index', INTEGER);
   const key: Value = { kind: 'computed', expr: index, position: { list, item } };
   if (unnamed(list).kind === 'literal') return entriesOf(computed(unnamed(list)), 'order');
-  return binder({ kind: 'each', source: list, item, index }, one({ key, value: computed(item) }));
+  return binder({ kind: 'each', source: list, item, index }, single({ key, value: computed(item) }));
 }
 
-/** Rego goes through an object in the order of its keys; CEL in any. */
+/**
+ * Builds the loop over a map. Rego goes through it in the order of its keys and CEL in any, so they are sorted if that
+ * counts.
+ */
 function mapEntries(map: Expr, precision: Precision, names: LoopNames): Flow<Entry> {
   const item = { ...loopVariable(map, names.key), over: map };
   const source = precision === 'order' ? sorted(typed(keysOf(map), listType(STRING))) : map;
   const value = computed(select(map, item, checked(map.type.item ?? DYN)));
-  return binder({ kind: 'each', source, item }, one({ key: computed(item), value }));
+  return binder({ kind: 'each', source, item }, single({ key: computed(item), value }));
 }

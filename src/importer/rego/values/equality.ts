@@ -1,11 +1,14 @@
-/** Truth, equality and order of values. Unlike CEL, Rego compares values of any two types. */
+/**
+ * Builds the conditions for truth, equality and order of Rego's values. Unlike CEL, Rego compares values of any two
+ * types: they are unequal, and are ordered by the *rank* of their types (`KINDS`, then sets).
+ */
 
 import { refuse } from '../../input.ts';
 import { arg, constant, FALSE, isOperator, literal, TRUE, unnamed } from '../../ir/expr.ts';
 import { and, choose, compare, holdsFor, not, or } from '../../ir/logic.ts';
 import type { Expr } from '../../ir/types.ts';
 import { isOneOf } from '../../request.ts';
-import { bind, one, when } from '../flow/flow.ts';
+import { bind, single, when } from '../flow/flow.ts';
 import { exists } from '../flow/tidy.ts';
 import { toCel } from './materialize.ts';
 import { aligned, hasKind, KINDS, kindsOf, narrowed } from './types.ts';
@@ -22,26 +25,30 @@ import {
   type Value,
 } from './value.ts';
 
-/** Only `false` fails a statement; `null`, `0` and `""` hold. */
+/** Builds the condition that a value counts as true. Only `false` fails a statement; `null`, `0` and `""` hold. */
 export function holds(value: Value): Expr {
   return not(equal(value, fromJson(false)));
 }
 
+/** Returns the ranks of all types that a value can have. */
 function ranksOf(value: Value): readonly number[] {
   return value.kind === 'computed' ? kindsOf(value.expr.type).map((kind) => KINDS.indexOf(kind)) : [rankOf(value)];
 }
 
-/** Throws `Unsupported`. */
+/** Builds the condition `a == b`. Throws `Unsupported` if that needs a value which CEL cannot hold. */
 export function equal(a: Value, b: Value): Expr {
   if (isConstant(a) && isConstant(b)) return literal(compareConstants(a, b) === 0);
   if (!ranksOf(a).some((rank) => ranksOf(b).includes(rank))) return FALSE;
+
   const byCount = comparedCount(a, '==', b);
   if (byCount) return byCount;
   if (isSet(a) && isSet(b)) return and(isSubset(a, b), isSubset(b, a));
+
   if (a.kind === 'tuple' && b.kind === 'tuple') {
     if (a.items.length !== b.items.length) return FALSE;
     return and(...a.items.map((item, index) => equal(item, b.items[index] ?? item)));
   }
+
   if (a.kind === 'struct' && b.kind === 'struct' && isWhole(a) && isWhole(b)) {
     const pairs = [...a.fields].map(([key, { value }]) => [value, b.fields.get(key)?.value] as const);
     return and(
@@ -49,6 +56,7 @@ export function equal(a: Value, b: Value): Expr {
       ...pairs.map(([left, right]) => (right ? equal(left, right) : FALSE)),
     );
   }
+
   const [known, other] = isConstant(a) ? [a, b] : [b, a];
   if (other.kind === 'collection' && isEmptyConstant(known)) return not(exists(other.entries('members')));
   return equalInCel(toCel(other), toCel(known));
@@ -58,16 +66,19 @@ function isEmptyConstant(value: Value): boolean {
   return isConstant(value) && [fromJson([]), fromJson({})].some((empty) => compareConstants(value, empty) === 0);
 }
 
+/** Builds `left == right` in a form that CEL's checker accepts. A constant must be on the right. */
 function equalInCel(left: Expr, right: Expr): Expr {
   const text = constant(right);
   if (text !== undefined && left.type.choices) return isChoice(left, text);
-  // The values of `object.get(a, "b", "none")` can have different types. Compared one by one, each type may decide the result.
+  // The values of `object.get(a, "b", "none")` can have different types. Compared one by one, each type may decide the
+  // result.
   if (isOperator(left, '?') && left.type.kind === 'dyn' && right.kind === 'literal') {
     const [yes = FALSE, no = FALSE] = left.args
       .slice(1)
       .map((branch) => equal(computed(withoutDyn(branch)), computed(right)));
     if (no.kind === 'literal') return choose(arg(left, 0), yes, no);
   }
+
   const align = aligned([left, right]);
   return compare(align(left), '==', right);
 }
@@ -82,7 +93,10 @@ export const CASE_CHANGES: Readonly<Record<'lowerAscii' | 'upperAscii', (text: s
   upperAscii: (text) => text.toUpperCase(),
 };
 
-/** `lower(kind) == "pod"` is `kind == "Pod"`. */
+/**
+ * Builds `expr == text` for a string whose choices are known. It looks through a change of case: `lower(kind) == "pod"`
+ * is `kind == "Pod"`.
+ */
 function isChoice(expr: Expr, text: string): Expr {
   const call = unnamed(expr);
   const change = call.name === 'lowerAscii' || call.name === 'upperAscii' ? CASE_CHANGES[call.name] : undefined;
@@ -93,13 +107,16 @@ function isChoice(expr: Expr, text: string): Expr {
 
 function isSubset(part: Collection, whole: Collection): Expr {
   const isMember = (wanted: Value): Expr =>
-    exists(bind(whole.entries('members'), ({ value }) => when(equal(wanted, value), one(value))));
-  return not(exists(bind(part.entries('members'), ({ value }) => when(not(isMember(value)), one(value)))));
+    exists(bind(whole.entries('members'), ({ value }) => when(equal(wanted, value), single(value))));
+  return not(exists(bind(part.entries('members'), ({ value }) => when(not(isMember(value)), single(value)))));
 }
 
 const MIRRORED: Readonly<Record<string, string>> = { '==': '==', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
 
-/** `count(x) > 0` and the like only ask whether there is a member. */
+/**
+ * Builds a comparison of a `count` that only asks whether there is a member, such as `count(x) > 0`, without counting.
+ * Returns `undefined` for any other comparison.
+ */
 function comparedCount(a: Value, operator: string, b: Value): Expr | undefined {
   if (b.kind === 'computed' && b.isPositive && isConstant(a)) return comparedCount(b, MIRRORED[operator] ?? '', a);
   if (a.kind !== 'computed' || !a.isPositive) return undefined;
@@ -109,25 +126,30 @@ function comparedCount(a: Value, operator: string, b: Value): Expr | undefined {
 }
 
 /**
- * `operator` is `<`, `<=`, `>` or `>=`. Throws `Unsupported` for two arrays, objects or sets. Two values of unknown type that turn out to
+ * Builds the condition `a <operator> b`, with a case for each pair of types that the two can have. `operator` is `<`,
+ * `<=`, `>` or `>=`. Throws `Unsupported` for two arrays, objects or sets. Two values of unknown type that turn out to
  * be such are an error at admission.
  */
 export function inOrder(a: Value, operator: string, b: Value): Expr {
   if (isConstant(a) && isConstant(b)) return literal(holdsFor(operator, compareConstants(a, b)));
+
   const hasRank = (value: Value, rank: number): Expr =>
     value.kind === 'computed' ? hasKind(value.expr, KINDS[rank] ?? 'null') : TRUE;
-  const within = (rank: number): Expr => {
+  const orderWithinRank = (rank: number): Expr => {
     const kind = KINDS[rank];
     if (kind === 'null') return literal(holdsFor(operator, 0));
-    const isOpen = ranksOf(a).length > 2 && ranksOf(b).length > 2;
-    if (!kind || (rank >= KINDS.indexOf('list') && !isOpen)) return refuse('CEL cannot order arrays, objects or sets');
+    const areTypesUnknown = ranksOf(a).length > 2 && ranksOf(b).length > 2;
+    if (!kind || (rank >= KINDS.indexOf('list') && !areTypesUnknown))
+      return refuse('CEL cannot order arrays, objects or sets');
     return compare(narrowed(toCel(a), kind), operator, narrowed(toCel(b), kind));
   };
+
   const rows = ranksOf(a).map((left) => {
     const tests = ranksOf(b).map((right) =>
-      and(hasRank(b, right), left === right ? within(left) : literal(holdsFor(operator, left - right))),
+      and(hasRank(b, right), left === right ? orderWithinRank(left) : literal(holdsFor(operator, left - right))),
     );
     return and(hasRank(a, left), or(...tests));
   });
+
   return comparedCount(a, operator, b) ?? or(...rows);
 }

@@ -1,10 +1,21 @@
-/** Makes one expression of CEL of a value, where a consumer needs all of it at once. */
+/** Writes a symbolic value (value.ts) as one CEL expression, for a consumer that needs all of it at once. */
 
 import { refuse } from '../../input.ts';
 import { arg, listOf, mapOf, method, named, same, typed } from '../../ir/expr.ts';
 import { DYN, type Expr, listType, required } from '../../ir/types.ts';
 import { collected } from '../flow/collect.ts';
-import { all, bind, type Flow, leavesOf, mapLeaves, NONE, nodesOf, one, type Precision, when } from '../flow/flow.ts';
+import {
+  all,
+  bind,
+  type Flow,
+  leavesOf,
+  mapLeaves,
+  NONE,
+  nodesOf,
+  type Precision,
+  single,
+  when,
+} from '../flow/flow.ts';
 import { exists } from '../flow/tidy.ts';
 import { constantExpr, dynamic, isDynamic, unionOf } from './types.ts';
 import {
@@ -25,7 +36,10 @@ export function isPlain(value: Value): boolean {
   return value.kind === 'computed';
 }
 
-/** Throws `Unsupported` for a set, since a list in its place would compare differently. */
+/**
+ * Writes a value as an expression. Throws `Unsupported` for a set, since a list in its place would compare differently,
+ * and for an object whose keys are not all known.
+ */
 export function toCel(value: Value): Expr {
   switch (value.kind) {
     case 'computed':
@@ -54,43 +68,50 @@ function structToCel(value: Struct): Expr {
 }
 
 /**
- * The members of a set that can only have some constants: each once and in order, with the test that it is a member. `undefined` for
- * other sets.
+ * Rewrites the members of a set whose leaves are all constants: each once and in order, under the test that it is a
+ * member. CEL then needs no `distinct` or `sort`. Returns `undefined` for any other set.
  */
 export function candidatesOf(members: Flow<Value>): Flow<Value> | undefined {
   const leaves = leavesOf(members);
   if (!leaves.every(isConstant)) return undefined;
   const isMember = (wanted: Value): Expr =>
-    exists(bind(members, (leaf) => (compareConstants(leaf, wanted) === 0 ? one(leaf) : NONE)));
-  return all(sortedConstants(leaves).map((constant) => when(isMember(constant), one(constant))));
+    exists(bind(members, (leaf) => (compareConstants(leaf, wanted) === 0 ? single(leaf) : NONE)));
+  return all(sortedConstants(leaves).map((constant) => when(isMember(constant), single(constant))));
 }
 
-/** The items of an array or the members of a set. Throws `Unsupported` if their order is wanted, and CEL cannot sort them. */
+/**
+ * Builds a list of the items of an array or the members of a set. Repeats of a set are removed, and it is sorted, only
+ * as far as `precision` demands. Throws `Unsupported` if CEL cannot sort them.
+ */
 export function membersAsList({ shape, entries, name }: Collection, precision: Precision): Expr {
   const withName = (list: Expr): Expr => (name ? named(name, list) : list);
   const members = mapLeaves(entries(precision), ({ value }) => value);
   if (shape === 'array') return withName(collected(mapLeaves(members, toCel), precision));
+
   const candidates = candidatesOf(members);
   if (candidates) return withName(collected(mapLeaves(candidates, toCel), 'order'));
+
   const flow = mapLeaves(members, toCel);
   const list = withName(collected(flow, 'members'));
   if (precision === 'members') return list;
+
   const distinct = hasNoRepeats(flow) ? list : method(list, 'distinct', list.type);
   return precision === 'order' ? sorted(distinct) : distinct;
 }
 
-/** One value, or the keys of one map. */
+/** Whether a flow certainly repeats no value: it has one leaf, which is outside of any loop or is the key of a map. */
 function hasNoRepeats(flow: Flow<Expr>): boolean {
   const [leaf, second] = leavesOf(flow);
   const loops = nodesOf(flow).flatMap((node) => (node.kind === 'each' ? [node] : []));
   return !second && loops.every(({ source, item }) => source.type.kind === 'map' && leaf && same(leaf, item));
 }
 
+/** Whether CEL can sort a list: its items are all strings, all ints or all doubles. */
 export function canSort({ type: { item = DYN } }: Expr): boolean {
   return !item.isNullable && (item.kind === 'string' || item.numeric !== undefined);
 }
 
-/** Throws `Unsupported`. */
+/** Builds `list.sort()`. Throws `Unsupported` unless `canSort` holds. */
 export function sorted(list: Expr): Expr {
   if (!canSort(list)) refuse('the order of these values counts here, and CEL can only sort strings or numbers');
   // The checker would take the items of a list of unknown type for integers, after the first overload of `sort`.

@@ -1,4 +1,9 @@
-/** What the static types say about a value of Rego, and the tests that decide the rest at admission. */
+/**
+ * Works with the static types of Rego's values, and builds the tests that decide the rest at admission.
+ *
+ * Two views of a type matter. `Type` is what the translation knows, from schemas and earlier tests. CEL's checker knows
+ * less, and refuses some mixtures of types: `isDynamic`, `dynamic` and `aligned` deal with that.
+ */
 
 import { Double, isList, isObject, type Json, numberOf, own } from '#engine/values';
 import { call, FALSE, identifier, literal, TRUE, typed } from '../../ir/expr.ts';
@@ -14,24 +19,30 @@ const NULL_TYPE: Type = { kind: 'null', isNullable: true };
 /** The items of an empty list or map: it adds nothing to a union. */
 const NOTHING: Type = { kind: 'dyn' };
 
+/** Returns the kinds that a value of this type can have. */
 export function kindsOf({ kind, isNullable }: Type): readonly Kind[] {
   if (kind === 'dyn' || kind === 'virtual') return KINDS;
   const kinds: readonly Kind[] = kind === 'scalar' ? ['number', 'string'] : [kind];
   return isNullable && kind !== 'null' ? ['null', ...kinds] : kinds;
 }
 
+/**
+ * Builds the condition that a value has a kind, such as `type(x) == string`. It is a literal if the static type
+ * decides.
+ */
 export function hasKind(expr: Expr, kind: Kind): Expr {
   const kinds = kindsOf(expr.type);
   if (!kinds.includes(kind)) return FALSE;
   if (kinds.length === 1) return TRUE;
   if (kind === 'null') return compare(expr, '==', null);
   if (kinds.length === 2 && kinds.includes('null')) return compare(expr, '!=', null);
+
   const numbers = expr.type.kind === 'scalar' ? ['int'] : ['int', 'double'];
   const names = kind === 'number' ? numbers : [kind];
   return or(...names.map((name) => compare(call('type', DYN, expr), '==', identifier(name))));
 }
 
-/** The expression where `hasKind` holds. */
+/** Gives an expression the static type that it has where `hasKind` holds. */
 export function narrowed(expr: Expr, kind: Kind): Expr {
   const { type } = expr;
   if (type.kind === kind)
@@ -46,18 +57,20 @@ export function fieldType(type: Type, name: string): Type | undefined {
   return found === NOTHING ? undefined : found;
 }
 
-/** What holds for a value of any of the types. */
+/** Returns the type with what holds for a value of any of these types. */
 export function unionOf(given: readonly Type[]): Type {
   const types = given.filter((type) => type !== NOTHING && type.kind !== 'null');
   const isNullable = given.some((type) => type.isNullable);
   const [first] = types;
   if (!first) return isNullable ? NULL_TYPE : NOTHING;
+
   const common = { isNullable, isRequired: given.every((type) => type.isRequired) };
   if (types.every((type) => type === first)) return checked({ ...first, ...common });
   if (types.some(({ kind }) => kind !== first.kind)) {
     const isScalar = types.every(({ kind, numeric }) => kind === 'scalar' || kind === 'string' || numeric === 'int');
     return { kind: isScalar ? 'scalar' : 'dyn', ...common };
   }
+
   const isCollection =
     first.kind === 'list' || (first.kind === 'map' && types.some(({ item }) => item && item !== NOTHING));
   return checked({
@@ -70,7 +83,10 @@ export function unionOf(given: readonly Type[]): Type {
   });
 }
 
-/** The shared builder takes `x == true` for `x` if that is a bool, which a null is not. */
+/**
+ * Turns a nullable bool into `dyn`. `compare` of ../../ir/logic.ts folds `x == true` to `x` for a bool, which would
+ * fail for null.
+ */
 export function checked(type: Type): Type {
   return type.kind === 'bool' && type.isNullable ? { ...DYN, isRequired: type.isRequired ?? false } : type;
 }
@@ -92,11 +108,17 @@ function typeOfConstant(value: Json): Type {
     };
     return { kind: 'map', item: unionOf(Object.values(value).map(typeOfConstant)), field };
   }
+
   if (numberOf(value) === undefined) return typeof value === 'string' ? STRING : BOOL;
+
   const isInteger = typeof value === 'bigint' ? BigInt.asIntN(64, value) === value : Number.isSafeInteger(value);
   return isInteger && !(value instanceof Double) ? INTEGER : DOUBLE;
 }
 
+/**
+ * Builds a literal with its exact type, which unlike that of `literal` tells ints from doubles and knows a map's
+ * fields.
+ */
 export function constantExpr(value: Json): Expr {
   return typed(literal(value), typeOfConstant(value));
 }
@@ -109,6 +131,7 @@ export function isDynamic(expr: Expr): boolean {
   return root.kind === 'call' ? root.name === 'dyn' : root.kind === 'name' && /^(?:object|oldObject)$/.test(root.name);
 }
 
+/** Wraps an expression in `dyn()`, unless CEL's checker takes it for that already. Its `Type` stays. */
 export function dynamic(expr: Expr): Expr {
   return isDynamic(expr) ? expr : call('dyn', expr.type, expr);
 }
@@ -120,13 +143,18 @@ function staticName(type: Type): string {
   return type.kind === 'number' ? (type.numeric ?? 'number') : type.kind;
 }
 
-/** CEL's checker wants one type for both sides of `==` or `? :`. The result hides the type of each expression that may not fit. */
+/**
+ * Returns a function to apply to each of these expressions, so that they can stand side by side. CEL's checker wants
+ * one type for both sides of `==` or `? :`, and for the items of a list. If they may not fit, the function wraps them
+ * in `dyn()`.
+ */
 export function aligned(exprs: readonly Expr[]): (expr: Expr) => Expr {
   const isOfRequest = (expr: Expr): boolean => expr.type.kind === 'map' && rootOf(expr).name === 'request';
-  const typedOnes = exprs.filter((expr) => !isDynamic(expr));
-  const filled = typedOnes.filter(({ type }) => type.item !== NOTHING);
-  const names = new Set(filled.map(({ type }) => staticName(type)));
+  const staticExprs = exprs.filter((expr) => !isDynamic(expr));
+  // An empty list or map fits any other of its kind.
+  const nonEmpty = staticExprs.filter(({ type }) => type.item !== NOTHING);
+  const names = new Set(nonEmpty.map(({ type }) => staticName(type)));
   const fit =
-    names.size < 2 && new Set(typedOnes.map(({ type }) => type.kind)).size < 2 && !typedOnes.some(isOfRequest);
+    names.size < 2 && new Set(staticExprs.map(({ type }) => type.kind)).size < 2 && !staticExprs.some(isOfRequest);
   return (expr) => (fit || exprs.length < 2 ? expr : dynamic(expr));
 }

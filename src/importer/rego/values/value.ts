@@ -1,10 +1,17 @@
-/** The values of Rego while a template is translated. What is known of them stays visible, so that it can be folded. */
+/**
+ * Defines the symbolic values of Rego, with which a template is evaluated. Their structure stays visible as far as it
+ * is known, so that it can be folded: `[a, b]` is a `Tuple` of two values, and `count` of it is the constant 2.
+ * materialize.ts writes a value as CEL.
+ *
+ * This `Value` is not the one of ../../ir. A value here is always defined, and an undefined term is a flow without a
+ * solution.
+ */
 
 import { Double, encodeUtf8, isList, isObject, type Json, normalizeInt, numberOf, order } from '#engine/values';
 import { refuse } from '../../input.ts';
 import { TRUE } from '../../ir/expr.ts';
 import type { Expr } from '../../ir/types.ts';
-import { all, branchesOf, type Flow, mapLeaves, one, type Precision } from '../flow/flow.ts';
+import { all, branchesOf, type Flow, mapLeaves, type Precision, single } from '../flow/flow.ts';
 import type { Shape } from '../syntax/ast.ts';
 import { constantExpr, KINDS } from './types.ts';
 
@@ -36,16 +43,22 @@ export interface Struct {
   readonly unavailable?: ReadonlyMap<string, string>;
 }
 
+/** A field of a struct. Its value may only be read where `present` holds. */
 export interface Field {
   readonly present: Expr;
   readonly value: Value;
 }
 
-/** What a comprehension or a partial rule yields. A consumer continues its flow, so that no list is built in between. */
+/**
+ * What a comprehension or a partial rule yields. A consumer continues its flow, so that no list is built in between.
+ */
 export interface Collection {
   readonly kind: 'collection';
   readonly shape: Shape;
-  /** Each call has loop variables of its own. A set or an object may repeat an entry. Only an object has meaningful keys. */
+  /**
+   * Each call has loop variables of its own. A set or an object may repeat an entry. Only an object has meaningful
+   * keys.
+   */
   readonly entries: (precision: Precision) => Flow<Entry>;
   /** The sorted members, if this is a set of constants. */
   readonly constants?: readonly Value[];
@@ -62,6 +75,10 @@ export interface Entry {
   readonly value: Value;
 }
 
+/**
+ * Wraps an expression as a value. A constant list or map becomes a tuple or a struct, and a string with only one choice
+ * becomes that constant.
+ */
 export function computed(expr: Expr): Value {
   const [only, other] = expr.type.choices ?? [];
   if (only !== undefined && other === undefined) return fromJson(only);
@@ -69,19 +86,19 @@ export function computed(expr: Expr): Value {
   return isList(expr.value) || isObject(expr.value) ? fromJson(expr.value) : { kind: 'computed', expr };
 }
 
-/** Throws `Unsupported` when the array is too large. */
+/** Builds an array of these items. Throws `Unsupported` if it is too large. */
 export function tuple(items: readonly Value[]): Value {
   return withinLimit({ kind: 'tuple', items });
 }
 
 /** In items and characters. A template that doubles a constant in each line would otherwise use up all memory. */
-const MOST_CONSTANT_SIZE = 1_000_000;
+const MAX_CONSTANT_SIZE = 1_000_000;
 /** Values share their parts, so each is measured once. */
 const SIZES = new WeakMap<Value, number>();
 
 /** Returns the value. Throws `Unsupported` when its constant parts are too large. */
-export function withinLimit<One extends Value>(value: One): One {
-  return constantSize(value) > MOST_CONSTANT_SIZE ? refuse('a constant would be too large') : value;
+export function withinLimit<Checked extends Value>(value: Checked): Checked {
+  return constantSize(value) > MAX_CONSTANT_SIZE ? refuse('a constant would be too large') : value;
 }
 
 function constantSize(value: Value): number {
@@ -91,6 +108,7 @@ function constantSize(value: Value): number {
   return size;
 }
 
+/** Builds an object whose fields are all present, in Rego's order of keys. Throws `Unsupported` if it is too large. */
 export function struct(entries: readonly (readonly [string, Value])[]): Struct {
   const sorted = entries.toSorted(([a], [b]) => compareText(a, b));
   return withinLimit({
@@ -106,15 +124,20 @@ export function fromJson(value: Json): Value {
   return { kind: 'computed', expr: constantExpr(value instanceof Double ? normalizeInt(BigInt(value.value)) : value) };
 }
 
-/** An array or a set with these members. If they are all known, so is the result. */
+/**
+ * Builds an array or a set of these members. An array without tests and loops becomes a tuple, and such a set of
+ * constants has `constants`. `members` is called now, and again for each consumer.
+ */
 export function collectionOf(shape: 'array' | 'set', members: (precision: Precision) => Flow<Value>): Value {
   const branches = branchesOf(members('members'));
-  const items = branches.flatMap((branch) => (branch.kind === 'one' ? [branch.leaf] : []));
+  const items = branches.flatMap((branch) => (branch.kind === 'single' ? [branch.leaf] : []));
   const isKnown = items.length === branches.length;
   if (isKnown && shape === 'set' && items.every(isConstant)) return constantSet(items);
+
   const exact = isKnown && shape === 'array' ? branchesOf(members('order')) : undefined;
-  if (exact?.every(({ kind }) => kind === 'one'))
-    return tuple(exact.flatMap((branch) => (branch.kind === 'one' ? [branch.leaf] : [])));
+  if (exact?.every(({ kind }) => kind === 'single'))
+    return tuple(exact.flatMap((branch) => (branch.kind === 'single' ? [branch.leaf] : [])));
+
   const entries = (precision: Precision): Flow<Entry> =>
     mapLeaves(members(shape === 'set' ? 'members' : precision), (value) => ({ key: value, value }));
   return { kind: 'collection', shape, entries };
@@ -122,11 +145,11 @@ export function collectionOf(shape: 'array' | 'set', members: (precision: Precis
 
 function constantSet(items: readonly Value[]): Value {
   const constants = sortedConstants(items);
-  const entries = all(constants.map((value) => one({ key: value, value })));
+  const entries = all(constants.map((value) => single({ key: value, value })));
   return withinLimit({ kind: 'collection', shape: 'set', entries: () => entries, constants });
 }
 
-/** Without repeats. */
+/** Sorts constants in Rego's order, and removes repeats. */
 export function sortedConstants(items: readonly Value[]): readonly Value[] {
   return items
     .toSorted(compareConstants)
@@ -150,7 +173,7 @@ export function isConstant(value: Value): boolean {
   }
 }
 
-/** Whether it has exactly its `fields`. */
+/** Whether a struct has exactly its `fields`, and each of them always. */
 export function isWhole({ fields, base, unavailable }: Struct): boolean {
   return !base && !unavailable && [...fields.values()].every(({ present }) => present.value === true);
 }
@@ -163,20 +186,21 @@ export function numberIn(value: Value | undefined): number | bigint | undefined 
   return value?.kind === 'computed' ? numberOf(value.expr.value) : undefined;
 }
 
-/** The place of its type in Rego's order; for a computed value, only if it is a constant. */
+/** Returns the place of a value's type in Rego's order of types. A computed value must be a constant. */
 export function rankOf(value: Value): number {
-  const shapes = { array: 'list', tuple: 'list', object: 'map', struct: 'map', set: 'set' };
-  const kind =
-    value.kind === 'computed' ? value.expr.type.kind : shapes[value.kind === 'collection' ? value.shape : value.kind];
-  return [...KINDS, 'set'].indexOf(kind);
+  const ranks: readonly string[] = [...KINDS, 'set'];
+  if (value.kind === 'computed') return ranks.indexOf(value.expr.type.kind);
+
+  const kinds = { array: 'list', tuple: 'list', object: 'map', struct: 'map', set: 'set' };
+  return ranks.indexOf(kinds[value.kind === 'collection' ? value.shape : value.kind]);
 }
 
-/** Go compares strings by their bytes in UTF-8. */
+/** Compares strings as Go does, by their bytes in UTF-8. JavaScript's order differs only where there are surrogates. */
 function compareText(a: string, b: string): number {
   return /[\uD800-\uDFFF]/.test(a + b) ? Buffer.compare(encodeUtf8(a), encodeUtf8(b)) : order(a, b);
 }
 
-/** Negative, zero or positive, by Rego's order of all values (ast/compare.go). */
+/** Compares two constants by Rego's order of all values (ast/compare.go). The result is negative, zero or positive. */
 export function compareConstants(a: Value, b: Value): number {
   if (rankOf(a) !== rankOf(b)) return rankOf(a) - rankOf(b);
   if (a.kind === 'computed' && b.kind === 'computed') {
@@ -184,14 +208,17 @@ export function compareConstants(a: Value, b: Value): number {
     if (a.expr.type.kind === 'string') return compareText(stringIn(a) ?? '', stringIn(b) ?? '');
     return left < right ? -1 : Number(left > right);
   }
+
   const [left, right] = [partsOf(a), partsOf(b)];
   for (const [index, part] of left.slice(0, right.length).entries()) {
     const difference = compareConstants(part, right[index] ?? part);
     if (difference !== 0) return difference;
   }
+
   return left.length - right.length;
 }
 
+/** Lists the items or constant members of a value. For a struct, keys and values alternate. */
 function partsOf(value: Value): readonly Value[] {
   if (value.kind === 'struct') return [...value.fields].flatMap(([key, field]) => [fromJson(key), field.value]);
   if (value.kind === 'computed') return [];
