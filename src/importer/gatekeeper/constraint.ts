@@ -1,3 +1,8 @@
+/**
+ * Translates a constraint of Gatekeeper, together with its ConstraintTemplate, to the draft of a validating policy. The
+ * constraint gives the match (match.ts), the parameters and the action. The template gives the logic: CEL, which is
+ * copied, or Rego, which ../rego translates.
+ */
 import { type Json, stringAt, stringifyJson } from '#engine/values';
 import { authoredChecks, authoredConditions, authoredList } from '../authored.ts';
 import { documentsOf, type Inventory, onlyVersion, specOf } from '../entry.ts';
@@ -23,26 +28,33 @@ import { nearestPolicy } from './nearest.ts';
 import { parametersOf } from './parameters.ts';
 import { withFieldUpdates, withSubresources } from './subresources.ts';
 
+/** The native `validationActions` for Gatekeeper's enforcement actions. */
 const ACTIONS = { deny: 'Deny', warn: 'Warn', dryrun: 'Audit' };
 
+/** Returns the kind of the constraints that a ConstraintTemplate defines, such as `K8sAllowedRepos`. */
 export function constraintKind({ manifest }: Input): string {
   return stringAt(manifest.object, 'spec', 'crd', 'spec', 'names', 'kind');
 }
 
+/**
+ * Translates a constraint to one draft, or to two if updates of Namespaces need their own (`leavingNamespaces`). Throws
+ * `Unsupported`.
+ */
 export function fromConstraint(constraint: Input, inventory: Inventory, note: Note): readonly Draft[] {
   const { kind, name } = constraint.manifest;
   const templates = documentsOf(inventory, 'templates.gatekeeper.sh/ConstraintTemplate');
   const template =
     onlyVersion(
-      templates.filter((one) => constraintKind(one) === kind),
+      templates.filter((candidate) => constraintKind(candidate) === kind),
       'spec',
     ) ?? refuse('its ConstraintTemplate is not among the files');
   const { crd, targets } = specOf(template).fields(['crd', 'targets']);
   const [target, second] = targets.items();
   if (!target || second) return targets.refuse('expected one target');
   const fields = target.fields(['code', 'operations', 'rego', 'libs'], ['target']);
-  const engineNamed = (wanted: string): Input | undefined =>
-    fields.code.items().find((one) => one.at('engine').value === wanted);
+
+  const engineNamed = (wantedName: string): Input | undefined =>
+    fields.code.items().find((item) => item.at('engine').value === wantedName);
   const spec = specOf(constraint).fields(['match', 'parameters', 'enforcementAction', 'scopedEnforcementActions']);
   // As in Gatekeeper, the CEL of a template that has both is what judges.
   const cel = engineNamed('K8sNativeValidation');
@@ -50,22 +62,26 @@ export function fromConstraint(constraint: Input, inventory: Inventory, note: No
   const code = rego
     ? [rego.rego, ...rego.libs].map((text) => withoutComments(text.string())).join('\n')
     : stringifyJson(cel?.value ?? null);
+
+  // Find the resources and the operations to match. Both depend on the template's code too.
   const selectors = spec.match.within(() =>
     matchedKinds(spec.match)
       .flatMap(withSubresources)
-      .flatMap((one) => withFieldUpdates(one, code)),
+      .flatMap((selector) => withFieldUpdates(selector, code)),
   );
-  const wanted = operationsOf(fields.operations, rego, note);
-  const subject = spec.match.within(() => subjectFor(selectors, wanted, inventory, note));
+  const operations = operationsOf(fields.operations, rego, note);
+  const subject = spec.match.within(() => subjectFor(selectors, operations, inventory, note));
   noteUnresolved(subject.resources, note);
-  if (subject.resources.some(({ operations }) => operations.includes('CONNECT')))
+  if (subject.resources.some((resource) => resource.operations.includes('CONNECT')))
     note("it matches CONNECT, which Gatekeeper's webhook only gets if it is set up for that");
+
   const selection = gatekeeperSelection(spec.match, subject, 'webhook', inventory, selectors);
   const parameters = parametersOf(spec.parameters, crd, note);
   noteSystemNamespaces(spec.match, note);
   const { failurePolicy, ...logic }: Translated = rego
     ? withNearestPolicy(kind, () => fromRego(rego, subject, parameters ?? {}, inventory, note))
     : fromCel(cel ?? target, subject, parameters, note);
+
   const draftOf = (suffix: string, { matchConstraints, conditions }: Selection): Draft => ({
     ...logic,
     name: `${kind}-${name}${suffix}`,
@@ -80,18 +96,24 @@ export function fromConstraint(constraint: Input, inventory: Inventory, note: No
 
 type Translated = Logic & { readonly failurePolicy?: Json };
 
+/**
+ * Copies the CEL of a template. Gatekeeper provides `variables.anyObject` and `variables.params`, so each is defined
+ * here if the CEL mentions it. The parameters become a literal.
+ */
 function fromCel(engine: Input, subject: MatchedRequest, parameters: Json, note: Note): Translated {
   const source = engine
     .fields(['source'], ['engine'])
     .source.fields(['validations', 'variables', 'matchConditions', 'matchCondition', 'failurePolicy'], ['generateVAP']);
   if (!source.matchConditions.isEmpty)
     note('Gatekeeper reads `matchCondition`, so the `matchConditions` of the template have no effect there, or here');
+
   const variables = [
     { name: 'anyObject', expression: subject.object },
     { name: 'params', expression: call('dyn', DYN, literal(parameters)) },
   ]
-    .filter((one) => stringifyJson(engine.value).includes(one.name))
+    .filter((variable) => stringifyJson(engine.value).includes(variable.name))
     .concat(authoredList(source.variables));
+
   return {
     failurePolicy: source.failurePolicy.value,
     conditions: authoredConditions(source.matchCondition, variables),
@@ -100,24 +122,35 @@ function fromCel(engine: Input, subject: MatchedRequest, parameters: Json, note:
   };
 }
 
-/** Gatekeeper puts the fields `rego` and `libs` of a target in the place of an item of `code`. */
+/**
+ * Finds the Rego of a template. The fields `rego` and `libs` of the target win over an item of `code`, as in
+ * Gatekeeper.
+ */
 function regoSource(engine: Input | undefined, fields: Record<'rego' | 'libs', Input>, target: Input): RegoSource {
   if (!fields.rego.isEmpty) return { rego: fields.rego, libs: fields.libs.items() };
   const { source } = (engine ?? target.refuse('the template has neither Rego nor CEL')).fields(['source'], ['engine']);
   const { rego, libs, version } = source.fields(['rego', 'libs', 'version']);
+  // This only refuses an unknown version. One parser reads both.
   version.choice(['v0', 'v1'], 'v0');
   return { rego, libs: libs.items() };
 }
 
-/** Gatekeeper's webhook decides whether DELETE arrives, and by default it does not. A rule in use that names it expects it. */
+/**
+ * Returns the operations to match: those that the template lists, or else CREATE and UPDATE. Gatekeeper's webhook
+ * decides whether DELETE arrives, and by default it does not. Rego that names DELETE in a reachable rule expects it,
+ * and so gets it too.
+ */
 function operationsOf(operations: Input, rego: RegoSource | undefined, note: Note): readonly string[] {
   if (!operations.isEmpty)
-    return operations.strings().flatMap((one) => (one === '*' ? ['CREATE', 'UPDATE', 'DELETE'] : [one]));
+    return operations
+      .strings()
+      .flatMap((operation) => (operation === '*' ? ['CREATE', 'UPDATE', 'DELETE'] : [operation]));
   if (!rego || !reachesString(rego, 'DELETE')) return ['CREATE', 'UPDATE'];
   note("it matches DELETE because its Rego names it; Gatekeeper's webhook only gets that if it is set up for it");
   return ['CREATE', 'UPDATE', 'DELETE'];
 }
 
+/** Runs a translation. If that is refused, the reason also names the shipped policy that is most like this kind. */
 function withNearestPolicy(kind: string, translate: () => Logic): Logic {
   return attempt(translate, (refusal) => {
     refusal.message += nearestPolicy(kind);
@@ -125,10 +158,14 @@ function withNearestPolicy(kind: string, translate: () => Logic): Logic {
   });
 }
 
-/** Gatekeeper makes a native policy only of CEL, so `vap.k8s.io` enforces no Rego. */
+/**
+ * Converts `enforcementAction` to `validationActions`. Of scoped actions, those for admission count. Gatekeeper makes a
+ * native policy only of CEL, so `vap.k8s.io` enforces no Rego.
+ */
 function actionsOf(action: Input, scoped: Input, isCel: boolean): readonly string[] {
   const chosen = action.choice(['deny', 'warn', 'dryrun', 'scoped'], 'deny');
   if (chosen !== 'scoped') return [ACTIONS[chosen]];
+
   const admission = ['*', 'validation.gatekeeper.sh', ...(isCel ? ['vap.k8s.io'] : [])];
   const actions = scoped.items().flatMap((item) => {
     const fields = item.fields(['action', 'enforcementPoints']);
@@ -137,5 +174,7 @@ function actionsOf(action: Input, scoped: Input, isCel: boolean): readonly strin
     return isAtAdmission ? [ACTIONS[fields.action.choice(['deny', 'warn', 'dryrun'])]] : [];
   });
   if (actions.length === 0) scoped.refuse('background scan: it is not enforced at admission');
-  return unique(actions).filter((one) => one !== 'Warn' || !actions.includes('Deny'));
+
+  // The API server refuses a binding with both Deny and Warn.
+  return unique(actions).filter((name) => name !== 'Warn' || !actions.includes('Deny'));
 }

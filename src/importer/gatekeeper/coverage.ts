@@ -1,4 +1,7 @@
-/** What Gatekeeper covers with its default webhooks, and postern with its own does not. */
+/**
+ * Lists what Gatekeeper covers with its default webhooks, and postern with its own does not, for the report of an
+ * import.
+ */
 
 import { NAMESPACE_NAME } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, valueAt } from '#engine/values';
@@ -10,7 +13,7 @@ function strings(value: unknown): readonly string[] {
   return [value ?? []].flat().map(String);
 }
 
-/** The system namespaces that the selector of a policy does not rule out by name. */
+/** Returns the system namespaces that the selector of a policy does not rule out by name. */
 function systemNamespacesOf(policy: JsonObject): readonly string[] {
   const selector = objectAt(policy, 'spec', 'matchConstraints', 'namespaceSelector');
   const byName = objectsAt(selector, 'matchExpressions').filter(({ key }) => key === NAMESPACE_NAME);
@@ -19,7 +22,10 @@ function systemNamespacesOf(policy: JsonObject): readonly string[] {
   );
 }
 
-/** One sentence for each gap. They hold for a whole import, so the report prints them once. */
+/**
+ * Returns a sentence for each gap that concerns the imported policies. They hold for a whole import, so the report
+ * prints them once.
+ */
 export function coverageGaps(entries: readonly Entry[]): readonly string[] {
   const taken = entries.filter(
     ({ source, policies }) => source.manifest.apiVersion.includes('gatekeeper.sh/') && policies.length > 0,
@@ -30,6 +36,7 @@ export function coverageGaps(entries: readonly Entry[]): readonly string[] {
     .flatMap((policy) => objectsAt(objectAt(policy, 'spec', 'matchConstraints'), 'resourceRules'))
     .some((rule) => strings(valueAt(rule, 'resources')).includes('*'));
   const hasConstraint = taken.some(({ source }) => source.manifest.apiVersion.startsWith('constraints.'));
+
   return [
     namespaces.length > 0 &&
       `requests in ${namespaces.join(' and ')}: to have them judged, set \`excludedNamespaces\` of each cluster without them`,

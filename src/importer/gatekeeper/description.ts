@@ -8,14 +8,17 @@ import { compact } from '../native.ts';
 const TITLE = 'metadata.gatekeeper.sh/title';
 const DESCRIPTION = 'description';
 
-/** The first document that has a text counts, and after all of them the `metadata` of the Rego. */
+/**
+ * Builds the two annotations. Each takes its text from the first document that has it, or else from the `metadata` of
+ * the Rego.
+ */
 export function describedBy(documents: readonly Input[], metadata: JsonObject = {}): JsonObject {
-  const textOf = (annotation: string, field: string): string | undefined =>
+  const firstText = (annotation: string, field: string): string | undefined =>
     [
       ...documents.map(({ manifest }) => stringAt(manifest.object, 'metadata', 'annotations', annotation)),
       stringAt(metadata, field),
     ]
       .map((text) => text.trim())
       .find(Boolean);
-  return compact({ [TITLE]: textOf(TITLE, 'title'), [DESCRIPTION]: textOf(DESCRIPTION, 'description') });
+  return compact({ [TITLE]: firstText(TITLE, 'title'), [DESCRIPTION]: firstText(DESCRIPTION, 'description') });
 }

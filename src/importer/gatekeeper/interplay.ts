@@ -1,7 +1,9 @@
 /**
- * Mutators that are equal to their policies one by one, but not together. Gatekeeper runs all of them in the order of kind and name, again
- * and again until nothing changes, and the API server sees only the result. It runs native policies at most twice, and after each it
- * drops zero values and fills in defaults.
+ * Finds mutators that each equal their imported policy, but not when they run together.
+ *
+ * Gatekeeper runs all mutators in the order of kind and name, again and again until nothing changes, and the API server
+ * sees only the result. Native policies run at most twice, and after each one the API server drops zero values and
+ * fills in defaults. A policy is named `<kind>-<name>`, so comparing the names here gives the order in which they run.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -18,7 +20,7 @@ import { isDropped } from './stored-value.ts';
 interface Mutator extends Mutation, Pick<Walk, 'segments' | 'tests'> {
   readonly name: string;
   readonly spec: Input;
-  /** How many of its segments must exist before it changes anything. */
+  /** How many of its segments must exist before it changes anything. It creates the later ones itself. */
   readonly needed: number;
 }
 
@@ -31,10 +33,13 @@ function mutatorOf(mutation: Mutation): Mutator {
   return { ...mutation, name: mutation.policy.name, spec, segments, tests, needed };
 }
 
-/** Whether both can apply to one object. In doubt they can. */
+/** Whether two different mutators can apply to one object. In doubt they can. */
 function mayMeet(a: Mutator, b: Mutator): boolean {
-  const [first, second] = [a.spec.at('match'), b.spec.at('match')];
-  const [here, there] = [first.at('namespaces').strings(), second.at('namespaces').strings()];
+  const first = a.spec.at('match');
+  const second = b.spec.at('match');
+
+  const here = first.at('namespaces').strings();
+  const there = second.at('namespaces').strings();
   const areApart =
     here.length > 0 &&
     there.length > 0 &&
@@ -59,6 +64,7 @@ function overlap(a: readonly Segment[], b: readonly Segment[]): boolean {
   });
 }
 
+/** Whether a mutator adds a label that the selector reads. */
 function addsLabelOf({ segments }: Mutator, selector: Input): boolean {
   const [root, section, label = ''] = segments.map(({ field }) => field);
   return root === 'metadata' && section === 'labels' && selectedLabels(selector).includes(label);
@@ -71,6 +77,7 @@ function enables(writer: Mutator, reader: Mutator): boolean {
   return writer.needed < reader.needed && overlap(wanted, writer.segments);
 }
 
+/** Whether a mutator can add a container. Only that gives `imagePullPolicy` a default. */
 function addsContainer({ defaults }: Mutator): boolean {
   return defaults.includes('imagePullPolicy');
 }
@@ -79,62 +86,74 @@ function endsIn({ segments }: Mutator, field: string): boolean {
   return segments.at(-1)?.field === field;
 }
 
+/** Whether a mutator changes a value that is there, because it has no `MustNotExist` test. */
 function overwrites({ tests }: Mutator): boolean {
   return ![...tests.values()].includes(false);
 }
 
-/** Why `one` differs beside `other`; `undefined` if it does not. `all` are all mutators. */
-type Conflict = (one: Mutator, other: Mutator, all: readonly Mutator[]) => string | undefined;
+/**
+ * Returns why the policy of `mutator` acts differently beside `other`, or `undefined` if it does not. `all` are all
+ * mutators.
+ */
+type Conflict = (mutator: Mutator, other: Mutator, all: readonly Mutator[]) => string | undefined;
 
-const findsDefault: Conflict = (one, other, all) => {
-  const tested = one.segments.slice(0, 1 + Math.max(-1, ...one.tests.keys())).map(({ field }) => field);
+/** `mutator` has a path test for a field that gets a default after `other` has run. */
+const findsDefault: Conflict = (mutator, other, all) => {
+  const tested = mutator.segments.slice(0, 1 + Math.max(-1, ...mutator.tests.keys())).map(({ field }) => field);
   const field = other.defaults.find((name) => tested.includes(name));
   if (field === undefined) return undefined;
+
   const reason = `it tests for \`${field}\`, which the API server fills in after ${other.name}, and Gatekeeper does not`;
   // Coming first only helps with a default for what is there already.
   const isOfExisting = ['requests', 'hostPort'].includes(field);
-  if (
-    !isOfExisting ||
-    all.some((adder) => addsContainer(adder) && mayMeet(adder, one) && (adder.name > one.name || isLate(adder, all)))
-  )
-    return reason;
-  return other.name < one.name ? `${reason}: give it a name that sorts before that one` : undefined;
+  const addsContainerLater = (adder: Mutator): boolean =>
+    addsContainer(adder) && mayMeet(adder, mutator) && (adder.name > mutator.name || isLate(adder, all));
+  if (!isOfExisting || all.some(addsContainerLater)) return reason;
+  return other.name < mutator.name ? `${reason}: give it a name that sorts before that one` : undefined;
 };
 
-const missesZeroValue: Conflict = (one, other) => {
+/** `mutator` has a path test for a field that `other` sets to a value such as `false`, which the API server drops. */
+const missesZeroValue: Conflict = (mutator, other) => {
   const { value } = other.spec.at('parameters', 'assign', 'value');
   const { length } = other.segments;
-  const isTested = one.tests.has(length - 1) && overlap(one.segments, other.segments);
+  const isTested = mutator.tests.has(length - 1) && overlap(mutator.segments, other.segments);
   const kinds = isTested && value !== null ? other.spec.at('applyTo').items().flatMap(appliedKinds) : [];
   return kinds.some((kind) => isDropped(kind, other.segments, value))
     ? `it tests for a field that ${other.name} sets to a zero value, which the API server drops, and Gatekeeper does not`
     : undefined;
 };
 
-const keepsOldRequests: Conflict = (one, other, all) => {
-  const [own, others] = [one, other].map(({ spec }) => spec.at('parameters', 'assign').value);
-  const setLimits = [one, other].every(({ defaults }) => defaults.includes('requests'));
-  const canFollow = other.name < one.name || isLate(one, all);
+/** `mutator` replaces a limit that `other` has set, after the API server has made that the default of `requests`. */
+const keepsOldRequests: Conflict = (mutator, other, all) => {
+  const [assigned, otherAssigned] = [mutator, other].map(({ spec }) => spec.at('parameters', 'assign').value);
+  const setLimits = [mutator, other].every(({ defaults }) => defaults.includes('requests'));
+  const canFollow = other.name < mutator.name || isLate(mutator, all);
+
   return setLimits &&
     canFollow &&
-    overwrites(one) &&
-    overlap(one.segments, other.segments) &&
-    !isDeepStrictEqual(own, others)
+    overwrites(mutator) &&
+    overlap(mutator.segments, other.segments) &&
+    !isDeepStrictEqual(assigned, otherAssigned)
     ? `it replaces a limit that ${other.name} sets, and the API server has copied that to \`requests\` by then: let their \`match\` exclude each other`
     : undefined;
 };
 
-/** The default of `imagePullPolicy` depends on this. */
+/**
+ * Whether an image has the tag `latest`, or neither a tag nor a digest. The default of `imagePullPolicy` depends on
+ * that.
+ */
 function isLatest(image: string): boolean {
   return !/@|:(?!latest$)[^/]*$/.test(image);
 }
 
-const keepsOldPullPolicy: Conflict = (one, other) => {
-  const [, image] = /"image": "([^"]*)"/.exec(one.cel) ?? [];
+/** `mutator` adds a container, and `other` changes its tag so that it should have had another `imagePullPolicy`. */
+const keepsOldPullPolicy: Conflict = (mutator, other) => {
+  const [, image] = /"image": "([^"]*)"/.exec(mutator.cel) ?? [];
   const parameters = other.spec.at('parameters');
   const changed = parameters.at('assignTag').value ?? parameters.at('assign', 'value').value;
-  if (image === undefined || one.cel.includes('imagePullPolicy') || typeof changed !== 'string') return undefined;
-  const isReplaced = endsIn(other, 'image') && overwrites(other) && overlap(one.segments, other.segments);
+  if (image === undefined || mutator.cel.includes('imagePullPolicy') || typeof changed !== 'string') return undefined;
+
+  const isReplaced = endsIn(other, 'image') && overwrites(other) && overlap(mutator.segments, other.segments);
   return isReplaced && isLatest(image) !== isLatest(changed)
     ? `it can add a container, whose \`imagePullPolicy\` the API server derives before ${other.name} changes the tag: set that field too, or add a \`MustExist\` test`
     : undefined;
@@ -146,14 +165,18 @@ function matchesNamespaces({ resources, spec }: Mutator): boolean {
   );
 }
 
-const missesNamespaceLabel: Conflict = (one, other) =>
-  [one, other].every(matchesNamespaces) && addsLabelOf(other, one.spec.at('match', 'namespaceSelector'))
+/** `mutator` selects Namespaces by a label that `other` adds to them. */
+const missesNamespaceLabel: Conflict = (mutator, other) =>
+  [mutator, other].every(matchesNamespaces) && addsLabelOf(other, mutator.spec.at('match', 'namespaceSelector'))
     ? `its \`namespaceSelector\` reads a label that ${other.name} adds to a Namespace, and a native selector does not see that: set \`scope: Namespaced\` if it is not meant for Namespaces`
     : undefined;
 
-/** Whether it can wait for the second run: something that enables it comes after it, or waits itself. */
-function isLate(one: Mutator, all: readonly Mutator[]): boolean {
-  const waiting = new Set([one]);
+/**
+ * Whether a mutator may take effect only in the second run, because one that enables it comes after it, or is late
+ * itself.
+ */
+function isLate(mutator: Mutator, all: readonly Mutator[]): boolean {
+  const waiting = new Set([mutator]);
   // A Set's iterator also visits what is added meanwhile.
   for (const reader of waiting)
     for (const writer of all.filter((other) => mayMeet(other, reader) && enables(other, reader))) {
@@ -163,8 +186,9 @@ function isLate(one: Mutator, all: readonly Mutator[]): boolean {
   return false;
 }
 
-const needsThirdRun: Conflict = (one, other, all) =>
-  other.name > one.name && enables(other, one) && isLate(other, all)
+/** `mutator` waits for `other`, which comes after it and takes effect only in the second run. */
+const needsThirdRun: Conflict = (mutator, other, all) =>
+  other.name > mutator.name && enables(other, mutator) && isLate(other, all)
     ? `it waits for ${other.name}, which waits for another mutator, and native policies run only twice: give it a name that sorts after that one`
     : undefined;
 
@@ -185,10 +209,12 @@ export function withInterplayChecked(entries: readonly Entry[]): readonly Entry[
     .map(mutatorOf)
     .sort((a, b) => order(a.name, b.name));
   return entries.map((entry) => {
-    const one = mutators.find((mutator) => mutator.entry === entry);
-    const others = one ? mutators.filter((other) => mayMeet(one, other)) : [];
+    const mutator = mutators.find((candidate) => candidate.entry === entry);
+    if (!mutator) return entry;
+
+    const others = mutators.filter((other) => mayMeet(mutator, other));
     const [reason] = others.flatMap((other) =>
-      CONFLICTS.flatMap((conflict) => (one && conflict(one, other, mutators)) ?? []),
+      CONFLICTS.flatMap((conflict) => conflict(mutator, other, mutators) ?? []),
     );
     return reason === undefined ? entry : { ...entry, ...leftOut(entry.source, reason) };
   });

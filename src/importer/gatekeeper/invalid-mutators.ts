@@ -1,4 +1,7 @@
-/** Mutators that Gatekeeper refuses, and so never applies (Gatekeeper pkg/mutation/mutators, `MutatorFor…`). */
+/**
+ * Recognises mutators that Gatekeeper refuses, and so never applies (Gatekeeper pkg/mutation/mutators, `MutatorFor…`).
+ * Importing one would begin to change objects that nothing has changed so far.
+ */
 
 import { isObject, own } from '#engine/values';
 import type { Input } from '../input.ts';
@@ -19,6 +22,7 @@ export function refuseInvalid(mutator: Input, segments: readonly Segment[]): voi
   if (fault !== undefined) mutator.refuse(`Gatekeeper refuses it, so it has no effect there: ${fault}`);
 }
 
+/** Returns the first reason for which Gatekeeper refuses a mutator, or `undefined`. */
 function faultOf(mutator: Input, segments: readonly Segment[]): string | undefined {
   const { kind, name } = mutator.manifest;
   const parameters = mutator.at('spec', 'parameters');
@@ -41,7 +45,10 @@ function metadataFault(segments: readonly Segment[], value: Input): string | und
   return value.isGiven && typeof value.value !== 'string' ? 'the value must be a string' : undefined;
 }
 
-/** For a `location` that ends with an item of a list, such as `spec.volumes[name: ca]`. */
+/**
+ * Checks an Assign whose `location` ends with an item of a list, such as `spec.volumes[name: ca]`. Its value must keep
+ * that key.
+ */
 function itemFault({ field, key }: Segment, { value }: Input): string | undefined {
   if (key === null) return '`location` must not end with `*`';
   return isObject(value) && own(value, field) === key
@@ -52,8 +59,10 @@ function itemFault({ field, key }: Segment, { value }: Input): string | undefine
 function imageFault(parameters: Input): string | undefined {
   const given = IMAGE_PARTS.filter(([name]) => !parameters.at(name).isEmpty);
   if (given.length === 0) return 'it has none of `assignDomain`, `assignPath` and `assignTag`';
+
   const wrong = given.find(([name, pattern]) => !pattern.test(parameters.at(name).string()));
   if (wrong) return `\`${wrong[0]}\` must be like ${wrong[2]}`;
+
   const beginsWithDomain = /^(?:[^/]*\.[^/]*|localhost)\//.test(parameters.at('assignPath').string());
   return beginsWithDomain && parameters.at('assignDomain').isEmpty
     ? '`assignPath` begins like a domain, so it needs `assignDomain`'

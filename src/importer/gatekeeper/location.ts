@@ -1,4 +1,9 @@
-/** `location` and `pathTests` of a mutator: the walk to the field that it changes (Gatekeeper pkg/mutation/mutators/core). */
+/**
+ * Translates the `location` and `pathTests` of a mutator to patch steps (Gatekeeper pkg/mutation/mutators/core).
+ *
+ * Gatekeeper walks along the location, and creates what is missing. For `spec.a.b`, the steps change `b` if it is
+ * there, add `b` if only `a` is, and add `a: {b: …}` otherwise. mutator.ts says what happens at the end of the path.
+ */
 
 import type { Input } from '../input.ts';
 import { listOf, mapOf, TRUE } from '../ir/expr.ts';
@@ -26,10 +31,15 @@ export interface Segment {
 const WORD = String.raw`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[\w-]+`;
 const SEGMENT = new RegExp(String.raw`(?:^|\.)\s*(${WORD})\s*|\[\s*(${WORD})\s*:\s*(${WORD}|\*)\s*\]`, 'gy');
 
+/**
+ * Parses a location. `spec.containers[name: *].image` has four segments, of which the third is `[name: *]`. Throws
+ * `Unsupported`.
+ */
 export function segmentsOf(input: Input): readonly Segment[] {
   const found = [...input.string().matchAll(SEGMENT)];
   if (found.length === 0 || found.map(([text]) => text).join('') !== input.string())
     input.refuse('expected a path such as `spec.containers[name: *].image`');
+
   const word = (text: string): string => (/^["']/.test(text) ? text.slice(1, -1).replace(/\\(.)/g, '$1') : text);
   return found.map(([, field, keyField = '', key = '']) =>
     field
@@ -40,14 +50,15 @@ export function segmentsOf(input: Input): readonly Segment[] {
 
 export interface Walk {
   readonly segments: readonly Segment[];
-  /** By the index of a segment: whether it must exist, or must not. */
+  /** By the index of a segment: true if it must exist, and false if it must not. */
   readonly tests: ReadonlyMap<number, boolean>;
-  /** The steps for the field if it is there. */
+  /** Builds the steps for the end of the path, where that is there. */
   readonly update: (target: Target) => readonly Step[];
-  /** Its value if it is not there; absent if nothing is created. */
+  /** The value for the end of the path, where that is missing. Without it, nothing is created. */
   readonly fresh: Expr | undefined;
 }
 
+/** Reads `pathTests`. Refuses one that is no prefix of the location, or that contradicts another. */
 export function pathTestsOf(list: Input, segments: readonly Segment[]): Walk['tests'] {
   const tests = list.items().map((item) => {
     const { subPath, condition } = item.fields(['subPath', 'condition']);
@@ -56,19 +67,25 @@ export function pathTestsOf(list: Input, segments: readonly Segment[]): Walk['te
       subPath.refuse('expected a prefix of `location`');
     return [prefix.length - 1, condition.choice(['MustExist', 'MustNotExist']) === 'MustExist'] as const;
   });
+
   const byDepth = new Map(tests);
   if (tests.some(([depth, mustExist]) => byDepth.get(depth) !== mustExist))
     list.refuse('Gatekeeper refuses it, so it has no effect there: a path has both MustExist and MustNotExist');
   return byDepth;
 }
 
+/**
+ * Builds the steps for the segments from `depth` on. `parent` is the place that those before it lead to, and must be
+ * present.
+ */
 export function walkSteps(walk: Walk, parent: Target, depth = 0): readonly Step[] {
   const segment = walk.segments[depth];
   if (!segment) return walk.update(parent);
   const inside = (target: Target): readonly Step[] =>
     walk.tests.get(depth) === false ? [] : walkSteps(walk, { ...target, present: TRUE }, depth + 1);
-  const value = created(walk, depth);
+  const value = valueToCreate(walk, depth);
   const { field, key } = segment;
+
   if (key === undefined) {
     const child = childOf(parent, field);
     return [
@@ -76,21 +93,31 @@ export function walkSteps(walk: Walk, parent: Target, depth = 0): readonly Step[
       ...(value ? [patchStep('add', child.pointer, value, not(child.present))] : []),
     ];
   }
+
+  // A list: go into each item that has the key, and append one if none has.
   const iteration = iterationOver(parent.expr);
   const item = itemTarget(parent, iteration.index, known(iteration.item));
-  const hasKey = key === null ? TRUE : satisfies(fieldOf(item, field), (one) => compare(one, '==', key));
+  const hasKey = key === null ? TRUE : satisfies(fieldOf(item, field), (itemKey) => compare(itemKey, '==', key));
   const appended = value
     ? [patchStep('add', concat(parent.pointer, '/-'), value, not(inSomeTurn(iteration, hasKey)))]
     : [];
   return [repeated(iteration, hasKey, inside(item)), ...appended];
 }
 
-/** The value for a segment that is missing, with all that is below it. */
-function created(walk: Walk, depth: number): Expr | undefined {
+/**
+ * Builds the value for a missing segment, with all that is below it. Returns `undefined` if nothing may be created:
+ * this segment or a later one has the key `*` or must exist, or the mutator has no `fresh` value.
+ */
+function valueToCreate(walk: Walk, depth: number): Expr | undefined {
   const [segment, next] = walk.segments.slice(depth);
   if (!segment || segment.key === null || walk.tests.get(depth)) return undefined;
   if (!next) return walk.fresh;
-  const inner = created(walk, depth + 1);
-  if (!inner || next.key !== undefined) return inner && listOf([inner]);
-  return mapOf([...(segment.key === undefined ? [] : [[segment.field, segment.key] as const]), [next.field, inner]]);
+
+  const inner = valueToCreate(walk, depth + 1);
+  if (!inner) return undefined;
+  if (next.key !== undefined) return listOf([inner]);
+
+  // A new item of a list also gets the key that selects it.
+  const keyEntry = segment.key === undefined ? [] : [[segment.field, segment.key] as const];
+  return mapOf([...keyEntry, [next.field, inner]]);
 }

@@ -1,4 +1,10 @@
-/** Assign, AssignMetadata, ModifySet and AssignImage (Gatekeeper pkg/mutation/mutators). */
+/**
+ * Translates Gatekeeper's mutators (Assign, AssignMetadata, ModifySet and AssignImage) to the drafts of mutating
+ * policies with a JSON Patch (Gatekeeper pkg/mutation/mutators).
+ *
+ * location.ts builds the steps along the `location`. A *setter* here says what each kind does at its end. An Assign of
+ * `spec.dnsPolicy` replaces that field if it is there, and adds it otherwise.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { isList, type Json, stringAt } from '#engine/values';
@@ -33,7 +39,10 @@ import { storedValue, typeFault } from './stored-value.ts';
 const RUNS_AGAIN =
   'unlike Gatekeeper, it runs again after later webhooks, and also changes what they add, such as sidecars: unless it needs the result of a later mutator, `reinvocationPolicy: Never` prevents that';
 
-/** `stored` gives a value as the API server stores it at the location, for each kind. */
+/**
+ * Reads the `parameters` of one kind of mutator. `stored` returns a value as the API server stores it at the location,
+ * once for each matched kind.
+ */
 type Setter = (
   parameters: Input,
   subject: MatchedRequest,
@@ -50,6 +59,7 @@ const SETTERS: ReadonlyMap<string, Setter> = new Map<string, Setter>([
 /** The operations that Gatekeeper's mutating webhook handles. */
 const MUTATED: readonly string[] = ['CREATE', 'UPDATE'];
 
+/** Translates a mutator to one draft, or to none if it has no effect. Throws `Unsupported`. */
 export function fromMutator(mutator: Input, inventory: Inventory, note: Note): readonly Draft[] {
   const { kind, name } = mutator.manifest;
   const setter = SETTERS.get(kind) ?? refuse(`the kind \`${kind}\` is not known`);
@@ -67,25 +77,31 @@ export function fromMutator(mutator: Input, inventory: Inventory, note: Note): r
     note('it has no effect: Gatekeeper mutates only on CREATE and UPDATE');
     return [];
   }
+
   const subject = subjectFor(selectors, operations, inventory, note);
   noteUnresolved(subject.resources, note);
   const { matchConstraints, conditions } = gatekeeperSelection(match, subject, 'mutation-webhook', inventory);
+
   const segments = segmentsOf(location);
   refuseInvalid(mutator, segments);
   const stored = (value: Json): readonly Json[] => {
-    for (const fault of selectors.flatMap((one) => typeFault(one, segments, value) ?? []))
+    for (const fault of selectors.flatMap((selector) => typeFault(selector, segments, value) ?? []))
       note(`the API server refuses each object that gets its value, as it does with Gatekeeper: ${fault}`);
-    return location.within(() => selectors.map((one) => storedValue(one, segments, value)));
+    return location.within(() => selectors.map((selector) => storedValue(selector, segments, value)));
   };
   const walk = {
     segments,
     tests: pathTestsOf(parameters.at('pathTests'), segments),
     ...setter(parameters, subject, stored),
   };
-  // The API server runs a policy again only if it has run before. So a label that another mutator adds is tested inside the mutation.
-  const late = waitsForLabel(match, inventory) ? conditions.filter((one) => one.name === 'labels') : [];
+
+  // The API server runs a policy again only if it has run before. So a label that another mutator adds is tested inside
+  // the mutation.
+  const lateConditions = waitsForLabel(match, inventory)
+    ? conditions.filter((condition) => condition.name === 'labels')
+    : [];
   const steps = walkSteps(walk, { ...known(subject.object), pointer: literal('') });
-  const patch = patchOf(onlyIf(and(...late.map(({ expression }) => expression)), steps));
+  const patch = patchOf(onlyIf(and(...lateConditions.map(({ expression }) => expression)), steps));
   if (same(simplify(patch), EMPTY)) {
     note('it has no effect: no object passes its `match` and `pathTests` and still needs the change');
     return [];
@@ -101,7 +117,7 @@ export function fromMutator(mutator: Input, inventory: Inventory, note: Note): r
       spec: { failurePolicy: 'Fail', reinvocationPolicy: 'IfNeeded', matchConstraints },
       conditions: [
         { name: 'apply-to', expression: isMetadata ? TRUE : appliesTo(applyTo, operations, subject) },
-        ...conditions.filter((one) => !late.includes(one)),
+        ...conditions.filter((condition) => !lateConditions.includes(condition)),
       ],
       mutations: [{ patchType: 'JSONPatch', expression: patch }],
       bindings: [{}],
@@ -120,6 +136,7 @@ function kindsFor(operation: string, applyTo: Input): readonly KindSelector[] {
   });
 }
 
+/** Builds the test of `applyTo`, whose kinds can differ between CREATE and UPDATE. */
 function appliesTo(applyTo: Input, operations: readonly string[], subject: MatchedRequest): Expr {
   const [first = TRUE, second = first] = operations.map((operation) => kindTest(kindsFor(operation, applyTo), subject));
   return same(first, second) ? first : choose(isOneOf(subject.operation, ['CREATE']), first, second);
@@ -132,7 +149,7 @@ export function selectedLabels(selector: Input): readonly string[] {
     ...selector
       .at('matchExpressions')
       .items()
-      .map((one) => one.at('key').string()),
+      .map((requirement) => requirement.at('key').string()),
   ];
 }
 
@@ -144,6 +161,7 @@ function waitsForLabel(match: Input, inventory: Inventory): boolean {
   return selectedLabels(match.at('labelSelector')).some((key) => locations.includes(`metadata.labels.${key}`));
 }
 
+/** Expands an entry of `applyTo` to a selector for each group, version and kind. */
 export function appliedKinds(input: Input): readonly KindSelector[] {
   const { groups, versions, kinds } = input.fields(['groups', 'versions', 'kinds'], ['operations']);
   return groups
@@ -155,6 +173,7 @@ export function appliedKinds(input: Input): readonly KindSelector[] {
     );
 }
 
+/** The setter of an Assign: a constant, or the object's name or namespace. */
 function assign(...[parameters, subject, stored]: Parameters<Setter>): ReturnType<Setter> {
   const { value, fromMetadata, externalData } = parameters
     .fields(['assign'], ['pathTests'])
@@ -162,7 +181,8 @@ function assign(...[parameters, subject, stored]: Parameters<Setter>): ReturnTyp
   if (externalData.isGiven) externalData.refuse('look-up: a native policy cannot call a provider');
   if (value.isGiven === fromMetadata.isGiven)
     parameters.refuse('expected either `assign.value` or `assign.fromMetadata`');
-  // It refuses a field that the kind lacks.
+
+  // Only called for its checks: it refuses a field that the kind lacks.
   stored(value.value ?? '');
   const fresh = value.isGiven
     ? literal(value.value)
@@ -170,40 +190,44 @@ function assign(...[parameters, subject, stored]: Parameters<Setter>): ReturnTyp
   return { fresh, update: ({ pointer }) => [patchStep('replace', pointer, fresh)] };
 }
 
+/** The setter of a ModifySet: `merge` appends each value that the list lacks, and `prune` removes the values. */
 function modifySet(...[parameters, , stored]: Parameters<Setter>): ReturnType<Setter> {
   const { operation, values } = parameters.fields(['operation', 'values'], ['pathTests']);
   const given = values.fields(['fromList']).fromList.items();
   const distinct = (all: readonly Expr[]): readonly Expr[] =>
     all.filter((item, index) => all.findIndex((other) => same(other, item)) === index);
   const items = distinct(given.map(({ value }) => literal(value)));
+
   // An item that was added has its defaults by the next run, and must not be added again.
-  const isThere = (item: Expr, list: Expr): Expr => {
-    const { value = null } = given.find((one) => same(literal(one.value), item)) ?? {};
-    const forms = stored([value]).flatMap((some) => (isList(some) ? some.slice(0, 1) : []));
+  const isListed = (item: Expr, list: Expr): Expr => {
+    const { value = null } = given.find((input) => same(literal(input.value), item)) ?? {};
+    const forms = stored([value]).flatMap((storedList) => (isList(storedList) ? storedList.slice(0, 1) : []));
     const defaulted = forms.filter((form) => !isDeepStrictEqual(form, value));
     return or(...distinct([item, ...defaulted.map((form) => literal(form))]).map((form) => isIn(form, list)));
   };
+
   if (operation.choice(['merge', 'prune'], 'merge') === 'merge')
     return {
       fresh: listOf(items),
       update: ({ expr, pointer }) =>
-        items.map((item) => patchStep('add', concat(pointer, '/-'), item, not(isThere(item, expr)))),
+        items.map((item) => patchStep('add', concat(pointer, '/-'), item, not(isListed(item, expr)))),
     };
+
   const update = (list: Target): readonly Step[] => {
     const iteration = iterationOver(list.expr);
-    return [
-      repeated(
-        iteration,
-        isIn(iteration.item, listOf(items)),
-        [patchStep('remove', itemTarget(list, iteration.index).pointer)],
-        true,
-      ),
-    ];
+    const isPruned = isIn(iteration.item, listOf(items));
+    const removal = patchStep('remove', itemTarget(list, iteration.index).pointer);
+
+    // From the last item to the first, so that a removal does not shift the indexes of the others.
+    return [repeated(iteration, isPruned, [removal], true)];
   };
   return { fresh: undefined, update };
 }
 
-/** An image is `[domain/]path[:tag][@digest]`; `assignTag` replaces both tag and digest. */
+/**
+ * The setter of an AssignImage, which replaces parts of `[domain/]path[:tag][@digest]`. `assignTag` replaces both tag
+ * and digest.
+ */
 function assignImage(parameters: Input): ReturnType<Setter> {
   const { assignDomain, assignPath, assignTag } = parameters.fields(
     ['assignDomain', 'assignPath', 'assignTag'],
@@ -211,11 +235,11 @@ function assignImage(parameters: Input): ReturnType<Setter> {
   );
   const changed = (image: Expr): Expr => {
     const domain = method(image, 'find', STRING, '^([^/]*[.:][^/]*|localhost)/');
-    const rest = method(image, 'substring', STRING, sizeOf(domain));
+    const afterDomain = method(image, 'substring', STRING, sizeOf(domain));
     return concat(
       assignDomain.isEmpty ? domain : `${assignDomain.string()}/`,
-      assignPath.string() || method(rest, 'find', STRING, '^[^:@]*'),
-      assignTag.string() || method(rest, 'find', STRING, '[:@].*'),
+      assignPath.string() || method(afterDomain, 'find', STRING, '^[^:@]*'),
+      assignTag.string() || method(afterDomain, 'find', STRING, '[:@].*'),
     );
   };
   return { fresh: changed(literal('')), update: ({ expr, pointer }) => [patchStep('replace', pointer, changed(expr))] };

@@ -1,5 +1,6 @@
-/** Shipped policy → kinds of constraints, without `K8s`. */
+/** Suggests a shipped policy for a constraint that cannot be translated. */
 
+/** By the name of a shipped policy: the kinds of gatekeeper-library that it resembles, without `K8s`. */
 export const NEAREST: Readonly<Record<string, readonly string[]>> = {
   'anonymous-access': ['DisallowAnonymous'],
   'default-service-account': ['PSPAutomountServiceAccountTokenPod'],
@@ -35,7 +36,10 @@ export const NEAREST: Readonly<Record<string, readonly string[]>> = {
   'service-types': ['BlockLoadBalancer', 'BlockNodePort'],
 };
 
-/** What to add to the reason why a constraint of this kind is left out; empty if no shipped policy is like it. */
+/**
+ * Returns the text to append to the reason why a constraint of this kind is left out. It is empty if no shipped policy
+ * is like it.
+ */
 export function nearestPolicy(kind: string): string {
   const [name] = Object.entries(NEAREST).find(([, kinds]) => kinds.includes(kind.replace(/^K8s/, ''))) ?? [];
   return name ? `; the nearest shipped policy is \`postern add ${name}\`` : '';

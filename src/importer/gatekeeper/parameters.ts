@@ -1,21 +1,21 @@
-/** The parameters of a constraint, by the schema of its template. */
+/** Reads the parameters of a constraint, as a cluster would store them under the schema of its template. */
 import { withDefaults } from '#engine/kubernetes';
 import { isList, isObject, type Json, objectAt, own, stringAt } from '#engine/values';
 import type { Input, Note } from '../input.ts';
 import { compact } from '../native.ts';
 
-/** `null` for a constraint without any. The API server only fills in defaults below a field that is there, or has a default itself. */
+/**
+ * Returns the parameters with the schema's defaults, or `null` for a constraint without any. A value of the wrong type
+ * only gets a note. The API server only fills in defaults below a field that is there, or has a default itself.
+ */
 export function parametersOf(parameters: Input, crd: Input, note: Note): Json {
   const schema = crd.at('spec', 'validation', 'openAPIV3Schema').object();
-  const [misfit] = misfitsIn(parameters.value, schema, 'parameters');
-  if (misfit !== undefined)
-    note(`${misfit}. A cluster refuses this constraint, so correct it before you enforce the policy`);
-  return (
-    own(
-      withDefaults(compact({ parameters: parameters.value }), { properties: { parameters: schema } }),
-      'parameters',
-    ) ?? null
-  );
+  const [typeError] = typeErrorsIn(parameters.value, schema, 'parameters');
+  if (typeError !== undefined)
+    note(`${typeError}. A cluster refuses this constraint, so correct it before you enforce the policy`);
+
+  const spec = withDefaults(compact({ parameters: parameters.value }), { properties: { parameters: schema } });
+  return own(spec, 'parameters') ?? null;
 }
 
 const TYPES: Readonly<Record<string, (value: Json) => boolean>> = {
@@ -27,15 +27,25 @@ const TYPES: Readonly<Record<string, (value: Json) => boolean>> = {
   number: (value) => !isObject(value) && !isList(value) && !['string', 'boolean'].includes(typeof value),
 };
 
-/** A sentence for each value of another type than the schema says. The API server drops a null. */
-function misfitsIn(value: Json, schema: Json | undefined, path: string): readonly string[] {
+/**
+ * Returns a sentence for each value of another type than the schema says. A null is none, because the API server drops
+ * it.
+ */
+function typeErrorsIn(value: Json, schema: Json | undefined, path: string): readonly string[] {
   if (value === null || !isObject(schema)) return [];
+
   const type = stringAt(schema, 'type');
   if (Object.hasOwn(TYPES, type) && !TYPES[type]?.(value))
     return [`\`${path}\` is not of the type ${type}, which its template asks for`];
-  if (isList(value)) return value.flatMap((item, index) => misfitsIn(item, own(schema, 'items'), `${path}[${index}]`));
+  if (isList(value))
+    return value.flatMap((item, index) => typeErrorsIn(item, own(schema, 'items'), `${path}[${index}]`));
   if (!isObject(value)) return [];
+
   return Object.entries(value).flatMap(([field, inner]) =>
-    misfitsIn(inner, objectAt(schema, 'properties', field) ?? own(schema, 'additionalProperties'), `${path}.${field}`),
+    typeErrorsIn(
+      inner,
+      objectAt(schema, 'properties', field) ?? own(schema, 'additionalProperties'),
+      `${path}.${field}`,
+    ),
   );
 }

@@ -1,4 +1,8 @@
-/** What the API server makes of a value that a mutator writes: it decodes the object, and fills in defaults, after each native mutation. */
+/**
+ * Finds out what the API server makes of a value that a mutator writes. After each native mutation it decodes the
+ * object and fills in defaults. This builds a smallest object with the value at the mutator's location, and runs it
+ * through the simulated API server.
+ */
 import type { Intake } from '#authoring/intake';
 import { kindsOf } from '#authoring/simulate';
 import { isList, isObject, type Json, once, own } from '#engine/values';
@@ -9,8 +13,11 @@ import type { Segment } from './location.ts';
 const builtinKinds = once(() => kindsOf({}));
 
 /**
- * The value at a location of an object of this kind, with its defaults. It is unchanged for a custom kind. Throws `Unsupported` for a
- * field that the kind lacks: behind Gatekeeper the API server drops that, and after a native mutation it refuses the object.
+ * Returns the value with the defaults that it gets at this location. It is unchanged for a custom kind, and if the API
+ * server drops or rejects it.
+ *
+ * Throws `Unsupported` for a field that the kind lacks: behind Gatekeeper the API server drops that, and after a native
+ * mutation it refuses the object.
  */
 export function storedValue(kind: KindSelector, segments: readonly Segment[], value: Json): Json {
   return decoded(kind, segments, value) ?? value;
@@ -21,13 +28,17 @@ export function isDropped(kind: KindSelector, segments: readonly Segment[], valu
   return decoded(kind, segments, value) === undefined;
 }
 
-/** The API server's error for a value of the wrong type. It has none if the keys of the location are at fault. */
+/**
+ * Returns the API server's error for a value of the wrong type. It is `undefined` if the object fails with `null` too,
+ * because the keys of the location are then at fault.
+ */
 export function typeFault(kind: KindSelector, segments: readonly Segment[], value: Json): string | undefined {
-  const taken = takenIn(kind, segments, value);
-  return 'error' in taken && !('error' in takenIn(kind, segments, null)) ? taken.error : undefined;
+  const created = createWithValue(kind, segments, value);
+  return 'error' in created && !('error' in createWithValue(kind, segments, null)) ? created.error : undefined;
 }
 
-function takenIn(
+/** Creates an object with only this value in the simulated API server. A key `*` becomes `any`. */
+function createWithValue(
   { group, version, kind }: KindSelector,
   segments: readonly Segment[],
   value: Json,
@@ -44,16 +55,22 @@ function takenIn(
   );
 }
 
+/**
+ * Reads the value back from the created object. Returns `undefined` if it was dropped, and `value` if the object was
+ * rejected.
+ */
 function decoded(selector: KindSelector, segments: readonly Segment[], value: Json): Json | undefined {
-  const taken = takenIn(selector, segments, value);
-  if ('error' in taken) return value;
-  const unknown = taken.warnings.find((warning) => warning.includes('unknown field'));
+  const created = createWithValue(selector, segments, value);
+  if ('error' in created) return value;
+
+  const unknown = created.warnings.find((warning) => warning.includes('unknown field'));
   if (unknown !== undefined)
     refuse(
       `a ${selector.kind} has an ${unknown}, so Gatekeeper's change has no effect: correct \`location\` or the value`,
     );
+
   return segments.reduce((outer: Json | undefined, { field, key }) => {
     if (key !== undefined) return isList(outer) ? outer[0] : undefined;
     return isObject(outer) ? own(outer, field) : undefined;
-  }, taken.object);
+  }, created.object);
 }

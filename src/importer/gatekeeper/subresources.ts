@@ -1,4 +1,7 @@
-/** Gatekeeper matches by the kind of the object that a request sends. For a subresource, that can be another than the resource has. */
+/**
+ * Maps the kinds of a constraint to subresources. Gatekeeper matches by the kind of the object that a request sends,
+ * and a native policy by the resource. So a constraint on `PodExecOptions` must match `pods/exec`.
+ */
 
 import type { KindSelector } from '../kinds.ts';
 
@@ -40,14 +43,17 @@ export const SUBRESOURCES: readonly Subresource[] = [
   },
 ];
 
-/** The kinds that a subresource sends although it changes only one field of them, each with that field. */
+/**
+ * The kinds that a subresource sends although it changes only one of their fields. Each has a pattern that finds that
+ * field in a template's code.
+ */
 const FIELD_UPDATES: Readonly<Record<string, RegExp>> = { Pod: /\bresources\b/, Service: /\bstatus\b/ };
 
 function rowFor(selector: KindSelector): Subresource | undefined {
   return SUBRESOURCES.find(({ group, kind }) => kind === selector.kind && [group, '*'].includes(selector.group));
 }
 
-/** The selector itself, or those of the subresources that send its kind. */
+/** Replaces a selector with those of the subresources that send its kind. Any other is returned as it is. */
 export function withSubresources(selector: KindSelector): readonly KindSelector[] {
   const row = rowFor(selector);
   if (!row || Object.hasOwn(FIELD_UPDATES, row.kind)) return [selector];
