@@ -1,6 +1,10 @@
 /**
- * `postern check --compare`: holds postern's findings for the stored objects of one cluster against those of Kyverno
- * and Gatekeeper. It only reads.
+ * Runs `postern check --compare` for one cluster: it compares postern's findings for the stored objects with those that
+ * Kyverno and Gatekeeper have reported. It only reads.
+ *
+ * Each original rule is paired with the policies that name it. own-results.ts judges each stored object, and the pair's
+ * `Tally` compares that with the old engine's report. A mutation has no report: an object that the original has seen
+ * must need no further change.
  */
 
 import { type LiveCluster, objectsInCluster, type PolicySet, type Targets } from '#authoring/check';
@@ -36,7 +40,10 @@ interface Mutation extends Pair {
   readonly changedAt: number;
 }
 
-/** `policies` are those that the cluster gets, with the objects of their files. Throws `InputError`. */
+/**
+ * Returns a comparison for each original rule, and for each imported policy whose original is gone. The `PolicySet` has
+ * the policies that the cluster gets, with the objects of their files. Throws `InputError`.
+ */
 export async function compareEngines(
   { context, reader: client }: Pick<LiveCluster, 'context' | 'reader'>,
   targets: Pick<Targets, 'surroundings'>,
@@ -84,6 +91,7 @@ function isBound({ name, isMutating }: ImportedPolicy, compiled: CompiledPolicie
   return policies.some((policy) => policy.name === name && policy.bindings.length > 0);
 }
 
+/** Finds the policies for a rule, and starts its tally. A rule without any cannot be compared. */
 function pairOf(rule: OriginalRule, imported: readonly ImportedPolicy[]): Pair {
   const policies = imported
     .filter(
@@ -161,6 +169,10 @@ function rulesOf(pair: Pair, compiled: CompiledPolicies): readonly NamedRule[] {
   return boundRules(onlyPoliciesOf([pair], compiled));
 }
 
+/**
+ * Builds rules for the kinds of the reported violators, so that those are listed even if postern's policy does not
+ * match them.
+ */
 function violatorRules({ kinds }: RuleReport): readonly NamedRule[] {
   return groupsOf(kinds, ({ group, kind }) => `${group}/${kind}`).map(([{ group, kind }]) => ({
     apiGroups: [group],
@@ -194,7 +206,9 @@ const STRONGEST_FIRST: readonly OwnResult['verdict'][] = [
   'pass',
 ];
 
-/** One rule can have become several policies. `undefined` if none of them matches the object. */
+/**
+ * Picks the most severe result among the policies of one rule. Returns `undefined` if none of them matches the object.
+ */
 function strongest(results: OwnResults, policies: readonly string[]): OwnResult | undefined {
   const rank = ({ verdict }: OwnResult): number => STRONGEST_FIRST.indexOf(verdict);
   return policies.flatMap((name) => results.get(name) ?? []).sort((first, second) => rank(first) - rank(second))[0];
@@ -207,7 +221,7 @@ function comparisonOf({ original, isMutating, policies, tally }: Pair): RuleComp
   return { ...original, isMutating, policies, ...tally.result(withoutObjects) };
 }
 
-/** The comparisons for imported policies whose original is not in the cluster. */
+/** Builds the comparisons for imported policies whose original is not in the cluster. */
 function withoutOriginal(imported: readonly ImportedPolicy[], pairs: readonly Pair[]): readonly RuleComparison[] {
   const present = new Set(pairs.map(({ original }) => originalKey(original)));
   const orphans = imported.filter(({ original }) => !present.has(originalKey(original)));

@@ -14,19 +14,27 @@ export interface ReportOptions {
 type Comparisons = readonly InCluster<readonly RuleComparison[]>[];
 
 const COLOURS = { equal: 'green', differs: 'red', 'not compared': 'yellow' } as const;
-const MOST_LISTED = 10;
+const MAX_LISTED = 10;
 
-/** Exit code 1: a rule differs. 3: none does, but a rule or a cluster was not compared. */
+/**
+ * Prints the comparisons, and returns the exit code: 0 if all rules are equal, 1 if one differs, and otherwise 3,
+ * because a rule or a cluster was not compared.
+ */
 export function printComparisons(clusters: Comparisons, { isJson, isVerbose }: ReportOptions, io: Io): ExitCode {
   if (isJson) {
-    const all = clusters.map((own) => ('found' in own ? { cluster: own.cluster, rules: own.found } : own));
+    const all = clusters.map((outcome) =>
+      'found' in outcome ? { cluster: outcome.cluster, rules: outcome.found } : outcome,
+    );
     io.out(`${JSON.stringify({ clusters: all }, null, 2)}\n`);
   } else {
-    for (const own of clusters) if ('found' in own) io.out(clusterText(own.cluster, own.found, isVerbose, io));
+    for (const outcome of clusters)
+      if ('found' in outcome) io.out(clusterText(outcome.cluster, outcome.found, isVerbose, io));
     io.out(failuresText(clusters));
   }
 
-  const results = clusters.flatMap((own) => ('found' in own ? own.found.map(({ result }) => result) : 'not compared'));
+  const results = clusters.flatMap((outcome) =>
+    'found' in outcome ? outcome.found.map(({ result }) => result) : 'not compared',
+  );
   if (results.includes('differs')) return 1;
   return results.length > 0 && results.every((result) => result === 'equal') ? 0 : 3;
 }
@@ -50,7 +58,7 @@ function agreement({ equal, violators, isMutating }: RuleComparison): string {
 }
 
 function detailsOf({ differences, causes, isMutating }: RuleComparison, isVerbose: boolean): readonly string[] {
-  const listed = isVerbose ? differences : differences.slice(0, MOST_LISTED);
+  const listed = isVerbose ? differences : differences.slice(0, MAX_LISTED);
   const more = differences.length - listed.length;
 
   const differenceText = ({ object, foundBy, message }: Difference): string =>

@@ -16,6 +16,7 @@ const READS_REQUEST = /userInfo|\bCREATE\b/;
 /** Begins a violation of a workload for the Pod that an ExpansionTemplate has made of it. */
 const EXPANDED = '[Implied by ';
 
+/** Builds the report for a constraint from its last audit. If that cannot be used, the report's `flaw` says why. */
 export function constraintReport(constraint: Manifest, inventory: Inventory): RuleReport {
   return attempt(
     () => readAudit(constraint, inventory),
@@ -37,21 +38,21 @@ function readAudit(constraint: Manifest, inventory: Inventory): RuleReport {
 
   const listed = objectsAt(object, 'status', 'violations');
   const total = Number(valueAt(object, 'status', 'totalViolations'));
-  const cut =
+  const truncation =
     total > listed.length
       ? `Gatekeeper lists only ${listed.length} of its ${total} violations: raise its --constraint-violations-limit`
       : undefined;
 
   const violations = listed.filter((violation) => !stringAt(violation, 'message').startsWith(EXPANDED));
-  const keyOf = (violation: JsonObject): string =>
+  const objectKey = (violation: JsonObject): string =>
     ['group', 'kind', 'namespace', 'name'].map((field) => stringAt(violation, field)).join('/');
-  const messages = new Map(violations.map((violation) => [keyOf(violation), stringAt(violation, 'message')]));
+  const messages = new Map(violations.map((violation) => [objectKey(violation), stringAt(violation, 'message')]));
 
   const exempt = exemptNamespaces('webhook', inventory);
   const unaudited = configuredExemptions('audit', inventory);
   const code = stringifyJson(templates.flatMap((template) => objectsAt(template, 'spec', 'targets').map(codeOf)));
   return {
-    flaw: cut,
+    flaw: truncation,
     excuse: READS_REQUEST.test(code) ? 'it reads the operation or the user, which an audit does not have' : undefined,
     kinds: violations.map((violation) => ({ group: stringAt(violation, 'group'), kind: stringAt(violation, 'kind') })),
     resultFor(stored) {
@@ -65,7 +66,7 @@ function readAudit(constraint: Manifest, inventory: Inventory): RuleReport {
       const message = messages.get([stored.group, stored.kind, stored.namespace, stored.name].join('/'));
       const result = message === undefined ? { verdict: 'none' as const } : { verdict: 'violation' as const, message };
       if (stored.changedAt > auditedAt) return { ...result, doubt: 'they have changed since the last audit' };
-      return message === undefined && cut !== undefined ? { ...result, doubt: cut } : result;
+      return message === undefined && truncation !== undefined ? { ...result, doubt: truncation } : result;
     },
   };
 }
@@ -74,7 +75,10 @@ function codeOf({ rego = null, libs = null, code = null }: JsonObject): JsonObje
   return { rego, libs, code };
 }
 
-/** Gatekeeper writes an audit without violations also for a constraint that it does not evaluate. */
+/**
+ * Says why a constraint's audit proves nothing, or returns `undefined`. Gatekeeper writes an audit without violations
+ * also for a constraint that it does not evaluate.
+ */
 function whyUnusable(constraint: JsonObject, auditedAt: number, changedAt: number, now: number): string | undefined {
   if (Number.isNaN(auditedAt) || valueAt(constraint, 'status', 'totalViolations') === undefined)
     return 'Gatekeeper has not audited it';

@@ -1,4 +1,6 @@
 /**
+ * Finds the objects that Kyverno skips at admission.
+ *
  * Kyverno's background scan ignores `resourceFilters` and the selectors of its webhooks. So its reports have violators
  * that it never sees at admission, such as ReplicaSets and the Pods of kube-system.
  */

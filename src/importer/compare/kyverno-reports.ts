@@ -62,7 +62,7 @@ function isScanned(policy: JsonObject): boolean {
   return !switches.includes(false);
 }
 
-/** The PolicyExceptions that name a policy, in either of their two forms. */
+/** Finds the PolicyExceptions that name a policy, in either of their two forms. */
 function exceptionsFor(policy: string, { documents }: Inventory): readonly JsonObject[] {
   const named = (exception: JsonObject): readonly string[] => [
     ...objectsAt(exception, 'spec', 'exceptions').map((item) => stringAt(item, 'policyName')),
@@ -75,6 +75,9 @@ function exceptionsFor(policy: string, { documents }: Inventory): readonly JsonO
 }
 
 /**
+ * Returns what the reports say of one object for the rule at `index`, with a doubt if that is out of date. `changedAt`
+ * is the last change of the policy or its exceptions.
+ *
  * A rule gives no result for an object that it does not match, or whose `foreach` is empty. That counts only if Kyverno
  * has scanned the object since the policy changed, which the results of other rules show.
  */
@@ -84,11 +87,12 @@ function resultOf(
   stored: StoredObject,
   { changedAt, now }: { readonly changedAt: number; readonly now: number },
 ): ReportedResult {
-  const own = objects.get(stored.uid);
-  const result = own?.byRule[index];
-  if (!own || (!result && own.isCut)) return { verdict: 'none', doubt: "Kyverno's reports have no result for them" };
+  const ofObject = objects.get(stored.uid);
+  const result = ofObject?.byRule[index];
+  if (!ofObject || (!result && ofObject.isCut))
+    return { verdict: 'none', doubt: "Kyverno's reports have no result for them" };
 
-  const time = result?.time ?? own.latest;
+  const time = result?.time ?? ofObject.latest;
   const doubted = (doubt: string): ReportedResult => ({ verdict: result?.verdict ?? 'none', doubt });
   if (time < changedAt) return doubted('Kyverno has not scanned them since the policy or an exception changed');
   if (time < stored.changedAt) return doubted("they have changed since Kyverno's last scan");

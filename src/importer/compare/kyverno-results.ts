@@ -62,19 +62,20 @@ export async function readKyvernoResults(
   // Many objects have the same result. To save memory, each distinct result is stored once.
   const shared = new Map<string, TimedResult>();
 
+  /** Records a result for the object `subject`. A result of any other rule only moves the time of its last scan. */
   const add = (result: JsonObject, subject: JsonObject, isCut: boolean): void => {
     const time = Number(valueAt(result, 'timestamp', 'seconds') ?? 0) * 1_000;
-    const own = resultsOf(objects, stringAt(subject, 'uid'));
-    own.latest = Math.max(own.latest, time);
-    own.isCut ||= isCut;
+    const ofObject = resultsOf(objects, stringAt(subject, 'uid'));
+    ofObject.latest = Math.max(ofObject.latest, time);
+    ofObject.isCut ||= isCut;
 
     const index = indexOf(result);
-    if (index === undefined || (own.byRule[index]?.time ?? -1) > time) return;
+    if (index === undefined || (ofObject.byRule[index]?.time ?? -1) > time) return;
 
     const verdict = VERDICTS.get(stringAt(result, 'result')) ?? 'error';
     const message = verdict === 'violation' ? cutUtf8(stringAt(result, 'message'), MAX_MESSAGE_BYTES) : '';
     // Clone what is kept: V8 may hold a string as a slice of the whole page.
-    own.byRule[index] = orNew(shared, [time, verdict, message].join(), () =>
+    ofObject.byRule[index] = orNew(shared, [time, verdict, message].join(), () =>
       structuredClone({ time, verdict, message }),
     );
 
@@ -106,6 +107,7 @@ export async function readKyvernoResults(
   return { objects, violatorKinds };
 }
 
+/** Returns the record of an object, which it creates if there is none. */
 function resultsOf(objects: Map<string, ObjectResults>, uid: string): ObjectResults {
   const known = objects.get(uid);
   if (known) return known;
@@ -120,9 +122,11 @@ function isOfKyverno(result: JsonObject): boolean {
   return /^kyverno/i.test(stringAt(result, 'source'));
 }
 
-/** Creates the function that finds the index of a result's rule. The rules that autogen has made count as their origin. */
+/**
+ * Creates the function that finds the index of a result's rule. The rules that autogen has made count as their origin.
+ */
 function ruleFinder(rules: readonly Original[]): (result: JsonObject) => number | undefined {
-  const keyOf = (source: string, policy: string, rule: string): string =>
+  const ruleKey = (source: string, policy: string, rule: string): string =>
     source === 'kyverno' ? `${source} ${policy} ${rule}` : `${source} ${policy}`;
 
   const indexes = new Map<string, number>();
@@ -130,10 +134,12 @@ function ruleFinder(rules: readonly Original[]): (result: JsonObject) => number 
   for (const prefix of ['autogen-', 'autogen-cronjob-', '']) {
     rules.forEach(({ kind, name, rule }, index) => {
       const source = rule === undefined ? `kyverno${kind.replace(/^Namespaced/, '').toLowerCase()}` : 'kyverno';
-      indexes.set(keyOf(source, name, prefix ? `${prefix}${rule}`.slice(0, MAX_RULE_NAME) : (rule ?? '')), index);
+      indexes.set(ruleKey(source, name, prefix ? `${prefix}${rule}`.slice(0, MAX_RULE_NAME) : (rule ?? '')), index);
     });
   }
 
   return (result) =>
-    indexes.get(keyOf(stringAt(result, 'source').toLowerCase(), stringAt(result, 'policy'), stringAt(result, 'rule')));
+    indexes.get(
+      ruleKey(stringAt(result, 'source').toLowerCase(), stringAt(result, 'policy'), stringAt(result, 'rule')),
+    );
 }

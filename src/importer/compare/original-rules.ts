@@ -1,4 +1,4 @@
-/** The rules that the old engine runs at admission, as its objects in a cluster have them. */
+/** Lists the rules that the old engine runs at admission, from its objects in a cluster. */
 
 import type { Manifest } from '#compiler/manifest';
 import { type Json, type JsonObject, objectsAt, stringAt, valueAt } from '#engine/values';
@@ -11,7 +11,10 @@ export interface OriginalRule {
   readonly isMutating: boolean;
 }
 
-/** Leaves out what only generates, cleans up or mutates existing objects: postern has no counterpart to compare. */
+/**
+ * Returns the rules of these objects. It leaves out what only generates, cleans up or mutates existing objects: postern
+ * has no counterpart to compare.
+ */
 export function originalRules(manifests: readonly Manifest[]): readonly OriginalRule[] {
   return manifests.flatMap((source) =>
     partsOf(source).flatMap(({ rule, isMutating }) => {
@@ -21,6 +24,10 @@ export function originalRules(manifests: readonly Manifest[]): readonly Original
   );
 }
 
+/**
+ * Returns a part for each rule of a ClusterPolicy or Policy, one for any other policy that acts at admission, and none
+ * for other objects.
+ */
 function partsOf(source: Manifest): readonly { readonly rule?: string; readonly isMutating: boolean }[] {
   const { apiVersion, kind, object } = source;
   // An API server gives each rule an empty `generate`.
@@ -41,8 +48,8 @@ function partsOf(source: Manifest): readonly { readonly rule?: string; readonly 
 }
 
 /**
- * When somebody last wrote more than the status of one of the objects, in milliseconds since the epoch. They must have
- * their `managedFields`.
+ * Returns when somebody last wrote more than the status of one of the objects, in milliseconds since the epoch. They
+ * must have their `managedFields`.
  */
 export function lastChange(objects: readonly JsonObject[]): number {
   const times = objects.flatMap((object) => [

@@ -1,5 +1,5 @@
 /**
- * What postern's policies say to a stored object. As in the old engines' scans, the request creates the object just as
+ * Judges a stored object with postern's policies. As in the old engines' scans, the request creates the object just as
  * it is stored: with its status, and without running mutations before validations.
  */
 
@@ -33,6 +33,7 @@ export interface OwnJudge {
 
 const PASS: OwnResult = { verdict: 'pass' };
 
+/** Creates the judge for a set of policies. It caches an engine for each list of mutating policies. */
 export function ownJudge(compiled: CompiledPolicies, kinds: Kinds, facts: FactSource | undefined): OwnJudge {
   const validating = loadEngine({ ...compiled, mutating: [] });
   const mutating = new Map<string, Engine>();
@@ -99,6 +100,10 @@ interface Run {
 /** The fields that are evaluated only for a request which passes the match conditions. */
 const AFTER_MATCH = /^spec\.(?:validations|mutations)\[/;
 
+/**
+ * Reduces an outcome to a result for each policy that has matched. A violation wins over an ignored error, and an
+ * excepted failure counts as a pass.
+ */
 function resultsOf({ records, decisions, undecided = [] }: Outcome): Map<string, OwnResult> {
   const results = new Map<string, OwnResult>();
   for (const { policy, field = '' } of records) if (AFTER_MATCH.test(field)) results.set(policy, PASS);

@@ -1,4 +1,7 @@
-/** What the old engine has reported, in one form for Kyverno and Gatekeeper. */
+/**
+ * Defines what the old engine has reported, in one form for Kyverno (kyverno-reports.ts) and Gatekeeper
+ * (gatekeeper-audit.ts).
+ */
 
 import type { JsonObject } from '#engine/values';
 
@@ -43,12 +46,15 @@ export interface GroupKind {
   readonly kind: string;
 }
 
-/** A report that says nothing about any object. */
+/** Builds a report that says nothing about any object, for this reason. */
 export function noReport(flaw: string): RuleReport {
   return { flaw, kinds: [], resultFor: () => ({ verdict: 'none', doubt: flaw }) };
 }
 
-/** Two of Kyverno's default `backgroundScanInterval`. Gatekeeper audits each minute. */
+/**
+ * The age beyond which a result proves nothing: two of Kyverno's default `backgroundScanInterval`. Gatekeeper audits
+ * each minute.
+ */
 export const MAX_AGE_MS = 2 * 3_600_000;
 export const TOO_OLD = 'more than 2 hours old';
 

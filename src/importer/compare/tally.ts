@@ -1,4 +1,4 @@
-/** Holds postern's result for each object against the old engine's, and counts them for one rule. */
+/** Compares postern's result for each object with the old engine's, and counts the outcomes for one rule. */
 
 import { cutUtf8, orNew } from '#engine/values';
 import type { Original } from '../originals/original.ts';
@@ -42,9 +42,10 @@ interface Cause {
   readonly objects: readonly ObjectName[];
 }
 
-const MOST_EXAMPLES = 20;
+const MAX_EXAMPLES = 20;
 const MAX_MESSAGE_BYTES = 200;
 
+/** Counts each object as equal, as a difference, or as a doubt, which is an object that proves nothing either way. */
 export class Tally {
   readonly #original: Original;
   readonly #differences: Difference[] = [];
@@ -61,10 +62,13 @@ export class Tally {
     const known = orNew(this.#causes, cause, () => ({ count: 0, objects: [] }));
     if (!stored) return;
     known.count++;
-    if (known.objects.length < MOST_EXAMPLES) known.objects.push(nameOf(stored));
+    if (known.objects.length < MAX_EXAMPLES) known.objects.push(nameOf(stored));
   }
 
-  /** `own` is absent if postern's policy does not match the object. With `excuse`, a difference is only a doubt. */
+  /**
+   * Compares the two results for an object. `own` is absent if postern's policy does not match the object. With
+   * `excuse`, a difference is only a doubt.
+   */
   addValidation(stored: StoredObject, own: OwnResult | undefined, theirs: ReportedResult, excuse?: string): void {
     const { engine } = this.#original;
     const isViolation = own?.verdict === 'violation';
@@ -86,7 +90,10 @@ export class Tally {
     else this.#differ(stored, engine, own ? theirs.message : `postern does not match it: ${theirs.message}`);
   }
 
-  /** For an object that the original has seen, and that postern's policy matches. */
+  /**
+   * Counts an object that the original has seen, and that postern's policy matches. They agree if postern would change
+   * nothing.
+   */
   addMutation(stored: StoredObject, { verdict, message }: OwnResult): void {
     if (verdict === 'undecided') this.doubt(`postern cannot decide: ${message}`, stored);
     else if (verdict === 'repeats')
@@ -95,13 +102,17 @@ export class Tally {
     else this.#agree(false);
   }
 
-  /** `withoutObjects` is the cause for a rule that no object has put to the test. */
+  /**
+   * Sums up. One difference makes the rule `differs`, and otherwise one doubt makes it `not compared`. `withoutObjects`
+   * is the cause for a rule that no object has put to the test.
+   */
   result(withoutObjects: string): Pick<RuleComparison, 'result' | 'equal' | 'violators' | 'differences' | 'causes'> {
     const isUntested = this.#equal + this.#differences.length + this.#causes.size === 0;
     if (isUntested) this.doubt(withoutObjects);
 
     const causes = [...this.#causes].map(([cause, known]) => ({ cause, ...known }));
-    const result = this.#differences.length > 0 ? 'differs' : causes.length > 0 ? 'not compared' : 'equal';
+    const resultIfNoDifference = causes.length > 0 ? 'not compared' : 'equal';
+    const result = this.#differences.length > 0 ? 'differs' : resultIfNoDifference;
     return { result, equal: this.#equal, violators: this.#violators, differences: this.#differences, causes };
   }
 
@@ -119,7 +130,7 @@ export class Tally {
   }
 }
 
-/** A clone, because V8 may hold a string as a slice of the whole page. */
+/** Returns an object's name as a clone, because V8 may hold a string as a slice of the whole page. */
 function nameOf({ group, kind, namespace, name }: StoredObject): ObjectName {
   return structuredClone({ group, kind, namespace, name });
 }

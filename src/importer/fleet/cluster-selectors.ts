@@ -4,17 +4,23 @@ import type { Labels } from '#engine/kubernetes';
 import { unique } from '../kinds.ts';
 
 export interface ClusterSelectors {
-  /** `undefined` if these are all the declared clusters. */
+  /**
+   * Returns the selector for exactly these clusters, such as `env=prod`, or `undefined` if they are all that are
+   * declared. It prefers the existing label that needs the fewest values, and falls back to `ownKey`.
+   */
   of(clusters: readonly string[]): string | undefined;
   /** The key of the label that names a cluster, for a set that no other label selects. */
   readonly ownKey: string;
-  /** The clusters that lack this label, and that a selector so far needs it on. */
+  /** The clusters that lack the label `ownKey`, although a result of `of` needs it on them. The caller must add it. */
   unlabelled(): readonly string[];
 }
 
 const OWN_KEY = 'imported-from';
 
-/** `declared` has the labels of each cluster of the project, also of those that are not imported. */
+/**
+ * Creates the selectors for a project. `declared` has the labels of each cluster of the project, also of those that are
+ * not imported.
+ */
 export function clusterSelectors(declared: ReadonlyMap<string, Labels>): ClusterSelectors {
   const labelOf = (cluster: string, key: string): string | undefined => {
     const labels = declared.get(cluster) ?? {};

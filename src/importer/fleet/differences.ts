@@ -1,4 +1,4 @@
-/** The table of what differs between the clusters of an import. */
+/** Writes the table of what differs between the clusters of an import. */
 
 import { table } from '#authoring/output';
 import { groupsOf, type JsonObject, objectAt, stringsAt } from '#engine/values';
@@ -9,7 +9,10 @@ import type { PolicyVersion } from './merge-clusters.ts';
 
 type Row = readonly [policy: string, difference: string, clusters: string];
 
-/** `all` are the imported clusters. A policy that all of them have in the same form gets no row. */
+/**
+ * Writes the table. `policies` has the versions of each policy (`mergeClusters`), and `all` the imported clusters. A
+ * policy that all of them have in the same form gets no row.
+ */
 export function differencesText(policies: readonly (readonly PolicyVersion[])[], all: readonly string[]): string {
   const rows = policies.flatMap((versions) => rowsOf(versions, all));
   if (rows.length === 0) return 'All clusters have the same policies\n';
@@ -18,6 +21,7 @@ export function differencesText(policies: readonly (readonly PolicyVersion[])[],
   return `What differs between the clusters\n${lines.replace(/^(?=.)/gm, '  ')}`;
 }
 
+/** Builds the rows of one policy: one for each version and set of bindings, and one for the clusters that lack it. */
 function rowsOf(versions: readonly PolicyVersion[], all: readonly string[]): readonly Row[] {
   const [usual] = versions;
   if (!usual) return [];
@@ -29,6 +33,7 @@ function rowsOf(versions: readonly PolicyVersion[], all: readonly string[]): rea
 
     return groups.map((clusters, index): Row => {
       const action = actions[index] ?? '';
+      // If an earlier row has the same action, their bindings differ in something else.
       const others = actions.indexOf(action) < index ? [...fields, 'binding'] : fields;
       const difference = others.length > 0 ? `${action}, other ${others.join(' and ')}` : action;
       return [version.value.name, difference, clustersText(clusters, all)];
@@ -48,7 +53,7 @@ function actionsOf(bindings: readonly JsonObject[]): string {
   return unique(bindings.flatMap((binding) => stringsAt(binding, 'spec', 'validationActions'))).join('+') || 'mutates';
 }
 
-/** The fields of `spec` that differ. If none does, the two only share a name. */
+/** Names the fields of `spec` in which two versions differ. If none does, they differ in their `original`. */
 function differingFields(usual: NativePolicy, other: NativePolicy): readonly string[] {
   const [first = {}, second = {}] = [usual, other].map(({ policy }) => objectAt(policy, 'spec'));
   const fields = Object.keys({ ...first, ...second }).filter(

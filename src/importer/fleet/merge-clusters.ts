@@ -1,8 +1,8 @@
 /**
  * Merges the imports of several clusters into one set of policies, in which each cluster finds what its own import has.
  *
- * Equal documents are kept once. The different *versions* of a document get names of their own. Bindings, exceptions and
- * params get the annotation `postern/clusters`, unless all clusters have them.
+ * Equal documents are kept once. The different *versions* of a document get names of their own. Bindings, exceptions
+ * and params get the annotation `postern/clusters`, unless all clusters have them.
  */
 
 import { CLUSTERS_ANNOTATION } from '#engine/policy';
@@ -45,7 +45,10 @@ interface InCluster<Value> {
   readonly value: Value;
 }
 
-/** Returns the versions of each policy, the most common one first. That one keeps the name. */
+/**
+ * Merges the imports. Returns the versions of each policy, the most common one first, which keeps the name.
+ * `selectorOf` gives the selector for some clusters, or `undefined` for all.
+ */
 export function mergeClusters(
   imports: readonly ClusterPolicies[],
   selectorOf: SelectorOf,
@@ -56,7 +59,8 @@ export function mergeClusters(
   const newName = nameGiver(
     policies.flatMap(({ value }) => [value.policy, ...value.bindings, ...(value.exceptions ?? [])]),
   );
-  const bound = ({ value, clusters }: Shared<JsonObject>): JsonObject => withSelector(value, selectorOf(clusters));
+  const withClusters = ({ value, clusters }: Shared<JsonObject>): JsonObject =>
+    withSelector(value, selectorOf(clusters));
 
   // Two policies can share a param or an attestor, and the project must have it once.
   const params = new Map(
@@ -66,6 +70,7 @@ export function mergeClusters(
     policies.flatMap(({ value }) => value.attestors).map((attestor) => [canonicalJson(attestor), attestor]),
   );
 
+  /** Builds one version from its copies in several clusters. Its bindings and exceptions refer to its new name. */
   const versionOf = (copies: Group<InCluster<NativePolicy>>): PolicyVersion => {
     const [{ value: first }] = copies;
     const name = newName(first.policy);
@@ -81,12 +86,12 @@ export function mergeClusters(
       ...first,
       name,
       policy: withName(first.policy, name),
-      bindings: bindings.map(bound),
-      exceptions: exceptions.map(bound),
+      bindings: bindings.map(withClusters),
+      exceptions: exceptions.map(withClusters),
       params: takeOut(
         params,
         copies.flatMap((copy) => copy.value.params ?? []),
-      ).map(bound),
+      ).map(withClusters),
       attestors: takeOut(attestors, first.attestors),
     };
     return { value, clusters: clustersOf(copies), bindings };
@@ -97,7 +102,10 @@ export function mergeClusters(
   );
 }
 
-/** What makes two policies of one name equal. A title or a description does not count, but the original does. */
+/**
+ * Returns a key that is equal for equal versions of a policy. A title or a description does not count, but the original
+ * does.
+ */
 function contentOf({ policy }: NativePolicy): string {
   return canonicalJson(policy['spec'] ?? null) + JSON.stringify(importedPolicies([policy]));
 }
@@ -114,7 +122,7 @@ function mostCommonFirst<Copies extends readonly unknown[]>(groups: readonly Cop
   return groups.toSorted((first, second) => second.length - first.length);
 }
 
-/** The distinct documents that `pick` finds in the policies, the most common first. */
+/** Collects the distinct documents that `pick` finds in the policies, each with its clusters, the most common first. */
 function sharedDocuments(
   policies: readonly InCluster<NativePolicy>[],
   pick: (policy: NativePolicy) => readonly JsonObject[],
@@ -157,7 +165,10 @@ function nameGiver(documents: readonly JsonObject[]): (document: JsonObject) => 
   };
 }
 
-/** An attestor holds for all clusters. So each version gets a name of its own, also in the CEL of its clusters. */
+/**
+ * Gives each version of an attestor a name of its own, also in the CEL of its clusters. An attestor holds for all
+ * clusters, so a selector cannot tell versions apart.
+ */
 function withAttestorVersions(policies: readonly InCluster<NativePolicy>[]): readonly InCluster<NativePolicy>[] {
   const attestors = sharedDocuments(policies, (policy) => policy.attestors);
   const newName = nameGiver(attestors.map(({ value }) => value));

@@ -1,4 +1,7 @@
-/** `postern import --all`: one import of several clusters. */
+/**
+ * Runs `postern import --all`. It imports each cluster by itself, merges the results into one set of policies
+ * (merge-clusters.ts), and prints one report. Each cluster's originals and steps get files of their own.
+ */
 
 import { join } from 'node:path';
 import { inClusters } from '#authoring/check';
@@ -55,7 +58,10 @@ interface ClusterImport extends ImportPlan {
 
 const STEPS_FOLDER = 'steps';
 
-/** Resolves to whether everything was taken over. Throws `InputError`, before it writes, if a cluster cannot be read. */
+/**
+ * Runs the import. Resolves to whether everything was taken over. Throws `InputError`, before it writes, if a cluster
+ * cannot be read.
+ */
 export async function runFleetImport(options: FleetImportOptions, io: Io): Promise<boolean> {
   const { out, declared, addLabel, keepTimeout } = options;
   const imports = await importEach(options, io);
@@ -71,7 +77,10 @@ export async function runFleetImport(options: FleetImportOptions, io: Io): Promi
   );
   const policies = merged.flat().map(({ value }) => value);
   const definitions = chooseDefinitions(imports);
-  const files = [...policyFiles(policies, definitions.chosen), ...imports.flatMap((own) => [...ownFiles(own, out)])];
+  const files = [
+    ...policyFiles(policies, definitions.chosen),
+    ...imports.flatMap((imported) => [...clusterFiles(imported, out)]),
+  ];
   await writeFiles(out, new Map(files), io);
 
   const labelled = selectors.unlabelled();
@@ -80,10 +89,10 @@ export async function runFleetImport(options: FleetImportOptions, io: Io): Promi
     io.out(`added the label \`${selectors.ownKey}\` to ${someOf(labelled, 'clusters')}, for bindings to select them\n`);
 
   // Report.
-  const settings = imports.flatMap((own) => own.settings ?? []);
+  const settings = imports.flatMap((imported) => imported.settings ?? []);
   for (const [first] of groupsOf(settings, ({ origin, untranslated }) => `${origin} ${untranslated}`))
     printSettings(first, io);
-  const allEntries = imports.flatMap((own) => own.entries);
+  const allEntries = imports.flatMap((imported) => imported.entries);
   const seconds = imageTimeoutOf(allEntries);
   if (seconds !== undefined) printTimeout(seconds, await keepTimeout(out, seconds), io);
   printGaps(coverageGaps(allEntries), io);
@@ -99,12 +108,13 @@ export async function runFleetImport(options: FleetImportOptions, io: Io): Promi
   return leftOut === 0;
 }
 
+/** Reads and translates each cluster. Throws `InputError` if any fails. */
 async function importEach({ clusters, warn }: FleetImportOptions, io: Io): Promise<readonly ClusterImport[]> {
-  const importOne = async (cluster: string, own: Io): Promise<ClusterImport> => {
+  const importCluster = async (cluster: string, clusterIo: Io): Promise<ClusterImport> => {
     // INVARIANT: `inClusters` gets the keys of `clusters`.
     const { context, limits } = clusters.get(cluster) as { context: string; limits: WebhookLimits };
-    own.progress('reading the policies');
-    const manifests = await readWholeCluster(own, context);
+    clusterIo.progress('reading the policies');
+    const manifests = await readWholeCluster(clusterIo, context);
     const plan = planImport(manifests, { isCluster: true, warn, limits, now: io.now() });
 
     const policies = plan.entries.flatMap((entry) => entry.policies);
@@ -113,7 +123,7 @@ async function importEach({ clusters, warn }: FleetImportOptions, io: Io): Promi
     return { ...plan, cluster, context, settings, definitions: definitionsFor(policies, manifests) };
   };
 
-  const outcomes = await inClusters([...clusters.keys()], importOne, io);
+  const outcomes = await inClusters([...clusters.keys()], importCluster, io);
   const failures = outcomes.flatMap((outcome) =>
     'failure' in outcome ? `${outcome.cluster}: ${outcome.failure}` : [],
   );
@@ -124,7 +134,7 @@ async function importEach({ clusters, warn }: FleetImportOptions, io: Io): Promi
   return outcomes.flatMap((outcome) => ('found' in outcome ? outcome.found : []));
 }
 
-/** The entries of all clusters. Those that the report would print alike count once. */
+/** Returns the entries of all clusters. Those that the report would print alike count once. */
 function distinctEntries(imports: readonly ClusterImport[]): readonly Entry[] {
   const printed = (entry: Entry): string => JSON.stringify([entryTitle(entry), entry.notes, entry.refusal?.message]);
   return groupsOf(
@@ -133,7 +143,10 @@ function distinctEntries(imports: readonly ClusterImport[]): readonly Entry[] {
   ).map(([first]) => first);
 }
 
-/** A project has one definition of a kind for all its clusters. This takes the most common, and notes the others. */
+/**
+ * Takes the most common version of each CustomResourceDefinition, and notes the others. A project has one for all its
+ * clusters.
+ */
 function chooseDefinitions(imports: readonly ClusterImport[]): {
   chosen: readonly Manifest[];
   notes: readonly string[];
@@ -154,13 +167,18 @@ function chooseDefinitions(imports: readonly ClusterImport[]): {
   return { chosen, notes };
 }
 
-/** A cluster's saved originals, what stays in its Kyverno, and its steps. */
-function ownFiles(own: ClusterImport, out: string): ReadonlyMap<string, string> {
-  if (own.steps.length === 0) return new Map();
-  return new Map([...handOverFiles(own), [join(STEPS_FOLDER, `${own.cluster}.txt`), handOverText(own, out)]]);
+/** Returns the files of one cluster by their paths: its saved originals, what stays in its Kyverno, and its steps. */
+function clusterFiles(imported: ClusterImport, out: string): ReadonlyMap<string, string> {
+  if (imported.steps.length === 0) return new Map();
+  return new Map([
+    ...handOverFiles(imported),
+    [join(STEPS_FOLDER, `${imported.cluster}.txt`), handOverText(imported, out)],
+  ]);
 }
 
-/** The commands of a whole fleet are too many for a terminal, so this only counts them. */
+/**
+ * Writes a table with the number of steps in each cluster. The commands of a whole fleet are too many for a terminal.
+ */
 function stepCounts(imports: readonly ClusterImport[], out: string): string {
   const actions = ['delete', 'replace', 'keep'];
   const counts = ({ steps }: ClusterImport): readonly string[] =>
@@ -168,7 +186,7 @@ function stepCounts(imports: readonly ClusterImport[], out: string): string {
   const all = imports.map(({ cluster }) => cluster);
   const rows = groupsOf(
     imports.filter(({ steps }) => steps.length > 0),
-    (own) => counts(own).join(),
+    (imported) => counts(imported).join(),
   ).map((group) => [
     ...counts(group[0]),
     clustersText(

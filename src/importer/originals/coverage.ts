@@ -28,8 +28,11 @@ type Binding = CompiledBinding | CompiledValidatingBinding;
  * `undefined` if there is none.
  */
 export function shortfallOf(served: PolicyInSet, wanted: PolicyInSet): string | undefined {
-  const [own, fresh] = [logicOf(served), logicOf(wanted)];
-  const changed = Object.keys(fresh).find((field) => canonicalJson(own[field]) !== canonicalJson(fresh[field]));
+  const servedLogic = logicOf(served);
+  const wantedLogic = logicOf(wanted);
+  const changed = Object.keys(wantedLogic).find(
+    (field) => canonicalJson(servedLogic[field]) !== canonicalJson(wantedLogic[field]),
+  );
   if (changed !== undefined) return differsIn(changed);
   if (served.policy.failurePolicy === 'Ignore' && wanted.policy.failurePolicy !== 'Ignore')
     return differsIn('failurePolicy');
@@ -58,12 +61,13 @@ function differsIn(field: string): string {
 
 const DENIES = 2;
 
+/** Ranks a binding: 2 if it denies or mutates, 1 if it warns, and 0 if it only audits. */
 function strictness(binding: Binding): number {
   if (!('validationActions' in binding) || binding.validationActions.includes('Deny')) return DENIES;
   return binding.validationActions.includes('Warn') ? 1 : 0;
 }
 
-/** What must be equal, by the name of its field. Messages do not count. */
+/** Returns the parts of a policy that must be equal, by the names of their fields. Messages do not count. */
 function logicOf({ policy, set }: PolicyInSet): Readonly<Record<string, unknown>> {
   const text = (expression: CompiledExpression | undefined): string => withAttestors(expression?.source ?? '', set);
   const shared = {
@@ -104,7 +108,9 @@ function matchesAll(served: MatchResources = {}, wanted: MatchResources = {}): b
   );
 }
 
-/** A text for each requirement of a selector. Each excluded namespace gets its own, however they were listed. */
+/**
+ * Returns a text for each requirement of a selector. Each excluded namespace gets its own, however they were listed.
+ */
 function requirementsOf({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): readonly string[] {
   return [
     ...Object.entries(matchLabels).map(([key, value]) => `${key} In ${value}`),

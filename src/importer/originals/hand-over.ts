@@ -1,4 +1,4 @@
-/** What an import writes and prints about the originals of one cluster, or of its files. */
+/** Builds what an import writes and prints about the originals of one cluster, or of its files. */
 
 import { join } from 'node:path';
 import { oneLine, wrap } from '#authoring/output';
@@ -16,7 +16,10 @@ export interface HandOver {
   readonly cluster?: string;
 }
 
-/** The saved originals and what stays in Kyverno, by their paths below the folder of the import. */
+/**
+ * Returns the files with the saved originals and with what stays in Kyverno, by their paths below the folder of the
+ * import.
+ */
 export function handOverFiles({ steps, cluster = '' }: HandOver): ReadonlyMap<string, string> {
   const files = new Map<string, string>();
   for (const step of steps) {
@@ -36,7 +39,7 @@ function remainingPath({ source }: Step, cluster: string): string {
 const WAIT_FOR_SYNC =
   'Delete or replace none before `postern sync` names that step too: only it knows what a cluster enforces.';
 
-/** The steps with their commands, and the way back. `out` is the folder of the import, if it has one. */
+/** Writes the steps with their commands, and how to undo them. `out` is the folder of the import, if it has one. */
 export function handOverText({ steps, context, cluster = '' }: HandOver, out: string | undefined): string {
   if (steps.length === 0) return '';
 

@@ -1,6 +1,7 @@
 /**
- * What is left of a move in one cluster, for `sync` and `doctor`. It translates the originals that the cluster has now,
- * and compares the result with what postern serves there. So it also notices a rule that has changed since the import.
+ * Finds what is left of a move from the old engine in one cluster, for `sync` and `doctor`. It translates the originals
+ * that the cluster has now, and compares the result with what postern serves there. So it also notices a rule that has
+ * changed since the import.
  */
 
 import { compilePolicies } from '#compiler/compile';
@@ -60,7 +61,10 @@ export interface MoveWarning {
   readonly isSettled: boolean;
 }
 
-/** First the mutations that run twice, then the other steps, then whether each engine can go. Throws `InputError`. */
+/**
+ * Returns the warnings: first the mutations that run twice, then the other steps, then whether each engine can go.
+ * Throws `InputError`.
+ */
 export function leftToDo(state: MoveState): readonly MoveWarning[] {
   const { manifests, context, engines, now } = state;
   const inventory = inventoryOf(manifests, true, now);
@@ -108,7 +112,7 @@ function lineOf({ sentence, command }: StepText): string {
   return command === undefined ? sentence : `${sentence}. Run \`${command}\``;
 }
 
-/** The policies that name an original, and that have a binding in the view. */
+/** Finds the policies that name an original, and that have a binding in the view. */
 function copiesOf(original: Original | undefined, view: CompiledPolicies, imported: readonly ImportedPolicy[]) {
   return imported.flatMap((copy) => {
     if (!original || originalKey(copy.original) !== originalKey(original)) return [];
@@ -117,7 +121,10 @@ function copiesOf(original: Original | undefined, view: CompiledPolicies, import
   });
 }
 
-/** A rule that verifies images also has a mutation, but pinning a digest twice changes nothing. */
+/**
+ * Whether the old engine and a policy of the view both run a mutation of this original. A rule that verifies images
+ * also has a mutation, but pinning a digest twice changes nothing. So it does not count.
+ */
 function mutatesTwice(
   { source }: Step,
   view: CompiledPolicies | undefined,
@@ -129,6 +136,11 @@ function mutatesTwice(
   );
 }
 
+/**
+ * Says why the cluster cannot do without an entry's original yet, or returns `undefined` if it can. Each policy of the
+ * fresh translation needs a served one that covers it (coverage.ts), and postern must get the same requests
+ * (unsent.ts).
+ */
 function shortfallIn(
   { enforcement, imported, manifests }: MoveState,
   inventory: Inventory,
@@ -168,10 +180,15 @@ function shortfallIn(
   return unsentRequests(entry, inventory, { excluded, failsOpen });
 }
 
-/** `undefined` while the engine must stay: its steps then say why. */
+/**
+ * Says that an engine can be uninstalled, now or after its steps. Returns `undefined` while the engine must stay: its
+ * steps then say why.
+ */
 function uninstallAdvice(engine: EngineName, steps: readonly Step[]): string | undefined {
-  const own = steps.filter(({ original }) => original.engine === engine);
-  if (own.length === 0)
+  const engineSteps = steps.filter(({ original }) => original.engine === engine);
+  if (engineSteps.length === 0)
     return `${engine} has no policy left, and can be uninstalled. This warning ends when its CustomResourceDefinitions are gone`;
-  return own.every(({ action }) => action === 'delete') ? `after these steps, ${engine} can be uninstalled` : undefined;
+  return engineSteps.every(({ action }) => action === 'delete')
+    ? `after these steps, ${engine} can be uninstalled`
+    : undefined;
 }

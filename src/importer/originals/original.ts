@@ -25,7 +25,7 @@ const NAMESPACED_KIND = /^(?:Namespaced\w+|Policy|CleanupPolicy|PolicyException|
 /** Objects that enforce nothing by themselves: policies use them. */
 const SUPPORTING_KIND = /^(?:ConstraintTemplate|Config|PolicyException|GlobalContextEntry|Provider|ExpansionTemplate)$/;
 
-/** The engine of an API group, or of an `apiVersion`. */
+/** Returns the engine of an API group or of an `apiVersion`, or `undefined` for neither. */
 export function engineOf(apiVersion: string): EngineName | undefined {
   const [group = ''] = apiVersion.split('/');
   if (/(?:^|\.)kyverno\.io$/.test(group)) return 'Kyverno';
@@ -40,19 +40,19 @@ export function isSupporting(manifest: Manifest): boolean {
   return SUPPORTING_KIND.test(manifest.kind) && !isConstraint(manifest);
 }
 
-/** Empty for a cluster-scoped object. */
+/** Returns the namespace of an engine's object. It is empty for a cluster-scoped kind. */
 export function namespaceOf(manifest: Manifest): string {
   return NAMESPACED_KIND.test(manifest.kind) && !isConstraint(manifest) ? manifest.namespace : '';
 }
 
-/** `undefined` for a document of neither engine. */
+/** Identifies a document, or one of its rules. Returns `undefined` for a document of neither engine. */
 export function originalOf(manifest: Manifest, rule?: string): Original | undefined {
   const engine = engineOf(manifest.apiVersion);
   const name = [namespaceOf(manifest), manifest.name].filter(Boolean).join('/');
   return engine && { engine, kind: manifest.kind, name, ...(rule && { rule }) };
 }
 
-/** `ClusterPolicy platform, rule irsa-roles`. */
+/** Names an original for the user: `ClusterPolicy platform, rule irsa-roles`. */
 export function originalTitle({ kind, name, rule }: Original): string {
   return `${kind} ${name}${rule ? `, rule ${rule}` : ''}`;
 }
@@ -61,7 +61,10 @@ export function originalKey({ engine, kind, name, rule = '' }: Original): string
   return JSON.stringify([engine, kind, name, rule]);
 }
 
-/** Adds the annotations that name the original to each policy of an entry. */
+/**
+ * Adds the annotations that name the original to each policy of an entry. `importedPolicies` reads them back, which is
+ * how `sync` and `check --compare` pair a policy with its original.
+ */
 export function withOriginalNamed(entry: Entry): Entry {
   const original = originalOf(entry.source.manifest, entry.rule);
   if (!original) return entry;

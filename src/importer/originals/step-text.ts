@@ -1,4 +1,4 @@
-/** The words and the command of a step. */
+/** Writes the sentence and the kubectl command for a step (steps.ts). */
 
 import { shellCommand } from '#authoring/output';
 import { groupsOf, stringifyJson } from '#engine/values';
@@ -20,7 +20,7 @@ export interface StepPlace {
   fileOf?(step: Step): string;
 }
 
-/** One text for each step, but one for all originals that are kept for the same reason. Those come last. */
+/** Writes a text for each step. Originals that are kept for the same reason share one, and those come last. */
 export function stepTexts(steps: readonly Step[], place: StepPlace): readonly StepText[] {
   const kept = groupsOf(
     steps.filter(({ action }) => action === 'keep'),
@@ -34,6 +34,7 @@ export function stepTexts(steps: readonly Step[], place: StepPlace): readonly St
   ];
 }
 
+/** Writes the text for one step. Only `replace` has a `reduction`, so that field tells it from `delete`. */
 export function stepText(step: Step, { context, fileOf }: StepPlace): StepText {
   const { action, original, source, reason, reduction } = step;
   const sentence = `${action} ${originalTitle(original)}: ${reason}`;

@@ -1,6 +1,7 @@
 /**
- * Chooses the step for each original: delete, replace or keep. A rule is removed from the old engine only if it was
- * translated, and the caller finds no shortfall in postern.
+ * Chooses the step for each original: delete it, replace it with a copy that has only the rules which must stay, or
+ * keep it. A rule is removed from the old engine only if it was translated, and the caller finds no shortfall in
+ * postern.
  */
 
 import type { Manifest } from '#compiler/manifest';
@@ -25,7 +26,9 @@ export interface Step {
 /** Says why postern does not enforce a translated rule as strictly as the old engine. `undefined` if it does. */
 export type Shortfall = (entry: Entry) => string | undefined;
 
-/** One step for each object of the two engines. Those with mutations come first, because these must not run twice. */
+/**
+ * Returns a step for each object of the two engines. Those with mutations come first, because these must not run twice.
+ */
 export function stepsFor(entries: readonly Entry[], { documents }: Inventory, shortfallOf: Shortfall): readonly Step[] {
   const originals = documents.flatMap((document) => {
     const original = NO_POLICY.test(groupKind(document)) ? undefined : originalOf(document.manifest);
@@ -45,6 +48,10 @@ export function stepsFor(entries: readonly Entry[], { documents }: Inventory, sh
   return [...steps.filter(mutates), ...steps.filter((step) => !mutates(step))];
 }
 
+/**
+ * Chooses the step for one original: `delete` if all of its entries can move, `keep` if none can, and otherwise
+ * `replace` if its rules can be separated.
+ */
 function decide(
   { source, entries }: Pick<Step, 'source' | 'entries'>,
   shortfallOf: Shortfall,
@@ -80,7 +87,10 @@ function appliesOneRule({ object }: Manifest): boolean {
   return stringAt(object, 'spec', 'applyRules').toLowerCase() === 'one';
 }
 
-/** `the rule a`, `the rules a, b`. A MutatingPolicy has no rules, but an entry of its own for `mutateExisting`. */
+/**
+ * Names entries in a sentence: `the rule a`, `the rules a, b`. A MutatingPolicy has no rules, but an entry of its own
+ * for `mutateExisting`.
+ */
 function rulesText(entries: readonly Entry[]): string {
   const names = entries.flatMap(({ rule }) => rule ?? []);
   if (names.length > 0) return `the ${names.length === 1 ? 'rule' : 'rules'} ${names.join(', ')}`;

@@ -45,6 +45,7 @@ export function unsentRequests(entry: Entry, inventory: Inventory, limits: Webho
 /** The groups of what a wildcard does not send (docs/reference/webhooks.md#what-is-never-sent). */
 const CONTROL_PLANE_GROUPS = ['*', '', 'coordination.k8s.io', 'events.k8s.io', 'certificates.k8s.io'];
 
+/** Whether a rule has a wildcard for the resources of one of these groups. */
 function coversControlPlane(rule: JsonObject): boolean {
   return (
     stringsAt(rule, 'resources').some((resource) => splitResource(resource).resource === '*') &&
@@ -52,6 +53,7 @@ function coversControlPlane(rule: JsonObject): boolean {
   );
 }
 
+/** Whether a policy validates with a binding that denies, and does not ignore failures. */
 function deniesInOutage(native: NativePolicy): boolean {
   return (
     !isMutatingPolicy(native) &&
@@ -116,6 +118,7 @@ function skips({ source }: Entry, inventory: Inventory, namespace: string): bool
     return covers([...stringsAt(match, 'excludedNamespaces'), ...exempt]) || omits(stringsAt(match, 'namespaces'));
   }
 
+  // Only a resource filter that has `*` in all other parts skips a whole namespace.
   const filtered = inventory.settings.filters.filter(({ namespace: _, ...others }) =>
     Object.values(others).every((part) => part === '*'),
   );
@@ -133,7 +136,7 @@ function skips({ source }: Entry, inventory: Inventory, namespace: string): bool
   );
 }
 
-/** The name of an ExpansionTemplate that generates a kind which the constraint matches. */
+/** Returns the name of an ExpansionTemplate that generates a kind which the constraint matches, or `undefined`. */
 function expansionOf({ source: { manifest } }: Entry, inventory: Inventory): string | undefined {
   const match = objectAt(manifest.object, 'spec', 'match');
   if (!isConstraint(manifest) || stringAt(match, 'source') === 'Original') return undefined;

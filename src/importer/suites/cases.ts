@@ -1,4 +1,4 @@
-/** The test cases of another engine, and the files that they name. */
+/** Defines a test case that was converted from another engine, and reads the files that such a case names. */
 
 import { dirname, resolve } from 'node:path';
 import { readManifests } from '#authoring/files';
@@ -23,7 +23,9 @@ export interface ImportedCase {
   readonly mismatch?: string | undefined;
 }
 
+/** What the converter of a test file gets besides that file. */
 export interface Suite {
+  /** All entries of the import. */
   readonly entries: readonly Entry[];
   /** Kyverno's PolicyExceptions and settings, which are part of the imported policies. */
   readonly exceptions: readonly Input[];
@@ -33,13 +35,19 @@ export interface Suite {
   readonly note: Note;
 }
 
+/**
+ * Creates `Suite.read` for a test file, whose paths are relative to it. A file that cannot be read or parsed is
+ * refused. Each document that it returns has the place of the field that named the file.
+ */
 export function fileReader(file: string, io: Io): Suite['read'] {
   return async (path) => {
     if (path.isEmpty) return [];
+
     const sources = await readManifests([resolve(dirname(file), path.string())], io).catch((error: unknown) => {
       if (error instanceof InputError) path.refuse(error.message);
       throw error;
     });
+
     const read = sources.map(readYaml);
     const fault = read.flatMap(({ diagnostics }) => diagnostics).find(({ severity }) => severity === 'error');
     if (fault) path.refuse(`${path.string()}: ${fault.message}`);
@@ -51,6 +59,7 @@ export function isNamespace(object: Input): boolean {
   return object.at('kind').value === 'Namespace';
 }
 
+/** Reduces the manifest of a Namespace to its name, labels and annotations. */
 export function namespaceFrom(manifest: Input): JsonObject {
   const metadata = manifest.at('metadata');
   return namespaceObject(
@@ -60,6 +69,7 @@ export function namespaceFrom(manifest: Input): JsonObject {
   );
 }
 
+/** Builds a Namespace for a test, with the label that the API server gives each one. */
 export function namespaceObject(name: string, labels: JsonObject, annotations: JsonObject = {}): JsonObject {
   const metadata = {
     name,

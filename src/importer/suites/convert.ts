@@ -30,25 +30,32 @@ export function isSuite(manifest: Manifest): boolean {
   return CONVERTERS.has(groupKind(new Input(manifest)));
 }
 
-/** Kyverno's repositories keep a policy's test here. A folder is read without its hidden files, so this one is looked for. */
+/**
+ * Kyverno's repositories keep a policy's test here. A folder is read without its hidden files, so this one is looked
+ * for.
+ */
 const HIDDEN_TEST = '.kyverno-test/kyverno-test.yaml';
 
 function fileOf(manifest: Manifest): string {
   return placeOf(manifest.span([])).file;
 }
 
+/** Loads the `HIDDEN_TEST` beside each file of Kyverno, unless it is among the documents already. */
 async function hiddenSuites(documents: readonly Manifest[], io: Io): Promise<readonly Manifest[]> {
-  const given = new Set(documents.map((one) => resolve(fileOf(one))));
+  const given = new Set(documents.map((document) => resolve(fileOf(document))));
   const files = documents
     .filter(({ apiVersion }) => apiVersion.includes('kyverno.io/'))
-    .map((one) => join(dirname(fileOf(one)), HIDDEN_TEST));
+    .map((document) => join(dirname(fileOf(document)), HIDDEN_TEST));
   const found = unique(files).filter((file) => !given.has(resolve(file)) && existsSync(file));
   const { documents: suites, diagnostics } = loadManifests(found.length > 0 ? await readManifests(found, io) : []);
   printDiagnostics(diagnostics, io);
   return suites;
 }
 
-/** `documents` are those of the given files, and `manifests` has those of the cluster too. */
+/**
+ * Converts each test file, and tries each case once (trial-run.ts). A file that is refused only gets a note.
+ * `documents` are those of the given files, and `manifests` has those of the cluster too.
+ */
 export async function convertSuites(
   documents: readonly Manifest[],
   manifests: readonly Manifest[],
@@ -57,31 +64,36 @@ export async function convertSuites(
 ): Promise<Converted> {
   const cases: ImportedCase[] = [];
   const remarks: Entry[] = [];
-  const exceptions = manifests.filter(({ kind }) => kind === 'PolicyException').map((one) => new Input(one));
+  const exceptions = manifests.filter(({ kind }) => kind === 'PolicyException').map((manifest) => new Input(manifest));
   const settings = settingsAmong(manifests);
   const trialRuns = new Map<Entry, TrialRun>();
+
   for (const source of [...documents, ...(await hiddenSuites(documents, io))].map((manifest) => new Input(manifest))) {
     const convert = CONVERTERS.get(groupKind(source));
     if (!convert) continue;
+
     const notes: string[] = [];
     try {
       const note: Note = (text) => notes.push(text);
       const read = fileReader(fileOf(source.manifest), io);
-      for (const one of await convert(source, { entries, exceptions, settings, read, note })) {
-        if (one.entry.policies.some(({ attestors }) => attestors.length > 0)) {
+      for (const testCase of await convert(source, { entries, exceptions, settings, read, note })) {
+        if (testCase.entry.policies.some(({ attestors }) => attestors.length > 0)) {
           note('its cases of image signatures are not converted: they call registries, and `postern test` does not');
           continue;
         }
-        const run = trialRuns.get(one.entry) ?? trialRunFor(one.entry, entries, manifests);
-        trialRuns.set(one.entry, run);
-        const checked = await run(one, note);
+
+        const run = trialRuns.get(testCase.entry) ?? trialRunFor(testCase.entry, entries, manifests);
+        trialRuns.set(testCase.entry, run);
+        const checked = await run(testCase, note);
         if (checked) cases.push(checked);
       }
     } catch (error) {
       if (!(error instanceof Unsupported)) throw error;
       notes.push(`it is not converted: ${error.message} (${fieldText(error.input?.path ?? [])})`);
     }
+
     remarks.push({ source, policies: [], notes: unique(notes) });
   }
+
   return { cases, remarks };
 }

@@ -1,4 +1,7 @@
-/** A Suite of `gator verify`. Its objects are tested as they are written, without the defaults of an API server. */
+/**
+ * Converts a Suite of `gator verify` to test cases. Its objects are tested as they are written (`raw: true`), without
+ * the defaults of an API server.
+ */
 
 import { stringifyJson } from '#engine/values';
 import type { Input, Note } from '../input.ts';
@@ -6,9 +9,13 @@ import { compact, type Fields } from '../native.ts';
 import { type ImportedCase, isNamespace, namespaceFrom, type Suite } from './cases.ts';
 import { type MessageAssertion, patternOf } from './messages.ts';
 
+/**
+ * Converts the cases that are not skipped. A test belongs to the entry whose source equals its constraint file. A
+ * case's `inventory` becomes its `namespaces` and `params`. Throws `Unsupported`.
+ */
 export async function gatorCases(document: Input, { entries, read, note }: Suite): Promise<readonly ImportedCase[]> {
   const cases: ImportedCase[] = [];
-  const active = (list: Input): readonly Input[] => list.items().filter((one) => !one.at('skip').boolean(false));
+  const active = (list: Input): readonly Input[] => list.items().filter((item) => !item.at('skip').boolean(false));
   for (const test of active(document.at('tests'))) {
     const [constraint] = await read(test.at('constraint'));
     const entry = entries.find(
@@ -21,6 +28,7 @@ export async function gatorCases(document: Input, { entries, read, note }: Suite
       );
       continue;
     }
+
     for (const item of active(test.at('cases'))) {
       const { name, object, assertions, inventory } = item.fields(
         ['name', 'object', 'assertions', 'inventory'],
@@ -29,10 +37,12 @@ export async function gatorCases(document: Input, { entries, read, note }: Suite
       const [given = object.refuse('expected an object')] = await read(object);
       const others = (await Promise.all(inventory.items().map(read))).flat();
       const namespaces = others.filter(isNamespace).map(namespaceFrom);
-      const params = others.filter((one) => !isNamespace(one)).map(({ value }) => value);
-      const messages = assertions.items().flatMap((one) => messageAssertion(one, name.string(), note));
-      if (assertions.items().some((one) => /^[1-9]/.test(String(one.at('violations').value))))
+      const params = others.filter((other) => !isNamespace(other)).map(({ value }) => value);
+
+      const messages = assertions.items().flatMap((assertion) => messageAssertion(assertion, name.string(), note));
+      if (assertions.items().some((assertion) => /^[1-9]/.test(String(assertion.at('violations').value))))
         note('a number of violations is tested as "at least one", because one validation joins several messages');
+
       const allowed = verdictOf(assertions.items());
       const test = {
         name: name.value,
@@ -47,9 +57,11 @@ export async function gatorCases(document: Input, { entries, read, note }: Suite
       else cases.push({ entry, test: compact(test), messages: allowed ? [] : messages });
     }
   }
+
   return cases;
 }
 
+/** Whether an assertion asks for at least one violation, as it does by default. */
 function wantsViolations(assertion: Input): boolean {
   return !/^(no|false|0)$/.test(String(assertion.at('violations').value));
 }
@@ -57,7 +69,7 @@ function wantsViolations(assertion: Input): boolean {
 /** Whether the request is allowed; `undefined` if the assertions only rule out some messages. */
 function verdictOf(assertions: readonly Input[]): boolean | undefined {
   if (assertions.some(wantsViolations)) return false;
-  return assertions.some((one) => one.at('message').isEmpty) ? true : undefined;
+  return assertions.some((assertion) => assertion.at('message').isEmpty) ? true : undefined;
 }
 
 function messageAssertion(assertion: Input, name: string, note: Note): readonly MessageAssertion[] {
@@ -69,6 +81,7 @@ function messageAssertion(assertion: Input, name: string, note: Note): readonly 
   return [];
 }
 
+/** Returns the fields of a test for its object file, which holds either an object or a whole AdmissionReview. */
 function requestIn(document: Input): Fields {
   if (document.at('kind').value !== 'AdmissionReview') return { object: document.value };
   const { operation, object, oldObject, userInfo } = document.at('request').object();

@@ -1,4 +1,7 @@
-/** Where `kyverno test` does not do what Kyverno does in a cluster. The import follows the cluster, so such a case can fail. */
+/**
+ * Recognises cases in which `kyverno test` does not do what Kyverno does in a cluster. The import follows the cluster,
+ * so such a case can fail.
+ */
 
 import { objectAt, stringAt, stringifyJson } from '#engine/values';
 import type { Entry } from '../entry.ts';
@@ -18,7 +21,7 @@ export interface KyvernoCase {
   readonly settings: Settings;
 }
 
-/** The first reason that applies, for the report. */
+/** Returns the first reason that applies, for the report, or `undefined`. */
 export function mismatchOf({
   suite,
   entry,
@@ -32,12 +35,14 @@ export function mismatchOf({
   if (suite.at('userinfo').isEmpty && hasSubjects(entry))
     return 'it names no user, so `kyverno test` ignores the `subjects` of the rule';
   if (hasOtherExceptions) return 'its test has other PolicyExceptions than the import';
+
   const mutating = tested.filter(({ policies }) => policies.some(isMutatingPolicy));
   if (mutating.some(({ source }) => source.manifest !== entry.source.manifest))
     return 'it runs after the patches of another policy, and a converted test runs one policy';
   return undefined;
 }
 
+/** Whether Kyverno's `resourceFilters` skip the object. */
 function isFiltered({ value }: Input, { filters }: Settings): boolean {
   const metadata = objectAt(value, 'metadata');
   // The request for a Namespace has its name as the namespace.
@@ -51,7 +56,7 @@ function isFiltered({ value }: Input, { filters }: Settings): boolean {
   );
 }
 
-/** The source of a rule's entry is the rule. */
+/** Whether a rule matches or excludes by `subjects`. The source of a rule's entry is the rule. */
 function hasSubjects({ source }: Entry): boolean {
   return ['match', 'exclude'].some((field) => stringifyJson(source.at(field).value).includes('"subjects":'));
 }

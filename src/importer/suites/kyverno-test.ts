@@ -1,4 +1,7 @@
-/** `kyverno-test.yaml`. Unlike in Kyverno's CLI, its objects get the defaults of an API server, unless a case then fails. */
+/**
+ * Converts a `kyverno-test.yaml` to test cases: one for each item of `results` and each object that it names. Unlike in
+ * Kyverno's CLI, the objects get the defaults of an API server, unless a case then fails (trial-run.ts).
+ */
 
 import { type JsonObject, objectAt, stringAt } from '#engine/values';
 import type { Entry } from '../entry.ts';
@@ -20,11 +23,13 @@ const RESULT = [
   'patchedResources',
 ] as const;
 
+/** Converts a test file. A case that cannot be converted gets a note. Throws `Unsupported`. */
 export async function kyvernoCases(
   document: Input,
   { entries, exceptions, settings, read, note }: Suite,
 ): Promise<readonly ImportedCase[]> {
   if (!document.at('checks').isEmpty) note('its `checks` are not converted: they assert on the output of Kyverno');
+
   const objects = (await Promise.all(document.at('resources').items().map(read))).flat();
   const [values = document.at('values')] = await read(document.at('variables'));
   const [user] = await read(document.at('userinfo'));
@@ -32,44 +37,53 @@ export async function kyvernoCases(
   const stored = context?.at('spec', 'resources').items() ?? [];
   const ownExceptions = (await Promise.all(document.at('exceptions').items().map(read))).flat();
   const results = document.at('results').items();
-  const tested = entries.filter((one) => results.some((item) => isAbout(item, one)));
+  const tested = entries.filter((entry) => results.some((item) => isAbout(item, entry)));
+
   const namespaces = [
     ...stored.filter(isNamespace).map(namespaceFrom),
     ...values
       .at('namespaceSelector')
       .items()
-      .map((one) => namespaceObject(one.at('name').string(), one.at('labels').object())),
+      .map((namespace) => namespaceObject(namespace.at('name').string(), namespace.at('labels').object())),
     ...values.at('namespaces').items().map(namespaceFrom),
   ];
+
   const cases: ImportedCase[] = [];
   for (const item of results) {
-    const entry = tested.find((one) => isAbout(item, one));
+    const entry = tested.find((candidate) => isAbout(item, candidate));
     if (!entry) {
       note(
         `the cases of ${item.at('policy').string()} ${item.at('rule').string()} are not converted: it is not imported`,
       );
       continue;
     }
+
     const result = item.fields(RESULT, ['isValidatingPolicy', 'isMutatingPolicy']);
     const patched = [...(await read(result.patchedResources)), ...(await read(result.patchedResource))];
     const names = [...result.resources.strings(), result.resource.string()].filter(Boolean);
     const ofKind = objects.filter(
-      (one) => result.kind.isEmpty || one.at('kind').value === result.kind.string().split('/').at(-1),
+      (candidate) => result.kind.isEmpty || candidate.at('kind').value === result.kind.string().split('/').at(-1),
     );
-    for (const name of names) if (!ofKind.some((one) => hasName(one, name))) note(`found no object ${name}`);
-    for (const object of ofKind.filter((one) => names.length === 0 || names.some((name) => hasName(one, name)))) {
+    for (const name of names)
+      if (!ofKind.some((candidate) => hasName(candidate, name))) note(`found no object ${name}`);
+
+    for (const object of ofKind.filter(
+      (candidate) => names.length === 0 || names.some((name) => hasName(candidate, name)),
+    )) {
       const name = `${object.at('kind').string()} ${fullName(object)}`;
       const request = requestOf(
         object,
         mockedValues(values, entry, nameOf(object)),
         entry,
-        stored.filter((one) => !isNamespace(one)),
+        stored.filter((candidate) => !isNamespace(candidate)),
       );
       const after = patched.find(
-        (one) => one.at('kind').value === object.at('kind').value && fullName(one) === fullName(object),
+        (candidate) =>
+          candidate.at('kind').value === object.at('kind').value && fullName(candidate) === fullName(object),
       );
       const expect = expectationOf(result.result, entry, after, entries);
-      const hasOtherExceptions = namesFor(entry, ownExceptions) !== namesFor(entry, exceptions);
+      const hasOtherExceptions = exceptionNames(entry, ownExceptions) !== exceptionNames(entry, exceptions);
+
       if (request && expect)
         cases.push({
           entry,
@@ -88,6 +102,7 @@ export async function kyvernoCases(
         );
     }
   }
+
   return cases;
 }
 
@@ -95,11 +110,11 @@ function nameOf(object: Input): string {
   return object.at('metadata', 'name').string();
 }
 
-/** The names of the PolicyExceptions for a policy, as one string. */
-function namesFor({ source: { manifest } }: Entry, exceptions: readonly Input[]): string {
+/** Returns the names of the PolicyExceptions for a policy, as one string to compare. */
+function exceptionNames({ source: { manifest } }: Entry, exceptions: readonly Input[]): string {
   const names = [manifest.name, `${manifest.namespace}/${manifest.name}`];
-  const own = exceptions.filter((one) => exceptedPolicies(one).some((name) => names.includes(name)));
-  return own.map(fullName).sort().join();
+  const ofPolicy = exceptions.filter((exception) => exceptedPolicies(exception).some((name) => names.includes(name)));
+  return ofPolicy.map(fullName).sort().join();
 }
 
 function fullName(object: Input): string {
@@ -110,50 +125,61 @@ function hasName(object: Input, name: string): boolean {
   return name === nameOf(object) || name === fullName(object);
 }
 
+/** Whether an item of `results` is about an imported entry. A rule that autogen has made counts as its origin. */
 function isAbout(result: Input, { source: { manifest }, rule, policies }: Entry): boolean {
   const isPolicy = [manifest.name, `${manifest.namespace}/${manifest.name}`].includes(result.at('policy').string());
-  return (
-    policies.length > 0 &&
-    isPolicy &&
-    (rule === undefined ||
-      rule ===
-        result
-          .at('rule')
-          .string()
-          .replace(/^autogen-(cronjob-)?/, ''))
-  );
+  if (policies.length === 0 || !isPolicy) return false;
+  if (rule === undefined) return true;
+
+  const testedRule = result.at('rule').string();
+  return rule === testedRule.replace(/^autogen-(cronjob-)?/, '');
 }
 
+/**
+ * Collects the variables that the `values` of a test mock for a rule and an object. Those for the object win over those
+ * for the rule, and both over the global ones.
+ */
 function mockedValues(values: Input, entry: Entry, object: string): JsonObject {
   const withName = (list: Input, name: string | undefined): readonly Input[] =>
-    list.items().filter((one) => one.at('name').value === name);
+    list.items().filter((item) => item.at('name').value === name);
   const parts = withName(values.at('policies'), entry.source.manifest.name).flatMap((policy) => [
     ...withName(policy.at('rules'), entry.rule),
     ...withName(policy.at('resources'), object),
   ]);
-  return Object.assign({}, values.at('globalValues').object(), ...parts.map((one) => one.at('values').object()));
+  return Object.assign({}, values.at('globalValues').object(), ...parts.map((part) => part.at('values').object()));
 }
 
-/** The operation and the data of a ConfigMap can be mocked here too. `stored` are the objects that look-ups and params find. */
+/**
+ * Builds the fields of a test's request. `stored` are the objects that look-ups and params find.
+ *
+ * Only the operation, the namespace and the data of the policy's ConfigMap (`<name>.data.<key>`) can be mocked. Returns
+ * `undefined` for any other mock, and if the policy needs a param and the test gives none.
+ */
 function requestOf({ value }: Input, mocked: JsonObject, entry: Entry, stored: readonly Input[]): Fields | undefined {
   const { 'request.operation': operation = 'CREATE', 'request.namespace': namespace, ...others } = mocked;
   const reference = objectAt(entry.policies[0]?.bindings[0], 'spec', 'paramRef');
   const data = Object.entries(others).map(([key, text]) => [/^\w+\.data\.(.+)/.exec(key)?.[1], text] as const);
   if (data.some(([key]) => !key || !reference) || (reference && data.length + stored.length === 0)) return undefined;
+
   const metadata = {
     name: stringAt(reference, 'name'),
     namespace: stringAt(reference, 'namespace') || stringAt(value, 'metadata', 'namespace') || 'default',
   };
+
   const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: Object.fromEntries(data) };
   return {
     operation: operation === 'CREATE' ? undefined : operation,
     namespace,
     object: operation === 'DELETE' ? undefined : value,
     oldObject: operation === 'UPDATE' || operation === 'DELETE' ? value : undefined,
-    params: [...stored.map((one) => one.value), ...(data.length > 0 ? [configMap] : [])],
+    params: [...stored.map((object) => object.value), ...(data.length > 0 ? [configMap] : [])],
   };
 }
 
+/**
+ * Converts Kyverno's result to the `expect` of a test. Returns `undefined` for a mutation whose expected object is not
+ * known.
+ */
 function expectationOf(
   result: Input,
   entry: Entry,

@@ -1,4 +1,4 @@
-/** gator's assertions on messages, as the `violations` of a test. */
+/** Converts gator's assertions on messages to the `violations` of a test. */
 
 import type { Input } from '../input.ts';
 
@@ -9,7 +9,10 @@ export interface MessageAssertion {
   readonly isWanted: boolean;
 }
 
-/** `undefined` if JavaScript cannot read the pattern. One validation joins its messages with `; `, so an anchor also fits there. */
+/**
+ * Converts a regular expression of Go to one of JavaScript, or returns `undefined` if JavaScript cannot read it. One
+ * validation joins its messages with `; `, so an anchor also fits there.
+ */
 export function patternOf(message: Input): string | undefined {
   const pattern = message
     .string()
@@ -29,8 +32,11 @@ export function patternOf(message: Input): string | undefined {
 }
 
 /**
- * A test has one expectation for each failed validation, so `found`, the messages of a trial run, decides where each assertion goes. One
- * that no message meets goes to the first, and makes the test fail.
+ * Returns an expectation for each failed validation: `/pattern/`, lookaheads for several assertions, or an empty string
+ * for any message.
+ *
+ * `found` has the messages of a trial run, and decides where each wanted assertion goes. One that no message meets goes
+ * to the first, and makes the test fail. An unwanted one goes to all.
  */
 export function expectedViolations(
   assertions: readonly MessageAssertion[],
@@ -43,10 +49,10 @@ export function expectedViolations(
     );
   const count = found.length || Number(assertions.some(({ isWanted }) => isWanted));
   return Array.from({ length: count }, (_, index) => {
-    const own = assertions.filter((one) => !one.isWanted || placeOf(one) === index);
-    const [first, second] = own;
+    const applying = assertions.filter((assertion) => !assertion.isWanted || placeOf(assertion) === index);
+    const [first, second] = applying;
     if (!first) return '';
     if (first.isWanted && !second) return `/${first.pattern}/`;
-    return `/^${own.map(({ pattern, isWanted }) => `(?${isWanted ? '=' : '!'}.*(?:${pattern}))`).join('')}/`;
+    return `/^${applying.map(({ pattern, isWanted }) => `(?${isWanted ? '=' : '!'}.*(?:${pattern}))`).join('')}/`;
   });
 }

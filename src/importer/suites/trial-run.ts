@@ -16,36 +16,48 @@ import type { ImportedCase } from './cases.ts';
 import { expectedViolations } from './messages.ts';
 import { withoutPlugins } from './without-plugins.ts';
 
-/** Resolves to the case as it is written; to nothing if it cannot be run. A case that fails for no known reason is kept. */
-export type TrialRun = (one: ImportedCase, note: Note) => Promise<ImportedCase | undefined>;
+/**
+ * Runs a case. Resolves to the form in which to write it, which may be `raw`, or to `undefined` if it cannot be run or
+ * fails for a known `mismatch`. A case that fails for no known reason is kept, with a note.
+ */
+export type TrialRun = (testCase: ImportedCase, note: Note) => Promise<ImportedCase | undefined>;
 
 /** Makes the trial run for the test cases of `entry`. */
 export function trialRunFor(entry: Entry, entries: readonly Entry[], manifests: readonly Manifest[]): TrialRun {
   const policies = testedPolicies(entry, entries);
-  const objects = policies.flatMap((one) => [
-    one.policy,
-    ...(one.exceptions ?? []),
-    ...one.bindings.map((binding) => (isMutatingPolicy(one) ? binding : withActions(binding, ['Deny']))),
+  const objects = policies.flatMap((native) => [
+    native.policy,
+    ...(native.exceptions ?? []),
+    ...native.bindings.map((binding) => (isMutatingPolicy(native) ? binding : withActions(binding, ['Deny']))),
   ]);
-  const documents = [...objects.flatMap((one) => manifestOf(one).documents), ...definitionsFor(policies, manifests)];
+
+  const documents = [
+    ...objects.flatMap((object) => manifestOf(object).documents),
+    ...definitionsFor(policies, manifests),
+  ];
   const { compiled } = compilePolicies(documents);
-  if (!compiled) return async (one) => one;
+  if (!compiled) return async (testCase) => testCase;
+
   const { time } = timeOfTests(policies);
   const engine = loadEngine(time === undefined ? compiled : clusterView(compiled, { now: Date.parse(time) }));
   const simulation = simulate(
     compiled,
     documents.map(({ object }) => object),
   );
+
   const read = (test: JsonObject) => readTestCase(readTestFile('tests.yaml', [test]), 0, simulation);
   return async ({ test, messages = [], mismatch }, note) => {
     const name = stringAt(test, 'name');
     try {
+      // The first run only collects the messages, so its expectation does not matter.
       const trial = read({ ...test, expect: { allowed: true } });
       const result = await admissionOf(engine, trial);
       if (result.kind === 'undecided') throw new InputError(result.message);
       const violations = expectedViolations(messages, violationsOf(combined(result)));
       const written = messages.length > 0 ? { ...test, expect: { ...objectAt(test, 'expect'), violations } } : test;
-      const passes = async (one: JsonObject): Promise<boolean> => (await runTest(engine, read(one))).length === 0;
+
+      const passes = async (candidate: JsonObject): Promise<boolean> =>
+        (await runTest(engine, read(candidate))).length === 0;
       if (await passes(written)) return { entry, test: written };
       // Kyverno's CLI fills in no defaults, and a case can depend on that.
       for (const raw of [{ ...written, raw: true }, withoutPlugins(written, trial.request, simulation.kinds)]) {
@@ -57,6 +69,7 @@ export function trialRunFor(entry: Entry, entries: readonly Entry[], manifests: 
           );
         return { entry, test: raw };
       }
+
       if (mismatch !== undefined) throw new InputError(mismatch);
       note(`the case ${name} fails; \`postern test\` shows how`);
       return { entry, test: written };

@@ -1,6 +1,8 @@
 /**
- * A case whose objects have the API server's defaults, but not the changes of its admission plugins. Those can make an expected object
- * differ from the patched one: a Pod gets two tolerations, which stand before a toleration that a policy appends, but after an expected one.
+ * Rewrites a case so that its objects have the API server's defaults, but not the changes of its admission plugins.
+ *
+ * Those changes can make an expected object differ from the patched one. A Pod gets two tolerations, which stand before
+ * a toleration that a policy appends, but after an expected one.
  */
 
 import type { Kinds } from '#authoring/simulate';
@@ -8,7 +10,10 @@ import { type AdmissionRequest, linkNative, readManifest, withApiDefaults } from
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { editAt, type JsonObject, objectAt, stringAt } from '#engine/values';
 
-/** `test` is an item of `tests.yaml`, and `request` its request. The result has `raw: true`. */
+/**
+ * Writes the defaults into the objects of a test, and sets `raw: true` so that nothing more is added. `test` is an item
+ * of `tests.yaml`, and `request` its request.
+ */
 export function withoutPlugins(test: JsonObject, request: AdmissionRequest, { version }: Kinds): JsonObject {
   const schema = linkNative(builtinNative(version));
   const namespace = stringAt(request.object, 'metadata', 'namespace');
@@ -18,6 +23,7 @@ export function withoutPlugins(test: JsonObject, request: AdmissionRequest, { ve
     const read = readManifest(schema, kind, placed);
     return 'error' in read ? placed : withApiDefaults(schema, kind, read.object);
   };
+
   const paths = [['object'], ['oldObject'], ['expect', 'object']].filter((path) => objectAt(test, ...path));
   return { ...paths.reduce((whole, path) => editAt(whole, path, withDefaults), test), raw: true };
 }
