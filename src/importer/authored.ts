@@ -1,4 +1,7 @@
-/** CEL that an author wrote for another engine. It keeps its text and its comments. */
+/**
+ * Carries over CEL that an author wrote for Kyverno or Gatekeeper. It is not parsed, so it keeps its text and its
+ * comments: each expression becomes one `source` node of the IR.
+ */
 
 import type { JsonObject } from '#engine/values';
 import type { Input } from './input.ts';
@@ -7,6 +10,10 @@ import { printCel } from './ir/print.ts';
 import { DYN, type Expr } from './ir/types.ts';
 import { type Check, type Condition, oneLine } from './native.ts';
 
+/**
+ * Adapts the text of an expression, such as by replacing a name that only the old engine has. `String` leaves it as it
+ * is.
+ */
 export type Rewrite = (cel: string) => string;
 
 export function authored(cel: string): Expr {
@@ -16,15 +23,18 @@ export function authored(cel: string): Expr {
 const STRING_OR_COMMENT =
   /("""[\s\S]*?"""|'''[\s\S]*?'''|\b[rR]"[^"]*"|\b[rR]'[^']*'|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\/\/.*)/;
 
-/** Replaces outside of strings and comments. */
+/** Replaces a pattern in CEL, but not in its strings and comments. */
 export function replaceInCode(cel: string, pattern: RegExp, replace: (match: string, group: string) => string): string {
-  return cel
-    .split(STRING_OR_COMMENT)
-    .map((part, index) => (index % 2 === 0 ? part.replace(pattern, replace) : part))
-    .join('');
+  return (
+    cel
+      // The pattern has one group, so the strings and comments are the parts at odd indexes.
+      .split(STRING_OR_COMMENT)
+      .map((part, index) => (index % 2 === 0 ? part.replace(pattern, replace) : part))
+      .join('')
+  );
 }
 
-/** A list of `{name, expression}`. */
+/** Reads a list of `{name, expression}`, such as `variables`. */
 export function authoredList(list: Input, rewrite: Rewrite = String): readonly Condition[] {
   return list.items().map((item) => {
     const { name, expression } = item.fields(['name', 'expression']);
@@ -32,7 +42,10 @@ export function authoredList(list: Input, rewrite: Rewrite = String): readonly C
   });
 }
 
-/** Native match conditions cannot read variables, so their definitions are written in place. */
+/**
+ * Reads match conditions. Native ones cannot read variables, so each `variables.x` is replaced with its definition.
+ * That goes from the last variable to the first, because a definition can read earlier ones.
+ */
 export function authoredConditions(
   list: Input,
   variables: readonly Condition[],
@@ -41,6 +54,8 @@ export function authoredConditions(
   return authoredList(list, (cel) =>
     variables.reduceRight((text, { name, expression }) => {
       if (text.length > 100_000) list.refuse('the conditions are too long with their variables written in place');
+
+      // A comment at the end gets a line break, or it would swallow the closing parenthesis.
       const definition = printCel(expression).replace(/\/\/.*$/, '$&\n');
       // `has` needs a field. A declared variable is always there, unless its definition fails.
       const withoutTests = replaceInCode(text, /(?<![\w.])has\(\s*variables\.(\w+)\s*\)/g, (match, used) =>
@@ -53,6 +68,7 @@ export function authoredConditions(
   );
 }
 
+/** Reads a list of validations. `fallback` is the message for those that have none. */
 export function authoredChecks(list: Input, rewrite: Rewrite = String, fallback = ''): readonly Check[] {
   return list.items().map((item) => {
     const { expression, message, messageExpression } = item.fields(

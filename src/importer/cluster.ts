@@ -1,4 +1,7 @@
-/** Reads everything of both engines, and the native policies, from a cluster. Their kinds come from its definitions, so that a new kind is not missed. */
+/**
+ * Reads the objects of both engines, and the native policies, from a cluster. The engines' kinds come from what the
+ * cluster defines or serves, so that a new kind is not missed.
+ */
 
 import type { Io } from '#authoring/output';
 import { type ClusterClient, getObjects, hasCode, kubectlClient, type ServedResource } from '#cluster-client';
@@ -11,7 +14,10 @@ import { ENGINE_GROUP, NO_POLICY } from './translate.ts';
 
 type Lister = Pick<ClusterClient, 'list'>;
 
-/** Throws `InputError` if any kind cannot be listed: an incomplete list must not say that the old engine can go. */
+/**
+ * Reads a cluster's CustomResourceDefinitions, and with `withPolicies` all policies too. Throws `InputError` if any
+ * kind cannot be listed: an incomplete list must not say that the old engine can go.
+ */
 export async function readCluster(io: Io, context: string, withPolicies: boolean): Promise<readonly Manifest[]> {
   const definitions = await getObjects(io, context, 'customresourcedefinitions');
   const policies = withPolicies
@@ -23,12 +29,12 @@ export async function readCluster(io: Io, context: string, withPolicies: boolean
   return manifestsOf([...definitions, ...policies], context);
 }
 
-/** All that an import of a cluster needs: `readCluster`, and the settings of Kyverno if it has a policy. */
+/** Reads all that an import of a cluster needs: `readCluster`, and the settings of Kyverno if it has a policy. */
 export async function readWholeCluster(io: Io, context: string): Promise<readonly Manifest[]> {
   return withSettings(kubectlClient(io, context), context, await readCluster(io, context, true));
 }
 
-/** The objects and settings of both engines. `served` is what the cluster serves. Throws `InputError`. */
+/** Reads the objects and settings of both engines. `served` is what the cluster serves. Throws `InputError`. */
 export async function readEngines(
   client: Lister,
   context: string,
@@ -38,12 +44,12 @@ export async function readEngines(
   return withSettings(client, context, manifestsOf(objects, context));
 }
 
-/** The cluster's CustomResourceDefinitions. Throws `InputError`. */
+/** Reads the cluster's CustomResourceDefinitions. Throws `InputError`. */
 export function readDefinitions(io: Io, context: string): Promise<readonly Manifest[]> {
   return readCluster(io, context, false);
 }
 
-/** The resources of the engines' policies, and of what these use. */
+/** Picks the resources of the engines' policies, and of what these use, from those that a cluster serves. */
 export function engineResources(served: readonly ServedResource[]): readonly ServedResource[] {
   const isKyvernosOwn = ({ group, resource }: ServedResource): boolean =>
     group === 'kyverno.io' && /(?:requests|reports)$/.test(resource);
@@ -53,16 +59,20 @@ export function engineResources(served: readonly ServedResource[]): readonly Ser
   );
 }
 
+/** Like `engineResources`, from definitions. Returns names such as `clusterpolicies.kyverno.io`. */
 function definedResources(definitions: readonly JsonObject[]): readonly string[] {
   return definitions
-    .filter((one) => {
-      const kind = `${stringAt(one, 'spec', 'group')}/${stringAt(one, 'spec', 'names', 'kind')}`;
+    .filter((definition) => {
+      const kind = `${stringAt(definition, 'spec', 'group')}/${stringAt(definition, 'spec', 'names', 'kind')}`;
       return ENGINE_GROUP.test(kind) && !NO_POLICY.test(kind);
     })
-    .map((one) => stringAt(one, 'metadata', 'name'));
+    .map((definition) => stringAt(definition, 'metadata', 'name'));
 }
 
-/** With the namespaces that Gatekeeper exempts by their label. The objects have their `managedFields`. */
+/**
+ * Lists the objects of these resources, and the Namespaces that Gatekeeper exempts by their label. The objects have
+ * their `managedFields`.
+ */
 async function engineObjects(client: Lister, resources: readonly string[]): Promise<readonly JsonObject[]> {
   if (resources.length === 0) return [];
   const policies = await client.list({ resource: resources.join(',') });
@@ -84,31 +94,36 @@ async function withSettings(
   return hasKyverno ? [...manifests, ...(await readSettings(client, context))] : manifests;
 }
 
-/** The API's own policies, their bindings, and the objects among which those choose params. Secrets are not read. */
+/** Reads the native policies, their bindings, and the objects among which those choose params. Secrets are not read. */
 async function nativeObjects(io: Io, context: string): Promise<readonly JsonObject[]> {
   const ifServed = (resource: string, ...flags: readonly string[]): Promise<readonly JsonObject[]> =>
     getObjects(io, context, resource, ...flags).catch((error: unknown) => {
       if (hasCode(error, 'not-served')) return [];
       throw error;
     });
+
   const objects: JsonObject[] = [];
   for (const phase of ['validating', 'mutating'])
     objects.push(...(await ifServed(`${phase}admissionpolicies,${phase}admissionpolicybindings`)));
+
+  // For each binding with params: the resource and the namespace to list, as arguments of kubectl.
   const places = objects.flatMap((binding) => {
-    const isItsPolicy = (one: JsonObject): boolean =>
-      `${stringAt(one, 'kind')}Binding` === stringAt(binding, 'kind') &&
-      stringAt(one, 'metadata', 'name') === stringAt(binding, 'spec', 'policyName');
+    const isItsPolicy = (policy: JsonObject): boolean =>
+      `${stringAt(policy, 'kind')}Binding` === stringAt(binding, 'kind') &&
+      stringAt(policy, 'metadata', 'name') === stringAt(binding, 'spec', 'policyName');
     const paramKind = objectAt(objects.find(isItsPolicy), 'spec', 'paramKind');
     if (!paramKind || !objectAt(binding, 'spec', 'paramRef') || stringAt(paramKind, 'kind') === 'Secret') return [];
+
     const { group = '', version = '' } = parseApiVersion(stringAt(paramKind, 'apiVersion')) ?? {};
     const resource = `${stringAt(paramKind, 'kind')}.${version}.${group}`;
     return [[resource, `--namespace=${stringAt(binding, 'spec', 'paramRef', 'namespace') || 'default'}`] as const];
   });
+
   for (const [place] of groupsOf(places, String)) objects.push(...(await ifServed(...place)));
   return objects;
 }
 
-/** Kyverno's ConfigMap, by the label of its chart. Throws `InputError`. */
+/** Finds Kyverno's ConfigMap by the label of its chart. Throws `InputError`. */
 export async function readSettings(client: Lister, context: string): Promise<readonly Manifest[]> {
   const objects = await client.list({ resource: 'configmaps', selector: 'app.kubernetes.io/component=config' });
   return manifestsOf(objects, context).filter(isSettings);

@@ -1,4 +1,7 @@
-/** What an import says of one rule, constraint or other object of the old engine. */
+/**
+ * Defines an *entry*: the result of an import for one rule, constraint or other object of the old engine. It has the
+ * policies that were made of it, or the reason why it is left out, and its notes for the report.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { JsonObject } from '#engine/values';
@@ -8,6 +11,7 @@ import type { Settings } from './kyverno/settings.ts';
 import { type Draft, isCostly, type NativePolicy, nativePolicy } from './native.ts';
 
 export interface Entry {
+  /** The document, or for a rule of Kyverno that rule in its document. */
   readonly source: Input;
   /** The rule, if the source has several. */
   readonly rule?: string;
@@ -30,26 +34,34 @@ export interface Inventory {
   readonly now: number;
 }
 
-/** `kyverno.io/ClusterPolicy`. */
+/**
+ * Returns a document's group and kind, such as `kyverno.io/ClusterPolicy`. The core group gives its version instead:
+ * `v1/Namespace`.
+ */
 export function groupKind({ manifest }: Input): string {
   return `${manifest.apiVersion.split('/')[0]}/${manifest.kind}`;
 }
 
+/** Returns the documents whose `groupKind` is `wanted`. */
 export function documentsOf({ documents }: Inventory, wanted: string): readonly Input[] {
-  return documents.filter((one) => groupKind(one) === wanted);
+  return documents.filter((document) => groupKind(document) === wanted);
 }
 
-/** The one document among copies. Throws `Unsupported` if they differ at the path: the files do not say which one the cluster has. */
+/**
+ * Returns the first of several copies of a document, or `undefined` if there is none. Throws `Unsupported` if they
+ * differ at the path, because the files then do not say which one the cluster has.
+ */
 export function onlyVersion(copies: readonly Input[], ...path: Parameters<Input['at']>): Input | undefined {
   const [first] = copies;
-  const other = copies.find((one) => !isDeepStrictEqual(one.at(...path).value, first?.at(...path).value));
-  return (
-    other?.refuse(
-      `the files have different versions of the ${other.manifest.kind} ${other.manifest.name}: give only the one that the cluster has`,
-    ) ?? first
+  const other = copies.find((copy) => !isDeepStrictEqual(copy.at(...path).value, first?.at(...path).value));
+  if (!other) return first;
+
+  return other.refuse(
+    `the files have different versions of the ${other.manifest.kind} ${other.manifest.name}: give only the one that the cluster has`,
   );
 }
 
+/** Returns the `spec` of a document, and refuses an unknown field beside it. */
 export function specOf(document: Input): Input {
   return document.fields(['spec'], ['apiVersion', 'kind', 'metadata', 'status']).spec;
 }
@@ -60,6 +72,10 @@ export type FrontEnd = (document: Input, inventory: Inventory, note: Note) => re
 const COST_NOTE =
   "its loops can exceed CEL's cost limit for a large object, such as 10 containers with 200 variables each, or among 3,000 stored objects. The failure policy then decides: test it with your largest";
 
+/**
+ * Runs a translation, and writes its drafts as native policies. If it is refused, the entry has that refusal, and no
+ * policies or notes.
+ */
 export function entryOf(source: Input, translate: (note: Note) => readonly Draft[]): Entry {
   const notes: string[] = [];
   return attempt<Entry>(
@@ -81,13 +97,15 @@ function endingNotes({ conditions = [] }: Draft): readonly string[] {
   );
 }
 
+/** The prefixes by which the message of a refusal names its category. */
 const CATEGORY = /^(generate|cleanup|\w+ signatures|mutate existing|background scan|look-up|expansion|Rego):/;
 
-/** Why something is left out, in a word or two. */
+/** Says why something is left out in a word or two, for the summary of the report. */
 export function categoryOf({ message }: Unsupported): string {
   return CATEGORY.exec(message)?.[1] ?? 'rewrite by hand';
 }
 
+/** Builds the entry for something that is left out for this reason. */
 export function leftOut(source: Input, reason: string): Entry {
   return entryOf(source, () => refuse(reason));
 }

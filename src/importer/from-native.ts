@@ -1,4 +1,7 @@
-/** The API's own policies need no translation. They come with their bindings and params, and without what the API server has added. */
+/**
+ * Imports Kubernetes' own admission policies, which need no translation. Each is copied with its bindings and params,
+ * and without what the API server and deployment tools have added.
+ */
 import { labelsOf, POLICY_GROUP, parseSelector, selectorMatches } from '#engine/kubernetes';
 import { isList, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import { type Entry, groupKind, leftOut } from './entry.ts';
@@ -12,7 +15,7 @@ export function isNativePolicy(document: Input): boolean {
   return POLICY.test(groupKind(document));
 }
 
-/** Who manages a policy, if it is not the team. Such a policy would come back after it is deleted. */
+/** Says who manages a policy, or `undefined` if the team does. A managed policy would come back after it is deleted. */
 function managerOf(policy: JsonObject): string | undefined {
   const labels = labelsOf(policy);
   if (stringAt(policy, 'metadata', 'annotations', 'postern/digest') !== '') return 'postern';
@@ -21,25 +24,34 @@ function managerOf(policy: JsonObject): string | undefined {
   return owner && `${stringAt(owner, 'kind')} ${stringAt(owner, 'name')}`;
 }
 
+/**
+ * Returns the entry for a policy, or none for one of postern's own native copies. Its bindings and params are found
+ * among `documents`.
+ */
 export function fromNativePolicy(source: Input, documents: readonly Input[]): readonly Entry[] {
   const { object, kind, name } = source.manifest;
   const skipped = (why: string): readonly Entry[] => [{ source, policies: [], notes: [`not imported: ${why}`] }];
   const manager = managerOf(object);
   if (manager === 'postern') return [];
   if (manager !== undefined) return skipped(`${manager} manages it`);
+
   const objects = documents.map(({ manifest }) => manifest.object);
   const bindings = objects.filter(
-    (one) => stringAt(one, 'kind') === `${kind}Binding` && stringAt(one, 'spec', 'policyName') === name,
+    (candidate) =>
+      stringAt(candidate, 'kind') === `${kind}Binding` && stringAt(candidate, 'spec', 'policyName') === name,
   );
   if (bindings.length === 0) return skipped('it has no binding, and so no effect');
+
   const rules = objectsAt(objectAt(object, 'spec', 'matchConstraints'), 'resourceRules');
   if (rules.some(({ apiGroups }) => isList(apiGroups) && apiGroups.includes(POLICY_GROUP)))
     return [
       leftOut(source, 'keep the original: the API server calls no webhook for policies and webhook configurations'),
     ];
+
   const notes: string[] = [];
   const params = bindings.flatMap((binding) => paramsOf(object, binding, objects, (text) => notes.push(text)));
-  const inV1 = (one: JsonObject): JsonObject => ({ ...asWritten(one), apiVersion: `${POLICY_GROUP}/v1` });
+  const inV1 = (document: JsonObject): JsonObject => ({ ...asWritten(document), apiVersion: `${POLICY_GROUP}/v1` });
+
   const policy = {
     name,
     policy: inV1(object),
@@ -47,36 +59,43 @@ export function fromNativePolicy(source: Input, documents: readonly Input[]): re
     attestors: [],
     params: unique(params).map(asWritten),
   };
+
   return [{ source, policies: [policy], notes: unique(notes) }];
 }
 
-/** The params that go into the bundle. The others stay in the cluster, and the function reads them as facts. */
+/**
+ * Finds the params of a binding that go into the bundle. The others stay in the cluster, and the function reads them as
+ * facts.
+ */
 function paramsOf(
   policy: JsonObject,
   binding: JsonObject,
   objects: readonly JsonObject[],
   note: Note,
 ): readonly JsonObject[] {
-  const [paramKind, paramRef] = [objectAt(policy, 'spec', 'paramKind'), objectAt(binding, 'spec', 'paramRef')];
+  const paramKind = objectAt(policy, 'spec', 'paramKind');
+  const paramRef = objectAt(binding, 'spec', 'paramRef');
   if (!paramKind || !paramRef) return [];
-  const [kind, name, namespace] = [
-    stringAt(paramKind, 'kind'),
-    stringAt(paramRef, 'name'),
-    stringAt(paramRef, 'namespace'),
-  ];
+
+  const kind = stringAt(paramKind, 'kind');
   if (kind === 'Secret') {
     note('its params are Secrets, which stay in the cluster: set `secretParams: true` in postern.yaml');
     return [];
   }
+
+  const name = stringAt(paramRef, 'name');
   const selector = parseSelector(objectAt(paramRef, 'selector') ?? {});
+  const isSelected = (param: JsonObject): boolean => {
+    if (name !== '') return stringAt(param, 'metadata', 'name') === name;
+    return !('error' in selector) && selectorMatches(selector, labelsOf(param));
+  };
   const found = objects.filter(
-    (one) =>
-      ['apiVersion', 'kind'].every((field) => stringAt(one, field) === stringAt(paramKind, field)) &&
-      stringAt(one, 'metadata', 'namespace') === namespace &&
-      (name === ''
-        ? !('error' in selector) && selectorMatches(selector, labelsOf(one))
-        : stringAt(one, 'metadata', 'name') === name),
+    (param) =>
+      ['apiVersion', 'kind'].every((field) => stringAt(param, field) === stringAt(paramKind, field)) &&
+      stringAt(param, 'metadata', 'namespace') === stringAt(paramRef, 'namespace') &&
+      isSelected(param),
   );
+
   note(
     found.length > 0
       ? `its ${kind} is copied to params.yaml: a change of the one in the cluster has no effect on postern`
@@ -88,12 +107,16 @@ function paramsOf(
 /** Annotations of kubectl, Helm and Argo CD describe the copy in the cluster, so an import drops them. */
 const TOOL_ANNOTATION = /^(?:kubectl\.kubernetes\.io|meta\.helm\.sh|argocd\.argoproj\.io)\//;
 
+/**
+ * Returns an object as its author would write it: without `status`, and with only name, namespace, labels and
+ * annotations in `metadata`.
+ */
 function asWritten(object: JsonObject): JsonObject {
   const { name, namespace, labels } = objectAt(object, 'metadata') ?? {};
-  const own = Object.entries(objectAt(object, 'metadata', 'annotations') ?? {}).filter(
+  const keptAnnotations = Object.entries(objectAt(object, 'metadata', 'annotations') ?? {}).filter(
     ([key]) => !TOOL_ANNOTATION.test(key),
   );
-  const annotations = own.length > 0 ? Object.fromEntries(own) : undefined;
-  const { status: _, ...rest } = object;
-  return { ...rest, metadata: compact({ name, namespace, labels, annotations }) };
+  const annotations = keptAnnotations.length > 0 ? Object.fromEntries(keptAnnotations) : undefined;
+  const { status: _, ...withoutStatus } = object;
+  return { ...withoutStatus, metadata: compact({ name, namespace, labels, annotations }) };
 }

@@ -1,3 +1,11 @@
+/**
+ * Imports the policies of Kyverno and Gatekeeper, and native ones, for `postern import`.
+ *
+ * run-import.ts reads the documents, and translate.ts hands each to a front end in kyverno/ or gatekeeper/ (with
+ * rego/). A front end builds expressions in the intermediate representation of ir/, and returns drafts. native.ts
+ * writes those as manifests, and verify.ts compiles them as a check. What has no exact translation is refused
+ * (input.ts), and the report names it.
+ */
 export { engineResources, readDefinitions, readEngines } from './cluster.ts';
 export { compareEngines } from './compare/compare-engines.ts';
 export { printComparisons } from './compare/comparison-report.ts';

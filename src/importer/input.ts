@@ -1,4 +1,7 @@
-/** Strict reading of another engine's documents: an unknown field or a wrong type is refused, with its place. */
+/**
+ * Reads the documents of another engine strictly. An unknown field or a wrong type is *refused*: `Unsupported` is
+ * thrown with its place, and the import leaves out that rule or document. So nothing is translated with a part ignored.
+ */
 
 import type { Manifest } from '#compiler/manifest';
 import type { FieldPath } from '#engine/kubernetes';
@@ -6,6 +9,7 @@ import { isList, isObject, type Json, type JsonObject, OutOfWork, own } from '#e
 
 /** A part of the input that has no exact translation. The message says why. */
 export class Unsupported extends Error {
+  /** The place of the cause. The innermost `Input.within` sets it. */
   input: Input | undefined;
 }
 
@@ -14,7 +18,10 @@ export function refuse(reason: string): never {
   throw new Unsupported(reason);
 }
 
-/** A value in a document. Absent and null values read as empty ones. */
+/**
+ * A value in a document, with its path for messages. Absent and null values read as empty ones. A method that expects
+ * another type throws `Unsupported`.
+ */
 export class Input {
   readonly manifest: Manifest;
   readonly path: FieldPath;
@@ -30,21 +37,25 @@ export class Input {
     return this.value !== null;
   }
 
-  /** Whether it holds nothing but empty strings, lists and maps. */
+  /** Whether it is absent, an empty string, an empty list, or a map with only such values. */
   get isEmpty(): boolean {
-    if (isObject(this.value)) return this.entries().every(([, one]) => one.isEmpty);
+    if (isObject(this.value)) return this.entries().every(([, field]) => field.isEmpty);
     return isList(this.value) ? this.value.length === 0 : (this.value ?? '') === '';
   }
 
+  /** Returns the field at a path of keys, which may be absent. */
   at(key: string, ...more: readonly string[]): Input {
     const child = new Input(this.manifest, [...this.path, key], own(this.object(), key) ?? null);
     return more.reduce((parent, next) => parent.at(next), child);
   }
 
-  /** The fields by name. Any other field is refused, apart from the `ignored` ones, which have no effect on admission. */
+  /**
+   * Returns the named fields. Any other field is refused, apart from the `ignored` ones, which have no effect on
+   * admission.
+   */
   fields<Name extends string>(names: readonly Name[], ignored: readonly string[] = []): Record<Name, Input> {
     const known = [...names, ...ignored];
-    for (const [key, one] of this.entries()) if (!known.includes(key)) one.refuse(`unknown field \`${key}\``);
+    for (const [key, field] of this.entries()) if (!known.includes(key)) field.refuse(`unknown field \`${key}\``);
     return Object.fromEntries(names.map((name) => [name, this.at(name)])) as Record<Name, Input>;
   }
 
@@ -77,16 +88,19 @@ export class Input {
     return typeof value === 'boolean' ? value : this.refuse('expected true or false');
   }
 
-  /** One of the choices, in any letter case. */
+  /** Returns the choice that the value equals, in any letter case. `fallback` stands for an empty value. */
   choice<Choice extends string>(choices: readonly Choice[], fallback?: Choice): Choice {
     const given = (this.string() || fallback)?.toLowerCase();
-    return choices.find((one) => one.toLowerCase() === given) ?? this.refuse(`expected one of ${choices.join(', ')}`);
+    return (
+      choices.find((choice) => choice.toLowerCase() === given) ?? this.refuse(`expected one of ${choices.join(', ')}`)
+    );
   }
 
   refuse(reason: string): never {
     return this.within(() => refuse(reason));
   }
 
+  /** Runs `translate`, and makes this value the place of a refusal that has none yet. */
   within<Result>(translate: () => Result): Result {
     try {
       return translate();
@@ -97,7 +111,7 @@ export class Input {
   }
 }
 
-/** The result, or what `fallback` makes of the refusal. */
+/** Returns the result of `translate`, or what `fallback` makes of its refusal. */
 export function attempt<Result>(translate: () => Result, fallback: (refusal: Unsupported) => Result): Result {
   try {
     return translate();
@@ -110,5 +124,5 @@ export function attempt<Result>(translate: () => Result, fallback: (refusal: Uns
   }
 }
 
-/** Records a way in which the native policy differs from the original. */
+/** Records a way in which the imported policy differs from the original, for the report. */
 export type Note = (text: string) => void;

@@ -1,4 +1,8 @@
-/** Whether a request is for one of some kinds, without testing what the resource rules of the policy ensure. */
+/**
+ * Builds the condition that a request is for one of some kinds, without testing what the resource rules of the policy
+ * ensure. If they match only Pods, the test for `Pod` is `true`. If they match Services too, it is
+ * `request.kind.kind == "Pod"`.
+ */
 
 import { FALSE, literal, same, TRUE } from './ir/expr.ts';
 import { and, compare, or } from './ir/logic.ts';
@@ -7,9 +11,13 @@ import type { Expr } from './ir/types.ts';
 import { type KindSelector, type Resource, unique } from './kinds.ts';
 import { isOneOf, kindIsOneOf, type MatchedRequest, requestString } from './request.ts';
 
-/** Whether a selector matches a request that the rule of the resource let through. */
+/** Builds the condition that a selector matches a request which the rule for this resource has let through. */
 type Coverage = (selector: KindSelector, resource: Resource) => Expr;
 
+/**
+ * Builds the condition that one of the selectors matches the request. It makes a test for each matched resource, and
+ * then looks for the shortest way to choose among them.
+ */
 export function kindTest(
   selectors: readonly KindSelector[],
   subject: MatchedRequest,
@@ -21,6 +29,8 @@ export function kindTest(
     test: or(...selectors.map((selector) => covers(selector, resource))),
   }));
   if (rows.every(({ test }) => same(test, rows[0]?.test ?? TRUE))) return rows[0]?.test ?? FALSE;
+
+  // The kind alone is enough if each test is a constant, and resources of one kind agree.
   const isByKind = rows.every(
     ({ resource, test }) =>
       resource.resource !== '*' &&
@@ -30,20 +40,26 @@ export function kindTest(
   );
   if (isByKind)
     return kindIsOneOf(subject, unique(rows.filter(({ test }) => test.value).map(({ resource }) => resource.kind)));
+
   // Often only the rules of one group let too much through, and the others need not be named.
   const [group = '*', otherGroup] = unique(
     rows.filter(({ test }) => test.value !== true).map((row) => row.resource.group),
   );
-  const isOneGroup = otherGroup === undefined && resources.every((one) => one.group !== '*');
-  const ofGroup = resources.filter((one) => one.group === group);
+  const isOneGroup = otherGroup === undefined && resources.every((matched) => matched.group !== '*');
+  const ofGroup = resources.filter((matched) => matched.group === group);
   if (isOneGroup && ofGroup.length < resources.length)
     return or(
       compare(requestString('resource', 'group'), '!=', group),
       kindTest(selectors, { ...subject, resources: ofGroup }, covers),
     );
+
   return or(...rows.map(({ resource, test }) => and(isRequestFor(resource, resources), test)));
 }
 
+/**
+ * The default `Coverage`. A selector without a subresource also covers `ephemeralcontainers`, and the rule for `pods`
+ * can let that through too (`resourceRules` in kinds.ts).
+ */
 function coversRequest(selector: KindSelector, resource: Resource): Expr {
   const subresource =
     selector.subresource === 'ephemeralcontainers' && resource.subresource === ''
@@ -57,7 +73,8 @@ function coversRequest(selector: KindSelector, resource: Resource): Expr {
 
 /**
  * Matches the object of an update by its own kind, as if the request had no subresource. So `Pod` covers the object of
- * `pods/status`, and `Pod/status` covers none. `Deployment` does not cover that of `deployments/scale`, which is a Scale.
+ * `pods/status`, and `Pod/status` covers none. `Deployment` does not cover that of `deployments/scale`, which is a
+ * Scale.
  */
 export function coversObject(selector: KindSelector, resource: Resource): Expr {
   if (selector.subresource !== '') return FALSE;
@@ -66,6 +83,7 @@ export function coversObject(selector: KindSelector, resource: Resource): Expr {
 
 const SCALE = { group: 'autoscaling', version: 'v1', kind: 'Scale', resource: 'scale', subresource: '' };
 
+/** Matches group, version and kind. Each is decided now if the resource has it, and otherwise read from the request. */
 function coversKind(selector: KindSelector, resource: Resource): Expr {
   const part = (name: 'group' | 'version'): Expr =>
     like(resource[name] === '*' ? requestString('resource', name) : literal(resource[name]), selector[name]);
@@ -82,14 +100,20 @@ function hasKind(kind: string, resource: Resource): Expr {
   return likeAny(requestString('resource', 'resource'), unique(plurals));
 }
 
+/**
+ * Builds the condition that the request is for this resource among `all`. It tests only the parts in which those
+ * differ.
+ */
 function isRequestFor({ group, version, resource, subresource }: Resource, all: readonly Resource[]): Expr {
   const part = (name: 'group' | 'version' | 'resource', wanted: string): Expr =>
-    all.every((one) => one[name] === wanted) ? TRUE : like(requestString('resource', name), wanted);
+    all.every((other) => other[name] === wanted) ? TRUE : like(requestString('resource', name), wanted);
   const subresources = subresource === '' ? ['', 'ephemeralcontainers'] : [subresource];
   return and(
     part('group', group),
     part('version', version),
     part('resource', resource),
-    all.every((one) => one.subresource === subresource) ? TRUE : isOneOf(requestString('subResource'), subresources),
+    all.every((other) => other.subresource === subresource)
+      ? TRUE
+      : isOneOf(requestString('subResource'), subresources),
   );
 }

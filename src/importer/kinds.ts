@@ -1,4 +1,7 @@
-/** Other engines match kinds; native policies match resources. */
+/**
+ * Resolves kinds to resources. Kyverno and Gatekeeper match kinds, such as `Deployment`, and native policies match
+ * resources, such as `deployments` in the group `apps`.
+ */
 
 import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
@@ -7,7 +10,7 @@ import { globMatches, hasWildcard } from './ir/strings.ts';
 import { commonType, DYN, type Type } from './ir/types.ts';
 import { builtinType, objectType, schemaType } from './schemas.ts';
 
-/** Each part may have wildcards. */
+/** What an original matches. Each part may have wildcards, and `subresource` is empty for the resource itself. */
 export interface KindSelector {
   readonly group: string;
   readonly version: string;
@@ -16,21 +19,27 @@ export interface KindSelector {
 }
 
 export interface Resource extends KindSelector {
-  /** `*` if it is not known: then a condition must test the kind. */
+  /** The plural name. `*` if it is not known: a condition must then test the kind (kind-test.ts). */
   readonly resource: string;
   /** `undefined` if it is not known. */
   readonly namespaced: boolean | undefined;
   readonly type: Type;
 }
 
-/** Throws `Unsupported` for an unknown kind without a group. */
+/**
+ * Finds the built-in and defined resources that a selector matches. For the kind `*`, and for an unknown kind in a
+ * named group, it returns one whose `resource` is `*`. Throws `Unsupported` for an unknown kind without a group, and
+ * for a partial wildcard in the version.
+ */
 export function resourcesFor(selector: KindSelector, definitions: readonly JsonObject[]): readonly Resource[] {
   const unknown = { ...selector, resource: '*', namespaced: undefined, type: objectType(DYN) };
   if (/.\*|\*.|\?/.test(selector.version)) refuse(`a wildcard in the version \`${selector.version}\``);
   if (selector.kind === '*' && (selector.group === '*' || !hasWildcard(selector.group))) return [unknown];
+
   const fits = (glob: string, text: string): boolean =>
     glob === '*' || (hasWildcard(glob) ? globMatches(glob, text) : glob === text);
   const isSelected = (group: string, kind: string): boolean => fits(selector.kind, kind) && fits(selector.group, group);
+
   const builtin = BUILTIN_RESOURCES.filter(({ group, kind }) => isSelected(group, kind)).map(
     ({ group, version, kind, resource, namespaced }) => ({
       ...selector,
@@ -41,11 +50,16 @@ export function resourcesFor(selector: KindSelector, definitions: readonly JsonO
       type: builtinType(apiVersionOf({ group, version }), kind),
     }),
   );
+
   const custom = definitions.flatMap((definition) => {
     const spec = objectAt(definition, 'spec');
-    const [group, kind] = [stringAt(spec, 'group'), stringAt(spec, 'names', 'kind')];
+    const group = stringAt(spec, 'group');
+    const kind = stringAt(spec, 'names', 'kind');
     if (!isSelected(group, kind)) return [];
-    const types = objectsAt(spec, 'versions').map((one) => schemaType(objectAt(one, 'schema', 'openAPIV3Schema')));
+
+    const types = objectsAt(spec, 'versions').map((served) =>
+      schemaType(objectAt(served, 'schema', 'openAPIV3Schema')),
+    );
     const namespaced = stringAt(spec, 'scope') !== 'Cluster';
     return [
       {
@@ -63,6 +77,7 @@ export function resourcesFor(selector: KindSelector, definitions: readonly JsonO
   return refuse(`the kind \`${selector.kind}\` is not known: give its CustomResourceDefinition too, or use --context`);
 }
 
+/** Whether a selector has named a kind whose resource is not known. */
 export function isUnresolved({ resource, kind }: Resource): boolean {
   return resource === '*' && kind !== '*';
 }
@@ -75,22 +90,29 @@ export interface Matched extends Resource {
   readonly operations: readonly string[];
 }
 
-/** One rule for each group, version and set of operations. Other engines judge ephemeral containers with their Pod. */
+/**
+ * Builds the `resourceRules` of a policy: one for each group, version and set of operations. `withEphemeral` adds
+ * `pods/ephemeralcontainers` to updates of Pods, because other engines judge ephemeral containers with their Pod.
+ */
 export function resourceRules(matched: readonly Matched[], withEphemeral: boolean): readonly JsonObject[] {
-  const keyOf = ({ group, version, operations }: Matched): string => `${group} ${version} ${operations}`;
+  const ruleKey = ({ group, version, operations }: Matched): string => `${group} ${version} ${operations}`;
   const rules = new Map<string, JsonObject>();
-  for (const one of matched.filter(({ operations }) => operations.length > 0)) {
+  for (const resource of matched.filter(({ operations }) => operations.length > 0)) {
     const names = unique(
-      matched.filter((other) => keyOf(other) === keyOf(one)).flatMap((other) => resourceNames(other, withEphemeral)),
+      matched
+        .filter((other) => ruleKey(other) === ruleKey(resource))
+        .flatMap((other) => resourceNames(other, withEphemeral)),
     );
+    // `*` covers the other resources, but no subresource.
     const resources = names.filter((name) => !names.includes('*') || /[*/]/.test(name));
-    rules.set(keyOf(one), {
-      apiGroups: [one.group],
-      apiVersions: [one.version],
-      operations: one.operations,
+    rules.set(ruleKey(resource), {
+      apiGroups: [resource.group],
+      apiVersions: [resource.version],
+      operations: resource.operations,
       resources,
     });
   }
+
   return [...rules.values()];
 }
 

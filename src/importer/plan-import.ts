@@ -1,4 +1,7 @@
-/** The part of an import that needs no I/O: the policies of one cluster or of some files, and the steps for the originals. */
+/**
+ * Does the part of an import that needs no I/O: it translates the policies of one cluster or of some files, and chooses
+ * the steps for the originals.
+ */
 
 import type { Manifest } from '#compiler/manifest';
 import type { Entry } from './entry.ts';
@@ -22,7 +25,10 @@ export interface ImportPlan {
   readonly steps: readonly Step[];
 }
 
-/** Throws `InputError`. */
+/**
+ * Translates the manifests. The steps are chosen from the full translation, before `warn` removes its mutations. Throws
+ * `InputError`.
+ */
 export function planImport(manifests: readonly Manifest[], { isCluster, warn, limits, now }: PlanOptions): ImportPlan {
   const entries = translate(manifests, isCluster, now).map(withPlaceholderNote);
   const inventory = inventoryOf(manifests, isCluster, now);

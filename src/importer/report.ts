@@ -1,4 +1,7 @@
-/** What an import tells its user: what was taken, what differs, and what must stay with the old engine. */
+/**
+ * Prints the report of an import to standard error: what was taken over, what differs, and what must stay with the old
+ * engine.
+ */
 
 import { relative } from 'node:path';
 import { type Package, renderCommand } from '#authoring/files';
@@ -12,7 +15,10 @@ import { unique } from './kinds.ts';
 import type { Settings } from './kyverno/settings.ts';
 import { ENGINES } from './originals/original.ts';
 
-/** What differs or is left out, for each entry. With `namesPolicies` it also says what each has become. */
+/**
+ * Prints what differs or is left out, for each entry. A note that many entries share is printed once, at the end. With
+ * `namesPolicies` it also says what each entry has become.
+ */
 export function printNotes(entries: readonly Entry[], namesPolicies: boolean, io: Io): void {
   const shared = sharedNotes(entries);
   for (const entry of entries) {
@@ -23,14 +29,20 @@ export function printNotes(entries: readonly Entry[], namesPolicies: boolean, io
       ? [`left out: ${refusal.message}`, ...placeText(refusal.input ?? source, source)]
       : [...taken, ...notes];
     if (texts.length === 0) continue;
-    const colour = refusal ? 'red' : notes.length > 0 ? 'yellow' : 'green';
+
+    const colourIfTaken = notes.length > 0 ? 'yellow' : 'green';
+    const colour = refusal ? 'red' : colourIfTaken;
     io.err(`${paint({ colours: io.errorColours }, colour, printable(entryTitle(entry)))}\n`);
     printIndented(texts, io);
   }
-  for (const [text, own] of shared) printShared(text, own, io);
+  for (const [text, sharing] of shared) printShared(text, sharing, io);
 }
 
-/** `isCluster`: the entries are all that a cluster has, so the report can say whether its engines can go. */
+/**
+ * Prints the end of the report. `unread` counts the faults in files and the packages that were not rendered, which
+ * count as left out. With `isCluster` the entries are all that a cluster has, so it also says whether each engine can
+ * go.
+ */
 export function printSummary(entries: readonly Entry[], unread: number, isCluster: boolean, io: Io): void {
   printRequirements(entries, io);
   const count = entries.flatMap(({ policies }) => policies).length;
@@ -48,11 +60,11 @@ export function printNativeAdvice(entries: readonly Entry[], io: Io): void {
 }
 
 /** A note that this many entries have is printed once. */
-const LEAST_SHARED = 3;
+const MIN_SHARED = 3;
 /** A longer list of names is left out where the reader can do without it. */
-const MOST_NAMES = 10;
+const MAX_NAMES = 10;
 
-/** A lint warning ends with the field of its policy. */
+/** Removes the field that a lint warning ends with, so that equal warnings of several policies can be grouped. */
 function withoutField(note: string): string {
   return note.replace(/ \(spec\.\S+\)$/, '');
 }
@@ -61,14 +73,17 @@ function sharedNotes(entries: readonly Entry[]): ReadonlyMap<string, readonly En
   const rows = entries.flatMap((entry) =>
     entry.refusal ? [] : unique(entry.notes.map(withoutField)).map((text) => ({ text, entry })),
   );
-  const groups = groupsOf(rows, ({ text }) => text).filter(({ length }) => length >= LEAST_SHARED);
+  const groups = groupsOf(rows, ({ text }) => text).filter(({ length }) => length >= MIN_SHARED);
   return new Map(groups.map((group) => [group[0].text, group.map(({ entry }) => entry)]));
 }
 
-/** Only `postern lint` repeats a warning, so any other note names all its entries. */
+/**
+ * Prints a note with the entries that have it. A long list is left out only for a lint warning, which `postern lint`
+ * can repeat.
+ */
 function printShared(text: string, entries: readonly Entry[], io: Io): void {
   const titles = entries.map(entryTitle);
-  const isLong = text.startsWith('warning[') && titles.length > MOST_NAMES;
+  const isLong = text.startsWith('warning[') && titles.length > MAX_NAMES;
   const heading = `A note on ${titles.length} items`;
   io.err(`${paint({ colours: io.errorColours }, 'yellow', heading)}\n`);
   printIndented([text, isLong ? '`postern lint` names them' : `in ${titles.join('; ')}`], io);
@@ -85,16 +100,17 @@ export function printGaps(gaps: readonly string[], io: Io): void {
 }
 
 export function printUnrendered(packages: readonly Package[], io: Io): void {
-  for (const one of packages) {
+  for (const unrendered of packages) {
     const missed =
-      one.kind === 'chart' ? 'its templates are not rendered' : 'its changes to the policies are not applied';
-    io.err(`${paint({ colours: io.errorColours }, 'red', printable(relative('.', one.file)))}\n`);
+      unrendered.kind === 'chart' ? 'its templates are not rendered' : 'its changes to the policies are not applied';
+    io.err(`${paint({ colours: io.errorColours }, 'red', printable(relative('.', unrendered.file)))}\n`);
     io.err(
-      `  left out: ${missed}. Import its output instead:\n  ${printable(renderCommand(one))} | postern import -\n`,
+      `  left out: ${missed}. Import its output instead:\n  ${printable(renderCommand(unrendered))} | postern import -\n`,
     );
   }
 }
 
+/** Prints the policies, grouped by the oldest Kubernetes that could run them natively. */
 function printRequirements(entries: readonly Entry[], io: Io): void {
   const rows = entries.flatMap(({ policies, kubernetes }) =>
     policies.map(({ name }) => ({ name, minor: kubernetes?.get(name) })),
@@ -105,8 +121,9 @@ function printRequirements(entries: readonly Entry[], io: Io): void {
         ? 'postern enforces these policies. Kubernetes could not run them natively:\n'
         : `postern enforces these policies. Kubernetes 1.${minor} or newer could also run them natively:\n`,
     );
+
     const names = rows.filter((row) => row.minor === minor).map(({ name }) => name);
-    const isMost = names.length > MOST_NAMES && names.length > rows.length / 2;
+    const isMost = names.length > MAX_NAMES && names.length > rows.length / 2;
     printIndented([isMost ? `the ${names.length} policies that no other group names` : names.join(', ')], io);
   }
 }
@@ -122,7 +139,7 @@ export function printSettings({ origin, untranslated }: Settings, io: Io): void 
   printIndented(texts, io);
 }
 
-/** `inProject` is what postern.yaml now has as `timeoutSeconds`. */
+/** Prints how long the originals wait for registries. `inProject` is what postern.yaml now has as `timeoutSeconds`. */
 export function printTimeout(seconds: number, inProject: unknown, io: Io): void {
   const state =
     Number(inProject) >= seconds
@@ -131,6 +148,7 @@ export function printTimeout(seconds: number, inProject: unknown, io: Io): void 
   for (const line of wrap(`it waits ${seconds} s for registries: ${state}`, 92)) io.err(`  ${line}\n`);
 }
 
+/** Replaces control characters, so that a text from the user's files cannot drive the terminal. */
 function printable(text: string): string {
   return text.replace(/\p{Cc}+/gu, ' ');
 }
@@ -143,6 +161,7 @@ function documentTitle({ manifest: { kind, namespace, name } }: Input): string {
   return `${kind} ${namespace ? `${namespace}/` : ''}${name}`;
 }
 
+/** Says where the cause of a refusal is: its file and line, its document if that is not `source`, and its field. */
 function placeText(input: Input, source: Input): readonly string[] {
   const span = input.manifest.span(input.path);
   const { file, line } = placeOf(span);
@@ -151,20 +170,24 @@ function placeText(input: Input, source: Input): readonly string[] {
     input.manifest !== source.manifest && documentTitle(input),
     fieldText(input.path),
   ].filter(Boolean);
+
   return parts.length > 0 ? [`at ${parts.join(', ')}`] : [];
 }
 
 const NATIVE_NEXT =
   'The native policies go on deciding, whatever exceptions postern has. Delete one only when `postern sync` prints the command for it (docs/guides/migration.md)\n';
 
-/** A line that says whether the engine can go. Empty if no entry is of that engine. */
+/**
+ * Returns a line that says whether the engine can go, or for what it must stay. It is empty if no entry is of that
+ * engine.
+ */
 export function conclusion(engine: string, all: readonly Entry[]): string {
   const entries = all.filter(({ source }) => source.manifest.apiVersion.includes(engine.toLowerCase()));
   if (entries.length === 0) return '';
   const reasons = entries.flatMap(({ refusal }) => (refusal ? [categoryOf(refusal)] : []));
   if (reasons.length === 0)
     return `${engine} can go: all its policies are taken over. Compare first${engine === 'Gatekeeper' ? ', and copy the exemptions of its webhooks' : ''} (docs/guides/migration.md)\n`;
-  return `${engine} must stay for: ${unique(reasons)
-    .map((reason) => `${reason} (${reasons.filter((one) => one === reason).length})`)
-    .join(', ')}\n`;
+
+  const counts = groupsOf(reasons, (reason) => reason).map((group) => `${group[0]} (${group.length})`);
+  return `${engine} must stay for: ${counts.join(', ')}\n`;
 }

@@ -1,4 +1,10 @@
-/** The parts of an admission request that both engines match on. */
+/**
+ * Builds expressions for the parts of an admission request that both engines match on: its operation, kind, namespace
+ * and labels.
+ *
+ * A policy's resource rules decide some of these in advance. `MatchedRequest` holds that knowledge, so that a test such
+ * as "the operation is DELETE" folds to a constant where it can.
+ */
 
 import type { Input } from './input.ts';
 import { identifier, literal, named, select, TRUE, typed } from './ir/expr.ts';
@@ -25,6 +31,7 @@ const GROUP_VERSION = { group: required(PLAIN), version: required(PLAIN) };
 const KIND = required(structType({ ...GROUP_VERSION, kind: required(PLAIN) }));
 const RESOURCE = required(structType({ ...GROUP_VERSION, resource: required(PLAIN) }));
 
+/** CEL's `request`, with the types of its fields. */
 export const REQUEST: Value = known(
   identifier(
     'request',
@@ -54,6 +61,7 @@ export const REQUEST: Value = known(
 
 export const NAMESPACE_OBJECT: Expr = identifier('namespaceObject');
 
+/** Reads a string from `request`, or the empty string if it is absent. */
 export function requestString(...path: readonly string[]): Expr {
   return orElse(fieldOf(REQUEST, ...path), '');
 }
@@ -61,11 +69,13 @@ export function requestString(...path: readonly string[]): Expr {
 /** What a policy knows of the requests that its resource rules let through. */
 export interface MatchedRequest {
   readonly resources: readonly Matched[];
+  /** `request.operation`, with the matched operations as the `choices` of its type. */
   readonly operation: Expr;
-  /** On DELETE, the old object. */
+  /** The object to judge: `oldObject` on DELETE, and otherwise `object`. */
   readonly object: Expr;
 }
 
+/** Builds what is known of the requests for these resources. */
 export function subjectOf(resources: readonly Matched[]): MatchedRequest {
   const choices = unique(resources.flatMap(({ operations }) => operations));
   const operation = typed(requestString('operation'), { ...PLAIN, choices });
@@ -78,11 +88,14 @@ export function subjectOf(resources: readonly Matched[]): MatchedRequest {
   return { resources, operation, object: named('resource', object) };
 }
 
-/** `in`, decided at compile time if the choices of the string allow that. */
+/**
+ * Builds `text in values`. If the string's type has `choices`, impossible values are dropped, and the test may fold to
+ * a constant.
+ */
 export function isOneOf(text: Expr, values: readonly string[]): Expr {
   const { choices } = text.type;
-  if (choices?.every((one) => values.includes(one))) return TRUE;
-  return isIn(text, literal(values.filter((one) => choices?.includes(one) ?? true)));
+  if (choices?.every((value) => values.includes(value))) return TRUE;
+  return isIn(text, literal(values.filter((value) => choices?.includes(value) ?? true)));
 }
 
 export function kindIsOneOf({ resources }: MatchedRequest, kinds: readonly string[]): Expr {
@@ -90,7 +103,10 @@ export function kindIsOneOf({ resources }: MatchedRequest, kinds: readonly strin
   return isOneOf(typed(requestString('kind', 'kind'), choices.includes('*') ? PLAIN : { ...PLAIN, choices }), kinds);
 }
 
-/** The API server gives a request for a Namespace the name of that Namespace. */
+/**
+ * Reads the request's namespace, which is always present if all resources are namespaced. The API server gives a
+ * request for a Namespace the name of that Namespace.
+ */
 export function requestNamespace({ resources }: MatchedRequest): Value {
   const value = fieldOf(REQUEST, 'namespace');
   return resources.every(({ namespaced }) => namespaced) ? known(value.expr) : value;
@@ -100,7 +116,9 @@ export function metadataOf({ object }: MatchedRequest, field: string): Value {
   return fieldOf(known(object), 'metadata', field);
 }
 
-/** The namespace of the object, the name of a Namespace, or the empty string. */
+/**
+ * Builds the namespace of the object, the name of a Namespace, or the empty string for any other cluster-scoped object.
+ */
 export function namespaceName(subject: MatchedRequest): Expr {
   return choose(
     kindIsOneOf(subject, ['Namespace']),
@@ -109,32 +127,39 @@ export function namespaceName(subject: MatchedRequest): Expr {
   );
 }
 
+/**
+ * Reads the labels of the request's Namespace from `namespaceObject`. They are absent for a request without a
+ * namespace.
+ */
 export function namespaceLabels(subject: MatchedRequest): Value {
   const namespace = { expr: typed(NAMESPACE_OBJECT, objectType(DYN)), present: requestNamespace(subject).present };
   return fieldOf(namespace, 'metadata', 'labels');
 }
 
-/** Whether a map has all the entries. Keys and values may have wildcards. */
+/** Builds the condition that a map has all the entries. Keys and values may have wildcards. */
 export function hasEntries(map: Value, entries: Input): Expr {
-  const terms = entries
-    .entries()
-    .map(([key, value]) =>
-      hasWildcard(key)
-        ? satisfies(map, (all) =>
-            some(keysOf(all), (one) => and(like(one, key), like(select(all, one), value.string()))),
-          )
-        : satisfies(fieldOf(map, key), (one) => like(one, value.string())),
+  const terms = entries.entries().map(([key, value]) => {
+    const matchesValue = (actual: Expr): Expr => like(actual, value.string());
+    if (!hasWildcard(key)) return satisfies(fieldOf(map, key), matchesValue);
+
+    return satisfies(map, (presentMap) =>
+      some(keysOf(presentMap), (name) => and(like(name, key), matchesValue(select(presentMap, name)))),
     );
+  });
   return and(...terms);
 }
 
+/**
+ * Translates a label selector to a condition on `labels`. `NotIn` and `DoesNotExist` also hold where the label is
+ * absent.
+ */
 export function selects(selector: Input, labels: Value): Expr {
   const { matchLabels, matchExpressions } = selector.fields(['matchLabels', 'matchExpressions']);
   const terms = matchExpressions.items().map((item) => {
     const { key, operator, values } = item.fields(['key', 'operator', 'values']);
     const name = operator.choice(['In', 'NotIn', 'Exists', 'DoesNotExist']);
-    const test = satisfies(fieldOf(labels, key.string()), (one) =>
-      name.endsWith('In') ? isIn(one, literal(values.strings())) : TRUE,
+    const test = satisfies(fieldOf(labels, key.string()), (label) =>
+      name.endsWith('In') ? isIn(label, literal(values.strings())) : TRUE,
     );
     return name.includes('Not') ? not(test) : test;
   });

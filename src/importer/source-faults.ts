@@ -1,10 +1,13 @@
-/** Faults of the files that would otherwise change an import without a word. */
+/** Finds faults of the user's files that would otherwise change an import without a word. */
 
 import type { Diagnostic } from '#engine/diagnostics';
 import { stringifyJson } from '#engine/values';
 import type { Entry } from './entry.ts';
 
-/** A repeated `kind` at the top is an error: the file has two documents without `---`, and only the last one was read. */
+/**
+ * Turns the warning of a repeated top-level `kind` into an error. Such a file has two documents without `---`, and only
+ * the last one was read.
+ */
 export function withLostDocument(diagnostic: Diagnostic): Diagnostic {
   const { code, span } = diagnostic;
   if (code !== 'duplicate-key' || !span) return diagnostic;

@@ -1,4 +1,7 @@
-/** All objects of Kyverno and Gatekeeper, and native policies, each translated or left out with its reason. */
+/**
+ * Translates all documents of an import. Each object of Kyverno or Gatekeeper goes to the translator for its kind, and
+ * native policies are copied. Checks across all results follow, and can still leave an entry out.
+ */
 
 import type { Manifest } from '#compiler/manifest';
 import { stringifyJson } from '#engine/values';
@@ -23,24 +26,29 @@ import { withOriginalNamed } from './originals/original.ts';
 import { withPatchesChecked } from './patches/index.ts';
 import { verified } from './verify.ts';
 
+/** Turns a document into its entries: one for each rule, one for all of it, or none. */
 type Translator = (document: Input, inventory: Inventory) => readonly Entry[];
 
+/** Makes a translator that gives one entry for the whole document. */
 function whole(translate: FrontEnd): Translator {
   return (document, inventory) => [entryOf(document, (note) => translate(document, inventory, note))];
 }
 
+/** Extends a front end so that its drafts skip what Kyverno's settings exempt. */
 function exempting(translate: FrontEnd): FrontEnd {
   return (policy, inventory, note) =>
     translate(policy, inventory, note).map((draft) => withExemptions(draft, inventory, note));
 }
 
+/** Makes a translator that leaves each document out for this reason. */
 function stays(reason: string): Translator {
   return (document) => [leftOut(document, reason)];
 }
 
+/** Matches a `groupKind` of either engine. */
 export const ENGINE_GROUP = /(?:^|\.)(?:kyverno\.io|gatekeeper\.sh)\//;
 
-/** What the engines write for themselves, and their test files. */
+/** Matches a `groupKind` that is no policy: what the engines write for themselves, and their test files. */
 export const NO_POLICY =
   /^(?:reports|status|cli|test|syncset|connection)\.|\.chainsaw\.|^chainsaw\.|^kyverno\.io\/\w*(?:Request|Report)$/;
 
@@ -65,31 +73,41 @@ const TRANSLATORS: readonly (readonly [RegExp, Translator])[] = [
   [/\/(GlobalContextEntry|Provider)$/, stays('look-up: a native policy cannot read external data')],
 ];
 
-/** `isComplete`: the manifests include all CustomResourceDefinitions of the cluster. */
+/**
+ * Returns the entries for all documents. `isComplete` says that the manifests include all CustomResourceDefinitions of
+ * the cluster. `now` is in milliseconds since the epoch. Throws `InputError` as `inventoryOf` does.
+ */
 export function translate(manifests: readonly Manifest[], isComplete = false, now = Date.now()): readonly Entry[] {
   const inventory = inventoryOf(manifests, isComplete, now);
   const { documents } = inventory;
   const entries = documents
-    .filter((one) => ENGINE_GROUP.test(groupKind(one)))
+    .filter((candidate) => ENGINE_GROUP.test(groupKind(candidate)))
     .flatMap((document) => {
       const [, translator = stays('its kind is not known')] =
         TRANSLATORS.find(([kinds]) => kinds.test(groupKind(document))) ?? [];
       return withoutFaultyExceptions(translator, document, inventory);
     });
+
   const native = documents.filter(isNativePolicy).flatMap((policy) => fromNativePolicy(policy, documents));
   const checked = withInterplayChecked(withDefaultingChecked(entries));
   const translated = checked.map(withPatchesChecked).map(withOriginalNamed);
-  return verified([...translated, ...native, ...documents.flatMap(wrapper)], manifests);
+  return verified([...translated, ...native, ...documents.flatMap(wrapperEntries)], manifests);
 }
 
-/** Throws `InputError` for settings of Kyverno that cannot be read. */
+/**
+ * Collects what a translator may need besides its own document. Throws `InputError` for settings of Kyverno that cannot
+ * be read.
+ */
 export function inventoryOf(manifests: readonly Manifest[], isComplete: boolean, now: number): Inventory {
   const documents = manifests.map((manifest) => new Input(manifest));
   const definitions = manifests.filter(({ kind }) => kind === 'CustomResourceDefinition').map(({ object }) => object);
   return { documents, definitions, isComplete, settings: settingsAmong(manifests), now };
 }
 
-/** An exception without a translation is left out by itself. Leaving out its policy would admit far more than the exception does. */
+/**
+ * Runs a translator. If a PolicyException causes a refusal, it runs it again without that exception, which is left out
+ * by itself. Leaving out its policy would admit far more than the exception does.
+ */
 function withoutFaultyExceptions(translator: Translator, document: Input, inventory: Inventory): readonly Entry[] {
   const entries = attempt(
     () => translator(document, inventory),
@@ -107,21 +125,28 @@ function withoutFaultyExceptions(translator: Translator, document: Input, invent
   ];
 }
 
-/** A wrapper can hold templates and parts of objects, and says by other objects where it applies. Only a managed cluster has the result. */
-function wrapper(document: Input): readonly Entry[] {
+/**
+ * Leaves out an object of Open Cluster Management that wraps policies. A wrapper can hold templates and parts of
+ * objects, and says by other objects where it applies. Only a managed cluster has the result.
+ */
+function wrapperEntries(document: Input): readonly Entry[] {
   if (!groupKind(document).includes('open-cluster-management.io/')) return [];
   if (!/(?:kyverno\.io|gatekeeper\.sh)\/v\d|AdmissionPolicy/.test(stringifyJson(document.value))) return [];
   const advice = 'import from a managed cluster with --context, or put each wrapped object into a file of its own';
   return [leftOut(document, `this ${document.manifest.kind} of Open Cluster Management wraps policies: ${advice}`)];
 }
 
-/** Its work at admission comes along, even if its work on existing objects cannot. */
+/**
+ * Translates Kyverno's MutatingPolicy. Its work at admission is imported, and `mutateExisting` is left out in a second
+ * entry.
+ */
 function mutatingPolicy(policy: Input, inventory: Inventory): readonly Entry[] {
   const entry = entryOf(policy, (note) => exempting(withLibraries(fromMutatingPolicy))(policy, inventory, note));
   const existing = policy.at('spec', 'evaluation', 'mutateExisting');
   return !entry.refusal && existing.at('enabled').boolean(false) ? [entry, leftOut(existing, STAYS.existing)] : [entry];
 }
 
+/** Builds an entry that has only a note. */
 function remark(source: Input, text: string): readonly Entry[] {
   return [{ source, policies: [], notes: [text] }];
 }
@@ -139,6 +164,10 @@ function configRemarks(config: Input, inventory: Inventory): readonly Entry[] {
       );
 }
 
+/**
+ * Reports a ConstraintTemplate without a constraint. One that has any needs no entry, because it is translated with
+ * each of them.
+ */
 function unusedTemplate(template: Input, inventory: Inventory): readonly Entry[] {
   const kind = constraintKind(template);
   if (documentsOf(inventory, `constraints.gatekeeper.sh/${kind}`).length > 0) return [];
@@ -171,10 +200,12 @@ function unusedException(exception: Input, { documents, isComplete }: Inventory)
   const policies = documents.filter((one) => /kyverno\.io\/\w*Policy$/.test(groupKind(one)));
   const names = policies.flatMap(({ manifest: { name, namespace } }) => [name, `${namespace}/${name}`]);
   if (exceptedPolicies(exception).length === 0) refuse('it names no policy');
+
   const missing = exceptedPolicies(exception)
     .filter((name) => !names.includes(name))
     .join(', ');
   if (missing === '') return [];
+
   return isComplete
     ? remark(exception, `the cluster has no policy ${missing}`)
     : [leftOut(exception, `its policy ${missing} is not among the files`)];

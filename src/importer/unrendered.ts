@@ -1,4 +1,7 @@
-/** Kustomizations and Helm charts that change or make policies. The import reads their files as they are, so it misses that. */
+/**
+ * Finds kustomizations and Helm charts that change or make policies. The import reads their files as they are, so it
+ * would miss that, and the report asks the user to import their output.
+ */
 
 import { resolve } from 'node:path';
 import {
@@ -13,7 +16,7 @@ import {
 
 const ENGINE_GROUP = /\b(?:kyverno\.io|gatekeeper\.sh)\b/;
 
-/** The kustomizations and charts that need rendering, in the folders among `paths`. Throws `InputError`. */
+/** Returns the kustomizations and charts that need rendering, in the folders among `paths`. Throws `InputError`. */
 export async function unrenderedPackages(paths: readonly string[]): Promise<readonly Package[]> {
   const found = await findManifests(paths, [], isHidden);
   const files = found.flatMap(({ path, isDiscovered }) => (isDiscovered ? [resolve(path)] : []));
@@ -21,6 +24,7 @@ export async function unrenderedPackages(paths: readonly string[]): Promise<read
   const packages = files.flatMap((file) => known.definedBy(file) ?? []);
   const changing = packages.filter(({ isPlain }) => !isPlain);
   if (changing.length === 0) return [];
+
   // The files that name an engine, and the folders above them.
   const withPolicies = new Set<string>();
   for (const file of files) {
@@ -29,10 +33,11 @@ export async function unrenderedPackages(paths: readonly string[]): Promise<read
     const isWhole = (known.ownerOf(file) ?? known.definedBy(file))?.kind === 'chart' && !text.includes('{{');
     if (ENGINE_GROUP.test(text) && !isWhole) for (const path of withParents(file)) withPolicies.add(path);
   }
-  return changing.filter((one) => reachedBy(one, packages).some((path) => withPolicies.has(path)));
+
+  return changing.filter((candidate) => reachedBy(candidate, packages).some((path) => withPolicies.has(path)));
 }
 
-/** The files and folders that a package reads, also through other packages. */
+/** Lists the files and folders that a package reads, also through other packages. */
 function reachedBy(start: Package, packages: readonly Package[]): readonly string[] {
   const reached = new Set([start]);
   // A Set's iterator also visits what is added meanwhile.

@@ -1,4 +1,7 @@
-/** The last pass: what the API server would refuse is left out, and lint warnings become notes. */
+/**
+ * Compiles and lints the imported policies, as the last pass of an import. What the API server would refuse is left
+ * out, and warnings become notes.
+ */
 
 import { findTraps } from '#authoring/lint';
 import { compilePolicies, lowestVersion, whyNotNative } from '#compiler/compile';
@@ -10,15 +13,21 @@ import { unique } from './kinds.ts';
 import { missingFeature } from './kyverno/cel/missing-features.ts';
 import { documentsIn, type NativePolicy } from './native.ts';
 
+/**
+ * Checks each entry, and adds the oldest Kubernetes version that could run each of its policies. Of two entries whose
+ * policies have the same kind and name, the later is left out.
+ */
 export function verified(entries: readonly Entry[], manifests: readonly Manifest[]): readonly Entry[] {
   const names = new Set<string>();
   return entries.map((entry) => {
     if (entry.policies.length === 0) return entry;
+
     const refused = (reason: string): Entry => ({ ...entry, ...leftOut(entry.source, reason) });
     const keys = entry.policies.map(({ name, policy }) => `${stringAt(policy, 'kind')} ${name}`);
     if (keys.some((key) => names.has(key))) return refused('another one gets the same name; rename one of them');
+
     const loaded = entry.policies.flatMap(documentsIn).map((object) => manifestOf(object));
-    const documents = [...loaded.flatMap((one) => one.documents), ...definitionsFor(entry.policies, manifests)];
+    const documents = [...loaded.flatMap((result) => result.documents), ...definitionsFor(entry.policies, manifests)];
     const unread = loaded.flatMap(({ diagnostics }) => diagnostics);
     const { compiled, diagnostics } = compilePolicies(documents);
     const policies = [...(compiled?.validating ?? []), ...(compiled?.mutating ?? [])];
@@ -26,19 +35,23 @@ export function verified(entries: readonly Entry[], manifests: readonly Manifest
     const fault = unread[0] ?? found.find(({ severity }) => severity === 'error');
     if (fault?.code === 'look-up') return refused(`look-up: ${described(fault)}; ${fault.help}`);
     if (fault) return refused(described({ ...fault, message: causeOf(fault, entry) }));
+
     for (const key of keys) names.add(key);
     return {
       ...entry,
-      kubernetes: new Map(policies.flatMap((one) => (whyNotNative(one) ? [] : [[one.name, lowestVersion(one).minor]]))),
+      kubernetes: new Map(
+        policies.flatMap((policy) => (whyNotNative(policy) ? [] : [[policy.name, lowestVersion(policy).minor]])),
+      ),
       notes: unique([
         ...entry.notes,
-        ...policies.flatMap((one) => whyNotNative(one) ?? []),
-        ...found.map((one) => `warning[${one.code}]: ${described(one)}`),
+        ...policies.flatMap((policy) => whyNotNative(policy) ?? []),
+        ...found.map((warning) => `warning[${warning.code}]: ${described(warning)}`),
       ]),
     };
   });
 }
 
+/** Returns the message of a fault, or a better one if its cause is a feature of Kyverno's CEL that postern lacks. */
 function causeOf({ message }: Diagnostic, { source }: Entry): string {
   return (source.manifest.apiVersion.includes('kyverno.io/') && missingFeature(message)) || message;
 }
@@ -47,33 +60,49 @@ function described({ message, field }: Diagnostic): string {
   return field ? `${message} (${field})` : message;
 }
 
-/** The CustomResourceDefinitions of the resources that the policies match, look up or take as params. */
+/** Finds the CustomResourceDefinitions of the resources that the policies match, look up or take as params. */
 export function definitionsFor(policies: readonly NativePolicy[], manifests: readonly Manifest[]): readonly Manifest[] {
+  // A definition is named `<resource>.<group>`.
+  const names = unique([
+    ...matchedResources(policies),
+    ...paramResources(policies, manifests),
+    ...lookedUpResources(policies),
+  ]);
+
+  return names.flatMap(
+    (wanted) => manifests.find(({ kind, name }) => kind === 'CustomResourceDefinition' && name === wanted) ?? [],
+  );
+}
+
+function matchedResources(policies: readonly NativePolicy[]): readonly string[] {
   const rules = policies.flatMap(({ policy }) =>
     objectsAt(objectAt(policy, 'spec', 'matchConstraints'), 'resourceRules'),
   );
   const listed = (rule: JsonObject, field: string): readonly string[] => String(own(rule, field)).split(',');
-  const names = rules.flatMap((rule) =>
+
+  return rules.flatMap((rule) =>
     listed(rule, 'apiGroups').flatMap((group) =>
-      listed(rule, 'resources').map((one) => `${one.split('/')[0]}.${group}`),
+      listed(rule, 'resources').map((resource) => `${resource.split('/')[0]}.${group}`),
     ),
   );
-  const calls = stringifyJson(policies).matchAll(
-    /resource\.(?:Get|Find|List|ListBy|ListByHost)\((?:\\n|\W)+([\w.-]+)\/\w+(?:\\n|\W)+([\w-]+)/g,
-  );
+}
+
+/** A policy names only the kind of its params, so their resource comes from the definitions among `manifests`. */
+function paramResources(policies: readonly NativePolicy[], manifests: readonly Manifest[]): readonly string[] {
   const paramKinds = policies.map(({ policy }) => objectAt(policy, 'spec', 'paramKind'));
-  const ofParams = manifests.filter(({ object }) =>
+  const definesParams = ({ object }: Manifest): boolean =>
     paramKinds.some(
-      (one) =>
-        stringAt(one, 'kind') === stringAt(object, 'spec', 'names', 'kind') &&
-        stringAt(one, 'apiVersion').startsWith(`${stringAt(object, 'spec', 'group')}/`),
-    ),
-  );
-  return unique([
-    ...names,
-    ...ofParams.map(({ name }) => name),
-    ...Array.from(calls, ([, group, resource]) => `${resource}.${group}`),
-  ]).flatMap(
-    (wanted) => manifests.find(({ kind, name }) => kind === 'CustomResourceDefinition' && name === wanted) ?? [],
-  );
+      (paramKind) =>
+        stringAt(paramKind, 'kind') === stringAt(object, 'spec', 'names', 'kind') &&
+        stringAt(paramKind, 'apiVersion').startsWith(`${stringAt(object, 'spec', 'group')}/`),
+    );
+
+  return manifests.filter(definesParams).map(({ name }) => name);
+}
+
+/** Matches the group and the resource in `resource.List("example.com/v1", "widgets", …)`, inside of a JSON string. */
+const LOOK_UP = /resource\.(?:Get|Find|List|ListBy|ListByHost)\((?:\\n|\W)+([\w.-]+)\/\w+(?:\\n|\W)+([\w-]+)/g;
+
+function lookedUpResources(policies: readonly NativePolicy[]): readonly string[] {
+  return Array.from(stringifyJson(policies).matchAll(LOOK_UP), ([, group, resource]) => `${resource}.${group}`);
 }

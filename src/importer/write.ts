@@ -1,4 +1,7 @@
-/** The files of an import: a folder for each policy, like those of `postern add`. */
+/**
+ * Lays out and writes the files of an import. Each policy gets a folder like those of `postern add`, with
+ * `policy.yaml`, `binding.yaml` and, where it has them, attestors, exceptions, params and tests.
+ */
 
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -23,20 +26,27 @@ import { SAVED_FILE } from './originals/saved.ts';
 import type { ImportedCase } from './suites/cases.ts';
 import { definitionsFor } from './verify.ts';
 
-/** Tests expect denials, whatever the binding does today. The name of this file keeps it from being published. */
+/**
+ * The file with a binding that denies, which tests use whatever the real binding does today. It does not end in
+ * `.yaml`, so it is not published.
+ */
 const TEST_BINDING = 'tests.binding';
 const EXCEPTIONS = 'exceptions.yaml';
 
-/** An object that is the `policy` of one of `policies` gets its comments. */
+/**
+ * Writes objects as YAML documents. An object that is the very `policy` of one of `policies` gets that policy's
+ * comments.
+ */
 export function yamlOf(objects: readonly JsonObject[], policies: readonly NativePolicy[] = []): string {
-  const comments = new Map(policies.map((one) => [one.policy, placedComments(one)]));
+  const comments = new Map(policies.map((native) => [native.policy, placedComments(native)]));
   return writeYaml(
     objects.map((object) => ({ object: withBareNumbers(object), comments: comments.get(object) ?? [] })),
   );
 }
 
+/** Finds the path in the manifest for each comment of a policy, and joins those with the same path. */
 function placedComments({ policy, comments = [] }: NativePolicy): Commented['comments'] {
-  const variables = objectsAt(objectAt(policy, 'spec'), 'variables').map((one) => stringAt(one, 'name'));
+  const variables = objectsAt(objectAt(policy, 'spec'), 'variables').map((declared) => stringAt(declared, 'name'));
   const placed = comments.map(({ text, variable, validation }) => {
     const index = variables.indexOf(variable ?? '');
     if (index >= 0) return { path: ['spec', 'variables', index], text };
@@ -54,33 +64,42 @@ export function withActions(binding: JsonObject, validationActions: readonly str
   return { ...binding, spec: { ...objectAt(binding, 'spec'), validationActions } };
 }
 
-/** A validating and a mutating policy can have one name. */
+/**
+ * Returns the name of a policy's folder. A validating and a mutating policy can have one name, and the mutating one
+ * then gets a suffix.
+ */
 function folderAmong(all: readonly NativePolicy[], policy: NativePolicy): string {
   const isShared = isMutatingPolicy(policy) && all.some((other) => other !== policy && other.name === policy.name);
   return isShared ? `${policy.name}-mutating` : policy.name;
 }
 
-/** The files of the policies, and of the definitions among `manifests` that they need. */
+/**
+ * Returns the texts of the policies' files by their paths, and those of the definitions among `manifests` that they
+ * need.
+ */
 export function policyFiles(all: readonly NativePolicy[], manifests: readonly Manifest[]): ReadonlyMap<string, string> {
   const folderOf = (policy: NativePolicy): string => folderAmong(all, policy);
   const files = new Map<string, string>();
   const writtenParams = new Set<string>();
-  for (const one of all) {
-    files.set(`${folderOf(one)}/policy.yaml`, yamlOf([one.policy], [one]));
-    files.set(`${folderOf(one)}/binding.yaml`, yamlOf(one.bindings));
-    if (one.attestors.length > 0) files.set(`${folderOf(one)}/attestor.yaml`, yamlOf(one.attestors));
-    if (one.exceptions?.length) files.set(`${folderOf(one)}/${EXCEPTIONS}`, yamlOf(one.exceptions));
+
+  for (const native of all) {
+    files.set(`${folderOf(native)}/policy.yaml`, yamlOf([native.policy], [native]));
+    files.set(`${folderOf(native)}/binding.yaml`, yamlOf(native.bindings));
+    if (native.attestors.length > 0) files.set(`${folderOf(native)}/attestor.yaml`, yamlOf(native.attestors));
+    if (native.exceptions?.length) files.set(`${folderOf(native)}/${EXCEPTIONS}`, yamlOf(native.exceptions));
+
     // Two policies can share a param, and a project must have it once.
-    const params = (one.params ?? []).filter((param) => !writtenParams.has(stringifyJson(param)));
+    const params = (native.params ?? []).filter((param) => !writtenParams.has(stringifyJson(param)));
     for (const param of params) writtenParams.add(stringifyJson(param));
-    if (params.length > 0) files.set(`${folderOf(one)}/params.yaml`, yamlOf(params));
+    if (params.length > 0) files.set(`${folderOf(native)}/params.yaml`, yamlOf(params));
   }
+
   for (const { name, object } of definitionsFor(all, manifests))
     files.set(definitionFile(name), yamlOf([compact({ ...object, metadata: { name }, status: undefined })]));
   return files;
 }
 
-/** The text of each file, tests included, by its path below the folder of the import. */
+/** Returns the text of each file, tests included, by its path below the folder of the import. */
 export function filesOf(
   entries: readonly Entry[],
   cases: readonly ImportedCase[],
@@ -89,44 +108,58 @@ export function filesOf(
   const all = entries.flatMap(({ policies }) => policies);
   const folderOf = (policy: NativePolicy): string => folderAmong(all, policy);
   const files = new Map(policyFiles(all, manifests));
+
+  // The tests of an entry go into the folder of its first policy, and name all other files from there.
   for (const entry of entries) {
-    const tests = cases.filter((one) => one.entry === entry).map(({ test }) => test);
+    const tests = cases.filter((testCase) => testCase.entry === entry).map(({ test }) => test);
     const [first] = entry.policies;
     if (!first || tests.length === 0) continue;
+
+    const tested = testedPolicies(entry, entries);
     const definitions = definitionsFor(entry.policies, manifests).map(({ name }) => `../${definitionFile(name)}`);
-    const time = timeOfTests(testedPolicies(entry, entries));
+    const addTestFile = (paths: readonly string[]): void => {
+      const testFile = { policies: [...paths, ...definitions], ...timeOfTests(tested), tests };
+      files.set(`${folderOf(first)}/tests.yaml`, yamlOf([testFile]));
+    };
+
     if (isMutatingPolicy(first)) {
-      const folders = testedPolicies(entry, entries).map((one) => (one === first ? '.' : `../${folderOf(one)}`));
-      files.set(`${folderOf(first)}/tests.yaml`, yamlOf([{ policies: [...folders, ...definitions], ...time, tests }]));
+      addTestFile(tested.map((policy) => (policy === first ? '.' : `../${folderOf(policy)}`)));
       continue;
     }
-    const policies = entry.policies.flatMap((one) =>
-      ['policy.yaml', ...(one.exceptions?.length ? [EXCEPTIONS] : [])].map((file) =>
-        one === first ? file : `../${folderOf(one)}/${file}`,
+
+    // A validating policy is named file by file, so that `TEST_BINDING` takes the place of its own binding.
+    const paths = entry.policies.flatMap((policy) =>
+      ['policy.yaml', ...(policy.exceptions?.length ? [EXCEPTIONS] : [])].map((file) =>
+        policy === first ? file : `../${folderOf(policy)}/${file}`,
       ),
     );
-    const bindings = entry.policies.flatMap((one) => one.bindings).map((binding) => withActions(binding, ['Deny']));
+    const bindings = entry.policies
+      .flatMap((policy) => policy.bindings)
+      .map((binding) => withActions(binding, ['Deny']));
     files.set(
       `${folderOf(first)}/${TEST_BINDING}`,
       `# For tests.yaml only: it denies, whatever binding.yaml does.\n${yamlOf(bindings)}`,
     );
-    files.set(
-      `${folderOf(first)}/tests.yaml`,
-      yamlOf([{ policies: [...policies, TEST_BINDING, ...definitions], ...time, tests }]),
-    );
+    addTestFile([...paths, TEST_BINDING]);
   }
   return files;
 }
 
-/** Just before the first exception ends. Otherwise its tests would begin to fail on that day, and stop every sync. */
+/**
+ * Returns the `time` for a test file: just before the first exception of these policies ends, or none without one.
+ * Otherwise the tests would begin to fail on that day, and stop every sync.
+ */
 export function timeOfTests(policies: readonly NativePolicy[]): { readonly time?: string } {
   const ends = policies
     .flatMap(({ exceptions = [] }) => exceptions)
-    .map((one) => Date.parse(stringAt(one, 'spec', 'expires')));
+    .map((exception) => Date.parse(stringAt(exception, 'spec', 'expires')));
   return ends.length === 0 ? {} : { time: new Date(Math.min(...ends) - 1_000).toISOString().replace('.000', '') };
 }
 
-/** The policies that the tests of an entry run. Kyverno's patched objects are the result of all rules of a policy. */
+/**
+ * Returns the policies that the tests of an entry run. For a mutation those are all of its document, because Kyverno's
+ * patched objects are the result of all rules of a policy.
+ */
 export function testedPolicies({ source, policies }: Entry, entries: readonly Entry[]): readonly NativePolicy[] {
   if (!policies.slice(0, 1).some(isMutatingPolicy)) return policies;
   const peers = entries.filter((other) => other.source.manifest === source.manifest);
@@ -138,8 +171,9 @@ function definitionFile(name: string): string {
 }
 
 /**
- * Several imports can share a folder, and each saves its originals there. kubectl applies files in the order of their
- * names, so `policies_02.yaml` wins over `policies.yaml`.
+ * Returns a free path for the file of saved originals, and any other path as it is. Several imports can share a folder,
+ * and each saves its originals there. kubectl applies files in the order of their names, so `policies_02.yaml` wins
+ * over `policies.yaml`.
  */
 function besideEarlierOriginals(folder: string, path: string): string {
   if (basename(path) !== SAVED_FILE) return path;
@@ -150,7 +184,10 @@ function besideEarlierOriginals(folder: string, path: string): string {
   return free;
 }
 
-/** Throws `InputError` before it writes anything if a file is there already. Definitions of an earlier import stay. */
+/**
+ * Writes files below a folder, and prints what it wrote. Throws `InputError` before it writes anything if a file is
+ * there already, except for a definition: that of an earlier import stays.
+ */
 export async function writeFiles(folder: string, given: ReadonlyMap<string, string>, io: Io): Promise<void> {
   const files = new Map([...given].map(([path, text]) => [besideEarlierOriginals(folder, path), text]));
   const existing = [...files.keys()].filter((path) => existsSync(join(folder, path)));
@@ -159,15 +196,18 @@ export async function writeFiles(folder: string, given: ReadonlyMap<string, stri
     throw new InputError(
       `\`${join(folder, conflict)}\` is there already, so nothing was written: remove the folders of the earlier import, or give another --out`,
     );
+
   const fresh = [...files].filter(([path]) => !existing.includes(path));
   const isNew = !existsSync(folder) && fresh.length > 0;
   // A new folder appears whole or not at all. No command reads the hidden one that a killed import leaves.
   const target = isNew ? join(dirname(resolve(folder)), `.import-${randomUUID()}`) : folder;
+
   for (const [path, text] of fresh) {
     await mkdir(join(target, dirname(path)), { recursive: true });
     await writeFile(join(target, path), text, { flag: 'wx' });
   }
   if (isNew) await rename(target, folder);
+
   for (const name of unique(fresh.map(([path]) => path.split(/[\\/]/)[0] ?? '')))
     io.out(`wrote ${join(folder, name)}\n`);
 }

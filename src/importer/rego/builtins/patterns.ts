@@ -9,7 +9,7 @@ import { constant, EMPTY, literal, local, method, typed } from '../../ir/expr.ts
 import { choose, concat, not } from '../../ir/logic.ts';
 import { loop } from '../../ir/loops.ts';
 import { BOOL, type Expr, listType, STRING } from '../../ir/types.ts';
-import { all, bind, combined, single, type Flow, leavesOf, NONE, provided, when } from '../flow/flow.ts';
+import { all, bind, combined, type Flow, leavesOf, NONE, provided, single, when } from '../flow/flow.ts';
 import { asKind, valuesOf } from '../values/access.ts';
 import { computed, fromJson, isConstant, stringIn, tuple, type Value } from '../values/value.ts';
 import { type Builtins, constantText, onKinds, onValues } from './builtin.ts';
