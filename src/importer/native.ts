@@ -1,11 +1,12 @@
 /** The back end: a policy in the intermediate form, written as native manifests. */
 
+import { exceptionOfCondition, exceptionVariableName, FURTHER_EXCEPTIONS } from '#compiler/compile';
 import { NAMESPACE_NAME, POLICY_GROUP } from '#engine/kubernetes';
 import { isList, type Json, type JsonObject, stringAt } from '#engine/values';
 import { withLookUpsByValue } from './ir/by-value.ts';
 import { exceedsCostLimit } from './ir/cost.ts';
 import { EMPTY, identifier, literal, mapOf, named, node, typed } from './ir/expr.ts';
-import { and, choose, implies } from './ir/logic.ts';
+import { and, choose, implies, not } from './ir/logic.ts';
 import { freeName, hoist, printCel } from './ir/print.ts';
 import { simplify } from './ir/simplify.ts';
 import { BOOL, DYN, type Expr } from './ir/types.ts';
@@ -140,7 +141,7 @@ function logicFields(logic: Logic): Fields {
     .filter(({ expression }) => expression.value !== true);
   // The API server gives match conditions no `namespaceObject`.
   const late = conditions.filter(({ expression }) => needsNamespace(expression));
-  const applies = named('applies', and(...late.map(({ expression }) => expression)));
+  const applies = named('applies', and(...late.map((condition) => markedIfException(condition, variables))));
   // `||` would hide an error of an author's condition behind a validation that passes. `choose` makes that of a literal.
   const ifApplies = late.some(({ expression }) => isAuthored(expression))
     ? (expression: Expr): Expr => choose(applies, typed(expression, BOOL), identifier('true', BOOL))
@@ -183,6 +184,20 @@ function logicFields(logic: Logic): Fields {
   };
 }
 
+/**
+ * Returns the expression of a condition that cannot be a match condition. That of a PolicyException moves into a new
+ * entry of `variables`, whose name lets `check` and reports find the exception.
+ */
+function markedIfException({ name, expression }: Condition, variables: Map<string, Expr>): Expr {
+  const exception = exceptionOfCondition(name);
+  if (exception === undefined) return expression;
+
+  const isExempt = hoist(withLookUpsByValue(simplify(not(expression))), variables);
+  const marker = freeName(exceptionVariableName(exception), (proposal) => !variables.has(proposal));
+  variables.set(marker, isExempt);
+  return not(identifier(`variables.${marker}`, BOOL));
+}
+
 /** Whether a validation can exceed CEL's cost limit for an ordinary large object. */
 export function isCostly({ variables = [], validations = [] }: Logic): boolean {
   const values = new Map(variables.map(({ name, expression }) => [name, expression]));
@@ -199,14 +214,25 @@ function isAuthored({ kind, args }: Expr): boolean {
 
 const MAX_CONDITIONS = 64;
 
+/**
+ * Joins the conditions that exceed Kubernetes' limit into one. PolicyExceptions are the first to be joined, so that the
+ * name of the joined condition can say that it has only exceptions.
+ */
+function withinLimit(conditions: readonly Condition[]): readonly Condition[] {
+  if (conditions.length <= MAX_CONDITIONS) return conditions;
+
+  const isException = ({ name }: Condition): boolean => exceptionOfCondition(name) !== undefined;
+  const ordered = [...conditions.filter((condition) => !isException(condition)), ...conditions.filter(isException)];
+  const surplus = ordered.slice(MAX_CONDITIONS - 1);
+
+  const name = surplus.every(isException) ? FURTHER_EXCEPTIONS : 'others';
+  const expression = and(...surplus.map((condition) => condition.expression));
+  return [...ordered.slice(0, MAX_CONDITIONS - 1), { name, expression }];
+}
+
 function matchConditions(conditions: readonly Condition[]): readonly JsonObject[] {
-  const surplus = conditions.slice(MAX_CONDITIONS - 1).map(({ expression }) => expression);
-  const fitting =
-    surplus.length > 1
-      ? [...conditions.slice(0, MAX_CONDITIONS - 1), { name: 'others', expression: and(...surplus) }]
-      : conditions;
   const names = new Set<string>();
-  return fitting.map((one) => {
+  return withinLimit(conditions).map((one) => {
     const name = freeName(slug(one.name, 60) || 'condition', (proposal) => !names.has(proposal));
     names.add(name);
     return { name, expression: printCel(one.expression) };

@@ -193,7 +193,7 @@ function notesIfEndless(exception: Input, { now }: Inventory): readonly string[]
   if (endOf(exception, now) !== undefined) return [];
 
   const policies = [...new Set(exceptedPolicies(exception))].join(', ');
-  return [`it has no end, so it becomes a part of ${policies}, and \`check\` counts its workloads as compliant`];
+  return [`it has no end, so it becomes a part of ${policies}, which \`postern report --exemptions\` lists`];
 }
 
 function unusedException(exception: Input, { documents, isComplete }: Inventory): readonly Entry[] {

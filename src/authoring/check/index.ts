@@ -43,6 +43,7 @@ export { printManifests } from './reports/print-manifests.ts';
 export { REPORTS } from './reports/reports.ts';
 export { openRepository } from './repository/repository.ts';
 export {
+  findingsAndExcepted,
   isSkipped,
   type Judged,
   type ObjectFinding,

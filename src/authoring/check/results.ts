@@ -62,6 +62,11 @@ export interface Judged {
   readonly subject: Pick<ObjectToJudge, 'object' | 'place'>;
   readonly result: 'denied' | 'warned' | 'audited' | 'allowed' | 'undecided' | 'not checked' | 'depends on the writer';
   readonly findings: readonly ObjectFinding[];
+  /**
+   * The checks that it passes only because of an imported PolicyException, with the action `Excepted`. They are not in
+   * `findings`, because the cluster neither warns of them nor audits them.
+   */
+  readonly excepted?: readonly ObjectFinding[];
   /** What exceptions would have to name, for the findings that none covers yet. Only for drafts. */
   readonly violators?: readonly Violator[];
   /** Set for a role or binding that the API server creates and repairs itself. */
@@ -113,12 +118,13 @@ export interface ObjectFinding extends Partial<Pick<Decision, 'binding' | 'check
   /** Empty when it is not about a policy: the API server refuses the object, or nobody can decide. */
   readonly policy: string;
   /**
-   * Two of the actions are not violations.
+   * Three of the actions are not violations.
    *
    * - `DependsOnWriter`: the check fails for a placeholder user, but could pass for the real user.
    * - `NotChecked`: with `--missing-facts skip`, the verdict depends on what only the cluster has.
+   * - `Excepted`: an imported PolicyException exempts the object. Only `Judged.excepted` has this action.
    */
-  readonly action: Decision['action'] | 'Undecided' | 'DependsOnWriter' | 'NotChecked';
+  readonly action: Decision['action'] | 'Undecided' | 'DependsOnWriter' | 'NotChecked' | 'Excepted';
   readonly message: string;
   /** Whether it is about the Pods that the object would create. */
   readonly isAboutPods: boolean;
@@ -201,6 +207,11 @@ export function verdictOfFindings(findings: readonly ObjectFinding[]): Judged['r
   return has('DependsOnWriter') ? 'depends on the writer' : 'allowed';
 }
 
+/** Returns all that a report says about an object: its findings, and then what an imported exception exempts. */
+export function findingsAndExcepted({ findings, excepted = [] }: Judged): readonly ObjectFinding[] {
+  return [...findings, ...excepted];
+}
+
 /** Whether a finding keeps `check` from exiting with 0: it denies the request, or leaves it undecided. */
 export function isFailure({ action, ignored }: ObjectFinding): boolean {
   return !ignored && (action === 'Deny' || action === 'Error' || action === 'Undecided');
@@ -250,6 +261,7 @@ const ACTIONS: readonly ObjectFinding['action'][] = [
   'Audit',
   'DependsOnWriter',
   'NotChecked',
+  'Excepted',
 ];
 
 /**

@@ -2,6 +2,14 @@ export { parseUrl } from '#engine/policy';
 export { classesIn, withClasses } from './annotations/classes.ts';
 export { withDefaultHelp } from './annotations/help.ts';
 export { type Compilation, compilePolicies } from './compile-policies.ts';
+export {
+  exceptionConditionName,
+  exceptionOfCondition,
+  exceptionVariableName,
+  FURTHER_EXCEPTIONS,
+  importedExceptionsOf,
+  withoutImportedExceptions,
+} from './exceptions/imported.ts';
 export { type Assist, assistFor, type Hover } from './expressions/assist.ts';
 export { compileExpression } from './expressions/compile-expression.ts';
 export { extensionsOf, whyNotNative } from './expressions/extension-calls.ts';

@@ -20,7 +20,8 @@ export interface ExemptionList {
 
 const NOT_LISTED =
   "Not listed: a policy's own selectors, conditions and params, and clusters that are suspended as a whole. " +
-  "Nor are imported PolicyExceptions that read a namespace's labels, or name Pod Security controls, images or values.";
+  "An import by postern 0.9.0 or earlier also hides the PolicyExceptions that read a namespace's labels, " +
+  'or name Pod Security controls, images or values: import those again.';
 
 /** Builds the list. An exemption that is the same in several clusters is one row. */
 export function exemptionList(

@@ -118,7 +118,48 @@ it('shows the PolicyExceptions that share the last match condition', async () =>
   await many.sync(manifests);
   const { exemptions } = await listed((await projectOf(many)).report);
 
-  expect(exemptions.find(({ name }) => name === '(all further ones)').scope.join()).toContain('for-t69');
+  expect(exemptions.find(({ name }) => name === 'all-further-ones').scope.join()).toContain('for-t69');
+
+  // 0.9.0 gave that condition another name.
+  await many.sync(JSON.parse(JSON.stringify(manifests).replace('except-all-further-ones', 'others')));
+  const earlier = await listed((await projectOf(many)).report);
+  expect(earlier.exemptions.find(({ name }) => name === '(all further ones)').scope.join()).toContain('for-t69');
+});
+
+it('lists a PolicyException that reads the labels of a namespace', async () => {
+  const labelled = await createWorld(CLUSTERS, NOW);
+  const byLabel = policyException('node-agent.v2');
+  byLabel.spec.match.any[0].resources = { kinds: ['Pod'], namespaceSelector: { matchLabels: { tier: 'system' } } };
+  await labelled.sync((await imported(byLabel)).manifests);
+  const { exemptions } = await listed((await projectOf(labelled)).report);
+
+  expect(exemptions[0]).toMatchObject({ name: 'node-agent.v2', scope: [expect.stringMatching(/^if: .*"system"/)] });
+});
+
+it('the audit counts the workload of a PolicyException as excepted, and a dashboard as skipped', async () => {
+  const audited = await createWorld(CLUSTERS, NOW);
+  const agent = (inNamespace) => {
+    const workload = deployment(inNamespace, 'agent', 'app:1');
+    workload.spec.template.spec.hostPID = true;
+    return workload;
+  };
+  audited.cluster('prod').put(namespace('for-ticket-7'), namespace('shop'), agent('for-ticket-7'), agent('shop'));
+  audited.cluster('prod').put(deployment('for-ticket-7', 'compliant', 'app:1'));
+  const forWorkloads = policyException('ticket-7');
+  forWorkloads.spec.exceptions[0].ruleNames = ['*'];
+  forWorkloads.spec.match.any[0].resources.kinds = ['Pod', 'Deployment'];
+  await audited.sync((await imported(forWorkloads)).manifests);
+  await createAuditor(audited.fleet(), 'prod')();
+  const { report } = await projectOf(audited);
+
+  const { out } = await report('--findings', '-o', 'csv', '-n', 'for-ticket-7');
+  expect(out).toMatch(/Deployment,agent,.*excepted,.*excepted by the PolicyException ticket-7: /);
+  expect(out).not.toContain('compliant');
+  expect((await report('--findings', '-o', 'csv', '-n', 'shop')).out).not.toContain('excepted');
+
+  const { items } = JSON.parse((await report('--cluster', 'prod', '-o', 'openreports')).out);
+  const { results } = items.find(({ metadata }) => metadata.namespace === 'for-ticket-7');
+  expect(results.filter(({ message }) => message.includes('ticket-7:'))).toMatchObject([{ result: 'skip' }]);
 });
 
 it('keeps an exception that a cluster still runs, because it lacks the webhooks for the next revision', async () => {

@@ -8,6 +8,7 @@ import type { CompiledPolicies, Undecided } from '#engine/policy';
 import type { FactSource } from '#runtime/facts';
 import type { Engine } from '#runtime/review';
 import type { Targets } from '../targets.ts';
+import type { FindExcepted } from './imported-exceptions.ts';
 import type { MissingFacts } from './missing-facts.ts';
 import type { AdmitPartly } from './not-checked.ts';
 
@@ -44,6 +45,8 @@ export interface JudgeContext extends JudgeOptions {
   readonly user: Targets['user'];
   /** Finds the mutating policies that patch a request although their variable `posternNeedsPatch` is false. */
   readonly brokenPromises: PromiseCheck;
+  /** Absent if `JudgeOptions` has replaced the engine: such a caller wants only that engine's answers. */
+  readonly findExcepted: FindExcepted | undefined;
   readonly compiled: CompiledPolicies;
   /** Whether exceptions are being drafted. Results then get `violators`. */
   readonly isDraft: boolean;

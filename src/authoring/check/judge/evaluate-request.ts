@@ -30,6 +30,7 @@ import { decidedOnly, type RequestFinding, skippedFinding, undecidedFindings } f
 /** What the policies say to one request. */
 export interface RequestAnswer {
   readonly findings: readonly ObjectFinding[];
+  readonly excepted?: readonly ObjectFinding[];
   readonly violators?: readonly Violator[];
   /** A line for each warning that the API server would drop. */
   readonly hints?: readonly string[];
@@ -152,7 +153,11 @@ async function evaluateSubmission(
   const isMatchedBy = (rules: readonly NamedRule[]): boolean =>
     namespaceOfRequest(request) !== '' && couldMatch(rules, request.resource.group, request.resource.resource);
 
+  const validated = result.validated && { ...request, object: result.validated };
+  const excepted = (validated && (await context.findExcepted?.(validated, facts))) ?? [];
+
   return {
+    excepted: excepted.map((failure) => ({ ...failure, action: 'Excepted', ...dependentFields })),
     findings: [...findings, ...imageFindings(verdict).map((finding) => ({ ...finding, ...dependentFields }))],
     violators: isDraft ? await findViolators(toExcept, { request, stored: stored ?? null, creator }, context) : [],
     hints: droppedWarningHints(decisions),

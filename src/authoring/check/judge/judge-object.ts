@@ -126,12 +126,14 @@ function combineAnswers(
     dependent && patch?.length ? [{ dependent, patch }] : [],
   );
   const hints = answers.flatMap((answer) => answer.hints ?? []);
+  const excepted = strongest(answers.flatMap((answer) => answer.excepted ?? []));
 
   return {
     name: formatObjectName(given.object),
     subject,
     result: verdictOfFindings(findings),
     findings,
+    ...(excepted.length > 0 && { excepted }),
     violators: answers
       .flatMap(({ violators = [] }) => violators)
       .map((violator) => withGeneratedName(violator, object)),

@@ -21,7 +21,7 @@ import {
 import type { CompiledPolicies } from '#engine/policy';
 import { editAt, type JsonObject, stringAt } from '#engine/values';
 import type { FactSource, Snapshot } from '#runtime/facts';
-import { loadEngine } from '#runtime/review';
+import { type Engine, loadEngine } from '#runtime/review';
 import {
   formatObjectName,
   isSkipped,
@@ -36,6 +36,7 @@ import { labelSensitiveRules, namespaceSensitiveRules } from './assumed-namespac
 import { resultByRole } from './by-role.ts';
 import { type JudgeContext, type JudgeOptions, quiet } from './context.ts';
 import { clusterBeforeHook, withHookWarnings } from './early-hooks.ts';
+import { exceptedFinder } from './imported-exceptions.ts';
 import { judgeObject } from './judge-object.ts';
 import { knownFacts, partlyKnownNamespaces, recordAbsences } from './missing-facts.ts';
 import { partialAdmitter } from './not-checked.ts';
@@ -85,7 +86,9 @@ export async function setupFor(
  */
 export function judgeFor(setup: Setup, note: (text: string) => void, options: JudgeOptions = {}): Judge {
   const { compiled, objects, facts, images, missingFacts, clusterObjects = [], user, isDraft, withoutDetails } = setup;
-  const engine = options.engine ?? (setup.isInventory ? leftOutEngine(compiled) : loadEngine(compiled));
+  const load = (policies: CompiledPolicies): Engine =>
+    setup.isInventory ? leftOutEngine(policies) : loadEngine(policies);
+  const engine = options.engine ?? load(compiled);
   const simulation = simulate(compiled, objects);
 
   const unknownFieldEffect = simulation.kinds.keepsUnknownFields
@@ -116,6 +119,7 @@ export function judgeFor(setup: Setup, note: (text: string) => void, options: Ju
     knowsLabels: (namespace) => facts !== undefined || simulation.snapshot.namespaces?.has(namespace) === true,
     user,
     brokenPromises: promiseCheck(compiled),
+    findExcepted: options.engine ? undefined : exceptedFinder(compiled, load),
     compiled,
     isDraft,
   };

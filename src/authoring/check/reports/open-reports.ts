@@ -4,7 +4,14 @@
  */
 import { createHash } from 'node:crypto';
 import { cutUtf8, goJson, type JsonObject, objectAt, stringAt, utf8Length } from '#engine/values';
-import { formatFinding, isFailure, isSkipped, type ObjectFinding, type ObjectResult } from '../results.ts';
+import {
+  findingsAndExcepted,
+  formatFinding,
+  isFailure,
+  isSkipped,
+  type ObjectFinding,
+  type ObjectResult,
+} from '../results.ts';
 import type { PolicyClasses } from './policy-classes.ts';
 
 /** `kubectl apply` copies an object into an annotation, and annotations may have 256 KiB together. */
@@ -84,7 +91,7 @@ function reportEntries(result: ObjectResult, classes: PolicyClasses): readonly J
     return [
       { policy: 'skipped', result: 'skip', message: cutUtf8(`${result.name}: ${result.reason}`, MAX_MESSAGE_BYTES) },
     ];
-  return result.findings.map((finding) => reportEntry(result.subject.object, finding, classes));
+  return findingsAndExcepted(result).map((finding) => reportEntry(result.subject.object, finding, classes));
 }
 
 /**
@@ -114,7 +121,7 @@ export function reportEntry(object: JsonObject, finding: ObjectFinding, classes:
 
 function resultIn(finding: ObjectFinding): string {
   if (isFailure(finding)) return finding.action === 'Undecided' ? 'error' : 'fail';
-  return ['DependsOnWriter', 'NotChecked'].includes(finding.action) ? 'skip' : 'warn';
+  return ['DependsOnWriter', 'NotChecked', 'Excepted'].includes(finding.action) ? 'skip' : 'warn';
 }
 
 function referenceTo(object: JsonObject): JsonObject {

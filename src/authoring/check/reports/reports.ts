@@ -73,8 +73,8 @@ export function json(value: unknown): string {
 /** A result in JSON output. */
 export function jsonRow(judged: ObjectResult): object {
   if (isSkipped(judged)) return skippedRow(judged);
-  const { name, subject, result, findings, assumedNamespace } = judged;
-  return { object: name, ...subject.place, result, findings, assumedNamespace, ...patchFields(judged) };
+  const { name, subject, result, findings, excepted, assumedNamespace } = judged;
+  return { object: name, ...subject.place, result, findings, excepted, assumedNamespace, ...patchFields(judged) };
 }
 
 /** What mutations change, in JSON output. An object without changes has neither field. */

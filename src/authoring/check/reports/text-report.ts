@@ -7,6 +7,7 @@ import { groupBy } from '#engine/values';
 import {
   type FileLine,
   failsCheck,
+  findingsAndExcepted,
   formatFinding,
   isFailure,
   isSkipped,
@@ -42,7 +43,7 @@ export function textReporter(io: Io): Reporter {
   const verdictCounts = new Map<string, number>();
   const policyCounts = new Map<string, Counts>();
   const skips: Skipped[] = [];
-  const changeCounts = new Map<string, number>();
+  const noteCounts = new Map<string, number>();
   let count = 0;
 
   return {
@@ -55,7 +56,7 @@ export function textReporter(io: Io): Reporter {
       for (const result of judged) {
         verdictCounts.set(result.result, (verdictCounts.get(result.result) ?? 0) + 1);
         countFindings(result, policyCounts);
-        for (const change of changeLabels(result)) changeCounts.set(change, (changeCounts.get(change) ?? 0) + 1);
+        for (const note of summaryNotes(result)) noteCounts.set(note, (noteCounts.get(note) ?? 0) + 1);
       }
 
       const text = judged.map((result) => findingsText(result, io)).join('');
@@ -72,26 +73,27 @@ export function textReporter(io: Io): Reporter {
       const parts = Object.keys(COLOURS).flatMap((word) =>
         verdictCounts.has(word) ? [`${verdictCounts.get(word)} ${word}`] : [],
       );
-      const changed = [...changeCounts.keys()]
+      const notes = [...noteCounts.keys()]
         .sort()
-        .map((change) => `; ${changeCounts.get(change)} ${change}`)
+        .map((note) => `; ${noteCounts.get(note)} ${note}`)
         .join('');
-      io.out(
-        `${plural(count, 'object')}: ${parts.join(', ') || 'nothing was judged'}${changed}${skippedCount(skips)}\n`,
-      );
+      io.out(`${plural(count, 'object')}: ${parts.join(', ') || 'nothing was judged'}${notes}${skippedCount(skips)}\n`);
     },
   };
 }
 
-/** How the summary counts an object that mutations change: `changed`, `with changed Pods`. */
-function changeLabels({ patch = [], dependentPatches = [] }: Judged): ReadonlySet<string> {
-  const ofDependents = dependentPatches.map(({ dependent }) => `with changed ${dependent}s`);
-  return new Set(patch.length > 0 ? ['changed', ...ofDependents] : ofDependents);
+/** How the summary counts an object besides its verdict: `changed`, `with changed Pods`, `excepted`. */
+function summaryNotes({ patch = [], dependentPatches = [], excepted }: Judged): ReadonlySet<string> {
+  return new Set([
+    ...(patch.length > 0 ? ['changed'] : []),
+    ...dependentPatches.map(({ dependent }) => `with changed ${dependent}s`),
+    ...(excepted ? ['excepted'] : []),
+  ]);
 }
 
 /** Formats an object's title and its findings. Empty for an object without findings. */
 export function findingsText(result: Judged, io: Io): string {
-  const lines = result.findings.flatMap((finding) => {
+  const lines = findingsAndExcepted(result).flatMap((finding) => {
     const check = finding.check ? ` [${finding.check}]` : '';
     return wrap(oneLine(`${formatFinding(finding)}${check}${markOf(finding, result)}`), 88);
   });

@@ -3,7 +3,14 @@
  * new field also needs its place in `runtime/report-schemas/audit.ts`.
  */
 
-import { isSkipped, NOT_DECODED, type ObjectFinding, type ObjectResult, type Workload } from '#authoring/check';
+import {
+  findingsAndExcepted,
+  isSkipped,
+  NOT_DECODED,
+  type ObjectFinding,
+  type ObjectResult,
+  type Workload,
+} from '#authoring/check';
 import { keepingNote, notedExceptions } from '#engine/policy';
 import { cutUtf8 } from '#engine/values';
 import { type GAP_CODES, RESULTS } from '#runtime/report-schemas';
@@ -46,7 +53,7 @@ export function objectionsOf(verdict: ObjectResult): readonly Objection[] {
   // Variables are the only reason to skip a stored object. The skip's own text is not used: it would quote the object.
   if (isSkipped(verdict))
     return [{ policy: '', check: '', result: 'undecided', message: 'it has variables to substitute' }];
-  return verdict.findings
+  return findingsAndExcepted(verdict)
     .filter(({ ignored }) => !ignored)
     .map(({ policy, check = '', action, message }) => {
       // An error without a policy means that the object itself could not be decoded.
@@ -67,6 +74,7 @@ const RESULT_OF = {
   NotChecked: 'undecided',
   Warn: 'warned',
   Audit: 'audited',
+  Excepted: 'excepted',
 } as const;
 
 const ACTION_OF = {
@@ -78,14 +86,16 @@ const ACTION_OF = {
 } as const;
 
 /** Converts an objection back into a finding, for the output formats of `check`. */
-export function asFinding({ policy, check, result, message, dependsOnWriter }: Objection): ObjectFinding {
-  return {
-    policy,
-    check,
-    message,
-    action: dependsOnWriter ? 'DependsOnWriter' : ACTION_OF[result],
-    isAboutPods: false,
-  };
+export function asFinding(objection: Objection): ObjectFinding {
+  const { policy, check, message } = objection;
+  return { policy, check, message, action: actionOf(objection), isAboutPods: false };
+}
+
+function actionOf({ result, message, dependsOnWriter }: Objection): ObjectFinding['action'] {
+  if (dependsOnWriter) return 'DependsOnWriter';
+
+  // An Exception turns a denial into a warning with a note. An imported PolicyException gives neither.
+  return result === 'excepted' && notedExceptions(message).length === 0 ? 'Excepted' : ACTION_OF[result];
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Describes each way in which something is exempt from policies, in one shape. */
+import { importedExceptionsOf } from '#compiler/compile';
 import type { CompiledException, CompiledPolicies } from '#engine/policy';
 import type { PolicySuspension } from '#runtime/bundle';
 
@@ -19,10 +20,7 @@ export interface Exemption {
 
 type Policy = CompiledPolicies['validating' | 'mutating'][number];
 
-/** `import` names the match condition of a PolicyException `except-<name>`. */
-const IMPORTED = 'except-';
-
-/** Kubernetes allows 64 match conditions, so `import` joins all further ones under this name. */
+/** Imports of 0.9.0 and earlier joined all match conditions after the 63rd under this name, exceptions among them. */
 const SURPLUS = 'others';
 
 /** Returns the exemptions in a cluster's view. Those from policies without a binding there have no effect, and are left out. */
@@ -70,18 +68,19 @@ function scopeOf(exception: CompiledException): readonly string[] {
   ];
 }
 
-/** The condition of a PolicyException holds for the requests that the policy judges, so the others are exempt. */
-function importedExceptions({ name: policy, matchConditions }: Policy): readonly Exemption[] {
-  const hasImported = matchConditions.some(({ name }) => name.startsWith(IMPORTED));
+/** A match condition holds for the requests that the policy judges, and a variable for those that are exempt. */
+function importedExceptions(policy: Policy): readonly Exemption[] {
+  const marked = importedExceptionsOf(policy);
+  const surplus = policy.matchConditions
+    .filter(({ name }) => marked.length > 0 && name === SURPLUS)
+    .map(({ expression }) => ({ name: '(all further ones)', form: 'condition', source: expression.source }));
 
-  return matchConditions
-    .filter(({ name }) => name.startsWith(IMPORTED) || (hasImported && name === SURPLUS))
-    .map(({ name, expression }) => ({
-      kind: 'PolicyException',
-      name: name === SURPLUS ? '(all further ones)' : name.slice(IMPORTED.length),
-      policies: [policy],
-      scope: [`unless: ${onOneLine(expression.source)}`],
-    }));
+  return [...marked, ...surplus].map(({ name, form, source }) => ({
+    kind: 'PolicyException',
+    name,
+    policies: [policy.name],
+    scope: [`${form === 'condition' ? 'unless' : 'if'}: ${onOneLine(source)}`],
+  }));
 }
 
 function onOneLine(cel: string): string {

@@ -1,14 +1,15 @@
 /** PolicyExceptions become match conditions of the policies that they name (Kyverno pkg/engine/utils/exceptions.go). */
 
+import { exceptionConditionName, exceptionVariableName } from '#compiler/compile';
 import { objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
 import { authored, authoredList, replaceInCode } from '../../authored.ts';
 import { documentsOf, type Inventory, specOf } from '../../entry.ts';
 import { Input, type Note } from '../../input.ts';
-import { literal, TRUE } from '../../ir/expr.ts';
+import { identifier, literal, TRUE } from '../../ir/expr.ts';
 import { and, choose, not } from '../../ir/logic.ts';
-import { printCel } from '../../ir/print.ts';
+import { freeName, printCel } from '../../ir/print.ts';
 import { globMatches } from '../../ir/strings.ts';
-import type { Expr } from '../../ir/types.ts';
+import { BOOL, type Expr } from '../../ir/types.ts';
 import type { Condition } from '../../native.ts';
 import { kindIsOneOf } from '../../request.ts';
 import type { Ending } from '../../timed-exceptions.ts';
@@ -101,7 +102,7 @@ export function exceptionConditions(rule: Rule, view: View): readonly Condition[
   return exceptionsFor(rule)
     .filter(({ document }) => !hasControls || document.at('spec', 'podSecurity').isEmpty)
     .map((one) => ({
-      name: `except-${one.document.manifest.name}`,
+      name: exceptionConditionName(one.document.manifest.name),
       expression: not(one.document.within(() => exceptionApplies(one, rule, view))),
       ending: endingOf(one.document, rule.inventory),
     }));
@@ -145,7 +146,7 @@ function celExceptionsOf({ manifest }: Input, inventory: Inventory): readonly Ce
 export function celExceptionConditions(policy: Input, inventory: Inventory): readonly Condition[] {
   return celExceptionsOf(policy, inventory)
     .filter(({ spec }) => Object.values(LISTS).every((field) => spec.at(field).isEmpty))
-    .map(({ name, matches, ending }) => ({ name: `except-${name}`, expression: not(matches), ending }));
+    .map(({ name, matches, ending }) => ({ name: exceptionConditionName(name), expression: not(matches), ending }));
 }
 
 const variableOf = (list: string): string => `${list}OfExceptions`;
@@ -155,10 +156,24 @@ export function withExceptionLists(cel: string): string {
   return replaceInCode(cel, LIST_READ, (_, list) => `variables.${variableOf(list)}`);
 }
 
-/** A variable for each list that the policy reads. It has the items of all exceptions that match the request. */
+/**
+ * Returns a variable for each list that the policy reads, with the items of all exceptions that match the request.
+ * Before them comes a variable for each of those exceptions, which says whether it matches.
+ */
 export function exceptionLists(policy: Input, inventory: Inventory, note: Note): readonly Condition[] {
-  return Object.entries(LISTS).flatMap(([list, field]) => {
-    const filling = celExceptionsOf(policy, inventory).filter(({ spec }) => !spec.at(field).isEmpty);
+  const exceptions = celExceptionsOf(policy, inventory);
+  const markers = new Map<CelException, string>();
+
+  /** PolicyExceptions of two namespaces can have one name, so the second gets a number. */
+  const markerOf = (exception: CelException): Expr => {
+    const isFree = (name: string): boolean => ![...markers.values()].includes(name);
+    const marker = markers.get(exception) ?? freeName(exceptionVariableName(exception.name), isFree);
+    markers.set(exception, marker);
+    return identifier(`variables.${marker}`, BOOL);
+  };
+
+  const lists = Object.entries(LISTS).flatMap(([list, field]) => {
+    const filling = exceptions.filter(({ spec }) => !spec.at(field).isEmpty);
     if (!stringifyJson(policy.value).includes(`variables.${variableOf(list)}`)) {
       for (const { name } of filling)
         note(
@@ -166,10 +181,15 @@ export function exceptionLists(policy: Input, inventory: Inventory, note: Note):
         );
       return [];
     }
-    const parts = filling.map(({ spec, matches }) => choose(matches, literal(spec.at(field).strings()), literal([])));
+
+    const parts = filling.map((exception) =>
+      choose(markerOf(exception), literal(exception.spec.at(field).strings()), literal([])),
+    );
     return {
       name: variableOf(list),
       expression: authored(parts.map((part) => `(${printCel(part)})`).join(' +\n') || '[]'),
     };
   });
+
+  return [...[...markers].map(([{ matches }, name]) => ({ name, expression: matches })), ...lists];
 }

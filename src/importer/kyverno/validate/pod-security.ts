@@ -1,5 +1,6 @@
 /** `validate.podSecurity` as one check for each control of its level (Kyverno pkg/pss). */
 
+import { exceptionVariableName } from '#compiler/compile';
 import { type Group, groupBy, groupsOf } from '#engine/values';
 import { EMPTY, FALSE, local, named, select, TRUE } from '../../ir/expr.ts';
 import { and, compare, concat, implies, not, or } from '../../ir/logic.ts';
@@ -58,7 +59,7 @@ export function levelChecks(rule: Rule, view: View): readonly LevelCheck[] {
     ...exceptionsFor(rule).flatMap((one) =>
       exclusionsOf(
         one.document.at('spec', 'podSecurity'),
-        named('isExcepted', exceptionApplies(one, rule, viewOf(rule))),
+        named(exceptionVariableName(one.document.manifest.name), exceptionApplies(one, rule, viewOf(rule))),
       ),
     ),
   ];
