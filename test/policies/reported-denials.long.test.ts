@@ -10,7 +10,8 @@ const named = (name, metadata = {}) => ({ metadata: { name, ...metadata } });
 const volumeAt = (path) => ({ object: a.volume({ spec: { csi: null, hostPath: { path } } }) });
 const oneReplica = (name) => ({ object: a.deployment({ ...named(name), spec: { replicas: 1 } }) });
 
-const TEMPORARY_CLAIM = { oldObject: a.claim(named('prime-3f9a', { labels: { 'deletion-protection': 'true' } })) };
+const claimDeletion = (name) => ({ oldObject: a.claim(named(name, { labels: { 'deletion-protection': 'true' } })) });
+const TEMPORARY_CLAIM = claimDeletion('prime-3f9a');
 const SOLVER_INGRESS = {
   object: a.ingress({ ...named('cm-acme-http-solver-b7k2p'), spec: { ingressClassName: 'public' } }),
 };
@@ -45,6 +46,8 @@ it.for(DENIALS)('%s denies a request of %s, and its README says so', async ([pol
 
 it.for([
   ['protect-volumes', 'cdi:cdi-sa', TEMPORARY_CLAIM],
+  ['protect-volumes', 'cdi:cdi-sa', claimDeletion('tmp-pvc-3f9a')],
+  ['protect-volumes', 'cdi:cdi-sa', claimDeletion('tmp-source-pvc-3f9a')],
   ['ingress-classes', 'cert-manager:cert-manager', SOLVER_INGRESS],
 ])('the ready exception of %s admits %s, and no other user', async ([policy, account, request]) => {
   const cluster = clusterWith([policy], readyExceptionsOf(policy));
