@@ -33,7 +33,7 @@ const native = local.map(({ name }) => name);
 const candidates = patchDependencies(routing, view, native);
 const keyOf = (mutation, validation) => `${mutation.name} ${validation.name}`;
 
-it('these pairs are shown or unknown, and all others are ruled out', () => {
+it('these pairs are shown, none is unknown, and all others are ruled out', () => {
   const outcomes = {};
   for (const pair of candidates)
     if (outcomes[keyOf(pair.mutation, pair.validation)] !== 'shown')
@@ -48,12 +48,42 @@ it('these pairs are shown or unknown, and all others are ruled out', () => {
     'inject-sidecar resource-limits': 'shown',
     'secure-defaults pod-security-restricted': 'shown',
     'security-context-defaults pod-security-restricted': 'shown',
-    // A mirror keeps the end of an image's name, and a digest its start. The analysis does not follow parts of strings.
-    'image-mirror image-digests': 'unknown',
-    'image-mirror latest-tag': 'unknown',
-    'image-pinning image-registries': 'unknown',
   });
 });
+
+/** Whether a pair is ruled out after an edit of the manifests, which gets and returns JSON text. */
+function isRuledOut(mutation, validation, edit) {
+  const own = manifests.filter(({ metadata, spec }) =>
+    [mutation, validation].includes(spec?.policyName ?? metadata.name),
+  );
+  const edited = JSON.parse(edit(JSON.stringify(own)));
+  const pair = viewOf(compile([...edited, ATTESTOR], { checkTypes: false }), { now: 0 });
+  return patchDependencies(planRouting([pair], { prefilter: true }).routing, pair, [validation]).length === 0;
+}
+
+it.each([
+  ['exempts a namespace', 'image-mirror', 'latest-tag', ["['kube-system']", "['kube-system', 'ci']"], true],
+  ['changes a check', 'image-mirror', 'latest-tag', ["endsWith(':latest')", "startsWith('docker.io/')"], false],
+  ['exempts images', 'image-mirror', 'latest-tag', ["['kube-system']", '[object.spec.containers[0].image]'], false],
+  ['has `@` in a mirror', 'image-mirror', 'image-digests', ['example.com/hub', 'example.com/@sha256:'], false],
+  ['has `@` in a prefix', 'image-pinning', 'image-registries', ['ghcr.io/example/', 'ghcr.io/shop/api@'], false],
+  [
+    'keeps a param in the cluster',
+    'image-mirror',
+    'latest-tag',
+    ['"name":"image-mirror","namespace":"kube-system"},"data"', '"name":"other","namespace":"kube-system"},"data"'],
+    false,
+  ],
+])('if a team %s, %s with %s', (_, mutation, validation, [before, after], expected) => {
+  expect(isRuledOut(mutation, validation, String)).toBe(true);
+  expect(isRuledOut(mutation, validation, (text) => text.replace(before, after))).toBe(expected);
+});
+
+/** Each combination of these parts, valid or not. */
+const IMAGES = ['', 'docker.io/', 'quay.io/', 'QUAY.io:443/', 'localhost:5000/', 'ghcr.io/', 'registry.example.com/']
+  .flatMap((host) => ['api', 'shop/api', 'example/api', 'hub/a/b'].map((path) => `${host}${path}`))
+  .flatMap((name) => ['', ':latest', ':1.2', ':'].map((tag) => `${name}${tag}`))
+  .flatMap((name) => [name, `${name}@sha256:${'0'.repeat(64)}`]);
 
 /** The Pods of all shipped tests. */
 const PODS = NAMES.flatMap((name) => fileOf(`${name}/test/tests.yaml`).tests)
@@ -88,6 +118,7 @@ it('seeded Pods are repaired only in pairs that are not ruled out', () => {
   const repairs = new Set();
   for (let round = 0; round < (process.env['POSTERN_TEST_ALL'] ? 3_000 : 300); round++) {
     const object = mixed(seeded.pick(PODS), seeded.pick(PODS), seeded);
+    if (seeded.chance(0.5)) for (const container of object.spec.containers) container.image = seeded.pick(IMAGES);
     let request: ReturnType<typeof buildRequest>;
     try {
       request = buildRequest(
@@ -110,4 +141,7 @@ it('seeded Pods are repaired only in pairs that are not ruled out', () => {
   const open = candidates.map(({ mutation, validation }) => keyOf(mutation, validation));
   expect([...repairs].filter((pair) => !open.includes(pair))).toEqual([]);
   expect(repairs.size).toBeGreaterThan(2);
+  expect([...repairs]).toEqual(
+    expect.arrayContaining(['image-mirror image-registries', 'image-pinning image-digests']),
+  );
 });
