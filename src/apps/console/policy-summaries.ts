@@ -18,6 +18,10 @@ export interface PolicySummary {
   readonly notes: readonly PolicyNote[];
   /** How many stored workloads violate it. Absent if none of its clusters has an audit: 0 would say they are clean. */
   readonly violators: number | undefined;
+  /** How many stored workloads pass it only because of an exception. */
+  readonly excepted: number;
+  /** No validating policy has its name, so nothing can violate it. */
+  readonly onlyMutates: boolean;
 }
 
 /** Summarizes each policy of the clusters. The one with the most violators comes first; then they go by name. */
@@ -31,13 +35,18 @@ export function summarizePolicies(rows: readonly MatrixRow[], audits: Audits | u
       .map((group) => ({ action: group[0].action, clusters: clustersOf(group) }))
       .sort((a, b) => b.clusters.length - a.clusters.length);
 
-    const clusterNotes = policyCells.flatMap((cell) => describeCell(cell).map((text) => ({ ...cell, text })));
+    const clusterNotes = [describeState, describeExceptions].flatMap((describe) =>
+      policyCells.flatMap((cell) => describe(cell).map((text) => ({ cluster: cell.cluster, text }))),
+    );
     const notes = groupsOf(clusterNotes, ({ text }) => text).map((group) => ({
       text: group[0].text,
       clusters: clustersOf(group),
     }));
 
-    return { policy, clusters, actions, notes, violators: countViolators(policy, clusters, audits) };
+    const onlyMutates = policyCells.every(({ isMutating }) => isMutating);
+    const violators = countWorkloads(policy, clusters, ['denied', 'warned', 'audited'], audits);
+    const excepted = countWorkloads(policy, clusters, ['excepted'], audits) ?? 0;
+    return { policy, clusters, actions, notes, violators, excepted, onlyMutates };
   });
   return summaries.sort((a, b) => (b.violators ?? 0) - (a.violators ?? 0) || a.policy.localeCompare(b.policy, 'en'));
 }
@@ -53,20 +62,28 @@ function clustersOf(cells: readonly { readonly cluster: string }[]): readonly st
   return [...new Set(cells.map(({ cluster }) => cluster))];
 }
 
-function describeCell({ pending, native, exceptions }: MatrixCell): readonly string[] {
+function describeState({ pending, native }: MatrixCell): readonly string[] {
   return [
     ...(pending ? ['The latest change is not enforced yet'] : []),
     ...(native ? ['The API server also runs it natively'] : []),
-    ...exceptions.map(({ name, owner, expires }) => `Exception ${name} (owner ${owner}, until ${expires})`),
   ];
 }
 
-/** A workload with the same name in several clusters counts once, as in the view Workloads. */
-function countViolators(policy: string, clusters: readonly string[], audits: Audits | undefined): number | undefined {
-  if (!audits?.clusters.some(({ cluster, results }) => results && clusters.includes(cluster))) return undefined;
+function describeExceptions({ exceptions }: MatrixCell): readonly string[] {
+  return exceptions.map(({ name, owner, expires }) => `Exception ${name} (owner ${owner}, until ${expires})`);
+}
 
-  const violations = audits.findings
-    .filter((finding) => finding.policy === policy && finding.result !== 'excepted' && finding.result !== 'undecided')
+/** A workload with the same name in several clusters counts once, as in the view Workloads. */
+function countWorkloads(
+  policy: string,
+  clusters: readonly string[],
+  results: readonly string[],
+  audits: Audits | undefined,
+): number | undefined {
+  if (!audits?.clusters.some((audit) => audit.results && clusters.includes(audit.cluster))) return undefined;
+
+  const findings = audits.findings
+    .filter((finding) => finding.policy === policy && results.includes(finding.result))
     .filter((finding) => finding.clusters.some((cluster) => clusters.includes(cluster)));
-  return new Set(violations.map(({ kind, namespace, name }) => `${kind} ${namespace}/${name}`)).size;
+  return new Set(findings.map(({ kind, namespace, name }) => `${kind} ${namespace}/${name}`)).size;
 }

@@ -106,7 +106,7 @@ export type {
   Undecided,
   Verdict,
 } from './outcome.ts';
-export { checkOf, checksOf, OTHER_CHECKS } from './validating/checks.ts';
+export { checkOf, checksOf, OTHER_CHECKS, shownCheck } from './validating/checks.ts';
 export { CONTAINER_LISTS, containerNames, containersIn, withoutContainers } from './validating/containers.ts';
 export { canDeny } from './validating/dispatch-validating.ts';
 export { helpText } from './validating/help.ts';

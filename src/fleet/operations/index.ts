@@ -34,6 +34,7 @@ export type { Exemption } from './health/exemption.ts';
 export { type FleetMatrix, type MatrixCell, type MatrixRow, policyMatrix } from './health/matrix.ts';
 export { type ClusterExemptions, readExemptions } from './health/read-exemptions.ts';
 export { reminders } from './health/reminders.ts';
+export { readServedView } from './health/served-view.ts';
 export { type FleetStatus, fleetStatus } from './health/status.ts';
 export { verifyStore } from './health/verify.ts';
 export { ADOPT_FIX, leavingFix, syncCommand } from './hints.ts';

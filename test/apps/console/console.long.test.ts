@@ -61,7 +61,7 @@ const ask = (path: string, token: string, body: unknown = []): Promise<Response>
     body: JSON.stringify(body),
   });
 
-it.each(['api/run', 'api/situation', 'api/object', 'api/fleet', 'api/audits', 'api/workload'])(
+it.each(['api/run', 'api/situation', 'api/object', 'api/fleet', 'api/audits', 'api/workload', 'api/policy'])(
   '%s needs the token of the address',
   async (path) => {
     expect((await ask(path, 'guessed', ['status'])).status).toBe(403);

@@ -46,7 +46,8 @@ async function checkerFor(documents) {
   };
 
   const out = join(folder, 'out');
-  expect(await runPostern(['import', await write('kyverno.json', documents), '--out', out])).toMatchObject({ code: 0 });
+  const imported = await runPostern(['import', await write('kyverno.json', documents), '--out', out]);
+  expect(imported.code, imported.err).toBe(0);
   return async (object, ...flags) =>
     runPostern(['check', await write('objects.json', [object, SHOP]), '-f', out, ...flags]);
 }
@@ -141,7 +142,7 @@ it('asks no registry about an exempt image', async () => {
   const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({ type: 'spki', format: 'pem' });
   const entry = `{keys: {publicKeys: ${JSON.stringify(key)}, rekor: {ignoreTlog: true}, ctlog: {ignoreSCT: true}}}`;
   const signed = clusterPolicy(
-    `verifyImages: [{imageReferences: ["*"], mutateDigest: false, verifyDigest: false, attestors: [{entries: [${entry}]}]}]`,
+    `verifyImages: [{imageReferences: ["127.0.0.1:1/*"], mutateDigest: false, verifyDigest: false, attestors: [{entries: [${entry}]}]}]`,
   );
   const check = await checkerFor([signed, inNamespace('ticket', 'shop')]);
   const { code, out } = await check(pod('', 'containers: [{name: a, image: "127.0.0.1:1/a:1"}]'), '--verify-images');

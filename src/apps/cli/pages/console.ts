@@ -11,6 +11,7 @@ import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { explainWorkload } from './explain-workload.ts';
 import { PORT_FLAG, portOf } from './port.ts';
+import { readPolicy } from './read-policy.ts';
 import { runVerb } from './run-verbs.ts';
 import { showPage } from './show-page.ts';
 import { violationCluster } from './violation-cluster.ts';
@@ -21,7 +22,7 @@ export const openConsole: Verb = defineVerb({
   summary: 'look after your fleet in the browser',
   usage: '[flags]',
   description: [
-    'Opens a page that says whether the fleet is well and what to do next, with the policies of each cluster, the history of channels, and the violations of requests and of stored workloads. You can sync,',
+    'Opens a page that says whether the fleet is well and what to do next, with the policies of each cluster, who is exempt from them, the history of channels, and the violations of requests and of stored workloads. You can sync,',
     'promote, roll back and rotate tokens there: the page shows the command before it runs. It has the rights that you have. It',
     'listens on this machine only, and who opens it needs the token in its address. Runs until you interrupt it.',
   ].join(' '),
@@ -62,6 +63,7 @@ export const openConsole: Verb = defineVerb({
         const all = found.map((one) => selected(one, { namespaces: [], owners: [] }));
         return { ...standingOf(all, new Map(), ''), findings: standingRows(all) };
       },
+      policy: async (asked) => readPolicy(await openFleet(project, io), asked, io),
       workload: async (asked) => explainWorkload(await openFleet(project, io), asked, io),
     });
     const url = `${server.url}console.html#${server.token}`;

@@ -3,6 +3,7 @@ import type { MatrixRow } from '#fleet/operations';
 import type { ShownState } from '#fleet/report/status-words.ts';
 import type { Audits, ClusterGroup } from '../matrix.ts';
 import type { WorkloadFilter } from './standing.tsx';
+import { Words } from './words.tsx';
 
 export interface ClustersProps {
   readonly clusters: readonly MatrixRow[];
@@ -44,5 +45,25 @@ export function ClusterSearch({ onText }: { readonly onText: (text: string) => v
       placeholder="Cluster, channel, state or label"
       onInput={({ currentTarget }) => onText(currentTarget.value)}
     />
+  );
+}
+
+/** More clusters are counted, and named on a click. */
+export const MOST_NAMED_CLUSTERS = 2;
+
+/** Names or counts clusters. `opening` stands before either, like `in `. */
+export function ClusterNames({
+  clusters,
+  opening = '',
+}: {
+  readonly clusters: readonly string[];
+  readonly opening?: string;
+}) {
+  if (clusters.length <= MOST_NAMED_CLUSTERS) return <Words text={`${opening}${clusters.join(' and ')}`} />;
+  return (
+    <details>
+      <summary>{`${opening}${clusters.length} clusters`}</summary>
+      <Words text={clusters.join(', ')} />
+    </details>
   );
 }

@@ -2,6 +2,7 @@
 import type { FleetMatrix } from '#fleet/operations';
 import type { ObjectViolation } from '#fleet/report';
 import type { Audits } from '../matrix.ts';
+import type { PolicyDetails } from '../policy-details.ts';
 import type { Situation } from '../situation.ts';
 import type { ObjectPresence } from '../workloads.ts';
 
@@ -36,6 +37,10 @@ export async function readFleet(probes: boolean): Promise<FleetMatrix> {
 
 export async function readAudits(): Promise<Audits> {
   return (await ask('api/audits', 'null')) as Audits;
+}
+
+export async function readPolicy(name: string, cluster: string): Promise<readonly PolicyDetails[]> {
+  return (await ask('api/policy', JSON.stringify({ name, cluster }))) as readonly PolicyDetails[];
 }
 
 export interface Explained {

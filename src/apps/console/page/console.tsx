@@ -1,23 +1,28 @@
-/** The console: the fleet, its policies, channels with their history, and what the policies objected to. */
+/** The console: the fleet, its policies and exemptions, channels with their history, and what the policies objected to. */
 import { render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { FleetMatrix } from '#fleet/operations';
+import type { ExemptionList } from '#fleet/report';
+import type { ExemptionFilter } from '../exemption-filter.ts';
 import type { Audits } from '../matrix.ts';
 import { Channels } from './channels.tsx';
 import { type Command, CommandDialog } from './command-dialog.tsx';
-import { readAudits, readFleet } from './console-client.ts';
+import { read, readAudits, readFleet } from './console-client.ts';
+import { Exemptions } from './exemptions.tsx';
 import { Fleet } from './fleet.tsx';
 import { Policies } from './policies.tsx';
 import { StandingView, type WorkloadFilter } from './standing.tsx';
 import { Violations } from './violations.tsx';
 
-const VIEWS = ['Fleet', 'Policies', 'Channels', 'Workloads', 'Violations'] as const;
+const VIEWS = ['Fleet', 'Policies', 'Exemptions', 'Channels', 'Workloads', 'Violations'] as const;
 
 function Console() {
   const [view, setView] = useState<(typeof VIEWS)[number]>('Fleet');
   const [status, setStatus] = useState<FleetMatrix>();
   const [audits, setAudits] = useState<Audits>();
   const [filter, setFilter] = useState<WorkloadFilter>({});
+  const [exemptions, setExemptions] = useState<ExemptionList | Error>();
+  const [exemptionFilter, setExemptionFilter] = useState<ExemptionFilter>({});
   const [fault, setFault] = useState<string>();
   const [command, setCommand] = useState<Command>();
   const [age, setAge] = useState(0);
@@ -40,6 +45,9 @@ function Console() {
       (found) => isCurrent && setAudits(found),
       (error: Error) => isCurrent && setFault(`The audits cannot be read: ${error.message}`),
     );
+    setExemptions(undefined);
+    const showExemptions = (found: ExemptionList | Error): unknown => isCurrent && setExemptions(found);
+    read<ExemptionList>('report', '--exemptions').then(showExemptions, showExemptions);
     load()
       .catch((error: Error) => isCurrent && setFault(error.message))
       .finally(() => isCurrent && setProbing(false));
@@ -51,6 +59,11 @@ function Console() {
     setFilter(chosen);
     setView('Workloads');
   };
+  const showExemptionsOf = (policy: string): void => {
+    setExemptionFilter({ policy });
+    setView('Exemptions');
+  };
+  const exemptionList = exemptions instanceof Error ? undefined : exemptions;
   return (
     <>
       <header class="top">
@@ -76,7 +89,20 @@ function Console() {
           <Fleet status={status} isProbing={isProbing} audits={audits} onWorkloads={showWorkloads} />
         )}
         {status && view === 'Policies' && (
-          <Policies clusters={status.clusters} audits={audits} onWorkloads={showWorkloads} />
+          <Policies
+            clusters={status.clusters}
+            audits={audits}
+            exemptions={exemptionList}
+            onWorkloads={showWorkloads}
+            onExemptions={showExemptionsOf}
+          />
+        )}
+        {view === 'Exemptions' && !exemptions && <p class="hint">Reading…</p>}
+        {view === 'Exemptions' && exemptions instanceof Error && (
+          <p class="fault">The exemptions cannot be read: {exemptions.message}</p>
+        )}
+        {view === 'Exemptions' && exemptionList && (
+          <Exemptions list={exemptionList} filter={exemptionFilter} onFilter={setExemptionFilter} />
         )}
         {audits && view === 'Workloads' && <StandingView audits={audits} filter={filter} onFilter={setFilter} />}
         {status && view === 'Channels' && <Channels key={age} status={status} onCommand={setCommand} />}

@@ -2,10 +2,12 @@
 import { useState } from 'preact/hooks';
 import { plural } from '#authoring/output/plural.ts';
 import type { MatrixRow } from '#fleet/operations';
+import type { ExemptionList } from '#fleet/report';
 import { shownState } from '#fleet/report/status-words.ts';
 import { byUrgency, matchesSearch } from '../matrix.ts';
-import { summarizePolicies, unprovenClusters } from '../policy-summaries.ts';
+import { type PolicySummary, summarizePolicies, unprovenClusters } from '../policy-summaries.ts';
 import { ClusterSearch, type ClustersProps } from './cluster-state.tsx';
+import { PolicyDialog } from './policy-dialog.tsx';
 import { PolicyRow } from './policy-row.tsx';
 
 const COLUMNS = ['Policy', 'What it does', 'Existing workloads', 'Notes'];
@@ -13,7 +15,14 @@ const COLUMNS = ['Policy', 'What it does', 'Existing workloads', 'Notes'];
 /** The view Fleet names them all. */
 const MOST_NAMED_CLUSTERS = 5;
 
-export function Policies({ clusters, audits, onWorkloads }: ClustersProps) {
+interface Props extends ClustersProps {
+  /** Absent until they have been read. */
+  readonly exemptions: ExemptionList | undefined;
+  readonly onExemptions: (policy: string) => void;
+}
+
+export function Policies({ clusters, audits, exemptions, onWorkloads, onExemptions }: Props) {
+  const [opened, setOpened] = useState<PolicySummary>();
   const [clusterText, setClusterText] = useState('');
   const [policyText, setPolicyText] = useState('');
 
@@ -21,6 +30,12 @@ export function Policies({ clusters, audits, onWorkloads }: ClustersProps) {
   const summaries = summarizePolicies(shownClusters, audits).filter(({ policy }) =>
     policy.includes(policyText.trim().toLowerCase()),
   );
+
+  const countExemptions = ({ policy, clusters: names }: PolicySummary): number =>
+    (exemptions?.exemptions ?? []).filter(
+      (row) => row.policies.includes(policy) && row.clusters.some((name) => names.includes(name)),
+    ).length;
+
   return (
     <>
       <div class="actions">
@@ -50,6 +65,9 @@ export function Policies({ clusters, audits, onWorkloads }: ClustersProps) {
                 key={summary.policy}
                 summary={summary}
                 fleetSize={clusters.length}
+                exemptions={countExemptions(summary)}
+                onOpen={() => setOpened(summary)}
+                onExemptions={() => onExemptions(summary.policy)}
                 onWorkloads={() => onWorkloads({ clusters: summary.clusters, policy: summary.policy })}
               />
             ))}
@@ -57,6 +75,15 @@ export function Policies({ clusters, audits, onWorkloads }: ClustersProps) {
         </table>
         {summaries.length === 0 && <p class="hint">No policy matches.</p>}
       </section>
+      {opened && (
+        <PolicyDialog
+          summary={opened}
+          audits={audits}
+          exemptions={exemptions}
+          onWorkloads={(cluster) => onWorkloads({ clusters: [cluster], policy: opened.policy })}
+          onClose={() => setOpened(undefined)}
+        />
+      )}
     </>
   );
 }

@@ -2,13 +2,18 @@
 import { plural } from '#authoring/output/plural.ts';
 import type { MatrixCell } from '#fleet/operations';
 import type { PolicySummary } from '../policy-summaries.ts';
+import { ClusterNames, MOST_NAMED_CLUSTERS } from './cluster-state.tsx';
 import { Words } from './words.tsx';
 
 interface Props {
   readonly summary: PolicySummary;
   /** The number of all clusters, also of those that the search hides. */
   readonly fleetSize: number;
+  /** The number of its exemptions, without the namespaces that are exempt from all policies. */
+  readonly exemptions: number;
+  readonly onOpen: () => void;
   readonly onWorkloads: () => void;
+  readonly onExemptions: () => void;
 }
 
 const ACTIONS: Readonly<Record<MatrixCell['action'], readonly [words: string, tone: string]>> = {
@@ -20,13 +25,18 @@ const ACTIONS: Readonly<Record<MatrixCell['action'], readonly [words: string, to
   suspended: ['is suspended', 'none'],
 };
 
-/** More clusters are counted, and named on a click. */
-const MOST_NAMED_CLUSTERS = 2;
+/** The notes about exceptions come last, and the view Exemptions has all of them. */
+const MOST_NOTES = 3;
 
-export function PolicyRow({ summary: { policy, actions, notes, violators }, fleetSize, onWorkloads }: Props) {
+export function PolicyRow({ summary, fleetSize, exemptions, onOpen, onWorkloads, onExemptions }: Props) {
+  const { policy, actions, notes } = summary;
   return (
     <tr>
-      <th scope="row">{policy}</th>
+      <th scope="row">
+        <button type="button" class="link" onClick={onOpen}>
+          {policy}
+        </button>
+      </th>
       <td class="whole">
         {actions.map(({ action, clusters }) => {
           const [words, tone] = ACTIONS[action];
@@ -38,25 +48,37 @@ export function PolicyRow({ summary: { policy, actions, notes, violators }, flee
         })}
       </td>
       <td>
-        <Violators count={violators} onClick={onWorkloads} />
+        <Violators summary={summary} onClick={onWorkloads} />
       </td>
       <td class="whole">
-        {notes.map(({ text, clusters }) => (
+        {notes.slice(0, MOST_NOTES).map(({ text, clusters }) => (
           <div key={text}>
             <Words text={text} /> <Where clusters={clusters} fleetSize={fleetSize} />
           </div>
         ))}
+        {exemptions > 0 && (
+          <button type="button" class="link" onClick={onExemptions}>
+            {plural(exemptions, 'exemption')}
+          </button>
+        )}
       </td>
     </tr>
   );
 }
 
-function Violators({ count, onClick }: { readonly count: number | undefined; readonly onClick: () => void }) {
-  if (count === undefined) return <span class="hint">not audited</span>;
-  if (count === 0) return <span class="hint">no violator found</span>;
+function Violators({ summary, onClick }: { readonly summary: PolicySummary; readonly onClick: () => void }) {
+  const { violators, excepted, onlyMutates } = summary;
+  if (onlyMutates) return <span class="hint">mutations are not audited</span>;
+  if (violators === undefined) return <span class="hint">not audited</span>;
+  if (violators + excepted === 0) return <span class="hint">no violator found</span>;
+
+  const counts = [
+    ...(violators > 0 ? [plural(violators, 'violating workload')] : []),
+    ...(excepted > 0 ? [`${excepted} excepted`] : []),
+  ];
   return (
     <button type="button" class="link" onClick={onClick}>
-      {plural(count, 'violating workload')}
+      {counts.join(', ')}
     </button>
   );
 }
@@ -64,12 +86,6 @@ function Violators({ count, onClick }: { readonly count: number | undefined; rea
 /** Says in which clusters something holds. A fleet of one cluster needs no such words. */
 function Where({ clusters, fleetSize }: { readonly clusters: readonly string[]; readonly fleetSize: number }) {
   if (fleetSize === 1) return null;
-  if (clusters.length <= MOST_NAMED_CLUSTERS) return <Words text={`in ${clusters.join(' and ')}`} />;
-  if (clusters.length === fleetSize) return <span>in all {fleetSize} clusters</span>;
-  return (
-    <details>
-      <summary>in {clusters.length} clusters</summary>
-      <Words text={clusters.join(', ')} />
-    </details>
-  );
+  if (clusters.length === fleetSize && fleetSize > MOST_NAMED_CLUSTERS) return <span>in all {fleetSize} clusters</span>;
+  return <ClusterNames clusters={clusters} opening="in " />;
 }

@@ -20,6 +20,8 @@ export interface MatrixCell {
    * `suspended` during a suspension.
    */
   readonly action: 'deny' | 'warn' | 'audit' | 'mutate' | 'removed' | 'suspended';
+  /** It is a MutatingAdmissionPolicy. `action` does not show that while it is removed or suspended. */
+  readonly isMutating: boolean;
   /** The cluster does not have this version of the policy yet. */
   readonly pending: boolean;
   /** The API server runs it too. */
@@ -125,8 +127,14 @@ function boundPolicies({
       (exception) => (action === 'deny' || action === 'mutate') && namesPolicy(exception, policy),
     );
     const content = canonicalJson([policy, exceptions, params.filter(({ kind }) => kind === policy.paramKind?.kind)]);
-    const phase = action === 'mutate' ? 'mutate' : 'validate';
-    found.set(`${phase} ${policy.name}`, { policy: policy.name, action, exceptions, content });
+    const isMutating = action === 'mutate';
+    found.set(`${isMutating ? 'mutate' : 'validate'} ${policy.name}`, {
+      policy: policy.name,
+      action,
+      isMutating,
+      exceptions: exceptions.map(({ name, owner, expires }) => ({ name, owner, expires })),
+      content,
+    });
   }
   return found;
 }

@@ -1,17 +1,14 @@
 /** Reads from the store what is exempt in each cluster. */
 import pMap from 'p-map';
 import { excludedNamespacesOf } from '#compiler/webhook';
-import { viewOf } from '#engine/policy';
 import { memo } from '#engine/values';
 import { type BundleStore, type Cluster, isInEffect, readChannel, StoreError } from '#runtime/bundle';
 import { type Archive, createArchive } from '../bundles/archive.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, routingOptionsOf } from '../documents/connection.ts';
 import { IN_PARALLEL } from '../fleet.ts';
-import { presentPins } from '../rollout/pins.ts';
-import { firstLabels, wantedView } from '../rollout/views.ts';
-import { lastRouting } from '../state/read-state.ts';
 import { type Exemption, exemptionsInView, ofExcludedNamespace, ofSuspension } from './exemption.ts';
+import { readServedView } from './served-view.ts';
 
 /** The exemptions of one cluster, or why they are not known. */
 export type ClusterExemptions =
@@ -59,11 +56,7 @@ async function exemptionsOf(sources: Sources, name: string, cluster: Cluster): P
   const { channel } = (await channelNamed(cluster.channel)) ?? {};
   if (!channel) return { cluster: name, problem: `the channel ${cluster.channel} does not exist` };
 
-  // A cluster that needs new webhooks for the channel's revision still runs the older one of its pin.
-  const pins = await presentPins(archive, channel, name, cluster);
-  const pin = pins.find(({ routing }) => routing === lastRouting(name, cluster)) ?? pins.at(-1);
-  const { digest, labels } = pin ?? wantedView(channel, name, firstLabels(name, cluster));
-  const view = viewOf(await archive.policies(digest), { cluster: name, labels, now });
+  const { view, pin } = await readServedView(archive, channel, [name, cluster], now);
 
   const excluded =
     pin && !pin.legacy

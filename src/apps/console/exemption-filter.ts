@@ -1,0 +1,49 @@
+/** Chooses the rows of the view Exemptions. */
+import type { ExemptionRow } from '#fleet/report';
+
+/** What is absent does not filter. */
+export interface ExemptionFilter {
+  readonly kind?: string | undefined;
+  readonly policy?: string | undefined;
+  readonly cluster?: string | undefined;
+  readonly owner?: string | undefined;
+  readonly end?: string | undefined;
+  /** Words that the name, the scope or the reason must contain. */
+  readonly text?: string | undefined;
+}
+
+export const CHOICES = ['kind', 'policy', 'cluster', 'owner', 'end'] as const;
+type Choice = (typeof CHOICES)[number];
+
+const DAY_MS = 86_400_000;
+export const ENDS_SOON = 'within 7 days';
+
+/** Returns the values by which a row is found in a menu. `now` is in milliseconds since the epoch. */
+export function valuesOf(row: ExemptionRow, choice: Choice, now: number): readonly string[] {
+  const { kind, policies, clusters, owner, expires } = row;
+  if (choice === 'end') return expires === undefined ? ['no end'] : endsWithin(Date.parse(expires) - now);
+  return { kind: [kind], policy: policies, cluster: clusters, owner: owner ? [owner] : [] }[choice];
+}
+
+function endsWithin(milliseconds: number): readonly string[] {
+  return [7, 30].filter((days) => milliseconds <= days * DAY_MS).map((days) => `within ${days} days`);
+}
+
+/** Keeps the order of the rows. An excluded namespace is exempt from each policy, so it matches any. */
+export function filterExemptions(
+  rows: readonly ExemptionRow[],
+  filter: ExemptionFilter,
+  now: number,
+): readonly ExemptionRow[] {
+  const text = filter.text?.trim().toLowerCase() ?? '';
+  const hasText = ({ name, scope, reason }: ExemptionRow): boolean =>
+    [name, ...scope, reason].join(' ').toLowerCase().includes(text);
+
+  const isChosen = (row: ExemptionRow, choice: Choice): boolean => {
+    const chosen = filter[choice];
+    if (chosen === undefined || (choice === 'policy' && row.policies.includes('*'))) return true;
+    return valuesOf(row, choice, now).includes(chosen);
+  };
+
+  return rows.filter((row) => CHOICES.every((choice) => isChosen(row, choice)) && hasText(row));
+}

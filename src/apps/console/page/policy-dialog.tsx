@@ -1,0 +1,156 @@
+/** One policy in one cluster: what it asks for, its bindings, exemptions and violators, and its source. */
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { ExemptionList } from '#fleet/report';
+import { filterExemptions } from '../exemption-filter.ts';
+import type { Audits } from '../matrix.ts';
+import type { PolicyDetails } from '../policy-details.ts';
+import type { PolicySummary } from '../policy-summaries.ts';
+import { readPolicy } from './console-client.ts';
+import { ExemptionTable } from './exemption-table.tsx';
+import { Words } from './words.tsx';
+
+interface Props {
+  readonly summary: PolicySummary;
+  /** Each is absent until it has been read. */
+  readonly audits: Audits | undefined;
+  readonly exemptions: ExemptionList | undefined;
+  readonly onWorkloads: (cluster: string) => void;
+  readonly onClose: () => void;
+}
+
+/** The views Exemptions and Workloads have room for more. */
+const MOST_ROWS = 5;
+
+export function PolicyDialog({ summary, audits, exemptions, onWorkloads, onClose }: Props) {
+  const { policy, clusters, onlyMutates } = summary;
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [cluster, setCluster] = useState(clusters[0] ?? '');
+  const [shown, setShown] = useState<readonly PolicyDetails[] | Error>();
+
+  useEffect(() => dialog.current?.showModal(), []);
+  useEffect(() => {
+    let isCurrent = true;
+    const show = (found: readonly PolicyDetails[] | Error): unknown => isCurrent && setShown(found);
+    setShown(undefined);
+    readPolicy(policy, cluster).then(show, show);
+    return () => {
+      isCurrent = false;
+    };
+  }, [cluster]);
+
+  const details = shown instanceof Error ? [] : (shown ?? []);
+  return (
+    <dialog ref={dialog} class="wide policy" onClose={onClose} aria-labelledby="policy-title">
+      <header>
+        <h2 id="policy-title">{policy}</h2>
+        <select aria-label="Cluster" value={cluster} onChange={({ currentTarget }) => setCluster(currentTarget.value)}>
+          {clusters.map((name) => (
+            <option key={name}>{name}</option>
+          ))}
+        </select>
+      </header>
+      <div class="command">
+        {!shown && <p class="hint">Reading…</p>}
+        {shown instanceof Error && <p class="fault">{shown.message}</p>}
+        {details.map((described) => (
+          <Description key={described.kind} details={described} />
+        ))}
+
+        <h3>Exemptions</h3>
+        <PolicyExemptions policy={policy} cluster={cluster} list={exemptions} />
+
+        {!onlyMutates && (
+          <>
+            <h3>Violators</h3>
+            <Violators policy={policy} cluster={cluster} audits={audits} onAll={() => onWorkloads(cluster)} />
+          </>
+        )}
+
+        {details.map(({ kind, source, written }) => (
+          <section key={kind}>
+            <h3>Source</h3>
+            <p class="hint">
+              As {cluster} runs it.{' '}
+              {written ? `Your project has it in ${written.place}.` : 'Your files do not show it.'}
+            </p>
+            <pre class="terminal">{source}</pre>
+          </section>
+        ))}
+      </div>
+      <footer>
+        <button type="button" onClick={() => dialog.current?.close()}>
+          Close
+        </button>
+      </footer>
+    </dialog>
+  );
+}
+
+function Description({ details: { kind, requests, checks, bindings, written } }: { readonly details: PolicyDetails }) {
+  const asked = [...checks, ...(written?.description ?? [])];
+  return (
+    <>
+      <h3>{kind === 'MutatingAdmissionPolicy' ? 'What it changes' : 'What it asks for'}</h3>
+      <Lines lines={asked.length > 0 ? asked : ['It has no description: see its source below.']} />
+      <h3>Requests</h3>
+      <Lines lines={requests} />
+      <h3>Bindings</h3>
+      <Lines lines={bindings.map(({ name, phrases }) => `${name}: ${phrases.join('; ')}`)} />
+    </>
+  );
+}
+
+interface Subject {
+  readonly policy: string;
+  readonly cluster: string;
+}
+
+function PolicyExemptions({ policy, cluster, list }: Subject & { readonly list: ExemptionList | undefined }) {
+  if (!list) return <p class="hint">They have not been read.</p>;
+
+  const unknown = list.unknown.find((entry) => entry.cluster === cluster);
+  if (unknown) return <p class="fault">They are not known: {unknown.problem}</p>;
+
+  const rows = filterExemptions(list.exemptions, { policy, cluster }, Date.now());
+  return <ExemptionTable key={cluster} rows={rows} pageSize={MOST_ROWS} />;
+}
+
+interface ViolatorsProps extends Subject {
+  readonly audits: Audits | undefined;
+  readonly onAll: () => void;
+}
+
+function Violators({ policy, cluster, audits, onAll }: ViolatorsProps) {
+  const audit = audits?.clusters.find((entry) => entry.cluster === cluster);
+  if (!audits || !audit?.results) return <p class="hint">No audit of {cluster} has been read.</p>;
+
+  const findings = audits.findings.filter((row) => row.policy === policy && row.clusters.includes(cluster));
+  const lines = findings.slice(0, MOST_ROWS).map(({ result, kind, namespace, name, message }) => {
+    return `${result}: ${kind} ${[namespace, name].filter(Boolean).join('/')}: ${message}`;
+  });
+  return (
+    <>
+      {audit.problem && <p class="note">{`${cluster}: ${audit.problem}`}</p>}
+      <Lines lines={lines.length > 0 ? lines : [`The audit of ${cluster} has found none.`]} />
+      {findings.length > 0 && (
+        <p>
+          <button type="button" class="link" onClick={onAll}>
+            Show all in the tab Workloads
+          </button>
+        </p>
+      )}
+    </>
+  );
+}
+
+function Lines({ lines }: { readonly lines: readonly string[] }) {
+  return (
+    <ul>
+      {lines.map((line, index) => (
+        <li key={index}>
+          <Words text={line} />
+        </li>
+      ))}
+    </ul>
+  );
+}
