@@ -1,5 +1,6 @@
 /** `npm run bench -- <name> [flags]` and `npm run fuzz -- <name> [flags]`. Without a name it lists them. */
 import { spawnSync } from 'node:child_process';
+import { buildIfStale, runWithoutLeftovers } from './bench/run-benchmark.ts';
 
 interface Program {
   /** From the project's root. Its first comment has the flags. */
@@ -50,7 +51,8 @@ const program = programs.get(name);
 if (program) {
   const runner = program.file.endsWith('.ts') ? ['scripts/run.mjs'] : [];
   const args = [...(program.nodeFlags ?? []), ...runner, program.file, ...flags];
-  process.exitCode = spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;
+  if (group === 'bench') process.exitCode = buildIfStale() ? await runWithoutLeftovers(args) : 1;
+  else process.exitCode = spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;
 } else {
   console.error(`usage: npm run ${group} -- <name> [flags]\n`);
   for (const [known, { about }] of programs) console.error(`  ${known.padEnd(12)}${about}`);

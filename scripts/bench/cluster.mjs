@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- cluster [--rounds 7 --requests 200 --distances 10,40 --platforms --peers --floor --mutations 20 --write]`: admission in a real API server, native and by webhook. Needs Go for
- * the first run, and `npm run build`. `--peers` adds Kyverno and Gatekeeper, and leaves out policies that they cannot run as postern does.
+ * the first run. `--peers` adds Kyverno and Gatekeeper, and leaves out policies that they cannot run as postern does.
  * `--platforms` adds the Worker and the Lambda handler. `--distances` are round-trip times in milliseconds.
  * `--floor` compares only the prefilter with its floor, and writes nothing.
  * `--mutations` replaces the shipped policies by one validation and so many mutations that must run in order.

@@ -1,4 +1,4 @@
-/** `npm run bench -- growth [--write]`: one Node server with many policies and clusters, see test/bench/growth.ts. Needs `npm run build`. */
+/** `npm run bench -- growth [--write]`: one Node server with many policies and clusters, see test/bench/growth.ts. */
 import { parseArgs } from 'node:util';
 import { importSource } from '../bundle-module.mjs';
 import { writeTable } from './benchmarks-page.mjs';

@@ -1,4 +1,4 @@
-/** `npm run bench -- runtime <name> [argument]`: the function under bursts, over time and in large fleets. Needs `npm run build`. */
+/** `npm run bench -- runtime <name> [argument]`: the function under bursts, over time and in large fleets. */
 import { loadavg } from 'node:os';
 import { burst } from './burst.ts';
 import { cost } from './cost.ts';
