@@ -22,6 +22,7 @@ const programs = await nodePrograms();
 
 const PROXY = `http://postern:secret@${NODE_ADDRESS}:3128`;
 const RESTRICTED = { 'pod-security.kubernetes.io/enforce': 'restricted' };
+const PRIVILEGED = { 'pod-security.kubernetes.io/enforce': 'privileged' };
 const OWN_PODS = '/api/v1/namespaces/postern/pods';
 const [COPY, SENDER] = ['postern', 'postern-facts'];
 const NOT_BAD = "object.metadata.?labels.app.orValue('') != 'bad'";
@@ -73,6 +74,14 @@ const untilReady = (name, old = []) =>
     const called = endpoints.flatMap(({ conditions, addresses }) => (conditions.ready ? addresses : []));
     expect(called.sort()).toEqual((await podsOf(COPY)).map(({ status }) => status.podIP).sort());
   });
+
+/** Waits until the only Service of a namespace has just one endpoint: this port of the node itself. */
+const untilOnHost = (inNamespace, port) =>
+  soon(async () =>
+    expect((await node.get(`/apis/discovery.k8s.io/v1/namespaces/${inNamespace}/endpointslices`)).items).toMatchObject([
+      { ports: [{ port }], endpoints: [{ addresses: [NODE_ADDRESS], conditions: { ready: true } }] },
+    ]),
+  );
 
 /** Waits until the Pods that were deleted have stopped. */
 const untilStopped = () =>
@@ -296,6 +305,21 @@ describe.skipIf(programs.missing)(TITLE, { shuffle: false }, () => {
     });
   });
 
+  // The only node has room for one replica.
+  it("a local copy moves to the host's network and another port", async () => {
+    const { clusterDefaults } = parse(await read('fleet/postern.yaml'));
+    const pod = { ...clusterDefaults.pod, hostNetwork: true, port: 9443, replicas: 1 };
+    await edit('fleet/postern.yaml', { clusterDefaults: { ...clusterDefaults, pod } });
+    await node.api('PATCH', '/api/v1/namespaces/postern', { metadata: { labels: PRIVILEGED } });
+
+    const change = async () => {
+      await finish();
+      await untilOnHost('postern', 9443);
+    };
+    expect([await measure("copy to the host's network", change), await callsCopy()]).toEqual([[], true]);
+    await untilEnforcing();
+  });
+
   it('a cluster changes back to the function', async () => {
     await node.run("sed -i 's/localCopy: true/localCopy: false/' fleet/postern.yaml");
     const change = async () => {
@@ -367,6 +391,13 @@ describe.skipIf(programs.missing)(TITLE, { shuffle: false }, () => {
         run(`${install} --set 'clusters={prod}' --set env.POSTERN_THREADS=2`),
       ),
     ).toEqual([]);
+
+    await node.api('PATCH', '/api/v1/namespaces/infra', { metadata: { labels: PRIVILEGED } });
+    const moveToHost = async () => {
+      await run(`${install} --set 'clusters={prod}' --set hostNetwork=true,port=9444,replicas=1`);
+      await untilOnHost('infra', 9444);
+    };
+    expect(await measure("chart to the host's network", moveToHost)).toEqual([]);
 
     const [good, bad] = [await deploy('good', 1), await deploy('bad', 1)];
     await soon(async () => expect((await node.get(good)).status.readyReplicas).toBe(1));
