@@ -5,6 +5,7 @@ import http from 'node:http';
 import https from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { gcpMetadata } from 'google-auth-library';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { createImageVerifier, dockerCredentials } from '#runtime/images';
@@ -34,11 +35,11 @@ function stubEnv(variables) {
   for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
 }
 
-/** `answer` gets a request and its body, and returns a status and JSON. Resolves to the origin. */
+/** `answer` gets a request and its body, and returns a status, JSON and further headers. Resolves to the origin. */
 async function serve(answer, isTls = false) {
   const handle = async (request, response) => {
-    const [status, body] = answer(request, await text(request));
-    response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+    const [status, body, headers] = answer(request, await text(request));
+    response.writeHead(status, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(body));
   };
   const server = isTls ? https.createServer(tls, handle) : http.createServer(handle);
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -47,6 +48,40 @@ async function serve(answer, isTls = false) {
 }
 
 const REFRESH_TOKEN = `e30.${Buffer.from(JSON.stringify({ exp: Math.floor(Date.now() / 1000) + 3 * 3600 })).toString('base64url')}.x`;
+
+/**
+ * Artifact Registry with the identity of a metadata server. The library knows that it runs at Google on Cloud Run and on
+ * most nodes. Elsewhere, as in GKE Sandbox, it first asks whether there is such a server.
+ */
+const byMetadataServer = (knowsGoogle, server = { isReady: true }) => ({
+  host: 'europe-docker.pkg.dev',
+  login: 'oauth2accesstoken:issued',
+  hasTokens: true,
+  lifetimeMs: HOUR_MS,
+  refusal: [403, 'Unable to generate access token'],
+  throttle: [429, 'Too many requests'],
+  async start(issue) {
+    const answer = ({ url, headers }) => {
+      if (!server.isReady) return [503, ''];
+      if (headers['metadata-flavor'] !== 'Google') return [403, ''];
+      if (url.startsWith('/computeMetadata/v1/instance/service-accounts/default/token'))
+        return issue({ access_token: 'issued', token_type: 'Bearer', expires_in: 3599 });
+      return [url === '/computeMetadata/v1/instance' ? 200 : 404, ''];
+    };
+    const url = await serve((request) => [...answer(request), { 'metadata-flavor': 'Google' }]);
+    stubEnv({
+      GCE_METADATA_HOST: new URL(url).host,
+      GCE_METADATA_IP: undefined,
+      METADATA_SERVER_DETECTION: undefined,
+      GOOGLE_APPLICATION_CREDENTIALS: undefined,
+      HOME: folder,
+    });
+
+    gcpMetadata.setGCPResidency(knowsGoogle);
+    gcpMetadata.resetIsAvailableCache();
+    onTestFinished(() => gcpMetadata.setGCPResidency(false));
+  },
+});
 
 /** `start` gets `issue`, through which the stand-in passes each good answer, so that a test can count or replace it. */
 const CLOUDS = {
@@ -92,6 +127,8 @@ const CLOUDS = {
       stubEnv({ GOOGLE_APPLICATION_CREDENTIALS: fileWith('account.json', JSON.stringify(account)) });
     },
   },
+  'Artifact Registry on Cloud Run': byMetadataServer(true),
+  'Artifact Registry in GKE Sandbox': byMetadataServer(false),
   ACR: {
     host: 'shop.azurecr.io',
     login: `00000000-0000-0000-0000-000000000000:${REFRESH_TOKEN}`,
@@ -191,6 +228,25 @@ describe.each(Object.entries(CLOUDS))('%s', (_, cloud) => {
     const { service, verify } = await start(cloud, 'other.azurecr.io');
     expect([await verify(), service.calls]).toEqual([expect.stringMatching(/^denied: .*POSTERN_REGISTRY_IDENTITY/), 0]);
   });
+});
+
+it.each([true, false])('a metadata server that is not ready at first is asked again (%s)', async (knowsGoogle) => {
+  const server = { isReady: false };
+  const { verify } = await start(byMetadataServer(knowsGoogle, server));
+  expect(await verify()).toMatch(knowsGoogle ? /^outage: / : /^denied: .*no credentials of Google/);
+
+  server.isReady = true;
+  expect(await verify()).toBe('verified');
+});
+
+it('the metadata server is not asked through a proxy', async () => {
+  const { verify } = await start(byMetadataServer(false));
+  const proxy = http.createServer().on('connection', (socket) => socket.destroy());
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void proxy.close());
+
+  stubEnv({ HTTPS_PROXY: `http://127.0.0.1:${proxy.address().port}`, NO_PROXY: '', no_proxy: '' });
+  expect(await verify()).toBe('verified');
 });
 
 it("a token goes to no other host, not even to one of the attestor's `tokenHosts`", async () => {
