@@ -8,7 +8,8 @@ import { startNode } from '../e2e/platforms.ts';
 import { openCosign } from '../runtime/images/cosign.ts';
 import { attestorOf, compiledOf, reviewOf, shipped } from '../support/images/documents.ts';
 import { startRegistry } from '../support/images/registry.ts';
-import { newKey, push, sign } from '../support/images/signing.ts';
+import { guideScanPolicy, scanOf } from '../support/images/scans.ts';
+import { DAY_MS, newKey, push, sign } from '../support/images/signing.ts';
 import { sized } from './size.ts';
 
 const TOKEN = 'a-token-of-at-least-128-bits-0123';
@@ -16,12 +17,19 @@ const TOKEN = 'a-token-of-at-least-128-bits-0123';
 const PODS = sized(200, 10);
 const [key, cosign] = [newKey(), await openCosign()];
 const registry = await startRegistry({ delayMs: 40, token: true, referrers: true });
+const withoutApi = await startRegistry({ delayMs: 40, token: true, hasBareIndex: true });
+const requestCount = () => registry.requests.length + withoutApi.requests.length;
 const { store, listening, stop } = await startNode({ POSTERN_LOG_LEVEL: 'warn' });
 const plain = ['latest-tag', 'privileged-containers', 'host-namespaces'].flatMap(shipped);
-const attestor = attestorOf({ images: [`${registry.host}/shop/*`], key: key.pem, transparencyLog: false });
+const spec = {
+  images: [registry, withoutApi].map(({ host }) => `${host}/shop/*`),
+  key: key.pem,
+  transparencyLog: false,
+};
 for (const [name, documents] of Object.entries({
   plain,
-  signed: [...plain, ...shipped('image-signatures'), attestor],
+  signed: [...plain, ...shipped('image-signatures'), attestorOf(spec)],
+  scanned: [...plain, ...guideScanPolicy(), attestorOf(spec, 'scans')],
 })) {
   await publish(store, name, await encodeBundle({ compiled: compiledOf(documents) }), new Date().toISOString());
   await store.putIfAbsent(
@@ -40,10 +48,11 @@ async function review(cluster, images) {
 
 const fresh = (length) => Promise.all(Array.from({ length }, async () => (await sign(push(registry), key)).pinned));
 
-/** A signed image under a year of scans of 1 MB. They share one blob, which no search for a signature reads. */
-async function scanned() {
-  const scan = { type: 'scan', predicate: 'x'.repeat(750_000), copies: 365 };
-  return [(await sign(await sign(push(registry), key), key, 'bundle', scan)).pinned];
+/** A signed image under a year of scans of 1 MB. All but the newest share one blob, which saves memory. */
+async function scanned(home = registry) {
+  const image = await sign(push(home), key, 'bundle', { filedAt: Date.now() - 366 * DAY_MS });
+  await sign(image, key, 'bundle', { ...scanOf({ daysAgo: 1, critical: 9, bytes: 1e6 }), copies: 364 });
+  return [(await sign(image, key, 'bundle', scanOf({ daysAgo: 0, critical: 0, bytes: 1e6 }))).pinned];
 }
 
 /** Each lane is its name, what makes its images, and what is timed. Ratios are to the first. */
@@ -52,10 +61,10 @@ async function compare(rounds, lanes) {
   for (let round = 0; round < rounds; round++) {
     for (const [index, [, prepare, work]] of lanes.entries()) {
       const images = await prepare();
-      const [before, start] = [registry.requests.length, performance.now()];
+      const [before, start] = [requestCount(), performance.now()];
       await work(images);
       results[index].times.push(performance.now() - start);
-      results[index].requests += registry.requests.length - before;
+      results[index].requests += requestCount() - before;
     }
   }
   const medians = results.map(({ times }) => times.sort((a, b) => a - b)[rounds >> 1]);
@@ -84,7 +93,17 @@ try {
     [`${PODS} Pods of one new image`, () => fresh(1), (images) => Promise.all(Array(PODS).fill(images).map(verify))],
     ...(cosign ? [['cosign verify', () => fresh(1), ([image]) => cosign.verify(image)]] : []),
   ]);
+
+  const judgeScan = (images) => review('scanned', images);
+  const [warm, warmWithoutApi] = [await scanned(), await scanned(withoutApi)];
+  for (const images of [warm, warmWithoutApi]) await judgeScan(images);
+  await compare(sized(9, 1), [
+    ['newest scan of 365, cold', scanned, judgeScan],
+    ['  warm', () => warm, judgeScan],
+    ['  no referrers API, cold', () => scanned(withoutApi), judgeScan],
+    ['  no referrers API, warm', () => warmWithoutApi, judgeScan],
+  ]);
 } finally {
   agent.destroy();
-  await Promise.all([stop(), registry.close(), cosign?.close()]);
+  await Promise.all([stop(), registry.close(), withoutApi.close(), cosign?.close()]);
 }

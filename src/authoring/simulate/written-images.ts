@@ -2,8 +2,9 @@
 import * as v from 'valibot';
 import { type ImageAnswer, type ImageNeed, parseImage } from '#engine/policy';
 import { described, type Read } from '#engine/schema';
-import { type Json, stringifyJson } from '#engine/values';
+import { type Json, parseJson, stringifyJson } from '#engine/values';
 import type { ImageSource } from '#runtime/facts';
+import { missingTimeText, timeOfStatement } from '#runtime/images/statement-time.ts';
 import { OFFLINE_IMAGES } from '#runtime/review';
 
 export const WRITTEN_IMAGES = v.array(
@@ -47,7 +48,7 @@ export function writtenImages(written: WrittenImages): ImageSource {
 function answerOf(
   { image, signedBy = [], attestations = [] }: WrittenImages[number],
   digest: string,
-  { asks, attestor, predicateType }: ImageNeed,
+  { asks, attestor, predicateType, timeField }: ImageNeed,
 ): ImageAnswer {
   if (asks === 'digest') return { digest };
   if (asks === 'signature')
@@ -58,7 +59,11 @@ function answerOf(
     .map(({ predicate = {} }) =>
       stringifyJson({ _type: 'https://in-toto.io/Statement/v1', subject, predicateType, predicate: predicate as Json }),
     );
-  return statements.length > 0
-    ? { digest, statements }
-    : { digest, statements, failure: `it has no attestation of type ${predicateType}` };
+  if (statements.length === 0) return { digest, statements, failure: `it has no attestation of type ${predicateType}` };
+  if (timeField === undefined) return { digest, statements };
+
+  const times = statements.flatMap((text) => timeOfStatement(parseJson(text), timeField) ?? []);
+  if (times.length < statements.length) return { digest, failure: missingTimeText(timeField) };
+  const newest = Math.max(...times);
+  return { digest, statements: statements.filter((_, index) => times[index] === newest) };
 }

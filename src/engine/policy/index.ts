@@ -55,6 +55,7 @@ export { factsReader } from './facts/facts-reader.ts';
 export { CannotDecide } from './facts/needs.ts';
 export { expressionsOf, requirements } from './facts/requirements.ts';
 export { isImageWarning, UnaskedRegistry } from './images/image-facts.ts';
+export { readsNewestAttestations } from './images/newest-calls.ts';
 export { canonicalHost, isImageGlob, parseImage, splitHost } from './images/reference.ts';
 export { DEFAULT_ROOT, rootOriginOf, withoutRootOrigin, withRootOrigin } from './images/root-origin.ts';
 export { isInScope, registriesOf, scopePattern } from './images/scope.ts';

@@ -6,7 +6,14 @@
  */
 
 import { EXACT_VERSIONS, type ExactVersion, exactVersion } from '#engine/kubernetes';
-import { type CompiledPolicies, hasGroups, hasNarrowExceptions, looksUpByValue, namesValues } from '#engine/policy';
+import {
+  type CompiledPolicies,
+  hasGroups,
+  hasNarrowExceptions,
+  looksUpByValue,
+  namesValues,
+  readsNewestAttestations,
+} from '#engine/policy';
 import { isObject, type Json, type JsonObject, own, parseJson } from '#engine/values';
 import { canonicalJson } from './canonical.ts';
 import { type Capability, FIRST_FORMAT } from './capabilities.ts';
@@ -15,7 +22,7 @@ import { BundleError } from './errors.ts';
 import { gunzip, gzip } from './gzip.ts';
 
 /** The newest format that this version reads. */
-export const BUNDLE_FORMAT = 8;
+export const BUNDLE_FORMAT = 10;
 
 /**
  * Each feature that a function before its format would refuse or misread. A bundle gets a newer format only when it uses such a feature,
@@ -34,6 +41,7 @@ const FEATURES: readonly (readonly [capability: Capability, isUsed: (compiled: C
   ['policyHelp', ({ validating }) => validating.some(({ help }) => help)],
   ['exceptionsFromMutations', ({ exceptions = [] }) => exceptions.some(({ mutations }) => mutations)],
   ['policyClasses', ({ validating }) => validating.some((policy) => policy.class)],
+  ['newestAttestations', readsNewestAttestations],
 ];
 
 /** The oldest format that holds these policies. */

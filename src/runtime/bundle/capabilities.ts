@@ -61,6 +61,9 @@ export const FIRST_FORMAT = {
   nameRanges: 9,
   /** A function obeys the suspension of a policy. */
   suspensions: 9,
+
+  /** A policy calls `images.newestAttestations`. */
+  newestAttestations: 10,
 } as const;
 
 export type Capability = keyof typeof FIRST_FORMAT;

@@ -15,7 +15,7 @@ import { channelFormatOf } from './older-formats/oldest-format.ts';
 import { type BundleStore, checkSize } from './store.ts';
 
 /** The values of a channel's `bundleFormat`: the store formats from 4 on that brought a feature of bundles. */
-export const BUNDLE_FORMATS = [4, 5, 6, 8] as const;
+export const BUNDLE_FORMATS = [4, 5, 6, 8, 10] as const;
 
 /** Version 3: the labels by which each cluster sees a bundle. */
 const CLUSTER_LABELS = v.array(v.strictObject({ cluster: NAME, labels: LABELS }));

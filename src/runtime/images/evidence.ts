@@ -5,6 +5,7 @@ import { jsonOf } from './http.ts';
 import { MAX_BODY_BYTES, MAX_SIGNATURE_BYTES, MAX_SIGNATURES, SMALL_BLOB_BYTES } from './limits.ts';
 import type { Registry } from './registry.ts';
 import { BEGINNING_BYTES, statedType } from './stated-type.ts';
+import { parseTime } from './statement-time.ts';
 
 export type Evidence =
   | { readonly kind: 'bundle'; readonly bundle: Json }
@@ -21,8 +22,16 @@ export interface Postponed {
   readonly read: Candidate;
 }
 
+/** A step towards something whose manifest says when it was filed. That date is not signed. */
+export interface Dated {
+  readonly kind: 'dated';
+  /** Milliseconds since the epoch. */
+  readonly filedAt: number;
+  readonly read: Candidate;
+}
+
 /** Fetches one piece, or a manifest that lists further ones. `undefined` when it is something else. Rejects with `ImageFailure`. */
-export type Candidate = () => Promise<Evidence | Postponed | Candidate[] | undefined>;
+export type Candidate = () => Promise<Evidence | Postponed | Dated | (Candidate | Dated)[] | undefined>;
 
 /** In the bundle format, a signature is a statement of this type. */
 export const SIGNATURE_TYPE = 'https://sigstore.dev/cosign/sign/v1';
@@ -56,7 +65,7 @@ export function candidatesFor(registry: Registry, digest: string, predicateType:
   ];
 }
 
-async function referrersOf(registry: Registry, digest: string, predicateType: string): Promise<Candidate[]> {
+async function referrersOf(registry: Registry, digest: string, predicateType: string): ReturnType<Candidate> {
   const canFit = (one: Json): boolean => {
     const type = stringAt(one, 'artifactType');
     // cosign 3.0 labels its attestations as signatures.
@@ -67,44 +76,56 @@ async function referrersOf(registry: Registry, digest: string, predicateType: st
     );
   };
   const isRuledOut = (referrer: JsonObject): boolean => {
-    const known = registry.knownType(stringAt(referrer, 'digest'));
-    return known === NO_SIGNATURE ? predicateType === SIGNATURE_TYPE : known !== undefined && known !== predicateType;
+    const { type } = registry.known(stringAt(referrer, 'digest'));
+    return type === NO_SIGNATURE ? predicateType === SIGNATURE_TYPE : type !== undefined && type !== predicateType;
+  };
+
+  const readManifest = async (name: string): ReturnType<Candidate> => {
+    const bytes = await registry.content('manifests', name);
+    if (!bytes) return DELETED;
+    const manifest = jsonOf(bytes);
+    if (!isObject(manifest) || !canFit(manifest)) return undefined;
+    const types = [stringAt(manifest, 'artifactType'), stringAt(manifest, 'config', 'mediaType')];
+    if (types.includes(legacyType(predicateType))) return layersOf(registry, manifest, predicateType);
+
+    const layer = objectsAt(manifest, 'layers').find((one) => stringAt(one, 'mediaType').startsWith(BUNDLE));
+    if (!layer) return undefined;
+    const read: Candidate = () =>
+      readLayer(registry, layer, predicateType, {
+        toEvidence: (content) => ({ kind: 'bundle', bundle: jsonOf(content) }),
+        onType: (type) => registry.note(name, { type }),
+      });
+
+    const filedAt = filingDateOf(manifest);
+    if (filedAt === undefined) return read();
+    registry.note(name, { filedAt });
+    return { kind: 'dated', filedAt, read };
+  };
+
+  // Under the fallback tag, cosign 3.0 lists no annotations. The date is then known only once the manifest was read.
+  const stepOf = (referrer: JsonObject): Candidate | Dated => {
+    if (referrer['artifactType'] === NOTATION) return async () => ({ kind: 'notation' });
+    const name = stringAt(referrer, 'digest');
+    const read: Candidate = () => readManifest(name);
+    const filedAt = filingDateOf(referrer) ?? registry.known(name).filedAt;
+    return filedAt === undefined ? read : { kind: 'dated', filedAt, read };
   };
 
   const { descriptors, gap } = await registry.referrers(digest);
-  const candidates = fromBothEnds(descriptors.filter((referrer) => canFit(referrer) && !isRuledOut(referrer))).map(
-    (referrer): Candidate =>
-      async () => {
-        if (referrer['artifactType'] === NOTATION) return { kind: 'notation' };
-        const name = stringAt(referrer, 'digest');
-        const bytes = await registry.content('manifests', name);
-        if (!bytes) return DELETED;
-        const manifest = jsonOf(bytes);
-        if (!isObject(manifest) || !canFit(manifest)) return undefined;
-        const types = [stringAt(manifest, 'artifactType'), stringAt(manifest, 'config', 'mediaType')];
-        if (types.includes(legacyType(predicateType))) return layersOf(registry, manifest, predicateType);
+  const steps = fromBothEnds(descriptors.filter((referrer) => canFit(referrer) && !isRuledOut(referrer))).map(stepOf);
+  return gap === undefined ? steps : [...steps, async () => ({ kind: 'gap', reason: gap })];
+}
 
-        const layer = objectsAt(manifest, 'layers').find((one) => stringAt(one, 'mediaType').startsWith(BUNDLE));
-        return (
-          layer &&
-          readLayer(registry, layer, predicateType, {
-            toEvidence: (content) => ({ kind: 'bundle', bundle: jsonOf(content) }),
-            onType: (type) => registry.noteType(name, type),
-          })
-        );
-      },
-  );
-  return gap === undefined ? candidates : [...candidates, async () => ({ kind: 'gap', reason: gap })];
+function filingDateOf(manifestOrDescriptor: JsonObject): number | undefined {
+  return parseTime(stringAt(manifestOrDescriptor, 'annotations', 'org.opencontainers.image.created'));
 }
 
 /**
  * Orders descriptors as oldest, newest, second oldest, and so on. Signatures and provenance are filed at the build, or
- * else lately, and scans pile up in between. The dates are not signed, so nothing but this order may depend on them.
+ * else lately, and scans pile up in between.
  */
 function fromBothEnds(descriptors: readonly JsonObject[]): readonly JsonObject[] {
-  const dateOf = (descriptor: JsonObject): number =>
-    Date.parse(stringAt(descriptor, 'annotations', 'org.opencontainers.image.created')) || 0;
-  const byDate = [...descriptors].sort((left, right) => dateOf(left) - dateOf(right));
+  const byDate = [...descriptors].sort((left, right) => (filingDateOf(left) ?? 0) - (filingDateOf(right) ?? 0));
   return byDate.map((same, index) => byDate.at(index % 2 === 0 ? index / 2 : -(index + 1) / 2) ?? same);
 }
 
@@ -170,13 +191,4 @@ async function readLayer(
 export function tooMany(predicateType: string): LimitExceeded {
   const what = predicateType === SIGNATURE_TYPE ? 'signatures' : `attestations of type ${excerpt(predicateType)}`;
   return new LimitExceeded(`it has more than ${MAX_SIGNATURES} ${what}`);
-}
-
-/** Whether a bundle says that it has a statement of another type. It is then neither checked nor named in a denial. */
-export function hasOtherType(bundle: Json, predicateType: string): boolean {
-  try {
-    return JSON.parse(atob(stringAt(bundle, 'dsseEnvelope', 'payload'))).predicateType !== predicateType;
-  } catch {
-    return false;
-  }
 }

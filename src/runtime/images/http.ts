@@ -36,7 +36,7 @@ export interface Reply {
 }
 
 /** A request without a response for so long is sent a second time. The first stays open, because the registry may just be slow. */
-const HEDGE_MS = 1_000;
+export const HEDGE_MS = 1_000;
 
 /** The last response, whatever its status. It follows no redirect. Rejects with `ImageFailure`. */
 export function send(url: URL, sent: Sent, bounds: Bounds): Promise<Reply> {

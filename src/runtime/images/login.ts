@@ -20,9 +20,16 @@ export interface Session extends Bounds {
   /** What this review has read by digest, so that its questions about one image share the requests. */
   readonly reads: Map<string, Promise<Uint8Array<ArrayBuffer> | undefined>>;
   /** What referrers have turned out to be (`evidence.ts`). They are named by digest, so that never changes. */
-  readonly referrerTypes: Cache<string>;
+  readonly referrerNotes: Cache<ReferrerNote>;
   /** By digest: how many signatures and attestations a recent search had before it, if they were more than a few. */
   readonly piles: Cache<number>;
+}
+
+export interface ReferrerNote {
+  /** The predicate type that its blob states. */
+  readonly type?: string;
+  /** The date on its manifest, in milliseconds since the epoch. */
+  readonly filedAt?: number;
 }
 
 export interface Repository {

@@ -6,7 +6,7 @@ import { ImageFailure, isOutageStatus, statusFailure, Unavailable, UnlistedHost 
 import { allowedUrl, originOf } from './hosts.ts';
 import { jsonOf, type Reply, type Sent } from './http.ts';
 import { MAX_PAGES } from './limits.ts';
-import { type Repository, request, type Session } from './login.ts';
+import { type ReferrerNote, type Repository, request, type Session } from './login.ts';
 
 export interface Registry {
   /** The digest of a tag; `undefined` when there is none. */
@@ -19,9 +19,9 @@ export interface Registry {
   beginning(digest: string, bytes: number): Promise<Uint8Array | undefined>;
   /** All that refers to a manifest, from the referrers API or else from the fallback tag. */
   referrers(digest: string): Promise<Referrers>;
-  /** What `noteType` was told of a referrer, also in an earlier review. These two make no request. */
-  knownType(digest: string): string | undefined;
-  noteType(digest: string, type: string): void;
+  /** What `note` was told of a referrer, also in an earlier review. These two make no request. */
+  known(digest: string): ReferrerNote;
+  note(digest: string, note: ReferrerNote): void;
 }
 
 export interface Referrers {
@@ -37,7 +37,7 @@ const NO_API: readonly number[] = [400, 404, 405, 406, 501];
 /** How long it is remembered that a registry has no referrers API. That changes only the order of requests, never a result. */
 const WITHOUT_API_MS = 3_600_000;
 
-const REFERRER_TYPE_MS = 24 * 3_600_000;
+const REFERRER_NOTE_MS = 24 * 3_600_000;
 
 const INDEX = 'application/vnd.oci.image.index.v1+json';
 const MANIFESTS = [
@@ -111,12 +111,13 @@ export function openRegistry(session: Session, place: Repository): Registry {
     throw new ImageFailure(`it has more than ${MAX_PAGES} pages of referrers`);
   };
 
-  const typeKey = (digest: string): string => `${host}/${repository}@${digest}`;
+  const noteKey = (digest: string): string => `${host}/${repository}@${digest}`;
+  const known: Registry['known'] = (digest) => session.referrerNotes.get(noteKey(digest)) ?? {};
 
   return {
     tagged,
-    knownType: (digest) => session.referrerTypes.get(typeKey(digest)),
-    noteType: (digest, type) => session.referrerTypes.set(typeKey(digest), type, REFERRER_TYPE_MS),
+    known,
+    note: (digest, note) => session.referrerNotes.set(noteKey(digest), { ...known(digest), ...note }, REFERRER_NOTE_MS),
     // Docker Hub counts each GET of a manifest as a pull, but no HEAD. The header needs no proof: what is verified and pinned is this digest.
     async resolve(tag) {
       const sent = { method: 'HEAD', headers: { accept: MANIFESTS } } as const;

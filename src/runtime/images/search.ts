@@ -4,7 +4,7 @@
  * cosign 3.0 labels attestations as signatures, so after a year of nightly scans one signature is among hundreds of
  * referrers that look alike. Only their manifests, and then the beginnings of their blobs, tell them apart.
  */
-import type { Candidate, Evidence, Postponed } from './evidence.ts';
+import type { Candidate, Dated, Evidence, Postponed } from './evidence.ts';
 import { ImageFailure, LimitExceeded, TimedOut, Unavailable } from './failure.ts';
 
 export interface Search {
@@ -17,11 +17,18 @@ export interface Search {
   onPile(length: number): void;
 }
 
+/** What a search has verified. Unless there are `errors` or a `gap`, it has missed nothing that was asked for. */
+export interface Findings {
+  readonly statements: ReadonlySet<string>;
+  readonly errors: readonly unknown[];
+  readonly gap?: string | undefined;
+}
+
 /** How many candidates are read at a time: first, and from then on. Most images have no more than the first wave. */
-const FIRST_WAVE = 16;
-const WAVE = 100;
+export const FIRST_WAVE = 16;
+export const WAVE = 100;
 /** An image with a signature, provenance, an SBOM and a scan has no pile. */
-const FEW = 4;
+export const FEW = 4;
 
 /** Resolves to the errors that occurred. Unless there are some or `isDone`, every candidate was examined. */
 export async function searchEvidence(first: readonly Candidate[], search: Search): Promise<readonly unknown[]> {
@@ -31,28 +38,42 @@ export async function searchEvidence(first: readonly Candidate[], search: Search
   const hasEnded = (): boolean =>
     search.isDone() || errors.length >= FIRST_WAVE || errors.some((error) => error instanceof LimitExceeded);
 
-  const follow = async (candidate: Candidate): Promise<void> => {
-    const found = await candidate();
+  const follow = async (step: Candidate | Dated): Promise<void> => {
+    const found = await (typeof step === 'function' ? step() : step.read());
     if (!found || search.isDone()) return;
 
-    if (Array.isArray(found)) {
-      if (found.length > FEW) search.onPile(found.length);
-      await inWaves(found, FIRST_WAVE, WAVE);
-    } else if (found.kind === 'postponed') postponed[found.until].push(found.read);
+    if (Array.isArray(found)) await followList(found);
+    else if (found.kind === 'dated') await follow(found);
+    else if (found.kind === 'postponed') postponed[found.until].push(found.read);
     else await search.examine(found);
   };
 
-  const inWaves = async (candidates: readonly Candidate[], firstSize: number, laterSize: number): Promise<void> => {
-    for (let start = 0, size = firstSize; start < candidates.length && !hasEnded(); start += size, size = laterSize) {
-      const wave = candidates.slice(start, start + size);
-      await Promise.all(wave.map((candidate) => follow(candidate).catch((error: unknown) => errors.push(error))));
+  const followList = async (steps: readonly (Candidate | Dated)[]): Promise<void> => {
+    if (steps.length > FEW) search.onPile(steps.length);
+    await inWaves(steps.slice(0, FIRST_WAVE), FIRST_WAVE);
+    // If the pile is of the type that is asked for, its first wave has the answer.
+    if (!search.needsAll && steps.length > FIRST_WAVE) await followPostponed();
+    await inWaves(steps.slice(FIRST_WAVE), WAVE);
+  };
+
+  const followPostponed = async (): Promise<void> => {
+    await inWaves(postponed.beginnings.splice(0), FIRST_WAVE, WAVE);
+    await inWaves(postponed.downloads.splice(0), search.needsAll ? FIRST_WAVE : 1);
+  };
+
+  const inWaves = async (
+    steps: readonly (Candidate | Dated)[],
+    firstSize: number,
+    laterSize = firstSize,
+  ): Promise<void> => {
+    for (let start = 0, size = firstSize; start < steps.length && !hasEnded(); start += size, size = laterSize) {
+      const wave = steps.slice(start, start + size);
+      await Promise.all(wave.map((step) => follow(step).catch((error: unknown) => errors.push(error))));
     }
   };
 
-  await inWaves(first, FIRST_WAVE, WAVE);
-  await inWaves(postponed.beginnings, FIRST_WAVE, WAVE);
-  const downloadsAtOnce = search.needsAll ? FIRST_WAVE : 1;
-  await inWaves(postponed.downloads, downloadsAtOnce, downloadsAtOnce);
+  await inWaves(first, FIRST_WAVE);
+  await followPostponed();
   return errors;
 }
 

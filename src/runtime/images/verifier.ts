@@ -7,7 +7,7 @@ import type { Credentials } from './credentials.ts';
 import { ImageFailure, TimedOut, timeoutFailure, Unavailable } from './failure.ts';
 import type { RegistryFetch } from './http.ts';
 import { downloadLimit, reviewBudget, type Spend } from './limits.ts';
-import type { Repository, Session } from './login.ts';
+import type { ReferrerNote, Repository, Session } from './login.ts';
 import { probeRegistry } from './probe-registry.ts';
 import { openRegistry } from './registry.ts';
 import { blamePile } from './search.ts';
@@ -63,25 +63,22 @@ export function createImageVerifier(options: VerifierOptions): ImageVerifier {
   const { credentials = async () => undefined, cacheBytes, sharesRequests = false, now = Date.now } = options;
   const verdicts = createCache<ImageAnswer>(cacheBytes * 0.6, now);
   const tokens = createCache<string>(cacheBytes * 0.15, now);
-  const referrerTypes = createCache<string>(cacheBytes * 0.2, now);
+  const referrerNotes = createCache<ReferrerNote>(cacheBytes * 0.2, now);
   const piles = createCache<number>(cacheBytes * 0.025, now);
   const withoutApi = createCache<boolean>(cacheBytes * 0.025, now);
   const shared = sharesRequests ? singleFlight() : undefined;
   const withDownloads = downloadLimit(2 * cacheBytes);
   const idOf = attestorIds();
-  const keyOf = (
-    { attestor, asks, predicateType }: ImageNeed,
-    { host, repository }: Repository,
-    digest: string,
-  ): string => `${idOf(attestor)} ${host}/${repository}@${digest} ${asks} ${predicateType}`;
-  const questionOf = ({ attestor, image, asks, predicateType }: ImageNeed): string =>
-    `${idOf(attestor)} ${image} ${asks} ${predicateType}`;
+  const questionOf = ({ attestor, image, asks, predicateType, timeField }: ImageNeed): string =>
+    JSON.stringify([idOf(attestor), image, asks, predicateType, timeField]);
+  const keyOf = (need: ImageNeed, { host, repository }: Repository, digest: string): string =>
+    questionOf({ ...need, image: `${host}/${repository}@${digest}` });
   const timeLeft = (deadline: number): number => Math.max(1, Math.floor(deadline - now()));
   const sessionFor = (deadline: number, flights?: SingleFlight): Omit<Session, 'attestor'> => ({
     credentials,
     tokens,
     withoutApi,
-    referrerTypes,
+    referrerNotes,
     piles,
     reads: new Map(),
     fetch: options.registryFetch,
@@ -110,7 +107,7 @@ export function createImageVerifier(options: VerifierOptions): ImageVerifier {
     return (
       verdicts.get(key) ??
       session.once(key, async () => {
-        const answer = await verifyDigest(session, image, digest, need);
+        const answer = await verifyDigest(session, image, digest, need, now());
         verdicts.set(
           key,
           answer,

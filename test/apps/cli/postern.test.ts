@@ -315,10 +315,10 @@ describe('bad input', () => {
     [
       'a bundle of a newer format',
       async () => {
-        await write('newer.json.gz', gzipSync('{"bundle":9,"compiled":{}}'));
+        await write('newer.json.gz', gzipSync('{"bundle":11,"compiled":{}}'));
         return ['inspect', at('newer.json.gz')];
       },
-      /bundle format 9 is newer than 8/,
+      /bundle format 11 is newer than 10/,
     ],
     [
       'a bundle with policies that the engine refuses',

@@ -488,7 +488,7 @@ describe('a reader', () => {
     ['none', async () => undefined, 'missing', 'no audit yet'],
     ['another key', async () => audit(await signedBy(await createSigningKey())), 'unusable', 'no signature'],
     ['no gzip', () => putDocument(world.store, auditKey('prod'), toBytes('{}')), 'unusable', 'is not gzip'],
-    ['a newer format', () => store({ audit: 10 }), 'unusable', 'newer than 9'],
+    ['a newer format', () => store({ audit: 11 }), 'unusable', 'newer than 10'],
     ['a finding without fields', () => changed({ findings: [{}] }), 'unusable', 'a list of findings'],
     [
       'an unknown result',

@@ -146,8 +146,8 @@ it('a sync that is killed at any write leaves the silent cluster what it can rea
 });
 
 it('a channel never states another format than its bundles need', () => {
-  expect([4, 5, 6, 8].map((format) => inFormat(format, {}).bundleFormat)).toEqual([4, 5, 6, 8]);
-  expect(() => inFormat(10, {})).toThrow('bundle format 10');
+  expect([4, 5, 6, 8, 10].map((format) => inFormat(format, {}).bundleFormat)).toEqual([4, 5, 6, 8, 10]);
+  expect(() => inFormat(11, {})).toThrow('bundle format 11');
 });
 
 it('a cluster does not join a channel that it cannot read', async () => {

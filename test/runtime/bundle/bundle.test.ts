@@ -80,7 +80,7 @@ describe('decodeBundle', () => {
     ],
     ['no policies', () => packed('{"bundle":1}'), 'corrupt', /`compiled`/],
     ['policies that are not an object', () => packed('{"bundle":1,"compiled":[]}'), 'corrupt', /`compiled`/],
-    ['a newer format', () => packed('{"bundle":9,"whatever":'), 'newer-format', /bundle format 9 is newer than 8/],
+    ['a newer format', () => packed('{"bundle":11,"whatever":'), 'newer-format', /bundle format 11 is newer than 10/],
     [
       'more bytes than allowed',
       () => packed(`{"bundle":1,"compiled":{"a":"${'x'.repeat(20_000)}"}}`),

@@ -55,7 +55,7 @@ describe('decodeCluster', () => {
     ['text that is not JSON', undefined],
     ['a list', []],
     ['no version', { channel: 'a', tokens: [digest] }],
-    ['a newer version', { cluster: 10, channel: 'a', tokens: [digest] }],
+    ['a newer version', { cluster: 11, channel: 'a', tokens: [digest] }],
     ['a key that is none', { cluster: 5, channel: 'a', tokens: [digest], keys: ['ssh-ed25519 AAAA'] }],
     ['an empty list of keys', { cluster: 5, channel: 'a', tokens: [digest], keys: [] }],
     ['an unknown member', { cluster: 1, channel: 'a', tokens: [digest], allowedAddresses: ['10.0.0.0/8'] }],
@@ -111,7 +111,7 @@ describe('decodeChannel', () => {
   it.each<readonly [string, object]>([
     ['revision 0', { channel: 1, revision: 0, digest }],
     ['a path for a digest', { channel: 1, revision: 1, digest: '../../x' }],
-    ['a newer version', { channel: 10, revision: 1, digest }],
+    ['a newer version', { channel: 11, revision: 1, digest }],
     ['an unknown member', { channel: 1, revision: 1, digest, onlyFor: ['a'] }],
     ['an invalid expiry', { channel: 1, revision: 1, digest, expires: 'soon' }],
     ['a candidate without a digest', { channel: 1, revision: 1, digest, candidate: { percent: 10 } }],

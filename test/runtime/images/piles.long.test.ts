@@ -1,13 +1,13 @@
 /** Images under a pile of nightly scans, which are labelled as signatures, as by cosign 3.0. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createImageVerifier } from '#runtime/images';
 import { TimedOut, Unavailable } from '#runtime/images/failure.ts';
 import { blamePile } from '#runtime/images/search.ts';
 import { attestorOf, compiledOf } from '../../support/images/documents.ts';
-import { startRegistry } from '../../support/images/registry.ts';
+import { stopHedging } from '../../support/images/hedging.ts';
+import { acceptPushes, startRegistry } from '../../support/images/registry.ts';
 import { newKey, PROVENANCE, push, sign } from '../../support/images/signing.ts';
 import { openCosign } from './cosign.ts';
 
@@ -24,12 +24,12 @@ async function start(options = {}, pem = key.pem) {
   const [attestor] = compiledOf([attestorOf(spec)]).attestors;
 
   let ahead = 0;
-  // A set, because a slow request is sent twice.
-  const asked = new Set();
-  const registryFetch = (url, init) => asked.add(url.href) && fetch(url, init);
+  stopHedging();
+  const asked = [];
+  const registryFetch = (url, init) => asked.push(url.href) && fetch(url, init);
   const verifier = createImageVerifier({ registryFetch, cacheBytes: 4e6, now: () => Date.now() + ahead });
   const ask = async (image, asks, predicateType = '') => {
-    asked.clear();
+    asked.length = 0;
     const need = { image: image.pinned, attestor, asks, predicateType };
     return (await verifier.source(Date.now() + ahead + 200_000).fetch([need]))[0];
   };
@@ -57,9 +57,10 @@ describe.each([true, false])('with the referrers API: %s', (referrers) => {
 
     for (const question of [['signature'], ['attestation', PROVENANCE]]) {
       expect(await ask(image, ...question)).toEqual({ digest: image.digest });
-      expect(asked.size).toBeLessThan(25);
+      expect(asked.length).toBeLessThan(25);
     }
     expect(await ask(image, 'attestation', 'scan')).toEqual({ digest: image.digest });
+    expect(asked.length).toBeLessThan(25);
     expect((await ask(image, 'attestations', PROVENANCE)).statements).toHaveLength(1);
   });
 });
@@ -71,7 +72,7 @@ it('a signature in the middle of the pile is found, and the next search skips th
   expect(await ask(image, 'signature')).toEqual({ digest: image.digest });
   expireVerdicts();
   expect(await ask(image, 'signature')).toEqual({ digest: image.digest });
-  expect(asked.size).toBeLessThan(5);
+  expect(asked.length).toBeLessThan(5);
 });
 
 it('scans of a middle size use up no bytes, and are no signature', async () => {
@@ -114,17 +115,6 @@ it('a pile that makes the registry throttle is no outage', async () => {
     isUnavailable: false,
   });
 });
-
-/** Lets the registry take uploads. */
-const acceptPushes = (registry) => async (path, request) => {
-  const [, repository, kind, name] = /^\/v2\/(.+)\/(blobs|manifests)\/(.*)$/.exec(path) ?? [];
-  if (!['POST', 'PATCH', 'PUT'].includes(request.method)) return undefined;
-
-  const body = String(await buffer(request));
-  // A blob is stored under its digest as soon as it comes, so an upload needs no state.
-  if (body !== '') registry.put(repository, kind, body, kind === 'manifests' ? name : undefined);
-  return request.method === 'PUT' ? [201] : [202, '', { location: `/v2/${repository}/blobs/uploads/1` }];
-};
 
 describe.skipIf(!cosign)('the real cosign (needs micromamba)', () => {
   it('files scans that hide nothing and are no signature, in both kinds of registry', async () => {

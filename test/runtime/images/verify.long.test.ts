@@ -1,5 +1,4 @@
 /** The shipped policies in a decider whose webhook fails open, against a registry on loopback. */
-import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { encodeBundle } from '#runtime/bundle';
 import { createCache } from '#runtime/facts';
@@ -8,6 +7,7 @@ import { downloadLimit, reviewBudget } from '#runtime/images/limits.ts';
 import { createDecider } from '#runtime/serve';
 import { exception, object, policy } from '../../support/fixtures/manifests.ts';
 import { attestorOf, compiledOf, podOf, reviewOf, rootOf, shipped } from '../../support/images/documents.ts';
+import { stopHedging } from '../../support/images/hedging.ts';
 import { startRegistry } from '../../support/images/registry.ts';
 import { GITHUB, newKey, newSigstore, PROVENANCE, push, sign } from '../../support/images/signing.ts';
 
@@ -118,12 +118,12 @@ describe.each(['bundle', 'legacy'])('the %s format', (format) => {
     ['1,000 signatures', ALLOW, otherKey, { copies: 1_000 }, denied('more than 100 signatures')],
   ])('%s', async (_, spec, signer, options, expected) => {
     registry.options.referrers = true;
+    stopHedging();
     expect(await (await load(spec))([await sign(push(registry), await signer, format, options)])).toEqual(expected);
-    // Bundles must be read to tell signatures from attestations, which ends with the wave that exceeds the limit.
-    // On a busy machine, a request is sent twice.
-    expect(new Set(registry.requests.map(({ path }) => path)).size).toBeLessThan(
-      format === 'bundle' && options.copies ? 125 : 5,
-    );
+    // Only its blob tells a signature of cosign 3.0 from a scan, so a pile of bundles is read until the limit is exceeded:
+    // both lists, the waves of 16 and 100 manifests, and the blob that these share.
+    if (format === 'bundle' && options.copies) expect(registry.requests).toHaveLength(2 + 16 + 100 + 1);
+    else expect(registry.requests.length).toBeLessThan(5);
   });
 
   it('provenance names the repository, also where another one calls its workflow', async () => {
@@ -162,22 +162,6 @@ describe('attestations', () => {
   const NONE_BAD = `images.attestations${OF}.all(s, s.predicate.critical == 0)`;
   const scanned = async (critical, format = 'bundle') =>
     sign(push(registry), key, format, { type: 'scan', predicate: { critical } });
-
-  it("the guide's policy judges the newest scan, and an unsigned one changes nothing", async () => {
-    const [, text] = /- expression: >-\n(.*?)\n {2}message:/s.exec(readFileSync('docs/guides/images.md', 'utf8'));
-    const ask = await load({}, expression(text), 'scans');
-    const type = 'https://example.com/scan';
-    const withScans = async (...scans) => {
-      const image = push(registry);
-      for (const [day, critical, signer = key] of scans)
-        await sign(image, signer, 'bundle', { type, predicate: { critical, scannedAt: `2027-01-0${day}T02:00:00Z` } });
-      return [image];
-    };
-
-    expect(await ask(await withScans([1, 9], [2, 0]))).toBe('admitted');
-    expect(await ask(await withScans([2, 9], [1, 0]))).toEqual(denied('failed expression'));
-    expect(await ask(await withScans([1, 0], [2, 9], [3, 0, otherKey]))).toEqual(denied('failed expression'));
-  });
 
   it('an image without any has an empty list', async () => {
     expect(await (await load({}, expression(NONE_BAD)))([push(registry)])).toBe('admitted');

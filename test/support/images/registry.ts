@@ -2,13 +2,14 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { buffer } from 'node:stream/consumers';
 
 export const sha256 = (text) => `sha256:${createHash('sha256').update(text).digest('hex')}`;
 export const INDEX = 'application/vnd.oci.image.index.v1+json';
 
 /**
  * Options, which may change while it runs: `referrers`, `token`, `login` (`user:password`; Basic without `token`), `redirect`, `delayMs`,
- * and `fault(path, request)`, which can return `[status, body, headers]`, a promise, or a function like those of `FAULTS`.
+ * `hasBareIndex`, `clientWritesIndex`, and `fault(path, request)`, which can return `[status, body, headers]`, a promise, or a function like those of `FAULTS`.
  */
 export async function startRegistry(options = {}) {
   const files = new Map();
@@ -53,8 +54,11 @@ export async function startRegistry(options = {}) {
     const { subject, mediaType, artifactType, annotations } = kind === 'manifests' ? JSON.parse(text) : {};
     if (!subject) return descriptor;
     const path = `/v2/${repository}/referrers/${subject.digest}`;
-    referrers.set(path, [...(referrers.get(path) ?? []), { mediaType, artifactType, annotations, ...descriptor }]);
-    if (!options.referrers) files.set(`/v2/${repository}/manifests/${subject.digest.replace(':', '-')}`, index(path));
+    // Under the fallback tag, cosign 3.0 lists no annotations.
+    const listed = { mediaType, artifactType, ...(!options.hasBareIndex && { annotations }), ...descriptor };
+    referrers.set(path, [...(referrers.get(path) ?? []), listed]);
+    if (!options.referrers && !options.clientWritesIndex)
+      files.set(`/v2/${repository}/manifests/${subject.digest.replace(':', '-')}`, index(path));
     return descriptor;
   };
   const close = () => {
@@ -62,3 +66,14 @@ export async function startRegistry(options = {}) {
   };
   return { host, blobHost, options, files, referrers, requests, put, handle, close };
 }
+
+/** A `fault` that lets the registry take uploads. */
+export const acceptPushes = (registry) => async (path, request) => {
+  const [, repository, kind, name] = /^\/v2\/(.+)\/(blobs|manifests)\/(.*)$/.exec(path) ?? [];
+  if (!['POST', 'PATCH', 'PUT'].includes(request.method)) return undefined;
+
+  const body = String(await buffer(request));
+  // A blob is stored under its digest as soon as it comes, so an upload needs no state.
+  if (body !== '') registry.put(repository, kind, body, kind === 'manifests' ? name : undefined);
+  return request.method === 'PUT' ? [201] : [202, '', { location: `/v2/${repository}/blobs/uploads/1` }];
+};

@@ -6,6 +6,7 @@ const MANIFEST = 'application/vnd.oci.image.manifest.v1+json';
 const BUNDLE = 'application/vnd.dev.sigstore.bundle.v0.3+json';
 const SIGNATURE = 'https://sigstore.dev/cosign/sign/v1';
 export const PROVENANCE = 'https://slsa.dev/provenance/v1';
+export const DAY_MS = 86_400_000;
 export const GITHUB = 'https://token.actions.githubusercontent.com';
 
 const base64 = (bytes) => Buffer.from(bytes).toString('base64');
@@ -31,7 +32,7 @@ export function push(registry, repository = `shop/${randomUUID()}`) {
   return { registry, repository, digest, size, tagged, pinned: `${tagged}@${digest}` };
 }
 
-/** Options: `type` and `predicate` of an attestation, `annotations`, a wrong `digest` or `payloadType`, the number of `copies`, and `asReferrer` for the legacy format. */
+/** Options: `type` and `predicate` of an attestation, `annotations`, a wrong `digest` or `payloadType`, the number of `copies`, the date `filedAt` of the first (each further one is a day older), and `asReferrer` for the legacy format. */
 export async function sign(image, signer, format = 'bundle', options = {}) {
   const {
     type = SIGNATURE,
@@ -39,6 +40,7 @@ export async function sign(image, signer, format = 'bundle', options = {}) {
     annotations,
     digest = image.digest,
     copies = 1,
+    filedAt,
     payloadType = 'application/vnd.in-toto+json',
   } = options;
   const put = (...args) => image.registry.put(image.repository, ...args);
@@ -97,7 +99,11 @@ export async function sign(image, signer, format = 'bundle', options = {}) {
         artifactType: BUNDLE,
         layers: [layer],
         subject: about,
-        annotations: { copy: `${copy}`, 'dev.sigstore.bundle.predicateType': SIGNATURE },
+        annotations: {
+          copy: `${copy}`,
+          'dev.sigstore.bundle.predicateType': SIGNATURE,
+          'org.opencontainers.image.created': filedAt && new Date(filedAt - copy * DAY_MS).toISOString(),
+        },
       }),
     );
   return image;

@@ -6,7 +6,7 @@ import { type CompiledAttestor, DEFAULT_ROOT, withRootOrigin } from '#engine/pol
 import { type Read, readBy } from '#engine/schema';
 import { type JsonObject, objectAt, stringAt } from '#engine/values';
 import { isPolicy, type PolicyDocument } from '../policy-document.ts';
-import { type ImageCall, imageCalls } from './image-calls.ts';
+import { type ImageCall, imageCalls, VERIFYING_FUNCTIONS } from './image-calls.ts';
 import { mirrorErrors } from './mirrors.ts';
 import { isPublicKey } from './public-key.ts';
 import { ATTESTOR_SCHEMA, PUBLIC_KEY, TRUSTED_ROOT_SCHEMA } from './schema.ts';
@@ -88,7 +88,7 @@ function compileAttestor(
 
 /** Whether a call verifies with this attestor. Where policies only pin digests, an attestor is there to say which. */
 function isUsed(attestor: string, calls: readonly ImageCall[]): boolean {
-  const verifying = calls.filter(({ name }) => name === 'images.verify' || name === 'images.attestations');
+  const verifying = calls.filter(({ name }) => VERIFYING_FUNCTIONS.includes(name));
   if (verifying.length === 0) return calls.some(({ name }) => name === 'images.digest');
   return verifying.some(({ args: [, given] }) => given?.kind === 'const' && given.value === attestor);
 }

@@ -4,6 +4,13 @@ import { type ExtensionCall, extensionCalls } from '../expressions/extension-cal
 import { expressionsOf } from '../expressions/written-expressions.ts';
 import { isPolicy, type PolicyDocument } from '../policy-document.ts';
 
+/** The CEL functions that check an image's signatures. */
+export const VERIFYING_FUNCTIONS: readonly string[] = [
+  'images.verify',
+  'images.attestations',
+  'images.newestAttestations',
+];
+
 export interface ImageCall extends ExtensionCall {
   readonly document: PolicyDocument;
   readonly path: FieldPath;

@@ -87,6 +87,8 @@ export interface ImageNeed {
   readonly asks: 'digest' | 'signature' | 'attestation' | 'attestations';
   /** Empty unless it asks for attestations. */
   readonly predicateType: string;
+  /** With `attestations`, it asks only for those with the newest time in this field of their predicate. */
+  readonly timeField?: string | undefined;
 }
 
 /** A registry that fails gives an answer too: an undecided binding would admit the image where the webhook fails open. */

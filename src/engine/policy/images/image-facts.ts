@@ -51,13 +51,19 @@ export class ImageFacts extends Opaque {
   }
 
   /** Throws `UnaskedRegistry`, and `OutOfWork` for too many images. */
-  read(image: string, attestor: CompiledAttestor, asks: ImageNeed['asks'], predicateType = ''): ImageAnswer | CelError {
+  read(
+    image: string,
+    attestor: CompiledAttestor,
+    asks: ImageNeed['asks'],
+    predicateType = '',
+    timeField?: string,
+  ): ImageAnswer | CelError {
     if (this.#asked.add(image).size > MAX_IMAGES) {
       this.#missing.length = 0;
       throw new OutOfWork(`the request has more than ${MAX_IMAGES} images to verify`);
     }
-    const key = `${attestor.name} ${asks} ${image.length} ${image} ${predicateType}`;
-    const need = { key, image, attestor, asks, predicateType };
+    const key = JSON.stringify([attestor.name, asks, image, predicateType, timeField]);
+    const need = { key, image, attestor, asks, predicateType, timeField };
     const fact = this.#facts?.(need);
     if (fact && 'unknown' in fact) throw new UnaskedRegistry(fact.unknown);
     if (!fact) this.#missing.push(need);

@@ -5,7 +5,7 @@ import type { CompiledAttestor } from '../compiled/format.ts';
 import type { ImageAnswer } from '../facts/facts.ts';
 import type { ImageFacts } from './image-facts.ts';
 
-type Run = (facts: ImageFacts, work: Work, image: string, name?: string, type?: string) => Result;
+type Run = (facts: ImageFacts, work: Work, image: string, name?: string, type?: string, timeField?: string) => Result;
 
 const inScope: Run = (facts, work, image, name) => facts.attestorFor(image, name, work) !== undefined;
 
@@ -28,10 +28,10 @@ const verify: Run = (facts, work, image, name, type) => {
 };
 
 /** Statements that could not be read are an error. As an empty list they would pass every `.all(…)`. */
-const attestations: Run = (facts, work, image, name, type) => {
+const attestations: Run = (facts, work, image, name, type, timeField) => {
   const attestor = facts.attestorFor(image, name, work);
   if (!attestor) return [];
-  const answer = facts.read(image, attestor, 'attestations', type);
+  const answer = facts.read(image, attestor, 'attestations', type, timeField);
   if (answer instanceof CelError) return answer;
   if (passesOutage(facts, image, attestor, answer)) return [];
   if (!answer.statements) {
@@ -77,5 +77,6 @@ export const images: Library = {
     overload('verify', 2, 'struct<postern.ImageVerdict>', verify),
     overload('verify', 3, 'struct<postern.ImageVerdict>', verify),
     overload('attestations', 3, 'list<dyn>', attestations),
+    overload('newestAttestations', 4, 'list<dyn>', attestations),
   ],
 };

@@ -1,11 +1,9 @@
 /** Where policies about images protect less than they seem to. */
 import { someOf } from '#authoring/output';
 import { extensionsOf } from '#compiler/compile';
+import { VERIFYING_FUNCTIONS } from '#compiler/compile/attestors';
 import { type CompiledPolicies, registriesOf, viewOf } from '#engine/policy';
 import type { DeclaredCluster } from '#fleet/project';
-
-/** The CEL functions that check an image's signatures, as `extensionsOf` names them. */
-const VERIFYING = ['images.verify', 'images.attestations'];
 
 /** The host in the attestors that `postern add` copies. */
 const PLACEHOLDER = 'registry.invalid';
@@ -38,7 +36,7 @@ function openImagePolicies(
   clusters: Readonly<Record<string, DeclaredCluster>>,
 ): readonly string[] {
   const verifying = compiled.validating.filter((policy) =>
-    extensionsOf(policy).some((name) => VERIFYING.includes(name)),
+    extensionsOf(policy).some((name) => VERIFYING_FUNCTIONS.includes(name)),
   );
 
   return verifying.flatMap((policy) => {

@@ -1,0 +1,9 @@
+/** Finds the policies that a function before store format 10 cannot run. */
+import type { CompiledPolicies } from '../compiled/format.ts';
+import { expressionsOf } from '../facts/requirements.ts';
+
+/** Whether a policy calls `images.newestAttestations`. Exceptions can call no function of `images`. */
+export function readsNewestAttestations({ attestors, validating, mutating }: CompiledPolicies): boolean {
+  const expressions = attestors ? [...validating, ...mutating].flatMap(expressionsOf) : [];
+  return expressions.some(({ source }) => /\bnewestAttestations\b/.test(source));
+}

@@ -1,0 +1,250 @@
+/** The guide's policy for scans, in a decider whose webhook fails open and with `onUnavailable: Allow`. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { writtenImages } from '#authoring/simulate/written-images.ts';
+import { encodeBundle } from '#runtime/bundle';
+import { createDecider } from '#runtime/serve';
+import { policy } from '../../support/fixtures/manifests.ts';
+import { attestorOf, compiledOf, reviewOf } from '../../support/images/documents.ts';
+import { stopHedging } from '../../support/images/hedging.ts';
+import { acceptPushes, startRegistry } from '../../support/images/registry.ts';
+import { guideScanPolicy, SCAN, scanOf } from '../../support/images/scans.ts';
+import { DAY_MS, newKey, push, sign } from '../../support/images/signing.ts';
+import { openCosign } from './cosign.ts';
+
+const cosign = await openCosign();
+afterAll(() => cosign?.close());
+
+const [key, otherKey] = [newKey(), newKey()];
+const CREATED = 'org.opencontainers.image.created';
+const BY_FINDINGS = expect.stringMatching(/^denied: .*failed expression/s);
+const TOO_MANY = expect.stringMatching(/^denied: .*are too many to read .*: delete the old ones/s);
+
+async function start(options, { pem = key.pem, policies = guideScanPolicy() } = {}) {
+  const registry = await startRegistry(options);
+  onTestFinished(registry.close);
+  stopHedging();
+  const spec = { images: [`${registry.host}/shop/*`], key: pem, transparencyLog: false, onUnavailable: 'Allow' };
+  const { bytes, digest } = await encodeBundle({ compiled: compiledOf([...policies, attestorOf(spec, 'scans')]) });
+  let ahead = 0;
+  const decider = createDecider({ now: () => Date.now() + ahead });
+  await decider.loadBundle(digest, bytes);
+
+  /** No verdict of an earlier call is left in the cache. */
+  const ask = async (...images) => {
+    ahead += 600_001;
+    registry.requests.length = 0;
+    const text = reviewOf(images.map(({ pinned }) => pinned));
+    const task = { cluster: 'prod', phase: 'validate', digest, text, budgetMs: 200_000, failsOpen: true };
+    const { allowed, status, warnings = [] } = JSON.parse((await decider.decide(task)).body).response;
+    return allowed ? ['admitted', ...warnings].join('; ') : `denied: ${status.message}`;
+  };
+  return { registry, ask };
+}
+
+/** Files a scan. `more` has further options of `sign`, and can have `signer` and `format`. */
+const scan = (image, result, { signer = key, format = 'bundle', ...more } = {}) =>
+  sign(image, signer, format, { ...scanOf(result), ...more });
+
+/** Each scan is a blob of its own, so that reading it costs a request and its bytes. */
+async function scanDaily(image, from, to, result, more) {
+  for (let daysAgo = from; daysAgo >= to; daysAgo--) await scan(image, { daysAgo, ...result }, more);
+  return image;
+}
+
+describe.each([
+  ['with the referrers API', { referrers: true }, 0],
+  ['under the fallback tag', { hasBareIndex: true }, 365],
+])('%s', (_, options, undated) => {
+  it('the newest of a year of scans of 1 MB decides, and few are read', async () => {
+    const { registry, ask } = await start(options);
+    // Those that no search may reach share a blob, which saves the test 340 MB.
+    const image = await scan(push(registry), { daysAgo: 20, critical: 9, bytes: 1e6 }, { copies: 346 });
+    await scanDaily(image, 19, 2, { critical: 9, bytes: 1e6 });
+
+    await scan(image, { daysAgo: 1, critical: 0, bytes: 1e6 });
+    expect(await ask(image)).toBe('admitted');
+    expect(registry.requests.length).toBeLessThan(undated + 45);
+
+    await scan(image, { daysAgo: 0, critical: 1, bytes: 1e6 });
+    expect(await ask(image)).toEqual(BY_FINDINGS);
+    expect(registry.requests.length).toBeLessThan(45);
+  });
+
+  it.each([
+    ['unsigned scans', { daysAgo: 0 }, { signer: otherKey, copies: 3 }],
+    ['an unsigned scan of the future', { daysAgo: -9 }, { signer: otherKey }],
+    ['the scan of another image', { daysAgo: 0 }, { digest: `sha256:${'0'.repeat(64)}` }],
+    ['an old scan with a new date', { daysAgo: 3 }, { filedAt: Date.now() + 30 * DAY_MS, copies: 20 }],
+    ['an old scan without a date', { daysAgo: 3 }, { filedAt: undefined }],
+    ['an old scan in the legacy format', { daysAgo: 3 }, { format: 'legacy' }],
+    ['the newest scan with an old date', { daysAgo: 1, critical: 9 }, { filedAt: 1 }],
+  ])('adding %s changes no verdict', async (_, result, more) => {
+    const { registry, ask } = await start(options);
+    for (const bytes of [0, 100_000]) {
+      const [bad, good] = [push(registry), push(registry)];
+      await scan(await scanDaily(bad, 5, 2, { critical: 0, bytes }), { daysAgo: 1, critical: 9, bytes });
+      await scan(await scanDaily(good, 5, 2, { critical: 9, bytes }), { daysAgo: 1, critical: 0, bytes });
+
+      await scan(bad, { critical: 0, bytes, ...result }, more);
+      await scan(good, { critical: 9, bytes, ...result }, more);
+      expect([await ask(bad), await ask(good)]).toEqual([BY_FINDINGS, 'admitted']);
+    }
+  });
+});
+
+describe('a search that cannot end denies with the remedy', () => {
+  it.each([
+    ['unsigned scans hide the newest', 120, { critical: 0 }, { signer: otherKey, filedAt: Date.now() }],
+    ['large unsigned scans hide it', 14, { critical: 0, bytes: 1e6 }, { signer: otherKey, filedAt: Date.now() }],
+    ['large scans have no dates', 14, { critical: 0, bytes: 1e6 }, { filedAt: undefined }],
+  ])('%s', async (_, count, result, more) => {
+    const { registry, ask } = await start({ referrers: true });
+    const image = await scan(push(registry), { daysAgo: 200, critical: 0 });
+    expect(await ask(await scanDaily(image, count, 1, result, more))).toEqual(TOO_MANY);
+  });
+
+  it('entries that share one blob, which costs no further request', async () => {
+    const { registry, ask } = await start({ referrers: true });
+    const more = { copies: 120, filedAt: Date.now() + 200 * DAY_MS };
+    expect(await ask(await scan(push(registry), { daysAgo: 1, critical: 0, bytes: 20_000 }, more))).toEqual(TOO_MANY);
+  });
+});
+
+it('hundreds of small scans without dates need no more checks than the limit allows', async () => {
+  const { registry, ask } = await start({ referrers: true });
+  const image = await scanDaily(push(registry), 120, 1, { critical: 9 }, { filedAt: undefined });
+  expect(await ask(await scan(image, { daysAgo: 0, critical: 0 }, { filedAt: undefined }))).toBe('admitted');
+});
+
+it('scans of the same time are all judged', async () => {
+  const { registry, ask } = await start({ referrers: true });
+  for (const results of [
+    [0, 9],
+    [9, 0],
+  ]) {
+    const image = push(registry);
+    for (const critical of results) await scan(image, { daysAgo: 1, critical });
+    expect(await ask(image)).toEqual(BY_FINDINGS);
+  }
+});
+
+it("a scanner's clock may be a little ahead, and an old scan with a new date gains nothing by that", async () => {
+  const { registry, ask } = await start({ referrers: true });
+  const minutesAgo = (minutes) => ({ daysAgo: minutes / 1440, critical: minutes === 10 ? 0 : 9 });
+  const image = await scan(push(registry), minutesAgo(10), { filedAt: Date.now() });
+  // It waits behind other entries until the older scan is verified.
+  await scan(image, minutesAgo(9), { filedAt: scanOf(minutesAgo(12)).filedAt });
+  await scan(image, minutesAgo(0), { signer: otherKey, copies: 1 });
+  expect(await ask(image)).toEqual(BY_FINDINGS);
+});
+
+it.each([
+  ['has no time', { predicate: { critical: 0 } }, 'has no time in the field `scannedAt`'],
+  ['has a time without a zone', { predicate: { critical: 0, scannedAt: '2020-01-01T00:00:00' } }, 'has no time'],
+  ['is dated before its time', { predicate: scanOf({ daysAgo: 1.5, critical: 0 }).predicate }, 'time zone'],
+  ['is too large', { predicate: scanOf({ daysAgo: 2, critical: 0, bytes: 5e6 }).predicate }, 'more than 4194304 bytes'],
+])('a scan that %s is an error, until a correct one follows', async (_, more, cause) => {
+  const { registry, ask } = await start({ referrers: true });
+  const image = await scan(await scan(push(registry), { daysAgo: 3, critical: 0 }), { daysAgo: 2 }, more);
+  expect(await ask(image)).toMatch(new RegExp(`^denied: .*${cause}`, 's'));
+  expect(await ask(await scan(image, { daysAgo: 1, critical: 0 }))).toBe('admitted');
+});
+
+it('a scan of the future hides no later one, whatever its date', async () => {
+  const { registry, ask } = await start({ referrers: true });
+  const image = await scan(await scan(push(registry), { daysAgo: -9, critical: 0 }), { daysAgo: 0, critical: 9 });
+  expect(await ask(image)).toMatch(/^denied: .*time zone/s);
+});
+
+it('a newer scan that cannot be read lets no older one count', async () => {
+  const { registry, ask } = await start({ referrers: true });
+  const image = await scan(push(registry), { daysAgo: 2, critical: 0 });
+  const older = new Set(registry.files.keys());
+  await scan(image, { daysAgo: 1, critical: 9 });
+
+  for (const status of [403, 404]) {
+    registry.options.fault = (path) => path.includes('/blobs/') && !older.has(path) && [status];
+    expect(await ask(image)).toMatch(/^denied: .*could not read/s);
+  }
+});
+
+it('an outage of the registry passes with a warning, and an image without a scan does not', async () => {
+  const { registry, ask } = await start({ referrers: true });
+  expect(await ask(push(registry))).toEqual(BY_FINDINGS);
+  registry.options.fault = () => [503, '', { 'retry-after': '600' }];
+  expect(await ask(push(registry))).toMatch(/^admitted; .*was not verified/);
+});
+
+it('questions about all scans and about the newest, by two fields, get their own answers', async () => {
+  const of = `(object.spec.containers[0].image, 'scans', '${SCAN}'`;
+  const newestBy = (field) => `images.newestAttestations${of}, '${field}').map(s, s.predicate.id)`;
+  const text = `size(images.attestations${of})) == 2 && ${newestBy('at')} == [1] && ${newestBy('db.at')} == [2]`;
+  const { registry, ask } = await start({}, { policies: policy('both', text, { resources: ['pods'] }) });
+  const [early, late] = ['2020-01-01T12:00:00+02:00', '2020-01-01T11:00:00Z'];
+
+  const image = push(registry);
+  await sign(image, key, 'bundle', { type: SCAN, predicate: { id: 1, at: late, db: { at: early } } });
+  await sign(image, key, 'bundle', { type: SCAN, predicate: { id: 2, at: early, db: { at: late } } });
+  expect(await ask(image)).toBe('admitted');
+});
+
+it("a test's written answers give the newest scan too", () => {
+  const answerTo = (...predicates) => {
+    const attestations = predicates.map((predicate) => ({ attestor: 'scans', predicateType: SCAN, predicate }));
+    const need = { attestor: { name: 'scans' }, asks: 'attestations', predicateType: SCAN, timeField: 'scannedAt' };
+    return writtenImages([{ image: 'a:1', attestations }]).known({ ...need, image: 'a:1' });
+  };
+  const scans = [3, 1, 2].map((daysAgo) => scanOf({ daysAgo, critical: daysAgo }).predicate);
+
+  expect(answerTo(...scans).statements.map((text) => JSON.parse(text).predicate)).toEqual([scans[1]]);
+  expect(answerTo(...scans, {})).toEqual({ digest: expect.any(String), failure: expect.stringContaining('no time') });
+});
+
+describe.skipIf(!cosign)('the real cosign (needs micromamba)', () => {
+  /** Files the only attestation of an image again for each date, as cosign has listed it. Its own clock cannot be set. */
+  function refile({ registry, repository, digest }, dates) {
+    const path = `/v2/${repository}/referrers/${digest}`;
+    const [first] = registry.referrers.get(path);
+    const manifest = JSON.parse(registry.files.get(`/v2/${repository}/manifests/${first.digest}`));
+    const copies = dates.map((date) => {
+      const annotations = { ...manifest.annotations, [CREATED]: new Date(date).toISOString() };
+      return registry.put(repository, 'manifests', JSON.stringify({ ...manifest, annotations }));
+    });
+    if (registry.options.referrers) return;
+
+    const tag = digest.replace(':', '-');
+    const index = JSON.parse(registry.files.get(`/v2/${repository}/manifests/${tag}`));
+    const [listed] = index.manifests;
+    const manifests = [listed, ...copies.map((copy) => ({ ...listed, ...copy }))];
+    registry.put(repository, 'manifests', JSON.stringify({ ...index, manifests }), tag);
+  }
+
+  it('files scans of which the newest decides after a year, in both kinds of registry', async () => {
+    await cosign.generateKey();
+    const pem = readFileSync(join(cosign.home, 'cosign.pub'), 'utf8');
+
+    for (const referrers of [true, false]) {
+      const { registry, ask } = await start({ referrers, clientWritesIndex: true }, { pem });
+      registry.options.fault = acceptPushes(registry);
+      const image = push(registry);
+      const attest = (daysAgo, critical) =>
+        cosign.attest(image.pinned, SCAN, scanOf({ daysAgo, critical, bytes: 1e6 }).predicate);
+
+      // The first scan keeps cosign's own date too. So it is also an old scan that was filed again today.
+      await attest(365, 0);
+      refile(
+        image,
+        Array.from({ length: 364 }, (_, night) => Date.now() - (night + 2) * DAY_MS),
+      );
+      await attest(1, 9);
+      expect(await ask(image)).toEqual(BY_FINDINGS);
+
+      await attest(0, 0);
+      expect(await ask(image)).toBe('admitted');
+      expect(registry.requests.length).toBeLessThan(45);
+    }
+    expect(cosign.strays).toEqual([]);
+  });
+});

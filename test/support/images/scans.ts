@@ -1,0 +1,20 @@
+/** The policy for scans in docs/guides/images.md, and the scans that it reads. */
+import { readFileSync } from 'node:fs';
+import { policy } from '../fixtures/manifests.ts';
+import { DAY_MS } from './signing.ts';
+
+export const SCAN = 'https://example.com/scan';
+const START = Date.now();
+
+/** It needs an attestor named `scans`. */
+export function guideScanPolicy() {
+  const [, text] = /- expression: >-\n(.*?)\n {2}message:/s.exec(readFileSync('docs/guides/images.md', 'utf8'));
+  return policy('scans', text, { resources: ['pods'] });
+}
+
+/** The options of `sign` for a scan that was filed when it was made. Its bundle has about `bytes`, and its time comes last. */
+export function scanOf({ daysAgo, critical, bytes = 0 }) {
+  const filedAt = START - daysAgo * DAY_MS;
+  const predicate = { critical, findings: 'x'.repeat(bytes * 0.75), scannedAt: new Date(filedAt).toISOString() };
+  return { type: SCAN, predicate, filedAt };
+}
