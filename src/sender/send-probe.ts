@@ -31,6 +31,7 @@ import { type Proof, type SenderReport, type SenderStatus, senderReportText } fr
 import { PROBE_FORMAT } from '#runtime/review';
 import { OtherCluster, requireOwnCluster, storeCopyNotice } from './identity.ts';
 import type { FindLostRevision } from './lost-revisions.ts';
+import { tryRegistries } from './probe-registries.ts';
 import { replaceReport } from './replace-report.ts';
 
 export interface SentProbe extends SenderReport {
@@ -67,6 +68,10 @@ export async function sendProbe(
   const objects = [...installed.configurations.map(asObject), ...(await nativeObjectsIn(client))].map(reportedFields);
 
   const probed = await probeCluster(client, 'installed', PROBE_FORMAT);
+  const last = await lastReport(fleet, name, cluster);
+  const registries =
+    probed.kind === 'answered' && (await tryRegistries(client, probed.report, last.proof?.registries, fleet.now()));
+
   // A new field also needs a place in `runtime/report-schemas/probe.ts`. Readers drop what that schema does not name.
   const proof = withoutTokens(
     {
@@ -81,6 +86,7 @@ export async function sendProbe(
       foreign: await foreignOf(client),
       neighbours,
       ...(limitRanges && { limitRanges }),
+      ...(registries && { registries }),
     },
     installed,
   );
@@ -88,7 +94,7 @@ export async function sendProbe(
   const lostRevision = probed.kind === 'answered' ? await findLost?.(cluster, probed.report.revision) : undefined;
   const sender = { ...senderStatus(fleet, uid, failures), time, ...(lostRevision && { lostRevision }) };
   const report = { proof, sender: withoutTokens(sender, installed) };
-  await storeReport(fleet, name, cluster, await lastReport(fleet, name, cluster), report);
+  await storeReport(fleet, name, cluster, last, report);
   return { context, ...report };
 }
 

@@ -31,5 +31,5 @@ export { asObject, type Installed, nativeObjectsIn, WEBHOOK_RESOURCES } from './
 export { defaultingLimitRanges, seesFreshSidecars } from './objects/neighbours.ts';
 export { isRecent, olderCopyIn } from './observe/by-sender.ts';
 export { observe, uidOf } from './observe/directly.ts';
-export { probeCluster } from './observe/probe.ts';
+export { probeCluster, probeRegistries } from './observe/probe.ts';
 export { tokenDigest } from './tokens.ts';

@@ -129,6 +129,13 @@ const NEIGHBOUR = v.object({
 });
 export type Neighbour = Read<typeof NEIGHBOUR>;
 
+/** What the function said at `time` about the registries of the bundle `digest`. No reports: it did not answer. */
+const REGISTRIES = v.object({
+  time: SENDER_TIME,
+  digest: v.string(),
+  reports: v.array(v.object({ host: v.string(), isReached: v.boolean(), message: v.string() })),
+});
+
 const PROOF = v.object({
   /** When the sender began to look. */
   time: SENDER_TIME,
@@ -150,6 +157,8 @@ const PROOF = v.object({
   /** Format 9. Older readers ignore both. The LimitRanges are there only if a sidecar can meet them, and the sender may list them. */
   neighbours: v.exactOptional(v.array(NEIGHBOUR)),
   limitRanges: v.exactOptional(STRINGS),
+  /** Format 10. Older readers ignore it. */
+  registries: v.exactOptional(REGISTRIES),
 });
 export type Proof = Omit<Read<typeof PROOF>, 'objects'> & { readonly objects: readonly JsonObject[] };
 

@@ -20,6 +20,8 @@ export interface ProbeReport {
   readonly reserve?: number;
   /** The newest store format that it reads. Only for a probe with `PROBE_FORMAT`, and absent before format 8. */
   readonly format?: number;
+  /** Its policies have attestors. Only for a probe with `PROBE_FORMAT`, and absent before format 10. */
+  readonly attestors?: true;
 }
 
 /**
@@ -40,7 +42,8 @@ export function parseProbeReport(text: string): ProbeReport | undefined {
   const fields = [...text.matchAll(/postern probe: (\w+)=(.*)$/gm)].map(
     ([, field = '', value]) => [field, value] as const,
   );
-  const { cluster, routing, revision, digest, facts, old, store, reserve, format } = Object.fromEntries(fields);
+  const { cluster, routing, revision, digest, facts, old, store, reserve, format, attestors } =
+    Object.fromEntries(fields);
   if (!cluster || !routing || !revision || !digest) return undefined;
   return {
     cluster,
@@ -52,6 +55,7 @@ export function parseProbeReport(text: string): ProbeReport | undefined {
     ...(store ? { store } : {}),
     ...(reserve ? { reserve: Number(reserve) } : {}),
     ...(format ? { format: Number(format) } : {}),
+    ...(attestors ? { attestors: true } : {}),
   };
 }
 

@@ -49,7 +49,7 @@ it('a key counts with its sync, and until its rollback', async () => {
   expect((await world.sync([SIGNED, attestor(key)])).withheld).toContain('Attestor shop');
 });
 
-it('only doctor makes the function probe its registries', async () => {
+it('without a sender, only doctor makes the function probe its registries', async () => {
   const world = await createWorld({ prod: { labels } });
   registry.requests.length = 0;
   await world.sync([SIGNED, attestor(key)]);
@@ -81,7 +81,7 @@ it('doctor fails for an old trusted root, also if only a sender reports on the c
   const findings = async () => (await diagnose(fleet.ci(), 'prod')).clusters[0].findings;
   const stale = { check: 'trusted root', result: 'failed', message: expect.stringContaining('renew it') };
   expect((await findings()).slice(-2)).toMatchObject([{ check: 'sender', result: 'ok' }, stale]);
-  expect(await findings()).toContainEqual(expect.objectContaining({ check: 'registry', result: 'skipped' }));
+  expect(await findings()).toContainEqual(expect.objectContaining({ check: 'registry', result: 'ok' }));
   fleet.world.tick(3600);
   expect((await findings()).at(-1)).toMatchObject(stale);
 });

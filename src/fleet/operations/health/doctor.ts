@@ -33,7 +33,7 @@ import { functionChecks, trustChecks } from './function-checks.ts';
 import { lookupChecks } from './lookup-checks.ts';
 import { missingParams } from './missing-params.ts';
 import { orderChecks } from './order-checks.ts';
-import { registryChecks, rootChecks, untriedRegistries } from './registry-checks.ts';
+import { registryChecks, reportedRegistryChecks, rootChecks } from './registry-checks.ts';
 import { functionOutage } from './running.ts';
 import { reportedSenderChecks, senderChecks } from './sender-checks.ts';
 import { snapshotChecks } from './snapshot-checks.ts';
@@ -175,7 +175,7 @@ async function clusterChecks(
       ['cluster', version],
       ...conditions,
       ...(await originalChecks(fleet, { reported: state.observed.foreign, context }, name, cluster, channel)),
-      ...untriedRegistries(attestors),
+      ...reportedRegistryChecks(attestors, state.observed, fleet.now()),
       ...reportedSenderChecks(state),
       ...roots,
     ];

@@ -1,11 +1,12 @@
 /** What `doctor` checks for a cluster's attestors: their registries and their trusted roots. */
+import { age, oneLine } from '#authoring/output';
 import type { ClusterClient } from '#cluster-client';
 import { RENEW_ROOT, rootStateOf } from '#compiler/compile/attestors';
-import { probeObject } from '#compiler/webhook';
 import { type CompiledAttestor, registriesOf } from '#engine/policy';
 import { once } from '#engine/values';
-import { UNPROVEN_LOGIN } from '#runtime/images';
-import { PROBE_REGISTRIES, parseRegistryReports } from '#runtime/review';
+import { type RegistryReport, UNPROVEN_LOGIN } from '#runtime/images';
+import type { Observation } from '../observe/observation.ts';
+import { probeRegistries } from '../observe/probe.ts';
 import { CheckSkipped, type HealthCheck, rejectedCheck } from './checks.ts';
 
 /**
@@ -14,31 +15,49 @@ import { CheckSkipped, type HealthCheck, rejectedCheck } from './checks.ts';
  */
 export function registryChecks(attestors: readonly CompiledAttestor[], client: ClusterClient): readonly HealthCheck[] {
   // One probe asks the function to try all registries, and the checks share its answer.
-  const probe = probeObject('installed', PROBE_REGISTRIES);
-  const reports = once(async () => parseRegistryReports((await client.dryRun(probe)).text));
-
-  const hosts = new Set(attestors.flatMap(registriesOf));
-  return [...hosts].map(
-    (host): HealthCheck => [
-      'registry',
-      async () => {
-        const report = (await reports()).find((registry) => registry.host === host);
-        if (!report?.isReached)
-          throw new Error(`${host}: ${report?.message ?? 'the function did not answer about it; fix the probe first'}`);
-
-        const text = `the function reaches ${host}, ${report.message}`;
-        if (report.message.startsWith(UNPROVEN_LOGIN)) throw new CheckSkipped(text);
-        return text;
-      },
-    ],
-  );
+  const reports = once(() => probeRegistries(client));
+  return hostsOf(attestors).map((host) => ['registry', async () => describeLogin(host, await reports())]);
 }
 
-/** Takes the place of `registryChecks` on a machine that cannot reach the cluster. */
-export function untriedRegistries(attestors: readonly CompiledAttestor[]): readonly HealthCheck[] {
-  const hosts = [...new Set(attestors.flatMap(registriesOf))].join(', ');
-  const text = `the login to ${hosts} was not tried: run \`postern doctor\` on a machine that reaches the cluster`;
-  return hosts === '' ? [] : [rejectedCheck('registry', new CheckSkipped(text))];
+/**
+ * Takes the place of `registryChecks` on a machine that cannot reach the cluster, whose sender makes that probe. `now`
+ * is in milliseconds since the epoch.
+ */
+export function reportedRegistryChecks(
+  attestors: readonly CompiledAttestor[],
+  { registries, probed }: Observation,
+  now: number,
+): readonly HealthCheck[] {
+  const hosts = hostsOf(attestors);
+  if (hosts.length === 0) return [];
+
+  if (!registries) {
+    const fix =
+      probed?.kind === 'answered'
+        ? "that needs this version of the cluster's sender, and of its function or local copy, with the present policies"
+        : 'fix the probe first';
+    return [rejectedCheck('registry', new CheckSkipped(`the login to ${hosts.join(', ')} was not tried: ${fix}`))];
+  }
+
+  const origin = ` (reported by its sender, ${age(registries.time, now)} ago)`;
+  return hosts.map((host) => ['registry', async () => describeLogin(host, registries.reports, origin)]);
+}
+
+function hostsOf(attestors: readonly CompiledAttestor[]): readonly string[] {
+  return [...new Set(attestors.flatMap(registriesOf))];
+}
+
+/** Says how the function gets into a registry. Throws if it does not, and `CheckSkipped` if that is not proven. */
+function describeLogin(host: string, reports: readonly RegistryReport[], origin = ''): string {
+  const report = reports.find((registry) => registry.host === host);
+  if (!report) throw new Error(`${host}: the function did not answer about it; fix the probe first${origin}`);
+
+  const message = `${oneLine(report.message)}${origin}`;
+  if (!report.isReached) throw new Error(`${host}: ${message}`);
+
+  const text = `the function reaches ${host}, ${message}`;
+  if (message.startsWith(UNPROVEN_LOGIN)) throw new CheckSkipped(text);
+  return text;
 }
 
 /**

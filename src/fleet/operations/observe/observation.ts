@@ -32,6 +32,8 @@ export interface Observation {
   readonly neighbours?: Proof['neighbours'];
   /** The LimitRanges with defaults, as its sender reports them. */
   readonly limitRanges?: Proof['limitRanges'];
+  /** Whether its function gets into the registries, as its sender reports. */
+  readonly registries?: Proof['registries'];
   /** The result of a probe through its API server. Of the kind `unknown` when nobody has made one lately. */
   readonly probed?: ProbeResult | undefined;
   /** Its sender's probe of the address to which its webhooks are about to move. */

@@ -11,7 +11,8 @@ import { NOT_PROBE } from '#compiler/native';
 import { PROBE_WEBHOOK, type ProbeKind, probeObject } from '#compiler/webhook';
 import { isList, parseJson, stringAt, valueAt } from '#engine/values';
 import { callerText, PROBE } from '#engine/webhook';
-import { type ProbeReport, parseProbeReport } from '#runtime/review';
+import type { RegistryReport } from '#runtime/images';
+import { PROBE_REGISTRIES, type ProbeReport, parseProbeReport, parseRegistryReports } from '#runtime/review';
 import type { Fleet } from '../fleet.ts';
 import { poll } from '../retry.ts';
 
@@ -70,6 +71,11 @@ export async function probeCluster(client: ClusterClient, kind: ProbeKind, quest
     };
 
   return { kind: 'unknown', reason: causeInKubectl(text) || 'kubectl gave no answer to the probe' };
+}
+
+/** Has the function that answers a cluster try its registries. The list is empty if no function answers. */
+export async function probeRegistries(client: ClusterClient): Promise<readonly RegistryReport[]> {
+  return parseRegistryReports((await client.dryRun(probeObject('installed', PROBE_REGISTRIES))).text);
 }
 
 /** What the API server says in place of the function's own message. */

@@ -244,7 +244,7 @@ async function decideTask(
     const stored = storedFacts && probeSource(storedFacts);
     const [namespace] = snapshot?.created?.keys() ?? [];
     const report = await answerProbe(
-      { ...probe, registries, refused: facts?.refused },
+      { ...probe, hasAttestors: Boolean(bundle.attestors?.length), registries, refused: facts?.refused },
       text,
       liveSource ?? stored,
       namespace,

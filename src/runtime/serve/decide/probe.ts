@@ -27,6 +27,7 @@ export interface ProbeTask {
   readonly report: ProbeReport;
   /** The facts that the routing's policies can ask for. Without it, none is tried. */
   readonly scope?: FactsScope | undefined;
+  readonly hasAttestors?: boolean;
   readonly registries?: readonly RegistryReport[];
   /** Set if the instance refuses the store's snapshot, because that is dated before the one in use. */
   readonly refused?: FactsReference['refused'] | undefined;
@@ -40,7 +41,7 @@ type FactFailures = Pick<ProbeReport, 'facts' | 'old'>;
  * the scope, for which `namespace` should be one that the cluster has.
  */
 export async function answerProbe(
-  { report, scope, registries = [], refused }: ProbeTask,
+  { report, scope, hasAttestors, registries = [], refused }: ProbeTask,
   text: string,
   source: FactSource | undefined,
   namespace = 'default',
@@ -51,9 +52,12 @@ export async function answerProbe(
   const failures = scope && (await describeFailures(source, sampleNeeds(scope, namespace)));
   const facts = failures && refused ? withRefusal(failures, refused.time) : failures;
 
-  // The store format is reported only to a probe that asks for it in its object.
-  const format = text.includes(PROBE_FORMAT) && { format: DOCUMENT_FORMAT };
-  const warnings = [...probeWarnings({ ...report, ...facts, ...format }), ...registryWarnings(registries)];
+  // These are reported only to a probe that asks for the format in its object.
+  const asked = text.includes(PROBE_FORMAT) && {
+    format: DOCUMENT_FORMAT,
+    ...(hasAttestors && { attestors: true as const }),
+  };
+  const warnings = [...probeWarnings({ ...report, ...facts, ...asked }), ...registryWarnings(registries)];
   return {
     body: encodeReview(review, {
       verdict: { allowed: true, warnings, rawWarnings: warnings, auditAnnotations: {} },

@@ -1,0 +1,30 @@
+/**
+ * Has the function that answers the sender's cluster try its registries, for `postern doctor` on a machine without
+ * access to the cluster. This is a probe of its own, so that a slow registry cannot make the cluster's probe fail.
+ */
+import type { ClusterClient } from '#cluster-client';
+import { timeSince } from '#engine/values';
+import { iso, probeRegistries } from '#fleet/operations/for-sender.ts';
+import type { Proof } from '#runtime/report-schemas';
+import type { ProbeReport } from '#runtime/review';
+
+/** Each try logs in to each registry, and a fleet has many senders. docs/guides/images.md states this time. */
+const INTERVAL_MS = 5 * 60_000;
+
+/**
+ * Returns what the function says about its registries; `undefined` if its policies have no attestor. It reuses `last`
+ * if that is recent and about the same bundle. `now` is in milliseconds since the epoch. Never rejects.
+ */
+export async function tryRegistries(
+  client: ClusterClient,
+  { digest, attestors }: ProbeReport,
+  last: Proof['registries'],
+  now: number,
+): Promise<Proof['registries']> {
+  if (!attestors) return undefined;
+  const isCurrent = last?.digest === digest && timeSince(Date.parse(last.time), now) < INTERVAL_MS;
+  if (isCurrent && last.reports.length > 0) return last;
+
+  const reports = await probeRegistries(client).catch(() => []);
+  return { time: iso(now), digest, reports: [...reports] };
+}
