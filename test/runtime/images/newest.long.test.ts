@@ -18,7 +18,7 @@ afterAll(() => cosign?.close());
 
 const [key, otherKey] = [newKey(), newKey()];
 const CREATED = 'org.opencontainers.image.created';
-const BY_FINDINGS = expect.stringMatching(/^denied: .*failed expression/s);
+const BY_FINDINGS = expect.stringMatching(/^denied: .*needs a scan without critical findings$/s);
 const TOO_MANY = expect.stringMatching(/^denied: .*are too many to read .*: delete the old ones/s);
 
 async function start(options, { pem = key.pem, policies = guideScanPolicy() } = {}) {
@@ -105,10 +105,19 @@ describe('a search that cannot end denies with the remedy', () => {
     expect(await ask(await scanDaily(image, count, 1, result, more))).toEqual(TOO_MANY);
   });
 
+  it('a pile without dates makes the registry throttle', async () => {
+    const { registry, ask } = await start({ hasBareIndex: true });
+    const image = await scan(push(registry), { daysAgo: 1, critical: 0 }, { copies: 120 });
+    registry.options.fault = (path) => path.includes('/manifests/sha256:') && [429, '', { 'retry-after': '600' }];
+    expect(await ask(image)).toEqual(TOO_MANY);
+  });
+
   it('entries that share one blob, which costs no further request', async () => {
     const { registry, ask } = await start({ referrers: true });
     const more = { copies: 120, filedAt: Date.now() + 200 * DAY_MS };
-    expect(await ask(await scan(push(registry), { daysAgo: 1, critical: 0, bytes: 20_000 }, more))).toEqual(TOO_MANY);
+    const verdict = await ask(await scan(push(registry), { daysAgo: 1, critical: 0, bytes: 20_000 }, more));
+    expect(verdict).toEqual(TOO_MANY);
+    expect(verdict).toContain('too many of them may be the newest');
   });
 });
 
@@ -132,11 +141,9 @@ it('scans of the same time are all judged', async () => {
 
 it("a scanner's clock may be a little ahead, and an old scan with a new date gains nothing by that", async () => {
   const { registry, ask } = await start({ referrers: true });
-  const minutesAgo = (minutes) => ({ daysAgo: minutes / 1440, critical: minutes === 10 ? 0 : 9 });
-  const image = await scan(push(registry), minutesAgo(10), { filedAt: Date.now() });
-  // It waits behind other entries until the older scan is verified.
-  await scan(image, minutesAgo(9), { filedAt: scanOf(minutesAgo(12)).filedAt });
-  await scan(image, minutesAgo(0), { signer: otherKey, copies: 1 });
+  const minutesAgo = (minutes, critical) => ({ daysAgo: minutes / 1440, critical });
+  const image = await scan(push(registry), minutesAgo(10, 0), { filedAt: Date.now() });
+  await scan(image, minutesAgo(9, 9), { filedAt: scanOf(minutesAgo(12)).filedAt });
   expect(await ask(image)).toEqual(BY_FINDINGS);
 });
 
@@ -172,7 +179,7 @@ it('a newer scan that cannot be read lets no older one count', async () => {
 
 it('an outage of the registry passes with a warning, and an image without a scan does not', async () => {
   const { registry, ask } = await start({ referrers: true });
-  expect(await ask(push(registry))).toEqual(BY_FINDINGS);
+  expect(await ask(push(registry))).toMatch(/^denied: .*it has no attestation of type/);
   registry.options.fault = () => [503, '', { 'retry-after': '600' }];
   expect(await ask(push(registry))).toMatch(/^admitted; .*was not verified/);
 });

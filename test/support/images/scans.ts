@@ -1,5 +1,6 @@
 /** The policy for scans in docs/guides/images.md, and the scans that it reads. */
 import { readFileSync } from 'node:fs';
+import { parse } from 'yaml';
 import { policy } from '../fixtures/manifests.ts';
 import { DAY_MS } from './signing.ts';
 
@@ -8,8 +9,8 @@ const START = Date.now();
 
 /** It needs an attestor named `scans`. */
 export function guideScanPolicy() {
-  const [, text] = /- expression: >-\n(.*?)\n {2}message:/s.exec(readFileSync('docs/guides/images.md', 'utf8'));
-  return policy('scans', text, { resources: ['pods'] });
+  const [text] = /^variables:\n.*?(?=^```)/ms.exec(readFileSync('docs/guides/images.md', 'utf8'));
+  return policy('scans', 'false', { resources: ['pods'], spec: parse(text) });
 }
 
 /** The options of `sign` for a scan that was filed when it was made. Its bundle has about `bytes`, and its time comes last. */
