@@ -6,6 +6,7 @@
  * With `--libraries` it does without the module of the API server, and takes what only that has from the version before.
  * With `--servers` it records what real API servers accept instead, with `--vectors` what the oracle answers: test/cluster/record.
  * With `--custom-resources` it records what an API server hands to admission for seeded custom resources, with `--updates` for seeded updates.
+ * With `--merge-keys v0.21.1` it writes how that version of kyaml, the library that Kyverno merges with, pairs the items of lists.
  */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,6 +22,7 @@ const options = {
   vectors: { type: 'string' },
   'custom-resources': { type: 'boolean' },
   updates: { type: 'boolean' },
+  'merge-keys': { type: 'string' },
 };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 if (values.servers) {
@@ -42,11 +44,15 @@ if (values.vectors) {
   console.log(`${await recordVectors(values.vectors, values.kubernetes)} rows have a new outcome`);
   process.exit(0);
 }
+if (values['merge-keys']) {
+  await (await importSource('scripts/data/merge-keys.ts')).writeMergeKeys(root, values['merge-keys']);
+  process.exit(0);
+}
 const { kubernetes = '' } = values;
 const [, minor, patch] = /^1\.(\d+)\.(\d+)$/.exec(kubernetes) ?? [];
 if (minor === undefined) {
   console.error(
-    'usage: npm run data -- --kubernetes 1.<minor>.<patch> [--libraries] | --servers [1.<minor>...] | --vectors <file> | --custom-resources | --updates',
+    'usage: npm run data -- --kubernetes 1.<minor>.<patch> [--libraries] | --servers [1.<minor>...] | --vectors <file> | --custom-resources | --updates | --merge-keys <version of kyaml>',
   );
   process.exit(2);
 }

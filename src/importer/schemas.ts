@@ -7,33 +7,6 @@ import { BOOL, DYN, INTEGER, listType, NUMBER, PLAIN, required, STRING, structTy
 
 const nativeTypes = once(() => linkNative(builtinNative()));
 
-/** The `patchMergeKey` tags of k8s.io/api, each with the fields that have it. */
-const MERGE_KEYS: readonly (readonly [string, RegExp])[] = [
-  [
-    'name',
-    /\.PodSpec\.(\w*[cC]ontainers|volumes|imagePullSecrets)$|Container\.env$|\.ServiceAccount\.secrets$|\.webhooks$/,
-  ],
-  ['mountPath', /Container\.volumeMounts$/],
-  ['devicePath', /Container\.volumeDevices$/],
-  ['containerPort', /Container\.ports$/],
-  ['port', /\.ServiceSpec\.ports$/],
-  ['ip', /\.hostAliases$/],
-  ['topologyKey', /\.topologySpreadConstraints$/],
-  ['uid', /\.ownerReferences$/],
-  ['type', /Status\.conditions$/],
-  ['', /\.ObjectMeta\.finalizers$/],
-];
-
-/**
- * Kyverno merges by `x-kubernetes-list-map-keys` where its schema of Kubernetes has them. These lists have a second one,
- * by their first.
- */
-const SECOND_MERGE_KEYS: Readonly<Record<string, string>> = {
-  containerPort: 'protocol',
-  port: 'protocol',
-  topologyKey: 'whenUnsatisfiable',
-};
-
 /** Optional in Go, but no valid object lacks them. */
 const ALWAYS_THERE = /\.PodSpec\.containers$|Container\.image$|\.HTTPIngressRuleValue\.paths$/;
 const PLAIN_FIELDS =
@@ -92,13 +65,7 @@ function nativeField(struct: Extract<NativeType, { kind: 'struct' }>, name: stri
   const field = struct.fields.get(name);
   if (!field) return undefined;
   const path = `${struct.go}.${name}`;
-  const mergeKey = MERGE_KEYS.find(([, fields]) => fields.test(path))?.[0];
-  const type = {
-    ...fromNative(field.type, PLAIN_FIELDS.test(name)),
-    isHost: path.endsWith('.IngressRule.host'),
-    mergeKey,
-    secondMergeKey: SECOND_MERGE_KEYS[mergeKey ?? ''],
-  };
+  const type = { ...fromNative(field.type, PLAIN_FIELDS.test(name)), isHost: path.endsWith('.IngressRule.host') };
   if (ALWAYS_THERE.test(path)) return required(type);
   const isAlways = field.presence === 'always';
   const isNullable = field.presence === 'nullable' || (isAlways && /list|map|time|raw|bytes/.test(field.type.kind));

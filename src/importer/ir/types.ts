@@ -23,10 +23,6 @@ export interface Type {
   readonly numeric?: 'int' | 'double';
   /** All strings that it can be. */
   readonly choices?: readonly string[];
-  /** The field by which a strategic merge pairs the items of a list; empty for a set of strings. */
-  readonly mergeKey?: string | undefined;
-  /** A second field that must be equal too, such as the `protocol` of a port. */
-  readonly secondMergeKey?: string | undefined;
   readonly select?: (of: Expr, key: Expr) => Value;
   readonly values?: (of: Expr) => Expr;
 }
@@ -77,8 +73,6 @@ export function commonType(given: readonly (Type | undefined)[]): Type | undefin
     isPlain: types.every((type) => type.isPlain),
     isQuantity: types.some((type) => type.isQuantity),
     isHost: types.every((type) => type.isHost),
-    mergeKey: first.mergeKey,
-    secondMergeKey: first.secondMergeKey,
     ...(first.numeric && types.every((type) => type.numeric === first.numeric) && { numeric: first.numeric }),
   };
 }

@@ -26,6 +26,7 @@ import { fieldOf, known, orElse, satisfies } from '../../ir/value.ts';
 import { anchorOf, hasAnchor, matched, patternOutcome } from '../validate/pattern.ts';
 import type { Scope } from '../variables/scope.ts';
 import { substituted, valueIn } from '../variables/variables.ts';
+import { type ListMerge, listMergeOf, type MergeKeys } from './merge-keys.ts';
 
 export function mergeSteps(patch: Input, root: Target, scope: Scope): readonly Step[] {
   return onlyIf(anchorsHold(patch, root, scope), mapSteps(patch, root, scope));
@@ -124,7 +125,7 @@ function valueSteps(patch: Input, target: Target, scope: Scope): readonly Step[]
   if (isList(patch.value)) return listSteps(patch, target, scope);
   if (isObject(patch.value)) return [ensure(target, {}), ...mapSteps(patch, target, scope)];
   const { expr, present } = valueIn(patch, scope);
-  if (expr.type.kind === 'map' || (target.expr.type.mergeKey !== undefined && patch.isGiven))
+  if (expr.type.kind === 'map' || (patch.isGiven && listMergeAt(patch, scope)))
     refuse('merging a whole map or list from a variable has no translation');
   return [
     patchStep('add', target.pointer, expr, present),
@@ -132,16 +133,36 @@ function valueSteps(patch: Input, target: Target, scope: Scope): readonly Step[]
   ];
 }
 
+/** How the list at this place of a patch is merged; `undefined` if it is replaced, or no list. */
+function listMergeAt({ path }: Input, scope: Scope): ListMerge | undefined {
+  const fields = path.slice(path.indexOf('patchStrategicMerge') + 1).filter((step) => typeof step === 'string');
+  return listMergeOf(
+    fields.map((field) => anchorOf(field).name),
+    scope,
+  );
+}
+
 function listSteps(patch: Input, list: Target, scope: Scope): readonly Step[] {
-  const { mergeKey } = list.expr.type;
+  const isOfAnyKind = scope.resources.some(({ kind }) => kind === '*') && list.expr.type.kind === 'dyn';
+  const merge = isOfAnyKind ? undefined : listMergeAt(patch, scope);
   const items = patch.items().filter(({ value }) => !hasAnchor(value, '<') && hasContent(value));
+  const hasAnchors = !items.every(isPlainItem);
+  if (hasAnchors && merge?.keys[0] !== 'name') refuse('anchors are only translated in lists that merge by `name`');
+  if (isOfAnyKind) refuse('how this list merges depends on the kind');
+
+  const replacement = (): Step => patchStep('add', list.pointer, freshValue(patch, scope));
+  if (!merge) return [replacement()];
+
+  const merged = mergedItemSteps(items, merge.keys, list, scope);
+  if (merge.applies.value === true) return merged;
+  if (!hasAnchors) return [...onlyIf(merge.applies, merged), ...onlyIf(not(merge.applies), [replacement()])];
+
+  scope.note(`it merges \`${patch.path.at(-1)}\` in all its kinds; Kyverno replaces that list in a custom resource`);
+  return merged;
+}
+
+function mergedItemSteps(items: readonly Input[], keys: MergeKeys, list: Target, scope: Scope): readonly Step[] {
   const [plain, anchored] = [items.filter(isPlainItem), items.filter((item) => !isPlainItem(item))];
-  if (anchored.length > 0 && mergeKey !== 'name') refuse('anchors are only translated in lists that merge by `name`');
-  if (mergeKey === undefined) {
-    if (scope.resources.some(({ kind }) => kind === '*') && list.expr.type.kind === 'dyn')
-      refuse('how this list merges depends on the kind');
-    return [patchStep('add', list.pointer, freshValue(patch, scope))];
-  }
   const nested = (item: Input): readonly string[] =>
     item
       .entries()
@@ -153,7 +174,7 @@ function listSteps(patch: Input, list: Target, scope: Scope): readonly Step[] {
     )
   )
     refuse('two items may patch the same field of one item: give each a rule of its own');
-  const keyed = plain.map((item) => keyedSteps(item, mergeKey, list, scope));
+  const keyed = plain.map((item) => keyedSteps(item, keys, list, scope));
   // New items go to the front, after the updates that rely on the old indexes.
   const insertions = keyed.flatMap(({ insertion }) => insertion ?? []).toReversed();
   return [
@@ -199,14 +220,13 @@ function anchoredSteps(patch: Input, list: Target, scope: Scope): readonly Step[
  */
 function keyedSteps(
   patch: Input,
-  field: string,
+  [field = '', secondMergeKey]: MergeKeys,
   list: Target,
   scope: Scope,
 ): { readonly updates: readonly Step[]; readonly insertion?: Step } {
   const keyAt = (name: string): Input => (name === '' ? patch : patch.at(name));
   if (!keyAt(field).isGiven) patch.refuse(`an item of this list needs \`${field}\``);
 
-  const { secondMergeKey } = list.expr.type;
   const lacksSecondKey = secondMergeKey !== undefined && !keyAt(secondMergeKey).isGiven;
   if (lacksSecondKey)
     scope.note(`as in Kyverno, an item without \`${secondMergeKey}\` changes no item that has its \`${field}\``);
