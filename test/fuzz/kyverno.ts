@@ -74,9 +74,21 @@ async function compareVerdicts(
     firstDifference(documents, objects, (engine, object) => {
       if (skipped.includes(names[index])) return 'Kyverno refuses the policy';
       const { verdict } = engine('validate', { ...changeOf(object, oldLabels), params });
-      return verdict.allowed === denied.has(`${names[index]} ${nameOf(object)}`) ? JSON.stringify(verdict) : undefined;
+      if (verdict.allowed !== denied.has(`${names[index]} ${nameOf(object)}`)) return undefined;
+      return isErrorSince118(verdict, documents, object) ? undefined : JSON.stringify(verdict);
     }),
   );
+}
+
+/**
+ * Whether the import denies for a field that one of several containers lacks in the `deny` of a `foreach`. The CLI 1.17
+ * skips such an element unless it is the last. Later versions deny, as test/cluster/kyverno/odd-requests.ts shows.
+ */
+function isErrorSince118(verdict, documents: readonly JsonObject[], object: JsonObject): boolean {
+  const isMissingField = !verdict.allowed && JSON.stringify(verdict).includes('a field that the rule reads is missing');
+  const deniesInLoop = documents[0].spec.rules.some(({ validate }) => validate.foreach?.[0].deny);
+  const containerCount = JSON.stringify(object).match(/"image":/g)?.length ?? 0;
+  return isMissingField && deniesInLoop && containerCount > 1;
 }
 
 async function comparePatches(

@@ -69,6 +69,26 @@ it.each([
   expect(entriesOf(clusterPolicy(rule))[0]?.notes.some((note) => note.includes('[blocks-deletion]'))).toBe(isWarned);
 });
 
+const IS_ROOT = '{all: [{key: "{{ element.workingDir }}", operator: Equals, value: /root}]}';
+const IN_BODY = `deny: {conditions: ${IS_ROOT}}`;
+const IN_PRECONDITIONS = `preconditions: ${IS_ROOT}, deny: {}`;
+
+it.each([
+  [IN_BODY, ['/a', '/a'], true],
+  [IN_BODY, [undefined, '/a'], false],
+  [IN_BODY, ['/a', undefined], false],
+  ['pattern: {name: "!{{ element.workingDir }}"}', [undefined, '/a'], false],
+  [`foreach: [{list: "[element]", ${IN_BODY}}]`, [undefined, '/a'], false],
+  [IN_PRECONDITIONS, [undefined, '/a'], true],
+  [IN_PRECONDITIONS, ['/a', undefined], false],
+  [`foreach: [{list: "[element]", ${IN_PRECONDITIONS}}]`, [undefined, '/a'], true],
+])('a `foreach` with %s admits the working directories %j: %s', (body, directories, isAllowed) => {
+  const policy = clusterPolicy(`validate: {foreach: [{list: request.object.spec.containers, ${body}}]}`);
+  const containers = directories.map((workingDir, index) => ({ name: `c${index}`, image: 'a:1', workingDir }));
+
+  expect(allows([policy], { object: pod('', `containers: ${JSON.stringify(containers)}`) })).toBe(isAllowed);
+});
+
 it.each<[string, string, Situation, boolean]>([
   ['a bad workload', NEEDS_TEAM, { object: deployment('app: a') }, false],
   ['a good workload', NEEDS_TEAM, { object: deployment('team: a') }, true],

@@ -23,11 +23,18 @@ export const FORMS = ['pattern', 'anyPattern', 'deny', 'foreach'] as const;
 
 export function afterPreconditions(preconditions: Input, scope: Scope, verdict: Verdict): Verdict {
   const { valid, holds } = conditionsOf(preconditions, scope);
+  // In a `foreach`, Kyverno skips an element whose preconditions fail to evaluate. Up to 1.17 that was an error for the
+  // last element, and the import keeps this error so that it admits nothing that either version denies.
+  const isError = and(...scope.loops.map(isLastElement));
   return {
-    valid: and(valid, implies(holds, verdict.valid)),
+    valid: and(implies(isError, valid), implies(holds, verdict.valid)),
     allows: implies(holds, verdict.allows),
     skips: implies(holds, verdict.skips),
   };
+}
+
+function isLastElement({ list, index }: Iteration): Expr {
+  return compare(index, '==', node('operator', '-', [sizeOf(list), 1], NUMBER));
 }
 
 /** `element` is what patterns are compared with inside a `foreach`. */
@@ -83,12 +90,11 @@ export function turnOf(input: Input, outer: Scope, outerElement?: Expr): Turn {
 }
 
 function loopVerdict({ iteration, verdict }: Turn): Verdict {
-  const { list, item, index } = iteration;
+  const { item } = iteration;
   const forAll = (test: Expr): Expr => not(inSomeTurn(iteration, and(known(item).present, not(assuming(TRUE, test)))));
-  // Kyverno skips an element whose variables fail, unless it is the last one. It stops at a violation before that.
-  const isLast = compare(index, '==', node('operator', '-', [sizeOf(list), 1], NUMBER));
   return {
-    valid: implies(forAll(verdict.allows), forAll(implies(isLast, verdict.valid))),
+    // A variable that fails in any element is an error, as since Kyverno 1.18. A violation keeps its own message.
+    valid: implies(forAll(verdict.allows), forAll(verdict.valid)),
     allows: forAll(verdict.allows),
     skips: forAll(verdict.skips),
   };
