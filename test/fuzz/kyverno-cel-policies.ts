@@ -45,6 +45,10 @@ const MUTATIONS = [
   apply(
     "spec: Object.spec{containers: object.spec.containers.map(c, Object.spec.containers{name: c.name, imagePullPolicy: 'Never'})}",
   ),
+  apply('spec: Object.spec{priority: has(object.spec.priority) ? object.spec.priority : 7}'),
+  apply(
+    "spec: Object.spec{containers: object.spec.containers.map(c, Object.spec.containers{name: c.name, image: c.image.startsWith('quay.io/') ? 'a:1' : c.image})}",
+  ),
   patch("[JSONPatch{op: 'add', path: '/spec/hostname', value: 'host'}]"),
   patch("has(object.spec.priority) ? [JSONPatch{op: 'remove', path: '/spec/priority'}] : []"),
   patch(

@@ -4,7 +4,7 @@ import { findTraps } from '#authoring/lint';
 import { manifestOf } from '#compiler/manifest';
 import { translate } from '#importer/translate.ts';
 import { apply, kyvernoCommand, losesPatch, nameOf } from '../fuzz/kyverno.ts';
-import { clusterPolicy, pod } from './documents.ts';
+import { clusterPolicy, deployment, document, pod } from './documents.ts';
 import { engineFor } from './imported-engine.ts';
 
 const importOf = (policy) => translate(manifestOf(policy).documents)[0];
@@ -81,6 +81,20 @@ describe('a mutation for autoscaling/v2', () => {
     expect(trapsIn(entry.policies[0].policy)).toEqual([]);
   });
 
+  it.each([
+    ['autoscaling/v2/HorizontalPodAutoscaler', 'v2', 'Min'],
+    ['HorizontalPodAutoscaler', 'v2', 'Min'],
+    ['HorizontalPodAutoscaler', 'v1', undefined],
+  ])('for %s, sets a field that only v2 has in %s to %s', (kind, version, expected) => {
+    const policy = merging({ kinds: [kind] }, { spec: { behavior: { scaleDown: { selectPolicy: 'Min' } } } });
+    const spec = { scaleTargetRef: { kind: 'Deployment', name: 'a' }, maxReplicas: 2 };
+    const object = { ...pod(), apiVersion: `autoscaling/${version}`, kind: 'HorizontalPodAutoscaler', spec };
+    const outcome = engineFor([policy])('mutate', { object });
+
+    expect(outcome.verdict.allowed).toBe(true);
+    expect(outcome.object?.spec.behavior?.scaleDown.selectPolicy).toBe(expected);
+  });
+
   it('leaves the spec of v1 alone, and lint warns of an earlier import that refuses it', () => {
     const entry = importOf(merging(AUTOSCALERS, { spec: { behavior: { scaleDown: { selectPolicy: 'Min' } } } }));
     const { policy } = entry.policies[0];
@@ -97,21 +111,72 @@ describe('a mutation for autoscaling/v2', () => {
 const MIRROR = `mutate: {foreach: [{list: request.object.spec.containers, patchStrategicMerge: {spec: {containers: [
   {name: "{{ element.name }}", image: "{{ regex_replace_all('^docker.io/(.*)$', element.image, 'mirror/$1') }}"}]}}}]}`;
 const COPY = 'mutate: {patchStrategicMerge: {metadata: {labels: {place: "{{ request.namespace }}"}}}}';
+// Its pattern also matches the images that it has rewritten.
+const ANY_REGISTRY = MIRROR.replace('^docker.io/', '^([^/]+/)?').replace('$1', '$2');
+// It reads nothing of the Pod, and is extended to workloads.
+const CONSTANT = 'mutate: {patchStrategicMerge: {spec: {hostname: a}}}';
 const withImage = (image) => pod('', `containers: [{name: a, ${image ? `image: "${image}"` : ''}}]`);
 
 it.each([
   [MIRROR, withImage('docker.io/nginx'), true],
   [MIRROR, withImage('mirror/nginx'), false],
   [MIRROR, withImage(undefined), true],
+  [ANY_REGISTRY, withImage('quay.io/nginx'), true],
+  [ANY_REGISTRY, withImage('mirror/nginx'), false],
+  [CONSTANT, pod(), true],
+  [CONSTANT, pod('', 'hostname: a'), false],
+  [CONSTANT, deployment('app: a'), true],
+  [CONSTANT, { ...deployment('app: a'), spec: { template: { spec: pod('', 'hostname: a').spec } } }, false],
   [COPY, pod(), true],
   [COPY, pod('labels: {place: other}'), true],
   [COPY, pod('labels: {place: shop}'), false],
 ])('for %s, the Pod %j calls the function: %s', (rule, object, calls) => {
-  const policy = clusterPolicy(rule);
+  expectCall(clusterPolicy(rule), object, calls);
+});
+
+function expectCall(policy, object, calls) {
   const asked = engineFor([policy], { asksNeedsPatch: true })('mutate', { object });
 
   expect(!asked.verdict.allowed || asked.object?.metadata.generateName !== undefined).toBe(calls);
   expect(losesPatch([policy], { object }, engineFor([policy])('mutate', { object }))).toBeFalsy();
+}
+
+const LABEL = "metadata: Object.metadata{labels: {'a/b': 'c'}}";
+const inSpec = (fields) => `spec: Object.spec{${fields}}`;
+const eachOf = (list, fields) => `${list}: object.spec.${list}.map(c, Object.spec.${list}{${fields}})`;
+const DEFAULT_USER = inSpec(`securityContext: Object.spec.securityContext{
+  runAsUser: object.spec.?securityContext.?runAsUser.hasValue() ? object.spec.securityContext.runAsUser : 7}`);
+const TTY = inSpec(eachOf('containers', 'name: c.name, tty: true'));
+const INIT_TTY = inSpec(
+  eachOf('initContainers', 'name: c.name, tty: true').replace(': ', ': !has(object.spec.initContainers) ? [] : '),
+);
+const withTty = (...values) =>
+  pod('', `containers: ${JSON.stringify(values.map((tty, index) => ({ name: `c${index}`, image: 'a:1', tty })))}`);
+
+it.each([
+  [LABEL, pod(), true],
+  [LABEL, pod('labels: {a/b: d}'), true],
+  [LABEL, pod('labels: {a/b: c}'), false],
+  [DEFAULT_USER, pod(), true],
+  [DEFAULT_USER, pod('', 'securityContext: {runAsUser: 1}'), false],
+  [TTY, withTty(true, undefined), true],
+  [TTY, withTty(true, true), false],
+  [INIT_TTY, pod(), false],
+  [INIT_TTY, pod('', 'initContainers: [{name: b, image: "a:1"}]'), true],
+  [inSpec('dnsConfig: Object.spec.dnsConfig{}'), pod(), true],
+  // These fail, although the Pod has their values.
+  [inSpec("nodeSelector: {'a': 'b'}"), pod('', 'nodeSelector: {a: b}'), true],
+  [inSpec('tolerations: object.spec.tolerations'), pod('', 'tolerations: [{key: a}]'), true],
+  [inSpec(eachOf('containers', 'tty: true')), withTty(true), true],
+  ["spec: Object.status{hostname: 'a'}", pod('', 'hostname: a'), true],
+])('for the configuration %s, the Pod %j calls the function: %s', (fields, object, calls) => {
+  const policy = document(
+    'policies.kyverno.io/v1',
+    'MutatingPolicy',
+    `matchConstraints: {resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]},
+    mutations: [{patchType: ApplyConfiguration, applyConfiguration: {expression: ${JSON.stringify(`Object{${fields}}`)}}}]`,
+  );
+  expectCall(policy, object, calls);
 });
 
 it('a rule with preconditions that also matches DELETE gets the warning about finalizers', () => {
