@@ -9,15 +9,17 @@ const nativeTypes = once(() => linkNative(builtinNative()));
 
 /** Optional in Go, but no valid object lacks them. */
 const ALWAYS_THERE = /\.PodSpec\.containers$|Container\.image$|\.HTTPIngressRuleValue\.paths$/;
+/** The strings in these fields have no `*` or `?` in practice, so they are compared without wildcards. */
 const PLAIN_FIELDS =
   /^(?:name|namespace|kind|apiVersion|image|labels|matchLabels|nodeSelector|key|topologyKey|\w+Name)$/;
 
+/** The type of a built-in object. For any other kind, only the fields that all objects have are known. */
 export function builtinType(apiVersion: string, kind: string): Type {
   const struct = nativeStruct(nativeTypes(), { apiVersion, kind });
   return objectType(struct ? fromNative(struct, false) : DYN);
 }
 
-/** A whole object with this content. */
+/** The type of an object that has `apiVersion`, `kind` and `metadata` beside the fields of `content`. */
 export function objectType(content: Type): Type {
   const metadata = nativeStruct(nativeTypes(), { apiVersion: 'v1', kind: 'Pod' })?.fields.get('metadata');
   const common = structType({
@@ -38,6 +40,7 @@ export function withMetadata(object: Type, fields: readonly string[]): Type {
   return { ...object, field: (name) => (name === 'metadata' ? metadata : object.field?.(name)) };
 }
 
+/** Converts a Go type. `isPlain` says that its strings have no wildcards; those of an enum have none either. */
 function fromNative(type: NativeType, isPlain: boolean): Type {
   switch (type.kind) {
     case 'struct':
@@ -61,17 +64,22 @@ function fromNative(type: NativeType, isPlain: boolean): Type {
   }
 }
 
+/** The type of a field, with whether it can be absent or null. `undefined` if the struct lacks it. */
 function nativeField(struct: Extract<NativeType, { kind: 'struct' }>, name: string): Type | undefined {
   const field = struct.fields.get(name);
   if (!field) return undefined;
+
   const path = `${struct.go}.${name}`;
   const type = { ...fromNative(field.type, PLAIN_FIELDS.test(name)), isHost: path.endsWith('.IngressRule.host') };
   if (ALWAYS_THERE.test(path)) return required(type);
+
+  // Go writes an empty list, map or time as null unless the field is `omitempty`.
   const isAlways = field.presence === 'always';
   const isNullable = field.presence === 'nullable' || (isAlways && /list|map|time|raw|bytes/.test(field.type.kind));
   return { ...type, isNullable, isRequired: isAlways && !isNullable };
 }
 
+/** Converts the OpenAPI schema of a custom resource, or of one of its fields. */
 export function schemaType(schema: JsonObject | undefined): Type {
   const type = stringAt(schema, 'type');
   const isNullable = valueAt(schema, 'nullable') === true;
@@ -79,6 +87,7 @@ export function schemaType(schema: JsonObject | undefined): Type {
   if (type === 'string' || type === 'boolean') return { kind: type === 'string' ? type : 'bool', isNullable };
   if (type === 'integer' || type === 'number') return { ...(type === 'integer' ? INTEGER : NUMBER), isNullable };
   if (type !== 'object') return valueAt(schema, 'x-kubernetes-int-or-string') ? { kind: 'scalar' } : DYN;
+
   const other = objectAt(schema, 'additionalProperties');
   return {
     kind: 'map',

@@ -1,6 +1,9 @@
 /**
- * `patchStrategicMerge` with anchors, as JSON Patch (Kyverno pkg/engine/mutate/patch). An apply configuration would not do: it cannot
- * remove a field or set an atomic list.
+ * Translates `patchStrategicMerge`, with its anchors, into the steps of a JSON Patch (Kyverno pkg/engine/mutate/patch). An
+ * ApplyConfiguration would not do: it cannot remove a field or set an atomic list.
+ *
+ * An anchor is a key in parentheses. `(key)` is a condition for its map or item, `<(key)` one for the whole patch, and
+ * `+(key)` adds the field only where it is missing.
  */
 
 import { isList, isObject, type Json, stringifyJson } from '#engine/values';
@@ -28,6 +31,7 @@ import type { Scope } from '../variables/scope.ts';
 import { substituted, valueIn } from '../variables/variables.ts';
 import { type ListMerge, listMergeOf, type MergeKeys } from './merge-keys.ts';
 
+/** Returns the steps that merge a patch into `root`, which is the object or its Pod template. */
 export function mergeSteps(patch: Input, root: Target, scope: Scope): readonly Step[] {
   return onlyIf(anchorsHold(patch, root, scope), mapSteps(patch, root, scope));
 }
@@ -40,15 +44,17 @@ function anchorsHold(patch: Input, value: Value, scope: Scope): Expr {
       .filter((item) => hasAnchor(item.value, '<'))
       .map((item) => {
         if (hasAnchor(item.value, '')) item.refuse('an item with both `(…)` and `<(…)` has no translation');
-        return satisfies(value, (list) => some(list, (one) => anchorsHold(item, known(one), scope)));
+        return satisfies(value, (list) => some(list, (stored) => anchorsHold(item, known(stored), scope)));
       });
     return and(...tests);
   }
   if (!isObject(patch.value)) return TRUE;
+
   const tests = fieldsOf(patch, scope).map(({ anchor, key, inner }) => {
     const field = fieldOf(value, key);
     if (anchor === '+' && hasAnchor(inner.value, '', '<')) inner.refuse('a condition inside `+(…)` has no translation');
     if (!isCondition(anchor)) return anchorsHold(inner, field, scope);
+
     if (hasAnchor(inner.value, '+') || (hasContent(inner.value) && typeof inner.value === 'object'))
       inner.refuse('Kyverno also merges the content of this condition: put the anchor on the fields inside it');
     return satisfies(field, (expr) => matched(patternOutcome(inner, { expr, present: TRUE }, scope)));
@@ -60,8 +66,11 @@ function isCondition(anchor: string | undefined): boolean {
   return anchor === '' || anchor === '<';
 }
 
+/** A field of a patch, with its key taken apart. */
 interface PatchField {
+  /** The sign before the parentheses: `+`, `<` or none. `undefined` for a key without parentheses. */
   readonly anchor: string | undefined;
+  /** The name of the field, with its variables substituted. */
   readonly key: Expr;
   readonly inner: Input;
 }
@@ -74,7 +83,7 @@ function fieldsOf(patch: Input, scope: Scope): readonly PatchField[] {
   });
 }
 
-/** Kyverno drops conditions, and then the maps that are empty. */
+/** Whether a patch writes anything. Kyverno drops its conditions, and then the maps that are empty. */
 function hasContent(patch: Json): boolean {
   if (isList(patch)) return patch.length === 0 || patch.some((item) => !hasAnchor(item, '<') && hasContent(item));
   return (
@@ -83,11 +92,12 @@ function hasContent(patch: Json): boolean {
   );
 }
 
+/** The fields of a patch that write something. */
 function changesOf(patch: Input, scope: Scope): readonly PatchField[] {
   return fieldsOf(patch, scope).filter(({ anchor, inner }) => !isCondition(anchor) && hasContent(inner.value));
 }
 
-/** What the patch makes where there is nothing yet. */
+/** The value that a patch creates where the object has none. */
 function freshValue(patch: Input, scope: Scope): Expr {
   if (isList(patch.value))
     return listOf(
@@ -104,15 +114,18 @@ function freshValue(patch: Input, scope: Scope): Expr {
   );
 }
 
+/** Whether an item of a list writes something, and has no anchor at any depth. */
 function isPlainItem({ value }: Input): boolean {
   return !hasAnchor(value, '', '<', '+') && hasContent(value);
 }
 
-function mapSteps(patch: Input, map: Target, scope: Scope, mergeKeys: readonly string[] = []): readonly Step[] {
+/** Merges each field of a patch into a map. For an item of a list, the `mergeKeys` have selected it, and are not written. */
+function mapSteps(patch: Input, map: Target, scope: Scope, mergeKeys: MergeKeys = []): readonly Step[] {
   return changesOf(patch, scope).flatMap(({ anchor, key, inner }) => {
     if (mergeKeys.some((name) => key.value === name)) return [];
     const target = childOf(map, key);
     if (anchor !== '+') return inner.within(() => valueSteps(inner, target, scope));
+
     const { expr, present } =
       isObject(inner.value) || isList(inner.value) ? known(freshValue(inner, scope)) : valueIn(inner, scope);
     if (isClosed(target.pointer) && !isClosed(expr))
@@ -121,9 +134,11 @@ function mapSteps(patch: Input, map: Target, scope: Scope, mergeKeys: readonly s
   });
 }
 
+/** Merges a list or a map into a field, and sets any other value. A value that is null removes the field. */
 function valueSteps(patch: Input, target: Target, scope: Scope): readonly Step[] {
   if (isList(patch.value)) return listSteps(patch, target, scope);
   if (isObject(patch.value)) return [ensure(target, {}), ...mapSteps(patch, target, scope)];
+
   const { expr, present } = valueIn(patch, scope);
   if (expr.type.kind === 'map' || (patch.isGiven && listMergeAt(patch, scope)))
     refuse('merging a whole map or list from a variable has no translation');
@@ -142,6 +157,7 @@ function listMergeAt({ path }: Input, scope: Scope): ListMerge | undefined {
   );
 }
 
+/** Merges the items into a list, or replaces it, as Kyverno does for the kind of the request. */
 function listSteps(patch: Input, list: Target, scope: Scope): readonly Step[] {
   const isOfAnyKind = scope.resources.some(({ kind }) => kind === '*') && list.expr.type.kind === 'dyn';
   const merge = isOfAnyKind ? undefined : listMergeAt(patch, scope);
@@ -163,17 +179,9 @@ function listSteps(patch: Input, list: Target, scope: Scope): readonly Step[] {
 
 function mergedItemSteps(items: readonly Input[], keys: MergeKeys, list: Target, scope: Scope): readonly Step[] {
   const [plain, anchored] = [items.filter(isPlainItem), items.filter((item) => !isPlainItem(item))];
-  const nested = (item: Input): readonly string[] =>
-    item
-      .entries()
-      .filter(([key, { value }]) => typeof value === 'object' && hasContent({ [key]: value }))
-      .map(([key]) => anchorOf(key).name);
-  if (
-    anchored.some((one) =>
-      items.some((other) => other !== one && nested(other).some((key) => nested(one).includes(key))),
-    )
-  )
+  if (anchored.some((item) => items.some((other) => other !== item && shareNestedField(item, other))))
     refuse('two items may patch the same field of one item: give each a rule of its own');
+
   const keyed = plain.map((item) => keyedSteps(item, keys, list, scope));
   // New items go to the front, after the updates that rely on the old indexes.
   const insertions = keyed.flatMap(({ insertion }) => insertion ?? []).toReversed();
@@ -184,13 +192,27 @@ function mergedItemSteps(items: readonly Input[], keys: MergeKeys, list: Target,
   ];
 }
 
-/** The element of a `foreach` over this very list, if the key is its own. It needs no search. */
-function currentElement(list: Target, field: string, key: Input, scope: Scope): Target | undefined {
-  const { expr } = valueIn(key, scope);
-  const turn = scope.loops.find((one) => runsOver(one.item, list) && same(expr, select(one.item, field)));
-  return turn && itemTarget(list, turn.index, known(turn.item));
+/** Whether two items write into the same map or list. Both would create it, and the second would empty it again. */
+function shareNestedField(first: Input, second: Input): boolean {
+  const nestedFields = (item: Input): readonly string[] =>
+    item
+      .entries()
+      .filter(([key, { value }]) => typeof value === 'object' && hasContent({ [key]: value }))
+      .map(([key]) => anchorOf(key).name);
+  return nestedFields(first).some((name) => nestedFields(second).includes(name));
 }
 
+/**
+ * Finds the item that a key such as `name: "{{ element.name }}"` selects, inside a `foreach` over this very list. That is
+ * the current element, so the list needs no search.
+ */
+function currentElement(list: Target, field: string, key: Input, scope: Scope): Target | undefined {
+  const { expr } = valueIn(key, scope);
+  const loop = scope.loops.find(({ item }) => runsOver(item, list) && same(expr, select(item, field)));
+  return loop && itemTarget(list, loop.index, known(loop.item));
+}
+
+/** Runs the steps for each item of the list that passes the filter. */
 function forItems(
   list: Target,
   filter: (item: Value) => Expr,
@@ -206,6 +228,7 @@ function anchoredSteps(patch: Input, list: Target, scope: Scope): readonly Step[
   const steps = (item: Target): readonly Step[] => mapSteps(patch, item, scope, ['name']);
   const element = currentElement(list, 'name', patch.at('(name)'), scope);
   if (element) return onlyIf(anchorsHold(patch, element, scope), steps(element));
+
   const isByElement = !isClosed(valueIn(patch.at('(name)'), scope).expr);
   if (!isByElement && /\{\{[^}]*element/.test(stringifyJson(patch.value)))
     patch.refuse('each turn of the `foreach` would patch all items: select one with `(name): "{{ element.name }}"`');
@@ -217,6 +240,8 @@ function anchoredSteps(patch: Input, list: Target, scope: Scope): readonly Step[
 /**
  * Merges an item into those with the same keys, or inserts it. In a list with two keys, Kyverno merges an item that lacks
  * the second one into no other, and inserts it only if none has its first key.
+ *
+ * In a list of strings, the item is its own key, and `field` is empty.
  */
 function keyedSteps(
   patch: Input,
@@ -238,7 +263,7 @@ function keyedSteps(
   if (element && bySecondKey.every(Boolean)) return { updates: steps(element) };
 
   const hasKey = (item: Value, name: string): Expr =>
-    satisfies(name === '' ? item : fieldOf(item, name), (one) => compare(one, '==', valueIn(keyAt(name), scope).expr));
+    satisfies(name === '' ? item : fieldOf(item, name), (key) => compare(key, '==', valueIn(keyAt(name), scope).expr));
   const hasKeys = (item: Value): Expr => and(...keys.map((name) => hasKey(item, name)));
   if (/^(env|initContainers)$/.test(String(patch.path.at(-2))))
     scope.note(`an item that is already in \`${patch.path.at(-2)}\` keeps its position; Kyverno moves it to the front`);

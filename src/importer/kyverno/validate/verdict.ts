@@ -1,4 +1,4 @@
-/** What `pattern`, `anyPattern`, `deny` and `foreach` say of a request (Kyverno pkg/engine/handlers/validation). */
+/** Translates `pattern`, `anyPattern`, `deny` and `foreach` into a verdict (Kyverno pkg/engine/handlers/validation). */
 
 import type { Input } from '../../input.ts';
 import { FALSE, node, TRUE } from '../../ir/expr.ts';
@@ -14,13 +14,15 @@ import { elementsOf, type Scope, withElement } from '../variables/scope.ts';
 import { expressionIn, variablesAreValid } from '../variables/variables.ts';
 import { anyOutcome, type Outcome, patternOutcome } from './pattern.ts';
 
+/** What a rule decides for a request, as tests in CEL. */
 export interface Verdict extends Outcome {
-  /** No variable fails. If one does, `allows` holds and the failure policy decides. */
+  /** Whether each variable can be evaluated. If one cannot, `allows` holds and the failure policy decides. */
   readonly valid: Expr;
 }
 
 export const FORMS = ['pattern', 'anyPattern', 'deny', 'foreach'] as const;
 
+/** The verdict where the preconditions hold. Elsewhere the request is allowed, and counts as skipped. */
 export function afterPreconditions(preconditions: Input, scope: Scope, verdict: Verdict): Verdict {
   const { valid, holds } = conditionsOf(preconditions, scope);
   // In a `foreach`, Kyverno skips an element whose preconditions fail to evaluate. Up to 1.17 that was an error for the
@@ -37,24 +39,28 @@ function isLastElement({ list, index }: Iteration): Expr {
   return compare(index, '==', node('operator', '-', [sizeOf(list), 1], NUMBER));
 }
 
-/** `element` is what patterns are compared with inside a `foreach`. */
+/** The verdict of `validate`, or of an entry of `foreach`. There, patterns are compared with `element`, if it is given. */
 export function verdictOf(input: Input, scope: Scope, element?: Expr): Verdict {
   const [form, other] = FORMS.filter((name) => input.at(name).isGiven);
   if (!form || other) return input.refuse(`expected one of ${FORMS.join(', ')}`);
   const body = input.at(form);
+
   if (form === 'foreach') {
     const verdicts = body.items().map((item) => loopVerdict(turnOf(item, scope, element)));
-    const all = (part: keyof Verdict): Expr => and(...verdicts.map((one) => one[part]));
+    const all = (part: keyof Verdict): Expr => and(...verdicts.map((verdict) => verdict[part]));
     return { valid: all('valid'), allows: all('allows'), skips: all('skips') };
   }
+
   if (form === 'deny') {
     const { valid, holds } = conditionsOf(body.fields(['conditions']).conditions, scope);
     return { valid, allows: not(holds), skips: not(valid) };
   }
+
   const patterns = form === 'pattern' ? [body] : body.items();
   const { allows, skips } = anyOutcome(
-    patterns.map((one) => patternOutcome(one, { expr: element ?? scope.pod, present: TRUE }, scope)),
+    patterns.map((pattern) => patternOutcome(pattern, { expr: element ?? scope.pod, present: TRUE }, scope)),
   );
+  // Kyverno compares no pattern with an object that is being deleted.
   const isDeleted = element ? FALSE : isOneOf(scope.operation, ['DELETE']);
   const valid = variablesAreValid(body, scope);
   return {
@@ -71,6 +77,7 @@ export interface Turn {
   readonly verdict: Verdict;
 }
 
+/** Reads an entry of `foreach`. Its list counts as empty if it is missing or cannot be evaluated. */
 export function turnOf(input: Input, outer: Scope, outerElement?: Expr): Turn {
   const { list, context, preconditions, elementScope } = input.fields([
     'list',
@@ -83,12 +90,14 @@ export function turnOf(input: Input, outer: Scope, outerElement?: Expr): Turn {
   // Only inside `{{ … }}` does `request.object` stand for the old object of a DELETE.
   const isGone = list.string().includes('request.object') ? isOneOf(outer.operation, ['DELETE']) : FALSE;
   const iteration = iterationOver(elementsOf({ expr, present: and(not(isGone), valid, present) }));
+
   const { item } = iteration;
   const scope = withContext(withElement(outer, iteration), context);
   const element = elementScope.boolean(/map|dyn|virtual/.test(item.type.kind)) ? item : outerElement;
   return { iteration, scope, verdict: afterPreconditions(preconditions, scope, verdictOf(input, scope, element)) };
 }
 
+/** Joins the verdicts of all elements. Those that are null are skipped. */
 function loopVerdict({ iteration, verdict }: Turn): Verdict {
   const { item } = iteration;
   const forAll = (test: Expr): Expr => not(inSomeTurn(iteration, and(known(item).present, not(assuming(TRUE, test)))));
