@@ -29,6 +29,7 @@ function messages(code: string, text: string): string {
     .join('\n');
 }
 const named = (text: string): string => /`([^`]*)`/.exec(text)?.[1] ?? '';
+const APPARMOR = 'container.apparmor.security.beta.kubernetes.io';
 
 it.each([
   ['a field of a Pod', configure(rule('pods'), 'enableServiceLinks: false'), 'spec.enableServiceLinks'],
@@ -57,6 +58,17 @@ it.each([
     patch(rule('pods'), '/spec/hostname', 'request.operation == "DELETE" ? [] : '),
     'spec.hostname',
   ],
+  [
+    'an AppArmor annotation',
+    adding(`/metadata/annotations/${APPARMOR}~1a`, '"b"'),
+    `metadata.annotations.${APPARMOR}/a`,
+  ],
+  [
+    'a computed AppArmor annotation',
+    adding(`/metadata/annotations/" + jsonpatch.escapeKey("${APPARMOR}/" + object.metadata.name) + "`, '"b"'),
+    'metadata.annotations.*',
+  ],
+  ['another annotation', adding('/metadata/annotations/" + object.metadata.name + "', '"b"'), ''],
   ['all tolerations', adding('/spec/tolerations', '[{"key": "a"}]'), 'spec.tolerations'],
   ['one more toleration', adding('/spec/tolerations/-', '{"key": "a"}'), ''],
   ['the first toleration', adding('/spec/tolerations', '[{"key": "a"}]', 'has(object.spec.tolerations) ? [] : '), ''],
@@ -83,6 +95,11 @@ it.each([
   ['Pods', check(rule('pods'), LABELS), true],
   ['everything', check(rule('"*"', '"*"'), LABELS), true],
   ['a custom resource', check(rule('things', 'UPDATE', 'example.com'), LABELS), true],
+  ['roles', check(rule('clusterroles'), LABELS), true],
+  ['a rule about the namespace', check(rule('pods'), "namespaceObject.metadata.name != 'default'"), true],
+  ['a rule about users', check(rule('pods'), "request.userInfo.username != 'a'"), false],
+  ['a test for both writes', check(rule('pods'), `!(request.operation in ['CREATE', 'UPDATE']) || ${LABELS}`), true],
+  ['a test for one of them', check(rule('pods'), `!(request.operation in ['CREATE']) || ${LABELS}`), false],
   ['only CREATE', check(rule('pods', 'CREATE'), LABELS), false],
   ['a subresource', check(rule('pods/resize'), LABELS), false],
   ['a look at the old object', check(rule('pods'), `oldObject != null || ${LABELS}`), false],

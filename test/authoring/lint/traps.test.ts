@@ -248,6 +248,19 @@ describe.each<readonly [string, readonly Row[]]>([
         'only where they are missing',
         patch('has(object.metadata.labels) ? [] : [JSONPatch{op: "add", path: "/metadata/labels", value: {"a": "b"}}]'),
       ],
+      [
+        'a list of each container',
+        patch(
+          'object.spec.containers.transformList(i, c, JSONPatch{op: "add", path: "/spec/containers/" + string(i) + "/args", value: ["a"]})',
+        ),
+        'this replaces all of `spec.containers[].args` where the object has it already',
+      ],
+      [
+        'only of the containers that lack it',
+        patch(
+          'object.spec.containers.transformList(i, c, !has(c.args), JSONPatch{op: "add", path: "/spec/containers/" + string(i) + "/args", value: ["a"]})',
+        ),
+      ],
     ],
   ],
   [

@@ -1,6 +1,6 @@
 /** Mutations that fail or delete. */
 import { fieldsAt, isTested, mayBeAbsent } from './field-presence.ts';
-import type { Trap } from './trap.ts';
+import type { Trap, TrapPolicy } from './trap.ts';
 import { writtenFields } from './written-fields.ts';
 
 /** RFC 6902: the parent of an added member must exist. */
@@ -39,12 +39,14 @@ export const missingParent: Trap = {
 export const replacedMap: Trap = {
   code: 'replaced-map',
   find: (policy) =>
-    writtenFields(policy.expressions).flatMap(({ expression, node, steps, patch, value }) => {
+    writtenFields(policy.expressions).flatMap(({ expression, node, steps: written, patch, value, missing }) => {
+      const steps = withComputedIndexes(written, policy);
       const field = steps.join('.');
       const isWhole = !patch?.appends && (value?.kind === 'map' || value?.kind === 'list') && !field.endsWith('[]');
       const types = fieldsAt(steps, policy).map(({ type }) => type.kind);
       const isCollection = types.length > 0 && types.every((kind) => kind === 'map' || kind === 'list');
-      if (patch?.op !== 'add' || !isWhole || !isCollection || isTested(field, policy, expression)) return [];
+      if (patch?.op !== 'add' || !isWhole || !isCollection) return [];
+      if (missing || isTested(field, policy, expression)) return [];
       return [
         {
           place: { expression, node },
@@ -54,6 +56,16 @@ export const replacedMap: Trap = {
       ];
     }),
 };
+
+/** A computed step below a list is an index: `containers`, `*` gives `containers[]`. */
+function withComputedIndexes(steps: readonly string[], policy: TrapPolicy): readonly string[] {
+  const joined: string[] = [];
+  for (const step of steps) {
+    const isIndex = step === '*' && fieldsAt(joined, policy).some(({ type }) => type.kind === 'list');
+    joined.push(isIndex ? `${joined.pop()}[]` : step);
+  }
+  return joined;
+}
 
 /** Many other maps and lists are atomic, such as `nodeSelector`, and an ApplyConfiguration fails for those. */
 function isMerged(field: string): boolean {

@@ -32,6 +32,7 @@ export const immutableUpdate: Trap = {
     return Object.entries(IMMUTABLE).flatMap(([resource, immutable]) => {
       const isRefused = (field: WrittenField): boolean =>
         immutable.test(field.steps.join('.')) ||
+        (resource === 'pods' && setsAppArmor(field)) ||
         (resource === 'pods' && replacesTolerations(field) && !isTested(TOLERATIONS, policy, field.expression));
       const fields = written.filter(
         (field) => isRefused(field) && !selectsItem(field) && hasField(resource, field, policy),
@@ -47,15 +48,26 @@ export const immutableUpdate: Trap = {
   },
 };
 
-/** What an import writes for a rule that also matches DELETE. Neither tells a creation from an update. */
-const ABOUT_DELETION =
-  /request\.operation\s*==\s*["']DELETE["']\s*\?\s*oldObject\b|request\.operation\s*[!=]=\s*["']DELETE["']/g;
+/** What imports write for a rule that also matches DELETE. None tells a creation from an update. */
+const ABOUT_DELETION = [
+  /request\.operation\s*==\s*["']DELETE["']\s*\?\s*oldObject\b/g,
+  /request\.operation\s*[!=]=\s*["']DELETE["']/g,
+  /request\.operation\s+in\s*\[\s*["']CREATE["'],\s*["']UPDATE["']\s*\]/g,
+];
 
 /** Whether a policy can treat the update of an older object differently from a creation. */
 function tellsUpdatesApart({ expressions }: TrapPolicy): boolean {
-  return expressions.some(({ source }) =>
-    /\boldObject\b|\brequest\.operation\b/.test(source.replace(ABOUT_DELETION, '')),
-  );
+  return expressions.some(({ source }) => {
+    const rest = ABOUT_DELETION.reduce((text, pattern) => text.replace(pattern, ''), source);
+    return /\boldObject\b|\brequest\.operation\b/.test(rest);
+  });
+}
+
+/** A Pod's AppArmor annotations are immutable. Each key ends with the name of a container, so it is mostly computed. */
+function setsAppArmor({ steps, expression }: WrittenField): boolean {
+  const [top, map, key] = steps;
+  if (top !== 'metadata' || map !== 'annotations' || key === undefined) return false;
+  return (key === '*' ? expression.source : key).includes('container.apparmor.security.beta.kubernetes.io');
 }
 
 const TOLERATIONS = 'spec.tolerations';
@@ -131,14 +143,24 @@ const FINALIZED = [
   'ingresses.networking.k8s.io',
 ];
 
+/** Operators put finalizers on these, and Argo CD prunes them by a foreground deletion. */
+const FINALIZED_BY_TOOLS = [
+  ...['secrets', 'serviceaccounts', 'networkpolicies.networking.k8s.io', 'poddisruptionbudgets.policy'],
+  ...['roles', 'rolebindings', 'clusterroles', 'clusterrolebindings'].map(
+    (name) => `${name}.rbac.authorization.k8s.io`,
+  ),
+  'storageclasses.storage.k8s.io',
+];
+
 export const blockedFinalizers: Trap = {
   code: 'blocks-finalizers',
   find: (policy) => {
-    if (policy.document.kind !== 'ValidatingAdmissionPolicy' || fieldsRead(policy).length === 0) return [];
+    const judgesObjects = fieldsRead(policy).length > 0 || mentions(policy, /\bnamespaceObject\b/);
+    if (policy.document.kind !== 'ValidatingAdmissionPolicy' || !judgesObjects) return [];
     if (tellsUpdatesApart(policy) || mentions(policy, /\bdeletionTimestamp\b/)) return [];
     const bindings = policy.bindings.filter(({ validationActions }) => validationActions?.includes('Deny'));
     if (bindings.length === 0) return [];
-    const [place] = [...FINALIZED, ...customResourcesOf(policy)]
+    const [place] = [...FINALIZED, ...FINALIZED_BY_TOOLS, ...customResourcesOf(policy)]
       .map((one) => covering({ ...policy, bindings }, one, 'UPDATE'))
       .filter(Boolean);
     if (!place) return [];
