@@ -108,6 +108,17 @@ describe('a mutation for autoscaling/v2', () => {
   });
 });
 
+it.each([
+  ['groups: [example.com], versions: [v2], kinds: [Widget]', 'Exact'],
+  ['groups: [autoscaling], versions: [v2], kinds: [HorizontalPodAutoscaler]', 'Exact'],
+  ['groups: [autoscaling], versions: [v1, v2], kinds: [HorizontalPodAutoscaler]', undefined],
+])('a Gatekeeper mutator for %s gets the matchPolicy %s', (target, matchPolicy) => {
+  const spec = `applyTo: [{${target}}], location: spec.minReplicas, parameters: {assign: {value: 2}}`;
+  const { policies } = importOf(document('mutations.gatekeeper.sh/v1', 'Assign', spec));
+
+  expect(policies[0].policy.spec.matchConstraints.matchPolicy).toBe(matchPolicy);
+});
+
 const MIRROR = `mutate: {foreach: [{list: request.object.spec.containers, patchStrategicMerge: {spec: {containers: [
   {name: "{{ element.name }}", image: "{{ regex_replace_all('^docker.io/(.*)$', element.image, 'mirror/$1') }}"}]}}}]}`;
 const COPY = 'mutate: {patchStrategicMerge: {metadata: {labels: {place: "{{ request.namespace }}"}}}}';

@@ -6,19 +6,25 @@ import type { Entry } from '../entry.ts';
 import { unique } from '../kinds.ts';
 import { isMutatingPolicy } from '../native.ts';
 import { withNeedsPatch } from './needs-patch.ts';
-import { withOtherVersions } from './other-versions.ts';
+import { withNamedVersionsOnly, withOtherVersions } from './other-versions.ts';
 import { withoutVainPatches } from './vain-patches.ts';
 
+/** Gives each mutating policy of an entry its versions and `posternNeedsPatch`, and skips its patches of missing fields. */
 export function withPatchesChecked(entry: Entry): Entry {
   const notes = [...entry.notes];
-  const policies = entry.policies.map((one) => {
-    if (!isMutatingPolicy(one)) return one;
+  const note = (text: string): void => void notes.push(text);
+  const isGatekeeper = entry.source.manifest.apiVersion.startsWith('mutations.gatekeeper.sh/');
+
+  const policies = entry.policies.map((native) => {
+    if (!isMutatingPolicy(native)) return native;
+
+    const translated = objectAt(native.policy, 'spec') ?? {};
+    const versioned = isGatekeeper ? withNamedVersionsOnly(translated) : withOtherVersions(translated, note);
     // The variable comes first: it cannot look into the filter that skips a patch.
-    const translated = withOtherVersions(objectAt(one.policy, 'spec') ?? {}, (text) => notes.push(text));
-    const promising = withNeedsPatch(translated);
-    const isUsable = promising === translated || lastVariableCompiles({ ...one.policy, spec: promising });
-    const spec = withoutVainPatches(isUsable ? promising : translated, (text) => notes.push(text));
-    return { ...one, policy: { ...one.policy, spec } };
+    const withVariable = withNeedsPatch(versioned);
+    const isUsable = withVariable === versioned || lastVariableCompiles({ ...native.policy, spec: withVariable });
+    const spec = withoutVainPatches(isUsable ? withVariable : versioned, note);
+    return { ...native, policy: { ...native.policy, spec } };
   });
   return { ...entry, policies, notes: unique(notes) };
 }
@@ -27,5 +33,5 @@ export function withPatchesChecked(entry: Entry): Entry {
 function lastVariableCompiles(policy: JsonObject): boolean {
   const field = `spec.variables[${objectsAt(objectAt(policy, 'spec'), 'variables').length - 1}].expression`;
   const { diagnostics } = compilePolicies(manifestOf(policy).documents);
-  return !diagnostics.some((one) => one.severity === 'error' && one.field === field);
+  return !diagnostics.some((diagnostic) => diagnostic.severity === 'error' && diagnostic.field === field);
 }

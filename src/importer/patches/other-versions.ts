@@ -3,6 +3,7 @@
  * `autoscaling/v1`. The API server converts what a webhook has patched, but not what a native policy has.
  */
 import { unnamedVersions } from '#authoring/lint';
+import { BUILTIN_GROUPS } from '#compiler/compile';
 import { apiVersionOf, type MatchResources } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringifyJson } from '#engine/values';
 import type { Note } from '../input.ts';
@@ -38,4 +39,21 @@ export function withOtherVersions(spec: JsonObject, note: Note): JsonObject {
       `a ${sent.kind} that a client sends as ${apiVersionOf(sent)} is admitted without the patch, because only a webhook's patch can be converted`,
     );
   return { ...spec, matchConstraints: { ...constraints, matchPolicy: 'Exact' } };
+}
+
+/**
+ * Returns the `spec` of the policy for a Gatekeeper mutator. Gatekeeper gets each object in the version that the client
+ * sent, so it leaves alone the versions that `applyTo` does not name. A custom resource can always have further ones.
+ */
+export function withNamedVersionsOnly(spec: JsonObject): JsonObject {
+  const constraints = objectAt(spec, 'matchConstraints') ?? {};
+  // INVARIANT: the import has written these rules.
+  const { resourceRules = [] } = constraints as MatchResources;
+  const namesCustomVersion = resourceRules.some(
+    ({ apiGroups = [], apiVersions = [] }) =>
+      !apiVersions.includes('*') && apiGroups.some((group) => !BUILTIN_GROUPS.has(group)),
+  );
+
+  const hasOtherVersions = namesCustomVersion || unnamedVersions({ resourceRules }).length > 0;
+  return hasOtherVersions ? { ...spec, matchConstraints: { ...constraints, matchPolicy: 'Exact' } } : spec;
 }

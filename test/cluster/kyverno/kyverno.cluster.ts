@@ -1,11 +1,10 @@
 /** `npm run compare:kyverno`: the steps of docs/guides/migration.md, with the same requests under a running Kyverno and under its import. */
-import { Agent, request } from 'node:https';
-import { text as readText } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startWithControllers } from '../harness/controllers.ts';
 import { listOf, openProject } from '../harness/project.ts';
 import { BEFORE, live, STEPS } from './lifecycle.ts';
 import { NAMES, POLICIES } from './policies.ts';
+import { senderFor } from './sender.ts';
 import { startKyverno } from './start.ts';
 
 /** The policies that differ in the rollout, each with the note in which the import says so. */
@@ -62,23 +61,3 @@ it.runIf(process.env['POSTERN_COMPARE_KYVERNO'])(
     }
   },
 );
-
-/** Every user may do everything; `node` is also in the group that Kyverno excludes. */
-function senderFor({ url, certificate }) {
-  const agent = new Agent({ keepAlive: true, ca: certificate });
-  onTestFinished(() => agent.destroy());
-  return (method, path, body, user = 'admin') =>
-    new Promise((resolve, reject) => {
-      const headers = {
-        authorization: 'Bearer admin',
-        'content-type': method === 'PATCH' ? 'application/json-patch+json' : 'application/json',
-        'impersonate-user': user,
-        'impersonate-group': ['system:masters', ...(user === 'node' ? ['system:nodes'] : [])],
-      };
-      request(`${url}/${path}`, { method, agent, headers }, async (response) =>
-        resolve({ status: response.statusCode, text: await readText(response) }),
-      )
-        .on('error', reject)
-        .end(JSON.stringify(body));
-    });
-}

@@ -14,7 +14,9 @@ import { CONTROLLERS_VERSION } from '../harness/controllers.ts';
 import { listOf, openProject, openShell } from '../harness/project.ts';
 import { startVersion } from '../harness/releases.ts';
 import { allowReadingOriginals } from './kinds.ts';
+import { answersTo, DEFINITIONS, GATEKEEPER_RULE, ROUNDS } from './odd-requests.ts';
 import { GATEKEEPER_POLICIES, GATEKEEPER_TEMPLATES, KYVERNO_POLICIES, NAMESPACES, OBJECTS } from './scanned.ts';
+import { senderFor } from './sender.ts';
 import { startKyverno } from './start.ts';
 import { startGatekeeper, startKyvernoController } from './start-scans.ts';
 
@@ -179,5 +181,53 @@ withEngines(
 
     expect(answers.filter((answer) => !answer.includes('no team'))).toEqual([]);
     expect(answers.length).toBeGreaterThan(20);
+  },
+);
+
+withEngines(
+  'each version of a kind, and each `foreach`, gets the verdict of its original (the same)',
+  OPTIONS,
+  async () => {
+    const { cluster, soon, apply } = await clusterWith((started) => startGatekeeper(started, GATEKEEPER_RULE));
+    await apply(DEFINITIONS);
+    const uninstall = await startKyverno(cluster);
+    const send = senderFor(cluster);
+    const { run, declare } = await openProject({ prod: cluster });
+    await declare({ prod: { failClosed: true, timeoutSeconds: 30 } });
+
+    const originalAnswers = [];
+    for (const [round, cases] of ROUNDS.entries()) {
+      const policies = cases.map(({ policy }) => policy);
+      await apply(policies);
+      const untilEachActs = async () => {
+        const answers = await answersTo(cases, send);
+        for (const [name, ofCase] of Object.entries(answers))
+          expect(ofCase.join(), name).toMatch(/patched|denied by a policy/);
+        return answers;
+      };
+      originalAnswers.push(await vi.waitFor(untilEachActs, { ...PATIENT, timeout: 150_000 }));
+
+      await run(`postern import --context prod --out ../round-${round}`);
+      await soon(['delete', '--ignore-not-found', '-f', '-'], listOf(policies));
+    }
+    await uninstall();
+
+    const verdicts = (answers) => answers.map((answer) => answer.replace('patched', 'admitted'));
+    for (const [round, cases] of ROUNDS.entries()) {
+      await run(`rm -r policies; cp -r ../round-${round} policies; postern sync --allow-any-loss`);
+      const answers = await answersTo(cases, send);
+
+      for (const { name, skipsOtherVersion } of cases) {
+        const compared = skipsOtherVersion ? verdicts : (all) => all;
+        expect.soft(compared(answers[name]), name).toEqual(compared(originalAnswers[round][name]));
+      }
+    }
+
+    // An import of 0.9.0 has no `matchPolicy: Exact`. `lint` names it, and the API server agrees.
+    await run(`rm -r policies; cp -r ../round-0 policies
+    sed -i '/matchPolicy: Exact/d' policies/kyverno-scaler-spec*/*.yaml
+    postern sync --allow-any-loss`);
+    expect((await answersTo(ROUNDS[0], send))['kyverno-scaler-spec'][0]).toContain('unknown conversion');
+    expect((await run('postern lint')).match(/warning\[unknown-conversion\]/g)).toHaveLength(1);
   },
 );

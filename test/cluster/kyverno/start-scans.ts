@@ -46,36 +46,40 @@ export async function startKyvernoController(cluster, name, flags = {}) {
   });
 }
 
-/** Gatekeeper with its audit, and with its mutating webhook for Services. Resolves to how to stop it. */
-export async function startGatekeeper(cluster) {
+const NEW_SERVICES = { apiGroups: [''], apiVersions: ['*'], operations: ['CREATE'], resources: ['services'] };
+
+/** Gatekeeper with its audit, and with its webhooks for the requests of one rule. Resolves to how to stop it. */
+export async function startGatekeeper(cluster, rule = NEW_SERVICES) {
   const source = await moduleProgram(inject('programs'), GATEKEEPER, console.log);
   await define(cluster, join(source, GATEKEEPER.definitions));
 
   const port = String(await freePort());
-  const webhook = {
-    name: 'mutation.gatekeeper.sh',
-    admissionReviewVersions: ['v1'],
-    sideEffects: 'None',
-    clientConfig: {
-      url: `https://127.0.0.1:${port}/v1/mutate`,
-      caBundle: (await readFile(join(dirname(cluster.kubeconfig), 'tls.crt'))).toString('base64'),
-    },
-    namespaceSelector: { matchExpressions: [{ key: 'admission.gatekeeper.sh/ignore', operator: 'DoesNotExist' }] },
-    rules: [{ apiGroups: [''], apiVersions: ['*'], operations: ['CREATE'], resources: ['services'] }],
-  };
-  const configuration = {
+  const caBundle = (await readFile(join(dirname(cluster.kubeconfig), 'tls.crt'))).toString('base64');
+  const configurations = [
+    ['MutatingWebhookConfiguration', 'mutation.gatekeeper.sh', 'mutate'],
+    ['ValidatingWebhookConfiguration', 'validation.gatekeeper.sh', 'admit'],
+  ].map(([kind, name, path]) => ({
     apiVersion: 'admissionregistration.k8s.io/v1',
-    kind: 'MutatingWebhookConfiguration',
+    kind,
     metadata: { name: 'gatekeeper' },
-    webhooks: [webhook],
-  };
-  await cluster.kubectl(['create', '-f', '-'], listOf([GATEKEEPER.objects(), configuration]));
+    webhooks: [
+      {
+        name,
+        admissionReviewVersions: ['v1'],
+        sideEffects: 'None',
+        clientConfig: { url: `https://127.0.0.1:${port}/v1/${path}`, caBundle },
+        namespaceSelector: { matchExpressions: [{ key: 'admission.gatekeeper.sh/ignore', operator: 'DoesNotExist' }] },
+        rules: [rule],
+      },
+    ],
+  }));
+  await cluster.kubectl(['create', '-f', '-'], listOf([GATEKEEPER.objects(), configurations]));
 
   await mkdir(join(dirname(cluster.kubeconfig), 'audit'));
   return start(cluster, GATEKEEPER, {
     ...GATEKEEPER.flags,
     port,
-    operation: 'audit,status,generate,mutation-webhook,mutation-status',
+    operation: 'audit,status,generate,webhook,mutation-webhook,mutation-status',
     'audit-interval': '10',
     'audit-match-kind-only': 'true',
     'api-cache-dir': 'audit',
