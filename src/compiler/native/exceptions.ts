@@ -101,7 +101,8 @@ const NAME_TO_COME =
  * are those that the exceptions name.
  *
  * - `byName`: whether the request's resource and name may identify the object. That holds for a subresource with a
- *   kind of its own, such as `deployments/scale`, and for a claim, unless just anybody creates it.
+ *   kind of its own, such as `deployments/scale`. It also holds for a PersistentVolumeClaim, but on CREATE only for one
+ *   from the StatefulSet controller or from a backup.
  * - `claimed`: `{meta, ref}` for the new and the old object, if it names a controller (`ref`).
  * - `owners`: those of `claimed` whose controller is known to create this kind.
  * - `ids`: `<kind>/<name>` of the object and of the workloads above it. A Deployment's Pod has `Pod/web-5d9c-x2x4z`,
@@ -124,17 +125,25 @@ function objectVariables(kinds: readonly string[], isMutating: boolean): Readonl
     `owners.filter(o, o.ref.kind == '${owner}').map(o, [string(o.ref.name), ${suffix}])` +
     `.map(p, p[1] != '' && p[0].endsWith(p[1]), '${workload}/' + p[0].substring(0, size(p[0]) - size(p[1])))`;
 
+  // k8s: the requests that delete a collection have no name
+  const nameInObject = `string(dyn(oldObject).?metadata.?name.orValue(${isMutating ? NAME_TO_COME : "''"}))`;
+
+  const isTrustedClaim =
+    `request.operation != 'CREATE' || request.userInfo.?username.orValue('') in ${literalText(CLAIM_CREATORS)}` +
+    (kinds.includes('StatefulSet') ? ` || ${hasLabel(literalText(RESTORE_LABEL))}` : '');
+  const isOtherSubresource = "request.?subResource.orValue('') != '' && kind != 'Pod'";
+
+  const hasController =
+    'o != null && o.?metadata.?ownerReferences.orValue(null) != null && ' +
+    `o.metadata.ownerReferences.exists(${controller})`;
+  const withController = `{'meta': dyn(o.metadata), 'ref': dyn(o.metadata.ownerReferences.filter(${controller})[0])}`;
+  const isUnknownController = `o.ref.kind in ${literalText(kinds.filter(hasUnknownController))}`;
   const id = "string(o.ref.kind) + '/' + string(o.ref.name)";
   return {
     kind: 'request.kind.kind',
-    name: `has(request.name) && request.name != '' ? request.name : string(dyn(oldObject).?metadata.?name.orValue(${isMutating ? NAME_TO_COME : "''"}))`,
-    byName:
-      `kind == 'PersistentVolumeClaim' ? request.operation != 'CREATE' || request.userInfo.?username.orValue('') in ${literalText(CLAIM_CREATORS)}` +
-      (kinds.includes('StatefulSet') ? ` || ${hasLabel(literalText(RESTORE_LABEL))}` : '') +
-      " : request.?subResource.orValue('') != '' && kind != 'Pod'",
-    claimed:
-      `[dyn(object), dyn(oldObject)].filter(o, o != null && o.?metadata.?ownerReferences.orValue(null) != null && o.metadata.ownerReferences.exists(${controller}))` +
-      `.map(o, {'meta': dyn(o.metadata), 'ref': dyn(o.metadata.ownerReferences.filter(${controller})[0])})`,
+    name: `has(request.name) && request.name != '' ? request.name : ${nameInObject}`,
+    byName: `kind == 'PersistentVolumeClaim' ? ${isTrustedClaim} : ${isOtherSubresource}`,
+    claimed: `[dyn(object), dyn(oldObject)].filter(o, ${hasController}).map(o, ${withController})`,
     owners: `claimed.filter(o, o.ref.kind + '/' + kind in ${literalText(ownerChildPairs)})`,
     ids: [
       `[kind + '/' + name] + owners.map(o, ${id})`,
@@ -150,7 +159,7 @@ function objectVariables(kinds: readonly string[], isMutating: boolean): Readonl
       ),
       ...restoredIds(kinds),
     ].join(' +\n'),
-    trusted: `ids + claimed.map(o, o.ref.kind in ${literalText(kinds.filter(hasUnknownController))} && !(kind in ${literalText(NEVER_INHERITING)}), ${id})`,
+    trusted: `ids + claimed.map(o, ${isUnknownController} && !(kind in ${literalText(NEVER_INHERITING)}), ${id})`,
     pods: `${nameIn(['pods'])} + owners.map(o, o.ref.kind == 'Pod', string(o.ref.name))`,
     persistentvolumeclaims: nameIn(['persistentvolumeclaims']),
   };

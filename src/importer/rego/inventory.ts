@@ -106,10 +106,12 @@ export function inventoryObjects(
 ): Flow<Found> {
   const [namespace, version, kind, ...nameSteps] = isNamespaced ? steps : [fromJson(''), ...steps];
   const fits = (step: InventoryStep, text: string): Expr => (step ? equal(step, fromJson(text)) : literal(true));
+
   const branches = candidateKinds(inventory, stringIn(version), stringIn(kind)).map((candidate) =>
     provided(and(fits(version, candidate.apiVersion), fits(kind, candidate.kind)), () => {
       const target = listable(candidate, inventory);
       if (target?.namespaced !== isNamespaced) return NONE;
+
       if (target.resource === 'secrets') refuse('Secrets cannot be looked up');
       // The function would get the right to read each custom resource that Gatekeeper syncs, whether the rule is about
       // it or not.
@@ -118,28 +120,46 @@ export function inventoryObjects(
           `the request chooses the kind in \`data.inventory\`, which is only translated for built-in kinds: import it with a Config that lacks ${target.kind}`,
         );
 
-      const keysOf = (where: Value, ...name: readonly Value[]): readonly Value[] =>
-        [where, fromJson(target.apiVersion), fromJson(target.kind), ...name].slice(isNamespaced ? 0 : 1);
-      const objects = (name: InventoryStep): Flow<Expr> =>
-        bind(namespaceOf(namespace, isNamespaced), (where) =>
-          objectsOf(target, where, name, nameSteps.length > 0 ? loopOptions : { precision: 'members' }),
-        );
-
-      if (nameSteps.length > 0)
-        return mapLeaves(objects(nameSteps[0]), (object) => ({
-          keys: keysOf(metadataField(object, 'namespace'), metadataField(object, 'name')),
-          value: computed(object),
-        }));
-
-      const entries = (): Flow<Entry> =>
-        mapLeaves(objects(undefined), (object) => ({ key: metadataField(object, 'name'), value: computed(object) }));
-      const lookUp = (name: Value): Flow<Value> => mapLeaves(objects(name), computed);
-      const value: Value = { kind: 'collection', shape: 'object', entries, lookUp };
-      return when(exists(entries()), single({ keys: keysOf(namespace ?? fromJson('')), value }));
+      return nameSteps.length > 0
+        ? eachObject(target, namespace, nameSteps[0], loopOptions)
+        : objectsByName(target, namespace);
     }),
   );
-
   return all(branches);
+}
+
+/** Builds a solution for each object of a kind that has this namespace and name. */
+function eachObject(
+  target: Listable,
+  namespace: InventoryStep,
+  name: InventoryStep,
+  options: LoopOptions,
+): Flow<Found> {
+  return mapLeaves(objectsIn(target, namespace, name, options), (object) => ({
+    keys: [...keysToKind(target, metadataField(object, 'namespace')), metadataField(object, 'name')],
+    value: computed(object),
+  }));
+}
+
+/** Builds the map of a kind's objects by name, under the test that there is one. */
+function objectsByName(target: Listable, namespace: InventoryStep): Flow<Found> {
+  const objects = (name: InventoryStep): Flow<Expr> => objectsIn(target, namespace, name, { precision: 'members' });
+  const entries = (): Flow<Entry> =>
+    mapLeaves(objects(undefined), (object) => ({ key: metadataField(object, 'name'), value: computed(object) }));
+  const lookUp = (name: Value): Flow<Value> => mapLeaves(objects(name), computed);
+
+  const value: Value = { kind: 'collection', shape: 'object', entries, lookUp };
+  return when(exists(entries()), single({ keys: keysToKind(target, namespace ?? fromJson('')), value }));
+}
+
+/** Returns the keys that lead to a kind. Those of a cluster-scoped one have no namespace. */
+function keysToKind({ namespaced, apiVersion, kind }: Listable, namespace: Value): readonly Value[] {
+  return [...(namespaced ? [namespace] : []), fromJson(apiVersion), fromJson(kind)];
+}
+
+/** Like `objectsOf`, for a namespace that is still a step of the reference. */
+function objectsIn(target: Listable, namespace: InventoryStep, name: InventoryStep, options: LoopOptions): Flow<Expr> {
+  return bind(namespaceOf(namespace, target.namespaced), (where) => objectsOf(target, where, name, options));
 }
 
 /**

@@ -59,43 +59,46 @@ const MULTIPLES: readonly (readonly [string, bigint])[] = [...'kmgtpe'].flatMap(
 ]);
 
 /**
- * Translates `units.parse_bytes` (`isBytes`) or `units.parse`. `units.parse_bytes` takes `1.5GiB` in any case, and
- * drops the fraction of a byte. In `units.parse`, `m` is a thousandth. Both ignore quotes in the text.
+ * Translates `units.parse_bytes` (`isBytes`) or `units.parse`. The first takes `1.5GiB` in any case, and drops the
+ * fraction of a byte. In the second, `m` is a thousandth. Both ignore quotes, and are undefined for any other text.
  */
 function parseUnits(given: Expr, isBytes: boolean, note: Note): Flow<Value> {
   const pattern = `^${DECIMAL}([kmgtpeKMGTPE][iI]?${isBytes ? '[bB]?' : ''})?$`;
   const known = constant(given)?.replaceAll('"', '');
-  if (known !== undefined) {
-    if (!new RegExp(pattern).test(known)) return NONE;
-
-    const [, amount = '', unit = ''] = /^(.*?)([a-z]*)$/i.exec(known) ?? [];
-    const multiple = new Map(MULTIPLES).get(unit.toLowerCase().replace('b', '')) ?? 1n;
-    const isMilli = !isBytes && unit === 'm';
-    const factor = constantExpr(normalizeInt(isMilli ? 1000n : multiple));
-    return mapLeaves(arithmetic(exactNumber(amount), isMilli ? '/' : '*', factor, note), (total) =>
-      computed(isBytes ? rounded(total, Math.trunc) : total),
-    );
-  }
+  if (known !== undefined) return new RegExp(pattern).test(known) ? constantAmount(known, isBytes, note) : NONE;
 
   note(ROUNDING);
   const text = given.type.isQuantity ? given : method(given, 'replace', STRING, '"', '');
+  return when(method(text, 'matches', BOOL, pattern), single(computed(computedAmount(text, isBytes))));
+}
+
+/** Multiplies the number in a valid constant by its unit. */
+function constantAmount(text: string, isBytes: boolean, note: Note): Flow<Value> {
+  const [, amount = '', unit = ''] = /^(.*?)([a-z]*)$/i.exec(text) ?? [];
+  const multiple = new Map(MULTIPLES).get(unit.toLowerCase().replace('b', '')) ?? 1n;
+  const isMilli = !isBytes && unit === 'm';
+  const factor = constantExpr(normalizeInt(isMilli ? 1000n : multiple));
+
+  return mapLeaves(arithmetic(exactNumber(amount), isMilli ? '/' : '*', factor, note), (total) =>
+    computed(isBytes ? rounded(total, Math.trunc) : total),
+  );
+}
+
+/** Builds the same for a valid text of the request, with the unit looked up in the variable `multiples`. */
+function computedAmount(text: Expr, isBytes: boolean): Expr {
   const rows = [['', 1n] as const, ...MULTIPLES].map(
     ([unit, factor]) => [unit, constantExpr(double(Number(factor)))] as const,
   );
   const multiples = named('multiples', typed(mapOf(rows), { kind: 'map', item: DOUBLE }));
-  const unit = method(method(text, 'lowerAscii', STRING), 'find', STRING, '[a-z]*$');
-  const amount = call('double', DOUBLE, method(text, 'find', STRING, `^${DECIMAL}`));
 
-  const total = node(
-    'operator',
-    '*',
-    [amount, select(multiples, isBytes ? method(unit, 'replace', STRING, 'b', '') : unit)],
-    DOUBLE,
-  );
+  const suffix = method(method(text, 'lowerAscii', STRING), 'find', STRING, '[a-z]*$');
+  const unit = isBytes ? method(suffix, 'replace', STRING, 'b', '') : suffix;
+  const amount = call('double', DOUBLE, method(text, 'find', STRING, `^${DECIMAL}`));
+  const total = node('operator', '*', [amount, select(multiples, unit)], DOUBLE);
+  if (isBytes) return call('int', INTEGER, total);
 
   const milli = node('operator', '/', [amount, constantExpr(double(1000))], DOUBLE);
-  const result = isBytes ? call('int', INTEGER, total) : choose(method(text, 'endsWith', BOOL, 'm'), milli, total);
-  return when(method(text, 'matches', BOOL, pattern), single(computed(typed(result, isBytes ? INTEGER : DOUBLE))));
+  return typed(choose(method(text, 'endsWith', BOOL, 'm'), milli, total), DOUBLE);
 }
 
 /** Rounds a constant. Any other expression is returned as it is. */

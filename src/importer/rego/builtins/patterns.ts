@@ -91,8 +91,11 @@ function globSource(glob: string, delimiters: string): string {
   const nonDelimiter = delimiters === '' ? '.' : `[^${escapedInClass(delimiters)}]`;
   let depth = 0;
   const source = glob.replace(/\*\*|\\.|\[!?(?:\w-\w|\w+)\]|./gsu, (part) => {
-    if (part === '{' || (part === '}' && depth > 0)) depth += part === '{' ? 1 : -1;
+    // `depth` counts the open braces. A bracket, a closing brace or a backslash by itself is not valid.
+    if (part === '{') depth++;
+    else if (part === '}' && depth > 0) depth--;
     else if (/^[[\]}\\]$/.test(part)) refuse(`the glob \`${glob}\` has no translation`);
+
     if (part.startsWith('[')) return part.replace('[!', '[^');
     const special = {
       '**': '.*',

@@ -204,10 +204,17 @@ function inInventory(
 
   // The reference ends above the kind.
   const isPart = steps.length < missingKeys - 1;
-  if (!/^(?:namespace|cluster)$/.test(area ?? '') || known.length + steps.length < 2 || (isPart && steps.some(isOpen)))
+  const hasArea = area === 'namespace' || area === 'cluster';
+  const endsAtArea = known.length + steps.length < 2;
+  if (!hasArea || endsAtArea || (isPart && steps.some(isOpen)))
     refuse('a reference to `data.inventory` must go as far as the kind, or name one namespace or version');
-  if (steps.length < missingKeys && missingKeys === 4 && steps.slice(0, 1).some(isOpen))
+
+  // Four keys are missing only if the first step is the namespace.
+  const loopsOverNamespaces = missingKeys === 4 && steps.slice(0, 1).some(isOpen);
+  if (loopsOverNamespaces && steps.length < missingKeys)
     refuse('a reference to all namespaces of `data.inventory` must go as far as the name');
+
+  // Evaluate the steps that are given, find the objects, bind the open steps to their keys, and follow the path on.
   const given = steps.filter((step) => !isOpen(step));
   const { inventory } = start.evaluator;
   return bind(
