@@ -1,4 +1,10 @@
-/** Autogen: a rule for Pods also applies to the Pod templates of workloads (Kyverno pkg/autogen and pkg/cel/autogen). */
+/**
+ * Translates Kyverno's *autogen*: a rule for Pods also applies to the Pod templates of workloads (Kyverno pkg/autogen
+ * and pkg/cel/autogen).
+ *
+ * Kyverno generates a copy of the rule for workloads. Here one policy matches both, and reads the Pod through
+ * `podTemplate`: a rule's `spec.hostNetwork` becomes `variables.pod.spec.hostNetwork`.
+ */
 
 import {
   authoredAnnotations,
@@ -21,7 +27,8 @@ import { kindIsOneOf, type MatchedRequest } from '../request.ts';
 import { builtinType } from '../schemas.ts';
 import { type Filter, filtersOf } from './match.ts';
 
-const GROUPS: Readonly<Record<string, string>> = {
+/** The API group of each kind of workload. */
+const WORKLOAD_GROUPS: Readonly<Record<string, string>> = {
   ReplicationController: '',
   DaemonSet: 'apps',
   Deployment: 'apps',
@@ -31,7 +38,7 @@ const GROUPS: Readonly<Record<string, string>> = {
   CronJob: 'batch',
 };
 
-export const WORKLOADS: readonly string[] = Object.keys(GROUPS);
+export const WORKLOADS: readonly string[] = Object.keys(WORKLOAD_GROUPS);
 
 export const AUTOGEN_ANNOTATION = 'pod-policies.kyverno.io/autogen-controllers';
 
@@ -39,47 +46,63 @@ function hasPod({ kinds }: Filter): boolean {
   return kinds.strings().some((kind) => /(^|\/)Pod$/.test(kind));
 }
 
-/** The kinds of workloads that a rule also applies to. Any rule of the policy can turn autogen off for all. */
+/**
+ * Returns the kinds of workloads that a rule also applies to, or none if it gets no autogen. Any rule of the policy can
+ * turn autogen off for all, and the annotation can limit its kinds.
+ */
 export function workloadsOf(policy: Input, rule: Input, note: Note): readonly string[] {
-  const [match, exclude] = [filtersOf(rule.at('match')).filters, filtersOf(rule.at('exclude')).filters];
+  const match = filtersOf(rule.at('match')).filters;
+  const exclude = filtersOf(rule.at('exclude')).filters;
   const excludesOthers = exclude.some(({ kinds }) => !kinds.isEmpty) && !exclude.some(hasPod);
   const rules = policy.at('spec', 'rules').items();
   if (!match.some(hasPod) || excludesOthers || rules.some(preventsAutogen)) return [];
-  const kinds = rules.flatMap((one) => filtersOf(one.at('match')).filters).flatMap((filter) => filter.kinds.strings());
+
+  const kinds = rules
+    .flatMap((other) => filtersOf(other.at('match')).filters)
+    .flatMap((filter) => filter.kinds.strings());
   if (!kinds.some((kind) => kind === 'Pod' || WORKLOADS.includes(kind))) return [];
+
   const wanted = policy.at('metadata', 'annotations', AUTOGEN_ANNOTATION);
   const workloads = WORKLOADS.filter(
     (kind) => !wanted.isGiven || wanted.value === 'all' || wanted.string().split(',').includes(kind),
   );
   if (workloads.length === 0 || match.every((filter) => filter.kinds.isEmpty || hasPod(filter))) return workloads;
+
   note('it applies to the Pods of workloads, but not to their templates: for that, give Pods a rule of their own');
   return [];
 }
 
+/**
+ * Whether a rule turns autogen off for its whole policy: it generates, has a JSON Patch, filters by name, label or
+ * annotation, or lists Pod among other kinds.
+ */
 export function preventsAutogen(rule: Input): boolean {
   const patches = [rule.at('mutate'), ...rule.at('mutate', 'foreach').items()];
   const filters = ['match', 'exclude'].flatMap((side) => filtersOf(rule.at(side)).filters);
   return (
     !rule.at('generate').isEmpty ||
-    patches.some((one) => !one.at('patchesJson6902').isEmpty) ||
+    patches.some((patch) => !patch.at('patchesJson6902').isEmpty) ||
     filters.some(
-      (one) =>
-        !one.name.isEmpty ||
-        !one.names.isEmpty ||
-        one.selector.isGiven ||
-        one.annotations.isGiven ||
-        (hasPod(one) && one.kinds.items().length > 1),
+      (filter) =>
+        !filter.name.isEmpty ||
+        !filter.names.isEmpty ||
+        filter.selector.isGiven ||
+        filter.annotations.isGiven ||
+        (hasPod(filter) && filter.kinds.items().length > 1),
     )
   );
 }
 
 export function workloadResources(kinds: readonly string[], operations: readonly string[]): readonly Matched[] {
   return kinds
-    .flatMap((kind) => resourcesFor({ group: GROUPS[kind] ?? '', version: '*', kind, subresource: '' }, []))
-    .map((one) => ({ ...one, operations }));
+    .flatMap((kind) => resourcesFor({ group: WORKLOAD_GROUPS[kind] ?? '', version: '*', kind, subresource: '' }, []))
+    .map((resource) => ({ ...resource, operations }));
 }
 
-/** The Pod template of a workload, or the Pod itself. */
+/**
+ * Builds the Pod template of a CronJob or of another workload, or the object itself if it has none. The result has the
+ * type of a Pod.
+ */
 export function podTemplate(object: Expr): Expr {
   const spec = known(select(call('dyn', DYN, object), 'spec'));
   const template = orElse(
@@ -89,11 +112,14 @@ export function podTemplate(object: Expr): Expr {
   return typed(template, builtinType('v1', 'Pod'));
 }
 
-/** A list of the object of the request and, on UPDATE, the old object. */
+/**
+ * Builds the list of the request's objects that are not null: the new one first, then the old one. With `asPods` it has
+ * their Pod templates.
+ */
 export function newAndOld(asPods: boolean): Expr {
   const objects = named(
     'newAndOld',
-    filtered(listOf([identifier('object'), identifier('oldObject')]), (one) => compare(one, '!=', null)),
+    filtered(listOf([identifier('object'), identifier('oldObject')]), (object) => compare(object, '!=', null)),
   );
   return asPods ? named('pods', mapped(objects, podTemplate)) : objects;
 }
@@ -102,21 +128,27 @@ export function templatePath(kind: string): readonly string[] {
   return kind === 'CronJob' ? ['spec', 'jobTemplate', 'spec', 'template'] : ['spec', 'template'];
 }
 
-/** The JSON pointer of the Pod template. */
+/** Builds the JSON pointer of the Pod template in the request's object, which is empty for a Pod. */
 export function podPointer(subject: MatchedRequest): Expr {
   const pointer = (kind: string): Expr => literal(`/${templatePath(kind).join('/')}`);
   const ofWorkload = choose(kindIsOneOf(subject, ['CronJob']), pointer('CronJob'), pointer('Job'));
   return named('podPath', choose(kindIsOneOf(subject, ['Pod']), literal(''), ofWorkload));
 }
 
-/** For `images` and `podSecurity`, which find the Pod in a workload with or without autogen. */
+/**
+ * Returns the Pod of a request for `images` and `podSecurity`, which find it in a workload with or without autogen.
+ * Refuses a rule for other kinds.
+ */
 export function podIn({ resources, pod, object }: View): Expr {
   if (!resources.every(({ kind }) => kind === 'Pod' || WORKLOADS.includes(kind)))
     refuse('expected a rule for Pods or workloads only');
   return !same(pod, object) || resources.every(({ kind }) => kind === 'Pod') ? pod : named('pod', podTemplate(object));
 }
 
-/** A Pod template has no namespace. */
+/**
+ * Matches `object` or `oldObject` before `.spec` or `.metadata`. `metadata.namespace` is left alone, because a Pod
+ * template has none.
+ */
 const POD_FIELD = /(?<![\w.])(object|oldObject)(?=\.(?:spec|metadata(?!\.namespace\b))\b)/g;
 
 /** The expressions of a validating rule in CEL. */
@@ -125,34 +157,41 @@ export interface CelRule {
   readonly variables: Input;
   readonly validations: Input;
   readonly auditAnnotations: Input;
+  /** The message for the validations that have none. */
   readonly message?: string;
   /** Further variables, from the rule's exceptions. Autogen does not rewrite those. */
   readonly lists?: readonly Condition[];
 }
 
-/** With autogen, `object.spec` and `object.metadata` are read from a variable that has the Pod template. */
+/**
+ * Carries over the CEL of a validating rule. With autogen, `object.spec` becomes `variables.pod.spec`, and that
+ * variable is added. Match conditions cannot read variables, so they get its definition in place.
+ */
 export function celLogic(rule: CelRule, isAutogen: boolean): Logic {
   const taken = authoredList(rule.variables).map(({ name }) => name);
   const added = new Map<string, Expr>();
   const redirect = (object: string): string => {
-    const name = freeName(object === 'object' ? 'pod' : 'oldPod', (one) => !taken.includes(one));
+    const name = freeName(object === 'object' ? 'pod' : 'oldPod', (proposal) => !taken.includes(proposal));
     added.set(name, podTemplate(identifier(object)));
     return `variables.${name}`;
   };
+
   const rewrite: Rewrite = (cel) => (isAutogen ? replaceInCode(cel, POD_FIELD, redirect) : cel);
   const inPlace: Rewrite = (cel) =>
     isAutogen ? replaceInCode(cel, POD_FIELD, (object) => printCel(podTemplate(identifier(object)))) : cel;
   const { lists = [] } = rule;
   const variables = [...lists, ...authoredList(rule.variables, rewrite)];
+
   return {
     conditions: authoredConditions(rule.conditions, [...lists, ...authoredList(rule.variables, inPlace)], inPlace),
     validations: authoredChecks(rule.validations, rewrite, rule.message),
     auditAnnotations: authoredAnnotations(rule.auditAnnotations, rewrite),
+    // This must come last: the rewrites above fill `added`.
     variables: [...[...added].map(([name, expression]) => ({ name, expression })), ...variables],
   };
 }
 
-/** A request as a rule sees it. */
+/** A request as a rule sees it. Code that reads the Pod uses `pod`, and so works with and without autogen. */
 export interface View extends MatchedRequest {
   /** The Pod template if autogen applies, else the object. */
   readonly pod: Expr;

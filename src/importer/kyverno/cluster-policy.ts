@@ -1,4 +1,10 @@
-/** `kyverno.io` ClusterPolicy and Policy: a native policy for each rule. */
+/**
+ * Translates a ClusterPolicy or a Policy of `kyverno.io`. Each rule is translated by itself, to a native policy named
+ * `<policy>-<rule>`, so one that is refused does not cost the others.
+ *
+ * rule.ts reads a rule, and validate/, mutate/ or images/ gives its logic. This file adds the match, the exceptions and
+ * the bindings.
+ */
 
 import { type Json, stringAt, stringifyJson } from '#engine/values';
 import { authoredList } from '../authored.ts';
@@ -19,6 +25,7 @@ import { allHold, mutates, narrowed, type Rule, readRule, scopeOf, selectionOf, 
 import { variantsOf } from './validate/actions.ts';
 import { isExistingViolation, ruleVerdict, validationLogic } from './validate/validate.ts';
 
+/** Returns an entry for each rule. Throws `Unsupported` for a policy without rules. */
 export function fromClusterPolicy(policy: Input, inventory: Inventory): readonly Entry[] {
   const rules = policy.at('spec', 'rules').items();
   if (rules.length === 0) refuse('it has no rules');
@@ -30,6 +37,7 @@ export function fromClusterPolicy(policy: Input, inventory: Inventory): readonly
       const prefix = [...namespacesOf(policy), policy.manifest.name];
       if (!read.fields.verifyImages.isEmpty)
         return fromVerifyImages(read, [...prefix, read.fields.name.string()].join('-')).map(exempt);
+
       const rule = withoutIdleOperations(read);
       const peers = rules.filter((other) => mutates(other) === mutates(input));
       const position = peers.indexOf(input);
@@ -37,6 +45,7 @@ export function fromClusterPolicy(policy: Input, inventory: Inventory): readonly
       const earlier = (isFirstOnly ? peers.slice(0, position) : []).map((other) =>
         notApplied(readRule(policy, other, inventory, note), rule),
       );
+
       const isOrdered = mutates(input) && peers.length > 1;
       if (isOrdered && position > 0)
         note('its name is numbered to keep the order of the rules; Kubernetes promises no order between policies');
@@ -46,20 +55,26 @@ export function fromClusterPolicy(policy: Input, inventory: Inventory): readonly
   }));
 }
 
-/** Drops the operations for which the rule can have no effect, such as DELETE for a pattern. */
+/**
+ * Drops the operations for which the rule can have no effect, such as DELETE for a pattern. It finds them by
+ * translating the rule for each operation alone. If that would leave none, all stay.
+ */
 function withoutIdleOperations(rule: Rule): Rule {
   const active = unique(rule.resources.flatMap(({ operations }) => operations)).filter((operation) => {
-    const only = { ...narrowed(rule, (one) => one === operation), note: () => undefined };
+    const forOperation = { ...narrowed(rule, (candidate) => candidate === operation), note: () => undefined };
     if (rule.isMutating)
-      return operation !== 'DELETE' && precondition(rule.fields.preconditions, scopeOf(only)).value !== false;
-    const { valid, allows } = ruleVerdict(only);
+      return operation !== 'DELETE' && precondition(rule.fields.preconditions, scopeOf(forOperation)).value !== false;
+    const { valid, allows } = ruleVerdict(forOperation);
     return assuming(TRUE, and(valid, allows)).value !== true;
   });
   if (active.length === 0) rule.note('it allows every request, also in Kyverno');
   return narrowed(rule, (operation) => (active.length > 0 ? active.includes(operation) : true));
 }
 
-/** `applyRules: One`: an earlier rule that passes or fails ends the policy. */
+/**
+ * Builds the condition that an earlier rule does not apply, for `applyRules: One`, where a rule that passes or fails
+ * ends the policy. Refuses an earlier rule for which that cannot be written.
+ */
 function notApplied(earlier: Rule, rule: Rule): Condition {
   const { validate, name } = earlier.fields;
   if (
@@ -69,20 +84,27 @@ function notApplied(earlier: Rule, rule: Rule): Condition {
     String(earlier.workloads) !== String(rule.workloads)
   )
     rule.spec.applyRules.refuse(`whether the earlier rule ${name.string()} applies has no translation`);
+
   const other = { ...earlier, resources: rule.resources, namespaceSelector: undefined, configMaps: rule.configMaps };
   const view = viewOf(other);
   const { valid, allows, skips } = ruleVerdict(other);
   const selected = allHold([...selectionOf(other, view), ...exceptionConditions(other, view)]);
+
   return {
     name: `after-${name.string()}`,
     expression: not(and(selected, valid, not(skips), implies(isExistingViolation(other, view), allows))),
   };
 }
 
+/**
+ * Builds the drafts of a rule: one, or two if its failure action needs that (`variantsOf`). `earlier` has the
+ * conditions from `notApplied`.
+ */
 function draftsOf(rule: Rule, name: string, earlier: readonly Condition[]): readonly Draft[] {
   const { policy, isMutating } = rule;
   const view = viewOf(rule);
   const logic = isMutating ? mutationLogic(rule) : validationLogic(rule);
+
   const conditions = [
     ...authoredList(rule.spec.webhookConfiguration.at('matchConditions')),
     ...selectionOf(rule, view),
@@ -90,16 +112,21 @@ function draftsOf(rule: Rule, name: string, earlier: readonly Condition[]): read
     ...earlier,
     ...(logic.conditions ?? []),
   ];
+
   noteUnresolved(rule.resources, rule.note);
+  // This must follow the translation of the logic, which fills `rule.configMaps`.
   const { paramKind, paramRef } = paramsOf(rule);
   const withEphemeral = !isMutating || stringifyJson(rule.fields.mutate.value).includes('ephemeralContainers');
+
   const matchConstraints = compact({
     resourceRules: resourceRules(rule.resources, withEphemeral),
     namespaceSelector: rule.namespaceSelector?.value,
   });
+
   const variants = isMutating
     ? [{ suffix: '', condition: TRUE, bindings: [{ matchResources: bindingMatch(policy) }] }]
     : variantsOf(rule, view);
+
   return variants.map(({ suffix, condition, bindings }) => ({
     ...logic,
     name: name + suffix,
@@ -117,6 +144,10 @@ function draftsOf(rule: Rule, name: string, earlier: readonly Condition[]): read
   }));
 }
 
+/**
+ * Returns the params of a rule: the ConfigMap of its `context`, or else those of `validate.cel`, which are null if it
+ * has none.
+ */
 function paramsOf({ fields, configMaps }: Rule): Record<'paramKind' | 'paramRef', Json> {
   const cel = fields.validate.at('cel');
   const [configMap] = configMaps.values();

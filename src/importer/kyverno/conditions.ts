@@ -1,4 +1,11 @@
-/** `preconditions` and `deny.conditions` (Kyverno pkg/engine/variables/evaluate.go). */
+/**
+ * Translates `preconditions` and `deny.conditions` (Kyverno pkg/engine/variables/evaluate.go). The condition
+ *
+ *   {key: "{{ request.object.spec.replicas }}", operator: GreaterThan, value: 3}
+ *
+ * gives two expressions: that it holds, and that it is *valid*, here that `replicas` is present. A variable that fails
+ * is an error in Kyverno, so the callers must let the failure policy decide where it is not valid.
+ */
 
 import { isList } from '#engine/values';
 import type { Input } from '../input.ts';
@@ -14,12 +21,16 @@ import type { Scope } from './variables/scope.ts';
 import { substituted, valueIn } from './variables/variables.ts';
 
 export interface Test {
-  /** No variable fails in the conditions that Kyverno gets to. */
+  /** True if no variable fails in the conditions that Kyverno evaluates. */
   readonly valid: Expr;
-  /** They are valid and true. */
+  /** True if the conditions are valid and true. */
   readonly holds: Expr;
 }
 
+/**
+ * Translates a list of conditions, which must all hold, or a map with `any` and `all`. Absent conditions hold. Throws
+ * `Unsupported`.
+ */
 export function conditionsOf(input: Input, scope: Scope): Test {
   const tests = (list: Input): readonly Test[] =>
     list.items().map((item) => item.within(() => conditionOf(item, scope)));
@@ -30,49 +41,63 @@ export function conditionsOf(input: Input, scope: Scope): Test {
   return { valid: and(...parts.map(({ valid }) => valid)), holds: and(...parts.map(({ holds }) => holds)) };
 }
 
-/** Evaluation stops at the first condition that decides. */
+/**
+ * Joins tests. Kyverno stops at the first condition that decides, so a variable that fails in a later one does not
+ * count.
+ */
 function inOrder(operator: '&&' | '||', tests: readonly Test[]): Test {
   return {
     valid: tests.reduceRight(
-      (rest, { valid, holds }) => and(valid, or(assuming(valid, rest), operator === '&&' ? not(holds) : holds)),
+      (later, { valid, holds }) => and(valid, or(assuming(valid, later), operator === '&&' ? not(holds) : holds)),
       TRUE,
     ),
     holds: tests.reduceRight(
-      (rest, { valid, holds }) => and(valid, junction(operator, [holds, rest])),
+      (later, { valid, holds }) => and(valid, junction(operator, [holds, later])),
       literal(operator === '&&'),
     ),
   };
 }
 
+/** Translates one condition. Its `holds` may only be evaluated where it is valid, which `inOrder` ensures. */
 function conditionOf(input: Input, scope: Scope): Test {
   const fields = input.fields(['key', 'operator', 'value', 'message']);
   const name = fields.operator.choice(Object.keys(OPERATORS) as (keyof typeof OPERATORS)[]);
   const isForSets = name.endsWith('In');
-  const [key, value] = [valueIn(fields.key, scope, isForSets), valueIn(fields.value, scope, isForSets)];
+  const key = valueIn(fields.key, scope, isForSets);
+  const value = valueIn(fields.value, scope, isForSets);
+
+  // The operators take no null. With a null `value` only `NotEquals` holds.
   const test = (left: Expr): Expr => {
     const compared = satisfies(value, (whole) => perBranch(whole, (right) => OPERATORS[name](left, right)));
     return name.startsWith('NotEqual') ? implies(value.present, compared) : compared;
   };
+
+  // If the key has few possible values, as `request.operation` has, try each of them now.
   const { choices } = key.expr.type;
-  const holds = choices?.every((one) => test(literal(one)).kind === 'literal')
+  const holds = choices?.every((choice) => test(literal(choice)).kind === 'literal')
     ? isOneOf(
         key.expr,
-        choices.filter((one) => test(literal(one)).value),
+        choices.filter((choice) => test(literal(choice)).value),
       )
     : satisfies(key, (whole) => perBranch(whole, test));
   return { valid: and(key.valid, value.valid), holds };
 }
 
-/** What Kyverno appends to the message of a denial: `; <message>` for the conditions that hold. */
+/**
+ * Builds what Kyverno appends to the message of a denial: `; <message>` for the first condition of `any` that holds,
+ * and for each of `all`.
+ */
 export function conditionMessages(input: Input, scope: Scope): Expr {
   const [any, all] = isList(input.value) ? [[], input.items()] : [input.at('any').items(), input.at('all').items()];
   const suffix = (item: Input): Expr => {
     const message = oneLine(item.at('message').string());
     return message ? substituted(`; ${message}`, scope).expr : literal('');
   };
-  const first = any.reduceRight(
-    (rest, item) => choose(item === any.at(-1) ? TRUE : conditionOf(item, scope).holds, suffix(item), rest),
+
+  const ofAny = any.reduceRight(
+    (otherwise, item) => choose(item === any.at(-1) ? TRUE : conditionOf(item, scope).holds, suffix(item), otherwise),
     literal(''),
   );
-  return concat(first, ...all.map(suffix));
+
+  return concat(ofAny, ...all.map(suffix));
 }

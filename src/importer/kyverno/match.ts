@@ -1,4 +1,11 @@
-/** `match` and `exclude` (Kyverno pkg/engine/utils/match.go, pkg/utils/match and pkg/controllers/webhook). */
+/**
+ * Translates a rule's `match` and `exclude` (Kyverno pkg/engine/utils/match.go, pkg/utils/match and
+ * pkg/controllers/webhook).
+ *
+ * That has two parts. `matchedResources` gives the resource rules, which may match too much, and `filtersMatch` gives
+ * the exact condition. `resources: {kinds: [Pod], namespaces: ["a-*"]}` becomes a rule for `pods`, and the condition
+ * `request.namespace.startsWith("a-")`.
+ */
 
 import type { JsonObject } from '#engine/values';
 import { type Input, type Note, refuse } from '../input.ts';
@@ -23,7 +30,7 @@ import {
   selects,
 } from '../request.ts';
 
-const RESOURCES = [
+const RESOURCE_FIELDS = [
   'kinds',
   'name',
   'names',
@@ -33,38 +40,54 @@ const RESOURCES = [
   'namespaceSelector',
   'operations',
 ] as const;
-const FILTER = ['resources', 'subjects', 'roles', 'clusterRoles'] as const;
+const FILTER_FIELDS = ['resources', 'subjects', 'roles', 'clusterRoles'] as const;
 
-export type Filter = Record<(typeof RESOURCES | typeof FILTER)[number], Input>;
+/** One filter, with the fields of its `resources` beside its own. A request must meet all that are given. */
+export type Filter = Record<(typeof RESOURCE_FIELDS | typeof FILTER_FIELDS)[number], Input>;
 
 export interface Filters {
   readonly operator: '&&' | '||';
   readonly filters: readonly Filter[];
 }
 
+/**
+ * Reads a `match` or an `exclude`: `any` or `all` of several filters, or one filter by itself. Throws `Unsupported`.
+ */
 export function filtersOf(input: Input): Filters {
-  const { any, all, ...direct } = input.fields(['any', 'all', ...FILTER]);
-  const isDirect = Object.values(direct).some((one) => !one.isEmpty);
+  const { any, all, ...direct } = input.fields(['any', 'all', ...FILTER_FIELDS]);
+  const isDirect = Object.values(direct).some((field) => !field.isEmpty);
   if ([isDirect, !any.isEmpty, !all.isEmpty].filter(Boolean).length > 1)
     input.refuse('expected only one of `any`, `all` and a filter');
-  const given = isDirect ? [direct] : [...any.items(), ...all.items()].map((item) => item.fields(FILTER));
+
+  const given = isDirect ? [direct] : [...any.items(), ...all.items()].map((item) => item.fields(FILTER_FIELDS));
   return {
     operator: all.isEmpty ? '||' : '&&',
-    filters: given.map((one) => ({ ...one, ...one.resources.fields(RESOURCES) })),
+    filters: given.map((filter) => ({ ...filter, ...filter.resources.fields(RESOURCE_FIELDS) })),
   };
 }
 
-/** `Pod`, `v1/Pod`, `apps/v1/Deployment`, `Pod/exec`, `apps/v1/Deployment.scale`, `*`. */
+/**
+ * Parses a kind as Kyverno writes it: `Pod`, `v1/Pod`, `apps/v1/Deployment`, `Pod/exec`, `apps/v1/Deployment.scale` or
+ * `*`. A group or a version that is left out becomes `*`.
+ */
 export function parseKind(text: string): KindSelector {
+  // A dot in the last part begins the subresource.
   const parts = text.replace(/\.(?=[^/]*$)/, '/').split('/');
   const [first = '', second = ''] = parts;
+
+  // `*` can be a version or a kind. It is the kind unless a word with a capital follows.
   const hasVersion = /^(?:v\d(?:(?:alpha|beta)\d)?|\*)$/.test(first);
   const beginsWithKind = parts.length < 3 && (!hasVersion || second === second.toLowerCase());
-  const padding = beginsWithKind ? ['*', '*'] : hasVersion && parts.length < 4 ? ['*'] : [];
-  const [group = '', version = '', kind = '', subresource = ''] = [...padding, ...parts];
+
+  let omitted: readonly string[] = [];
+  if (beginsWithKind) omitted = ['*', '*'];
+  else if (hasVersion && parts.length < 4) omitted = ['*'];
+
+  const [group = '', version = '', kind = '', subresource = ''] = [...omitted, ...parts];
   return { group, version, kind, subresource };
 }
 
+/** Like `parseKind`, but refuses a kind with too many parts, or with a wildcard in its subresource. */
 export function kindSelector(text: string): KindSelector {
   const selector = parseKind(text);
   if (text.split('/').length > 4 || /[^a-z-]/.test(selector.subresource))
@@ -72,13 +95,19 @@ export function kindSelector(text: string): KindSelector {
   return selector;
 }
 
-/** Requests to them are CONNECT, and have options instead of an object. */
+/** The subresources whose requests are CONNECT, and have options instead of an object. */
 const CONNECTED = ['exec', 'attach', 'portforward', 'proxy'];
 
-/** Built-in kinds that well-known projects define too, such as Calico and Knative. A kind without a group matches those as well. */
+/**
+ * Built-in kinds that well-known projects define too, such as Calico and Knative. A kind without a group matches those
+ * as well. So its group stays a wildcard, unless all definitions of the cluster are known.
+ */
 const SHARED_KINDS = ['NetworkPolicy', 'Service'];
 
-/** `usual` are the operations of a filter that names none. */
+/**
+ * Resolves the kinds of `match` to resources, each with its operations. `usual` are the operations of a filter that
+ * names none. Refuses filters that could match any kind.
+ */
 export function matchedResources(
   { filters, operator }: Filters,
   usual: readonly string[],
@@ -91,13 +120,17 @@ export function matchedResources(
     filter.kinds.items().flatMap((item) =>
       item.within(() => {
         const selector = kindSelector(item.string());
-        const given = filter.operations.items().map((one) => one.choice(['CREATE', 'UPDATE', 'DELETE', 'CONNECT']));
-        const operations = given.length > 0 ? given : CONNECTED.includes(selector.subresource) ? ['CONNECT'] : usual;
+        const given = filter.operations
+          .items()
+          .map((operation) => operation.choice(['CREATE', 'UPDATE', 'DELETE', 'CONNECT']));
+        const byDefault = CONNECTED.includes(selector.subresource) ? ['CONNECT'] : usual;
+        const operations = given.length > 0 ? given : byDefault;
         const isShared = !inventory.isComplete && SHARED_KINDS.includes(selector.kind);
-        return resourcesFor(selector, inventory.definitions).map((one) => ({
-          ...one,
+
+        return resourcesFor(selector, inventory.definitions).map((resource) => ({
+          ...resource,
           operations,
-          group: isShared ? selector.group : one.group,
+          group: isShared ? selector.group : resource.group,
         }));
       }),
     ),
@@ -109,12 +142,15 @@ export interface MatchOptions {
   readonly workloads: readonly string[];
   /** What a filter on roles is taken to say. Without it such a filter is refused. */
   readonly onRoles?: (roles: readonly string[]) => Expr;
-  /** Kyverno matches the old object of an update without its user and its subresource (handlers/validation/utils.go). */
+  /**
+   * Kyverno matches the old object of an update without its user and its subresource (handlers/validation/utils.go).
+   */
   readonly isOldObject?: boolean;
-  /** A selector that the policy has as a field of its own. */
+  /** A `namespaceSelector` that the policy has in its `matchConstraints`, and that so needs no condition. */
   readonly native?: Input | undefined;
 }
 
+/** Builds the condition that the filters match the request. It is false if there are none. */
 export function filtersMatch({ filters, operator }: Filters, subject: MatchedRequest, options: MatchOptions): Expr {
   return junction(
     operator,
@@ -122,40 +158,50 @@ export function filtersMatch({ filters, operator }: Filters, subject: MatchedReq
   );
 }
 
+/** Builds the condition for one filter. A filter without any field matches nothing. */
 function filterMatches(filter: Filter, subject: MatchedRequest, options: MatchOptions): Expr {
-  if (FILTER.every((field) => filter[field].isEmpty) && !filter.selector.isGiven && !filter.namespaceSelector.isGiven)
+  if (
+    FILTER_FIELDS.every((field) => filter[field].isEmpty) &&
+    !filter.selector.isGiven &&
+    !filter.namespaceSelector.isGiven
+  )
     return FALSE;
+
   const ifGiven = (input: Input, test: (input: Input) => Expr): Expr =>
     input.isEmpty ? TRUE : input.within(() => test(input));
   const name = objectName(subject);
   const roles = (input: Input): Expr =>
     options.onRoles?.(input.strings()) ??
     refuse('a request does not name the roles of its user: match `subjects` instead');
+
   return and(
     ifGiven(filter.kinds, (kinds) => kindsMatch(kinds.strings().map(kindSelector), subject, options)),
-    ifGiven(filter.operations, (one) => isOneOf(subject.operation, one.strings())),
-    ifGiven(filter.namespaces, (one) => likeAny(namespaceName(subject), one.strings())),
-    ifGiven(filter.name, (one) => like(name, one.string())),
-    ifGiven(filter.names, (one) => likeAny(name, one.strings())),
+    ifGiven(filter.operations, (field) => isOneOf(subject.operation, field.strings())),
+    ifGiven(filter.namespaces, (field) => likeAny(namespaceName(subject), field.strings())),
+    ifGiven(filter.name, (field) => like(name, field.string())),
+    ifGiven(filter.names, (field) => likeAny(name, field.strings())),
     hasEntries(metadataOf(subject, 'annotations'), filter.annotations),
     selects(filter.selector, metadataOf(subject, 'labels')),
     filter.namespaceSelector.isGiven && filter.namespaceSelector !== options.native
       ? and(not(kindIsOneOf(subject, ['Namespace'])), selects(filter.namespaceSelector, namespaceLabels(subject)))
       : TRUE,
-    ifGiven(filter.subjects, (one) => (options.isOldObject ? FALSE : or(...one.items().map(userMatches)))),
+    ifGiven(filter.subjects, (field) => (options.isOldObject ? FALSE : or(...field.items().map(userMatches)))),
     ifGiven(filter.roles, roles),
     ifGiven(filter.clusterRoles, roles),
   );
 }
 
-/** The name that filters are compared with. Kyverno reads it from the object, and the options of a CONNECT have none. */
+/**
+ * Builds the name that filters are compared with. Kyverno reads it from the object, and the options of a CONNECT have
+ * none.
+ */
 function objectName(subject: MatchedRequest): Expr {
   if (subject.resources.every(({ subresource }) => subresource === ''))
     return orElse(metadataOf(subject, 'name'), orElse(metadataOf(subject, 'generateName'), ''));
   return choose(isOneOf(subject.operation, ['CONNECT']), literal(''), requestString('name'));
 }
 
-/** Tells of filters that cannot see the Pod of an exec or a similar request. */
+/** Adds a note for filters that cannot see the Pod of an exec or a similar request. */
 export function noteConnectFilters(filters: readonly Filter[], resources: readonly Matched[], note: Note): void {
   const readsMetadata = filters.some((filter) =>
     [filter.name, filter.names, filter.annotations, filter.selector].some((field) => !field.isEmpty),
@@ -166,14 +212,16 @@ export function noteConnectFilters(filters: readonly Filter[], resources: readon
     );
 }
 
+/** Builds the condition that the request is for one of the kinds. With autogen, `Pod` also stands for the workloads. */
 function kindsMatch(given: readonly KindSelector[], subject: MatchedRequest, options: MatchOptions): Expr {
   const { workloads, isOldObject } = options;
-  const selectors = given.flatMap((one) =>
-    one.kind === 'Pod' && one.subresource === '' ? [one, ...workloads.map(kindSelector)] : [one],
+  const selectors = given.flatMap((selector) =>
+    selector.kind === 'Pod' && selector.subresource === '' ? [selector, ...workloads.map(kindSelector)] : [selector],
   );
   return isOldObject ? kindTest(selectors, subject, coversObject) : kindTest(selectors, subject);
 }
 
+/** Builds the condition for one item of `subjects`, whose name may have wildcards. */
 function userMatches(input: Input): Expr {
   const { kind, name, namespace } = input.fields(['kind', 'name', 'namespace'], ['apiGroup']);
   const chosen = kind.choice(['User', 'Group', 'ServiceAccount']);

@@ -1,4 +1,11 @@
-/** The operators of conditions (Kyverno pkg/engine/variables/operator). Neither operand is null. */
+/**
+ * Translates the operators of Kyverno's conditions (Kyverno pkg/engine/variables/operator). conditions.ts ensures that
+ * neither operand is null.
+ *
+ * Kyverno's operators depend on the types of their operands: a string can be a glob, a quantity, a duration or a
+ * version. So each builds a case for each reading, and those that constants or static types rule out fold away. `AnyIn`
+ * of a name and `[a, "b-*"]` gives `name == "a" || name.startsWith("b-")`.
+ */
 
 import { isList } from '#engine/values';
 import { refuse } from '../input.ts';
@@ -44,28 +51,32 @@ export const OPERATORS = {
   LessThanOrEquals: ordering('<='),
 } satisfies Record<string, Operator>;
 
-/** Chooses by whether a value is a string, at compile time if its type is known. */
+/** Builds a choice by whether a value is a string. If its type is known, only that side is built. */
 function ifString(expr: Expr, yes: (text: Expr) => Expr, no: () => Expr): Expr {
   const test = hasType(expr, 'string');
   if (test.kind === 'literal') return test.value ? yes(expr) : no();
   return choose(test, yes(typed(expr, STRING)), no());
 }
 
+/** Translates `Equals`. A string as `value` is a pattern or an amount. Any other value is compared as it is. */
 function equals(key: Expr, value: Expr): Expr {
   const isWord = value.type.isPlain && or(isQuantity(value), isDuration(value)).value === false;
   if (isWord) return deepEqual(key, value);
-  return ifString(
-    value,
-    (pattern) =>
-      ifString(
-        key,
-        (text) => stringsEqual(text, pattern),
-        () => (/number|scalar|dyn/.test(key.type.kind) ? compareNumber(key, '==', pattern) : FALSE),
-      ),
-    () => deepEqual(key, value),
-  );
+
+  const canBeNumber = /number|scalar|dyn/.test(key.type.kind);
+  const equalsString = (pattern: Expr): Expr =>
+    ifString(
+      key,
+      (text) => stringsEqual(text, pattern),
+      () => (canBeNumber ? compareNumber(key, '==', pattern) : FALSE),
+    );
+  return ifString(value, equalsString, () => deepEqual(key, value));
 }
 
+/**
+ * Compares two strings: as amounts if one is a constant or a quantity field and both read as such, and otherwise as a
+ * text and a glob.
+ */
 function stringsEqual(text: Expr, pattern: Expr): Expr {
   const mayBeAmounts = [text, pattern].some(({ kind, type }) => kind === 'literal' || type.isQuantity);
   // Kyverno never matches a string that reads as a quantity with a wildcard.
@@ -76,14 +87,18 @@ function stringsEqual(text: Expr, pattern: Expr): Expr {
   return mayBeAmounts ? compareAmounts(text, '==', pattern, matches) : matches;
 }
 
+/** Whether a constant glob could match a quantity, as `1*` does. */
 function mayBeNumber(pattern: Expr): boolean {
   return /^[-+*?\d.]+[a-zA-Z]{0,2}$/.test(constant(pattern) ?? '');
 }
 
-/** The decimal forms of Go's `strconv.ParseFloat`, which Kyverno and CEL's `double` both use. They include `10.` and `Infinity`. */
+/**
+ * The decimal forms of Go's `strconv.ParseFloat`, which Kyverno and CEL's `double` both use. They include `10.` and
+ * `Infinity`.
+ */
 const FLOAT = '(?i)^[-+]?(([0-9]+[.]?|[0-9]*[.][0-9]+)(e[-+]?[0-9]+)?|inf|infinity)$';
 
-/** Compares a number with the number in a string. */
+/** Builds a comparison of a number with the number in a string. It is false if the string holds none. */
 function compareNumber(number: Expr, operator: string, text: Expr): Expr {
   return and(
     text.kind === 'literal' ? isNumeric(text) : method(text, 'matches', BOOL, FLOAT),
@@ -95,9 +110,13 @@ function compareNumber(number: Expr, operator: string, text: Expr): Expr {
   );
 }
 
+/**
+ * Makes the operator for `<`, `<=`, `>` or `>=`. Two strings compare as durations, quantities or versions. A number
+ * beside a duration counts as seconds. Lists, maps and bools have no order, so the result is false.
+ */
 function ordering(operator: string): Operator {
   const mirrored = operator.replace(/[<>]/, (sign) => (sign === '<' ? '>' : '<'));
-  const mixed = (number: Expr, sign: string, text: Expr): Expr =>
+  const compareWithString = (number: Expr, sign: string, text: Expr): Expr =>
     choose(
       isDuration(text),
       compareAsDurations(concat(stringOf(number), 's'), sign, text),
@@ -111,18 +130,19 @@ function ordering(operator: string): Operator {
         ifString(
           value,
           (other) => compareAmounts(text, operator, other, compareVersions(text, operator, other)),
-          () => mixed(value, mirrored, text),
+          () => compareWithString(value, mirrored, text),
         ),
       () =>
         ifString(
           value,
-          (other) => mixed(key, operator, other),
+          (other) => compareWithString(key, operator, other),
           () => compare(key, operator, value),
         ),
     );
   };
 }
 
+/** Builds a comparison of two semantic versions. It is false unless both strings are one. */
 function compareVersions(left: Expr, operator: string, right: Expr): Expr {
   const isVersion = (text: Expr): Expr =>
     text.kind === 'literal' || text.type.isQuantity
@@ -135,6 +155,10 @@ function compareVersions(left: Expr, operator: string, right: Expr): Expr {
   );
 }
 
+/**
+ * Makes one of `AnyIn`, `AllIn`, `AnyNotIn` and `AllNotIn`. `quantifier` runs over the items of the key, where a scalar
+ * counts as one item, and `isWanted` is false for `NotIn`.
+ */
 function membership(quantifier: typeof some, isWanted: boolean): Operator {
   return (key, value) => {
     const test = (isMember: (item: Expr) => Expr): Expr =>
@@ -142,6 +166,7 @@ function membership(quantifier: typeof some, isWanted: boolean): Operator {
     if (key.type.kind === 'map' || value.type.kind === 'map') return FALSE;
     if (/number|bool/.test(value.type.kind) || /^(\d+|true|false|null)$/.test(constant(value) ?? ''))
       refuse('the value of a set operator must be a list here');
+
     return ifString(
       value,
       (text) => test((item) => inString(item, text, key.type.kind === 'list')),
@@ -150,27 +175,37 @@ function membership(quantifier: typeof some, isWanted: boolean): Operator {
   };
 }
 
-/** Wildcards count on both sides: the verb `*` of a Role is in `[get]`. */
+/**
+ * Builds the condition that an item is in a list. Wildcards count on both sides: the verb `*` of a Role is in `[get]`.
+ */
 function inList(item: Expr, list: Expr): Expr {
   const { kind } = item.type;
   if ((kind === 'number' || kind === 'bool') && kind === list.type.item?.kind) return isIn(item, list);
+
   // A look-up by value repeats the text, so one that is put together gets a name.
   const text = hasListing(list) && item.kind === 'operator' ? named('key', stringOf(item)) : stringOf(item);
   if (!isList(list.value))
-    return some(list, (one) => or(like(text, stringOf(one)), text.type.isPlain ? FALSE : like(stringOf(one), text)));
-  const globs = list.value.map((one) => constant(stringOf(literal(one))) ?? '');
+    return some(list, (member) =>
+      or(like(text, stringOf(member)), text.type.isPlain ? FALSE : like(stringOf(member), text)),
+    );
+
+  const globs = list.value.map((member) => constant(stringOf(literal(member))) ?? '');
   if (text.type.isPlain) return likeAny(text, globs);
+
   const isPattern = text.kind === 'literal' ? TRUE : method(text, 'matches', BOOL, '[*?]');
   return or(
     likeAny(text, globs),
     and(
       isPattern,
-      some(literal(globs), (one) => like(one, text)),
+      some(literal(globs), (member) => like(member, text)),
     ),
   );
 }
 
-/** The string is a range, a JSON list of strings, or one pattern. */
+/**
+ * Builds the condition that an item is in a `value` which is a string: a range such as `1-10`, a JSON list of strings,
+ * or one pattern.
+ */
 function inString(item: Expr, value: Expr, isKeyList: boolean): Expr {
   const text = constant(value);
   if (text !== undefined && RANGE.test(text) && !text.includes('!')) return stringPattern(known(item), text);
@@ -178,10 +213,10 @@ function inString(item: Expr, value: Expr, isKeyList: boolean): Expr {
   const single = isKeyList ? inList(item, listOf([value])) : like(stringOf(item), value);
   if (text === undefined && value.type.isPlain) return single;
   const quoted = method(value, 'findAll', listType(STRING), '"[^"]*"');
-  return choose(like(value, '[*'), inJson(mapped(quoted, (one) => replaced(one, ['"', '']))), single);
+  return choose(like(value, '[*'), inJson(mapped(quoted, (member) => replaced(member, ['"', '']))), single);
 }
 
-/** `In` and `NotIn` compare lists without wildcards. */
+/** Makes the deprecated `In` or `NotIn`. A list as key must be a subset of the value, without wildcards. */
 function legacyMembership(isWanted: boolean): Operator {
   return (key, value) => {
     const signed = (test: Expr): Expr => (isWanted ? test : not(test));

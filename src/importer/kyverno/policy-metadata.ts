@@ -1,10 +1,12 @@
-/** What all kinds of Kyverno's policies share. */
+/**
+ * Translates what all kinds of Kyverno's policies share: their annotations, their namespace, and a ConfigMap as params.
+ */
 
 import type { Json, JsonObject } from '#engine/values';
 import type { Input } from '../input.ts';
 import { compact, namespaceRequirement } from '../native.ts';
 
-/** What no native policy can do. The words before the colon are the categories of the summary. */
+/** The reasons for work that no native policy can do. `categoryOf` in ../entry.ts reads the words before the colon. */
 export const STAYS = {
   generate: 'generate: a native policy does not create objects',
   cleanup: 'cleanup: a native policy does not delete objects',
@@ -20,7 +22,10 @@ export function annotationsOf(policy: Input): JsonObject {
   );
 }
 
-/** The namespace that a policy is confined to, as a list of none or one. */
+/**
+ * Returns the namespace that a policy is confined to as a list, which is empty for a cluster-wide kind. Refuses a
+ * namespaced policy that names none.
+ */
 export function namespacesOf(policy: Input): readonly string[] {
   const { kind, namespace } = policy.manifest;
   if (kind !== 'Policy' && !kind.startsWith('Namespaced')) return [];
@@ -29,10 +34,17 @@ export function namespacesOf(policy: Input): readonly string[] {
   ];
 }
 
-/** `matchResources` of a binding. A `namespaceSelector` alone would let objects without a namespace through. */
+/**
+ * Builds the `matchResources` of a binding: the policy's own namespace, and further `requirements` on namespaces.
+ * Returns `undefined` if there are none.
+ *
+ * A namespaced policy also gets a rule for namespaced resources, because a `namespaceSelector` alone would let objects
+ * without a namespace through.
+ */
 export function bindingMatch(policy: Input, requirements: readonly JsonObject[] = []): JsonObject | undefined {
   const home = namespacesOf(policy).map((name) => namespaceRequirement('In', [name]));
   if (home.length + requirements.length === 0) return undefined;
+
   const namespaced = {
     apiGroups: ['*'],
     apiVersions: ['*'],
@@ -40,12 +52,17 @@ export function bindingMatch(policy: Input, requirements: readonly JsonObject[] 
     resources: ['*/*'],
     scope: 'Namespaced',
   };
+
   return compact({
     namespaceSelector: { matchExpressions: [...home, ...requirements] },
     resourceRules: home.map(() => namespaced),
   });
 }
 
+/**
+ * Builds the `paramKind` of a policy and the `paramRef` of its bindings, for a ConfigMap with this `name` and
+ * `namespace`.
+ */
 export function configMapParams(reference: JsonObject): Record<'paramKind' | 'paramRef', Json> {
   return {
     paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },

@@ -1,4 +1,4 @@
-/** What Kyverno keeps of a policy after a move: the original without the rules that postern has taken over. */
+/** Builds what Kyverno keeps of a policy after a move: the original without the rules that postern has taken over. */
 import type { Manifest } from '#compiler/manifest';
 import { escapeToken } from '#engine/jsonpatch';
 import { editAt, type JsonObject, objectAt, stringAt } from '#engine/values';
@@ -9,7 +9,7 @@ import { AUTOGEN_ANNOTATION, preventsAutogen } from './autogen.ts';
 
 export const REMAINING_FOLDER = 'stays-in-kyverno';
 
-/** Whether it generates, cleans up or mutates existing objects, so that no rewrite can move it to postern. */
+/** Whether an entry generates, cleans up or mutates existing objects, so that no rewrite can move it to postern. */
 export function needsKyverno({ refusal }: Entry): boolean {
   return refusal !== undefined && ['generate', 'cleanup', 'mutate existing'].includes(categoryOf(refusal));
 }
@@ -52,7 +52,7 @@ export function reductionOf(source: Manifest, moved: readonly Entry[]): Reductio
   return startsAutogen ? withoutAutogen({ object, patch }) : { object, patch };
 }
 
-/** A rule that the import has left out may be unreadable. */
+/** Like `preventsAutogen`, but false for a rule that cannot be read, as one that the import has left out may be. */
 function surelyPreventsAutogen(rule: Input): boolean {
   return attempt(
     () => preventsAutogen(rule),
@@ -60,19 +60,24 @@ function surelyPreventsAutogen(rule: Input): boolean {
   );
 }
 
+/** Adds the annotation that turns autogen off, to both forms of a reduction. */
 function withoutAutogen({ object, patch }: Reduction): Reduction {
   const others = objectAt(object, 'metadata', 'annotations');
   const annotations = { ...others, [AUTOGEN_ANNOTATION]: 'none' };
   const addition = others
     ? { op: 'add', path: `/metadata/annotations/${escapeToken(AUTOGEN_ANNOTATION)}`, value: 'none' }
     : { op: 'add', path: '/metadata/annotations', value: annotations };
+
   return {
     object: editAt(object, ['metadata'], (metadata) => ({ ...metadata, annotations })),
     patch: [...patch, addition],
   };
 }
 
-/** Policies of two kinds or namespaces can have one name. */
+/**
+ * Names the file for a policy. It has the kind and the namespace too, because policies that differ in those can have
+ * one name.
+ */
 export function remainingFileName({ kind, namespace, name }: Manifest): string {
   const stem = [kind.toLowerCase(), namespace, name].filter(Boolean).join('_');
   return `${encodeURIComponent(stem)}.yaml`;

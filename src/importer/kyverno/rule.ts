@@ -1,4 +1,7 @@
-/** A rule of a ClusterPolicy or Policy, read: its fields, the requests that it matches, and its scope. */
+/**
+ * Reads a rule of a ClusterPolicy or a Policy into a `Rule`: its fields, and the requests that it matches.
+ * cluster-policy.ts and the code for `validate`, `mutate` and `verifyImages` all work from that.
+ */
 
 import { stringifyJson } from '#engine/values';
 import { type Inventory, specOf } from '../entry.ts';
@@ -18,7 +21,7 @@ import { noteTemplateGaps } from './template-gaps.ts';
 import { withContext } from './variables/context.ts';
 import { builtinNames, type Scope } from './variables/scope.ts';
 
-const SPEC = [
+const SPEC_FIELDS = [
   'rules',
   'admission',
   'applyRules',
@@ -37,7 +40,7 @@ const SPEC_WITHOUT_EFFECT = [
   'generateExistingOnPolicyUpdate',
   'mutateExistingOnPolicyUpdate',
 ];
-const RULE = [
+const RULE_FIELDS = [
   'name',
   'match',
   'exclude',
@@ -53,40 +56,53 @@ const RULE = [
 
 export interface Rule {
   readonly policy: Input;
-  readonly spec: Record<(typeof SPEC)[number], Input>;
-  readonly fields: Record<(typeof RULE)[number], Input>;
+  readonly spec: Record<(typeof SPEC_FIELDS)[number], Input>;
+  readonly fields: Record<(typeof RULE_FIELDS)[number], Input>;
   readonly isMutating: boolean;
   readonly match: Filters;
+  /** The matched resources, with those that autogen adds. */
   readonly resources: readonly Matched[];
+  /** The kinds that autogen adds. Empty without autogen. */
   readonly workloads: readonly string[];
   /** The selector of `match`, if a native one means the same. */
   readonly namespaceSelector: Input | undefined;
   readonly failurePolicy: string;
   readonly inventory: Inventory;
+  /** The ConfigMap that becomes the params. Translating the rule's variables fills it, so read it only afterwards. */
   readonly configMaps: Scope['configMaps'];
   readonly note: Note;
 }
 
+/**
+ * Reads the rule `input` of a policy. Throws `Unsupported` for a field that is unknown or has no translation, and for a
+ * rule that does not act at admission.
+ */
 export function readRule(policy: Input, input: Input, inventory: Inventory, note: Note): Rule {
-  const spec = specOf(policy).fields(SPEC, SPEC_WITHOUT_EFFECT);
-  const fields = input.fields(RULE, ['skipBackgroundRequests', 'reportProperties']);
+  const spec = specOf(policy).fields(SPEC_FIELDS, SPEC_WITHOUT_EFFECT);
+  const fields = input.fields(RULE_FIELDS, ['skipBackgroundRequests', 'reportProperties']);
   const webhook = spec.webhookConfiguration.fields(['failurePolicy', 'matchConditions'], ['timeoutSeconds']);
   if (!fields.generate.isEmpty) fields.generate.refuse(STAYS.generate);
   if (!fields.mutate.at('targets').isEmpty) fields.mutate.at('targets').refuse(STAYS.existing);
   if (!spec.admission.boolean(true)) spec.admission.refuse(STAYS.scans);
   if (!fields.imageExtractors.isEmpty) fields.imageExtractors.refuse('`imageExtractors` have no translation');
+
   const isMutating = mutates(input);
   const verifies = !fields.verifyImages.isEmpty;
   if (!verifies && isMutating === Object.keys(fields.validate.object()).length > 0)
     refuse('expected either `validate` or `mutate`');
   if (!fields.celPreconditions.isEmpty && !fields.validate.at('cel').isGiven)
     fields.celPreconditions.refuse('`celPreconditions` need `validate.cel`');
+
   const match = filtersOf(fields.match);
   const direct = matchedResources(match, isMutating ? ['CREATE', 'UPDATE'] : ['CREATE', 'UPDATE', 'DELETE'], inventory);
   noteConnectFilters([...match.filters, ...filtersOf(fields.exclude).filters], direct, note);
   const workloads = verifies ? [] : workloadsOf(policy, input, note);
   if (workloads.length > 0) noteTemplateGaps(input, note);
+
+  // A native selector has no wildcards, and lets objects without a namespace through.
   const selector = match.filters.length === 1 ? match.filters[0]?.namespaceSelector : undefined;
+  const isSelectorNative =
+    selector && !hasWildcard(stringifyJson(selector.value)) && direct.every(({ namespaced }) => namespaced);
   return {
     policy,
     spec,
@@ -95,10 +111,7 @@ export function readRule(policy: Input, input: Input, inventory: Inventory, note
     match,
     resources: [...direct, ...workloadResources(workloads, unique(direct.flatMap(({ operations }) => operations)))],
     workloads,
-    namespaceSelector:
-      selector && !hasWildcard(stringifyJson(selector.value)) && direct.every(({ namespaced }) => namespaced)
-        ? selector
-        : undefined,
+    namespaceSelector: isSelectorNative ? selector : undefined,
     failurePolicy: (webhook.failurePolicy.isGiven ? webhook : spec).failurePolicy.choice(['Fail', 'Ignore'], 'Fail'),
     inventory,
     configMaps: new Map(),
@@ -106,26 +119,30 @@ export function readRule(policy: Input, input: Input, inventory: Inventory, note
   };
 }
 
-/** The rule for some of its operations. */
+/** Returns the rule for only the operations that `keep` accepts. */
 export function narrowed(rule: Rule, keep: (operation: string) => boolean): Rule {
-  const resources = rule.resources.map((one) => ({ ...one, operations: one.operations.filter(keep) }));
+  const resources = rule.resources.map((resource) => ({ ...resource, operations: resource.operations.filter(keep) }));
   return { ...rule, resources: resources.filter(({ operations }) => operations.length > 0) };
 }
 
+/** Builds what a rule sees of a request: its objects with their static types, and their Pods. */
 export function viewOf({ resources, workloads, isMutating, fields }: Rule): View {
-  // The API server generates names between mutation and validation.
-  const certain = ({ namespaced }: Matched): readonly string[] =>
-    isMutating || !fields.verifyImages.isEmpty || namespaced === undefined
-      ? []
-      : namespaced
-        ? ['name', 'namespace']
-        : ['name'];
-  const subject = subjectOf(resources.map((one) => ({ ...one, type: withMetadata(one.type, certain(one)) })));
+  // The API server generates names between mutation and validation. A rule that verifies images has a mutation too.
+  const canLackName = isMutating || !fields.verifyImages.isEmpty;
+  const certainMetadata = ({ namespaced }: Matched): readonly string[] => {
+    if (canLackName || namespaced === undefined) return [];
+    return namespaced ? ['name', 'namespace'] : ['name'];
+  };
+  const subject = subjectOf(
+    resources.map((resource) => ({ ...resource, type: withMetadata(resource.type, certainMetadata(resource)) })),
+  );
+
   const oldObject = identifier('oldObject', subject.object.type);
   const pod = (name: string, object: Expr): Expr => (workloads.length > 0 ? named(name, podTemplate(object)) : object);
   return { ...subject, pod: pod('pod', subject.object), oldObject, oldPod: pod('oldPod', oldObject) };
 }
 
+/** Builds the scope in which a rule's variables are translated: the built-in ones, and those of its `context`. */
 export function scopeOf(rule: Rule, view: View = viewOf(rule)): Scope {
   const { configMaps, note } = rule;
   const scope = {
@@ -140,7 +157,10 @@ export function scopeOf(rule: Rule, view: View = viewOf(rule)): Scope {
   return withContext(scope, rule.fields.context);
 }
 
-/** What `match` and `exclude` say beyond the resource rules. */
+/**
+ * Builds the conditions for what `match` and `exclude` say beyond the resource rules. Roles are refused in `match`. In
+ * `exclude` they exempt nobody, with a note. `isOldObject` is as in `MatchOptions`.
+ */
 export function selectionOf(rule: Rule, subject: MatchedRequest, isOldObject = false): readonly Condition[] {
   const options = { workloads: rule.workloads, isOldObject, native: rule.namespaceSelector };
   const onRoles = (roles: readonly string[]): Expr => {

@@ -1,4 +1,7 @@
-/** With autogen, a rule for Pods reads the Pod template of a workload. That lacks some fields which every Pod has. */
+/**
+ * Warns of rules that autogen can make fail. With autogen, a rule for Pods reads the Pod template of a workload, which
+ * lacks some fields that every Pod has.
+ */
 import { stringifyJson } from '#engine/values';
 import type { Input, Note } from '../input.ts';
 
@@ -16,7 +19,7 @@ const ONLY_IN_PODS: readonly string[] = [
   ].map((field) => `spec.${field}`),
 ];
 
-/** An error in a message changes no verdict. */
+/** Matches a message in the JSON of a rule. It is not searched, because an error in a message changes no verdict. */
 const MESSAGE = /"message(?:Expression)?":"(?:[^"\\]|\\.)*"/g;
 
 /** Notes each such field that a rule reads without `has(…)` in CEL, or without a default after `||` in JMESPath. */

@@ -3,20 +3,22 @@ import { type Expr, type ParsedExpr, parse, unparse } from '#engine/cel';
 
 export type Struct = Extract<Expr, { readonly kind: 'struct' }>;
 
-/** `undefined` for CEL that does not parse. The last pass of the import reports that. */
+/** Parses CEL. Returns `undefined` if that fails, which the last pass of the import (../verify.ts) reports. */
 export function parsedCel(source: string): ParsedExpr | undefined {
   const result = parse(source, { quotedNames: true });
   return 'issues' in result ? undefined : result.parsed;
 }
 
+/** Writes a part of a parsed expression as CEL again. */
 export function textOf(parsed: ParsedExpr, expr: Expr): string {
   return unparse({ ...parsed, expr });
 }
 
+/** Whether the node is a `JSONPatch{…}`. */
 export function isOperation(expr: Expr): expr is Struct {
   return expr.kind === 'struct' && expr.type === 'JSONPatch';
 }
 
 export function fieldOf({ fields }: Struct, name: 'op' | 'path' | 'value'): Expr | undefined {
-  return fields.find((one) => one.name === name)?.value;
+  return fields.find((field) => field.name === name)?.value;
 }

@@ -1,4 +1,8 @@
-/** The calls of Kyverno's own CEL libraries that have a native form. Others stay: they are look-ups, or do not compile. */
+/**
+ * Rewrites the calls of Kyverno's own CEL libraries that have a native form, by their text. `resource.Get` of one
+ * constant ConfigMap becomes `params`, and that of the request's Namespace becomes `namespaceObject`. Other calls stay:
+ * they are look-ups, or do not compile (missing-features.ts).
+ */
 
 import { isList, isObject, type Json, type JsonObject } from '#engine/values';
 import { type Rewrite, replaceInCode } from '../../authored.ts';
@@ -18,18 +22,24 @@ const NAMESPACE =
   /\bresource\.Get\(\s*["']v1["'],\s*["']namespaces["'],\s*["']{2},\s*(?:request|object\.metadata)\.namespace\s*\)/g;
 const ACCOUNT = /\bparseServiceAccount\(\s*request\.userInfo\.username\s*\)/g;
 
-/** Kyverno also takes `resource.get` and `resource.list`. */
+/** Rewrites `resource.get` and `resource.list`, which Kyverno takes too, with capitals. */
 function withCapitals(cel: string): string {
   return replaceInCode(cel, /(?<![\w.])resource\s*\.\s*(get|list)(?=\s*\()/g, (_, name) =>
     name === 'get' ? 'resource.Get' : 'resource.List',
   );
 }
 
-/** `image(c.image).registry()`. The first alternative skips strings, and the argument can have one level of parentheses. */
+/**
+ * Matches `image(c.image).registry()`. The first alternatives skip strings and comments, and the argument can have one
+ * level of parentheses.
+ */
 const REGISTRY =
   /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\/\/.*|(?<![\w.])(?:image|parseImageReference)\(((?:[^()]|\([^()]*\))+)\)\s*\.registry\(\)/g;
 
-/** As go-containerregistry: the first part names a registry if it has a dot or a port. Docker Hub is `index.docker.io`. */
+/**
+ * Replaces `image(…).registry()` with string operations. As go-containerregistry: the first part names a registry if it
+ * has a dot or a port. Docker Hub is `index.docker.io`.
+ */
 function withRegistries(cel: string): string {
   return cel.replace(REGISTRY, (whole, argument?: string) => {
     if (argument === undefined) return whole;
@@ -38,6 +48,10 @@ function withRegistries(cel: string): string {
   });
 }
 
+/**
+ * Extends a front end: it rewrites each expression of the policy first, and afterwards gives the drafts their params if
+ * a ConfigMap has become those. A policy has one param, so any further ConfigMap stays a look-up.
+ */
 export function withLibraries(frontEnd: FrontEnd): FrontEnd {
   return (policy, inventory, note) => {
     const configMaps = new Map<string, JsonObject>();
@@ -47,6 +61,7 @@ export function withLibraries(frontEnd: FrontEnd): FrontEnd {
       note(paramsNote(name));
       return 'params';
     };
+
     const account = (): string =>
       printCel(
         mapOf([
@@ -54,6 +69,7 @@ export function withLibraries(frontEnd: FrontEnd): FrontEnd {
           ['Name', accountPart(3)],
         ]),
       );
+
     const value = rewriteExpressions(withDeclaredNames(policy.value), (written) => {
       const cel = withVariableNames(
         withParsedConstants(withExceptionLists(withRegistries(withCapitals(written))), policy.value),
@@ -64,18 +80,21 @@ export function withLibraries(frontEnd: FrontEnd): FrontEnd {
         account,
       );
     });
+
     const drafts = frontEnd(new Input(policy.manifest, [], value), inventory, note);
     const [reference] = configMaps.values();
     if (!reference) return drafts;
+
     const { paramKind, paramRef } = configMapParams(reference);
     return drafts.map((draft) => ({
       ...draft,
       spec: { paramKind, ...draft.spec },
-      bindings: draft.bindings.map((one) => ({ ...one, paramRef })),
+      bindings: draft.bindings.map((binding) => ({ ...binding, paramRef })),
     }));
   };
 }
 
+/** Rewrites each string in a document whose key ends in `expression`, such as `messageExpression`. */
 function rewriteExpressions(json: Json, rewrite: Rewrite, key = ''): Json {
   if (isList(json)) return json.map((item) => rewriteExpressions(item, rewrite));
   if (isObject(json))

@@ -1,6 +1,8 @@
-/** Why CEL that Kyverno runs does not compile natively, where the compiler would only report an unknown name. */
+/**
+ * Explains why CEL that Kyverno runs does not compile natively, where the compiler would only report an unknown name.
+ */
 
-/** By the compiler's message. The words before a colon are a category of the summary. */
+/** The cause for each message of the compiler. `categoryOf` in ../../entry.ts reads the prefix `look-up:`. */
 const CAUSES: readonly (readonly [message: RegExp, cause: string])[] = [
   [/^unknown name `http`/, "look-up: a policy cannot call a service, as Kyverno's `http` does"],
   [/^unknown name `image`/, "look-up: a policy cannot read an image's metadata from its registry"],
@@ -22,6 +24,7 @@ const CAUSES: readonly (readonly [message: RegExp, cause: string])[] = [
 
 const LIBRARY = /^unknown name `(gzip|hash|math|random|regex|time|transform|x509)`/;
 
+/** Returns the cause for a message of the compiler, or `undefined` if no feature of Kyverno explains it. */
 export function missingFeature(message: string): string | undefined {
   const [, library] = LIBRARY.exec(message) ?? [];
   if (library) return `Kubernetes' CEL does not have Kyverno's library \`${library}\``;

@@ -1,4 +1,8 @@
-/** `policies.kyverno.io` ValidatingPolicy and MutatingPolicy: the fields of the native kinds, and some of their own. */
+/**
+ * Translates a ValidatingPolicy or a MutatingPolicy of `policies.kyverno.io`. These have the fields of the native
+ * kinds, so their CEL is carried over as text. This adds what Kyverno does besides: autogen, exceptions, and the
+ * binding. libraries.ts has rewritten the calls of Kyverno's own functions before.
+ */
 
 import { type Json, objectsAt } from '#engine/values';
 import { authoredConditions, authoredList } from '../../authored.ts';
@@ -13,6 +17,7 @@ import { annotationsOf, bindingMatch, namespacesOf, STAYS } from '../policy-meta
 import { noteTemplateGaps } from '../template-gaps.ts';
 import { celMutations, intoTemplate, isPortable } from './mutations.ts';
 
+/** The fields of `spec` that these two kinds and ImageValidatingPolicy all have. */
 export const SHARED = [
   'matchConstraints',
   'matchConditions',
@@ -25,14 +30,17 @@ export const SHARED = [
 
 type Shared = Record<(typeof SHARED)[number], Input>;
 
+/** Translates a ValidatingPolicy to one draft, which with autogen matches workloads too. Throws `Unsupported`. */
 export function fromValidatingPolicy(policy: Input, inventory: Inventory, note: Note): readonly Draft[] {
   const spec = specOf(policy).fields([...SHARED, 'validations', 'auditAnnotations', 'validationActions']);
   const base = baseDraft(policy, spec);
   const workloads = autogenResources(spec);
   if (workloads.length > 0) noteTemplateGaps(specOf(policy), note);
+
   const lists = exceptionLists(policy, inventory, note);
   const logic = celLogic({ ...spec, lists, conditions: spec.matchConditions }, workloads.length > 0);
   const rules = [...objectsAt(spec.matchConstraints.object(), 'resourceRules'), ...resourceRules(workloads, false)];
+
   return [
     {
       ...base,
@@ -44,6 +52,10 @@ export function fromValidatingPolicy(policy: Input, inventory: Inventory, note: 
   ];
 }
 
+/**
+ * Translates a MutatingPolicy. With autogen it gives up to three drafts, because the path of the Pod differs: for Pods,
+ * for CronJobs, and for other workloads. Throws `Unsupported`.
+ */
 export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: Note): readonly Draft[] {
   const spec = specOf(policy).fields([
     ...SHARED,
@@ -88,7 +100,9 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
   }
   if (workloads.length > 0) noteTemplateGaps(specOf(policy), note);
   const forWorkloads = (suffix: string, kind: string): readonly Draft[] => {
-    const resources = workloads.filter((one) => String(templatePath(one.kind)) === String(templatePath(kind)));
+    const resources = workloads.filter(
+      (workload) => String(templatePath(workload.kind)) === String(templatePath(kind)),
+    );
     return resources.length === 0
       ? []
       : [draft(suffix, { resourceRules: resourceRules(resources, false) }, templatePath(kind))];
@@ -96,9 +110,14 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
   return [forPods, ...forWorkloads('-workloads', 'Deployment'), ...forWorkloads('-cronjobs', 'CronJob')];
 }
 
+/**
+ * Starts a draft with its name, annotations, failure policy and binding. Refuses a policy that does not run at
+ * admission, or whose `mode` is not `Kubernetes`.
+ */
 export function baseDraft(policy: Input, spec: Shared): Draft {
   const { admission, mode } = spec.evaluation.fields(['admission', 'mode'], ['background', 'mutateExisting']);
   if (!admission.fields(['enabled']).enabled.boolean(true)) admission.refuse(STAYS.scans);
+
   mode.choice(['Kubernetes'], 'Kubernetes');
   spec.webhookConfiguration.fields([], ['timeoutSeconds']);
   return {
@@ -109,7 +128,9 @@ export function baseDraft(policy: Input, spec: Shared): Draft {
   };
 }
 
-/** Autogen needs one rule, for Pods, and no selector. */
+/**
+ * Returns the workloads that autogen adds, or none. It needs exactly one rule, for Pods, and no selector or exclusion.
+ */
 function autogenResources({ autogen, matchConstraints }: Shared): readonly Matched[] {
   const { podControllers } = autogen.fields(
     ['podControllers'],
@@ -121,12 +142,12 @@ function autogenResources({ autogen, matchConstraints }: Shared): readonly Match
     ['matchPolicy'],
   );
   const [rule, second] = rules.items();
-  if (!rule || second || Object.values(others).some((one) => !one.isEmpty)) return [];
-  if (
-    ['apiGroups', 'apiVersions', 'resources', 'resourceNames'].map((field) => rule.at(field).strings()).join('/') !==
-    '/v1/pods/'
-  )
-    return [];
+  if (!rule || second || Object.values(others).some((input) => !input.isEmpty)) return [];
+
+  const target = ['apiGroups', 'apiVersions', 'resources', 'resourceNames'].map((field) => rule.at(field).strings());
+  if (target.join('/') !== '/v1/pods/') return [];
+
+  // Only ReplicationController is in the core group, and it is not added.
   return workloadResources(WORKLOADS, rule.at('operations').strings()).filter(
     ({ group, resource }) => group !== '' && (!controllers.isGiven || controllers.strings().includes(resource)),
   );

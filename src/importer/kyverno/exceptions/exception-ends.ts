@@ -1,6 +1,8 @@
 /**
- * When a PolicyException ends. Kyverno stops applying it at `spec.expiresAt`, and its cleanup controller deletes it at the
- * time in the label `cleanup.kyverno.io/ttl` (Kyverno pkg/cel/engine/exception.go, pkg/controllers/ttl).
+ * Finds when a PolicyException ends. Kyverno stops applying it at `spec.expiresAt`, and its cleanup controller deletes
+ * it at the time in the label `cleanup.kyverno.io/ttl` (Kyverno pkg/cel/engine/exception.go, pkg/controllers/ttl).
+ *
+ * Times here are milliseconds since the epoch, and NaN stands for none.
  */
 import { stringAt } from '#engine/values';
 import type { Input } from '../../input.ts';
@@ -26,14 +28,15 @@ const LONGEST_DURATION = 2 ** 63 / 1e6;
 const TTL_TIME = /^(\d{4}-\d\d-\d\d)(?:T(\d\d)(\d\d)(\d\d)Z)?$/;
 
 /**
- * RFC 3339, in whole seconds; `undefined` for an exception that never ends. A duration counts from `now` if the exception
- * was never created. Throws `Unsupported`.
+ * Returns the earlier of the two ends in RFC 3339, in whole seconds, or `undefined` for an exception that never ends. A
+ * duration counts from `now` if the exception was never created. Throws `Unsupported`.
  */
 export function endOf(exception: Input, now: number): string | undefined {
   const ends = [expiresAt(exception), deletionTime(exception, now)].filter((time) => !Number.isNaN(time));
   return ends.length === 0 ? undefined : new Date(Math.min(...ends)).toISOString().replace(/\.\d+/, '');
 }
 
+/** Reads `spec.expiresAt`, which is NaN if it is absent. Refuses a time without a zone, or any other text. */
 function expiresAt(exception: Input): number {
   const field = exception.at('spec', 'expiresAt');
   if (field.isEmpty) return Number.NaN;
@@ -46,14 +49,14 @@ function expiresAt(exception: Input): number {
 const ttlOf = ({ value }: Input): string => stringAt(value, 'metadata', 'labels', TTL_LABEL);
 const creationOf = ({ value }: Input): number => Date.parse(stringAt(value, 'metadata', 'creationTimestamp'));
 
-/** NaN without the label, or if Kyverno cannot read it. */
+/** Returns the time that the label gives. It is NaN without the label, or if Kyverno cannot read it. */
 function deletionTime(exception: Input, now: number): number {
   const [, day, hours = '00', minutes = '00', seconds = '00'] = TTL_TIME.exec(ttlOf(exception)) ?? [];
   if (day !== undefined) return Date.parse(`${day}T${hours}:${minutes}:${seconds}Z`);
   return (creationOf(exception) || now) + durationOf(ttlOf(exception));
 }
 
-/** NaN for a string that is not a duration such as `2d` or `1h30m`. */
+/** Parses a duration such as `2d` or `1h30m` to milliseconds. It is NaN for any other string. */
 function durationOf(text: string): number {
   if (text === '0') return 0;
   if (!/^(?:\d+(?:\.\d+)?[a-z]+)+$/i.test(text)) return Number.NaN;
@@ -69,15 +72,20 @@ export function hasEnded(exception: Input, now: number): boolean {
   return Date.parse(endOf(exception, now) ?? '') <= now;
 }
 
-/** For the report. Throws `Unsupported`. */
+/**
+ * Returns a note if the exception has ended, if its label has no effect, or if its end is only estimated. Throws
+ * `Unsupported`.
+ */
 export function notesOnEnd(exception: Input, now: number): readonly string[] {
   const ttl = ttlOf(exception);
   if (hasEnded(exception, now)) return [`it ended at ${endOf(exception, now)}, so it is not imported`];
   if (ttl !== '' && Number.isNaN(deletionTime(exception, now)))
     return [`its label ${TTL_LABEL} is neither a date nor a duration, so it has no effect, as in Kyverno`];
+
   if (!Number.isNaN(durationOf(ttl)) && !creationOf(exception))
     return [
       `its label ${TTL_LABEL} counts from now, because a file has no creation time: use --context for the real end`,
     ];
+
   return [];
 }

@@ -1,4 +1,11 @@
-/** PolicyExceptions become match conditions of the policies that they name (Kyverno pkg/engine/utils/exceptions.go). */
+/**
+ * Translates PolicyExceptions to conditions of the policies that they name (Kyverno pkg/engine/utils/exceptions.go). An
+ * exception for the namespace `a` gives a match condition that the request is not in `a`.
+ *
+ * Those of `kyverno.io` have filters like a rule, and those of `policies.kyverno.io` have CEL. One that has ended is
+ * left out. One that will end gets an `ending`, which ../../native.ts turns into an Exception. `check` and reports find
+ * an imported exception by the name of its condition or variable, so those names must come from `#compiler/compile`.
+ */
 
 import { exceptionConditionName, exceptionVariableName } from '#compiler/compile';
 import { objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
@@ -26,18 +33,23 @@ export interface Exception {
   readonly names: readonly boolean[];
 }
 
+/** Finds the exceptions of `kyverno.io` that name a rule, or a rule that autogen makes of it, and have not ended. */
 export function exceptionsFor({ policy, fields, inventory }: Rule): readonly Exception[] {
   const rule = fields.name.string();
   const policyName = [...namespacesOf(policy), policy.manifest.name].join('/');
+  // Kyverno cuts the names of autogen's rules to 63 characters.
   const rules = [rule, `autogen-${rule}`.slice(0, 63), `autogen-cronjob-${rule}`.slice(0, 63)];
+
   return documentsOf(inventory, 'kyverno.io/PolicyException').flatMap((document) => {
     if (!exceptedPolicies(document).includes(policyName) || hasEnded(document, inventory.now)) return [];
+
     const entries = document
       .at('spec', 'exceptions')
       .items()
       .map((item) => item.fields(['policyName', 'ruleNames']));
+
     const globs = entries
-      .filter((one) => one.policyName.value === policyName)
+      .filter((entry) => entry.policyName.value === policyName)
       .flatMap(({ ruleNames }) => ruleNames.strings());
     const names = rules.map((name) => globs.some((glob) => globMatches(glob, name)));
     return names.includes(true) ? [{ document, names }] : [];
@@ -49,22 +61,29 @@ function endingOf(source: Input, { now }: Inventory): Ending | undefined {
   return expires === undefined ? undefined : { source, expires };
 }
 
-/** For the parts of an exception that are written into the policy, where nothing can end them. Throws `Unsupported`. */
+/**
+ * Refuses a part of an exception that ends, unless that part is empty. It is for the parts that are written into the
+ * policy, where nothing can end them.
+ */
 export function requireNoEnd(part: Input, { now }: Inventory): void {
   const expires = endOf(new Input(part.manifest), now);
   if (expires !== undefined && !part.isEmpty)
     part.refuse(`it ends at ${expires}, and only an exception from a whole rule can keep that: write an Exception`);
 }
 
-/** The names of the policies that an exception of either API group is for. */
+/** Returns the names of the policies that an exception of either API group is for. */
 export function exceptedPolicies({ value }: Input): readonly string[] {
   const spec = objectAt(value, 'spec');
   return [
-    ...objectsAt(spec, 'exceptions').map((one) => stringAt(one, 'policyName')),
-    ...objectsAt(spec, 'policyRefs').map((one) => stringAt(one, 'name')),
+    ...objectsAt(spec, 'exceptions').map((reference) => stringAt(reference, 'policyName')),
+    ...objectsAt(spec, 'policyRefs').map((reference) => stringAt(reference, 'name')),
   ];
 }
 
+/**
+ * Builds the condition that an exception covers the request. With autogen, it covers only the kinds whose rule it
+ * names. Throws `Unsupported`.
+ */
 export function exceptionApplies(
   { document, names: [direct, workloads, cronJobs] }: Exception,
   rule: Rule,
@@ -74,37 +93,43 @@ export function exceptionApplies(
     ['match', 'conditions', 'exceptions', 'podSecurity'],
     ['background', 'expiresAt'],
   );
+
   const kinds = [
     ...(direct ? ['Pod'] : []),
     ...rule.workloads.filter((kind) => (kind === 'CronJob' ? cronJobs : workloads)),
   ];
+
   const filters = filtersOf(match);
   if (filters.filters.some(({ operations }) => !operations.isEmpty))
     rule.note(
       `the exception ${document.manifest.name} only counts for its \`operations\` now; Kyverno ignores that field`,
     );
+
   // Autogen does not rewrite exceptions.
   const test = conditionsOf(conditions, scopeOf(rule, { ...view, pod: view.object, oldPod: view.oldObject }));
   if (match.at('any').isEmpty && match.at('all').isEmpty) match.refuse('expected `any` or `all`');
+
   return and(
     rule.workloads.length > 0 ? kindIsOneOf(view, kinds) : literal(direct === true),
     filtersMatch(filters, view, { workloads: [] }),
-
     test.holds,
     // Preconditions run first, so their errors are not excepted.
     rule.failurePolicy === 'Fail' ? conditionsOf(rule.fields.preconditions, scopeOf(rule, view)).valid : TRUE,
   );
 }
 
-/** Exceptions for single controls are a part of `podSecurity` instead. */
+/**
+ * Builds a condition for each exception of a rule, which is false where the exception applies. Exceptions for single
+ * controls are a part of `podSecurity` instead (../validate/pod-security.ts).
+ */
 export function exceptionConditions(rule: Rule, view: View): readonly Condition[] {
   const hasControls = rule.fields.validate.at('podSecurity').isGiven;
   return exceptionsFor(rule)
     .filter(({ document }) => !hasControls || document.at('spec', 'podSecurity').isEmpty)
-    .map((one) => ({
-      name: exceptionConditionName(one.document.manifest.name),
-      expression: not(one.document.within(() => exceptionApplies(one, rule, view))),
-      ending: endingOf(one.document, rule.inventory),
+    .map((exception) => ({
+      name: exceptionConditionName(exception.document.manifest.name),
+      expression: not(exception.document.within(() => exceptionApplies(exception, rule, view))),
+      ending: endingOf(exception.document, rule.inventory),
     }));
 }
 
@@ -119,6 +144,7 @@ interface CelException {
   readonly ending: Ending | undefined;
 }
 
+/** Reads the exceptions of `policies.kyverno.io` that name a policy with its kind, and have not ended. */
 function celExceptionsOf({ manifest }: Input, inventory: Inventory): readonly CelException[] {
   // What these lists do for an ImageValidatingPolicy is not translated.
   const lists = manifest.kind.includes('Image') ? [] : Object.values(LISTS);
@@ -142,7 +168,10 @@ function celExceptionsOf({ manifest }: Input, inventory: Inventory): readonly Ce
   });
 }
 
-/** For the policies of `policies.kyverno.io`. An exception with images or values skips no policy: it only fills these lists. */
+/**
+ * Like `exceptionConditions`, for a policy of `policies.kyverno.io`. An exception with images or values skips no
+ * policy: it only fills the lists of `exceptionLists`.
+ */
 export function celExceptionConditions(policy: Input, inventory: Inventory): readonly Condition[] {
   return celExceptionsOf(policy, inventory)
     .filter(({ spec }) => Object.values(LISTS).every((field) => spec.at(field).isEmpty))
@@ -151,7 +180,10 @@ export function celExceptionConditions(policy: Input, inventory: Inventory): rea
 
 const variableOf = (list: string): string => `${list}OfExceptions`;
 
-/** CEL that reads `exceptions.allowedImages` and `exceptions.allowedValues` from the variables of `exceptionLists`. */
+/**
+ * Rewrites CEL so that it reads `exceptions.allowedImages` and `exceptions.allowedValues` from the variables of
+ * `exceptionLists`. That function expects a policy which has been rewritten.
+ */
 export function withExceptionLists(cel: string): string {
   return replaceInCode(cel, LIST_READ, (_, list) => `variables.${variableOf(list)}`);
 }

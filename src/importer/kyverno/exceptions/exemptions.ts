@@ -1,4 +1,10 @@
-/** Takes the requests that Kyverno's settings skip out of a policy (Kyverno pkg/webhooks/handlers/filter.go). */
+/**
+ * Takes the requests that Kyverno's settings (../settings.ts) skip out of an imported policy (Kyverno
+ * pkg/webhooks/handlers/filter.go).
+ *
+ * Each resource filter goes where it reads best. One for a whole namespace goes into the `namespaceSelector`, one for a
+ * whole kind, such as `[Node,*,*]`, into the resource rules, and any other into a match condition.
+ */
 
 import { splitResource } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringifyJson, stringsAt } from '#engine/values';
@@ -21,30 +27,40 @@ interface Resolved extends ResourceFilter {
   readonly resource: string;
 }
 
+/**
+ * Narrows a draft's `matchConstraints`, and adds conditions for the other filters and for excluded users. A draft for
+ * nothing but skipped kinds keeps its rules, and gets a note.
+ */
 export function withExemptions(draft: Draft, { settings, definitions }: Inventory, note: Note): Draft {
   const constraints = objectAt(compact(draft.spec), 'matchConstraints') ?? {};
   const given = objectsAt(constraints, 'resourceRules');
+
+  // Whole namespaces.
   const skipped = unique(settings.filters.filter(isWholeNamespace).map(({ namespace }) => namespace));
-  // An assumption does not open kube-system, unless the rule could break its workloads. postern's webhooks leave it out anyway.
+  // An assumption does not open kube-system, unless the rule could break its workloads. postern's webhooks leave it out
+  // anyway.
   const sparesSystem = settings.origin !== undefined || draft.mutations !== undefined || given.some(mayMatchWorkloads);
   const namespaces = skipped.filter((name) => sparesSystem || name !== 'kube-system');
+
+  // Whole kinds, among the other filters that the policy's rules can match.
   const reached = settings.filters
     .filter(({ namespace }) => !skipped.includes(namespace))
     .flatMap((filter) => resolved(filter, definitions))
     .filter((filter) => given.some((rule) => reaches(rule, filter)));
   const kinds = reached.filter(isWholeKind);
-  const left = given.flatMap((rule) => without(rule, kinds));
-  const isIdle = left.length === 0 && given.length > 0;
+  const remainingRules = given.flatMap((rule) => withoutSkipped(rule, kinds));
+  const isIdle = remainingRules.length === 0 && given.length > 0;
   // Who wrote a rule for nothing but such kinds has most likely changed the defaults.
   const isKept = isIdle && settings.origin === undefined;
   const names = unique(kinds.map(({ kind }) => kind)).join(', ');
   if (isKept)
     note(`it applies to ${names}, which a default Kyverno skips: use --context to read your \`resourceFilters\``);
   else if (isIdle) note(`it has no effect, as in Kyverno, whose \`resourceFilters\` skip ${names}`);
-  const rules = isIdle ? given : left;
+
+  const rules = isIdle ? given : remainingRules;
   const excluded = isKept ? [] : kinds.filter((filter) => rules.some((rule) => reaches(rule, filter)));
   const selector = (name: string, ...more: readonly JsonObject[]): JsonObject | undefined =>
-    narrowed(objectAt(constraints, name), settings.webhook.at(name).object(), more);
+    narrowedSelector(objectAt(constraints, name), settings.webhook.at(name).object(), more);
   const matchConstraints = compact({
     ...constraints,
     resourceRules: rules,
@@ -55,10 +71,12 @@ export function withExemptions(draft: Draft, { settings, definitions }: Inventor
     ),
     objectSelector: selector('objectSelector'),
   });
+
+  // All other filters, and the users.
   const conditions = [
     ...(draft.conditions ?? []),
     ...authoredList(settings.matchConditions),
-    { name: 'not-filtered', expression: not(isFiltered(reached.filter((one) => !isWholeKind(one)))) },
+    { name: 'not-filtered', expression: not(isFiltered(reached.filter((filter) => !isWholeKind(filter)))) },
     { name: 'user-not-excluded', expression: not(isExcludedUser(settings)) },
   ];
   return { ...draft, spec: { ...draft.spec, matchConstraints }, conditions };
@@ -68,15 +86,17 @@ function mayMatchWorkloads(rule: JsonObject): boolean {
   return stringsAt(rule, 'apiGroups').some((group) => ['*', '', 'apps', 'batch'].includes(group));
 }
 
+/** Whether a filter skips everything in one namespace, which it names exactly. */
 function isWholeNamespace({ namespace, ...others }: ResourceFilter): boolean {
   return /^[a-z0-9-]+$/.test(namespace) && Object.values(others).every((part) => part === '*');
 }
 
-/** Whether a resource rule can say the same. */
+/** Whether a filter skips all objects of a known resource, so that a resource rule can say the same. */
 function isWholeKind({ resource, version, namespace, name }: Resolved): boolean {
   return resource !== '*' && [version, namespace, name].every((part) => part === '*');
 }
 
+/** Returns the filter once for each resource of its kind. */
 function resolved(filter: ResourceFilter, definitions: readonly JsonObject[]): readonly Resolved[] {
   return attempt(
     () => resourcesFor(filter, definitions).map(({ group, resource }) => ({ ...filter, group, resource })),
@@ -84,7 +104,7 @@ function resolved(filter: ResourceFilter, definitions: readonly JsonObject[]): r
   );
 }
 
-/** Whether a rule can match a request of the filter. */
+/** Whether a rule can match a request of the filter. The resource of an unknown kind is guessed from its name. */
 function reaches(rule: JsonObject, filter: Resolved): boolean {
   const fits = (glob: string, text: string): boolean => text === '*' || globMatches(glob, text);
   const isResource = (resource: string): boolean =>
@@ -94,19 +114,20 @@ function reaches(rule: JsonObject, filter: Resolved): boolean {
   return (
     stringsAt(rule, 'resources')
       .map(splitResource)
-      .some((one) => isResource(one.resource) && fits(filter.subresource, one.subresource)) &&
+      .some((listed) => isResource(listed.resource) && fits(filter.subresource, listed.subresource)) &&
     stringsAt(rule, 'apiGroups').some((group) => fits(filter.group, group))
   );
 }
 
-/** The rule without the resources that it names and the filters skip; none if nothing is left. */
-function without(rule: JsonObject, filters: readonly Resolved[]): readonly JsonObject[] {
+/** Removes from a rule the resources that it names and the filters skip. Returns no rule if nothing is left. */
+function withoutSkipped(rule: JsonObject, filters: readonly Resolved[]): readonly JsonObject[] {
   const resources = stringsAt(rule, 'resources').filter(
     (name) => name.includes('*') || !filters.some((filter) => reaches({ ...rule, resources: [name] }, filter)),
   );
   return resources.length > 0 ? [{ ...rule, resources }] : [];
 }
 
+/** Builds `excludeResourceRules` for the filters, one for each group. */
 function exclusions(filters: readonly Resolved[]): readonly JsonObject[] {
   const nameOf = ({ resource, subresource }: Resolved): string =>
     subresource ? `${resource}/${subresource.replace('?*', '*')}` : resource;
@@ -114,11 +135,12 @@ function exclusions(filters: readonly Resolved[]): readonly JsonObject[] {
     apiGroups: [group],
     apiVersions: ['*'],
     operations: ['*'],
-    resources: unique(filters.filter((one) => one.group === group).map(nameOf)),
+    resources: unique(filters.filter((filter) => filter.group === group).map(nameOf)),
   }));
 }
 
-function narrowed(
+/** Adds the requirements of the selector `by`, and `more`, to a label selector. */
+function narrowedSelector(
   selector: JsonObject | undefined,
   by: JsonObject,
   more: readonly JsonObject[],
@@ -134,6 +156,10 @@ function narrowed(
     : selector;
 }
 
+/**
+ * Builds the condition that one of the filters matches the request. Those that differ only in their name give the same
+ * test.
+ */
 function isFiltered(filters: readonly Resolved[]): Expr {
   const placeOf = (filter: Resolved): string => stringifyJson({ ...filter, name: '' });
   const tests = filters.map((filter) =>
@@ -147,17 +173,18 @@ function isFiltered(filters: readonly Resolved[]): Expr {
       like(requestString('namespace'), filter.namespace),
       likeAny(
         requestString('name'),
-        unique(filters.filter((one) => placeOf(one) === placeOf(filter)).map(({ name }) => name)),
+        unique(filters.filter((other) => placeOf(other) === placeOf(filter)).map(({ name }) => name)),
       ),
     ),
   );
   return or(...tests);
 }
 
+/** Builds the condition that the user or one of its groups is excluded, and that no glob with `!` matches. */
 function isExcludedUser({ usernames, groups }: Settings): Expr {
   const matches = (isNegated: boolean): Expr => {
     const globs = (all: readonly string[]): readonly string[] =>
-      all.filter((one) => one.startsWith('!') === isNegated).map((one) => one.replace(/^!\s*/, ''));
+      all.filter((glob) => glob.startsWith('!') === isNegated).map((glob) => glob.replace(/^!\s*/, ''));
     return or(
       likeAny(requestString('userInfo', 'username'), globs(usernames)),
       some(orElse(fieldOf(REQUEST, 'userInfo', 'groups'), EMPTY), (group) => likeAny(group, globs(groups))),

@@ -1,4 +1,7 @@
-/** What `verifyImages` and ImageValidatingPolicy share: their attestors, the images of a Pod, and the policy that pins digests. */
+/**
+ * Builds what the imports of `verifyImages` and of an ImageValidatingPolicy share: their Attestor documents, the CEL
+ * for the new images of a Pod, and the policy that pins digests. The CEL here is written as text, and not in the IR.
+ */
 import { isImageGlob } from '#engine/policy';
 import { type Json, type JsonObject, stringAt } from '#engine/values';
 import { authored } from '../../authored.ts';
@@ -16,24 +19,28 @@ export const NOTES = {
 };
 
 export interface Attestors {
+  /** The documents so far. `add` appends to this list. */
   readonly documents: readonly JsonObject[];
-  /** Adds one, and returns its name as a CEL literal. */
+  /** Adds an Attestor with this `spec`, and returns its name as a CEL literal. */
   add(spec: Fields): string;
 }
 
 /**
- * The attestors of one policy. All are for the same images. With `failurePolicy: Ignore`, Kyverno admits an image while its registry
- * cannot be reached.
+ * Starts the empty list of a policy's attestors. All will be for the images of `references`, which need a constant host
+ * and no tag. With `failurePolicy: Ignore` they admit an image while its registry cannot be reached, as Kyverno does.
+ * Throws `Unsupported`.
  */
 export function attestorsFor(policy: string, references: readonly Input[], failurePolicy: Json): Attestors {
   if (references.length === 0)
     refuse('image signatures: it names no images, and the function calls only registries that are named');
+
   const images = references.map((reference) => {
     const glob = constantOf(reference)?.replace(/[:@]\*$/, '') ?? '';
     return isImageGlob(glob)
       ? glob
       : reference.refuse('image signatures: the images need a host without wildcards, and no tag');
   });
+
   const documents: JsonObject[] = [];
   return {
     documents,
@@ -56,18 +63,22 @@ export function replaceAttestor(text: string, name: string, replacement: string)
   return text.replace(new RegExp(`(?<![\\w.-])${name.replaceAll('.', '\\.')}(?![\\w.-])`, 'g'), () => replacement);
 }
 
-/** `undefined` for an empty string. */
+/** Returns a string of an attestor, or `undefined` if it is empty. Refuses one with a variable. */
 export function constantOf(input: Input): string | undefined {
   if (input.string().includes('{{')) input.refuse('image signatures: an attestor cannot have variables');
   return input.string() || undefined;
 }
 
+/** Merges the annotations that a signature must have, where later maps win. Returns `undefined` if there are none. */
 export function signedAnnotations(...inputs: readonly Input[]): JsonObject | undefined {
   const entries = inputs.flatMap((input) => input.entries()).map(([name, value]) => [name, constantOf(value) ?? '']);
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
-/** The value of `transparencyLog`; `undefined` for its default. */
+/**
+ * Returns the value of `transparencyLog`: false if the log is ignored, and `undefined` for its default. Refuses a
+ * private Rekor.
+ */
 export function transparencyLog(url: Input, isIgnored: Input): false | undefined {
   if (isIgnored.boolean(false)) return false;
   if (!/^(?:https:\/\/rekor\.sigstore\.dev\/?)?$/.test(url.string()))
@@ -77,12 +88,15 @@ export function transparencyLog(url: Input, isIgnored: Input): false | undefined
 
 export const CONTAINERS = "['containers', 'initContainers', 'ephemeralContainers']";
 
-/** CEL: whether the container `c` of a list has a new image for the attestor. */
+/**
+ * Writes the CEL that tests whether the container `c` has an image in the attestor's scope, and did not have it in the
+ * old object. `list` is CEL for the name of its list.
+ */
 function isNew(list: string, attestor: string): string {
   return `has(c.image) && images.inScope(c.image, ${attestor}) &&\n  (oldObject == null || !oldObject.spec[?${list}].orValue([]).exists(old, old.name == c.name && old.image == c.image))`;
 }
 
-/** CEL: those images. */
+/** Writes the CEL for the images of one list of containers for which `isNew` holds. */
 export function newImages(list: string, attestor: string): string {
   return `object.spec[?${list}].orValue([]).map(c, ${isNew(list, attestor)}, string(c.image))`;
 }
@@ -92,7 +106,11 @@ interface DigestOptions {
   readonly verifyDigest: Input;
 }
 
-/** The policy with its attestors, the variable `newImages` and the test for digests; and the policy that adds digests. */
+/**
+ * Completes a draft whose validations read `variables.newImages`: it adds that variable, the attestors, and with
+ * `verifyDigest` the test for digests. With `mutateDigest` it also returns a mutating policy that adds digests. Both
+ * options are on by default.
+ */
 export function imageDrafts(
   draft: Draft,
   { documents }: Attestors,
@@ -103,6 +121,7 @@ export function imageDrafts(
     expression: authored("variables.newImages.all(i, i.contains('@'))"),
     messageExpression: authored("'missing digest for ' + variables.newImages.filter(i, !i.contains('@')).join(', ')"),
   };
+
   const all = authored(`${CONTAINERS}.map(list,\n  ${newImages('list', attestor)}).flatten()`);
   const verifying: Draft = {
     ...draft,
@@ -111,16 +130,20 @@ export function imageDrafts(
     validations: [...(draft.validations ?? []), ...(verifyDigest.boolean(true) ? [hasDigests] : [])],
   };
   if (!mutateDigest.boolean(true)) return [verifying];
+
   const hasTag = `${isNew('list', attestor)} && !c.image.contains('@')`;
-  // A manifest that is applied again has the bare tag. It keeps the digest that the Pod runs, so its container is not restarted.
+  // A manifest that is applied again has the bare tag. It keeps the digest that the Pod runs, so its container is not
+  // restarted.
   const running = `(oldObject == null ? [] : oldObject.spec[?list].orValue([]))
     .map(old, old.name == c.name && old.image.startsWith(c.image + '@'), string(old.image))`;
+
   const patch = `${CONTAINERS}.map(list, object.spec[?list].orValue([]).transformList(i, c,
   ${hasTag},
   ${running}[?0]
     .or(images.digest(c.image).optMap(digest, string(c.image) + '@' + digest))
     .optMap(image, [JSONPatch{op: 'replace', path: '/spec/' + list + '/' + string(i) + '/image', value: image}])
     .orValue([])).flatten()).flatten()`;
+
   const condition = authored(`${CONTAINERS}.exists(list, object.spec[?list].orValue([]).exists(c,\n  ${hasTag}))`);
   const pinning: Draft = {
     name: `${draft.name}-digests`,
@@ -129,10 +152,14 @@ export function imageDrafts(
     mutations: [{ patchType: 'JSONPatch', expression: authored(patch) }],
     bindings: draft.bindings.map((binding) => ({ ...binding, validationActions: undefined })),
   };
+
   return [verifying, pinning];
 }
 
-/** The name of one of them, as a CEL literal. */
+/**
+ * Returns the name of the first attestor as a CEL literal. All have the same images, so any can tell which are in
+ * scope.
+ */
 export function scopeAttestor([first]: readonly JsonObject[]): string {
   return first ? `'${stringAt(first, 'metadata', 'name')}'` : refuse('image signatures: it has no attestor');
 }

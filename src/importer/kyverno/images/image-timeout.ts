@@ -1,4 +1,7 @@
-/** How long Kyverno waits for registries. In postern that is a setting of the webhooks, which all policies share, as Kyverno's do. */
+/**
+ * Finds how long Kyverno waits for registries. In postern that is a setting of the webhooks, which all policies share,
+ * as Kyverno's do.
+ */
 import { DEFAULT_TIMEOUT_SECONDS } from '#compiler/webhook';
 import { valueAt } from '#engine/values';
 import type { Entry } from '../../entry.ts';
@@ -7,13 +10,15 @@ import type { Input } from '../../input.ts';
 /** The default of its flag `--webhookTimeout`. */
 const KYVERNO_TIMEOUT_SECONDS = 10;
 /** k8s: the longest timeout of a webhook. */
-const MOST_SECONDS = 30;
+const MAX_SECONDS = 30;
 
-/** The longest timeout of the imported image rules, in seconds; `undefined` if postern's default is enough. */
+/**
+ * Returns the longest timeout of the imported image rules in seconds, or `undefined` if postern's default is enough.
+ */
 export function imageTimeoutOf(entries: readonly Entry[]): number | undefined {
   const ofImages = entries.filter(({ policies }) => policies.some(({ attestors }) => attestors.length > 0));
   const longest = Math.max(0, ...ofImages.map(({ source }) => timeoutOf(source)));
-  return longest > DEFAULT_TIMEOUT_SECONDS ? Math.min(longest, MOST_SECONDS) : undefined;
+  return longest > DEFAULT_TIMEOUT_SECONDS ? Math.min(longest, MAX_SECONDS) : undefined;
 }
 
 function timeoutOf({ manifest: { object } }: Input): number {

@@ -1,4 +1,7 @@
-/** The functions of JMESPath and of Kyverno (pkg/engine/jmespath) that CEL can express. */
+/**
+ * Translates the functions of JMESPath and of Kyverno (pkg/engine/jmespath) that CEL can express: `starts_with(a, b)`
+ * becomes `a.startsWith(b)`. To add one, give it a row in `FUNCTIONS`.
+ */
 
 import { refuse } from '../../input.ts';
 import { folded } from '../../ir/constants.ts';
@@ -28,7 +31,10 @@ import { isFlatList, parsedList } from './parsed-list.ts';
 import { regexReplaced } from './regex-replace.ts';
 import { deepEqual, either, type Result, resultOf } from './result.ts';
 
-/** The types that each parameter takes, and the translation. A null argument makes the call fail. */
+/**
+ * The kinds of type that the parameters take, and the translation. Spaces separate the parameters, and `|` their
+ * alternatives. An argument of unknown type always fits, and a null one makes the call fail.
+ */
 type Row = readonly [parameters: string, translate: (a: Expr, b: Expr, c: Expr, d: Expr) => Expr];
 
 const FUNCTIONS: ReadonlyMap<string, Row> = new Map(
@@ -84,7 +90,7 @@ const FUNCTIONS: ReadonlyMap<string, Row> = new Map(
       'map map',
       (wanted, labels) =>
         every(keysOf(wanted), (key) =>
-          satisfies(fieldOf(known(labels), key), (one) => compare(one, '==', select(wanted, key))),
+          satisfies(fieldOf(known(labels), key), (label) => compare(label, '==', select(wanted, key))),
         ),
     ],
     add: ['number number', (a, b) => arithmetic(a, '+', b)],
@@ -94,10 +100,11 @@ const FUNCTIONS: ReadonlyMap<string, Row> = new Map(
   }),
 );
 
-/** Those that take or return null. */
+/** The functions that take or return null, and so work on a `Value`. */
 const NULLABLE: ReadonlyMap<string, (first: Value, ...more: readonly Value[]) => Value> = new Map(
   Object.entries({
-    not_null: (...values: readonly Value[]) => values.reduceRight((rest, one) => either(one.present, one, rest)),
+    not_null: (...values: readonly Value[]) =>
+      values.reduceRight((fallback, value) => either(value.present, value, fallback)),
     to_string: (value: Value) => known(orElse({ ...value, expr: stringOf(value.expr) }, 'null')),
     type: (value: Value) => known(orElse({ ...value, expr: perBranch(value.expr, typeName) }, 'null')),
     to_array: (value: Value) =>
@@ -107,34 +114,43 @@ const NULLABLE: ReadonlyMap<string, (first: Value, ...more: readonly Value[]) =>
         ? value
         : {
             expr: numberOf(value.expr),
-            present: satisfies(value, (one) => isNumeric(stringOf(one))),
+            present: satisfies(value, (expr) => isNumeric(stringOf(expr))),
           },
   }),
 );
 
+/**
+ * Translates a call. The arguments are evaluated only for a known function, so that an unknown one is the reason of the
+ * refusal. Throws `Unsupported`, also for arguments of the wrong number or type.
+ */
 export function callFunction(name: string, evaluateArgs: () => readonly Result[]): Result {
   if (name.startsWith('time_')) refuse(`\`${name}\` has no translation: a native policy has no clock`);
+
   const row = FUNCTIONS.get(name) ?? NULLABLE.get(name) ?? refuse(`the function \`${name}\` has no translation to CEL`);
   const args = evaluateArgs();
   if (typeof row === 'function')
     return resultOf(row(args[0] ?? refuse(`\`${name}\` needs an argument`), ...args.slice(1)), ...args);
+
   const parameters = row[0].split(' ');
   // Only `contains` takes null, as the item that it looks for.
   const needle = name === 'contains' ? args[1] : undefined;
-  const valid = and(...args.flatMap((one) => [one.valid, one === needle ? TRUE : one.present]));
+  const valid = and(...args.flatMap((argument) => [argument.valid, argument === needle ? TRUE : argument.present]));
   if (valid.value === false) return { ...resultOf(ABSENT), valid };
+
   const kinds = args.map(({ expr }) => expr.type.kind);
   if (
     kinds.length !== parameters.length ||
     kinds.some((kind, index) => kind !== 'dyn' && !parameters[index]?.includes(kind))
   )
     refuse(`\`${name}(${kinds.join(', ')})\` has no translation to CEL`);
+
   const [a = NULL, b = NULL, c = NULL, d = NULL] = args.map(({ expr }) => expr);
   const expr = perBranch(a, (first) => folded(row[1](first, b, c, d)));
   const isReadable = name === 'parse_json' && a.kind !== 'literal' ? isFlatList(a) : TRUE;
   return { expr: needle ? and(needle.present, expr) : expr, present: TRUE, found: TRUE, valid: and(valid, isReadable) };
 }
 
+/** Builds the condition that a text is a decimal number. */
 export function isNumeric(text: Expr): Expr {
   if (text.kind === 'literal') return literal(numberIn(text) !== undefined);
   return method(text, 'matches', BOOL, '^[-+]?[0-9]*[.]?[0-9]+([eE][-+]?[0-9]+)?$');
@@ -147,24 +163,29 @@ function parsed(text: Expr): Expr {
 /** The names that JMESPath gives to types, each with the name in CEL. Any other value is a number. */
 const TYPE_NAMES = { string: 'string', boolean: 'bool', array: 'list', object: 'map' } as const;
 
+/** Translates `type()` of a value that is not null. */
 function typeName(value: Expr): Expr {
   const { kind } = value.type;
   if (kind === 'virtual') refuse('this variable can only be read by field');
+
   const isOf = (name: string): Expr =>
     kind === 'dyn' || (kind === 'scalar' && name === 'string')
       ? compare(call('type', DYN, value), '==', identifier(name))
       : literal(kind === name);
+
   return Object.entries(TYPE_NAMES).reduceRight(
-    (rest, [name, inCel]) => choose(isOf(inCel), literal(name), rest),
+    (otherwise, [name, inCel]) => choose(isOf(inCel), literal(name), otherwise),
     literal('number'),
   );
 }
 
+/** Converts a text to a number. `arithmetic` says why it is wrapped in `dyn`. */
 function numberOf(text: Expr): Expr {
   const number = numberIn(text);
   return number === undefined ? call('dyn', NUMBER, call('double', NUMBER, text)) : literal(number);
 }
 
+/** Converts a number to a double, for an operand of `arithmetic`. */
 function doubleOf(number: Expr): Expr {
   if (Number.isSafeInteger(number.value)) return identifier(`${number.value}.0`, NUMBER);
   // Each `dyn` around a number here hides a double.
@@ -185,20 +206,24 @@ function contains(whole: Expr, part: Expr): Expr {
   );
 }
 
+/** Translates `merge`, in which the entries of `second` win. */
 function mergeMaps(first: Expr, second: Expr): Expr {
   const key = local('key', PLAIN);
   const keys = concat(
-    filtered(keysOf(first), (one) => not(isIn(one, second))),
+    filtered(keysOf(first), (name) => not(isIn(name, second))),
     keysOf(second),
   );
   const entry = mapOf([[key, choose(isIn(key, second), select(second, key), select(first, key))]]);
   return named('merged', loop('transformMapEntry', keys, [local('i', NUMBER), key], [entry], { kind: 'map' }));
 }
 
-/** JMESPath only has doubles. CEL compares one with an int only if it is `dyn`. */
+/**
+ * Builds an operation on two numbers or quantities, as doubles, since JMESPath has no other numbers. The result is
+ * wrapped in `dyn`, because only then does CEL compare it with an int.
+ */
 function arithmetic(left: Expr, operator: string, right: Expr): Expr {
-  const operands = [left, right].map((one) =>
-    one.type.isQuantity ? method(call('quantity', DYN, one), 'asApproximateFloat', NUMBER) : doubleOf(one),
+  const operands = [left, right].map((operand) =>
+    operand.type.isQuantity ? method(call('quantity', DYN, operand), 'asApproximateFloat', NUMBER) : doubleOf(operand),
   );
   return call('dyn', NUMBER, node('operator', operator, operands, NUMBER));
 }

@@ -1,6 +1,6 @@
 /**
- * `parse_json` of a text that is only known at admission, such as a value of a ConfigMap. CEL has no parser for JSON,
- * but a regular expression can read the usual case: a flat list like `["north", "south"]` or `[80, 443]`.
+ * Translates `parse_json` of a text that is only known at admission, such as a value of a ConfigMap. CEL has no parser
+ * for JSON, but a regular expression can read the usual case: a flat list like `["north", "south"]` or `[80, 443]`.
  */
 
 import { type Note, refuse } from '../../input.ts';
@@ -20,13 +20,15 @@ function refuseOtherUse(): never {
   );
 }
 
+/** The type of the result. A read of a field of it, or of an item, is refused. */
 const PARSED_LIST: Type = { kind: 'list', item: { kind: 'scalar', select: refuseOtherUse }, select: refuseOtherUse };
 
-/** Whether `parsedList` can read the text. */
+/** Builds the condition that `parsedList` can read the text. */
 export function isFlatList(text: Expr): Expr {
   return method(text, 'matches', BOOL, FLAT_LIST);
 }
 
+/** Builds the list of the strings and integers in a text. It is only right where `isFlatList` holds. */
 export function parsedList(text: Expr): Expr {
   const items = mapped(method(text, 'findAll', listType(STRING), ITEM), (item) =>
     choose(like(item, '"*'), call('dyn', DYN, replaced(item, ['"', ''])), call('dyn', DYN, call('int', INTEGER, item))),
@@ -34,12 +36,14 @@ export function parsedList(text: Expr): Expr {
   return named('parsedList', { ...items, type: PARSED_LIST });
 }
 
-/** For a place that takes any JSON. Nothing says there that the text is a flat list. Throws `Unsupported`. */
+/**
+ * Refuses a result of `parsedList`, for a place that takes any JSON. Nothing says there that the text is a flat list.
+ */
 export function refuseParsedList({ type }: Expr): void {
   if (type.select === refuseOtherUse) refuseOtherUse();
 }
 
-/** `valid` is the test that no variable of an expression fails. */
+/** Adds a note if an expression uses `parsedList`. That shows in `valid`, its condition that no variable fails. */
 export function noteParsedLists(valid: Expr, note: Note): void {
   if (mentions(valid, FLAT_LIST))
     note(

@@ -1,4 +1,10 @@
-/** JMESPath to the intermediate form, by the rules of kyverno/go-jmespath interpreter.go. */
+/**
+ * Translates JMESPath to the IR, by the rules of kyverno/go-jmespath interpreter.go. `containers[?tty].name` becomes a
+ * `filter` and a `map` over `containers`.
+ *
+ * Each step gives a `Result` (result.ts), which also tracks where the value is null, where a key was missing, and where
+ * a function has failed.
+ */
 
 import { compile } from '@jmespath-community/jmespath';
 import { refuse } from '../../input.ts';
@@ -15,9 +21,13 @@ import { deepEqual, either, type Result, resultOf, truthy } from './result.ts';
 
 type Ast = ReturnType<typeof compile>;
 
-/** Makes the expression for a string or a field name, in which nested variables have left placeholders. A backtick before one asks for its JSON value. */
+/**
+ * Makes the expression for a string or a field name, in which nested variables have left placeholders. A backtick
+ * before one asks for its JSON value.
+ */
 type Fill = (text: string) => Expr;
 
+/** Translates an expression that is applied to `current`. Throws `Unsupported`. */
 export function query(text: string, current: Result, fill: Fill = literal): Result {
   return evaluate(parseQuery(text), current, fill);
 }
@@ -36,6 +46,7 @@ function parseQuery(text: string): Ast {
 
 const COMPARATORS = { GT: '>', GTE: '>=', LT: '<', LTE: '<=' };
 
+/** Translates one node of the syntax tree, applied to `current`. */
 function evaluate(ast: Ast, current: Result, fill: Fill): Result {
   const run = (inner: Ast, on: Result = current): Result => evaluate(inner, on, fill);
   const on =
@@ -72,17 +83,20 @@ function evaluate(ast: Ast, current: Result, fill: Fill): Result {
     case 'MultiSelectList': {
       const members = ast.children.map((child) => run(child));
       return {
-        ...resultOf({ expr: listOf(members.map((one) => orElse(one, null))), present: current.present }, ...members),
+        ...resultOf(
+          { expr: listOf(members.map((member) => orElse(member, null))), present: current.present },
+          ...members,
+        ),
         members,
       };
     }
     case 'MultiSelectHash': {
       const entries = ast.children.map(({ name, value }) => [fill(name), run(value)] as const);
-      const expr = typed(mapOf(entries.map(([key, one]) => [key, orElse(one, null)])), {
+      const expr = typed(mapOf(entries.map(([key, member]) => [key, orElse(member, null)])), {
         kind: 'map',
         item: { ...DYN, isNullable: true },
       });
-      return resultOf({ expr, present: current.present }, ...entries.map(([, one]) => one));
+      return resultOf({ expr, present: current.present }, ...entries.map(([, member]) => member));
     }
     case 'OrExpression':
     case 'AndExpression':
@@ -104,14 +118,21 @@ function evaluate(ast: Ast, current: Result, fill: Fill): Result {
   }
 }
 
+/**
+ * Reads a field. A key that is there with a null counts as found, and so does a read of a null or of anything but a
+ * map.
+ */
 function field(current: Result, key: Expr): Result {
   const value = fieldOf(current, key);
-  const isThere = value.expr.type.isNullable && value.expr.kind !== 'literal' ? TRUE : value.present;
+  const hasKey = value.expr.type.isNullable && value.expr.kind !== 'literal' ? TRUE : value.present;
   const isMap = ['map', 'dyn', 'virtual'].includes(current.expr.type.kind);
-  return { ...resultOf(value), found: isMap ? assuming(TRUE, implies(current.present, isThere)) : TRUE };
+  return { ...resultOf(value), found: isMap ? assuming(TRUE, implies(current.present, hasKey)) : TRUE };
 }
 
-/** After a missing key, a pipe goes on with null; a path ends. */
+/**
+ * Applies the right side of `a.b` or `a | b` to the result of the left. After a missing key, a pipe goes on with null;
+ * a path ends.
+ */
 function chain(left: Result, next: (left: Result) => Result, isPipe: boolean): Result {
   const right = next({ ...left, found: TRUE, valid: TRUE });
   const reached = isPipe ? TRUE : left.found;
@@ -124,40 +145,55 @@ function chain(left: Result, next: (left: Result) => Result, isPipe: boolean): R
   };
 }
 
+/** Turns a failure into null, as the interpreter does for the left side of a flatten, a filter or `*`. */
 function ignoringErrors({ truth: _, ...result }: Result): Result {
   return { ...result, present: and(result.valid, result.present), found: TRUE, valid: TRUE };
 }
 
+/** Translates `[]`. A multi-select list such as `[containers, initContainers][]` becomes a concatenation. */
 function flatten(list: Result): Result {
   const { expr, members } = list;
   if (members) {
-    const joined = concat(...members.map((one) => orElse({ ...one, expr: asList(one.expr) }, EMPTY)));
-    const isContainers = members.every((one) => /containers$/i.test(constant(arg(one.expr, 1)) ?? ''));
+    const joined = concat(...members.map((member) => orElse({ ...member, expr: asList(member.expr) }, EMPTY)));
+    const isContainers = members.every((member) => /containers$/i.test(constant(arg(member.expr, 1)) ?? ''));
     return resultOf({ ...list, expr: named(isContainers ? 'containers' : 'items', joined) });
   }
+
   const kind = expr.type.item?.kind;
   return kind === 'list' || (kind === 'dyn' && expr.kind === 'loop')
     ? { ...list, expr: flattened(mapped(expr, asList)) }
     : list;
 }
 
+/**
+ * Translates a projection: it applies `body` to each item that passes `condition`, and drops the nulls. It is null for
+ * anything but a list.
+ */
 function project(list: Result, body: (item: Expr) => Result, condition?: (item: Expr) => Result): Result {
   if (!['list', 'dyn'].includes(list.expr.type.kind)) return resultOf(ABSENT, list);
-  const items = perBranch(list.expr, (one) => (['list', 'dyn'].includes(one.type.kind) ? one : EMPTY));
+
+  const items = perBranch(list.expr, (branch) => (['list', 'dyn'].includes(branch.type.kind) ? branch : EMPTY));
   const present = and(
     list.present,
-    perBranch(list.expr, (one) => literal(['list', 'dyn'].includes(one.type.kind))),
+    perBranch(list.expr, (branch) => literal(['list', 'dyn'].includes(branch.type.kind))),
   );
+
   const passes = (item: Expr): Expr => (condition ? truthy(condition(item)) : TRUE);
   const kept = filtered(items, (item) => and(passes(item), body(item).present));
   const valid = every(items, (item) => and(condition?.(item).valid ?? TRUE, implies(passes(item), body(item).valid)));
+
   const expr = mapped(kept, (item) => {
     const made = body(item).expr;
     return typed(made, { ...made.type, isNullable: false });
   });
+
   return { expr, present, found: TRUE, valid: and(list.valid, implies(present, valid)) };
 }
 
+/**
+ * Translates `||` or `&&`, whose result is one of the operands. A failure on the right counts only where that side is
+ * evaluated.
+ */
 function logical(left: Result, right: Result, isOr: boolean): Result {
   const test = truthy(left);
   const value = isOr
@@ -174,6 +210,7 @@ function logical(left: Result, right: Result, isOr: boolean): Result {
   };
 }
 
+/** Translates a comparison. Two nulls are equal. An ordering is null if a side is null or a string. */
 function comparison(left: Result, name: 'EQ' | 'NE' | keyof typeof COMPARATORS, right: Result): Result {
   const both = and(left.present, right.present);
   if (name === 'EQ' || name === 'NE') {

@@ -1,7 +1,10 @@
 /**
- * `regex_replace_all`, for a pattern that is anchored at one end and so matches at most once, as those that rewrite the
- * registry of an image are. CEL finds only whole matches, so a group must follow from the match: it has single characters
- * beside it, or it is the rest of the string, as in `^(docker\.io|quay\.io)/(.*)$`.
+ * Translates `regex_replace_all`, for a pattern that is anchored at one end and so matches at most once, as those that
+ * rewrite the registry of an image are. The result is
+ * `text.matches(pattern) ? <before> + <replacement> + <after> : text`.
+ *
+ * CEL finds only whole matches, so a group must follow from the match: it has single characters beside it, or it is the
+ * rest of the string, as in `^(docker\.io|quay\.io)/(.*)$`.
  */
 import { RE2JS } from 're2js';
 import { refuse } from '../../input.ts';
@@ -25,7 +28,7 @@ const QUANTIFIER = /^(?:[*+?]|\{\d)/;
 /** Flags, named groups, and escapes that match no character or take several. */
 const UNREAD = /\(\?(?!:)|\\[AbBCpPQxz\d]/;
 
-/** `undefined` for a pattern with `|` at its top level. */
+/** Splits a pattern into its items. Returns `undefined` if it has `|` at its top level. */
 function itemsOf(pattern: string): readonly Item[] | undefined {
   const items: Item[] = [];
   let [depth, groups] = [0, 0];
@@ -33,19 +36,28 @@ function itemsOf(pattern: string): readonly Item[] | undefined {
     if (depth === 0 && token === '|') return undefined;
     if (token === '(') groups++;
 
+    // A token inside a group, or a quantifier, continues the last item.
     const { source = '', group } = (depth > 0 || QUANTIFIER.test(token) ? items.pop() : undefined) ?? {};
-    const own = source === '' && token === '(' ? groups : group;
+    const itemGroup = source === '' && token === '(' ? groups : group;
     // A repeated group keeps only its last match.
     const isRepeated = depth === 0 && QUANTIFIER.test(token) && !token.startsWith('?');
     const isOneCharacter = source === '' && !/^[($^]/.test(token);
-    items.push({ source: source + token, isOneCharacter, ...(own !== undefined && !isRepeated && { group: own }) });
+    items.push({
+      source: source + token,
+      isOneCharacter,
+      ...(itemGroup !== undefined && !isRepeated && { group: itemGroup }),
+    });
 
     depth += Number(token.startsWith('(')) - Number(token === ')');
   }
+
   return items;
 }
 
-/** With `isLiteral`, a `$` in the replacement is a plain character. Throws `Unsupported`. */
+/**
+ * Builds the text with its match replaced. With `isLiteral`, a `$` in the replacement is a plain character. Throws
+ * `Unsupported`.
+ */
 export function regexReplaced(regex: Expr, text: Expr, replacement: Expr, isLiteral: boolean): Expr {
   const pattern = constant(regex) ?? refuse('a replacement by a regular expression needs a constant pattern');
   const all = UNREAD.test(pattern) ? undefined : itemsOf(pattern);
@@ -53,7 +65,7 @@ export function regexReplaced(regex: Expr, text: Expr, replacement: Expr, isLite
   if (!all || !(isAtStart || isAtEnd))
     refuse(`a replacement by \`${pattern}\` has no translation: it must begin with ^ or end with $, and have no flags`);
 
-  const groupCount = groupsIn(pattern);
+  const groupCount = countGroups(pattern);
   const match = stringMethod(text, 'find', STRING, pattern);
   const items = all.slice(Number(isAtStart), all.length - Number(isAtEnd));
   const groupOf = (number: number): Expr => {
@@ -68,7 +80,7 @@ export function regexReplaced(regex: Expr, text: Expr, replacement: Expr, isLite
   return choose(method(text, 'matches', BOOL, pattern), replaced, text);
 }
 
-function groupsIn(pattern: string): number {
+function countGroups(pattern: string): number {
   try {
     return RE2JS.compile(pattern).groupCount();
   } catch {
@@ -76,13 +88,16 @@ function groupsIn(pattern: string): number {
   }
 }
 
-/** Without so many characters at its start and at its end. */
+/** Builds a text without `start` characters at its start, and `end` characters at its end. */
 function cut(text: Expr, start: Expr, end: Expr): Expr {
   if (end.value === 0) return start.value === 0 ? text : stringMethod(text, 'substring', STRING, start);
   return stringMethod(text, 'substring', STRING, start, offset(lengthOf(text), '-', end));
 }
 
-/** The text of a group, in the string that all `items` have matched. `undefined` if that does not show it. */
+/**
+ * Builds the text of a group, from the string that all `items` have matched. Returns `undefined` if that does not show
+ * it.
+ */
 function groupIn(match: Expr, items: readonly Item[], number: number): Expr | undefined {
   const index = items.findIndex(({ group }) => group === number);
   const [before, after] = [items.slice(0, index), items.slice(index + 1)];
@@ -104,6 +119,10 @@ function groupIn(match: Expr, items: readonly Item[], number: number): Expr | un
 /** Go's `Regexp.Expand`: a name is as long as possible, so `$1x` is the empty group `1x`. */
 const REFERENCE = /(\$\$|\$\w+|\$\{\w+\})/;
 
+/**
+ * Replaces references such as `$1` and `${1}` in the constant parts of a replacement. Two dollar signs give one. A
+ * named group is empty, since no pattern with one is translated.
+ */
 function expanded(replacement: Expr, groupOf: (number: number) => Expr): Expr {
   const parts = termsOf(replacement, '+');
   const expand = (piece: string, index: number): Expr => {

@@ -1,4 +1,9 @@
-/** The result of a JMESPath expression, with the two ways in which Kyverno's interpreter fails (kyverno/go-jmespath). */
+/**
+ * Defines the result of a JMESPath expression, and the rules for truth and equality (kyverno/go-jmespath).
+ *
+ * A result is a `Value`, which is absent where JMESPath has null. `found` and `valid` add the two ways in which
+ * Kyverno's interpreter fails. All three are conditions on the request.
+ */
 
 import type { Json } from '#engine/values';
 import { refuse } from '../../input.ts';
@@ -8,7 +13,9 @@ import { DYN, type Expr, type Type, type Value } from '../../ir/types.ts';
 import { orElse, perBranch, satisfies } from '../../ir/value.ts';
 
 export interface Result extends Value {
-  /** No key on its path is missing. Operators and functions read a missing key as null; a whole variable fails on it. */
+  /**
+   * No key on its path is missing. Operators and functions read a missing key as null; a whole variable fails on it.
+   */
   readonly found: Expr;
   /** No function got an argument that it refuses. */
   readonly valid: Expr;
@@ -18,12 +25,15 @@ export interface Result extends Value {
   readonly truth?: Expr;
 }
 
+/** Makes a result of a value. It is valid where all `inputs` are. */
 export function resultOf({ expr, present }: Value, ...inputs: readonly Result[]): Result {
   return { expr, present, found: TRUE, valid: and(...inputs.map(({ valid }) => valid)) };
 }
 
+/** For each kind of type, the one value that counts as false. A number never does. */
 const FALSY: Partial<Record<Type['kind'], Json>> = { string: '', scalar: '', bool: false, list: [], map: {} };
 
+/** Builds the condition that a result counts as true: it is not null, `false`, or an empty string, list or map. */
 export function truthy(value: Result): Expr {
   return (
     value.truth ??
@@ -33,6 +43,7 @@ export function truthy(value: Result): Expr {
         if (kind === 'dyn') return not(isIn(expr, literal(['', false, [], {}])));
         if (expr.type.isNeverEmpty) return TRUE;
         if (kind === 'map' && expr.kind !== 'literal') return compare(sizeOf(call('dyn', DYN, expr)), '>', 0);
+
         const falsy = FALSY[kind];
         return falsy === undefined || choices || (isQuantity && expr.kind === 'select')
           ? TRUE
@@ -42,9 +53,13 @@ export function truthy(value: Result): Expr {
   );
 }
 
-/** `first` if the test holds, which implies that it is present; else `second`. */
+/**
+ * Builds the value that is `first` where the test holds, and `second` elsewhere. The test must imply that `first` is
+ * present.
+ */
 export function either(test: Expr, first: Value, second: Value): Value {
   if (second.present.value === false) return { expr: first.expr, present: test };
+  // In `a || ''`, an empty `a` equals the fallback, so its presence is all that needs a test.
   const isZero = same(second.expr, literal(FALSY[first.expr.type.kind] ?? null));
   return {
     expr: orElse({ expr: first.expr, present: isZero ? first.present : test }, second.expr),
@@ -52,7 +67,7 @@ export function either(test: Expr, first: Value, second: Value): Value {
   };
 }
 
-/** Deep equality; values of different types differ. */
+/** Builds `left == right`, which is false for values of different types. */
 export function deepEqual(left: Expr, right: Expr): Expr {
   const kinds = [left.type.kind, right.type.kind];
   if (kinds.includes('virtual')) refuse('this variable can only be read by field');

@@ -1,13 +1,19 @@
 /**
- * Kyverno runs all its mutations in one call; the API server fills in defaults after each. So a mutation can find a default where Kyverno
- * finds nothing. Within one policy that is refused. Between policies, whose order nobody promises, it is a note.
+ * Finds imported mutations that would read a default which they do not see in Kyverno.
+ *
+ * Kyverno runs all its mutations in one call, while the API server fills in defaults after each. After a mutation has
+ * set `limits`, a later one finds `requests` too. Within one policy of Kyverno such a rule is left out. Between
+ * policies, whose order nobody promises, it gets a note. All of this is judged from the text of the CEL.
  */
 
 import { objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
 import { type Entry, leftOut } from '../../entry.ts';
 import { isMutatingPolicy, type NativePolicy } from '../../native.ts';
 
-/** The resource, the CEL of a write, and the fields that get a default through it (API server: pkg/apis/core/v1/defaults.go). */
+/**
+ * Each row has a pattern for the JSON list of the matched resources, one for the CEL of a write, and the fields that
+ * get a default through that write (API server: pkg/apis/core/v1/defaults.go).
+ */
 const DEFAULTS: readonly (readonly [RegExp, RegExp, string])[] = [
   [/"pods"/, /\/limits\b|\blimits"?:/, 'requests'],
   [/"pods"/, /\/hostNetwork\b|\bhostNetwork"?:/, 'hostPort'],
@@ -20,52 +26,62 @@ const DEFAULTS: readonly (readonly [RegExp, RegExp, string])[] = [
   [/./, /RollingUpdate/, 'rollingUpdate'],
 ];
 
+/** One mutation of an imported policy. ../../gatekeeper/interplay.ts uses these too. */
 export interface Mutation {
   readonly entry: Entry;
   readonly policy: NativePolicy;
   readonly resources: readonly string[];
   readonly cel: string;
-  /** The fields that have a default after it. */
+  /** The fields that can get a default through it. */
   readonly defaults: readonly string[];
+  /** The names of the fields that it, or its policy's conditions and variables, select. */
   readonly reads: ReadonlySet<string>;
 }
 
+/**
+ * Leaves out each rule of Kyverno that reads a default which an earlier rule of its policy causes, unless that one
+ * names the field itself. Any other such conflict gives a note.
+ */
 export function withDefaultingChecked(entries: readonly Entry[]): readonly Entry[] {
   const all = entries
     .filter(({ source }) => source.manifest.apiVersion.includes('kyverno.io/'))
     .flatMap((entry) => entry.policies.filter(isMutatingPolicy).flatMap((policy) => mutationsOf(entry, policy)));
   const conflicts = all.flatMap((reader, position) =>
     all.flatMap((writer, index) => {
-      const isOwn = writer.entry.source.manifest === reader.entry.source.manifest;
+      const isSamePolicy = writer.entry.source.manifest === reader.entry.source.manifest;
       const field = writer.defaults.find((name) => reader.reads.has(name));
-      const meet = writer.resources.some((name) => reader.resources.includes(name));
-      if (field === undefined || !meet || (isOwn && index >= position)) return [];
+      const shareResource = writer.resources.some((name) => reader.resources.includes(name));
+      if (field === undefined || !shareResource || (isSamePolicy && index >= position)) return [];
       const text = `it reads \`${field}\`, which the API server fills in after a mutation of ${writer.policy.name}, and Kyverno does not`;
-      return [{ entry: reader.entry, text, isCertain: isOwn && !writer.cel.includes(field) }];
+      return [{ entry: reader.entry, text, isCertain: isSamePolicy && !writer.cel.includes(field) }];
     }),
   );
   return entries.map((entry) => {
-    const own = conflicts.filter((one) => one.entry === entry);
-    const certain = own.find(({ isCertain }) => isCertain);
+    const entryConflicts = conflicts.filter((conflict) => conflict.entry === entry);
+    const certain = entryConflicts.find(({ isCertain }) => isCertain);
     if (certain) return { ...entry, ...leftOut(entry.source, `${certain.text}: set both in one patch`) };
-    return own[0] ? { ...entry, notes: [...entry.notes, own[0].text] } : entry;
+    return entryConflicts[0] ? { ...entry, notes: [...entry.notes, entryConflicts[0].text] } : entry;
   });
 }
 
+/** Describes each mutation of a policy. */
 export function mutationsOf(entry: Entry, policy: NativePolicy): readonly Mutation[] {
   const spec = objectAt(policy.policy, 'spec');
   const rules = objectsAt(objectAt(spec, 'matchConstraints'), 'resourceRules');
   const resources = rules.flatMap((rule) => String(rule['resources']).split(','));
   const shared = ['matchConditions', 'variables']
     .flatMap((key) => objectsAt(spec, key))
-    .map((one) => stringAt(one, 'expression'));
+    .map((declared) => stringAt(declared, 'expression'));
+
   return objectsAt(spec, 'mutations').map((mutation) => {
     const cel = stringAt(mutation, 'jsonPatch', 'expression') || stringAt(mutation, 'applyConfiguration', 'expression');
     const caused = DEFAULTS.filter(([resource, write]) => resource.test(stringifyJson(resources)) && write.test(cel));
+    // `Object.spec.containers` is the name of a type, and no read.
     const reads = [cel, ...shared]
       .join(' ')
       .replace(/\bObject[\w.]*/g, '')
       .match(/(?<=[.?])\w+/g);
+
     return {
       entry,
       policy,

@@ -1,4 +1,10 @@
-/** `patchesJson6902`. Unlike the API server, Kyverno creates missing parents on `add` and ignores a missing path on `remove`. */
+/**
+ * Translates `patchesJson6902` to patch steps (../../ir/patch.ts).
+ *
+ * Unlike the API server, Kyverno creates missing parents on `add`, and ignores a missing path on `remove`. So an `add`
+ * of `/metadata/labels/a` gets a step before it that adds `/metadata/labels` if that is absent, and a `remove` gets a
+ * guard.
+ */
 
 import { parseDocument, visit } from 'yaml';
 import { unescapeToken } from '#engine/jsonpatch';
@@ -12,37 +18,48 @@ import { known, orElse } from '../../ir/value.ts';
 import type { Scope } from '../variables/scope.ts';
 import { type Template, templateOf } from '../variables/variables.ts';
 
+/**
+ * Translates the YAML text in `input`, whose paths begin at `root`. Only `add`, `replace` and `remove` have a
+ * translation. Throws `Unsupported`.
+ */
 export function jsonPatchSteps(input: Input, root: Target, scope: Scope): readonly Step[] {
   const template = templateOf(input.string(), scope);
   const steps: Step[] = [];
-  const changes: Edit[] = [];
+  const earlierEdits: Edit[] = [];
+
   for (const item of new Input(input.manifest, input.path, parsePatch(template.text)).items()) {
     const fields = item.fields(['op', 'path', 'value']);
     const op = fields.op.choice(['add', 'replace', 'remove']);
+    // For `add`, Kyverno takes the index -1 as the end of the list.
     const path = fields.path
       .string()
       .replace(QUOTED, '')
       .replace(/\/-1$/, op === 'add' ? '/-' : '$&');
     if (!path.startsWith('/') || /\/-\d|\/-\//.test(path)) item.refuse(`the path \`${path}\` has no translation`);
+
+    // The place of each prefix of the path.
     const keys = path
       .split('/')
       .slice(1)
-      .map((token) => keyOf(token, template));
+      .map((token) => pathKey(token, template));
     const targets = keys.map((_, index) =>
       keys.slice(0, index + 1).reduce((parent, key) => descend(parent, key, scope), root),
     );
     const target = targets.at(-1) ?? root;
-    const isInChanged = item.within(() => dependsOn({ op, path }, changes));
+
+    const isInChanged = item.within(() => dependsOn({ op, path }, earlierEdits));
     const parents = op === 'add' && !isInChanged ? targets.slice(0, -1) : [];
     const setup = parents.map((parent, index) => ensure(parent, isIndex(keys[index + 1] ?? NULL) ? [] : {}));
-    steps.push(...setup.filter((one) => !steps.some(({ operations }) => same(operations, one.operations))));
+    steps.push(...setup.filter((step) => !steps.some(({ operations }) => same(operations, step.operations))));
+
     steps.push(
       op === 'remove'
         ? patchStep(op, target.pointer, undefined, target.present)
         : patchStep(op, target.pointer, patchValue(fields.value.value, template)),
     );
-    changes.push({ op, path });
+    earlierEdits.push({ op, path });
   }
+
   return steps;
 }
 
@@ -51,30 +68,40 @@ interface Edit {
   readonly path: string;
 }
 
-/** Whether an operation works inside what an earlier one wrote. Guards read the unpatched object, so it must need none. */
+/**
+ * Whether an operation works inside what an earlier one wrote, and so needs no parents created. Guards read the
+ * unpatched object, so it refuses an operation whose guards an earlier one would make wrong.
+ */
 function dependsOn({ op, path }: Edit, earlier: readonly Edit[]): boolean {
   const isBelow = (inner: string, outer: string): boolean => `${inner}/`.startsWith(`${outer}/`);
-  const parentOf = (one: string): string => one.replace(/\/[^/]*$/, '');
-  const reach = (one: Edit): string =>
-    one.op !== 'replace' && /\/(\d+|-|__\w+__)$/.test(one.path) ? parentOf(one.path) : one.path;
+  const parentOf = (pointer: string): string => pointer.replace(/\/[^/]*$/, '');
+  // Adding or removing an item changes its whole list. A variable (`__variable0__`) may be an index.
+  const reach = (edit: Edit): string =>
+    edit.op !== 'replace' && /\/(\d+|-|__\w+__)$/.test(edit.path) ? parentOf(edit.path) : edit.path;
+
   // Removing a later item of a list does not move this one.
   const indexIn = (pointer: string): number => Number(/\/(\d+)$/.exec(pointer)?.[1]);
   const isLaterItem = (other: Edit): boolean =>
     other.op === 'remove' && parentOf(other.path) === parentOf(path) && indexIn(other.path) > indexIn(path);
   const last = earlier
     .filter((other) => op !== 'remove' || !isLaterItem(other))
-    .findLast((one) => isBelow(path, reach(one)) || (op === 'remove' && isBelow(one.path, path)));
+    .findLast((edit) => isBelow(path, reach(edit)) || (op === 'remove' && isBelow(edit.path, path)));
   if (!last || (op === 'add' && parentOf(path) === parentOf(last.path))) return false;
   if (op === 'replace' || (op === 'add' && last.op !== 'remove' && parentOf(path) === last.path)) return true;
   return refuse('this operation depends on the result of an earlier one: give it a rule of its own');
 }
 
-/** Marks a quoted string: Kyverno substitutes before it parses the YAML, so a variable in quotes is a string. */
+/**
+ * A prefix that marks a variable in quotes. Kyverno substitutes before it parses the YAML, so such a variable is a
+ * string, where one without quotes keeps its type.
+ */
 const QUOTED = '\u0000';
 
+/** Parses a patch whose variables are placeholders. A date stays a string, and an alias is refused. */
 function parsePatch(text: string): Json {
   const document = parseDocument(text, { version: '1.1' });
   if (document.errors[0]) refuse(`the patch is not YAML: ${document.errors[0].message.split('\n')[0]}`);
+
   visit(document, {
     Alias: () => refuse('an alias in a patch has no translation'),
     Scalar: (key, scalar) => {
@@ -83,9 +110,11 @@ function parsePatch(text: string): Json {
         scalar.value = QUOTED + scalar.value;
     },
   });
+
   return document.toJS() as Json;
 }
 
+/** Builds the value of an operation, with its placeholders filled. */
 function patchValue(json: Json, template: Template): Expr {
   if (isList(json)) return listOf(json.map((item) => patchValue(item, template)));
   if (isObject(json))
@@ -95,7 +124,7 @@ function patchValue(json: Json, template: Template): Expr {
   return expr.type.kind === 'virtual' ? refuse('this variable can only be read by field') : expr;
 }
 
-function keyOf(token: string, template: Template): Expr {
+function pathKey(token: string, template: Template): Expr {
   return /^\d+$/.test(token) ? literal(Number(token)) : template.value(unescapeToken(token)).expr;
 }
 
@@ -103,6 +132,10 @@ function isIndex(key: Expr): boolean {
   return key.type.kind === 'number' || key.value === '-';
 }
 
+/**
+ * Returns the place of a key or an index below `parent`. The index of a `foreach` over this very list gives that loop's
+ * item.
+ */
 function descend(parent: Target, key: Expr, scope: Scope): Target {
   if (key.type.kind !== 'number' || parent.expr.type.kind === 'map') return childOf(parent, stringOf(key));
   const turn = scope.loops.find(({ item, index }) => same(index, key) && runsOver(item, parent));

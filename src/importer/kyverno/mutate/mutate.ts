@@ -1,4 +1,8 @@
-/** `mutate` of a rule as mutations (Kyverno pkg/engine/handlers/mutation). */
+/**
+ * Translates the `mutate` of a rule to JSON Patch mutations (Kyverno pkg/engine/handlers/mutation). strategic-merge.ts
+ * and json-patch.ts give the steps for the two forms of patch. This file adds `foreach`, the preconditions, and the
+ * error for a variable that fails.
+ */
 
 import { stringifyJson } from '#engine/values';
 import type { Input } from '../../input.ts';
@@ -21,23 +25,32 @@ import { mergeSteps } from './strategic-merge.ts';
 
 const PATCHES = ['patchStrategicMerge', 'patchesJson6902', 'foreach'] as const;
 
-/** CEL has no function that raises an error, but a missing key does, and the message has its name. */
+/**
+ * An expression that always fails. CEL has no function that raises an error, but a missing key does, and the message
+ * has its name.
+ */
 const FAILURE = select(call('dyn', DYN, literal({})), 'a field that the rule reads is missing');
 
-/** Each entry of `foreach` is a mutation of its own, and sees the result of the one before. */
+/**
+ * Translates a mutating rule. Its preconditions become a match condition. Each entry of `foreach` is a mutation of its
+ * own, and sees the result of the one before. Throws `Unsupported`.
+ */
 export function mutationLogic(rule: Rule): Logic {
   const { mutate, preconditions, context } = rule.fields;
   const { foreach } = mutate.fields(PATCHES, ['targets', 'mutateExistingOnPolicyUpdate']);
   const scope = scopeOf(rule);
   const root = { ...known(scope.pod), pointer: rule.workloads.length > 0 ? podPointer(scope) : literal('') };
+
   const groups =
     patchForm(mutate) === 'foreach'
       ? foreach.items().map((item) => loopSteps(item, root, scope))
       : [stepsOf(mutate, root, scope)];
+
   const patches = groups.map(patchOf);
   // Kyverno evaluates the variables of a rule once; the API server does it again for each mutation.
   const isStale = patches.length > 1 && stringifyJson(context.value).includes('request.object');
   if (isStale) requireSeparateLists(foreach);
+
   const { valid, holds } = conditionsOf(preconditions, scope);
   // Match conditions run again on the patched object, so a precondition must fail in a mutation instead.
   const fails = scope.failsOpen ? FALSE : not(assuming(TRUE, valid));
@@ -45,49 +58,56 @@ export function mutationLogic(rule: Rule): Logic {
     ...(fails.value === false ? [] : [patchOf([patchStep('test', FAILURE, undefined, fails)])]),
     ...(isStale ? [concat(...patches)] : patches),
   ];
+
   return {
     conditions: [{ name: 'preconditions', expression: or(fails, holds) }],
     mutations: mutations.map((expression) => ({ patchType: 'JSONPatch', expression })),
   };
 }
 
-/** Entries can share a mutation if each only patches the list that it runs over. */
+/**
+ * Refuses entries of `foreach` that cannot share one mutation. They can if each has its own list, and has only a JSON
+ * Patch inside of that list.
+ */
 function requireSeparateLists(foreach: Input): void {
   const lists = foreach
     .items()
     .map((item) => /^request\.object\.([\w.]+)/.exec(item.at('list').string().trim())?.[1]?.replaceAll('.', '/'));
-  const staysInside = (item: Input, list: string | undefined): boolean =>
-    !item.at('patchStrategicMerge').isGiven &&
-    [
-      ...item
-        .at('patchesJson6902')
-        .string()
-        .matchAll(/path"?:\s*["']?(\S*)/g),
-    ].every(([, path]) => path?.startsWith(`/${list}/`)) &&
-    item
-      .at('foreach')
-      .items()
-      .every((inner) => staysInside(inner, list));
+  const staysInside = (item: Input, list: string | undefined): boolean => {
+    if (item.at('patchStrategicMerge').isGiven) return false;
+
+    const patch = item.at('patchesJson6902').string();
+    if (![...patch.matchAll(/path"?:\s*["']?(\S*)/g)].every(([, path]) => path?.startsWith(`/${list}/`))) return false;
+
+    const nested = item.at('foreach').items();
+    return nested.every((inner) => staysInside(inner, list));
+  };
   if (unique(lists).length < lists.length || !foreach.items().every((item, index) => staysInside(item, lists[index])))
     foreach.refuse('its entries share a `context` that they may change: give each a rule of its own');
 }
 
-/** A variable that fails is an error of the expression, so that the failure policy decides. */
+/**
+ * Builds a test that is `expr` where no variable fails. Elsewhere it is an error, so that the failure policy decides,
+ * or just false with `failurePolicy: Ignore`.
+ */
 function orFail(valid: Expr, expr: Expr, scope: Scope): Expr {
   if (scope.failsOpen) return and(valid, expr);
   return choose(assuming(TRUE, valid), expr, compare(FAILURE, '==', true));
 }
 
+/** Builds one test for `preconditions`, which fails as in `orFail`. */
 export function precondition(input: Input, scope: Scope): Expr {
   const { valid, holds } = conditionsOf(input, scope);
   return orFail(valid, holds, scope);
 }
 
+/** Returns which of the three forms a `mutate` or an entry of `foreach` has. Refuses none or several. */
 function patchForm(input: Input): (typeof PATCHES)[number] {
   const [form, other] = PATCHES.filter((name) => input.at(name).isGiven);
   return form && !other ? form : input.refuse(`expected one of ${PATCHES.join(', ')}`);
 }
 
+/** Builds the steps of a `mutate`, or those of an entry of `foreach` for one element. */
 function stepsOf(input: Input, root: Target, scope: Scope): readonly Step[] {
   const form = patchForm(input);
   const patch = input.at(form);
@@ -95,10 +115,12 @@ function stepsOf(input: Input, root: Target, scope: Scope): readonly Step[] {
     if (patch.items().length > 1) patch.refuse('a nested `foreach` is translated with one entry only');
     return patch.items().flatMap((item) => loopSteps(item, root, scope));
   }
+
   const steps = patch.within(() => (form === 'patchesJson6902' ? jsonPatchSteps : mergeSteps)(patch, root, scope));
   return onlyIf(orFail(variablesAreValid(patch, scope), TRUE, scope), steps);
 }
 
+/** Builds the steps of an entry of `foreach` for its whole list. Null elements are skipped. */
 function loopSteps(input: Input, root: Target, outer: Scope): readonly Step[] {
   const fields = input.fields(['list', 'order', 'context', 'preconditions', ...PATCHES]);
   const list = expressionIn(fields.list, outer);
@@ -111,6 +133,7 @@ function loopSteps(input: Input, root: Target, outer: Scope): readonly Step[] {
   const text = fields.patchesJson6902.string();
   if (!isDescending && /remove/.test(text) && /elementIndex\d*\s*\}\}(?!\/)/.test(text))
     input.refuse('removing items shifts the indexes of the next ones: add `order: Descending`');
+
   const steps = inEachTurn(stepsOf(input, root, scope), { iteration, filter, isDescending, isIdempotent: isMerge });
   return onlyIf(orFail(and(list.valid, list.found), TRUE, outer), steps);
 }

@@ -1,42 +1,56 @@
 /**
- * Kyverno's webhook is called again when a later one changes the object. A native policy with `IfNeeded` also runs again on its own
- * result, so only mutations that are idempotent can have it. In doubt a mutation is taken not to be.
+ * Chooses the `reinvocationPolicy` of an imported mutation.
+ *
+ * Kyverno's webhook is called again when a later one changes the object. A native policy with `IfNeeded` also runs
+ * again on its own result, so only an idempotent mutation can have it. Any other gets `Never`, with a note. This is
+ * judged from the text of the rules, and in doubt a mutation is taken not to be idempotent.
  */
 
 import { isList, isObject, type Json, stringifyJson } from '#engine/values';
 import type { Input, Note } from '../../input.ts';
 import { anchorOf } from '../validate/pattern.ts';
 
-/** One value for all mutating rules of a policy: those with different ones would not run in their order. */
+/**
+ * Chooses for all mutating rules of a ClusterPolicy or Policy together, because policies with different values would
+ * not run in their order.
+ */
 export function rulesReinvocation(rules: readonly Input[], note: Note): string {
   const effects = rules.map(effectOf);
   const isIdempotent = effects.every(
-    (one, index) =>
-      !one.shiftsItems &&
-      !mentionsAny(one.values, one.writes) &&
-      effects
-        .slice(index + 1)
-        .every(
-          ({ writes, tests }) =>
-            !mentionsAny(one.values + one.tests, writes) &&
-            !(tests !== '' && writes.some((key) => one.writes.includes(key))),
-        ),
+    (effect, index) => isStable(effect) && !effects.slice(index + 1).some((later) => disturbs(later, effect)),
   );
-  return chosen(isIdempotent, note);
+  return reinvocationPolicy(isIdempotent, note);
 }
 
-/** For the CEL of a MutatingPolicy. Only arithmetic, a replacement or a position in a list can change its result again. */
+/**
+ * Whether a rule by itself gives the same result twice: it moves no item, and its values read nothing that it writes.
+ */
+function isStable({ shiftsItems, values, writes }: Effect): boolean {
+  return !shiftsItems && !mentionsAny(values, writes);
+}
+
+/**
+ * Whether a later rule can make a second run differ: it writes what the earlier one reads, or it overwrites that one's
+ * field under a condition.
+ */
+function disturbs(later: Effect, earlier: Effect): boolean {
+  if (mentionsAny(earlier.values + earlier.tests, later.writes)) return true;
+  return later.tests !== '' && later.writes.some((key) => earlier.writes.includes(key));
+}
+
+/**
+ * Chooses for a MutatingPolicy. Only arithmetic, an operation on strings or a position in a list can change its result
+ * again.
+ */
 export function celReinvocation(mutations: Input, variables: Input, note: Note): string {
   const text = stringsIn([mutations.value, variables.value]).join('\n');
   const paths = /\bpath:[^,}]*/g;
   const shiftsItems = text.match(paths)?.some((path) => /(?:\/(?:-|\d+)["']|string\(.*\))\s*$/.test(path));
-  return chosen(
-    !shiftsItems && !/\+|\s[-*/]\s|\.(?:replace|format|substring|split|join)\(/.test(text.replace(paths, '')),
-    note,
-  );
+  const computesValues = /\+|\s[-*/]\s|\.(?:replace|format|substring|split|join)\(/.test(text.replace(paths, ''));
+  return reinvocationPolicy(!shiftsItems && !computesValues, note);
 }
 
-function chosen(isIdempotent: boolean, note: Note): string {
+function reinvocationPolicy(isIdempotent: boolean, note: Note): string {
   if (isIdempotent) return 'IfNeeded';
   note(
     "it runs once, and misses what a later webhook adds, with `mutateFirst` also the sidecars that Kyverno saw, such as Istio's: if a second run changes nothing, set `reinvocationPolicy: IfNeeded`",
@@ -55,19 +69,25 @@ interface Effect {
   readonly shiftsItems: boolean;
 }
 
+/** Collects what a rule writes and reads, from its patches and those of all nested `foreach`. */
 function effectOf(rule: Input): Effect {
   const nested = (input: Input): readonly Input[] => [input, ...input.at('foreach').items().flatMap(nested)];
   const parts = [rule, ...nested(rule.at('mutate'))];
   const all = (key: string): readonly Json[] => parts.map((part) => part.at(key).value);
   const leaves = leavesOf(all('patchStrategicMerge'));
   const patches = stringsIn(all('patchesJson6902'));
+
+  // A variable in a path counts as an index.
   const paths = patches.flatMap((text) => [
     ...text.replace(/\{\{.*?\}\}/g, '0').matchAll(/path"?:\s*["']?([^\s"',}]*)/g),
   ]);
   const lastKeys = paths.map(([, path = '']) => path.replace(/.*\//, '').replaceAll('~1', '/'));
+
+  // `name` is left out, because it selects an item of a list.
   const written = leaves.filter(({ isTest, key }) => !isTest && key !== 'name');
   const values = stringsIn([...written.flatMap(({ key, value }) => [key, value]), ...patches]);
   const filters = stringifyJson([...all('match'), ...all('exclude')]);
+
   return {
     writes: [...written.map(({ key }) => key), ...lastKeys],
     values: [...values.flatMap((text) => text.match(/\{\{.*\}\}/g) ?? []), ...stringsIn(all('context'))].join(' '),
@@ -87,6 +107,7 @@ interface Leaf {
   readonly isTest: boolean;
 }
 
+/** Lists the scalars of a strategic merge patch, each with the name of its field. */
 function leavesOf(value: Json, key = '', isTest = false): readonly Leaf[] {
   if (isList(value)) return value.flatMap((item) => leavesOf(item, key, isTest));
   if (!isObject(value)) return key === '' ? [] : [{ key, value, isTest }];
@@ -101,7 +122,7 @@ function stringsIn(value: Json): readonly string[] {
   return typeof value === 'string' ? [value] : [];
 }
 
-/** A computed key can be any. */
+/** Whether a text mentions one of the keys. A key with a variable can be any. */
 function mentionsAny(text: string, keys: readonly string[]): boolean {
   return text !== '' && keys.some((key) => key.includes('{{') || text.includes(key));
 }

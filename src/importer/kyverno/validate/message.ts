@@ -1,4 +1,7 @@
-/** The message of a rule. One with variables becomes a `messageExpression`, with a fixed text as its fallback. */
+/**
+ * Translates the message of a rule. One with variables becomes a `messageExpression`, with a fixed text as its
+ * fallback.
+ */
 
 import { attempt, type Input } from '../../input.ts';
 import { call, constant, isClosed, listOf, literal, mentions, named, same, select } from '../../ir/expr.ts';
@@ -12,12 +15,17 @@ import type { Scope } from '../variables/scope.ts';
 import { templateOf, VARIABLE } from '../variables/variables.ts';
 import { turnOf } from './verdict.ts';
 
+/** Returns the rule's message on one line, with `…` in place of each variable. */
 export function fixedMessage({ fields }: Rule): string {
   let text = oneLine(fields.validate.at('message').string()) ?? `rule ${fields.name.string()} failed`;
   while (VARIABLE.test(text)) text = text.replace(VARIABLE, '…');
   return text;
 }
 
+/**
+ * Builds the message fields of a rule's validation. A variable without a translation only costs a note, and not the
+ * rule.
+ */
 export function messageOf(rule: Rule, scope: Scope): Omit<Check, 'expression'> {
   const fallback = literal(fixedMessage(rule));
   const text = oneLine(rule.fields.validate.at('message').string()) ?? fixedMessage(rule);
@@ -28,13 +36,17 @@ export function messageOf(rule: Rule, scope: Scope): Omit<Check, 'expression'> {
       return fallback;
     },
   );
+
   return {
     messageExpression: expr.kind === 'literal' ? undefined : expr,
     fields: { message: constant(expr) ?? fallback.value },
   };
 }
 
-/** In a `foreach`, the message is that of the first element that fails. */
+/**
+ * Builds the message for `validate`, or for an entry of its `foreach`. In a `foreach`, it is that of the first element
+ * that fails.
+ */
 function messageIn(input: Input, text: string, fallback: Expr, scope: Scope): Expr {
   const turns = input
     .at('foreach')
@@ -43,12 +55,15 @@ function messageIn(input: Input, text: string, fallback: Expr, scope: Scope): Ex
       const turn = turnOf(item, scope, scope.loops.at(-1)?.item);
       return { ...turn, message: messageIn(item, text, fallback, turn.scope) };
     });
+
   const [first] = turns;
   if (!first) {
     const template = templateOf(text, scope);
     return asString(concat(template.string(template.text), conditionMessages(input.at('deny', 'conditions'), scope)));
   }
+
   if (turns.every(({ message }) => isClosed(message) && same(message, first.message))) return first.message;
+
   const messages = turns.map(({ iteration: { list, index, item }, verdict, message }) => {
     const bodies = [not(verdict.allows), message];
     const isIndexed = bodies.some((body) => mentions(body, index));
@@ -60,10 +75,14 @@ function messageIn(input: Input, text: string, fallback: Expr, scope: Scope): Ex
       listType(STRING),
     );
   });
+
   return select(concat(named('messages', concat(...messages)), listOf([fallback])), 0);
 }
 
-/** The API server wants the type `string`, and a field of an object is `dyn`. */
+/**
+ * Wraps a message in `string()`, unless a literal part gives it that type. The API server wants the type `string`, and
+ * a field of an object is `dyn`.
+ */
 function asString(expr: Expr): Expr {
   return termsOf(expr, '+').some(({ kind }) => kind === 'literal') ? expr : call('string', STRING, expr);
 }

@@ -1,4 +1,8 @@
-/** The Pod Security Standards, field by field (kubernetes.io/docs/concepts/security/pod-security-standards). */
+/**
+ * Lists the controls of the Pod Security Standards, field by field
+ * (kubernetes.io/docs/concepts/security/pod-security-standards). pod-security.ts builds the checks from these tables,
+ * and pod-security-exclusions.ts applies a rule's exclusions to them.
+ */
 
 import type { Json } from '#engine/values';
 import { literal, select, TRUE } from '../../ir/expr.ts';
@@ -11,6 +15,7 @@ import { fieldOf } from '../../ir/value.ts';
 /** Whether a string is among the `values` of an exclusion. */
 export type IsListed = (text: Expr) => Expr;
 
+/** What a control demands of one field. A control with several fields has several of these, with the same name. */
 export interface Control {
   /** As in `controlName` of an exclusion. */
   readonly name: string;
@@ -56,6 +61,7 @@ const SYSCTLS = {
 };
 const SELINUX_TYPES = { '': 0, container_t: 0, container_init_t: 0, container_kvm_t: 0, container_engine_t: 31 };
 
+/** Builds a control that allows only these values. Without any, the field must be absent. */
 function control(name: string, place: Control['place'], path: string, ...allowed: readonly Json[]): Control {
   return {
     name,
@@ -66,7 +72,10 @@ function control(name: string, place: Control['place'], path: string, ...allowed
   };
 }
 
-/** One exclusion must list all the forbidden capabilities of a container. */
+/**
+ * Builds the control that allows adding only these capabilities. One exclusion must list all the forbidden capabilities
+ * of a container.
+ */
 function addedCapabilities(...allowed: readonly string[]): Control {
   const isAllowed = (capability: Expr): Expr => isIn(capability, literal(allowed));
   return {
@@ -78,6 +87,7 @@ function addedCapabilities(...allowed: readonly string[]): Control {
 
 export const SECCOMP = control('Seccomp', 'both', 'securityContext.seccompProfile.type', 'RuntimeDefault', 'Localhost');
 
+/** Returns the controls of the level `baseline`, for a minor version of Kubernetes such as 30. */
 export function baselineControls(minor: number): readonly Control[] {
   const since = (values: Readonly<Record<string, number>>): readonly string[] =>
     Object.keys(values).filter((key) => (values[key] ?? 0) <= minor);
@@ -103,6 +113,7 @@ export function baselineControls(minor: number): readonly Control[] {
   ];
 }
 
+/** Returns the controls that the level `restricted` adds to those of `baseline`. */
 export function restrictedControls(minor: number): readonly Control[] {
   const isLinuxOnly = minor >= 25;
   return [
@@ -159,6 +170,7 @@ const CHECKS: Readonly<Record<string, string>> = {
   'Running as Non-root user': 'run-as-user',
 };
 
+/** Returns the name of the check that a control belongs to, by which a postern Exception can name it. */
 export function checkOfControl({ name, path, isRequired }: Control): string {
   if (name === SECCOMP.name) return isRequired ? 'seccomp-required' : 'seccomp';
   return CHECKS[path] ?? CHECKS[name] ?? name;

@@ -1,5 +1,6 @@
 /**
- * What the exclusions of `podSecurity` excuse (Kyverno pkg/pss/evaluate.go).
+ * Builds the conditions that a field of a Pod meets its control, or that an exclusion of `podSecurity` excuses it
+ * (Kyverno pkg/pss/evaluate.go).
  *
  * Kyverno lists the violations of a Pod, each with its field and values. An exclusion with `images` then removes those
  * of the containers with these images, and one without removes those of the Pod's own fields.
@@ -33,6 +34,7 @@ interface ContainerPlace {
   readonly container: Expr;
 }
 
+/** Reads a list of exclusions, which hold for the requests of `when`. Refuses an unknown control. */
 export function exclusionsOf(list: Input, when: Expr): readonly Exclusion[] {
   const names = unique([...baselineControls(0), ...restrictedControls(0)].map(({ name }) => name));
   return list.items().map((item) => {
@@ -55,6 +57,7 @@ export function isMetInContainer(control: Control, place: ContainerPlace, exclus
   return or(isMetByImage(control, place, exclusions), isWaived);
 }
 
+/** Like `isMetInContainer`, with only the exclusions that have `images`. */
 function isMetByImage(control: Control, place: ContainerPlace, exclusions: readonly Exclusion[]): Expr {
   const { spec, list, container } = place;
   const fitting = forField(exclusions, `spec.${list}[*].${control.path}`).filter((exclusion) => !isForPod(exclusion));
@@ -67,7 +70,7 @@ function isMetByImage(control: Control, place: ContainerPlace, exclusions: reado
     and(
       exclusion.when,
       hasImage(exclusion),
-      lists(exclusion, (isListed) => control.listsAbsence?.(owner, isListed) ?? TRUE),
+      listedBy(exclusion, (isListed) => control.listsAbsence?.(owner, isListed) ?? TRUE),
     ),
   );
   return and(or(settingOf(control, owner).present, inherits(control, spec), ...absenceIsExcluded), valuesAreMet);
@@ -78,7 +81,8 @@ function isMetByImage(control: Control, place: ContainerPlace, exclusions: reado
  *
  * Kyverno tries such an exclusion on a copy of the Pod that has one empty container. That container lacks the field, so
  * the exclusion removes one violation in `spec.containers`, whatever its value is: the first that is left. Each removal
- * reorders the list. If one came before, we only know that there are enough such exclusions for all, and otherwise deny.
+ * reorders the list. If one came before, we only know that there are enough such exclusions for all, and otherwise
+ * deny.
  */
 function waives(control: Control, place: ContainerPlace, exclusions: readonly Exclusion[]): Expr {
   const { spec, container } = place;
@@ -115,13 +119,15 @@ export function excludesAnnotation(exclusions: readonly Exclusion[], key: Expr, 
       and(
         exclusion.when,
         namesAnnotation(exclusion.field, key),
-        lists(exclusion, (isListed) => isListed(value)),
+        listedBy(exclusion, (isListed) => isListed(value)),
       ),
     ),
   );
 }
 
-/** Kyverno writes each number in a field as `*`, and then compares: `[…/web*]` names `web2`, but not `web` or `webapp`. */
+/**
+ * Kyverno writes each number in a field as `*`, and then compares: `[…/web*]` names `web2`, but not `web` or `webapp`.
+ */
 function namesAnnotation(field: string, key: Expr): Expr {
   if (field === '') return TRUE;
 
@@ -142,7 +148,7 @@ function forField(exclusions: readonly Exclusion[], field: string): readonly Exc
 }
 
 /** Applies `test` to the `values` of an exclusion. One without values covers all. */
-function lists({ values }: Exclusion, test: (isListed: IsListed) => Expr): Expr {
+function listedBy({ values }: Exclusion, test: (isListed: IsListed) => Expr): Expr {
   return values.length === 0 ? TRUE : test((text) => likeAny(text, values));
 }
 
@@ -155,6 +161,10 @@ function inherits(control: Control, spec: Value): Expr {
   return control.place === 'both' ? satisfies(settingOf(control, spec), control.allows) : FALSE;
 }
 
+/**
+ * Builds the condition that each value of a control's field in `owner` is allowed, or is listed by an exclusion that
+ * `applies`.
+ */
 function valuesAreExcused(
   control: Control,
   owner: Value,
@@ -165,16 +175,17 @@ function valuesAreExcused(
     and(
       exclusion.when,
       applies(exclusion),
-      lists(exclusion, (isListed) => control.listsValue(value, isListed)),
+      listedBy(exclusion, (isListed) => control.listsValue(value, isListed)),
     );
   return forValuesAt(owner, control.path, (value) =>
     or(control.allows(value), ...exclusions.map((exclusion) => isExcluded(value, exclusion))),
   );
 }
 
+/** Builds the condition that `test` holds for each value that is present at a path such as `ports[*].hostPort`. */
 function forValuesAt(owner: Value, path: string, test: (value: Expr) => Expr): Expr {
-  const [head = '', rest] = path.split(/\[\*\]\.?/);
+  const [head = '', belowItem] = path.split(/\[\*\]\.?/);
   const value = fieldOf(owner, ...head.split('.').filter(Boolean));
-  if (rest === undefined) return implies(value.present, test(value.expr));
-  return every(orElse(value, EMPTY), (item) => forValuesAt(known(item), rest, test));
+  if (belowItem === undefined) return implies(value.present, test(value.expr));
+  return every(orElse(value, EMPTY), (item) => forValuesAt(known(item), belowItem, test));
 }

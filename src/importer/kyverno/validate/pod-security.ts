@@ -1,4 +1,7 @@
-/** `validate.podSecurity` as one check for each control of its level (Kyverno pkg/pss). */
+/**
+ * Translates `validate.podSecurity` to a check for each control of its level (Kyverno pkg/pss).
+ * pod-security-controls.ts has the controls.
+ */
 
 import { exceptionVariableName } from '#compiler/compile';
 import { type Group, groupBy, groupsOf } from '#engine/values';
@@ -36,13 +39,18 @@ interface LevelCheck {
   readonly isMet: Expr;
 }
 
-/** For the whole level, or for one of its checks. */
+/** Builds the verdict that all these checks are met: a whole level, or one of its checks. A DELETE is skipped. */
 export function podSecurityVerdict(view: View, checks: readonly LevelCheck[]): Verdict {
   const skips = isOneOf(view.operation, ['DELETE']);
   return { valid: TRUE, allows: or(skips, and(...checks.map(({ isMet }) => isMet))), skips };
 }
 
-/** The controls are written once, for the new and the old object; the view picks one of the two. */
+/**
+ * Builds the checks of a rule's level, with its exclusions and those of its PolicyExceptions. Throws `Unsupported`.
+ *
+ * Each check is written once, as a variable with its results for the new and the old object. The view picks one of the
+ * two: that of `asCreated` in validate.ts, whose `oldObject` is a literal, picks the old one.
+ */
 export function levelChecks(rule: Rule, view: View): readonly LevelCheck[] {
   const { level, version, exclude } = rule.fields.validate.at('podSecurity').fields(['level', 'version', 'exclude']);
   const minor = /^(latest)?$/.test(version.string())
@@ -56,10 +64,10 @@ export function levelChecks(rule: Rule, view: View): readonly LevelCheck[] {
   for (const { document } of exceptionsFor(rule)) requireNoEnd(document.at('spec', 'podSecurity'), rule.inventory);
   const exclusions = [
     ...exclusionsOf(exclude, TRUE),
-    ...exceptionsFor(rule).flatMap((one) =>
+    ...exceptionsFor(rule).flatMap((exception) =>
       exclusionsOf(
-        one.document.at('spec', 'podSecurity'),
-        named(exceptionVariableName(one.document.manifest.name), exceptionApplies(one, rule, viewOf(rule))),
+        exception.document.at('spec', 'podSecurity'),
+        named(exceptionVariableName(exception.document.manifest.name), exceptionApplies(exception, rule, viewOf(rule))),
       ),
     ),
   ];
@@ -77,6 +85,7 @@ export function levelChecks(rule: Rule, view: View): readonly LevelCheck[] {
     const isMet = and(...groupsOf(ofCheck, (control) => control.name).map(isMetBy));
     const variable = `passes-${name}`.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
     const results = named(variable, loop('map', newAndOld(true), [pod], [isMet], listType(BOOL)));
+
     return {
       name,
       message: `the Pod violates the Pod Security level ${level.string()}: ${ofCheck[0].name}`,
@@ -85,6 +94,7 @@ export function levelChecks(rule: Rule, view: View): readonly LevelCheck[] {
   });
 }
 
+/** Builds the condition that the Pod and all its containers meet the fields of one control. */
 function controlIsMet(controls: readonly Control[], spec: Value, exclusions: readonly Exclusion[]): Expr {
   const isWindows = satisfies(fieldOf(spec, 'os', 'name'), (name) => compare(name, '==', 'windows'));
   const onLinux = ({ isLinuxOnly }: Control, isMet: Expr): Expr => or(isLinuxOnly ? isWindows : FALSE, isMet);
@@ -113,12 +123,16 @@ function controlIsMet(controls: readonly Control[], spec: Value, exclusions: rea
   return or(isSeccompRequired ? hasExcludedProfile(spec, exclusions) : FALSE, and(...inPod, ...inContainers));
 }
 
-/** While a Pod has a forbidden seccomp profile, Kyverno reports only that, and no container that lacks a profile. */
+/**
+ * Builds the condition that the Pod has a forbidden seccomp profile, and that exclusions excuse it. While a Pod has a
+ * forbidden seccomp profile, Kyverno reports only that, and no container that lacks a profile.
+ */
 function hasExcludedProfile(spec: Value, exclusions: readonly Exclusion[]): Expr {
   if (exclusions.length === 0) return FALSE;
   return and(not(controlIsMet([SECCOMP], spec, [])), controlIsMet([SECCOMP], spec, exclusions));
 }
 
+/** Builds the condition for AppArmor's older form, an annotation for each container. */
 function annotationsAreAllowed(pod: Expr, exclusions: readonly Exclusion[]): Expr {
   const { expr, present } = fieldOf(known(pod), 'metadata', 'annotations');
   const isAllowed = (key: Expr): Expr =>

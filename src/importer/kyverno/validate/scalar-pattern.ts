@@ -1,4 +1,7 @@
-/** The leaves of a pattern: wildcards, comparisons, ranges, `|` and `&` (Kyverno pkg/engine/pattern). */
+/**
+ * Translates the leaves of a pattern: wildcards, comparisons, ranges, `|` and `&` (Kyverno pkg/engine/pattern). For an
+ * integer `x`, the pattern `">=1 & <=5"` gives `x >= 1 && x <= 5`.
+ */
 
 import type { Json } from '#engine/values';
 import { refuse } from '../../input.ts';
@@ -12,9 +15,13 @@ import { deepEqual } from '../jmespath/result.ts';
 import type { Scope } from '../variables/scope.ts';
 import { substituted, templateOf } from '../variables/variables.ts';
 
+/** Matches `1-10`, or `1!-10` for what is outside of that range. The ends can have units. */
 export const RANGE = /^([-+]?\d+(?:\.\d+)?[A-Za-z]*)(!?)-([-+]?\d+(?:\.\d+)?[A-Za-z]*)$/;
 
-/** If the value is a list, all its items must match. */
+/**
+ * Builds the condition that a value, which may be absent, matches a scalar pattern. If the value is a list, all its
+ * items must match.
+ */
 export function scalarPattern(value: Value, pattern: Json, scope: Scope): Expr {
   const test = leafTest(pattern, scope);
   const given =
@@ -22,54 +29,78 @@ export function scalarPattern(value: Value, pattern: Json, scope: Scope): Expr {
   return choose(value.present, given, test(ABSENT));
 }
 
+/**
+ * Returns the test for one value. The pattern `null` matches an absent value, and `""`, `0` and `false`. Throws
+ * `Unsupported`.
+ */
 function leafTest(pattern: Json, scope: Scope): (value: Value) => Expr {
   if (pattern === null)
     return ({ expr, present }) => implies(present, or(...['', 0, false].map((zero) => deepEqual(expr, literal(zero)))));
+
   const { expr } = substituted(pattern, scope);
   const text = constant(expr);
   if (text !== undefined) return (value) => stringPattern(value, text);
-  if (expr.type.kind === 'bool') return (value) => satisfies(value, (one) => deepEqual(one, expr));
+  if (expr.type.kind === 'bool') return (value) => satisfies(value, (actual) => deepEqual(actual, expr));
   if (expr.type.kind === 'number')
-    return (value) => satisfies(value, (one) => or(deepEqual(one, expr), deepEqual(one, stringOf(expr))));
+    return (value) => satisfies(value, (actual) => or(deepEqual(actual, expr), deepEqual(actual, stringOf(expr))));
   if (mentions(expr, identifier('params'))) refuse('a pattern from a ConfigMap has no translation: use `deny`');
+
   const template = templateOf(String(pattern), scope);
   if (!template.string(template.text.replace(/[*?]/g, '')).type.isPlain)
     scope.note('operators such as `|` in the value of a variable are plain characters now, not a part of the pattern');
   return (value) => stringPattern(value, template.text, template.string);
 }
 
+/**
+ * Builds the condition for a pattern with `|` and `&`. `fill` turns a part of it into an expression, and so can fill
+ * the placeholders of variables.
+ */
 export function stringPattern(value: Value, pattern: string, fill: (text: string) => Expr = literal): Expr {
-  const alternatives = pattern.split('|').map((one) => one.trim());
+  const alternatives = pattern.split('|').map((alternative) => alternative.trim());
   const isWord = (text: string): boolean => /^[A-Za-z][\w./:-]*$/.test(text) && isQuantity(fill(text)).value === false;
   if (value.expr.type.kind === 'string' && alternatives.every(isWord)) return isIn(value.expr, literal(alternatives));
-  return or(...alternatives.map((one) => and(...one.split('&').map((term) => termMatches(value, term.trim(), fill)))));
+  return or(
+    ...alternatives.map((alternative) =>
+      and(...alternative.split('&').map((term) => termMatches(value, term.trim(), fill))),
+    ),
+  );
 }
 
+/** Builds the condition for one term: a range, or an operand with an optional `!`, `<`, `<=`, `>` or `>=`. */
 function termMatches(value: Value, term: string, fill: (text: string) => Expr): Expr {
   const [, from, outside, to] = RANGE.exec(term) ?? [];
   if (from) return stringPattern(value, outside ? `<${from} | >${to}` : `>=${from} & <=${to}`);
-  const [, sign = '==', rest = term] = /^(>=|<=|>|<|!)\s*(.+)$/s.exec(term) ?? [];
+
+  const [, sign = '==', operandText = term] = /^(>=|<=|>|<|!)\s*(.+)$/s.exec(term) ?? [];
   const operator = sign === '!' ? '!=' : sign;
-  const operand = fill(rest);
+  const operand = fill(operandText);
+
   // An absent field is compared as the amount 0.
   if (value.present.value === false) {
     if (operand.kind !== 'literal' && sign === '==' && !operand.type.isQuantity) return FALSE;
     const zero = isDuration(operand).value === true && isQuantity(operand).value === false ? '0s' : '0';
     return compareAmounts(literal(zero), operator, operand, FALSE);
   }
+
   return comparedWith(value.expr, operator, operand);
 }
 
+/**
+ * Compares a value that is present with an operand: as numbers, durations or quantities if both are, and otherwise as a
+ * text and a glob, which has no order.
+ */
 function comparedWith(expr: Expr, operator: string, operand: Expr): Expr {
   const { kind } = expr.type;
   const isEquality = operator === '==' || operator === '!=';
   const number = numberIn(operand);
   if (kind === 'map' || kind === 'list') return FALSE;
   if (kind === 'number' && number !== undefined) return compare(expr, operator, number);
+
   const matches =
     kind === 'bool'
       ? choose(expr, like(literal('true'), operand), like(literal('false'), operand))
       : like(stringOf(expr), operand);
+
   const asText = isEquality ? compare(matches, operator, true) : FALSE;
   if (kind === 'bool' || (isEquality && operand.kind !== 'literal' && !expr.type.isQuantity)) return asText;
   return compareAmounts(stringOf(expr), operator, operand, asText);

@@ -1,4 +1,10 @@
-/** `validate` of a rule as validations. An update of an object that already violates the rule passes, as in Kyverno. */
+/**
+ * Translates the `validate` of a rule to validations. verdict.ts and pod-security.ts say whether an object complies,
+ * and `validate.cel` is carried over as text.
+ *
+ * This file adds a validation that fails where a variable of the rule does, and Kyverno's *existing violations*: an
+ * update of an object that already violates the rule passes.
+ */
 
 import { stringifyJson } from '#engine/values';
 import { FALSE, literal, local, mentions, named, same, select, TRUE, typed } from '../../ir/expr.ts';
@@ -18,6 +24,10 @@ import { afterPreconditions, FORMS, type Verdict, verdictOf } from './verdict.ts
 const SETTINGS = ['message', 'failureAction', 'failureActionOverrides', 'allowExistingViolations'] as const;
 const ALL_FORMS = [...FORMS, 'cel', 'podSecurity', 'manifests', 'assert'] as const;
 
+/**
+ * Translates what a rule says of a request, with its preconditions. For `validate.cel` the result only tells whether
+ * the preconditions skip it. Throws `Unsupported`.
+ */
 export function ruleVerdict(rule: Rule, view: View = viewOf(rule)): Verdict {
   const { validate, preconditions } = rule.fields;
   const forms = validate.fields([...SETTINGS, ...ALL_FORMS]);
@@ -25,8 +35,10 @@ export function ruleVerdict(rule: Rule, view: View = viewOf(rule)): Verdict {
     validate.refuse(`expected one of ${ALL_FORMS.join(', ')}`);
   if (forms.manifests.isGiven) forms.manifests.refuse('manifest signatures: a native policy cannot verify a signature');
   if (forms.assert.isGiven) forms.assert.refuse('`assert` has no translation');
+
   const scope = scopeOf(rule, view);
   if (forms.cel.isGiven) return afterPreconditions(preconditions, scope, { valid: TRUE, allows: FALSE, skips: FALSE });
+
   return afterPreconditions(
     preconditions,
     scope,
@@ -34,35 +46,46 @@ export function ruleVerdict(rule: Rule, view: View = viewOf(rule)): Verdict {
   );
 }
 
+/**
+ * Translates a validating rule. Unless its failure policy is `Ignore`, the first validation denies a request for which
+ * a variable fails. Throws `Unsupported`.
+ */
 export function validationLogic(rule: Rule): Logic {
   const { validate, celPreconditions } = rule.fields;
   const scope = scopeOf(rule);
   const { valid, allows, skips } = ruleVerdict(rule);
   const message = `${fixedMessage(rule)} (a field that the rule reads is missing)`;
-  const readable =
+  const variableChecks =
     scope.failsOpen || simplify(valid).value === true ? [] : [{ expression: valid, fields: { message } }];
   if (validate.at('cel').isGiven) {
     const cel = validate
       .at('cel')
       .fields(['expressions', 'variables', 'auditAnnotations', 'paramKind', 'paramRef'], ['generate']);
     const fallback = validate.at('message').isEmpty ? '' : fixedMessage(rule);
+
     const logic = celLogic(
       { ...cel, conditions: celPreconditions, validations: cel.expressions, message: fallback },
       rule.workloads.length > 0,
     );
+
     const precondition = { name: 'preconditions', expression: or(scope.failsOpen ? FALSE : not(valid), not(skips)) };
     return {
       ...logic,
       conditions: [precondition, ...(logic.conditions ?? [])],
-      validations: [...readable, ...(logic.validations ?? [])],
+      validations: [...variableChecks, ...(logic.validations ?? [])],
     };
   }
-  if (validate.at('podSecurity').isGiven) return { validations: [...readable, ...podSecurityValidations(rule)] };
+
+  if (validate.at('podSecurity').isGiven) return { validations: [...variableChecks, ...podSecurityValidations(rule)] };
+
   const text = messageOf(rule, scope);
-  return { validations: [...readable, { expression: withExistingViolations(rule, allows), ...text }] };
+  return { validations: [...variableChecks, { expression: withExistingViolations(rule, allows), ...text }] };
 }
 
-/** An old violation excuses only its own check. Otherwise an exception for one check would open all others to an update. */
+/**
+ * Builds a validation for each check of a Pod Security level. An old violation excuses only its own check. Otherwise an
+ * exception for one check would open all others to an update.
+ */
 function podSecurityValidations(rule: Rule): readonly Check[] {
   const view = viewOf(rule);
   const isUpdate = wasMatched(rule, view);
@@ -81,12 +104,19 @@ function podSecurityValidations(rule: Rule): readonly Check[] {
   });
 }
 
-/** Kyverno judges the old object as if it were created now. */
+/**
+ * Returns the view in which the old object is created now, which is how Kyverno judges it. ./pod-security.ts recognises
+ * this view by its literal `oldObject`.
+ */
 function asCreated(view: View): View {
   const operation = typed(literal('CREATE'), { ...PLAIN, choices: ['CREATE'] });
   return { ...view, operation, object: view.oldObject, pod: view.oldPod, oldObject: literal({}), oldPod: literal({}) };
 }
 
+/**
+ * Builds the condition that the request is an update whose old object the rule matches too. It is false for a rule that
+ * allows no existing violations.
+ */
 function wasMatched(rule: Rule, view: View): Expr {
   if (!isEnforced(rule) || !rule.fields.validate.at('allowExistingViolations').boolean(true)) return FALSE;
   // Kyverno fails to read the preconditions for the old object, and takes that as no match.
@@ -95,6 +125,7 @@ function wasMatched(rule: Rule, view: View): Expr {
   return and(isOneOf(view.operation, ['UPDATE']), named('wasMatched', selected));
 }
 
+/** Builds the condition that the request updates an object which already violates the rule. */
 export function isExistingViolation(rule: Rule, view: View): Expr {
   return and(
     wasMatched(rule, view),
@@ -102,7 +133,10 @@ export function isExistingViolation(rule: Rule, view: View): Expr {
   );
 }
 
-/** If both objects are judged alike, the rule is written once, for a list of the new and the old object. */
+/**
+ * Extends `allows` so that an existing violation passes. If both objects are judged alike, the rule is written once,
+ * for a list of the new and the old object.
+ */
 function withExistingViolations(rule: Rule, allows: Expr): Expr {
   const view = viewOf(rule);
   const existing = isExistingViolation(rule, view);
@@ -117,15 +151,20 @@ function withExistingViolations(rule: Rule, allows: Expr): Expr {
     rule.note(
       'it denies an update to a bad image, which Kyverno lets pass: there, the old object has the new `images` too',
     );
-  const isAutogen = rule.workloads.length > 0;
-  const each = local(isAutogen ? 'pod' : 'resource', view.pod.type);
-  const judged = (one: View): Expr =>
-    assuming(TRUE, ruleVerdict(rule, { ...one, pod: each, object: isAutogen ? one.object : each }).allows);
-  const test = judged(view);
-  const hasVariables = rule.fields.context.items().some((one) => stringifyJson(one.value).includes('request.'));
-  if (hasVariables || !same(test, judged(asCreated(view)))) return or(named('isCompliant', allows), existing);
-  if (!mentions(test, each)) return or(allows, wasMatched(rule, view));
 
-  const results = named('compliant', loop('map', newAndOld(isAutogen), [each], [test], listType(BOOL)));
+  // Translate the rule for a loop variable in the place of the object, once as the new one and once as the old.
+  const isAutogen = rule.workloads.length > 0;
+  const loopObject = local(isAutogen ? 'pod' : 'resource', view.pod.type);
+  const judged = (judgedView: View): Expr =>
+    assuming(
+      TRUE,
+      ruleVerdict(rule, { ...judgedView, pod: loopObject, object: isAutogen ? judgedView.object : loopObject }).allows,
+    );
+  const test = judged(view);
+  const hasVariables = rule.fields.context.items().some((entry) => stringifyJson(entry.value).includes('request.'));
+  if (hasVariables || !same(test, judged(asCreated(view)))) return or(named('isCompliant', allows), existing);
+  if (!mentions(test, loopObject)) return or(allows, wasMatched(rule, view));
+
+  const results = named('compliant', loop('map', newAndOld(isAutogen), [loopObject], [test], listType(BOOL)));
   return or(select(results, 0), named('isExistingViolation', and(wasMatched(rule, view), not(select(results, 1)))));
 }

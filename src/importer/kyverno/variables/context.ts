@@ -1,4 +1,7 @@
-/** `context` of a rule: variables become named expressions, one ConfigMap the params, and other reads look-ups (Kyverno pkg/engine/context/loaders). */
+/**
+ * Translates the `context` of a rule (Kyverno pkg/engine/context/loaders). A `variable` becomes a variable of the
+ * policy, one ConfigMap its params, and other reads become look-ups.
+ */
 
 import { once } from '#engine/values';
 import type { Input } from '../../input.ts';
@@ -16,6 +19,10 @@ import { expressionIn, substituted, valueIn } from './variables.ts';
 
 const LOOK_UPS = ['imageRegistry', 'globalReference'] as const;
 
+/**
+ * Adds the entries of a `context` to a scope. Each can read those before it, and is translated only when something
+ * reads it.
+ */
 export function withContext(scope: Scope, context: Input): Scope {
   return context.items().reduce(withEntry, scope);
 }
@@ -25,6 +32,7 @@ function withEntry(outer: Scope, item: Input): Scope {
   const name = entry.name.string();
   for (const key of LOOK_UPS) if (entry[key].isGiven) entry[key].refuse(`look-up: a policy cannot do \`${key}\``);
   if (name.includes('.')) entry.name.refuse('a variable with a dot in its name has no translation');
+
   const celName = variableName(name.replace(/\W|^(?=\d)/g, '_'));
   const load = once(() => {
     if (entry.configMap.isGiven) return configMap(entry.configMap, outer);
@@ -32,44 +40,51 @@ function withEntry(outer: Scope, item: Input): Scope {
     const result = apiCall(entry.apiCall, outer);
     return { ...result, expr: named(celName, result.expr) };
   });
+
   return { ...outer, names: new Map(outer.names).set(name, load) };
 }
 
+/**
+ * Translates a `variable`. Its `default` counts where its value fails or is null. If that is null too, the variable
+ * fails.
+ */
 function variable(name: string, input: Input, scope: Scope): Result {
   const { value, jmesPath, default: fallback } = input.fields(['value', 'jmesPath', 'default']);
   const given = value.isGiven ? valueIn(value, scope, true) : undefined;
   const result = jmesPath.isEmpty ? (given ?? resultOf(ABSENT)) : expressionIn(jmesPath, scope, given);
-  const other = valueIn(fallback, scope);
-  const isThere = and(result.valid, result.present);
-  const { expr, present } = either(isThere, { ...result, present: isThere }, other);
+  const defaultValue = valueIn(fallback, scope);
+  const hasValue = and(result.valid, result.present);
+  const { expr, present } = either(hasValue, { ...result, present: hasValue }, defaultValue);
+
   return {
     expr: named(name, expr),
     present: TRUE,
     found: TRUE,
-    valid: and(other.valid, present),
+    valid: and(defaultValue.valid, present),
   };
 }
 
+/**
+ * Translates a `configMap`. The first one with a constant name, in a constant namespace or that of the request, becomes
+ * the params, and is recorded in `scope.configMaps`. Any other is a look-up, which fails if it finds nothing.
+ */
 function configMap(input: Input, scope: Scope): Result {
   const fields = input.fields(['name', 'namespace']);
-  const [name, place] = [
-    substituted(fields.name.string(), scope),
-    substituted(fields.namespace.string() || 'default', scope),
-  ];
+  const name = substituted(fields.name.string(), scope);
+  const namespace = substituted(fields.namespace.string() || 'default', scope);
   const type = builtinType('v1', 'ConfigMap');
+
   // Without a namespace, params are read from the namespace of the request.
   const isLocal = /^\{\{\s*request\.namespace\s*\}\}$/.test(fields.namespace.string());
-  const reference = { name: constant(name.expr), namespace: constant(place.expr) };
+  const reference = { name: constant(name.expr), namespace: constant(namespace.expr) };
   const key = `${reference.namespace}/${reference.name}`;
-  if (
-    reference.name &&
-    (isLocal || reference.namespace) &&
-    (scope.configMaps.size === 0 || scope.configMaps.has(key))
-  ) {
+  const areParamsFree = scope.configMaps.size === 0 || scope.configMaps.has(key);
+  if (reference.name && (isLocal || reference.namespace) && areParamsFree) {
     scope.configMaps.set(key, compact(reference));
     scope.note(paramsNote(reference.name));
     return resultOf(known(identifier('params', type)));
   }
-  const { expr, present } = foundObject('v1', 'configmaps', place.expr, name.expr, type);
-  return { expr, present: TRUE, found: TRUE, valid: and(name.valid, place.valid, present) };
+
+  const { expr, present } = foundObject('v1', 'configmaps', namespace.expr, name.expr, type);
+  return { expr, present: TRUE, found: TRUE, valid: and(name.valid, namespace.valid, present) };
 }

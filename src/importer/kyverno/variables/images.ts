@@ -1,4 +1,10 @@
-/** The variable `images`: the parts of each container's image (Kyverno pkg/utils/image, with the default registry docker.io). */
+/**
+ * Translates Kyverno's variable `images`, which has the parts of each container's image (Kyverno pkg/utils/image, with
+ * the default registry docker.io).
+ *
+ * No such map is built in CEL. Its types are virtual (../../ir/types.ts), so a read like `images.containers.web.tag`
+ * becomes string operations on the `image` of the container `web`.
+ */
 
 import { refuse } from '../../input.ts';
 import { arg, constant, literal, method, same, select, typed } from '../../ir/expr.ts';
@@ -12,19 +18,25 @@ import { podIn, type View } from '../autogen.ts';
 
 export const CONTAINER_LISTS = ['containers', 'initContainers', 'ephemeralContainers'];
 
-/** Stands on a container. */
+/** The type of one entry. Its expression is the container, and a read of a field gives that part of its image. */
 const IMAGE: Type = {
   kind: 'virtual',
   select: (container, key) => imagePart(select(container, 'image', PLAIN), constant(key)),
 };
 
-/** Stands on a list of containers, and reads as a map by their names. */
+/**
+ * Builds the type of `images.<list>`. Its expression is the list of containers, and it reads as a map by their names.
+ */
 function imagesType(list: Value): Type {
   const containers = typed(list.expr, listType(IMAGE));
   const byName = (name: Expr): Value => {
     const owner = arg(name, 0);
+    // `element.name` in a loop over this very list needs no search.
     if (runsOver(owner, list) && same(name, select(owner, 'name'))) return known(typed(owner, IMAGE));
-    return itemAt(known(filtered(containers, (one) => compare(select(one, 'name', PLAIN), '==', name))), literal(0));
+    return itemAt(
+      known(filtered(containers, (container) => compare(select(container, 'name', PLAIN), '==', name))),
+      literal(0),
+    );
   };
   return {
     kind: 'virtual',
@@ -34,6 +46,7 @@ function imagesType(list: Value): Type {
   };
 }
 
+/** Builds the value of `images`. Refuses a rule for other kinds than Pods and workloads. */
 export function imagesOf(view: View): Value {
   const spec = fieldOf(known(podIn(view)), 'spec');
   return virtual((name) => {
@@ -43,22 +56,29 @@ export function imagesOf(view: View): Value {
   });
 }
 
+/** Matches the registry at the start of an image: a first part with a dot, a port or a capital, or `localhost`. */
 const REGISTRY = '^([^/]*[.:A-Z][^/]*|localhost)/';
 
+/**
+ * Builds one part of `[registry/]path[:tag][@digest]`. The tag is `latest` by default, and absent for an image with
+ * only a digest.
+ */
 function imagePart(image: Expr, part: string | undefined): Value {
   const piece = (text: Expr, separator: string, index: number): Expr =>
     select(method(text, 'split', listType(PLAIN), separator), index);
-  const tagged = piece(image, '@', 0);
-  const last = method(tagged, 'find', PLAIN, '[^/]*$');
-  const [hasTag, hasDigest] = [like(last, '*:*'), like(image, '*@*')];
+  const withoutDigest = piece(image, '@', 0);
+  const nameAndTag = method(withoutDigest, 'find', PLAIN, '[^/]*$');
+  const hasTag = like(nameAndTag, '*:*');
+  const hasDigest = like(image, '*@*');
   const registry = choose(method(image, 'matches', BOOL, REGISTRY), piece(image, '/', 0), literal('docker.io'));
-  const path = piece(method(tagged, 'substring', PLAIN, sizeOf(method(image, 'find', PLAIN, REGISTRY))), ':', 0);
-  const tag = choose(hasTag, piece(last, ':', 1), literal('latest'));
+  const path = piece(method(withoutDigest, 'substring', PLAIN, sizeOf(method(image, 'find', PLAIN, REGISTRY))), ':', 0);
+  const tag = choose(hasTag, piece(nameAndTag, ':', 1), literal('latest'));
   const digest = piece(image, '@', 1);
+
   const parts = new Map<string | undefined, Value>([
     ['registry', known(registry)],
     ['path', known(path)],
-    ['name', known(piece(last, ':', 0))],
+    ['name', known(piece(nameAndTag, ':', 0))],
     ['tag', { expr: tag, present: implies(hasDigest, hasTag) }],
     ['digest', { expr: digest, present: hasDigest }],
     ['reference', known(concat(registry, '/', path, choose(hasDigest, concat('@', digest), concat(':', tag))))],

@@ -1,4 +1,7 @@
-/** CEL cannot parse YAML or JSON. Where Kyverno parses a constant, the import does it once and writes the value. */
+/**
+ * Parses constant YAML and JSON during the import. CEL cannot parse either, so where Kyverno parses a constant, the
+ * policy gets the value.
+ */
 import { parseDocument } from 'yaml';
 import { parse } from '#engine/cel';
 import { Double, isList, isObject, type Json, objectAt, objectsAt, stringAt } from '#engine/values';
@@ -7,14 +10,17 @@ import { call, literal } from '../../ir/expr.ts';
 import { printCel } from '../../ir/print.ts';
 import { DYN } from '../../ir/types.ts';
 
-/** The value of a text, as sigs.k8s.io/yaml reads it: YAML 1.1, of which JSON is a part. Throws `Unsupported`. */
+/** Parses a text as sigs.k8s.io/yaml does: as YAML 1.1, of which JSON is a part. Throws `Unsupported`. */
 export function parsedConstant(text: string): Json {
   const document = parseDocument(text, { version: '1.1', customTags: (tags) => tags.filter(isOfJson) });
   const [error] = document.errors;
   return error ? refuse(`a constant cannot be parsed: ${error.message.split('\n')[0]}`) : (document.toJS() ?? null);
 }
 
-/** A date stays a string, and `1:30` is not a number of base 60. */
+/**
+ * Whether to keep a tag of the YAML schema. Without the others, a date stays a string, and `1:30` is not a number of
+ * base 60.
+ */
 function isOfJson(tag: string | { readonly tag: string; readonly format?: string | undefined }): boolean {
   return typeof tag === 'string' || (tag.format !== 'TIME' && !/timestamp|binary|omap|pairs|set$/.test(tag.tag));
 }
@@ -25,18 +31,24 @@ const PARSING = new RegExp(
   'g',
 );
 
-/** `yaml.parse('a: 1')` becomes `dyn({"a": 1.0})`, also for a variable of `policy` that is a string. Other calls stay, and do not compile. */
+/**
+ * Replaces the parsing of constants in CEL: `yaml.parse('a: 1')` becomes `dyn({"a": 1.0})`, also for a variable of
+ * `policy` that is a string. Other calls stay, and do not compile.
+ */
 export function withParsedConstants(cel: string, policy: Json): string {
   return cel.replace(PARSING, (whole, argument: string) => {
     const variables = objectsAt(objectAt(policy, 'spec'), 'variables');
-    const variable = variables.find((one) => `variables.${stringAt(one, 'name')}` === argument);
+    const variable = variables.find((declared) => `variables.${stringAt(declared, 'name')}` === argument);
     const result = parse(variable ? stringAt(variable, 'expression') : argument);
     const text = 'issues' in result || result.parsed.expr.kind !== 'const' ? undefined : result.parsed.expr.value;
     return typeof text === 'string' ? printCel(call('dyn', DYN, literal(withDoubles(parsedConstant(text))))) : whole;
   });
 }
 
-/** Go reads each number of JSON as a double, and CEL does no arithmetic between a double and an int. */
+/**
+ * Turns each number into a double. Go reads each number of JSON as a double, and CEL does no arithmetic between a
+ * double and an int.
+ */
 function withDoubles(value: Json): Json {
   if (typeof value === 'number') return new Double(value);
   if (isList(value)) return value.map(withDoubles);

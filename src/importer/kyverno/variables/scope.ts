@@ -1,4 +1,7 @@
-/** The variables that a rule can read: the request, `images`, the service account, and the elements of `foreach`. */
+/**
+ * Defines the scope in which a rule's `{{ … }}` are translated, and its built-in variables: the request, `images`, the
+ * service account, and the elements of `foreach`. context.ts adds the rule's own.
+ */
 
 import type { JsonObject } from '#engine/values';
 import { type Note, refuse } from '../../input.ts';
@@ -14,13 +17,15 @@ import { type Result, resultOf } from '../jmespath/result.ts';
 import { imagesOf } from './images.ts';
 
 export interface Scope extends View {
-  /** Lazy, as in Kyverno: a variable that nothing reads has no effect. */
+  /**
+   * The variables by name. Each is translated when it is read, so as in Kyverno, one that nothing reads has no effect.
+   */
   readonly names: ReadonlyMap<string, () => Result>;
   /** The loops around, outermost first. */
   readonly loops: readonly Iteration[];
   /** Whether a request is allowed when a variable fails. */
   readonly failsOpen: boolean;
-  /** The ConfigMaps that the rule reads, by `namespace/name`. Filled during translation. */
+  /** The ConfigMap that becomes the params, by `namespace/name`. It has at most one, and context.ts fills it. */
   readonly configMaps: Map<string, JsonObject>;
   /** The CustomResourceDefinitions that were given. */
   readonly definitions: readonly JsonObject[];
@@ -41,14 +46,17 @@ export function builtinNames(view: View): Scope['names'] {
   ]);
 }
 
+/** Translates `request.<name>`. variables.ts asks for `object template` where autogen would read the Pod template. */
 function requestField(name: string, view: View): Value {
-  const old = (expr: Expr): Value =>
-    expr.kind === 'literal'
-      ? known(expr)
-      : {
-          expr: typed(expr, { ...expr.type, isNullable: true }),
-          present: isOneOf(view.operation, ['UPDATE', 'DELETE']),
-        };
+  // The old object is a literal in the view that judges an existing violation.
+  const old = (expr: Expr): Value => {
+    if (expr.kind === 'literal') return known(expr);
+    return {
+      expr: typed(expr, { ...expr.type, isNullable: true }),
+      present: isOneOf(view.operation, ['UPDATE', 'DELETE']),
+    };
+  };
+
   const special = new Map([
     ['object', known(view.object)],
     ['object template', known(view.pod)],
@@ -58,19 +66,26 @@ function requestField(name: string, view: View): Value {
     ['namespace', requestNamespace(view)],
   ]).get(name);
   if (special) return special;
+
   return REQUEST.expr.type.field?.(name)
     ? fieldOf(REQUEST, name)
     : refuse(`a native policy cannot read \`request.${name}\``);
 }
 
-/** A part of `system:serviceaccount:<namespace>:<name>`; empty for other users. */
+/**
+ * Builds a part of the user name `system:serviceaccount:<namespace>:<name>`: 2 for the namespace, and 3 for the name.
+ * It is empty for other users.
+ */
 export function accountPart(index: number): Expr {
   const user = requestString('userInfo', 'username');
   const part = select(method(user, 'split', listType(PLAIN), ':'), index);
   return choose(like(user, 'system:serviceaccount:*:*'), part, literal(''));
 }
 
-/** The scope inside a `foreach`. */
+/**
+ * Returns the scope inside a `foreach`. It has `element` and `elementIndex`, also with the depth of the loop, as in
+ * `element0`.
+ */
 export function withElement(scope: Scope, iteration: Iteration): Scope {
   const names = new Map(scope.names);
   for (const suffix of ['', scope.loops.length]) {
@@ -80,7 +95,7 @@ export function withElement(scope: Scope, iteration: Iteration): Scope {
   return { ...scope, names, loops: [...scope.loops, iteration] };
 }
 
-/** The elements that `foreach` visits: a value that is no list counts as one element. */
+/** Builds the list that `foreach` visits. A value that is no list counts as one element, and an absent one as none. */
 export function elementsOf({ expr, present }: Value): Expr {
   if (expr.type.kind === 'virtual') refuse('this variable can only be read by field');
   const list = perBranch(expr, asList);

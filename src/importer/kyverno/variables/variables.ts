@@ -1,4 +1,11 @@
-/** `{{ … }}` in the strings of a rule (Kyverno pkg/engine/variables/vars.go). */
+/**
+ * Translates the `{{ … }}` in the strings of a rule (Kyverno pkg/engine/variables/vars.go).
+ * `"ns-{{ request.namespace }}"` becomes `"ns-" + request.namespace`.
+ *
+ * Kyverno substitutes variables first, and then parses the string as a pattern, a patch or an outer variable. Their
+ * values are not known during the import, so each is replaced with a placeholder such as `__variable0__`, which is
+ * filled in after the parsing.
+ */
 
 import { isList, isObject, type Json, type JsonObject, stringifyJson } from '#engine/values';
 import { type Input, refuse } from '../../input.ts';
@@ -13,40 +20,47 @@ import { query } from '../jmespath/query.ts';
 import { type Result, resultOf } from '../jmespath/result.ts';
 import type { Scope } from './scope.ts';
 
-/** An innermost variable that is not escaped. */
+/** Matches an innermost variable that is not escaped. */
 export const VARIABLE = /(?<!\\)\{\{((?:\{[^{}]*\}|[^{}])*)\}\}/;
 const PLACEHOLDER = /__variable(\d+)__/;
 
 /** A string whose variables are replaced with placeholders, so that it can be parsed. */
 export interface Template {
   readonly text: string;
-  /** No variable fails. */
+  /** The condition that no variable fails. */
   readonly valid: Expr;
-  /** A part of `text` as a string. */
+  /** Builds a part of `text` as a string, with its placeholders filled. A null becomes `null`. */
   string(part: string): Expr;
   /** The same, but a part that is one variable keeps its type. */
   value(part: string): Value;
 }
 
-/** `takesList`: the place wants a list, so a variable can be one from `parse_json`. */
+/**
+ * Translates the variables of a string, from the innermost outwards. With `takesList` the place wants a list, so a
+ * variable can be one from `parse_json`. Throws `Unsupported`.
+ */
 export function templateOf(source: string, scope: Scope, takesList = false): Template {
   if (PLACEHOLDER.test(source)) refuse('names like `__variable0__` are reserved');
   if (/(?<!\\)\$\(.[^ ]*\)/.test(source)) refuse('a reference `$(…)` is only translated in a pattern of `validate`');
+
   const results: Result[] = [];
-  const spelled = (one: Value = ABSENT): Expr => orElse({ ...one, expr: stringOf(one.expr) }, 'null');
+  const asText = (result: Value = ABSENT): Expr => orElse({ ...result, expr: stringOf(result.expr) }, 'null');
+  // ../jmespath/query.ts puts a backtick before a placeholder that stood in a JSON literal.
   const asJson = (part: string): Expr | undefined => {
     const result = results.find((_, index) => part === `\`__variable${index}__`);
     if (result && /string|virtual/.test(result.expr.type.kind))
       refuse('a string that is parsed as JSON has no translation');
     return result && orElse(result, null);
   };
+
   const string = (part: string): Expr =>
     asJson(part) ??
     concat(
       ...part
         .split(PLACEHOLDER)
-        .map((piece, index) => (index % 2 ? spelled(results[Number(piece)]) : piece.replace(/\\(\{\{|\$\()/g, '$1'))),
+        .map((piece, index) => (index % 2 ? asText(results[Number(piece)]) : piece.replace(/\\(\{\{|\$\()/g, '$1'))),
     );
+
   let text = source;
   for (let match = VARIABLE.exec(text); match; match = VARIABLE.exec(text)) {
     const result = lookUp(match[1] ?? '', scope, string);
@@ -55,29 +69,39 @@ export function templateOf(source: string, scope: Scope, takesList = false): Tem
     text = text.replace(VARIABLE, `__variable${results.length}__`);
     results.push({ ...result, valid, present: valid.value === false ? FALSE : assuming(valid, result.present) });
   }
+
   const value = (part: string): Value =>
     results.find((_, index) => part === `__variable${index}__`) ?? known(string(part));
   return { text, valid: and(...results.map(({ valid }) => valid)), string, value };
 }
 
+/**
+ * Translates a JMESPath expression on the variables of a scope. The result is valid only if each variable that it reads
+ * is. `fill` fills the placeholders of inner variables.
+ */
 export function lookUp(text: string, scope: Scope, fill: (text: string) => Expr = literal): Result {
   if (text.trim() === '@') refuse('the variable `{{ @ }}` has no translation');
-  const failures: Expr[] = [];
+
+  const validities: Expr[] = [];
   const root = virtual((name) => {
     // Authors write `|| ""` and `== null`, which JMESPath reads as fields that do not exist.
     if (/^(|null|true|false)$/.test(name)) return ABSENT;
     const found = scope.names.get(name)?.() ?? refuse(`the variable \`${name}\` is not known`);
-    failures.push(found.valid);
+    validities.push(found.valid);
     return found;
   });
+
   // Autogen redirects by text, so that `request."object"` still reads the workload.
   const redirected = text.replace(/request\.(object|oldObject)(?=\.(?:spec|metadata))/g, 'request."$1 template"');
   const result = query(redirected, resultOf(root), fill);
   noteParsedLists(result.valid, scope.note);
-  return { ...result, valid: and(...failures, result.valid) };
+  return { ...result, valid: and(...validities, result.valid) };
 }
 
-/** A JMESPath expression without braces, which may have variables inside. */
+/**
+ * Translates a JMESPath expression without braces, which may have variables inside. It is applied to `on`, or else to
+ * the scope.
+ */
 export function expressionIn(input: Input, scope: Scope, on?: Result): Result {
   return input.within(() => {
     const { text, string, valid } = templateOf(input.string(), scope);
@@ -87,28 +111,36 @@ export function expressionIn(input: Input, scope: Scope, on?: Result): Result {
   });
 }
 
-/** A JSON value with variables in its strings and keys. */
+/**
+ * Translates a JSON value with variables in its strings and keys. A string that is one variable keeps that variable's
+ * type.
+ */
 export function substituted(json: Json, scope: Scope, takesList = false): Result {
   if (typeof json === 'string') {
     const { text, value, valid } = templateOf(json, scope, takesList);
     if (value(text).expr.type.kind === 'virtual') refuse(`\`${json}\` can only be read by field`);
     return { ...resultOf(value(text)), valid };
   }
+
   if (!/\{\{|\$\(/.test(stringifyJson(json))) return resultOf(known(literal(json)));
-  const parts = (isList(json) ? json : Object.entries(json as JsonObject).flat()).map((one) => substituted(one, scope));
-  const members = parts.map((one) => orElse(one, null));
+
+  const parts = (isList(json) ? json : Object.entries(json as JsonObject).flat()).map((part) =>
+    substituted(part, scope),
+  );
+  const members = parts.map((part) => orElse(part, null));
   return resultOf(known(isList(json) ? listOf(members) : node('map', '', members, { kind: 'map' })), ...parts);
 }
 
+/** Like `substituted`, and a refusal gets the place of `input`. */
 export function valueIn(input: Input, scope: Scope, takesList = false): Result {
   return input.within(() => substituted(input.value, scope, takesList));
 }
 
-/** Whether no variable in a pattern or a patch fails. */
+/** Builds the condition that no variable in a pattern or a patch fails. */
 export function variablesAreValid(input: Input, scope: Scope): Expr {
   const validIn = (text: string): Expr => input.within(() => templateOf(text.replaceAll('$(', '('), scope).valid);
-  if (isList(input.value)) return and(...input.items().map((one) => variablesAreValid(one, scope)));
+  if (isList(input.value)) return and(...input.items().map((child) => variablesAreValid(child, scope)));
   if (isObject(input.value))
-    return and(...input.entries().flatMap(([key, one]) => [validIn(key), variablesAreValid(one, scope)]));
+    return and(...input.entries().flatMap(([key, child]) => [validIn(key), variablesAreValid(child, scope)]));
   return typeof input.value === 'string' ? validIn(input.value) : TRUE;
 }
