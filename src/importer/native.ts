@@ -1,4 +1,10 @@
-/** The back end: a policy in the intermediate form, written as native manifests. */
+/**
+ * Writes a *draft* as native manifests. A draft is what a front end makes of a rule or a constraint: a policy whose
+ * expressions are still in the IR (ir/expr.ts).
+ *
+ * Each expression is simplified and printed as CEL, and its `named` parts become the policy's variables. Match
+ * conditions cannot read variables, so there such parts are written in place.
+ */
 
 import { exceptionOfCondition, exceptionVariableName, FURTHER_EXCEPTIONS } from '#compiler/compile';
 import { NAMESPACE_NAME, POLICY_GROUP } from '#engine/kubernetes';
@@ -16,32 +22,38 @@ import { type Ending, timedException } from './timed-exceptions.ts';
 /** Fields of a manifest. Absent, null and empty lists are not written. */
 export type Fields = Readonly<Record<string, Json | undefined>>;
 
+/** A named expression: a match condition, or a variable. */
 export interface Condition {
   readonly name: string;
   readonly expression: Expr;
-  /** Set if it stands for an exception that ends. */
+  /** Set if it stands for an exception that ends. It then becomes an Exception, and no match condition. */
   readonly ending?: Ending | undefined;
 }
 
+/** A validation. */
 export interface Check {
   /** The name by which an exception refers to it. */
   readonly name?: string;
   readonly expression: Expr;
   readonly messageExpression?: Expr | undefined;
-  /** `message`. */
+  /** Further fields of the validation, which is only `message` so far. */
   readonly fields?: Fields;
 }
 
+/** A mutation. */
 export interface Change {
   readonly patchType: 'JSONPatch' | 'ApplyConfiguration';
   readonly expression: Expr;
 }
 
-/** It stands above its variable. If the policy has no such variable, it stands above its validation, or else at the top of `spec`. */
+/**
+ * A comment for the policy's YAML. It stands above its variable. If the policy has no such variable, it stands above
+ * its validation, or else at the top of `spec`.
+ */
 export interface Comment {
   readonly text: string;
   readonly variable?: string;
-  /** An index. */
+  /** The index of the validation. */
   readonly validation?: number;
 }
 
@@ -61,6 +73,7 @@ export interface Draft extends Logic {
   readonly annotations?: JsonObject;
   /** The fields without expressions. */
   readonly spec: Fields;
+  /** The `spec` of each binding, without `policyName`. */
   readonly bindings: readonly Fields[];
   readonly attestors?: readonly JsonObject[];
 }
@@ -90,11 +103,16 @@ export function documentsIn({
   return [policy, ...bindings, ...attestors, ...exceptions, ...params];
 }
 
+/**
+ * Writes a draft as a policy with its bindings and exceptions. It is a mutating policy if the draft has `mutations`.
+ * Throws `Unsupported`.
+ */
 export function nativePolicy(draft: Draft): NativePolicy {
   const name = slug(draft.name, 240);
   const kind = draft.mutations ? 'MutatingAdmissionPolicy' : 'ValidatingAdmissionPolicy';
   const apiVersion = `${POLICY_GROUP}/v1`;
   const annotations = Object.keys(draft.annotations ?? {}).length > 0 ? draft.annotations : undefined;
+
   return {
     name,
     attestors: draft.attestors ?? [],
@@ -115,7 +133,10 @@ export function nativePolicy(draft: Draft): NativePolicy {
   };
 }
 
-/** A validating and a mutating policy can have one name, and so can PolicyExceptions of two namespaces. */
+/**
+ * Builds an Exception for each condition with an `ending` that can apply. Its name has the namespace and the phase too:
+ * a validating and a mutating policy can have one name, and so can PolicyExceptions of two namespaces.
+ */
 function exceptionsOf({ conditions = [], mutations }: Draft, name: string): readonly JsonObject[] {
   const policy = { name, isMutating: mutations !== undefined };
   return conditions.flatMap(({ expression, ending }) => {
@@ -132,30 +153,35 @@ function exceptionsOf({ conditions = [], mutations }: Draft, name: string): read
  */
 const DENIAL_REASON = 'Forbidden';
 
+/**
+ * Writes the fields of `spec` that have CEL.
+ *
+ * A condition that is always true is dropped. One that reads `namespaceObject` cannot be a match condition, because the
+ * API server gives those none. Such *late* conditions become the variable `applies`, which guards each validation,
+ * mutation and audit annotation instead.
+ */
 function logicFields(logic: Logic): Fields {
   const variables = new Map(logic.variables?.map(({ name, expression }) => [name, expression]));
   const cel = (expr: Expr): string => printCel(hoist(withLookUpsByValue(simplify(expr)), variables));
+
   const conditions = (logic.conditions ?? [])
     .filter(({ ending }) => !ending)
     .map(({ name, expression }) => ({ name, expression: simplify(expression) }))
     .filter(({ expression }) => expression.value !== true);
-  // The API server gives match conditions no `namespaceObject`.
   const late = conditions.filter(({ expression }) => needsNamespace(expression));
   const applies = named('applies', and(...late.map((condition) => markedIfException(condition, variables))));
-  // `||` would hide an error of an author's condition behind a validation that passes. `choose` makes that of a literal.
+
+  // `!applies || …` would hide an error of an author's condition behind a validation that passes, so that needs `? :`.
+  // Its `true` is an identifier, because `choose` would turn a choice with a literal into `||` again.
   const ifApplies = late.some(({ expression }) => isAuthored(expression))
     ? (expression: Expr): Expr => choose(applies, typed(expression, BOOL), identifier('true', BOOL))
     : (expression: Expr): Expr => implies(applies, expression);
-  /** A choice between an author's CEL and a value must have the type of that value, not `dyn`. */
-  const orElse = (expression: Expr, idle: Expr): string =>
-    cel(
-      choose(
-        applies,
-        expression.type.kind === 'dyn' && late.length > 0 ? typed(expression, idle.type) : expression,
-        idle,
-      ),
-    );
 
+  /** Writes `applies ? expression : idle`. An author's CEL must get the type of `idle` there, and not `dyn`. */
+  const orElse = (expression: Expr, idle: Expr): string => {
+    const needsType = expression.type.kind === 'dyn' && late.length > 0;
+    return cel(choose(applies, needsType ? typed(expression, idle.type) : expression, idle));
+  };
   const validations = logic.validations?.map(({ name, expression, messageExpression, fields }) =>
     compact({
       expression: (name ? `// check: ${name}\n` : '') + cel(ifApplies(expression)),
@@ -171,12 +197,14 @@ function logicFields(logic: Logic): Fields {
         : { patchType, applyConfiguration: { expression: orElse(expression, mapOf([], 'Object')) } },
   );
   // k8s: an empty value gives no annotation.
-  const auditAnnotations = logic.auditAnnotations?.map((one) => {
-    const value = node('source', stringAt(one, 'valueExpression').trim(), [], DYN);
-    return late.length === 0 ? one : { ...one, valueExpression: orElse(value, literal('')) };
+  const auditAnnotations = logic.auditAnnotations?.map((annotation) => {
+    const value = node('source', stringAt(annotation, 'valueExpression').trim(), [], DYN);
+    return late.length === 0 ? annotation : { ...annotation, valueExpression: orElse(value, literal('')) };
   });
+
+  // Each call of `cel` above can add to `variables`, so they are written last.
   return {
-    matchConditions: matchConditions(conditions.filter((one) => !late.includes(one))),
+    matchConditions: matchConditions(conditions.filter((condition) => !late.includes(condition))),
     variables: [...variables].map(([name, value]) => ({ name, expression: printCel(value) })),
     validations,
     auditAnnotations,
@@ -212,6 +240,7 @@ function isAuthored({ kind, args }: Expr): boolean {
   return kind === 'source' || args.some(isAuthored);
 }
 
+/** k8s: the most match conditions that a policy can have. */
 const MAX_CONDITIONS = 64;
 
 /**
@@ -230,15 +259,17 @@ function withinLimit(conditions: readonly Condition[]): readonly Condition[] {
   return [...ordered.slice(0, MAX_CONDITIONS - 1), { name, expression }];
 }
 
+/** Writes match conditions, with names that are valid and distinct. */
 function matchConditions(conditions: readonly Condition[]): readonly JsonObject[] {
   const names = new Set<string>();
-  return withinLimit(conditions).map((one) => {
-    const name = freeName(slug(one.name, 60) || 'condition', (proposal) => !names.has(proposal));
+  return withinLimit(conditions).map((condition) => {
+    const name = freeName(slug(condition.name, 60) || 'condition', (proposal) => !names.has(proposal));
     names.add(name);
-    return { name, expression: printCel(one.expression) };
+    return { name, expression: printCel(condition.expression) };
   });
 }
 
+/** Turns a text into a name for Kubernetes of at most this length: `K8sRepos-My_rule` becomes `k8srepos-my-rule`. */
 export function slug(text: string, length: number): string {
   return text
     .toLowerCase()
@@ -247,6 +278,7 @@ export function slug(text: string, length: number): string {
     .replace(/^[.-]+|[.-]+$/g, '');
 }
 
+/** Drops the fields that are undefined, null or an empty list. It does not look into nested maps. */
 export function compact(fields: Fields): JsonObject {
   return Object.fromEntries(
     Object.entries(fields).flatMap(([name, value = null]) =>
@@ -260,7 +292,9 @@ export function namespaceRequirement(operator: 'In' | 'NotIn', values: readonly 
   return { key: NAMESPACE_NAME, operator, values };
 }
 
-/** The API server refuses a message with line breaks. */
+/**
+ * Puts a message on one line, because the API server refuses line breaks in it. Returns `undefined` for a blank one.
+ */
 export function oneLine(message: string): string | undefined {
   return message.trim().replace(/\s*[\r\n]\s*/g, ' ') || undefined;
 }

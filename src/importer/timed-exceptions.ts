@@ -1,4 +1,7 @@
-/** A match condition has no clock. So an exception that ends becomes a document of kind `Exception`. */
+/**
+ * Turns a PolicyException that ends into a postern document of kind `Exception`. It cannot become a match condition
+ * like the others, because CEL has no clock.
+ */
 import { compilePolicies } from '#compiler/compile';
 import { manifestOf } from '#compiler/manifest';
 import type { JsonObject } from '#engine/values';
@@ -8,7 +11,7 @@ import { printCel } from './ir/print.ts';
 import { simplify } from './ir/simplify.ts';
 import type { Expr } from './ir/types.ts';
 
-/** The exception that a condition stands for. */
+/** The PolicyException that a condition stands for, and when it ends. */
 export interface Ending {
   readonly source: Input;
   /** RFC 3339. */
@@ -20,7 +23,10 @@ export interface ExceptedPolicy {
   readonly isMutating: boolean;
 }
 
-/** `condition` holds for the requests that the policy judges. Throws `Unsupported`, at the source. */
+/**
+ * Builds the Exception with this name. `condition` holds for the requests that the policy judges, so the Exception gets
+ * its negation. Throws `Unsupported`, with the place of the source, if the result does not compile.
+ */
 export function timedException(
   name: string,
   policy: ExceptedPolicy,

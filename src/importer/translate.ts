@@ -175,7 +175,10 @@ function unusedTemplate(template: Input, inventory: Inventory): readonly Entry[]
   return [leftOut(template, `no ${kind} uses it`)];
 }
 
-/** The exception itself goes into its policies, and so does a fault in its end. */
+/**
+ * Returns the notes on a PolicyException. The exception itself is translated with its policies, and a fault in its end
+ * is reported there.
+ */
 function exceptionRemarks(exception: Input, inventory: Inventory): readonly Entry[] {
   const unused = unusedException(exception, inventory);
   const notes = attempt(
@@ -188,7 +191,10 @@ function exceptionRemarks(exception: Input, inventory: Inventory): readonly Entr
   return [...notes.flatMap((text) => remark(exception, text)), ...unused];
 }
 
-/** Without an end it gets no document of its own, so nothing else would tell the user of it. */
+/**
+ * Returns the note for an exception without an end. It gets no document of its own, so nothing else would tell the user
+ * of it.
+ */
 function notesIfEndless(exception: Input, { now }: Inventory): readonly string[] {
   if (endOf(exception, now) !== undefined) return [];
 
@@ -196,8 +202,9 @@ function notesIfEndless(exception: Input, { now }: Inventory): readonly string[]
   return [`it has no end, so it becomes a part of ${policies}, which \`postern report --exemptions\` lists`];
 }
 
+/** Reports an exception for a policy that is missing: with a note for a whole cluster, and otherwise as left out. */
 function unusedException(exception: Input, { documents, isComplete }: Inventory): readonly Entry[] {
-  const policies = documents.filter((one) => /kyverno\.io\/\w*Policy$/.test(groupKind(one)));
+  const policies = documents.filter((document) => /kyverno\.io\/\w*Policy$/.test(groupKind(document)));
   const names = policies.flatMap(({ manifest: { name, namespace } }) => [name, `${namespace}/${name}`]);
   if (exceptedPolicies(exception).length === 0) refuse('it names no policy');
 

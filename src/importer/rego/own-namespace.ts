@@ -1,7 +1,7 @@
 /**
  * Replaces a look-up of the request's own Namespace with `namespaceObject`, so that an API server can run the policy
- * too.
- * `data.inventory.cluster.v1.Namespace[input.review.namespace].metadata.labels` ends as `namespaceObject.metadata.labels`.
+ * too. A read of the labels of `data.inventory.cluster.v1.Namespace[input.review.namespace]` ends as
+ * `namespaceObject.metadata.labels`.
  */
 
 import { arg, constant, isOperator, TRUE, typed, unnamed } from '../ir/expr.ts';
