@@ -1,4 +1,7 @@
-/** The intermediate form: expression trees with static types, which decide the guards and conversions that an expression needs. */
+/**
+ * Defines the intermediate representation (IR): expression trees with static types. The types say what the translation
+ * knows of a value, and so decide which guards and conversions its CEL needs. expr.ts has the builders.
+ */
 
 import { isList, isObject, type Json } from '#engine/values';
 
@@ -7,14 +10,16 @@ export interface Type {
   readonly kind: 'string' | 'number' | 'bool' | 'scalar' | 'list' | 'map' | 'null' | 'dyn' | 'virtual';
   /** The items of a list, or the values of a map. */
   readonly item?: Type;
+  /** Returns the type of a struct's field, or `undefined` for a field that it does not declare. */
   readonly field?: (name: string) => Type | undefined;
-  /** The field is always there. */
+  /** The field is always there, so reading it needs no `has`. */
   readonly isRequired?: boolean;
   readonly isNullable?: boolean;
   /** A struct with a field that is always there. */
   readonly isNeverEmpty?: boolean;
   /** A string that has no wildcards in practice: a name, a label, an enum. */
   readonly isPlain?: boolean;
+  /** A field that holds a Kubernetes quantity, such as `500m`. */
   readonly isQuantity?: boolean;
   readonly isAscii?: boolean;
   /** A host name, whose only wildcard can be a first label `*`. */
@@ -23,7 +28,9 @@ export interface Type {
   readonly numeric?: 'int' | 'double';
   /** All strings that it can be. */
   readonly choices?: readonly string[];
+  /** Translates a read of a field, in place of a plain selection. `of` is the expression that has this type. */
   readonly select?: (of: Expr, key: Expr) => Value;
+  /** Builds the list of the values of a `virtual` map. */
   readonly values?: (of: Expr) => Expr;
 }
 
@@ -33,6 +40,7 @@ export const NUMBER: Type = { kind: 'number' };
 export const INTEGER: Type = { kind: 'number', numeric: 'int' };
 export const DOUBLE: Type = { kind: 'number', numeric: 'double' };
 export const STRING: Type = { kind: 'string' };
+/** A string without wildcards. */
 export const PLAIN: Type = { kind: 'string', isPlain: true };
 
 export function listType(item: Type | undefined): Type {
@@ -55,14 +63,19 @@ export function typeOfJson(value: Json): Type {
   return isObject(value) ? { kind: 'map' } : NUMBER;
 }
 
-/** What holds for a value of any of the types. `undefined` stands for a value that is never there. */
+/**
+ * Returns the type with what holds for a value of any of these types. `undefined` among them stands for a value that is
+ * never there, so the result is then not required.
+ */
 export function commonType(given: readonly (Type | undefined)[]): Type | undefined {
   const types = given.filter((type) => type !== undefined);
   const [first] = types;
   if (!first || given.every((type) => type === first)) return first;
+
   const isNullable = types.some((type) => type.isNullable);
   if (types.some(({ kind }) => kind !== first.kind)) return { ...DYN, isNullable };
   if (first.kind === 'virtual') return first;
+
   const item = commonType(types.flatMap((type) => type.item ?? []));
   return {
     kind: first.kind,
@@ -79,8 +92,15 @@ export function commonType(given: readonly (Type | undefined)[]): Type | undefin
 
 export interface Expr {
   /**
-   * By `args`: `select`, `optional` and `has` are [of, key]; `method` is [target, …]; `loop` is [list, …variables, …bodies];
-   * `map` is [key, value, …]; `named` is [value], and becomes a variable of the policy. `source` is CEL that an author wrote.
+   * What the node is, which also gives the layout of `args`:
+   *
+   * - `select`, `optional` and `has`: [of, key]
+   * - `method`: [target, …arguments]
+   * - `loop`: [list, …variables, …bodies]
+   * - `map`: [key, value, key, value, …]
+   * - `named`: [value], which becomes a variable of the policy
+   *
+   * `name` is an identifier, `local` the variable of a loop, and `source` CEL that an author wrote.
    */
   readonly kind:
     | 'literal'
@@ -97,6 +117,9 @@ export interface Expr {
     | 'operator'
     | 'list'
     | 'map';
+  /**
+   * The function, macro, operator or identifier. For `source` it is the CEL text, and for `map` the type of a message.
+   */
   readonly name: string;
   readonly args: readonly Expr[];
   readonly type: Type;
@@ -110,9 +133,10 @@ export interface Expr {
   readonly arity?: number;
 }
 
+/** A value that may be absent (value.ts). */
 export interface Value {
   /** Can only be evaluated where `present` holds. */
   readonly expr: Expr;
-  /** It is there, and not null. */
+  /** The condition that it is there, and not null. */
   readonly present: Expr;
 }
