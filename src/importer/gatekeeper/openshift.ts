@@ -1,4 +1,7 @@
-/** Kinds that OpenShift serves itself, so that no CustomResourceDefinition describes them (github.com/openshift/api). */
+/**
+ * Describes the kinds that OpenShift serves itself, and that so have no CustomResourceDefinition
+ * (github.com/openshift/api).
+ */
 
 import { DYN, required, structType, type Type } from '../ir/types.ts';
 import type { Resource } from '../kinds.ts';

@@ -20,7 +20,8 @@ export function whereToChange(object: JsonObject): string | undefined {
   const kustomization = ofFlux('kustomize.toolkit.fluxcd.io');
   if (kustomization) return `the source of Flux's Kustomization ${kustomization}`;
 
-  // Before version 3, Argo CD tracks by a label that charts set too. So that label counts only if Argo CD wrote the object.
+  // Before version 3, Argo CD tracks by a label that charts set too. So that label counts only if Argo CD wrote the
+  // object.
   const managers = objectsAt(object, 'metadata', 'managedFields').map((entry) => stringAt(entry, 'manager'));
   const application =
     annotation('argocd.argoproj.io/tracking-id').split(':')[0] ||
