@@ -1,9 +1,9 @@
 /**
- * Builds the test of whether an ApplyConfiguration changes an object: `Object{spec: Object.spec{hostname: "a"}}` does so
- * where `spec.hostname` is not `"a"`.
+ * Builds the test of whether an ApplyConfiguration changes an object: `Object{spec: Object.spec{hostname: "a"}}` does
+ * so where `spec.hostname` is not `"a"`.
  *
- * A configuration that touches an atomic or undeclared field fails even if it changes nothing, and that failure can deny.
- * So the walk follows the merge schemas, and a part that they do not show to be safe counts as a change.
+ * A configuration that touches an atomic or undeclared field fails even if it changes nothing, and that failure can
+ * deny. So the walk follows the merge schemas, and a part that they do not show to be safe counts as a change.
  */
 import { type Expr as Cel, constantString } from '#engine/cel';
 import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
@@ -14,7 +14,7 @@ import { FALSE, local, node, TRUE } from '../ir/expr.ts';
 import { or } from '../ir/logic.ts';
 import { BOOL, DYN, type Expr } from '../ir/types.ts';
 import { branchesOf, copied, differsFrom, ifThen, isAbsent, plainPath } from './differences.ts';
-import { textOf } from './operations.ts';
+import { sourceTextOf } from './operations.ts';
 import { keyStep, type Surroundings } from './paths.ts';
 
 const mergeSchema = once(() => link(builtinSchema()));
@@ -44,7 +44,10 @@ function matchedSchemas(spec: JsonObject): Place['schemas'] {
   );
 }
 
-/** The schemas of an entry of `resources`, in each version. Of a custom resource or a wildcard, only `metadata` is known. */
+/**
+ * The schemas of an entry of `resources`, in each version. Of a custom resource or a wildcard, only `metadata` is
+ * known.
+ */
 function schemasOf(group: string, entry: string): Place['schemas'] {
   const resource = entry.replace(/\/(?:status|ephemeralcontainers)$/, '');
   if (resource.includes('/')) return [undefined];
@@ -122,11 +125,11 @@ function someItemChanges({ field, parent, typeName, schemas }: Place, value: Cel
   if (value.kind !== 'call' || value.name !== 'map' || !value.target) return TRUE;
 
   const [variable, item, rest] = value.args;
-  const isOverOwnList = plainPath(textOf(context.parsed, value.target)) === plainPath(field);
+  const isOverOwnList = plainPath(sourceTextOf(context.parsed, value.target)) === plainPath(field);
   const hasName = item?.kind === 'struct' && item.fields.some(({ name }) => name === 'name');
   if (!variable || !hasName || rest || !isOverOwnList || !HAS_UNIQUE_NAMES.test(plainPath(field))) return TRUE;
 
-  const name = textOf(context.parsed, variable);
+  const name = sourceTextOf(context.parsed, variable);
   const itemSchemas = schemas.map((schema) => schema?.list?.item);
   const ofItem = changesAt({ field: `dyn(${name})`, typeName, schemas: itemSchemas }, item, context);
   return { ...node('loop', 'exists', [copied(value.target, context), local(name, DYN), ofItem], BOOL), arity: 1 };

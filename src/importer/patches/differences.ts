@@ -4,17 +4,17 @@ import { authored } from '../authored.ts';
 import { FALSE, identifier, node, TRUE } from '../ir/expr.ts';
 import { not, or } from '../ir/logic.ts';
 import { BOOL, type Expr } from '../ir/types.ts';
-import { textOf } from './operations.ts';
+import { sourceTextOf } from './operations.ts';
 import type { Surroundings } from './paths.ts';
 
 /**
- * Whether `value` differs from a field of the object, or that field is absent. `field` is CEL for an optional value, such
- * as `dyn(container).?image`. The result is `true` for a value that cannot be compared.
+ * Whether `value` differs from a field of the object, or that field is absent. `field` is CEL for an optional value,
+ * such as `dyn(container).?image`. The result is `true` for a value that cannot be compared.
  *
  * A value such as `image.matches(…) ? "mirror/" + … : image` is compared branch by branch, since one keeps the field.
  */
 export function differsFrom(field: string, value: Cel, context: Surroundings): Expr {
-  const isSameField = (part: Cel): boolean => plainPath(textOf(context.parsed, part)) === plainPath(field);
+  const isSameField = (part: Cel): boolean => plainPath(sourceTextOf(context.parsed, part)) === plainPath(field);
   const keepsField = (part: Cel): boolean =>
     isSameField(part) || (branchesOf(part)?.slice(1).some(keepsField) ?? false);
   const isUnequal = (part: Cel): Expr =>
@@ -48,13 +48,18 @@ export function plainPath(text: string): string {
   return text.replace(/^dyn\(([\w.]+)\)/, '$1').replace(/([.[])\?/g, '$1');
 }
 
-/** Whether a value is read from the request or from a variable. A struct such as `Object.spec{…}` equals no stored map. */
+/**
+ * Whether a value is read from the request or from a variable. A struct such as `Object.spec{…}` equals no stored map.
+ */
 function isComputed(value: Cel): boolean {
   const parts = partsOf(value);
   return parts.some(({ kind }) => kind === 'ident') && !parts.some(({ kind }) => kind === 'struct');
 }
 
-/** Whether a value is made of literals. An empty map or list does not count: it is written only where the field is missing. */
+/**
+ * Whether a value is made of literals. An empty map or list does not count: it is written only where the field is
+ * missing.
+ */
 function isConstant(value: Cel): boolean {
   const isLiteral = (part: Cel): boolean => {
     if (part.kind === 'const') return part.value !== null;
@@ -76,5 +81,5 @@ export function copied(expr: Cel, { parsed }: Surroundings): Expr {
   const written = parsed.macros.get(expr.id) ?? expr;
   // An operator needs parentheses wherever it stands, and that is how CEL of an author is printed.
   const isOperator = written.kind === 'call' && /^[_@!-]/.test(written.name);
-  return (isOperator ? authored : identifier)(textOf(parsed, expr));
+  return (isOperator ? authored : identifier)(sourceTextOf(parsed, expr));
 }

@@ -9,7 +9,9 @@ import { withNeedsPatch } from './needs-patch.ts';
 import { withNamedVersionsOnly, withOtherVersions } from './other-versions.ts';
 import { withoutVainPatches } from './vain-patches.ts';
 
-/** Gives each mutating policy of an entry its versions and `posternNeedsPatch`, and skips its patches of missing fields. */
+/**
+ * Gives each mutating policy of an entry its versions and `posternNeedsPatch`, and skips its patches of missing fields.
+ */
 export function withPatchesChecked(entry: Entry): Entry {
   const notes = [...entry.notes];
   const note = (text: string): void => void notes.push(text);

@@ -2,8 +2,8 @@
  * Derives `posternNeedsPatch`, by which a prefilter keeps requests in the cluster that a mutating policy would leave as
  * they are. `has(object.spec.a) ? [] : [JSONPatch{…}]` gives `!has(object.spec.a)`. In doubt a part counts as a change.
  *
- * If no mutation changes the original object, each sees that object, so it is enough to ask them all about it. The result
- * must not be false where a mutation fails, because that failure can deny.
+ * If no mutation changes the original object, each sees that object, so it is enough to ask them all about it. The
+ * result must not be false where a mutation fails, because that failure can deny.
  */
 import { NEEDS_PATCH } from '#compiler/prefilter';
 import { type Expr as Cel, constantString } from '#engine/cel';
@@ -15,7 +15,7 @@ import { BOOL, DYN, type Expr } from '../ir/types.ts';
 import { podTemplate } from '../kyverno/autogen.ts';
 import { configurationChanges } from './configurations.ts';
 import { branchesOf, copied, differsFrom, ifThen } from './differences.ts';
-import { fieldOf, isOperation, parsedCel, type Struct, textOf } from './operations.ts';
+import { fieldOf, isOperation, parsedCel, type Struct, sourceTextOf } from './operations.ts';
 import { type Surroundings, valueAtPath } from './paths.ts';
 
 /** Returns the `spec` of a mutating policy with the variable, unless that would always be true. */
@@ -78,7 +78,7 @@ const KNOWN_LIST = /(?:ontainers|\.env|volumes|\.ports|\.rules|olumeMounts)(?:\.
 function someItemChanges(macro: string, range: Cel, args: readonly Cel[], context: Surroundings): Expr {
   const { parsed, loops } = context;
   const variableCount = macro === 'map' ? 1 : 2;
-  const names = args.slice(0, variableCount).map((variable) => textOf(parsed, variable));
+  const names = args.slice(0, variableCount).map((variable) => sourceTextOf(parsed, variable));
   const [item = '', index] = names.toReversed();
   const [result, filter] = args.slice(variableCount).toReversed();
 
@@ -86,12 +86,12 @@ function someItemChanges(macro: string, range: Cel, args: readonly Cel[], contex
   const hidesVariable = loops.some((outer) => names.some((name) => name === outer.item || name === outer.index));
   if (!result || hidesVariable) return TRUE;
 
-  const rangeText = textOf(parsed, range);
+  const rangeText = sourceTextOf(parsed, range);
   const ofItem = patchChanges(result, { ...context, loops: [...loops, { range: rangeText, index, item }] });
   const body = filter ? ifThen(copied(filter, context), ofItem, FALSE) : ofItem;
 
-  // An unused index is dropped, so that the prefilter can translate the loop. That is right only for a list: over a map,
-  // a single variable gets the keys.
+  // An unused index is dropped, so that the prefilter can translate the loop. That is right only for a list: over a
+  // map, a single variable gets the keys.
   const usesIndex = printCel(body)
     .split(/\W+/)
     .includes(index ?? '');

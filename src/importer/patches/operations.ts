@@ -10,7 +10,7 @@ export function parsedCel(source: string): ParsedExpr | undefined {
 }
 
 /** Writes a part of a parsed expression as CEL again. */
-export function textOf(parsed: ParsedExpr, expr: Expr): string {
+export function sourceTextOf(parsed: ParsedExpr, expr: Expr): string {
   return unparse({ ...parsed, expr });
 }
 

@@ -1,7 +1,7 @@
 /** The path of a patch as CEL that reads the value there. */
 import { constantString, type Expr, type ParsedExpr, RESERVED } from '#engine/cel';
 import { pointerTokens } from '#engine/jsonpatch';
-import { textOf } from './operations.ts';
+import { sourceTextOf } from './operations.ts';
 
 export interface Surroundings {
   readonly parsed: ParsedExpr;
@@ -16,13 +16,14 @@ const PLACEHOLDER = /^\0(\d+)$/;
 const INDEX = /^(?:\d+|-)$/;
 
 /**
- * Returns CEL for the optional value at a path: `"/spec/hostname"` gives `dyn(object).?spec.?hostname`. In a loop over the
- * containers, `"/spec/containers/" + string(i) + "/tty"` gives `dyn(container).?tty`, because a prefilter cannot read an
- * index. `undefined` for a path that is computed in another way, and for one that ends in an index, where `add` inserts.
+ * Returns CEL for the optional value at a path: `"/spec/hostname"` gives `dyn(object).?spec.?hostname`. In a loop over
+ * the containers, `"/spec/containers/" + string(i) + "/tty"` gives `dyn(container).?tty`, because a prefilter cannot
+ * read an index. `undefined` for a path that is computed in another way, and for one that ends in an index, where `add`
+ * inserts.
  */
 export function valueAtPath(path: Expr, { parsed, pod, loops }: Surroundings): string | undefined {
   const allTerms = termsOf(path);
-  const isInPod = pod !== undefined && allTerms[0] !== undefined && textOf(parsed, allTerms[0]) === 'variables.podPath';
+  const isInPod = pod !== undefined && allTerms[0] !== undefined && sourceTextOf(parsed, allTerms[0]) === 'variables.podPath';
   const terms = isInPod ? allTerms.slice(1) : allTerms;
   const pointer = terms.map((term, index) => constantString(term) ?? `\0${index}`).join('');
   if (!pointer.startsWith('/')) return undefined;
@@ -67,5 +68,5 @@ export function keyStep(key: string): string {
 function computedStep(term: Expr, isLast: boolean, parsed: ParsedExpr): string | undefined {
   if (term.kind !== 'call' || !term.args[0]) return undefined;
   const isUsable = term.name === 'escapeKey' || (term.name === 'string' && !isLast);
-  return isUsable ? `[?${textOf(parsed, term.args[0])}]` : undefined;
+  return isUsable ? `[?${sourceTextOf(parsed, term.args[0])}]` : undefined;
 }

@@ -1,7 +1,7 @@
 /**
- * A policy for Pods and Deployments can add `/spec/nodeSelector`, which a Deployment does not have. The API server drops
- * such a field from the patch of a webhook, so the other engine admits the Deployment. In the result of a native policy
- * it is an error, and would deny it.
+ * A policy for Pods and Deployments can add `/spec/nodeSelector`, which a Deployment does not have. The API server
+ * drops such a field from the patch of a webhook, so the other engine admits the Deployment. In the result of a native
+ * policy it is an error, and would deny it.
  */
 import { constantString, partsOf } from '#engine/cel';
 import { pointerTokens } from '#engine/jsonpatch';

@@ -1,7 +1,7 @@
 /**
- * How Kyverno pairs the items of a list in `patchStrategicMerge`. It goes by the schema that its library kyaml has compiled
- * in, which is that of Kubernetes 1.21. So it replaces the lists of custom resources, of newer kinds and of newer fields,
- * whatever their own schema says. `npm run data -- --merge-keys` writes the table.
+ * How Kyverno pairs the items of a list in `patchStrategicMerge`. It goes by the schema that its library kyaml has
+ * compiled in, which is that of Kubernetes 1.21. So it replaces the lists of custom resources, of newer kinds and of
+ * newer fields, whatever their own schema says. `npm run data -- --merge-keys` writes the table.
  */
 
 import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
@@ -20,7 +20,10 @@ export type MergeKeys = readonly string[];
 /** apiVersion → kind → path → keys. */
 const MERGED_LISTS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, MergeKeys>>>>>> = table;
 
-/** `path` has the names of the fields, without the indexes: `spec.containers.env`. `undefined` for a list that is replaced. */
+/**
+ * `path` has the names of the fields, without the indexes: `spec.containers.env`. `undefined` for a list that is
+ * replaced.
+ */
 export function mergeKeysOf(apiVersion: string, kind: string, path: string): MergeKeys | undefined {
   const lists = MERGED_LISTS[apiVersion]?.[kind] ?? {};
   return Object.hasOwn(lists, path) ? lists[path] : undefined;

@@ -1,6 +1,6 @@
 /**
- * Translates `patchStrategicMerge`, with its anchors, into the steps of a JSON Patch (Kyverno pkg/engine/mutate/patch). An
- * ApplyConfiguration would not do: it cannot remove a field or set an atomic list.
+ * Translates `patchStrategicMerge`, with its anchors, into the steps of a JSON Patch (Kyverno pkg/engine/mutate/patch).
+ * An ApplyConfiguration would not do: it cannot remove a field or set an atomic list.
  *
  * An anchor is a key in parentheses. `(key)` is a condition for its map or item, `<(key)` one for the whole patch, and
  * `+(key)` adds the field only where it is missing.
@@ -119,7 +119,10 @@ function isPlainItem({ value }: Input): boolean {
   return !hasAnchor(value, '', '<', '+') && hasContent(value);
 }
 
-/** Merges each field of a patch into a map. For an item of a list, the `mergeKeys` have selected it, and are not written. */
+/**
+ * Merges each field of a patch into a map. For an item of a list, the `mergeKeys` have selected it, and are not
+ * written.
+ */
 function mapSteps(patch: Input, map: Target, scope: Scope, mergeKeys: MergeKeys = []): readonly Step[] {
   return changesOf(patch, scope).flatMap(({ anchor, key, inner }) => {
     if (mergeKeys.some((name) => key.value === name)) return [];
@@ -203,8 +206,8 @@ function shareNestedField(first: Input, second: Input): boolean {
 }
 
 /**
- * Finds the item that a key such as `name: "{{ element.name }}"` selects, inside a `foreach` over this very list. That is
- * the current element, so the list needs no search.
+ * Finds the item that a key such as `name: "{{ element.name }}"` selects, inside a `foreach` over this very list. That
+ * is the current element, so the list needs no search.
  */
 function currentElement(list: Target, field: string, key: Input, scope: Scope): Target | undefined {
   const { expr } = valueIn(key, scope);
@@ -238,8 +241,8 @@ function anchoredSteps(patch: Input, list: Target, scope: Scope): readonly Step[
 }
 
 /**
- * Merges an item into those with the same keys, or inserts it. In a list with two keys, Kyverno merges an item that lacks
- * the second one into no other, and inserts it only if none has its first key.
+ * Merges an item into those with the same keys, or inserts it. In a list with two keys, Kyverno merges an item that
+ * lacks the second one into no other, and inserts it only if none has its first key.
  *
  * In a list of strings, the item is its own key, and `field` is empty.
  */

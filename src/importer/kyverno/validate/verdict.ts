@@ -39,7 +39,9 @@ function isLastElement({ list, index }: Iteration): Expr {
   return compare(index, '==', node('operator', '-', [sizeOf(list), 1], NUMBER));
 }
 
-/** The verdict of `validate`, or of an entry of `foreach`. There, patterns are compared with `element`, if it is given. */
+/**
+ * The verdict of `validate`, or of an entry of `foreach`. There, patterns are compared with `element`, if it is given.
+ */
 export function verdictOf(input: Input, scope: Scope, element?: Expr): Verdict {
   const [form, other] = FORMS.filter((name) => input.at(name).isGiven);
   if (!form || other) return input.refuse(`expected one of ${FORMS.join(', ')}`);
