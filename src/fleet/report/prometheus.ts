@@ -51,6 +51,12 @@ export function prometheusText(
         count,
       ]),
     ),
+    // A further label on the metrics above would replace their series, and so reset the alerts that use them.
+    gauge(
+      'postern_policy_info',
+      'The severity and the category of a policy.',
+      [...infos].map(([policy, { severity, category }]) => [{ policy, severity, category }, 1]),
+    ),
   ].join('');
 }
 

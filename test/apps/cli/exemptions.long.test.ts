@@ -104,6 +104,7 @@ it('the text says what has no end, and what is not listed', async () => {
 
   expect(code).toBe(0);
   expect(out).toContain('PolicyException ticket-7: from host-pid-pid, in prod, no end\n');
+  expect(out).toContain('\n  namespaces: shop\n');
   expect(out).toContain("Not listed: a policy's own selectors");
   expect(out).not.toContain('suspension:');
 });

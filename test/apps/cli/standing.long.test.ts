@@ -178,6 +178,7 @@ it('writes Prometheus text, in which a cluster without a trusted audit is not cu
       'postern_audit_findings{cluster="us",namespace="shop",owner="checkout",policy="no-latest",severity="high",result="denied"} 1',
       'postern_audit_findings{cluster="eu",namespace="constructor",owner="content",policy="maps",severity="<b>\\"a\\\\b\\"</b>",result="warned"} 2',
       'postern_audit_current{cluster="forged"} 0',
+      'postern_policy_info{policy="no-latest",severity="high",category="Images"} 1',
       'postern_report_requests{cluster="eu",namespace="shop",owner="checkout",policy="no-latest",severity="high",action="Deny"} 3',
     ]),
   );
