@@ -4,13 +4,11 @@
  * `--platforms` adds the Worker and the Lambda handler. `--distances` are round-trip times in milliseconds.
  * `--floor` compares only the prefilter with its floor, and writes nothing.
  * `--mutations` replaces the shipped policies by one validation and so many mutations that must run in order.
- * `--write` puts the figures into docs/maintainers/benchmarks.md, and for the shipped policies into its chart.
+ * `--write` puts the figures of `--peers` or `--mutations` into docs/maintainers/benchmarks.md.
  */
-import { writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { importSource, root } from '../bundle-module.mjs';
+import { importSource } from '../bundle-module.mjs';
 import { writeTable } from './benchmarks-page.mjs';
 
 const { values } = parseArgs({
@@ -105,39 +103,6 @@ console.log(`${note}\n`);
 for (const [mode, ...rest] of [head, ...cells])
   console.log(mode.padEnd(40) + rest.map((cell) => cell.padStart(22)).join(''));
 
-if (values.write && !values.floor) {
-  const special = values.peers ? 'bench:peers' : mutations > 0 && 'bench:mutations';
-  writeTable(special || 'bench:cluster', [head, ...cells], note);
-  if (!special)
-    writeFileSync(
-      join(root, 'docs/maintainers/benchmarks.svg'),
-      chart(
-        rows
-          .filter((mode) => mode !== FLOOR && !mode.endsWith('away'))
-          .map((mode) => ({ mode, ...added(mode, 'small') })),
-      ),
-    );
-}
-
-/** Bars for the CPU time that each way of admission adds. Unlike latency, it hardly depends on the load of the machine. */
-function chart(bars) {
-  const longest = Math.max(...bars.map(({ cpu }) => cpu));
-  const lines = bars.map(({ mode, cpu }, index) => {
-    const y = 56 + index * 40;
-    const width = Math.max(2, Math.round((cpu / longest) * 400));
-    return [
-      `  <text x="230" y="${y + 17}" text-anchor="end">${mode}</text>`,
-      `  <rect x="242" y="${y}" width="${width}" height="24" rx="3" fill="${mode.startsWith('prefilter') ? '#0969da' : '#8c959f'}"/>`,
-      `  <text x="${250 + width}" y="${y + 17}">${number(cpu)} ms</text>`,
-    ].join('\n');
-  });
-  const height = 70 + bars.length * 40;
-  const title = `CPU time that ${policies.length} policies add to the creation of a compliant Pod`;
-  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 730 ${height}" font-family="system-ui, sans-serif" font-size="14" fill="#1f2328" role="img" aria-labelledby="title">
-  <title id="title">${title}: ${bars.map(({ mode, cpu }) => `${mode} ${number(cpu)} ms`).join(', ')}</title>
-  <rect width="730" height="${height}" rx="12" fill="#f6f8fa"/>
-  <text x="20" y="34" font-size="16" font-weight="600">${title}</text>
-${lines.join('\n')}
-</svg>
-`;
-}
+// The page has a table for each of these two kinds of run.
+const table = values.peers ? 'bench:peers' : mutations > 0 && 'bench:mutations';
+if (values.write && table && !values.floor) writeTable(table, [head, ...cells], note);

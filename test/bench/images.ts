@@ -70,7 +70,7 @@ async function compare(rounds, lanes) {
   const medians = results.map(({ times }) => times.sort((a, b) => a - b)[rounds >> 1]);
   for (const [index, ms] of medians.entries())
     console.log(
-      `${lanes[index][0].padEnd(28)}${ms.toFixed(2).padStart(9)} ms ${(ms / medians[0]).toFixed(2).padStart(6)} x ${String(results[index].requests / rounds).padStart(4)} requests`,
+      `${lanes[index][0].padEnd(28)}${ms.toFixed(2).padStart(9)} ms ${(ms / medians[0]).toFixed(2).padStart(6)} x ${(results[index].requests / rounds).toFixed().padStart(4)} requests`,
     );
 }
 

@@ -23,7 +23,8 @@ const INDEX = /^(?:\d+|-)$/;
  */
 export function valueAtPath(path: Expr, { parsed, pod, loops }: Surroundings): string | undefined {
   const allTerms = termsOf(path);
-  const isInPod = pod !== undefined && allTerms[0] !== undefined && sourceTextOf(parsed, allTerms[0]) === 'variables.podPath';
+  const isInPod =
+    pod !== undefined && allTerms[0] !== undefined && sourceTextOf(parsed, allTerms[0]) === 'variables.podPath';
   const terms = isInPod ? allTerms.slice(1) : allTerms;
   const pointer = terms.map((term, index) => constantString(term) ?? `\0${index}`).join('');
   if (!pointer.startsWith('/')) return undefined;
