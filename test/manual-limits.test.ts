@@ -46,8 +46,13 @@ const baselineWith = ([{ spec }]) => [
   exception('example', { policies: ['pod-security-baseline'], expires: '2099-01-01', ...spec }),
 ];
 
-const scan = (critical) => ({ attestor: 'scans', predicateType: 'https://example.com/scan', predicate: { critical } });
-const SCANS = { clean: [scan(0)], critical: [scan(0), scan(1)], unscanned: [] };
+const scan = (day, critical) => ({
+  attestor: 'scans',
+  predicateType: 'https://example.com/scan',
+  predicate: { scannedAt: `2026-01-0${day}T02:00:00Z`, critical },
+});
+const SCANS = { clean: [scan(2, 0), scan(1, 1)], critical: [scan(1, 0), scan(2, 1)], unscanned: [] };
+const [SCAN_POLICY] = example('guides/images', 'images.newestAttestations');
 const containersOf = (name) => [{ name, image: `ghcr.io/shop/${name}:1` }];
 const scanned = (list, name) => ({
   ...pod('shop/a', { containers: containersOf('clean'), [list]: containersOf(name) }),
@@ -114,12 +119,10 @@ it.each([
     denies: [pod('default/hotfix-2', PRIVILEGED), pod('shop/hotfix', PRIVILEGED)],
   },
   {
-    promise: 'each image needs a clean scan',
+    promise: 'the newest scan of each image is clean',
     manifests: [
       { ...example('guides/images', 'kind: Attestor')[0], metadata: { name: 'scans' } },
-      policy('scans', example('guides/images', 'images.attestations')[0].validations[0].expression, {
-        resources: ['pods'],
-      }),
+      policy('scans', SCAN_POLICY.validations[0].expression, { resources: ['pods'], spec: SCAN_POLICY }),
     ],
     admits: scanned('containers', 'clean'),
     denies: ['containers', 'initContainers'].flatMap((list) => [scanned(list, 'critical'), scanned(list, 'unscanned')]),

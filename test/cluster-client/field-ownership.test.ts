@@ -19,6 +19,7 @@ it.each([
   [[stored(WEBHOOKS, entry('argocd-controller', 'a', { operation: 'Update' }))], 'kubectl-postern'],
   // Under Flux's name, the apply would remove what the team's patches have added, such as the role of an account.
   [[stored('ServiceAccount', entry('kustomize-controller', 'a'))], 'kubectl-postern'],
+  [[WEBHOOKS, 'ServiceAccount'].map((kind) => stored(kind, entry('kustomize-controller', 'a'))), 'kubectl-postern'],
 ])('the manager for %j is %s', (existing, manager) => {
   expect(managerFor(existing)).toBe(manager);
 });

@@ -53,6 +53,13 @@ it.each([
     'keep',
     'applyRules',
   ],
+  [
+    'such rules beside one that generates',
+    [policy([TEAM, rule('odd', 'validate: {assert: {}}'), QUOTA], { applyRules: 'One' })],
+    {},
+    'keep',
+    'applyRules',
+  ],
   ['two versions in the files', [policy([TEAM]), policy([SIDECAR])], {}, 'keep', 'twice'],
   ['a cluster that fails open', [policy([TEAM])], { failsOpen: true }, 'keep', 'function is down'],
   [

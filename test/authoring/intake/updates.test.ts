@@ -61,6 +61,15 @@ describe('the recorded updates', () => {
   );
 });
 
+it("a Job's manifest that is applied again keeps the selector that the API server has generated", () => {
+  const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'a', image: 'a:1' }] } };
+  const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'a', namespace: 'shop' }, spec: { template } };
+  const { oldObject, object } = validatedFor({ oldObject: job, object: job });
+
+  expect(Object.keys(oldObject.spec.selector.matchLabels)).toEqual(['batch.kubernetes.io/controller-uid']);
+  expect(object.spec.selector).toEqual(oldObject.spec.selector);
+});
+
 const { definition: POOLS } = rows.find(({ object }) => object.kind === 'Pool');
 const pool = (size, metadata = {}) => ({
   apiVersion: 'example.com/v1',

@@ -133,3 +133,9 @@ it.each([
   const { warnings } = await (await createWorld({ prod: {} })).sync([policy('p', "!images.inScope('a')"), more]);
   expect(warnings).toEqual([expect.stringContaining(text)]);
 });
+
+it('sync does not warn of an attestor that names a real registry', async () => {
+  const attestor = attestorOf({ images: ['registry.example.com/*'], key: key.pem });
+  const { warnings } = await (await createWorld({ prod: {} })).sync([policy('p', "!images.inScope('a')"), attestor]);
+  expect(warnings).toEqual([]);
+});
