@@ -25,6 +25,7 @@ const LATE = [
   [/\/cluster-warnings\.ts$/, ['clusterWarnings', 'fieldWarnings']],
   [/^\.\/fields\/paths\.ts$/, ['formatFieldPath']],
   [/\/url-parse\.ts$/, ['escapedPart', 'parseRequestUri', 'parseUrl', 'queryValues', 'splitHost', 'urlText']],
+  [/\/semver-version\.ts$/, ['compareVersions', 'parseLooseVersion', 'parseVersion', 'versionText']],
   [/^\.\/apply-patch\.ts$/, ['applyPatch']],
   [/^\.\/value-index\.ts$/, ['objectsWhere'], /facts\/snapshot/],
   [/\/diff-lines\.ts$/, ['diffLines']],

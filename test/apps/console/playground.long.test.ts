@@ -118,8 +118,11 @@ describe.skipIf(!browserPath)('the playground', () => {
     expect(page.faults).toEqual([]);
   });
 
-  it('loads the parser of URLs when an expression needs it', async () => {
-    const items = policy('p', "url('https://' + object.metadata.name).getHost() == 'a'");
+  it.each([
+    ['URLs', "url('https://' + object.metadata.name).getHost() == 'a'"],
+    ['versions', "semver('1.2.3-' + object.metadata.name).isLessThan(semver('v1.3', true))"],
+  ])('loads the parser of %s when an expression needs it', async (_, expression) => {
+    const items = policy('p', expression);
     const cluster = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
     const fragment = await encodeFragment({ cluster, object: JSON.stringify(object('ConfigMap', 'a')) });
 
