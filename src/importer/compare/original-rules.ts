@@ -1,4 +1,4 @@
-/** Lists the rules that the old engine runs at admission, from its objects in a cluster. */
+/** Lists the old engine's rules that validate or mutate, from its objects in a cluster. */
 
 import type { Manifest } from '#compiler/manifest';
 import { type Json, type JsonObject, objectsAt, stringAt, valueAt } from '#engine/values';
@@ -25,8 +25,8 @@ export function originalRules(manifests: readonly Manifest[]): readonly Original
 }
 
 /**
- * Returns a part for each rule of a ClusterPolicy or Policy, one for any other policy that acts at admission, and none
- * for other objects.
+ * Returns a part for each rule of a ClusterPolicy or Policy that neither generates nor has `targets`, and one for any
+ * other policy. A MutatingPolicy gets none if it has targets or is off at admission. Other policies count even then.
  */
 function partsOf(source: Manifest): readonly { readonly rule?: string; readonly isMutating: boolean }[] {
   const { apiVersion, kind, object } = source;

@@ -34,6 +34,8 @@ const SEGMENT = new RegExp(String.raw`(?:^|\.)\s*(${WORD})\s*|\[\s*(${WORD})\s*:
 /**
  * Parses a location. `spec.containers[name: *].image` has four segments, of which the third is `[name: *]`. Throws
  * `Unsupported`.
+ *
+ * `waitsForLabel` in mutator.ts compares locations as text, so a new spelling must be handled there too.
  */
 export function segmentsOf(input: Input): readonly Segment[] {
   const found = [...input.string().matchAll(SEGMENT)];

@@ -2,8 +2,8 @@
  * Builds and compares the nodes of the intermediate representation (IR): the expression trees into which Kyverno's
  * rules and Rego are translated, and which print.ts writes as CEL. types.ts defines `Expr`.
  *
- * The builders here make a node as it is asked for. Those of logic.ts and loops.ts also fold constants, so use them for
- * operators and loops.
+ * Apart from `listOf` and `named`, the builders here make a node as it is asked for. Those of logic.ts and loops.ts
+ * also fold constants, so use them for operators and loops.
  */
 
 import { isList, type Json, stringifyJson } from '#engine/values';
@@ -73,7 +73,10 @@ export function listOf(items: readonly Expr[]): Expr {
   return node('list', '', items, listType(commonType(items.map(({ type }) => type))));
 }
 
-/** Builds a map, or with `typeName` a message such as `JSONPatch{…}`. */
+/**
+ * Builds a map, or with `typeName` a message such as `JSONPatch{…}`. Unlike `listOf` it never folds to a literal, so
+ * that `named` can make a variable of a constant table.
+ */
 export function mapOf(entries: readonly (readonly [Operand, Operand])[], typeName = ''): Expr {
   return node('map', typeName, entries.flat(), { kind: 'map' });
 }

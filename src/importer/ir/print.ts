@@ -1,6 +1,9 @@
 /**
  * Writes the IR (expr.ts) as CEL that people will read and maintain. It builds a `Doc` for each node, and
  * `#compiler/cel-text` breaks that into lines.
+ *
+ * originals/coverage.ts compares a cluster's CEL with that of a new import. So after any change of the printed text,
+ * here or in a translation, users of the affected rules are told to import them again.
  */
 
 import {

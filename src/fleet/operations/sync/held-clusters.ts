@@ -5,8 +5,8 @@
  * A cluster's *declared* channel is the one in postern.yaml, and its *present* channel is the one in its stored
  * document. There are two ways to be held:
  *
- * - The declared channel differs from the present one, and is too new. `withHeldClusters` and `withReadableChannel`
- *   then keep the present one.
+ * - The declared channel differs from the present one, and is too new. `withHeldClusters` then keeps the present
+ *   one, and `withReadableChannel` does so only if that is a holding channel.
  * - A move (../publish/move.ts) gives the present channel a revision that is too new. ../publish/older-readers.ts
  *   then puts the cluster into a holding channel, a copy of the old revision. `revisionKeptBy` and `holdWarnings` say
  *   what that means for a sync. Later syncs see the first case.

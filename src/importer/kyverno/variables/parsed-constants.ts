@@ -36,6 +36,7 @@ const PARSING = new RegExp(
  * `policy` that is a string. Other calls stay, and do not compile.
  */
 export function withParsedConstants(cel: string, policy: Json): string {
+  // Not `replaceInCode`: it cuts the text at each string, and this pattern must span the string argument.
   return cel.replace(PARSING, (whole, argument: string) => {
     const variables = objectsAt(objectAt(policy, 'spec'), 'variables');
     const variable = variables.find((declared) => `variables.${stringAt(declared, 'name')}` === argument);
