@@ -36,9 +36,11 @@ const policyException = (name) => ({
   },
 });
 
-async function imported(...exceptions) {
+const imported = (...exceptions) => importedWith(HOST_PID, exceptions);
+
+async function importedWith(original, exceptions) {
   const file = join(temporaryFolder('kyverno'), 'all.json');
-  await writeFile(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [HOST_PID, ...exceptions] }));
+  await writeFile(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [original, ...exceptions] }));
   const { out, err } = await runPostern(['import', file]);
   return { err, manifests: parseAllDocuments(out).map((document) => document.toJS()) };
 }
@@ -197,6 +199,37 @@ it.each(['text', 'csv', 'json'])('a cluster that cannot be read gives exit code 
   expect(`${out}${err}`).toContain('The exemptions of dev are not known');
   expect(out).toContain('ticket-7');
   expect(code).toBe(3);
+});
+
+it('a cluster of postern.yaml that the store lacks is not left out in silence', async () => {
+  const damaged = await projectOf(world);
+  await rm(join(damaged.folder, 'store', clusterKey('dev')));
+  const { code, out } = await damaged.report('--exemptions');
+
+  expect(out).toMatch(/^\d+ exemptions, without those of 1 cluster\n/);
+  expect(out).toContain('The exemptions of dev are not known: postern.yaml has this cluster');
+  expect(code).toBe(3);
+  expect((await damaged.report('--exemptions', '--cluster', 'prod')).code).toBe(0);
+});
+
+it('says if a PolicyException exempts only some controls, or all requests', async () => {
+  const baseline = structuredClone(HOST_PID);
+  baseline.spec.rules[0].validate = { podSecurity: { level: 'baseline', version: 'latest' } };
+  const [partial, whole] = ['partial', 'whole'].map(policyException);
+  partial.spec.podSecurity = [{ controlName: 'Privileged Containers', images: ['*'] }];
+  Object.assign(whole.spec, {
+    exceptions: [{ policyName: 'host-pid', ruleNames: ['*'] }],
+    match: { any: [{ resources: { kinds: ['*'] } }] },
+  });
+
+  const both = await createWorld(CLUSTERS, NOW);
+  await both.sync((await importedWith(baseline, [partial, whole])).manifests);
+  const { exemptions } = await listed((await projectOf(both)).report);
+
+  expect(exemptions.slice(0, 2)).toMatchObject([
+    { name: 'partial', scope: [expect.stringContaining('for-partial'), expect.stringMatching(/^only .*Privileged/)] },
+    { name: 'whole', scope: [] },
+  ]);
 });
 
 it('the page names a cluster whose bundle is lost', async () => {

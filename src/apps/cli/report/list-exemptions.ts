@@ -25,15 +25,23 @@ export const EXEMPTION_FORMATS: readonly string[] = [...Object.keys(FORMATS), 'h
 /** The terminal cuts a longer condition. The other formats have it whole. */
 const LONGEST_SCOPE = 300;
 
+interface ListRequest {
+  readonly period: ReadOptions;
+  /** The names of the clusters in postern.yaml. */
+  readonly declared: readonly string[];
+  readonly output: string;
+}
+
 /** Prints the list. Returns 3 if the exemptions of a cluster are not known. Throws `InputError` without any cluster. */
 export async function listExemptions(
   store: BundleStore,
-  period: ReadOptions,
-  output: string,
+  { period, declared, output }: ListRequest,
   io: Io,
 ): Promise<ExitCode> {
-  const clusters = await readExemptions(store, await chosenClusters(store, period.names), period.now);
-  if (clusters.length === 0) throw new InputError('the store has no cluster: run `postern sync` first');
+  const chosen = await chosenClusters(store, period.names);
+  if (chosen.length === 0)
+    throw new InputError('the store has no cluster: check `store` in postern.yaml, or run `postern sync` first');
+  const clusters = await readExemptions(store, period.names.length > 0 ? chosen : [], period.now, declared);
 
   // One damaged cluster must not hide the others. Without names, the reader would take all.
   const names = clusters.filter((one) => 'exemptions' in one).map(({ cluster }) => cluster);
@@ -47,9 +55,10 @@ export async function listExemptions(
   return list.unknown.length > 0 ? 3 : 0;
 }
 
-function listText({ exemptions }: ExemptionList): string {
+function listText({ exemptions, unknown }: ExemptionList): string {
   const blocks = exemptions.map((row) => linesOf(row).map(oneLine).join('\n'));
-  return `${[plural(exemptions.length, 'exemption'), ...blocks].join('\n\n')}\n`;
+  const gap = unknown.length > 0 ? `, without those of ${plural(unknown.length, 'cluster')}` : '';
+  return `${[`${plural(exemptions.length, 'exemption')}${gap}`, ...blocks].join('\n\n')}\n`;
 }
 
 function linesOf(row: ExemptionRow): readonly string[] {

@@ -77,7 +77,8 @@ export const report: Verb = defineVerb({
 
     const output = args.text('output') ?? 'text';
     const period = { names, since, now, onProgress: io.progress, onUncached: rollupAdvice(io) };
-    if (args.given('exemptions') && output !== 'html') return listExemptions(store, period, output, io);
+    const declared = Object.keys(project.clusters);
+    if (args.given('exemptions') && output !== 'html') return listExemptions(store, { period, declared, output }, io);
 
     const found = await readViolations(store, period);
     const native = await nativePolicies(store, names, { project, now: io.now });
@@ -108,7 +109,7 @@ export const report: Verb = defineVerb({
     const isFiltered = filter.namespaces.length + filter.owners.length > 0;
     // A page for one team must not show the exemptions of the others.
     const hasList = output === 'html' && !isFiltered;
-    const exemptions = hasList ? exemptionList(await readExemptions(store, names, now), found) : undefined;
+    const exemptions = hasList ? exemptionList(await readExemptions(store, names, now, declared), found) : undefined;
     const [hasRequests, wantsFindings] = [found.length > 0, args.given('findings')];
     format.print(
       { now, days, summary, hasRequests, native, audits, standing, infos, isFiltered, exemptions, wantsFindings },

@@ -68,19 +68,40 @@ function scopeOf(exception: CompiledException): readonly string[] {
   ];
 }
 
-/** A match condition holds for the requests that the policy judges, and a variable for those that are exempt. */
 function importedExceptions(policy: Policy): readonly Exemption[] {
   const marked = importedExceptionsOf(policy);
   const surplus = policy.matchConditions
     .filter(({ name }) => marked.length > 0 && name === SURPLUS)
-    .map(({ expression }) => ({ name: '(all further ones)', form: 'condition', source: expression.source }));
+    .map(({ expression }) => ({ name: '(all further ones)', scope: conditionScope(expression.source) }));
 
-  return [...marked, ...surplus].map(({ name, form, source }) => ({
+  const named = marked.map(({ name, form, marker, source }) => ({
+    name,
+    scope: form === 'condition' ? conditionScope(source) : variableScope(marker, source, policy),
+  }));
+  return [...named, ...surplus].map(({ name, scope }) => ({
     kind: 'PolicyException',
     name,
     policies: [policy.name],
-    scope: [`${form === 'condition' ? 'unless' : 'if'}: ${onOneLine(source)}`],
+    scope,
   }));
+}
+
+/** A match condition holds for the requests that the policy judges, so the others are exempt. */
+function conditionScope(source: string): readonly string[] {
+  return source.trim() === 'false' ? [] : [`unless: ${onOneLine(source)}`];
+}
+
+/**
+ * A variable holds for the exempt requests. If `import` has put it into the variable `applies`, they are exempt from the
+ * whole policy. Otherwise the variables that read it show from which controls, or for which images or values.
+ */
+function variableScope(marker: string, source: string, { variables }: Policy): readonly string[] {
+  const readers = variables
+    .filter(({ expression }) => expression.source.match(/variables\.\w+/g)?.includes(`variables.${marker}`))
+    .map(({ name }) => name);
+
+  const part = `only the controls, images or values that the policy names in: ${readers.join(', ') || 'its validations'}`;
+  return [`if: ${onOneLine(source)}`, ...(readers.includes('applies') ? [] : [part])];
 }
 
 function onOneLine(cel: string): string {

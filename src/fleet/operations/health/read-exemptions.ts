@@ -15,6 +15,8 @@ export type ClusterExemptions =
   | { readonly cluster: string; readonly exemptions: readonly Exemption[] }
   | { readonly cluster: string; readonly problem: string };
 
+const NOT_IN_STORE = 'postern.yaml has this cluster, but the store does not: run `postern sync`';
+
 interface Sources {
   readonly archive: Archive;
   readonly channelNamed: (name: string) => ReturnType<typeof readChannel>;
@@ -23,13 +25,14 @@ interface Sources {
 }
 
 /**
- * Reads the exemptions that hold at `now` in the named clusters, or without `names` in all. Rejects with `StoreError`
- * if the store does not answer.
+ * Reads the exemptions that hold at `now` in the named clusters, or without `names` in all. Those also include the
+ * clusters that postern.yaml has `declared`, but the store lacks. Rejects with `StoreError` if the store does not answer.
  */
 export async function readExemptions(
   store: BundleStore,
   names: readonly string[],
   now: number,
+  declared: readonly string[],
 ): Promise<readonly ClusterExemptions[]> {
   const { clusters, unreadable } = await readClusters(store, names);
   const channels = memo<ReturnType<typeof readChannel>>(clusters.size);
@@ -45,9 +48,12 @@ export async function readExemptions(
       return { cluster: name, problem: error.message };
     });
 
+  const missing = names.length > 0 ? [] : declared.filter((name) => !clusters.has(name) && !unreadable.has(name));
+
   return [
     ...(await pMap(clusters, readOne, IN_PARALLEL)),
     ...[...unreadable].map(([cluster, problem]) => ({ cluster, problem })),
+    ...missing.map((cluster) => ({ cluster, problem: NOT_IN_STORE })),
   ];
 }
 
