@@ -120,7 +120,7 @@ it.each([
     [TEMPLATE, constraint()],
     { excluded: [] },
     'keep',
-    'serves other',
+    'enforces nothing itself',
   ],
 ])('%s', (_, documents, options, action, reason) => {
   const step = stepsOf(documents, options).find(({ source }) => source.kind === documents[0].kind);

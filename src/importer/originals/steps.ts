@@ -39,7 +39,7 @@ export function stepsFor(entries: readonly Entry[], { documents }: Inventory, sh
     const subject = { ...first, entries: entries.filter(({ source }) => source.manifest === first.source) };
     const { engine } = first.original;
     if (isSupporting(first.source))
-      return { ...subject, action: 'keep', reason: `it serves other policies, and can stay as long as ${engine}` };
+      return { ...subject, action: 'keep', reason: `it enforces nothing itself, and can stay as long as ${engine}` };
     if (second) return { ...subject, action: 'keep', reason: 'the files have it twice: import only one of them' };
     return { ...subject, ...decide(subject, shortfallOf) };
   });

@@ -63,6 +63,15 @@ it.each([
   ['a workload and its Pods', [TEAM, inNamespace('ticket', 'shop')], deployment('a: b'), 'allowed ticket'],
   ['a compliant object', [TEAM, inNamespace('ticket', 'shop')], pod('labels: {team: a}'), 'allowed'],
   ['a violator elsewhere', [TEAM, inNamespace('ticket', 'blog')], pod(), 'denied'],
+  [
+    'one whose name another namespace has too',
+    [
+      TEAM,
+      ...['blog', 'shop'].map((namespace) => ({ ...inNamespace('e', namespace), metadata: { name: 'e', namespace } })),
+    ],
+    pod(),
+    'allowed shop.e',
+  ],
   ['the first of many', [TEAM, ...many(9)], pod('namespace: team-0'), 'allowed t0'],
   ['one among many', [TEAM, ...many(9)], pod('namespace: team-5'), 'allowed t5'],
   ['the last of many', [TEAM, ...many(9)], pod('namespace: team-8'), 'allowed t8'],

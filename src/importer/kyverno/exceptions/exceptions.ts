@@ -127,7 +127,7 @@ export function exceptionConditions(rule: Rule, view: View): readonly Condition[
   return exceptionsFor(rule)
     .filter(({ document }) => !hasControls || document.at('spec', 'podSecurity').isEmpty)
     .map((exception) => ({
-      name: exceptionConditionName(exception.document.manifest.name),
+      name: exceptionConditionName(distinctName(exception.document, rule.inventory)),
       expression: not(exception.document.within(() => exceptionApplies(exception, rule, view))),
       ending: endingOf(exception.document, rule.inventory),
     }));
@@ -138,6 +138,7 @@ const LISTS = { allowedImages: 'images', allowedValues: 'allowedValues' } as con
 const LIST_READ = /(?<![\w.])exceptions\.(allowedImages|allowedValues)\b/g;
 
 interface CelException {
+  /** As `distinctName` gives it. */
   readonly name: string;
   readonly spec: Input;
   readonly matches: Expr;
@@ -164,7 +165,7 @@ function celExceptionsOf({ manifest }: Input, inventory: Inventory): readonly Ce
     evaluationMode.choice(['Kubernetes'], 'Kubernetes');
     for (const field of lists) requireNoEnd(spec.at(field), inventory);
     const matches = allHold(authoredList(matchConditions));
-    return [{ name: document.manifest.name, spec, matches, ending: endingOf(document, inventory) }];
+    return [{ name: distinctName(document, inventory), spec, matches, ending: endingOf(document, inventory) }];
   });
 }
 
@@ -196,7 +197,7 @@ export function exceptionLists(policy: Input, inventory: Inventory, note: Note):
   const exceptions = celExceptionsOf(policy, inventory);
   const markers = new Map<CelException, string>();
 
-  /** PolicyExceptions of two namespaces can have one name, so the second gets a number. */
+  /** The files can have two versions of one PolicyException, so the second gets a number. */
   const markerOf = (exception: CelException): Expr => {
     const isFree = (name: string): boolean => ![...markers.values()].includes(name);
     const marker = markers.get(exception) ?? freeName(exceptionVariableName(exception.name), isFree);
@@ -224,4 +225,16 @@ export function exceptionLists(policy: Input, inventory: Inventory, note: Note):
   });
 
   return [...[...markers].map(([{ matches }, name]) => ({ name, expression: matches })), ...lists];
+}
+
+/**
+ * Returns the name under which reports show a PolicyException. It is `<namespace>.<name>` if another namespace has one
+ * of that name too. A number at its end could be taken for the name of a third.
+ */
+export function distinctName(exception: Input, { documents }: Inventory): string {
+  const { kind, name, namespace } = exception.manifest;
+  const isShared = documents.some(
+    ({ manifest }) => manifest.kind === kind && manifest.name === name && manifest.namespace !== namespace,
+  );
+  return isShared && namespace !== '' ? `${namespace}.${name}` : name;
 }

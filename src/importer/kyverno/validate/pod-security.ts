@@ -13,7 +13,7 @@ import { BOOL, type Expr, listType, type Value } from '../../ir/types.ts';
 import { fieldOf, known, orElse, satisfies } from '../../ir/value.ts';
 import { isOneOf } from '../../request.ts';
 import { newAndOld, podIn, type View } from '../autogen.ts';
-import { exceptionApplies, exceptionsFor, requireNoEnd } from '../exceptions/exceptions.ts';
+import { distinctName, exceptionApplies, exceptionsFor, requireNoEnd } from '../exceptions/exceptions.ts';
 import { type Rule, viewOf } from '../rule.ts';
 import { CONTAINER_LISTS } from '../variables/images.ts';
 import {
@@ -67,7 +67,10 @@ export function levelChecks(rule: Rule, view: View): readonly LevelCheck[] {
     ...exceptionsFor(rule).flatMap((exception) =>
       exclusionsOf(
         exception.document.at('spec', 'podSecurity'),
-        named(exceptionVariableName(exception.document.manifest.name), exceptionApplies(exception, rule, viewOf(rule))),
+        named(
+          exceptionVariableName(distinctName(exception.document, rule.inventory)),
+          exceptionApplies(exception, rule, viewOf(rule)),
+        ),
       ),
     ),
   ];
