@@ -67,7 +67,7 @@ export interface Fleet {
    * Reads the project's Git checkout. `undefined` for a project without Git. Rejects with `InputError` when Git fails.
    */
   checkout(): Promise<Checkout | undefined>;
-  /** Reads the objects in the project's tests, which a warning can name as examples. Absent if there are no tests. */
+  /** Reads the objects in the project's tests, which a warning can name as examples. Absent if it has no tests. */
   testedObjects?(): Promise<TestedObjects>;
   /** Inside `withLease`, rejects once the lease is lost. Outside, it does nothing. */
   requireLease(): Promise<unknown>;

@@ -1,6 +1,6 @@
 /**
  * Recognises mutators that Gatekeeper refuses, and so never applies (Gatekeeper pkg/mutation/mutators, `MutatorFor…`).
- * Importing one would begin to change objects that nothing has changed so far.
+ * An import of such a mutator would change objects that Gatekeeper leaves unchanged.
  */
 
 import { isObject, own } from '#engine/values';

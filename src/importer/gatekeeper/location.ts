@@ -60,7 +60,7 @@ export interface Walk {
   readonly fresh: Expr | undefined;
 }
 
-/** Reads `pathTests`. Refuses one that is no prefix of the location, or that contradicts another. */
+/** Reads `pathTests`. Each must be a prefix of the location, and must not contradict another. */
 export function pathTestsOf(list: Input, segments: readonly Segment[]): Walk['tests'] {
   const tests = list.items().map((item) => {
     const { subPath, condition } = item.fields(['subPath', 'condition']);

@@ -126,8 +126,8 @@ function withoutDefault(list: Expr): Expr {
 }
 
 /**
- * Returns the path in the listed object that an expression reads, such as `.spec.rules[*].host`, or `undefined` if it
- * is no such read. `fields` has the path for which each loop variable stands, which is empty for the object itself.
+ * Returns the path in the listed object that an expression reads, such as `.spec.rules[*].host`, or `undefined` for
+ * any other expression. `fields` has the path of each loop variable, which is empty for the object itself.
  */
 function fieldRead(expr: Expr, fields: Known<string>): string | undefined {
   if (expr.id) return fields.get(expr.id);

@@ -61,7 +61,7 @@ const OPPOSITES: Readonly<Record<string, string>> = {
 
 /**
  * Negates an expression without a `!` in front, which is easier to read: `a < b` becomes `a >= b`, and `exists(x, y)`
- * becomes `all(x, !y)`. Returns `undefined` if there is no such form.
+ * becomes `all(x, !y)`. Returns `undefined` for any other form.
  */
 function opposite(expr: Expr): Expr | undefined {
   if (expr.kind === 'literal') return literal(!expr.value);

@@ -60,7 +60,7 @@ function constantStep(key: string, isLast: boolean): string | undefined {
   return /^\d+$/.test(key) ? `[?${key}]` : keyStep(key);
 }
 
-/** The optional selection of a field or a key: `.?name`, or `[?"a/b"]` for one that is no identifier. */
+/** The optional selection of a field or a key: `.?name`, or `[?"a/b"]` for a key with special characters. */
 export function keyStep(key: string): string {
   return /^[a-z]\w*$/i.test(key) && !RESERVED.has(key) ? `.?${key}` : `[?${JSON.stringify(key)}]`;
 }

@@ -180,7 +180,8 @@ function withTargetNamespace(
     const namespace = stringAt(object, 'metadata', 'namespace') || target.namespace;
     if (namespace !== target.namespace && target.isRequired && !isReadByPolicies(compiled, object))
       return {
-        // `kubectl apply --namespace` refuses such an object too, so it is reported as invalid, and no policy judges it.
+        // `kubectl apply --namespace` refuses such an object before any policy sees it. The severity `invalid` makes
+        // `check` exit with 2, so this skip cannot pass unnoticed.
         ...skip('invalid', `its namespace does not match --namespace \`${target.namespace}\``),
         otherNamespace: namespace,
       };

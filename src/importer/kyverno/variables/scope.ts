@@ -18,7 +18,7 @@ import { imagesOf } from './images.ts';
 
 export interface Scope extends View {
   /**
-   * The variables by name. Each is translated when it is read, so as in Kyverno, one that nothing reads has no effect.
+   * The variables by name. Each is translated when it is read, so an unused one has no effect, as in Kyverno.
    */
   readonly names: ReadonlyMap<string, () => Result>;
   /** The loops around, outermost first. */
@@ -95,7 +95,7 @@ export function withElement(scope: Scope, iteration: Iteration): Scope {
   return { ...scope, names, loops: [...scope.loops, iteration] };
 }
 
-/** Builds the list that `foreach` visits. A value that is no list counts as one element, and an absent one as none. */
+/** Builds the list that `foreach` visits. A single value counts as one element, and an absent value as none. */
 export function elementsOf({ expr, present }: Value): Expr {
   if (expr.type.kind === 'virtual') refuse('this variable can only be read by field');
   const list = perBranch(expr, asList);

@@ -1,7 +1,7 @@
 /**
  * Translates `sprintf` and `json.marshal`: `sprintf("bad: %v", [name])` becomes `"bad: %s".format([name])`.
  *
- * CEL cannot write each value as OPA does. Such a text is wrapped in `approximate(…)`, which is no function of CEL.
+ * CEL cannot write each value as OPA does. Such a text is wrapped in `approximate(…)`, a marker that CEL does not know.
  * ../violations.ts removes that mark from messages, and refuses a template whose verdict depends on it.
  */
 

@@ -87,7 +87,7 @@ function solveStatement(statement: Statement, scope: Scope): Flow<Scope> {
 }
 
 /**
- * Solves `every key, value in domain { body }`, as "there is no entry for which the body has no solution". It fails if
+ * Solves `every key, value in domain { body }`, by testing that the body has a solution for each entry. It fails if
  * the domain is undefined or a scalar.
  */
 function solveEvery({ key, value, domain, body }: Extract<Statement, { kind: 'every' }>, outer: Scope): Flow<Scope> {

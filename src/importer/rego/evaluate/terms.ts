@@ -239,7 +239,7 @@ function inInventory(
   );
 }
 
-/** Solves `left = right`. It evaluates the side that is no pattern, and matches the other against that value. */
+/** Solves `left = right`. One side is a pattern. It evaluates the other side, and matches the pattern against it. */
 export function unify(left: Term, right: Term, scope: Scope): Flow<Scope> {
   const [source, target] = isPattern(left, scope.variables) ? [right, left] : [left, right];
   return bind(evaluate(source, scope, nameOf(target)), (found) => match(target, found.value, found.scope));
