@@ -1,4 +1,5 @@
 /** The table of `postern status`, with each revision's commit and the violations of stored objects. */
+
 import { useMemo, useState } from 'preact/hooks';
 import { plural } from '#authoring/output/plural.ts';
 import type { MatrixRow } from '#fleet/operations';
@@ -13,6 +14,7 @@ import {
 import { type Audits, type ClusterGroup, clusterGroups, matchesSearch, violationCounts } from '../matrix.ts';
 import { ageText } from './ages.ts';
 import { ClusterSearch, type ClustersProps, GroupName, STATE_TONES } from './cluster-state.tsx';
+import { ColumnHeads } from './table-head.tsx';
 
 const COLUMNS = ['Cluster', 'State', 'Channel', 'Revision', 'Commit', 'Kubernetes', 'In an outage', 'Stored objects'];
 
@@ -45,15 +47,7 @@ export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
       )}
       <section class="card clusters">
         <table>
-          <thead>
-            <tr>
-              {COLUMNS.map((name) => (
-                <th key={name} scope="col">
-                  {name}
-                </th>
-              ))}
-            </tr>
-          </thead>
+          <ColumnHeads columns={COLUMNS} />
           <tbody>
             {groups.map(({ rows, key }) => {
               const [row] = rows;

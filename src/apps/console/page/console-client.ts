@@ -43,7 +43,7 @@ export async function readPolicy(name: string, cluster: string): Promise<readonl
   return (await ask('api/policy', JSON.stringify({ name, cluster }))) as readonly PolicyDetails[];
 }
 
-export interface Explained {
+interface Explained {
   readonly explanation: string;
   /** YAML. */
   readonly draft: string;

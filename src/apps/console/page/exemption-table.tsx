@@ -1,9 +1,11 @@
 /** A table of exemptions. It shows one page of rows at first, and a further one on each click. */
+
 import { useState } from 'preact/hooks';
 import { type ExemptionRow, policiesText } from '#fleet/report/exemptions.ts';
 import { ENDS_SOON, valuesOf } from '../exemption-filter.ts';
 import { ageText, minuteText } from './ages.ts';
 import { ClusterNames } from './cluster-state.tsx';
+import { ColumnHeads } from './table-head.tsx';
 import { Words } from './words.tsx';
 
 const COLUMNS = ['End (UTC)', 'Exemption', 'What is exempt', 'Clusters', 'Owner and reason'];
@@ -18,15 +20,7 @@ export function ExemptionTable({ rows, pageSize }: Props) {
   return (
     <section class="card exemptions" aria-label="Exemptions">
       <table>
-        <thead>
-          <tr>
-            {COLUMNS.map((name) => (
-              <th key={name} scope="col">
-                {name}
-              </th>
-            ))}
-          </tr>
-        </thead>
+        <ColumnHeads columns={COLUMNS} />
         <tbody>
           {rows.slice(0, count).map((row, index) => (
             <Row key={index} row={row} />

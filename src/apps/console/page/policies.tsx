@@ -1,4 +1,5 @@
 /** The view Policies: one row for each policy, which says in words what it does in which clusters. */
+
 import { useState } from 'preact/hooks';
 import { plural } from '#authoring/output/plural.ts';
 import type { MatrixRow } from '#fleet/operations';
@@ -9,6 +10,7 @@ import { type PolicySummary, summarizePolicies, unprovenClusters } from '../poli
 import { ClusterSearch, type ClustersProps } from './cluster-state.tsx';
 import { PolicyDialog } from './policy-dialog.tsx';
 import { PolicyRow } from './policy-row.tsx';
+import { ColumnHeads } from './table-head.tsx';
 
 const COLUMNS = ['Policy', 'What it does', 'Existing workloads', 'Notes'];
 
@@ -50,15 +52,7 @@ export function Policies({ clusters, audits, exemptions, onWorkloads, onExemptio
       <UnprovenNote clusters={byUrgency(unprovenClusters(shownClusters))} />
       <section class="card policies">
         <table>
-          <thead>
-            <tr>
-              {COLUMNS.map((name) => (
-                <th key={name} scope="col">
-                  {name}
-                </th>
-              ))}
-            </tr>
-          </thead>
+          <ColumnHeads columns={COLUMNS} />
           <tbody>
             {summaries.map((summary) => (
               <PolicyRow

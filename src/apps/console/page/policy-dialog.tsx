@@ -1,10 +1,10 @@
 /** One policy in one cluster: what it asks for, its bindings, exemptions and violators, and its source. */
-import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ExemptionList } from '#fleet/report';
 import { filterExemptions } from '../exemption-filter.ts';
 import type { Audits } from '../matrix.ts';
 import type { PolicyDetails } from '../policy-details.ts';
 import type { PolicySummary } from '../policy-summaries.ts';
+import { ClusterDialog } from './cluster-dialog.tsx';
 import { readPolicy } from './console-client.ts';
 import { ExemptionTable } from './exemption-table.tsx';
 import { Words } from './words.tsx';
@@ -23,66 +23,43 @@ const MOST_ROWS = 5;
 
 export function PolicyDialog({ summary, audits, exemptions, onWorkloads, onClose }: Props) {
   const { policy, clusters, onlyMutates } = summary;
-  const dialog = useRef<HTMLDialogElement>(null);
-  const [cluster, setCluster] = useState(clusters[0] ?? '');
-  const [shown, setShown] = useState<readonly PolicyDetails[] | Error>();
-
-  useEffect(() => dialog.current?.showModal(), []);
-  useEffect(() => {
-    let isCurrent = true;
-    const show = (found: readonly PolicyDetails[] | Error): unknown => isCurrent && setShown(found);
-    setShown(undefined);
-    readPolicy(policy, cluster).then(show, show);
-    return () => {
-      isCurrent = false;
-    };
-  }, [cluster]);
-
-  const details = shown instanceof Error ? [] : (shown ?? []);
   return (
-    <dialog ref={dialog} class="wide policy" onClose={onClose} aria-labelledby="policy-title">
-      <header>
-        <h2 id="policy-title">{policy}</h2>
-        <select aria-label="Cluster" value={cluster} onChange={({ currentTarget }) => setCluster(currentTarget.value)}>
-          {clusters.map((name) => (
-            <option key={name}>{name}</option>
+    <ClusterDialog
+      title={policy}
+      class="policy"
+      clusters={clusters}
+      read={(cluster) => readPolicy(policy, cluster)}
+      onClose={onClose}
+    >
+      {(details = [], cluster) => (
+        <>
+          {details.map((described) => (
+            <Description key={described.kind} details={described} />
           ))}
-        </select>
-      </header>
-      <div class="command">
-        {!shown && <p class="hint">Reading…</p>}
-        {shown instanceof Error && <p class="fault">{shown.message}</p>}
-        {details.map((described) => (
-          <Description key={described.kind} details={described} />
-        ))}
 
-        <h3>Exemptions</h3>
-        <PolicyExemptions policy={policy} cluster={cluster} list={exemptions} />
+          <h3>Exemptions</h3>
+          <PolicyExemptions policy={policy} cluster={cluster} list={exemptions} />
 
-        {!onlyMutates && (
-          <>
-            <h3>Violators</h3>
-            <Violators policy={policy} cluster={cluster} audits={audits} onAll={() => onWorkloads(cluster)} />
-          </>
-        )}
+          {!onlyMutates && (
+            <>
+              <h3>Violators</h3>
+              <Violators policy={policy} cluster={cluster} audits={audits} onAll={() => onWorkloads(cluster)} />
+            </>
+          )}
 
-        {details.map(({ kind, source, written }) => (
-          <section key={kind}>
-            <h3>Source</h3>
-            <p class="hint">
-              As {cluster} runs it.{' '}
-              {written ? `Your project has it in ${written.place}.` : 'Your files do not show it.'}
-            </p>
-            <pre class="terminal">{source}</pre>
-          </section>
-        ))}
-      </div>
-      <footer>
-        <button type="button" onClick={() => dialog.current?.close()}>
-          Close
-        </button>
-      </footer>
-    </dialog>
+          {details.map(({ kind, source, written }) => (
+            <section key={kind}>
+              <h3>Source</h3>
+              <p class="hint">
+                As {cluster} runs it.{' '}
+                {written ? `Your project has it in ${written.place}.` : 'Your files do not show it.'}
+              </p>
+              <pre class="terminal">{source}</pre>
+            </section>
+          ))}
+        </>
+      )}
+    </ClusterDialog>
   );
 }
 

@@ -13,3 +13,18 @@ export function TableHead({ columns }: { readonly columns: readonly string[] }) 
     </thead>
   );
 }
+
+/** The heads of a table without such a column. */
+export function ColumnHeads({ columns }: { readonly columns: readonly string[] }) {
+  return (
+    <thead>
+      <tr>
+        {columns.map((name) => (
+          <th key={name} scope="col">
+            {name}
+          </th>
+        ))}
+      </tr>
+    </thead>
+  );
+}
