@@ -4,6 +4,7 @@ import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { isFresh, STAMP, sourceDigest } from '../scripts/build/freshness.ts';
+import { failureLines } from '../scripts/test/failures.ts';
 import { temporaryFolder } from './support/temporary-folder.ts';
 
 function folderWith(files) {
@@ -15,9 +16,22 @@ function folderWith(files) {
   return folder;
 }
 
-function endOf(command, args, env) {
+function endOf(command, args, env, lineCount = 1) {
   const { stdout, status } = spawnSync(command, args, { env, encoding: 'utf8' });
-  return [stdout.trim().split('\n').at(-1), status];
+  return [stdout.trim().split('\n').slice(-lineCount).join('\n'), status];
+}
+
+/** `behaviour` is a branch of a shell's `case` over the arguments of npm. Each other step of tests passes. */
+function environmentWithNpm(behaviour, part) {
+  const npm = `#!/bin/sh\ncase "$*" in ${behaviour} *test*) echo 5 passed, 0 failed, 2 skipped;; esac`;
+  const HOME = folderWith({ npm, go: '', chromium: '', promtool: '', 'docker-registry': '', 'cfn-lint': '' });
+
+  return {
+    HOME,
+    PATH: `${HOME}:${process.env.PATH}`,
+    POSTERN_TEST_PART: part,
+    POSTERN_TEST_TIMES: join(HOME, 'times'),
+  };
 }
 
 it.each([
@@ -31,16 +45,31 @@ it.each([
   ['', '0 passed, 0 failed, 0 skipped', 1, 'mistyped'],
   ['*) ;;', '0 passed, 0 failed, 0 skipped', 1],
 ])('.ci/run with an npm that does `%s` ends with %s', (behaviour, line, status, part) => {
-  const npm = `#!/bin/sh\ncase "$*" in ${behaviour} *test*) echo 5 passed, 0 failed, 2 skipped;; esac`;
-  const HOME = folderWith({ npm, go: '', chromium: '', promtool: '', 'docker-registry': '', 'cfn-lint': '' });
-  expect(
-    endOf('.ci/run', [], {
-      HOME,
-      PATH: `${HOME}:${process.env.PATH}`,
-      POSTERN_TEST_PART: part,
-      POSTERN_TEST_TIMES: join(HOME, 'times'),
-    }),
-  ).toEqual([line, status]);
+  expect(endOf('.ci/run', [], environmentWithNpm(behaviour, part))).toEqual([line, status]);
+});
+
+it('.ci/run names the failures of an early step again before its last line', () => {
+  const behaviour = '"test --") echo "failed: a.test.ts > adds"; echo 1 passed, 1 failed, 0 skipped; exit 1;;';
+
+  expect(endOf('.ci/run', [], environmentWithNpm(behaviour), 3)).toEqual([
+    'failed: npm test --\nfailed: a.test.ts > adds\n11 passed, 1 failed, 4 skipped',
+    1,
+  ]);
+});
+
+it('a failed test, and a file that could not run, each get one line', () => {
+  const passed = { fullName: 'subtracts', status: 'passed', failureMessages: [] };
+  const failed = { fullName: 'adds', status: 'failed', failureMessages: ['expected 3\n  to be 4'] };
+  const testResults = [
+    { name: '/clone/a.test.ts', status: 'failed', message: '', assertionResults: [passed, failed] },
+    { name: '/clone/b.test.ts', status: 'failed', message: 'no such module', assertionResults: [] },
+    { name: '/clone/c.test.ts', status: 'passed', message: '', assertionResults: [passed] },
+  ];
+
+  expect(failureLines({ testResults }, '/clone')).toEqual([
+    'failed: a.test.ts > adds: expected 3 to be 4',
+    'failed: b.test.ts: no such module',
+  ]);
 });
 
 it.each([

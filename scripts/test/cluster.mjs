@@ -46,5 +46,7 @@ const counts = await readFile(report, 'utf8').then(JSON.parse, () => ({
 }));
 // A file that could not be run counts as one failure.
 const failed = counts.numFailedTests || (status === 0 ? 0 : 1);
+const { failureLines } = await importSource('scripts/test/failures.ts');
+for (const line of failureLines(counts, root)) console.log(line);
 console.log(`${counts.numPassedTests} passed, ${failed} failed, ${counts.numPendingTests} skipped`);
 process.exitCode = status ?? 1;

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseCLI } from 'vitest/node';
-import { root } from '../bundle-module.mjs';
+import { importSource, root } from '../bundle-module.mjs';
 
 const report = join(root, 'node_modules', '.postern-test-report.json');
 const bin = (name) => join(root, 'node_modules', '.bin', name);
@@ -80,7 +80,10 @@ const counts = await readFile(report, 'utf8').then(
 const others =
   broken.filter((name) => name !== 'tests').length + (broken.includes('tests') && counts.numFailedTests === 0 ? 1 : 0);
 if (part === 'fast') await printWhatIsLeft(counts.testResults.length);
-if (broken.length > 0) console.log(`failed: ${broken.join(', ')}`);
+if (broken.length > 0) {
+  const { failureLines } = await importSource('scripts/test/failures.ts');
+  console.log([`failed: ${broken.join(', ')}`, ...failureLines(counts, root)].join('\n'));
+}
 console.log(
   `${counts.numPassedTests} passed, ${counts.numFailedTests + others} failed, ${counts.numPendingTests} skipped`,
 );
