@@ -131,7 +131,13 @@ async function restoreBeforeWebhooks({ world, sync, sender, start: startFunction
 
 const revertRotation = (hasEnded) => async (fleet) => {
   const { credentials } = fleet.world.project.clusters.prod;
-  const deliver = () => fleet.sync().then(async () => (await fleet.sender()).run());
+  const deliver = async () => {
+    await fleet.sync();
+    // A real sender reads its new key from the Secret. With the old one, a later mishap could not be reported.
+    fleet.own = await fleet.sender();
+    await fleet.own.run();
+  };
+
   await fleet.join({ rotates: true });
   await deliver();
   if (hasEnded) await deliver();
