@@ -576,6 +576,13 @@ it('a small report that unpacks to more than the limit is not read', async () =>
   expect((await statusOfProd(fleet)).reason).toContain(`is not gzip of at most ${MAX_BUNDLE_BYTES} bytes`);
 });
 
+it.each([-1, 1.5, 1e308])('a report of the revision %d is not read, and `status` goes on', async (revision) => {
+  const fleet = await start();
+  await storeOlderReport(fleet, ({ proof }) => Object.assign(proof.probed.report, { revision }));
+
+  expect((await statusOfProd(fleet)).reason).toContain('probed.report.revision');
+});
+
 /** These need a real API server, a kubelet or another tool. */
 const ELSEWHERE = [
   ['fleet/operations/owner.test.ts', "a sync leaves the team's cluster alone"],

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import type { Read } from '#engine/schema';
 import { isList, isObject, type JsonObject } from '#engine/values';
 import { DOCUMENT_FORMAT, fieldsOfDocument, readFields } from '#runtime/bundle';
-import { SENDER_TIME } from './fields.ts';
+import { COUNT, SENDER_TIME } from './fields.ts';
 
 /** The strongest first. `excepted` would be denied without its exception. */
 export const RESULTS = ['denied', 'undecided', 'warned', 'audited', 'excepted'] as const;
@@ -42,7 +42,6 @@ interface Change extends Workload {
   readonly onlyAudits?: true;
 }
 
-const COUNT = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const VIEW = v.object({ digest: v.string(), labels: v.record(v.string(), v.string()), excluded: v.array(v.string()) });
 
 /** Long lists have a test of their own: a schema for each item takes several times as long as parsing them. */

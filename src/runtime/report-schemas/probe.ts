@@ -6,7 +6,7 @@ import * as v from 'valibot';
 import type { Read } from '#engine/schema';
 import type { JsonObject } from '#engine/values';
 import { DOCUMENT_FORMAT, fieldsOfDocument, MINOR_VERSION, readFields } from '#runtime/bundle';
-import { SENDER_TIME, UID } from './fields.ts';
+import { COUNT, SENDER_TIME, UID } from './fields.ts';
 
 export const PROVIDERS = ['eks', 'gke', 'aks', 'self-managed'] as const;
 
@@ -66,12 +66,12 @@ const OBJECT = v.variant('kind', [
 const ANSWER = v.object({
   cluster: v.string(),
   routing: v.string(),
-  revision: v.number(),
+  revision: COUNT,
   digest: v.string(),
   facts: v.exactOptional(v.string()),
   store: v.exactOptional(v.string()),
   /** Format 6: the revision that the function took from its reserve, if it lately started without its store. */
-  reserve: v.exactOptional(v.number()),
+  reserve: v.exactOptional(COUNT),
   /** Format 8: the newest store format that it reads. */
   format: v.exactOptional(v.number()),
 });
@@ -171,7 +171,7 @@ const SENDER_STATUS = v.object({
   /** Format 6: the uid of `kube-system` in the cluster where the sender runs. */
   uid: v.exactOptional(UID),
   /** Format 6: a revision of its channel that it has seen, and that is newer than what the store has now. */
-  lostRevision: v.exactOptional(v.number()),
+  lostRevision: v.exactOptional(COUNT),
   /** Why a job fails, for each that does. */
   failures: v.object({
     snapshot: v.exactOptional(v.string()),
