@@ -119,6 +119,9 @@ it('seeded Pods are repaired only in pairs that are not ruled out', () => {
   for (let round = 0; round < (process.env['POSTERN_TEST_ALL'] ? 3_000 : 300); round++) {
     const object = mixed(seeded.pick(PODS), seeded.pick(PODS), seeded);
     if (seeded.chance(0.5)) for (const container of object.spec.containers) container.image = seeded.pick(IMAGES);
+    // An API server refuses two containers of one name, but a merge would make one of them, and so "repair" the other.
+    for (const [index, container] of object.spec.containers.entries()) container.name += `-${index}`;
+
     let request: ReturnType<typeof buildRequest>;
     try {
       request = buildRequest(
