@@ -18,6 +18,8 @@ const ISOLATED = 'test/{chaos,compat,dist,e2e,hosts,stress,runtime/store,runtime
 /** A file with this ending takes more than a few seconds, or needs a program other than Node and Git. `npm test` leaves it out. */
 const LONG = '**/*.long.test.ts';
 const ISOLATED_MEDIUM_FILES = MEDIUM_FILES.filter((pattern) => picomatch.isMatch(pattern, `${ISOLATED}/**`));
+/** These long tests of the runtime read files or start a server, which workerd cannot. */
+const NEEDS_NODE = ['test/runtime/serve/head-start.long.test.ts'];
 
 const NODE = {
   // Only for a test that hangs. On a busy machine, the longest ones take two minutes.
@@ -87,7 +89,7 @@ export default defineConfig({
           setupFiles: ['test/support/restore.ts'],
           include: ['test/runtime/bundle/*.test.ts', 'test/runtime/facts/*.test.ts', 'test/runtime/serve/*.test.ts'],
           // Each of these files runs in Node too, so the slower ones are repeated only on request.
-          exclude: RUNS_ALL ? [] : [LONG, ...MEDIUM_FILES],
+          exclude: RUNS_ALL ? NEEDS_NODE : [LONG, ...MEDIUM_FILES],
         },
       },
     ],
