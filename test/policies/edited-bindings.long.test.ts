@@ -339,6 +339,23 @@ it('a placeholder that the policy spares only in templates is no mismatch, whate
   expect(await copy.switchOn()).toMatchObject({ code: 0, text: expect.stringContaining('workloads too\n') });
 });
 
+it('a param that only the clusters have, and that the bindings select by a label, is still checked', async () => {
+  const copy = await copyOf('image-registries');
+  const selector = { matchLabels: { team: 'shop' } };
+  for (const { spec } of copy.bindings)
+    spec.paramRef = { selector, namespace: 'teams', parameterNotFoundAction: 'Allow' };
+  copy.write('binding.yaml', copy.bindings);
+
+  expect(await copy.switchOn()).toMatchObject({ code: 0, text: expect.stringContaining('workloads too\n') });
+});
+
+it('a file that cannot be read does not stop the edit of a policy that it does not name', async () => {
+  const copy = await copyOf('latest-tag');
+  writeFileSync(copy.pathOf(TEAMS), 'kind: Exception\nspec: {policies: [another]\n');
+
+  expect(await copy.switchOn()).toMatchObject({ code: 0, text: expect.stringContaining('workloads too') });
+});
+
 it('says so if no test object violates the policy', async () => {
   const copy = await copyOf('latest-tag');
   const [policy] = documentsOf(readFileSync(copy.pathOf('policy.yaml'), 'utf8'));

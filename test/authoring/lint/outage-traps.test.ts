@@ -33,6 +33,7 @@ const APPARMOR = 'container.apparmor.security.beta.kubernetes.io';
 
 it.each([
   ['a field of a Pod', configure(rule('pods'), 'enableServiceLinks: false'), 'spec.enableServiceLinks'],
+  ['an empty struct', configure(rule('pods'), 'securityContext: Object.spec.securityContext{}'), ''],
   ['all operations', patch(rule('pods', '"*"'), '/spec/containers/0/workingDir'), 'spec.containers[].workingDir'],
   [
     'a new container',
@@ -137,6 +138,29 @@ it.each([
   ['a param without a namespace', withParam(rule('pods'), DENY, 'Node'), false],
 ])('param-blocks-deletion: %s', (_, text, isFound) => {
   expect(messages('param-blocks-deletion', text) !== '').toBe(isFound);
+});
+
+it.each([
+  ['Namespaced', true],
+  ['Cluster', false],
+])('param-blocks-deletion: a custom param with the scope %s', (scope, isFound) => {
+  const definition = JSON.stringify({
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: 'limits.example.com' },
+    spec: {
+      group: 'example.com',
+      scope,
+      names: { kind: 'Limit', plural: 'limits' },
+      versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }],
+    },
+  });
+  const text = withParam(rule('secrets', 'DELETE'), DENY, 'Limit').replace(
+    'v1, kind: Limit',
+    'example.com/v1, kind: Limit',
+  );
+
+  expect(messages('param-blocks-deletion', `${text}---\n${definition}`) !== '').toBe(isFound);
 });
 
 const RESOURCES = 'object.spec.containers.all(c, c.?resources.?limits.hasValue())';

@@ -217,6 +217,16 @@ it.each([
     selecting({ matchLabels: { a: 'x', b: 'x' } }),
   ],
   ["the cluster's param", [...limited(), limits('a')], limited()],
+  [
+    "an equal param, beside another policy's param",
+    [...limited(), limits('a')],
+    [
+      ...limited(),
+      limits('a'),
+      ...policy('others', 'params != null', withParam({ name: 'others', namespace: 'shop' })),
+      object('ConfigMap', 'others', 'shop', { data: { bad: 'b' } }),
+    ],
+  ],
   ['another name, beside one with the same expression', policy('older'), [...policy('a', NOT_BAD, IN_SHOP), ...MAPS]],
 ])('the original can go if its copy has %s', async (_, native, own) => {
   expect(await adviceOn(native, own)).toEqual([expect.stringContaining('delete validatingadmissionpolicy')]);

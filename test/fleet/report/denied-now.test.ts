@@ -140,3 +140,18 @@ it.each([
   expect(leftOut).not.toEqual([]);
   expect(listed.filter((name) => denied.includes(name))).toEqual([]);
 });
+
+it('a version of a binding that was for other namespaces does not hide what is denied', () => {
+  const { matchExpressions } = IN_PROD.namespaceSelector;
+  const inShop = { namespaceSelector: { matchLabels: { [NAME]: 'shop' }, matchExpressions } };
+  const elsewhere = { namespaceSelector: requiring(NAME, 'NotIn', 'shop') };
+
+  const { leftOut, denied } = outcomeOf(
+    [bindingOf('first', 'Warn', inShop)],
+    [bindingOf('first', 'Warn', elsewhere)],
+    [bindingOf('first', 'Deny', IN_PROD)],
+  );
+
+  expect(denied).not.toEqual([]);
+  expect(leftOut).toEqual(denied);
+});

@@ -1,0 +1,27 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { stringify } from 'yaml';
+import { withMoveWarnings } from '#apps/cli/migrate/move-warnings.ts';
+import { createWorld } from '../../fleet/operations/world.ts';
+import { testIo } from '../../support/fake-io.ts';
+import { NOT_BAD, policy } from '../../support/fixtures/manifests.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+
+it('a cluster whose sync has failed gets no advice about its old engine', async () => {
+  const folder = temporaryFolder('move');
+  for (const name of ['originals', 'team']) mkdirSync(join(folder, name));
+  const [imported] = policy('team', NOT_BAD, { annotations: { 'postern/original-engine': 'Kyverno' } });
+  writeFileSync(join(folder, 'team/policy.yaml'), stringify(imported));
+
+  const world = await createWorld({ prod: {}, broken: {} });
+  world.project.policies = [folder];
+  const clusters = [
+    { name: 'prod', diagnostics: [] },
+    { name: 'broken', diagnostics: [], failure: 'no connection' },
+  ];
+
+  const result = await withMoveWarnings({ clusters, out: 'clusters' }, world.fleet(), undefined, testIo());
+
+  expect(result.clusters.map(({ diagnostics }) => diagnostics.map(({ code }) => code))).toEqual([['old-engine'], []]);
+});
