@@ -7,7 +7,7 @@ import { ANY_REGISTRY, runnerOf } from '#authoring/lint/trial-runs.ts';
 import { buildRequest, kindsOf, RequestError } from '#authoring/simulate';
 import { patchDependencies, planRouting } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
-import { compile, namespace } from '../support/fixtures/manifests.ts';
+import { compile, mutation as mutationOf, namespace, policy as policyOf } from '../support/fixtures/manifests.ts';
 import { random } from '../support/random.ts';
 import { documentsOf } from './all-denying.ts';
 
@@ -49,6 +49,18 @@ it('these pairs are shown, none is unknown, and all others are ruled out', () =>
     'secure-defaults pod-security-restricted': 'shown',
     'security-context-defaults pod-security-restricted': 'shown',
   });
+});
+
+it('the object that shows a pair has the labels that its bindings select', () => {
+  const selected = { binding: { matchResources: { objectSelector: { matchLabels: { tier: 'gold' } } } } };
+  const needsOwner = 'object.metadata.?annotations.?owner.hasValue()';
+  const own = viewOf(compile([mutationOf('owner', "'x'", selected), policyOf('owned', needsOwner, selected)]), {
+    now: 0,
+  });
+
+  const [pair] = patchDependencies(planRouting([own], { prefilter: true }).routing, own, ['owned']);
+
+  expect(repairedObject(pair, own)).toBeDefined();
 });
 
 /** Whether a pair is ruled out after an edit of the manifests, which gets and returns JSON text. */

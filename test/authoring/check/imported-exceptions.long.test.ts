@@ -134,6 +134,14 @@ it('beyond 64 conditions, an object that the rule skips is not called excepted',
   expect((await check(pod('namespace: team-69, name: b'))).out).not.toContain('excepted');
 });
 
+it('beyond 64 conditions, no exception is lost', async () => {
+  const check = await checkerFor([TEAM, ...many(70)]);
+  const pods = Array.from({ length: 70 }, (_, index) => pod(`namespace: team-${index}`));
+
+  const { out } = await check({ apiVersion: 'v1', kind: 'List', items: pods });
+  expect(out).toContain('71 objects: 71 allowed; 70 excepted');
+});
+
 it('the text counts it, a dashboard skips it, and code scanning gets no alert', async () => {
   const check = await checkerFor([TEAM, inNamespace('ticket', 'shop')]);
 

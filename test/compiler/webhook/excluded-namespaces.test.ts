@@ -34,7 +34,8 @@ it.each([
   const rules = documents.flatMap((document) => document.object.webhooks ?? []).flatMap((webhook) => webhook.rules);
 
   expect(rules.map(({ scope }) => scope)).toEqual(scopes);
-  expect(diagnostics.map(({ code }) => code)).toContain('matches-nothing');
+  const { message } = diagnostics.find(({ code }) => code === 'matches-nothing');
+  expect(message.endsWith('except for any objects without a namespace')).toBe(scopes.length > 0);
 });
 
 it('webhooks that do not send those objects do not cover the binding', () => {

@@ -41,6 +41,16 @@ describe('the webhooks', () => {
     expect(webhooksFor(row({}, ...[...'wxyz'].map(withLabel)), { mutateFirst: false })).toHaveLength(5);
   });
 
+  it('join a selector whose mutations depend on others, before selectors whose mutations do not', () => {
+    const independent = [...'12345'].map((key) =>
+      patching(`0${key}`, add(`/data/k${key}`, "'x'"), withLabel(`k${key}`)),
+    );
+    const withB = webhooksFor([...independent, ...ALTERNATING]).filter((webhook) => / b /.test(webhook));
+
+    expect(withB).not.toEqual([]);
+    expect(withB.filter((webhook) => !webhook.includes('a b c d e'))).toEqual([]);
+  });
+
   it('repeat only the policies with IfNeeded, also if the first call has made their conditions false', () => {
     const lacksPool = { name: 'lacks-pool', expression: '!has(object.data)' };
     const notAdmin = { name: 'not-admin', expression: "request.userInfo.username != 'admin'" };

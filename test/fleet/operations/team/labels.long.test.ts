@@ -69,6 +69,18 @@ describe('labels', () => {
     await expect(world.sync([MAPS, SECRETS], { allowRemoval: false })).rejects.toThrow('Deny binding secrets');
   });
 
+  it('a cluster can leave a channel that the store has lost', async () => {
+    declare({ channel: 'slow', labels: { env: 'prod' } });
+    await world.sync([only('env=prod')]);
+    const { get } = world.bucket;
+    world.bucket.get = async (key, options) => (key === 'channels/slow.json' ? { kind: 'missing' } : get(key, options));
+
+    declare({ channel: 'stable', labels: { env: 'prod' } });
+    await world.sync([only('env=prod')], { allowRemoval: false });
+
+    expect([await verdict(), await status()]).toMatchObject(['denied', { channel: 'stable' }]);
+  });
+
   it('change with a connect, and not outside the selection of a sync', async () => {
     declare({ labels: { env: 'prod', pci: 'true' } });
     await world.sync([only('env=prod')], { selector: parseSelectorText('!pci') });
