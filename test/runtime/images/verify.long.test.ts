@@ -434,6 +434,8 @@ describe('the cache', () => {
     expect(registry.requests).toEqual([]);
     expect(await (await load({ key: otherKey.pem }))([image])).toEqual(denied('key'));
     registry.files.clear();
+    ahead = 300_000;
+    expect(await ask([image])).toBe('admitted');
     ahead = 600_000;
     expect(await ask([image])).toEqual(denied('no signature'));
   });
