@@ -10,10 +10,10 @@ it('a snapshot that compresses well is brought under the limit for gzip in a few
   let rounds = 0;
   const { bytes } = packWithin([table], { held: Infinity, read: Infinity, packed: 700 }, () => {
     rounds += 1;
+    expect(rounds).toBeLessThan(15);
     return [...table.entries()].map(([, text]) => text);
   });
 
   expect(bytes.byteLength).toBeLessThanOrEqual(700);
   expect(table.leftOut.size).toBeLessThan(400);
-  expect(rounds).toBeLessThan(15);
 });

@@ -70,6 +70,22 @@ it("a Job's manifest that is applied again keeps the selector that the API serve
   expect(object.spec.selector).toEqual(oldObject.spec.selector);
 });
 
+it('so does the manifest of a Job whose selector has the label from before Kubernetes 1.27', () => {
+  const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'a', image: 'a:1' }] } };
+  const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'a', namespace: 'shop' }, spec: { template } };
+  const labels = { 'controller-uid': 'one' };
+  const stored = {
+    ...job,
+    metadata: { ...job.metadata, uid: 'one', resourceVersion: '7', creationTimestamp: '2023-01-01T00:00:00Z' },
+    spec: { selector: { matchLabels: labels }, template: { ...template, metadata: { labels } } },
+  };
+
+  const { oldObject, object } = validatedFor({ oldObject: stored, object: job });
+
+  expect(oldObject.spec.selector.matchLabels).toMatchObject(labels);
+  expect(object.spec.selector).toEqual(oldObject.spec.selector);
+});
+
 const { definition: POOLS } = rows.find(({ object }) => object.kind === 'Pool');
 const pool = (size, metadata = {}) => ({
   apiVersion: 'example.com/v1',

@@ -1,7 +1,7 @@
-/** What the operations of a JSON Patch do to the fields that they name. */
+/** What a mutation does to the fields that it names. */
 import { expect, it } from 'vitest';
 import { writesOf } from '#compiler/compile/fields/writes.ts';
-import { compile, patching } from '../../support/fixtures/manifests.ts';
+import { compile, mutation, patching } from '../../support/fixtures/manifests.ts';
 
 it.each([
   ['copy', "from: '/data/old'", { 'data.new': 'set', 'data.old': 'read' }],
@@ -11,4 +11,12 @@ it.each([
   const [policy] = compile([patching('rename', `[JSONPatch{op: '${op}', path: '/data/new', ${member}}]`)]).mutating;
 
   expect(Object.fromEntries(writesOf(policy).map(({ path, effect }) => [path.join('.'), effect]))).toEqual(effects);
+});
+
+it('with known params, the writes of both branches of a conditional are found', () => {
+  const expression = "has(object.data) ? Object{data: {'a': 'x'}} : Object{data: {'b': 'x'}}";
+  const spec = { mutations: [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }] };
+  const [policy] = compile([mutation('either', undefined, { spec })]).mutating;
+
+  expect(writesOf(policy, [{}]).map(({ path }) => path.join('.'))).toEqual(['data.a', 'data.b']);
 });

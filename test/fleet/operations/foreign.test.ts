@@ -218,11 +218,10 @@ it.each([
   ],
   ["the cluster's param", [...limited(), limits('a')], limited()],
   [
-    "an equal param, beside another policy's param",
+    "the cluster's param, beside another policy's in the files",
     [...limited(), limits('a')],
     [
       ...limited(),
-      limits('a'),
       ...policy('others', 'params != null', withParam({ name: 'others', namespace: 'shop' })),
       object('ConfigMap', 'others', 'shop', { data: { bad: 'b' } }),
     ],

@@ -99,6 +99,12 @@ describe.each(Object.entries(PLATFORMS))('on %s', (_, platform) => {
       await world.pass(20_000);
       await world.send();
       expect(await world.run(ask())).toMatchObject({ allowed: true, warnings: [] });
+
+      // Once the store has answered, a review waits for a slow read again.
+      await world.pass(2_000);
+      await world.send(FROZEN);
+      world.delayOf = (key) => (key.startsWith('facts') ? 3_000 : 0);
+      expect(await world.run(ask())).toMatchObject({ allowed: false });
     },
   );
 });
