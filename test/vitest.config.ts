@@ -21,10 +21,14 @@ const ISOLATED_MEDIUM_FILES = MEDIUM_FILES.filter((pattern) => picomatch.isMatch
 /** These long tests of the runtime read files or start a server, which workerd cannot. */
 const NEEDS_NODE = ['test/runtime/serve/head-start.long.test.ts'];
 
+/** By default `expect.poll` gives up after a second, which one look at a page can take on a busy machine. */
+const PATIENT_POLL = { poll: { timeout: 60_000 } };
+
 const NODE = {
   // Only for a test that hangs. On a busy machine, the longest ones take two minutes.
   testTimeout: 300_000,
   hookTimeout: 300_000,
+  expect: PATIENT_POLL,
   setupFiles: ['test/support/time-each-file.ts', 'test/support/remove-folders.ts'],
   // With `CI`, a command that is slow on a busy machine would print lines of progress.
   env: { ...GO_SETTINGS, ...NO_METADATA_SERVICE, CI: '' },
@@ -84,6 +88,7 @@ export default defineConfig({
         test: {
           name: 'long-workerd',
           testTimeout: 120_000,
+          expect: PATIENT_POLL,
           // Starting workerd and loading the sources takes longer than most files' tests.
           isolate: false,
           setupFiles: ['test/support/restore.ts'],

@@ -127,7 +127,7 @@ describe('an editor', { shuffle: false }, () => {
     }
     await vi.waitFor(() => {
       expect([...found.keys()].filter((key) => key.includes('a%2Bb'))).toHaveLength(2);
-    }, 5_000);
+    }, 60_000);
     expect(found.get(address('new.yaml'))?.diagnostics).not.toEqual([]);
     expect(found.get(address('compose.yaml'))?.diagnostics).toEqual([]);
   });

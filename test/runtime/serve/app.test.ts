@@ -748,7 +748,7 @@ describe('the current bundle', () => {
       [channelKey('stable'), clusterKey('prod')],
       [bundle, factsKey('prod')],
     ]) {
-      await vi.waitUntil(() => waiting.size === 2);
+      await vi.waitUntil(() => waiting.size === 2, 60_000);
       expect([...waiting.keys()].sort()).toEqual(keys);
       for (const answer of waiting.values()) answer();
       waiting.clear();
