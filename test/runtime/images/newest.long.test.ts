@@ -228,6 +228,13 @@ describe.skipIf(!cosign)('the real cosign (needs micromamba)', () => {
     registry.put(repository, 'manifests', JSON.stringify({ ...index, manifests }), tag);
   }
 
+  /**
+   * cosign sorts the fallback tag's index by digest, and its digests are random. So chance decides how many manifests two
+   * waves share, and only the sum of the waves is certain: the lists, the first wave for a signature, the new manifest,
+   * three waves of dated manifests, and the beginning and the whole of three blobs.
+   */
+  const MOST_REQUESTS = 6 + 16 + 1 + (4 + 8 + 16) + 3 * 2;
+
   it('files scans of which the newest decides after a year, in both kinds of registry', async () => {
     await cosign.generateKey();
     const pem = readFileSync(join(cosign.home, 'cosign.pub'), 'utf8');
@@ -250,7 +257,7 @@ describe.skipIf(!cosign)('the real cosign (needs micromamba)', () => {
 
       await attest(0, 0);
       expect(await ask(image)).toBe('admitted');
-      expect(registry.requests.length).toBeLessThan(45);
+      expect(registry.requests.length).toBeLessThanOrEqual(MOST_REQUESTS);
     }
     expect(cosign.strays).toEqual([]);
   });
