@@ -21,7 +21,7 @@ const ISOLATED_MEDIUM_FILES = MEDIUM_FILES.filter((pattern) => picomatch.isMatch
 /** These long tests of the runtime read files or start a server, which workerd cannot. */
 const NEEDS_NODE = ['test/runtime/serve/head-start.long.test.ts'];
 
-/** By default `expect.poll` gives up after a second, which one look at a page can take on a busy machine. */
+/** By default `expect.poll` gives up after a second. That would make a test depend on the speed of its machine. */
 const PATIENT_POLL = { poll: { timeout: 60_000 } };
 
 const NODE = {

@@ -1,6 +1,6 @@
 /**
  * Writes bundled params into a policy as CEL literals, for a native copy. The policy and its params then change in one
- * write, and needs no param object, which a policy could block or a user could edit.
+ * write. The copy needs no param object, which a policy could block or a user could edit.
  *
  * `params.data.max > 1` becomes `[variables.posternParams].map(params, params.data.max > 1)[0]`.
  */
