@@ -28,3 +28,4 @@ export { type PodApi, podApi, readerOf, StatusError } from './pod-api.ts';
 export { podClient } from './pod-client.ts';
 export { pathOf } from './pod-discovery.ts';
 export { eventsSince, WatchEnded } from './pod-watch.ts';
+export { confirmingReader } from './starting-server.ts';

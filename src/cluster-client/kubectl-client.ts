@@ -11,7 +11,7 @@ import { COMMAND_MANAGER, managerFor, ownershipPatch, withLastApplied } from './
 import type { ClientIo } from './io.ts';
 import { getObjects, inContext, kubectl, runKubectl } from './kubectl.ts';
 import { discover, keptObjects, nameSelector, pagesOf, rawReader, readPage } from './listing.ts';
-import { pathDespiteDiscovery, whileStarted, withConfirmedRefusal } from './starting-server.ts';
+import { confirmingReader, pathDespiteDiscovery, whileStarted, withConfirmedRefusal } from './starting-server.ts';
 
 /**
  * To validate a List, kubectl downloads and parses the cluster's whole OpenAPI document, which is two thirds of its CPU time. A server-side
@@ -100,7 +100,8 @@ export function kubectlClient(io: ClientIo, context: string): ClusterClient {
 /** `kubectl get` holds all objects in memory, so a look-up is read in pages. Only `kubectl get` can say why a path is unknown. */
 async function list(io: ClientIo, context: string, query: Query): Promise<readonly JsonObject[]> {
   if (!query.lookup || query.name !== undefined) return getWhole(io, context, query);
-  return keptObjects(rawReader(io, context), `${collectionPath(query.lookup)}?`, query).catch((error: unknown) =>
+  const read = confirmingReader(rawReader(io, context));
+  return keptObjects(read, `${collectionPath(query.lookup)}?`, query).catch((error: unknown) =>
     isUnknownPath(error) ? getWhole(io, context, query) : Promise.reject(error),
   );
 }
@@ -109,8 +110,8 @@ async function list(io: ClientIo, context: string, query: Query): Promise<readon
 async function* pages(io: ClientIo, context: string, query: Query): AsyncGenerator<readonly JsonObject[]> {
   if (query.lookup && query.name === undefined) {
     try {
-      for await (const { objects } of pagesOf(rawReader(io, context), `${collectionPath(query.lookup)}?`))
-        yield objects;
+      const read = confirmingReader(rawReader(io, context));
+      for await (const { objects } of pagesOf(read, `${collectionPath(query.lookup)}?`)) yield objects;
       return;
     } catch (error) {
       if (!isUnknownPath(error)) throw error;

@@ -10,6 +10,7 @@ import { exchange, objectIn, type PodApi, readerOf } from './pod-api.ts';
 import { discoverInPod, pathOf } from './pod-discovery.ts';
 import { eventsSince } from './pod-watch.ts';
 import { applyInPod, deleteInPod } from './pod-write.ts';
+import { confirmingReader } from './starting-server.ts';
 
 /** RFC 7234: `299 - "text"`, where a backslash escapes the next character. */
 const WARNING = /^\d{3} \S+ "((?:[^"\\]|\\.)*)"/;
@@ -18,7 +19,7 @@ const WARNING = /^\d{3} \S+ "((?:[^"\\]|\\.)*)"/;
 const WATCH_SECONDS = 40;
 
 export function podClient(api: PodApi): ClusterClient {
-  const read = readerOf(api);
+  const read = confirmingReader(readerOf(api));
   const listOne: ClusterClient['list'] = async (query, onPage) =>
     keptObjects(read, await pathOf(api, query), query, onPage);
   const unsupported = (): Promise<never> =>

@@ -2,7 +2,8 @@
 import type { IncomingMessage } from 'node:http';
 import { type JsonObject, objectAt, stringAt, valueAt } from '#engine/values';
 import { ClusterError } from './cluster-error.ts';
-import { objectIn, opened, type PodApi, StatusError, throwUnreachable } from './pod-api.ts';
+import { objectIn, opened, type PodApi, readerOf, StatusError, throwUnreachable } from './pod-api.ts';
+import { withConfirmedRefusal } from './starting-server.ts';
 
 const TYPES = ['ADDED', 'MODIFIED', 'DELETED', 'BOOKMARK'] as const;
 /** The server starts its timer after this side has, so a watch that lasts its time never seems shorter by more than a clock's error. */
@@ -64,7 +65,8 @@ export async function* eventsSince(
       resourceVersion,
     });
     const started = performance.now();
-    const response = await opened(api, `${path}&${parameters}`, { signal, timeoutMs });
+    const open = (): Promise<IncomingMessage> => opened(api, `${path}&${parameters}`, { signal, timeoutMs });
+    const response = await withConfirmedRefusal(readerOf(api, signal), open);
     longWatch = isShort ? undefined : response;
     if (isUrgent) hastenBookmark();
     if (isFirst) onOpen?.(hastenBookmark);

@@ -17,12 +17,30 @@ import { StatusError } from './pod-api.ts';
  */
 const READY_PATH = `/readyz?${['shutdown', 'etcd', 'etcd-readiness', 'kms-providers'].map((check) => `exclude=${check}`).join('&')}`;
 
-/** Throws `ClusterError` if the API server says that it is starting. Any other failure to ask proves nothing. */
+/** k8s: every user who has logged in may read this path of discovery, and no client works without it. */
+const DISCOVERY_PATH = '/api';
+
+/**
+ * Throws `ClusterError` if the API server says that it is starting, or if it refuses even discovery. Any other failure
+ * to ask proves nothing.
+ */
 export async function requireStarted(read: ReadText): Promise<void> {
-  const error = await read(READY_PATH).then(
-    () => undefined,
-    (failure: Error) => failure,
-  );
+  const failureOf = (path: string): Promise<Error | undefined> =>
+    read(path).then(
+      () => undefined,
+      (failure: Error) => failure,
+    );
+
+  let error = await failureOf(READY_PATH);
+  if (hasCode(error, 'forbidden')) {
+    // Either the cluster hides `/readyz`, or this server has not loaded its roles. In that case it refuses everything.
+    const refusal = await failureOf(DISCOVERY_PATH);
+    if (refusal && hasCode(refusal, 'forbidden'))
+      throw new ClusterError('other', `${refusal.message}; if the API server is starting, try again in a minute`);
+
+    // It may have loaded them between the two requests.
+    error = await failureOf(READY_PATH);
+  }
 
   const hasFailedCheck =
     error instanceof StatusError ? error.status === 500 : error?.message.includes('(InternalError)');
@@ -50,6 +68,11 @@ export async function withConfirmedRefusal<T>(read: ReadText, attempt: () => Pro
 
   await requireStarted(read);
   return attempt();
+}
+
+/** Returns a reader for lists, which makes each request `withConfirmedRefusal`. */
+export function confirmingReader(read: ReadText): ReadText {
+  return (path, maxBytes) => withConfirmedRefusal(read, () => read(path, maxBytes));
 }
 
 /** Matches a resource with its version and group, such as `widgets.v1.example.com`. */

@@ -12,7 +12,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type PodApi, pagesOf, pathOf, readerOf } from '#cluster-client';
+import { confirmingReader, type PodApi, pagesOf, pathOf, readerOf } from '#cluster-client';
 import { type JsonObject, timeSince } from '#engine/values';
 import type { Budget } from './budget.ts';
 import { type AwaitedConfirmation, awaitedConfirmation, type ConfirmedTime, confirmedTime } from './confirmation.ts';
@@ -180,7 +180,7 @@ async function listAndWatch(mirror: RunningMirror): Promise<void> {
 
   let version = '';
   async function* pages(): AsyncGenerator<readonly JsonObject[]> {
-    for await (const { objects, resourceVersion } of pagesOf(readerOf(api, signal), path)) {
+    for await (const { objects, resourceVersion } of pagesOf(confirmingReader(readerOf(api, signal)), path)) {
       version = resourceVersion;
       // A page shows that the connection is back, but not that a watch will last.
       const keepsLosingWatches = attempts.listings > 1;

@@ -1,7 +1,12 @@
 /** What a Pod's client makes of an API server that is starting. test/cluster/equal has real ones, and kubectl too. */
-import { beforeEach, expect, it } from 'vitest';
-import { podApi, podClient } from '#cluster-client';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { eventsSince, kubectlClient, podApi, podClient } from '#cluster-client';
+import { startMirrors } from '#snapshots';
+import { listsOf } from '#snapshots/lists.ts';
 import { startApiServer, status } from '../sender/api-server.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const QUALIFIED = { resource: 'validatingwebhookconfigurations.v1.admissionregistration.k8s.io' };
 const UNQUALIFIED = { resource: 'validatingwebhookconfigurations' };
@@ -51,4 +56,62 @@ it.each([
 ])('discovery, from a server that is starting %s it', async (_, readyz, expected) => {
   answer({ readyz });
   expect(await outcomeOf(client.resources())).toBe(expected);
+});
+
+// Callers take `forbidden` as final: a snapshot for an older reader then leaves the list out.
+describe.each([
+  ['has not loaded its roles', { readyz: status(403), api: status(403) }, 'other'],
+  ['loads its roles meanwhile', { readyz: [status(403), status(500)] }, 'other'],
+  ['is not ready', { readyz: status(500) }, 'other'],
+  ['is ready', {}, 'forbidden'],
+  ['hides /readyz', { readyz: status(403) }, 'forbidden'],
+])('a refusal of a list by a server that %s', (_, others, code) => {
+  const signal = () => {
+    const stop = new AbortController();
+    onTestFinished(() => stop.abort());
+    return stop.signal;
+  };
+  beforeEach(() => answer({ ...structuredClone(others), namespaces: status(403) }));
+
+  it(`is \`${code}\` for a listing`, async () => {
+    await expect(client.list({ resource: 'namespaces' })).rejects.toMatchObject({ code });
+  });
+
+  it(`is \`${code}\` for a watch`, async () => {
+    const events = eventsSince(podApi(api.env), '/api/v1/namespaces?', '1', { signal: signal(), seconds: 10 });
+    await expect(events.next()).rejects.toMatchObject({ code });
+  });
+
+  it(`is \`${code}\` for a mirror`, async () => {
+    const mirrors = startMirrors(podApi(api.env), client, { signal: signal(), now: Date.now, maxBytes: 2 ** 25 });
+    const [{ error }] = await mirrors.read(listsOf({ namespaces: true, access: false, params: [] }), 0);
+    expect(error).toMatchObject({ code });
+  });
+});
+
+it('a list that only the first answer refuses is read', async () => {
+  answer({ validatingwebhookconfigurations: [status(403)] });
+  expect(await client.list(QUALIFIED)).toHaveLength(1);
+});
+
+describe.each([
+  ['all paths', '*', 'other'],
+  ['only that list', '*/pods*', 'forbidden'],
+])('a look-up by kubectl, from a server that refuses %s', (_, refused, code) => {
+  const query = { resource: 'pods', lookup: { apiVersion: 'v1', resource: 'pods', fields: [] } };
+
+  function clientOfKubectl() {
+    const PATH = temporaryFolder('kubectl');
+    const script = `#!/bin/sh\ncase "$*" in ${refused}) echo 'Error from server (Forbidden): no' >&2; exit 1;; esac`;
+    writeFileSync(join(PATH, 'kubectl'), script, { mode: 0o755 });
+    return kubectlClient({ env: { PATH } }, 'prod');
+  }
+
+  it(`is \`${code}\` as a whole`, async () => {
+    await expect(clientOfKubectl().list(query)).rejects.toMatchObject({ code });
+  });
+
+  it(`is \`${code}\` in pages`, async () => {
+    await expect(clientOfKubectl().pages(query).next()).rejects.toMatchObject({ code });
+  });
 });

@@ -157,8 +157,10 @@ it.each([
 it('while it may list and not watch, it lists less and less often', async () => {
   const { api, names } = await start();
   const times = [];
-  api.fault = ({ searchParams }) =>
-    searchParams.has('watch') ? times.push(performance.now()) && status(403) : undefined;
+  api.fault = ({ searchParams }) => {
+    if (searchParams.has('limit')) times.push(performance.now());
+    return searchParams.has('watch') ? status(403) : undefined;
+  };
   await names();
   await soon(() => times.length).toBeGreaterThan(5);
   expect(times[5] - times[4]).toBeGreaterThan(14 * TIMES.retryMs);
