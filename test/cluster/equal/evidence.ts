@@ -12,6 +12,8 @@ const PARAM_NEEDS = {
   custom: { apiVersion: `${GROUP}/v1`, kind: 'Limit', name: 'custom' },
   late: { apiVersion: `${GROUP}/v1`, kind: 'Late', name: 'late' },
 };
+/** The sources that differences.ts asks about by name. */
+const NAMED_SOURCES = ['namespaces', 'Limit params'];
 /** A log line can arrive after its response. */
 const LOG_MS = 1_000;
 
@@ -41,11 +43,21 @@ export function collectEvidence(bucket, logs, trusted) {
       const index = versions.findLastIndex((version) => version.etag.includes(etag));
       const replacedAt = versions[index + 1]?.storedAt ?? Number.POSITIVE_INFINITY;
       const snapshot = await decoded(versions[index]);
-      const failing = (snapshot.sender?.sources ?? []).filter(({ failure }) => failure).map(({ name }) => name);
-      return { facts: factsIn(snapshot, namespace), time: snapshot.time, failing, replacedAt };
+      if (!snapshot.namespaces) throw new Error(`a snapshot has lost its namespaces: ${snapshot.sender?.failure}`);
+
+      return { facts: factsIn(snapshot, namespace), time: snapshot.time, failing: failingIn(snapshot), replacedAt };
     });
     return Promise.all(found);
   };
+}
+
+/**
+ * The names of the sources that cannot be listed. A sender beside a local copy writes the older form of a snapshot in its
+ * first minutes. That form has one failure for all sources.
+ */
+function failingIn({ sender }) {
+  if (sender?.failure) return NAMED_SOURCES;
+  return (sender?.sources ?? []).filter(({ failure }) => failure).map(({ name }) => name);
 }
 
 /** The value of each fact of a story. */
