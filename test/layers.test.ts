@@ -126,3 +126,12 @@ test("no module exports a variable that it assigns later, because the command's 
   const files = readdirSync('src', { recursive: true }).filter((name) => /\.tsx?$/.test(name));
   expect(files.filter((name) => /^export (let|var) /m.test(readFileSync(`src/${name}`, 'utf8')))).toEqual([]);
 });
+
+// Vite takes the dot of `#*.ts` for any character, so it would look for `#snapshots` in `src/snapsh.ts`.
+test('each folder whose name ends with `ts` has its own entry in `imports`, which coverage needs', () => {
+  const { imports } = JSON.parse(readFileSync('package.json', 'utf8'));
+  const indexes = readdirSync('src', { recursive: true }).filter((name) => name.endsWith(`ts${sep}index.ts`));
+  const specifiers = indexes.map((name) => `#${posix.dirname(name.replaceAll(sep, '/'))}`);
+
+  expect(Object.keys(imports)).toEqual(expect.arrayContaining(specifiers));
+});
