@@ -200,8 +200,8 @@ interface Context {
   readonly customResources: readonly CompiledCustomResource[];
   readonly kubernetes: ExactVersion;
   readonly served: readonly Served[];
-  /** Made when they are first needed: that takes some time. */
   readonly checkTypes: boolean;
+  /** Made when they are first needed: that takes some time. */
   types(): ObjectTypes;
 }
 
