@@ -24,7 +24,7 @@ function endOf(command, args, env, lineCount = 1) {
 /** `behaviour` is a branch of a shell's `case` over the arguments of npm. Each other step of tests passes. */
 function environmentWithNpm(behaviour, part) {
   const npm = `#!/bin/sh\ncase "$*" in ${behaviour} *test*) echo 5 passed, 0 failed, 2 skipped;; esac`;
-  const HOME = folderWith({ npm, go: '', chromium: '', promtool: '', 'docker-registry': '', 'cfn-lint': '' });
+  const HOME = folderWith({ npm, go: '', chromium: '', promtool: '', 'docker-registry': '' });
 
   return {
     HOME,

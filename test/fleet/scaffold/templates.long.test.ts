@@ -10,9 +10,9 @@ import { prefixesFor } from '#runtime/bundle';
 import { FOLDERS, retiredKey } from '#runtime/bundle/keys.ts';
 import { createAuditor, sendProbe } from '#sender';
 import { TERRAFORM_POLICIES, terraformPolicies } from '../../../scripts/docs/terraform-policies.ts';
+import { awsPrograms } from '../../cluster/platforms/aws-account.ts';
 import { condaPrograms } from '../../support/conda.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
-import { onPath } from '../../support/missing.ts';
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { createWorld } from '../operations/world.ts';
@@ -22,8 +22,8 @@ import { packageLambda, runIn, TEMPLATE } from './packaged.ts';
 
 const linters = await condaPrograms('actionlint=1.7.12', 'shellcheck=0.11.0');
 const zizmor = await condaPrograms('zizmor=1.23.1');
-// From the PATH: the builds of conda-forge (1.46.0, 1.47.1) do not start.
-const hasCfnLint = onPath('cfn-lint');
+// From PyPI: conda-forge's builds of cfn-lint (1.46.0, 1.47.1) do not start.
+const python = await awsPrograms();
 const parent = temporaryFolder('templates');
 const at = (path) => join(parent, path);
 const read = (path) => readFile(at(path), 'utf8');
@@ -97,10 +97,10 @@ describe('AWS, with every optional setting', () => {
     resources = await packageLambda(at('aws'), { AWS_REGION: 'us-west-2' });
   }, 120_000);
 
-  it.skipIf(!hasCfnLint)('cfn-lint accepts all templates', { timeout: 120_000 }, async () => {
+  it.skipIf(!python)('cfn-lint accepts all templates', { timeout: 120_000 }, async () => {
     const others = ['bucket', 'github', 'facts-sender', 'server'].map((name) => `postern/aws/${name}.yaml`);
     others.push(at('gitlab/postern/aws/gitlab.yaml'));
-    expect(await runIn(at('aws'), ['cfn-lint', TEMPLATE, ...others])).toBe('');
+    expect(await runIn(at('aws'), [join(python, 'cfn-lint'), TEMPLATE, ...others])).toBe('');
   });
 
   it('has the region of the environment, the concurrency and the VPC', async () => {
