@@ -2,6 +2,8 @@
 import fs from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
+import { LAST_RELEASE } from '../support/releases.ts';
+import { RUNS_ALL } from '../support/runs-all.ts';
 import { expectNames, expectTerraform } from './kept-names.ts';
 import { kept } from './recorded-release.ts';
 
@@ -50,6 +52,12 @@ export const posted = ({ route, body }) => ({
 
 export const callsOf = (reviews) => reviews.flatMap(({ name, calls }) => calls.map((call) => ({ name, ...call })));
 
+/**
+ * Lambda and the Worker read stored documents with the code of the Node server. So in the short form, they repeat only
+ * the answers of the last release.
+ */
+export const platformsFor = (commit) => (RUNS_ALL || commit === LAST_RELEASE.commit ? ['lambda', 'worker'] : []);
+
 /** Declares a test for each state of the store: `{ project, time, calls }`. The Node server then runs with the last one. */
 export function testAnswers(release, states) {
   const { read, serve, send } = release;
@@ -61,7 +69,7 @@ export function testAnswers(release, states) {
     for (const [index, { status, body }] of (await Promise.all(calls.map(call))).entries())
       expectAnswer(calls[index], status, body);
 
-    for (const platform of ['lambda', 'worker']) {
+    for (const platform of platformsFor(release.commit)) {
       const replies = await onPlatform(release, platform, time, calls.map(posted), project);
       for (const [index, sent] of calls.entries()) expectAnswer(sent, replies[index].status, replies[index].text);
     }

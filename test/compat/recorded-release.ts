@@ -248,6 +248,7 @@ export async function testRelease(
     });
 
     more?.({
+      commit: release,
       postern,
       node,
       environment,

@@ -7,7 +7,16 @@ import fs from 'node:fs';
 import { expect, it } from 'vitest';
 import { RUNS_ALL } from '../support/runs-all.ts';
 import { expectNames, textOf } from './kept-names.ts';
-import { afterInit, expectAnswer, HEADERS, KEY, onPlatform, posted, testNames } from './recorded-fleet.ts';
+import {
+  afterInit,
+  expectAnswer,
+  HEADERS,
+  KEY,
+  onPlatform,
+  platformsFor,
+  posted,
+  testNames,
+} from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
 const FIXTURE = 'test/compat/fixtures/1cfc54b';
@@ -31,7 +40,7 @@ function more(release) {
     for (const [index, { status, body }] of replies.entries()) expectAnswer(CALLS[index], status, body);
   });
 
-  it.each(['lambda', 'worker'])('the %s gives the recorded answers', async (platform) => {
+  it.each(platformsFor(release.commit))('the %s gives the recorded answers', async (platform) => {
     const replies = await onPlatform(release, platform, written, CALLS.map(posted));
 
     for (const [index, one] of CALLS.entries()) expectAnswer(one, replies[index].status, replies[index].text);

@@ -16,6 +16,7 @@ import { auditKey, factsKey, gzip, inventoryKey, MAX_BUNDLE_BYTES, probeKey, toB
 import { senderReportText } from '#runtime/report-schemas';
 import { object, policy } from '../support/fixtures/manifests.ts';
 import { putDocument } from '../support/fixtures/served.ts';
+import { RUNS_ALL } from '../support/runs-all.ts';
 import { exportedFleet } from './operations/exported-fleet.ts';
 
 const FREE_NAME =
@@ -474,7 +475,7 @@ const PAIRS = fc.sample(
       ...MISHAPS.filter(({ fix = [] }) => [runPatch, exemptProbe, restoreAccess].some((step) => fix.includes(step))),
     ),
   ),
-  { seed: Number(process.env.POSTERN_TEST_SEED ?? 1), numRuns: process.env.POSTERN_TEST_ALL ? 60 : 12 },
+  { seed: Number(process.env.POSTERN_TEST_SEED ?? 1), numRuns: RUNS_ALL ? 60 : 4 },
 );
 
 it.each(PAIRS.map((pair) => [pair[0].mishap, pair[1].mishap, pair]))(

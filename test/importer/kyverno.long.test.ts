@@ -33,14 +33,15 @@ const PODS =
 
 it('random policies decide and patch as in Kyverno', { timeout: 600_000 }, async ({ skip }) => {
   const kyverno = await kyvernoCommand();
-  const count = RUNS_ALL ? 150 : 60;
+  const count = RUNS_ALL ? 150 : 45;
   const { findings, skipped } = await fuzzKyverno(1, count, kyverno ?? skip());
   expect(findings).toEqual([]);
   expect(skipped).toBeLessThan(count / 10);
 });
 
 it('random policies in CEL, and random rewrites of images, decide and patch as in Kyverno', async ({ skip }) => {
-  expect(await fuzzKyvernoCel(1, 40, (await kyvernoCommand()) ?? skip())).toEqual([]);
+  const count = RUNS_ALL ? 40 : 15;
+  expect(await fuzzKyvernoCel(1, count, (await kyvernoCommand()) ?? skip())).toEqual([]);
 });
 
 it.each([

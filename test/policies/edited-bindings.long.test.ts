@@ -12,6 +12,7 @@ import { testIo } from '../support/fake-io.ts';
 import { compile, exception, object, requestOf } from '../support/fixtures/manifests.ts';
 import { decide, namespaces } from '../support/fixtures/policies.ts';
 import { random } from '../support/random.ts';
+import { RUNS_ALL } from '../support/runs-all.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const documentsOf = (text) => parseAllDocuments(text).map((document) => document.toJS());
@@ -186,7 +187,7 @@ it.each(['pod-security-baseline', 'image-registries'])('seeded edits of %s', { t
   const seeded = random(Number(process.env['POSTERN_TEST_SEED'] ?? 1));
   const codes = new Set();
 
-  for (let round = 0; round < (process.env['POSTERN_TEST_ALL'] ? 40 : 9); round++) {
+  for (let round = 0; round < (RUNS_ALL ? 40 : 4); round++) {
     const copy = await copyOf(name);
     const isPlain = round % 3 === 0;
     editAsTeamsDo(name, copy, isPlain, seeded);

@@ -9,6 +9,7 @@ import { patchDependencies, planRouting } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
 import { compile, mutation as mutationOf, namespace, policy as policyOf } from '../support/fixtures/manifests.ts';
 import { random } from '../support/random.ts';
+import { RUNS_ALL } from '../support/runs-all.ts';
 import { documentsOf } from './all-denying.ts';
 
 const NAMES = readdirSync('policies');
@@ -128,7 +129,7 @@ it('seeded Pods are repaired only in pairs that are not ruled out', () => {
     );
 
   const repairs = new Set();
-  for (let round = 0; round < (process.env['POSTERN_TEST_ALL'] ? 3_000 : 300); round++) {
+  for (let round = 0; round < (RUNS_ALL ? 3_000 : 150); round++) {
     const object = mixed(seeded.pick(PODS), seeded.pick(PODS), seeded);
     if (seeded.chance(0.5)) for (const container of object.spec.containers) container.image = seeded.pick(IMAGES);
     // An API server refuses two containers of one name, but a merge would make one of them, and so "repair" the other.

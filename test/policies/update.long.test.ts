@@ -17,6 +17,7 @@ import { decide } from '../support/fixtures/policies.ts';
 import { missing } from '../support/missing.ts';
 import { random } from '../support/random.ts';
 import { runPostern } from '../support/run-postern.ts';
+import { RUNS_ALL } from '../support/runs-all.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const COMMITS = { '0.5.0': 'cac01ea', '0.6.0': '1cfc54b' };
@@ -76,7 +77,8 @@ describe.each(Object.keys(RELEASES))('the copies of %s', (release) => {
     expect((await update()).out.replaceAll(/.* is up to date\n/g, '')).toBe('');
   });
 
-  it('keep their Deny and the usual edits, in each policy', async () => {
+  // The merge is the same for each release, so the short form has only the newer one.
+  it.runIf(RUNS_ALL || release === '0.6.0')('keep their Deny and the usual edits, in each policy', async () => {
     for (const name of NAMES) {
       copy(name, { release, deny: true });
       write(
@@ -500,7 +502,7 @@ describe("with a team's own layout of bindings", () => {
     return found;
   }
 
-  it.each(Array.from({ length: process.env.POSTERN_TEST_ALL ? 300 : 30 }, (_, index) => SEED + index))(
+  it.each(Array.from({ length: RUNS_ALL ? 300 : 12 }, (_, index) => SEED + index))(
     'seed %d: Deny reaches no new cluster or param, each new kind is named, and a copy changes whole or not at all',
     async (seed) => {
       const name = CHANGED[seed % CHANGED.length];

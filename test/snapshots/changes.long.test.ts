@@ -6,6 +6,7 @@ import { createDecider } from '#runtime/serve';
 import { watchReaders } from '#sender/readers.ts';
 import { namespace } from '../support/fixtures/manifests.ts';
 import { random } from '../support/random.ts';
+import { RUNS_ALL } from '../support/runs-all.ts';
 import {
   ALL_ADMITTED,
   account,
@@ -51,7 +52,9 @@ const dying =
     return { store: { ...store, putIfAbsent: put('putIfAbsent'), putIfMatch: put('putIfMatch') } };
   };
 
-it.each([1, 2, 3])('random changes, kills, syncs and two senders leave the right facts (seed %d)', async (number) => {
+const SEEDS = RUNS_ALL ? [1, 2, 3] : [1];
+
+it.each(SEEDS)('random changes, kills, syncs and two senders leave the right facts (seed %d)', async (number) => {
   const { pick, chance } = random(Number(process.env.POSTERN_TEST_SEED ?? 0) + number);
   const cluster = await joinedCluster([...BALLAST, ...PLACES.flatMap(tenant)]);
   const { world, prod } = cluster;

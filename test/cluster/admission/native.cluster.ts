@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, inject, it, onTestFinished } from 'vitest';
 import { DEFAULT_VERSION, minorOf } from '#engine/kubernetes';
 import { WITHOUT_VECTORS } from '../../support/outside-vectors.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { programsOf, SHORT_FORM, startVersion } from '../harness/releases.ts';
 import { compareNative, runsOn } from './compare-native.ts';
 import { EXPLAINED, explanationOf } from './explained.ts';
@@ -13,13 +14,13 @@ import { defaultsCase, publishedCases, shippedCases } from './policy-cases.ts';
 
 const chosen = inject('kubernetes');
 const RUNS = [
-  { version: chosen ?? DEFAULT_VERSION, objects: process.env['POSTERN_TEST_ALL'] ? 20 : 12, hasPublished: true },
+  { version: chosen ?? DEFAULT_VERSION, objects: RUNS_ALL ? 20 : 6, hasPublished: true },
   ...(chosen === undefined ? [{ version: SHORT_FORM, objects: 4, hasPublished: false }] : []),
 ];
 
 const SEED = Number(process.env['SEED'] ?? 1);
 /** How many of each ten published policies take part. The API server matches each request against all, so the time grows faster than this. */
-const PUBLISHED_OF_TEN = process.env['POSTERN_TEST_ALL'] ? 7 : 1;
+const PUBLISHED_OF_TEN = RUNS_ALL ? 7 : 1;
 /** Of the published policies that a version can run, at least this share is compared. */
 const FEWEST_PUBLISHED = 0.88;
 /** Policies for connections: these have no labels, and each policy sees only objects with its label. */

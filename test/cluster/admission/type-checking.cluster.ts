@@ -11,6 +11,7 @@ import { loadManifests } from '#compiler/manifest';
 import { type JsonObject, objectAt, stringAt } from '#engine/values';
 import { TYPE_CASES, typeCaseManifest, WIDGET_DEFINITION } from '../../compiler/compile/type-cases.ts';
 import { WITHOUT_VECTORS } from '../../support/outside-vectors.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { type Cluster, startCluster } from '../harness/cluster.ts';
 import { soon } from '../harness/soon.ts';
 import { publishedCases, shippedCases } from './policy-cases.ts';
@@ -108,7 +109,7 @@ describe('expressions', () => {
 
 const SETS = [
   ['shipped', shippedCases()],
-  ['published', publishedCases()],
+  ['published', publishedCases().filter((_, index) => RUNS_ALL || index % 4 === 0)],
 ] as const;
 
 it.for(SETS)('%s policies', async ([set, cases], { skip }) => {

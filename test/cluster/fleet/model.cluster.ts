@@ -13,10 +13,11 @@ import { testIo } from '../../support/fake-io.ts';
 import { object, resourceOf } from '../../support/fixtures/manifests.ts';
 import { GO_SETTINGS } from '../../support/go-settings.ts';
 import { KEEPS_CONNECTIONS } from '../../support/keeps-connections.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { startCluster } from '../harness/cluster.ts';
 import { listOf } from '../harness/project.ts';
 
-const steps = Number(process.env['POSTERN_TEST_STEPS'] ?? 50);
+const steps = Number(process.env['POSTERN_TEST_STEPS'] ?? (RUNS_ALL ? 50 : 25));
 const seed = Number(process.env['POSTERN_TEST_SEED'] ?? 1);
 const KINDS = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration'];
 const tls = await selfSigned(['127.0.0.1'], Date.now());

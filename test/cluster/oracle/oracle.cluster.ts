@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { fuzzCel } from '../../fuzz/cel.ts';
 import { fuzzAdmission } from '../../fuzz/fuzz-admission.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { recordVectors, writeDifferences } from '../record/vectors.ts';
 import { oracleProgram } from './oracle.ts';
@@ -26,7 +27,9 @@ it.skipIf(!oracle)('gives a new vector its outcome, and then leaves it alone', a
 it.skipIf(!oracle).each(['cel', 'admission'])('the %s vectors have the outcomes of the oracle', async (suite) => {
   const copy = join(folder, 'copy', suite);
   await cp(join('test/vectors', suite), copy, { recursive: true });
-  for (const name of await readdir(copy)) expect(await recordVectors(join(copy, name)), name).toBe(0);
+  // This repeats the recording. The short form leaves out the largest file, which has most of the cases of admission.
+  const names = (await readdir(copy)).filter((name) => RUNS_ALL || suite === 'cel' || name !== 'traps.jsonl');
+  for (const name of names) expect(await recordVectors(join(copy, name)), name).toBe(0);
 });
 
 it('changes the file of another version only where an input or an outcome differs', async () => {

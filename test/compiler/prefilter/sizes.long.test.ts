@@ -16,6 +16,7 @@ import {
   withDomains,
 } from '../../support/fixtures/workloads.ts';
 import { random } from '../../support/random.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { create, GROWING, ownerReferences, pipeline, podOf, update } from './growing.ts';
 import { compile, judgeOf, policy, rule } from './judge.ts';
 
@@ -27,7 +28,7 @@ const withCreates = ({ objects, requests }) => ({ objects, requests: requests.ma
 
 describe('no condition overruns, however a request grows', () => {
   it('under random policies', () => {
-    const { findings, growths, near } = fuzzSizes(1, 18);
+    const { findings, growths, near } = fuzzSizes(1, RUNS_ALL ? 18 : 9);
     expect(findings).toEqual([]);
     expect(near).toBeGreaterThan(growths / 20);
   });
@@ -43,13 +44,14 @@ describe('no condition overruns, however a request grows', () => {
       create(one),
       update(one === pod ? withImage(pod) : one, one),
     ]);
-    for (const request of requests) growRandomly(source, meters, request, 3, result);
+    for (const request of requests) growRandomly(source, meters, request, RUNS_ALL ? 3 : 1, result);
     expect(result.findings).toEqual([]);
     expect(result.near).toBeGreaterThan(result.growths / 20);
   });
 
   it.each([
-    ['each shipped policy', () => shippedCases()],
+    // The test above has all of them together, so the short form takes every third.
+    ['single shipped policies', () => shippedCases().filter((_, index) => RUNS_ALL || index % 3 === 0)],
     ['imported policies', () => importedCases(NAMES).map(withCreates)],
   ])('under %s', (_, casesOf) => {
     const [source, result] = [random(1), { growths: 0, near: 0, findings: [] }];

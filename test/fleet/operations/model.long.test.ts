@@ -1,10 +1,11 @@
 /** `POSTERN_TEST_STEPS` and `POSTERN_TEST_SEED` make it longer, or another one. `test/cluster/fleet/model.cluster.ts` has a real API server. */
 import { expect, it } from 'vitest';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { checkRollouts } from './model.ts';
 import { STORED } from './model-steps.ts';
 import { createWorld } from './world.ts';
 
-const steps = Number(process.env['POSTERN_TEST_STEPS'] ?? 200);
+const steps = Number(process.env['POSTERN_TEST_STEPS'] ?? (RUNS_ALL ? 200 : 80));
 const seed = Number(process.env['POSTERN_TEST_SEED'] ?? 1);
 
 async function open() {

@@ -9,7 +9,7 @@ import { hasOldCode } from './old-code.ts';
 import { controlThreads } from './scheduler.ts';
 import { simulate } from './simulate.ts';
 
-const steps = Number(process.env['POSTERN_TEST_STEPS'] ?? 6_000);
+const steps = Number(process.env['POSTERN_TEST_STEPS'] ?? (RUNS_ALL ? 6_000 : 3_000));
 const seed = Number(process.env['POSTERN_TEST_SEED'] ?? 1);
 
 beforeAll(controlThreads);
@@ -47,7 +47,8 @@ it('the rule holds, exit 0 and status are true, and a sync converges', { timeout
   for (const what of expected) expect(counts[what], what).toBeGreaterThan(0);
 });
 
-it('a seed gives the same run again', async () => {
+// This judges the simulation's own code, and nothing of the product.
+it.runIf(RUNS_ALL)('a seed gives the same run again', async () => {
   expect(await simulate({ steps: 1, seed })).toEqual(await simulate({ steps: 1, seed }));
 });
 

@@ -3,9 +3,10 @@ import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { controlThreads } from '../../fleet/simulation/scheduler.ts';
+import { RUNS_ALL } from '../../support/runs-all.ts';
 import { simulate } from './simulate.ts';
 
-const steps = Number(process.env.POSTERN_TEST_STEPS ?? 4_000);
+const steps = Number(process.env.POSTERN_TEST_STEPS ?? (RUNS_ALL ? 4_000 : 2_000));
 const seed = Number(process.env.POSTERN_TEST_SEED ?? 1);
 
 beforeAll(controlThreads);
