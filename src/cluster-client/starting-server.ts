@@ -70,7 +70,7 @@ export async function withConfirmedRefusal<T>(read: ReadText, attempt: () => Pro
   return attempt();
 }
 
-/** Returns a reader for lists, which makes each request `withConfirmedRefusal`. */
+/** Returns a reader for lists. It confirms the refusal of any page, as `withConfirmedRefusal` does. */
 export function confirmingReader(read: ReadText): ReadText {
   return (path, maxBytes) => withConfirmedRefusal(read, () => read(path, maxBytes));
 }

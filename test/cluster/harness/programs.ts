@@ -36,7 +36,7 @@ const COMPILER_FLAGS = '-dwarf=false -c=1';
 /** For each build, so that all share their compiled packages. */
 const BUILD_FLAGS = [
   '-trimpath',
-  // Each core has a compiler, so a collector that looks for idle cores only takes time from the other.
+  // Go runs one compiler on each core. With more threads, its garbage collector would only take time from the others.
   '-toolexec=env GOMAXPROCS=1',
   `-gcflags=all=${COMPILER_FLAGS}${IS_QUICK ? ' -l' : ''}`,
   `-gcflags=std=${COMPILER_FLAGS}`,
@@ -194,7 +194,7 @@ export async function kubernetesVersion(): Promise<string> {
 }
 
 function go(args: readonly string[], env: Readonly<Record<string, string>> = {}, cwd = folder) {
-  // A build may use all cores, also when a test starts it. With this `GOGC`, most packages are compiled without a collection.
+  // A build may use all cores, also when a test starts it. With this `GOGC`, small packages need no garbage collection.
   const settings = { CGO_ENABLED: '0', GOGC: '1600', GOMAXPROCS: '', GOMEMLIMIT: '2GiB' };
   return run('go', [...args], { cwd, env: { ...process.env, ...settings, ...env }, maxBuffer: 2 ** 26 });
 }
