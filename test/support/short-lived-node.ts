@@ -14,19 +14,46 @@ export const SHORT_LIVED = [
   ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=1500000'] : []),
 ];
 
+/** Fewer garbage collections, and none that waits for another core. V8 accepts these after its start. */
+const FEWER_COLLECTIONS = ['--semi-space-growth-factor=16', '--no-parallel-scavenge'];
+
+/** Each `node` loads these files of this folder first. */
+const PRELOADS = ['code-cache.cjs', 'late-v8-options.cjs'];
+
 /** That `node`, for a test that sets its own path. */
 export const NODE = process.env['POSTERN_TEST_NODE'] ?? process.execPath;
 
+/**
+ * Before its first TLS connection, Node parses all public certificate authorities, which takes as long as its start. With
+ * `--use-openssl-ca` and without `SSL_CERT_FILE`, it reads one only when it needs it. npm keeps them, because it calls a registry.
+ */
+const WITHOUT_PUBLIC_AUTHORITIES = `case $1 in
+  */np[mx] | */np[mx]-cli.js) ;;
+  *) unset SSL_CERT_FILE; set -- --use-openssl-ca "$@" ;;
+esac`;
+
+/** The text of that `node`, for the folder that has its preloads. */
+function scriptFor(folder: string): string {
+  const preloads = PRELOADS.map((name) => `--require='${join(folder, name)}'`);
+
+  return [
+    '#!/bin/sh',
+    // osls caches its compiled schema in the home folder, and each test has a new one.
+    `export SLS_SCHEMA_CACHE_BASE_DIR='${folder}'`,
+    `export POSTERN_TEST_V8_OPTIONS='${[...SHORT_LIVED, ...FEWER_COLLECTIONS].join(' ')}'`,
+    WITHOUT_PUBLIC_AUTHORITIES,
+    `exec '${process.execPath}' ${preloads.join(' ')} "$@"\n`,
+  ].join('\n');
+}
+
 export default async function setup() {
   const folder = await mkdtemp(join(tmpdir(), 'postern-node-'));
-  const codeCache = join(folder, 'code-cache.cjs');
-  await copyFile(new URL('code-cache.cjs', import.meta.url), codeCache);
-  const options = [...SHORT_LIVED, '--min-semi-space-size=8', '--single-threaded-gc', `--require='${codeCache}'`];
-  // osls caches its compiled schema in the home folder, and each test has a new one.
-  const script = `#!/bin/sh\nexport SLS_SCHEMA_CACHE_BASE_DIR='${folder}'\nexec '${process.execPath}' ${options.join(' ')} "$@"\n`;
+  for (const name of PRELOADS) await copyFile(new URL(name, import.meta.url), join(folder, name));
+  await writeFile(join(folder, 'node'), scriptFor(folder), { mode: 0o755 });
+
   process.env['POSTERN_TEST_NODE'] = join(folder, 'node');
-  await writeFile(join(folder, 'node'), script, { mode: 0o755 });
   process.env['PATH'] = [folder, process.env['PATH']].join(delimiter);
+
   // With further certificate authorities, each start of Node takes twice as long. Only npm needs them, and it has a setting of its own.
   if (process.env['NODE_EXTRA_CA_CERTS']) {
     const extra = await readFile(process.env['NODE_EXTRA_CA_CERTS'], 'utf8');
