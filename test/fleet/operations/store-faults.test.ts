@@ -7,6 +7,7 @@ import {
   policiesOf,
   policyMatrix,
   readCluster,
+  readExemptions,
   readReserve,
   signStore,
   verifyStore,
@@ -95,6 +96,50 @@ it.each([
     check: 'cluster prod',
     result,
     message: expect.stringContaining(message),
+  });
+});
+
+const FIX = 'run `postern sync` to restore it';
+const routing = async () => routingKey((await prod()).routings[0].routing);
+const exemptions = () => readExemptions(world.store, [], world.fleet().now(), []);
+
+/** The store lacks the object until somebody writes it. */
+function lose(key) {
+  world.lost.add(key);
+  world.beforeWrite = (write) => write === `put ${key}` && world.lost.delete(key);
+}
+
+it.each([
+  ['a missing bundle', () => lose(bundle), 'the store has no bundle'],
+  ['a damaged bundle', () => putDocument(world.bucket, bundle, toBytes('{}')), 'is damaged'],
+  ['a missing routing', async () => lose(await routing()), 'is missing'],
+  ['a changed routing', async () => putDocument(world.bucket, await routing(), gzip(toBytes('{}'))), 'was changed'],
+  ['a routing that is not gzip', async () => putDocument(world.bucket, await routing(), toBytes('{}')), 'is damaged'],
+])('verify and the list of exemptions name a fix for %s, and it works', async (_, damage, what) => {
+  const problem = expect.stringMatching(`${what}.*: ${FIX}$`);
+  await damage();
+
+  expect(await verifyStore(world.fleet())).toContainEqual(expect.objectContaining({ message: problem }));
+  expect(await exemptions()).toEqual([{ cluster: 'prod', problem }]);
+
+  await world.sync([MAPS]);
+  expect(await verifyStore(world.fleet())).toMatchObject([{ result: 'ok' }, { result: 'ok' }]);
+  expect(await exemptions()).toMatchObject([{ exemptions: expect.any(Array) }]);
+});
+
+it('a sync without changes does not try to write a routing that is whole', async () => {
+  const tried = [];
+  world.beforeWrite = (write) => tried.push(write);
+  await world.sync([MAPS]);
+
+  expect(tried).not.toContain(`put ${await routing()}`);
+});
+
+it('verify does not advise a sync for a store that does not answer', async () => {
+  world.unavailable.add(bundle);
+  expect((await verifyStore(world.fleet()))[0]).toMatchObject({
+    result: 'failed',
+    message: 'the store does not answer',
   });
 });
 

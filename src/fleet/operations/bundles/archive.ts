@@ -62,6 +62,8 @@ export interface Archive {
   readonly makeRouting: MakeRouting;
   /** Stores the routings among `ids` that `makeRouting` has made in this command, and skips the others. */
   storeRoutings(ids: readonly string[]): Promise<void>;
+  /** The same for routings that the store should have already. It writes only those that are lost. */
+  restoreRoutings(ids: readonly string[]): Promise<void>;
   /**
    * Whether the routing `id` sends every request that a view needs, with its facts. False too if the routing or the
    * bundle is lost.
@@ -89,6 +91,10 @@ export function createArchive(store: BundleStore): Archive {
     if (unstored) await storeRouting(store, unstored);
   });
 
+  const restoreOnce = memoized(async (id: string) => {
+    if (!(await unlessLost(fetchRouting(store, id)))) await storeOnce(id);
+  });
+
   const isCovered = memoized(async (id: string, { digest, labels = {} }: View) =>
     covers(await routing(id), await policies(digest), labels),
   );
@@ -113,6 +119,9 @@ export function createArchive(store: BundleStore): Archive {
     },
     async storeRoutings(ids) {
       for (const id of ids) if (madeRoutings.has(id)) await storeOnce(id);
+    },
+    async restoreRoutings(ids) {
+      for (const id of ids) if (madeRoutings.has(id)) await restoreOnce(id);
     },
     covers: async (id, { digest, labels = {} }) => (await unlessLost(isCovered(id, { digest, labels }))) ?? false,
     changesSeveralEntries: async (...args) => (await unlessLost(changes(...args))) ?? false,

@@ -18,5 +18,19 @@ export interface OpenBundle {
 export async function fetchBundle(store: BundleStore, digest: string): Promise<OpenBundle> {
   const got = await store.get(bundleKey(digest), { maxBytes: MAX_BUNDLE_BYTES });
   if (got.kind !== 'object') throw new BundleError('missing', `the store has no bundle ${digest}`);
-  return { bundle: await decodeBundle(got.bytes, digest), digest, bytes: got.bytes };
+
+  const bundle = await decodeBundle(got.bytes, digest).catch((error: unknown) => {
+    const isDamaged = error instanceof BundleError && error.code === 'digest-mismatch';
+    throw isDamaged ? new BundleError(error.code, `the bundle ${digest} is damaged`, error) : error;
+  });
+  return { bundle, digest, bytes: got.bytes };
+}
+
+/**
+ * Returns the message of an error from reading the current bundle or routing. If that is missing or damaged, it adds
+ * the fix. A sync cannot restore what belongs to an earlier revision, or to a canary.
+ */
+export function messageWithFix(error: Error): string {
+  const isLost = error instanceof BundleError && ['missing', 'digest-mismatch'].includes(error.code);
+  return isLost ? `${error.message}: run \`postern sync\` to restore it` : error.message;
 }

@@ -129,7 +129,9 @@ export async function fetchRouting(store: BundleStore, id: string): Promise<Flee
   const got = await store.get(key, { maxBytes: MAX_BUNDLE_BYTES });
   if (got.kind !== 'object') throw new BundleError('missing', `${what} is missing`);
 
-  const bytes = await gunzip(got.bytes, MAX_BUNDLE_BYTES);
+  const bytes = await gunzip(got.bytes, MAX_BUNDLE_BYTES).catch((cause: unknown) => {
+    throw new BundleError('digest-mismatch', `${what} is damaged`, cause);
+  });
   if (idOf(bytes) !== id) throw new BundleError('digest-mismatch', `${what} was changed`);
 
   // INVARIANT: a signed document names this digest, so `encode` wrote the bytes.

@@ -139,7 +139,11 @@ async function prepare(fleet: Fleet, plan: Plan, hasChanges: boolean): Promise<P
     (await isSaved(fleet, name, before, document)) &&
     !isExpired(published.channel, fleet.now()) &&
     !(await needsNewSnapshot(fleet, name, before));
-  if (isSettled) return { plan, cluster: before, failure: undefined };
+  if (isSettled) {
+    // The function does not read routings, so the last probe would not show that the store has lost one.
+    await fleet.archive.restoreRoutings((document.routings ?? []).map(({ routing }) => routing));
+    return { plan, cluster: before, failure: undefined };
+  }
 
   const needsPreflight = changes.webhooks.apply.length > 0 || hasNewRanges(plan);
   return prepareFunction(fleet, plan, needsPreflight ? preflight : async () => undefined);

@@ -4,6 +4,7 @@ import { excludedNamespacesOf } from '#compiler/webhook';
 import { memo } from '#engine/values';
 import { type BundleStore, type Cluster, isInEffect, readChannel, StoreError } from '#runtime/bundle';
 import { type Archive, createArchive } from '../bundles/archive.ts';
+import { messageWithFix } from '../bundles/bundles.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, routingOptionsOf } from '../documents/connection.ts';
 import { IN_PARALLEL } from '../fleet.ts';
@@ -45,7 +46,7 @@ export async function readExemptions(
   const readOne = ([name, cluster]: readonly [string, Cluster]): Promise<ClusterExemptions> =>
     exemptionsOf(sources, name, cluster).catch((error: Error) => {
       if (error instanceof StoreError && error.code === 'unavailable') throw error;
-      return { cluster: name, problem: error.message };
+      return { cluster: name, problem: messageWithFix(error) };
     });
 
   const missing = names.length > 0 ? [] : declared.filter((name) => !clusters.has(name) && !unreadable.has(name));

@@ -6,7 +6,7 @@
 import { type Channel, digestFor } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
 import { readAudit } from '../audit/document.ts';
-import { fetchBundle } from '../bundles/bundles.ts';
+import { fetchBundle, messageWithFix } from '../bundles/bundles.ts';
 import { existingChannel, isExpired, iso } from '../documents/channels.ts';
 import { clusterNames, readCluster, relevantChannelNames } from '../documents/clusters.ts';
 import { connectionOf, hasLeft, isAudited } from '../documents/connection.ts';
@@ -42,7 +42,7 @@ export async function verifyStore({
     const { channel } = await existingChannel(store, name);
     if (isExpired(channel, now())) throw new Error(`it expired at ${channel.expires}: publish it again`);
 
-    await checkBundle(channel.digest);
+    await checkBundle(channel.digest).catch(failWithFix);
     if (channel.candidate) await checkBundle(channel.candidate.digest);
     channels.set(name, channel);
     return `revision ${channel.revision}`;
@@ -55,8 +55,9 @@ export async function verifyStore({
     if (!channel) throw new Error(`the channel \`${cluster.channel}\` is missing or cannot be used`);
 
     const pins = await presentPins(archive, channel, name, cluster);
-    for (const { routing, digest } of pins) await Promise.all([archive.routing(routing), checkBundle(digest)]);
     const newest = pins.at(-1);
+    if (newest) await archive.routing(newest.routing).catch(failWithFix);
+    for (const { routing, digest } of pins) await Promise.all([archive.routing(routing), checkBundle(digest)]);
     const pending =
       newest && newest.digest !== digestFor(channel, name) ? `, pending at revision ${newest.revision}` : '';
 
@@ -80,4 +81,8 @@ export async function verifyStore({
   if (checks.length === 0)
     checks.push(rejectedCheck('store', new Error('it has no channel: `postern sync` makes one')));
   return runChecks(checks, progress);
+}
+
+function failWithFix(error: Error): never {
+  throw new Error(messageWithFix(error), { cause: error });
 }
