@@ -18,6 +18,10 @@ export const BEFORE_UPGRADE = { 'emulated-version': '1.35' };
 
 /** A built-in resource outside the core group, and a custom one. Both exist throughout. */
 const SERVED = ['priorityclasses.v1.scheduling.k8s.io', `limits.v1.${GROUP}`];
+const RESOURCE_NAMES = SERVED.map((resource) => resource.replace('.v1.', '.')).join();
+
+/** The harness's users, whose tokens are their names. A starting server never refuses `admin`, who needs no role. */
+const [ADMIN, READER] = ['admin', 'jane'];
 
 const urlOf = (port) => `https://127.0.0.1:${port}`;
 
@@ -59,8 +63,11 @@ export async function upgradeControlPlane(server, relay) {
   const { 'emulated-version': _, ...upgraded } = server.flags;
   const seen = { refusals: 0, falsehoods: [] };
 
-  async function start(node, flags) {
-    const clients = await clientsOf(server, node.port);
+  await server.kubectl(['create', 'clusterrole', 'reader', '--verb=list', `--resource=${RESOURCE_NAMES}`]);
+  await server.kubectl(['create', 'clusterrolebinding', 'reader', '--clusterrole=reader', `--user=${READER}`]);
+
+  async function start(node, flags, user) {
+    const clients = await clientsOf(server, node.port, user);
     await server.start('kube-apiserver', { ...flags, 'secure-port': String(node.port) });
     node.pid = server.processes['kube-apiserver'];
     await untilListening(node.port, true);
@@ -85,25 +92,28 @@ export async function upgradeControlPlane(server, relay) {
     await untilListening(node.port, false);
   }
 
-  await start(second, server.flags);
+  await start(second, server.flags, ADMIN);
   for (const [node, other] of [
     [first, second],
     [second, first],
   ]) {
     await stop(node, other);
-    await start(node, upgraded);
+    await start(node, upgraded, READER);
   }
   await stop(second, first);
   return seen;
 }
 
 /** The clients of a sender and of a command, for the server on this port. */
-async function clientsOf({ certificate }, port) {
+async function clientsOf({ certificate }, port, token) {
   const folder = temporaryFolder('control-plane');
   const KUBECONFIG = join(folder, 'kubeconfig');
   await writeFile(join(folder, 'ca.crt'), certificate);
-  await writeFile(join(folder, 'token'), 'admin');
-  await writeFile(KUBECONFIG, JSON.stringify(kubeconfigOf([['prod', { url: urlOf(port), certificate }]])));
+  await writeFile(join(folder, 'token'), token);
+
+  const kubeconfig = kubeconfigOf([['prod', { url: urlOf(port), certificate }]]);
+  kubeconfig.users[0].user.token = token;
+  await writeFile(KUBECONFIG, JSON.stringify(kubeconfig));
 
   const inPod = { KUBERNETES_SERVICE_HOST: '127.0.0.1', KUBERNETES_SERVICE_PORT: String(port) };
   return [
@@ -112,10 +122,10 @@ async function clientsOf({ certificate }, port) {
   ];
 }
 
-/** A client may fail, but must not say that the cluster lacks a resource. */
+/** A client may fail, but must not say that the cluster lacks a resource, or that its user lacks a right. */
 async function askStartingServer(client, seen) {
   const fail = (error) => {
-    if (hasCode(error, 'not-served')) seen.falsehoods.push(error.message);
+    if (hasCode(error, 'not-served', 'forbidden')) seen.falsehoods.push(error.message);
     else seen.refusals++;
   };
 
