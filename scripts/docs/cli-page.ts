@@ -1,7 +1,7 @@
 /** docs/reference/cli.md, from the tables that give `--help`. */
 import { HIDDEN, loadVerbs, TASKS } from '#apps/cli/commands.ts';
 import { EXIT_CODES, helpOf } from '#apps/cli/help.ts';
-import type { Verb } from '#apps/cli/verb.ts';
+import type { ListedVerb } from '#apps/cli/verb.ts';
 
 export async function cliPage(): Promise<string> {
   const [listed, hidden] = [await loadVerbs(TASKS), await loadVerbs(HIDDEN)];
@@ -20,7 +20,7 @@ export async function cliPage(): Promise<string> {
   ].join('\n');
 }
 
-function tableOf(verbs: readonly Verb[]): readonly string[] {
+function tableOf(verbs: readonly ListedVerb[]): readonly string[] {
   return [
     '| command | what it does |',
     '|---|---|',

@@ -18,7 +18,6 @@ import { defineVerb, type Verb } from './verb.ts';
 
 export const compile: Verb = defineVerb({
   name: 'compile',
-  summary: 'check policies and make a bundle',
   usage: '[flags] [<file|folder|->...]',
   description: [
     'Reads ValidatingAdmissionPolicies, MutatingAdmissionPolicies, their bindings, param objects and',

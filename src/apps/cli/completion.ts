@@ -4,15 +4,14 @@ import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { Flag } from './arguments.ts';
 import { visibleFlags } from './help.ts';
-import { defineVerb, type Verb } from './verb.ts';
+import { defineVerb, type ListedVerb, type Verb } from './verb.ts';
 
 const SHELLS = new Map(Object.entries({ bash, zsh, fish }));
 
 /** `commands` loads those that it completes. */
-export function completion(commands: () => Promise<readonly Verb[]>): Verb {
+export function completion(commands: () => Promise<readonly ListedVerb[]>): Verb {
   return defineVerb({
     name: 'completion',
-    summary: 'print the completion script for bash, zsh or fish',
     usage: 'bash|zsh|fish',
     description: 'The script completes commands, flags, the values that a flag allows, and file names.',
     flags: {},
@@ -39,7 +38,7 @@ function quoted(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
 }
 
-function bash(commands: readonly Verb[]): string {
+function bash(commands: readonly ListedVerb[]): string {
   const cases = commands.flatMap((command) => {
     const flags = Object.entries(visibleFlags(command));
     const values = flags.flatMap(([name, flag]) => {
@@ -62,7 +61,7 @@ complete -o default -F _postern postern
 `;
 }
 
-function zsh(commands: readonly Verb[]): string {
+function zsh(commands: readonly ListedVerb[]): string {
   const specs = ([name, flag]: readonly [string, Flag]): readonly string[] => {
     const { many, value, choices, help } = flag;
     const action = choices ? `(${choices.join(' ')})` : '_files';
@@ -86,7 +85,7 @@ compdef _postern postern
 `;
 }
 
-function fish(commands: readonly Verb[]): string {
+function fish(commands: readonly ListedVerb[]): string {
   const lines = commands.flatMap((command) => [
     `-n __fish_use_subcommand -f -a ${command.name} -d ${quoted(command.summary)}`,
     ...Object.entries(visibleFlags(command)).map(([name, { short, value, choices, help }]) =>

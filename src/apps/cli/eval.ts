@@ -27,7 +27,6 @@ import { VERBOSE_FLAG } from './verbose-flag.ts';
 
 export const evaluate: Verb = defineVerb({
   name: 'eval',
-  summary: 'decide an AdmissionReview',
   usage: '(--bundle <file> | --policies <file|folder>...) [flags] [review.json|-]',
   description: [
     'Reads an AdmissionReview with a request and prints the AdmissionReview with the response. Like the API server, it',

@@ -1,7 +1,7 @@
 /** The text of `--help`. */
 import { COLUMNS, wrap } from '#authoring/output/layout.ts';
 import { type Flag, withFormerNames } from './arguments.ts';
-import type { Verb } from './verb.ts';
+import type { Commands, ListedVerb, Verb } from './verb.ts';
 
 export const EXIT_CODES =
   'Exit codes: 0 ok, 1 policy or test failures, 2 usage or bad input, 3 could not decide, 70 a bug.';
@@ -16,16 +16,12 @@ export function visibleFlags(verb: Pick<Verb, 'flags'>): Readonly<Record<string,
   return Object.fromEntries(Object.entries(flagsOf(verb)).filter(([, { hidden }]) => !hidden));
 }
 
-export function overview(byTitle: Readonly<Record<string, readonly Verb[]>>, showsAll: boolean): string {
-  const width =
-    Math.max(
-      ...Object.values(byTitle)
-        .flat()
-        .map(({ name }) => name.length),
-    ) + 2;
-  const groups = Object.entries(byTitle).flatMap(([title, verbs]) => [
+export function overview(byTitle: Readonly<Record<string, Commands>>, showsAll: boolean): string {
+  const names = Object.values(byTitle).flatMap(Object.keys);
+  const width = Math.max(...names.map((name) => name.length)) + 2;
+  const groups = Object.entries(byTitle).flatMap(([title, commands]) => [
     `${title}:`,
-    ...verbs.map(({ name, summary }) => `  ${name.padEnd(width)}${summary}`),
+    ...Object.entries(commands).map(([name, { summary }]) => `  ${name.padEnd(width)}${summary}`),
     '',
   ]);
   return [
@@ -43,7 +39,7 @@ export function overview(byTitle: Readonly<Record<string, readonly Verb[]>>, sho
 }
 
 /** With `showsAll`, it has the hidden flags and the former names too. */
-export function helpOf(verb: Verb, showsAll: boolean): string {
+export function helpOf(verb: ListedVerb, showsAll: boolean): string {
   const { name, usage, summary, description, examples } = verb;
   return [
     `postern ${name}: ${summary}`,

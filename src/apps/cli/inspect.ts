@@ -15,7 +15,6 @@ import { defineVerb, type Verb } from './verb.ts';
 
 export const inspect: Verb = defineVerb({
   name: 'inspect',
-  summary: 'show the policies of a bundle and the facts that they need',
   usage: '[flags] <bundle> | --channel <name>',
   description: 'Prints the policies of a bundle with their bindings, and which facts of a cluster they need.',
   flags: {

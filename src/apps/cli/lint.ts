@@ -25,7 +25,6 @@ import { defineVerb, type Verb } from './verb.ts';
 
 export const lint: Verb = defineVerb({
   name: 'lint',
-  summary: 'find mistakes in policies and webhook configurations',
   usage: '[flags] [<file|folder|->...]',
   description: [
     'Reports what the API server would refuse, with its own texts, and what it accepts but does not do what you want: fields',

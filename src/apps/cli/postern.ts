@@ -9,7 +9,7 @@ import { withoutControls } from '#authoring/output/escape.ts';
 import { InputError } from '#engine/diagnostics';
 import { RELEASE } from '#runtime/serve/release.ts';
 import { didYouMean, readArguments } from './arguments.ts';
-import { ALL, COMMANDS, loadVerbs, TASKS } from './commands.ts';
+import { ALL, COMMANDS, loadVerb, TASKS } from './commands.ts';
 import { exitCodeOf } from './exit-code.ts';
 import { flagsOf, helpOf, overview } from './help.ts';
 import { withTerms } from './help-terms.ts';
@@ -25,7 +25,7 @@ export async function postern(args: readonly string[], io: Io): Promise<ExitCode
 
 async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode> {
   if (name === undefined) {
-    io.err(await overviewText(false));
+    io.err(overview(TASKS, false));
     return 2;
   }
   if (['version', '--version', '-V'].includes(name)) {
@@ -36,14 +36,16 @@ async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode
   const showsAll = isHelp && rest.some((word) => ALL_WORDS.includes(word));
   const asked = name === 'help' ? rest.find((word) => !ALL_WORDS.includes(word)) : undefined;
   if (isHelp && asked === undefined) {
-    io.out(await overviewText(showsAll));
+    io.out(overview(showsAll ? ALL : TASKS, showsAll));
     return 0;
   }
-  const verb = await COMMANDS.get(asked ?? name)?.();
-  if (!verb) {
+  const command = COMMANDS.get(asked ?? name);
+  if (!command) {
     const hint = didYouMean(asked ?? name, [...COMMANDS.keys()]) ?? 'see `postern --help`';
     throw new InputError(`unknown command \`${asked ?? name}\`; ${hint}`);
   }
+
+  const verb = await loadVerb(command);
   const parsed = isHelp ? undefined : readArguments(rest, flagsOf(verb), (text) => io.err(`warning: ${text}\n`));
   if (!parsed || parsed.given('help')) {
     io.out(withTerms(helpOf(verb, showsAll)));
@@ -55,11 +57,4 @@ async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode
   if (code !== 0 && context !== undefined)
     await (await import('./context-hint.ts')).printContextHint(context, parsed.text('project'), io);
   return code;
-}
-
-async function overviewText(showsAll: boolean): Promise<string> {
-  const groups = Object.entries(showsAll ? ALL : TASKS).map(
-    async ([title, commands]) => [title, await loadVerbs({ commands })] as const,
-  );
-  return overview(Object.fromEntries(await Promise.all(groups)), showsAll);
 }

@@ -27,7 +27,6 @@ import { defineVerb, type Verb } from './verb.ts';
 
 export const test: Verb = defineVerb({
   name: 'test',
-  summary: 'run the tests of policies',
   usage: '[flags] [<tests.yaml|folder>...]',
   description: [
     'Runs each tests.yaml at the paths against the policies in its folder. A test has an object, an operation and the',

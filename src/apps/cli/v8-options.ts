@@ -8,8 +8,8 @@ import { setFlagsFromString } from 'node:v8';
 const SMALL_HEAP = ['--heap-growing-percent=20', '--semi-space-growth-factor=1'];
 
 /**
- * A sync runs thousands of functions for a few seconds. By default, V8's optimizer and its parallel collector then take about two fifths
- * of the CPU time, and the sync ends no sooner for it.
+ * Such a command runs thousands of functions for a few seconds. By default, V8's optimizer and its parallel collector then take about two fifths
+ * of the CPU time, and the command ends no sooner for it.
  */
 const SHORT_RUN = [
   '--no-turbo-inlining',
@@ -24,6 +24,9 @@ const SHORT_RUN = [
 const OPTIONS: ReadonlyMap<string, readonly string[]> = new Map([
   ['facts', SMALL_HEAP],
   ['sync', SHORT_RUN],
+  ['lint', SHORT_RUN],
+  ['check', SHORT_RUN],
+  ['test', SHORT_RUN],
 ]);
 
 /** This changes the whole process, so only `main.ts` calls it. */

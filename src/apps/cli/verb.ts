@@ -5,7 +5,6 @@ import type { Arguments, Flag } from './arguments.ts';
 
 export interface Verb<Name extends string = string> {
   readonly name: string;
-  readonly summary: string;
   /** What follows the verb. */
   readonly usage: string;
   /** A paragraph. */
@@ -15,6 +14,20 @@ export interface Verb<Name extends string = string> {
   readonly usualFlags?: readonly NoInfer<Name>[];
   readonly examples: readonly (readonly [command: string, what: string])[];
   run(args: Arguments<NoInfer<Name>>, io: Io): Promise<ExitCode>;
+}
+
+/** A row of the table in commands.ts. */
+export interface Command {
+  /** Its line in `postern --help`. It stands here, so that the list needs the code of no command. */
+  readonly summary: string;
+  load(): Promise<Verb>;
+}
+
+export type Commands = Readonly<Record<string, Command>>;
+
+/** A command with its summary from commands.ts. */
+export interface ListedVerb extends Verb {
+  readonly summary: string;
 }
 
 /** Declares a command. Its `run` can read only the flags of its table. */

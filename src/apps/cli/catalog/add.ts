@@ -20,7 +20,6 @@ import { defineVerb, type Verb } from '../verb.ts';
 
 export const add: Verb = defineVerb({
   name: 'add',
-  summary: 'copy policies that ship with postern into your repository',
   usage: '[flags] <policy>... | --standard <name> | --update',
   description: [
     'Copies the folder of each policy: the policy, its bindings, its settings and its tests. They are yours from then on.',

@@ -10,7 +10,6 @@ import { reportStandard } from './standard-report.ts';
 
 export const catalog: Verb = defineVerb({
   name: 'catalog',
-  summary: 'list the policies that ship with postern',
   usage: '[flags] [word]...',
   description: [
     'Lists the policies by category, with what each one wants. With words, only those policies whose name, category,',

@@ -36,7 +36,6 @@ import { TARGET_FLAGS, targetOptions } from './targets.ts';
 
 export const check: Verb = defineVerb({
   name: 'check',
-  summary: 'say which of your objects the policies would deny or warn about',
   usage: '[flags] <file|folder|->... | --context <name> | --all',
   description: [
     'Judges objects as if somebody created them now: manifests in files, the output of Helm or kustomize, or everything in a',

@@ -13,7 +13,6 @@ import { isPublished, TARGET_FLAGS, targetOptions } from './targets.ts';
 
 export const diff: Verb = defineVerb({
   name: 'diff',
-  summary: 'say which objects change when policies change',
   usage: '[flags] <old> <new> --over <file|folder|->... | --context <name>',
   description: [
     'Judges the same objects by two sets of policies, and shows those with another result. A set is a file or folder of',

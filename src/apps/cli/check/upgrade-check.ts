@@ -21,7 +21,6 @@ const WITH_DATA = `there is data for ${KNOWN_VERSIONS.join(', ')}`;
 
 export const upgradeCheck: Verb = defineVerb({
   name: 'upgrade-check',
-  summary: 'say which policies decide otherwise in a newer Kubernetes',
   usage: '[flags] [<policies> [<manifest|folder|->...]]',
   description: [
     'Finds expressions that a newer API server refuses or evaluates otherwise, and says what to write so that both versions',

@@ -9,7 +9,6 @@ import { defineVerb, type Verb } from '../verb.ts';
 
 export const clusters: Verb = defineVerb({
   name: 'clusters',
-  summary: 'list the connected clusters and how they are connected',
   usage: '[flags]',
   description: 'Lists the clusters of the store. `postern status -o wide` has the same, and their state.',
   flags: {

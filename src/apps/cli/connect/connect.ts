@@ -10,7 +10,6 @@ import { writeFiles } from './write-files.ts';
 
 export const connect: Verb = defineVerb({
   name: 'connect',
-  summary: 'let a cluster use the function, and write its webhook configurations',
   usage: '[flags] <cluster>',
   description: [
     'Registers a cluster of your kubeconfig: it signs a document with the digest of a new token and the channel, sends the',

@@ -11,7 +11,6 @@ import { CONTEXT_FLAG } from './flags.ts';
 
 export const disconnect: Verb = defineVerb({
   name: 'disconnect',
-  summary: 'end the use of the function by a cluster',
   usage: '[flags] <cluster>',
   description: [
     'Ends the token of the cluster, but not while it has webhook configurations for postern: without the function they could',

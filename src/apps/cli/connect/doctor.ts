@@ -15,7 +15,6 @@ import { policyUpdates } from './policy-updates.ts';
 
 export const doctor: Verb = defineVerb({
   name: 'doctor',
-  summary: 'prove that clusters enforce their policies, or say why not',
   usage: '[flags] [<cluster>]',
   description: [
     'Checks address, certificate, clock and latency of the function from this machine. Then it probes: a server-side dry run',

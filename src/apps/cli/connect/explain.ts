@@ -14,7 +14,6 @@ import { defineVerb, type Verb } from '../verb.ts';
 
 export const webhooks: Verb = defineVerb({
   name: 'webhooks',
-  summary: 'explain which webhooks the API server calls for a request',
   usage: 'explain [flags] <object.yaml|review.json|->',
   description: [
     'Reads an object, or an AdmissionReview, and goes through the webhooks of a cluster, or those in files, whoever installed',

@@ -13,7 +13,6 @@ import { CONTEXT_FLAG } from './flags.ts';
 
 export const facts: Verb = defineVerb({
   name: 'facts',
-  summary: 'send what policies must know about a cluster: push once, or watch',
   usage: 'push|watch [flags] <cluster>',
   description: [
     'Most policies need nothing but the request. For the others, this sends the labels of namespaces, param objects,',

@@ -24,7 +24,6 @@ import { clusterName } from './cluster-name.ts';
 
 export const joinFleet: Verb = defineVerb({
   name: 'join',
-  summary: 'add a cluster to the fleet',
   usage: '[flags] <cluster>',
   description: [
     'Makes a token and a key in the cluster, and writes their public halves into its file in the project. Commit that file: the',

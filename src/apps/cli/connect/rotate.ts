@@ -10,7 +10,6 @@ import { writeFiles } from './write-files.ts';
 
 export const rotate: Verb = defineVerb({
   name: 'rotate',
-  summary: 'give a cluster a new token',
   usage: '[flags] <cluster>',
   description: [
     'The first time it makes a new token and writes the webhook configurations with it. Both tokens are valid until you have',

@@ -4,7 +4,6 @@ import { defineVerb, type Verb } from '../verb.ts';
 
 export const lsp: Verb = defineVerb({
   name: 'lsp',
-  summary: 'help in editors: errors while you type, types, completion',
   usage: '',
   description: [
     'A language server for the expressions in policies. An editor starts it and talks to it over standard input and output.',

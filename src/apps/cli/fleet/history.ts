@@ -11,7 +11,6 @@ import { defineVerb, type Verb } from '../verb.ts';
 
 export const history: Verb = defineVerb({
   name: 'history',
-  summary: 'list the revisions of a channel',
   usage: '[flags] [<channel>]',
   description: [
     'Lists the last revisions of a channel, the newest first, with the policies that each added (+), changed (~) or removed (-).',

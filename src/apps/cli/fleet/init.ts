@@ -20,7 +20,6 @@ const NOT_FOR_UPGRADES = [
 
 export const init: Verb = defineVerb({
   name: 'init',
-  summary: 'make the folder of a fleet: policies, keys, the function, a CI workflow, a Git hook',
   usage: '[flags] <folder>',
   description: [
     'The store decides where the function runs. Without --store, bundles are in a folder and `postern serve` answers the',

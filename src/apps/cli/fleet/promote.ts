@@ -8,7 +8,6 @@ import { ALLOW_UNDECIDED, MOVE_FLAGS, runMove } from './run-move.ts';
 
 export const promote: Verb = defineVerb({
   name: 'promote',
-  summary: 'give a channel the bundle of another one, or its own candidate',
   usage: '[flags] <from> <to> | <channel>',
   description: [
     'With two channels, the second one gets the bundle of the first one: the very bytes that were tried there. With one',

@@ -15,7 +15,6 @@ import { ALLOW_UNDECIDED, MOVE_FLAGS, runMove } from './run-move.ts';
 
 export const publish: Verb = defineVerb({
   name: 'publish',
-  summary: 'compile, test and upload policies, and move a channel to them',
   usage: '[flags] [<file|folder>...]',
   description: [
     'The first half of `postern sync`: it changes no cluster.',

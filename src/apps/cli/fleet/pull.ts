@@ -10,7 +10,6 @@ import { defineVerb, type Verb } from '../verb.ts';
 
 export const pull: Verb = defineVerb({
   name: 'pull',
-  summary: 'save the bundle of a channel in a file',
   usage: '[flags] [<channel>] --out <file>',
   description:
     'Reads the bundle of a channel, checks it, and saves it. `inspect`, `eval` and `serve` take such a file.',

@@ -12,7 +12,6 @@ import { defineVerb, type Verb } from '../verb.ts';
 
 export const reserve: Verb = defineVerb({
   name: 'reserve',
-  summary: 'give a function the present policies, for a start while the store fails',
   usage: '[flags] <folder of the function>',
   description: [
     'Reads what all clusters run, as a function reads it, and writes it into `reserve.mjs` of a Worker, a Lambda function or a Node server.',

@@ -9,7 +9,6 @@ import { MOVE_FLAGS, runMove } from './run-move.ts';
 
 export const rollback: Verb = defineVerb({
   name: 'rollback',
-  summary: 'move a channel back to an earlier revision',
   usage: '[flags] [<channel>]',
   description: [
     'Cancels the candidate of the channel, if it has one. Otherwise it restores the policies and the labels of clusters',

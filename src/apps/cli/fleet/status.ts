@@ -16,7 +16,6 @@ import { defineVerb, type Verb } from '../verb.ts';
 
 export const status: Verb = defineVerb({
   name: 'status',
-  summary: 'show what each cluster enforces',
   usage: '[flags]',
   description: [
     'Lists the channels and probes each cluster through its API server. A cluster is enforcing a revision, pending, failing, or',

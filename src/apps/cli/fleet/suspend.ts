@@ -38,7 +38,6 @@ const UNDONE_BY_APPLY =
 
 export const suspend: Verb = defineVerb({
   name: 'suspend',
-  summary: 'in an emergency: stop one policy, or all, from blocking requests',
   usage: '[flags] <cluster>... | --selector <labels> | --all',
   description: [
     'With --policy, it stops that policy alone, for a time. That needs the store and the signing key, and no cluster.',

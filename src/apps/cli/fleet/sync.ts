@@ -26,7 +26,6 @@ const SHADOW_WAIT_MS = 5 * 60_000;
 
 export const sync: Verb = defineVerb({
   name: 'sync',
-  summary: 'make the fleet match the repository: publish, apply, probe',
   usage: '[flags]',
   description: [
     'Compiles, tests and publishes the policies. Then, for each cluster of postern.yaml and in parallel, it applies and prunes the',

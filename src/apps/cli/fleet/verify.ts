@@ -8,7 +8,6 @@ import { defineVerb, type Verb } from '../verb.ts';
 
 export const verify: Verb = defineVerb({
   name: 'verify',
-  summary: 'check everything in the store: signatures, bundles, clusters, facts, audits',
   usage: '[flags]',
   description: [
     'Reads all channels with their bundles, and all clusters with their facts, as the function reads them. It checks the',

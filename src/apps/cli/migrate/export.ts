@@ -17,7 +17,6 @@ import { defineVerb, type Verb } from '../verb.ts';
 
 export const exportPolicies: Verb = defineVerb({
   name: 'export',
-  summary: 'write the policies for clusters that evaluate them themselves',
   usage: '[flags] [<policies>|<bundle>|channel:<name>]',
   description: [
     'Writes the policies, bindings and params as manifests for kubectl, and leaves out what an API server of that version',

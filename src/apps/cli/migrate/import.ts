@@ -21,7 +21,6 @@ const TIMEOUT_COMMENT = 'As long as Kyverno waited for registries. `postern impo
 
 export const importPolicies: Verb = defineVerb({
   name: 'import',
-  summary: 'take over the policies of Kyverno, Gatekeeper or the API server',
   usage: '[flags] <file|folder|->... | --context <name> | --all',
   description: [
     'Translates the policies of Kyverno, and the constraints (Rego or CEL) and mutators of Gatekeeper, with their exemptions and tests.',

@@ -19,7 +19,6 @@ import { objectPresence, violationRequest } from './violation-request.ts';
 
 export const openConsole: Verb = defineVerb({
   name: 'console',
-  summary: 'look after your fleet in the browser',
   usage: '[flags]',
   description: [
     'Opens a page that says whether the fleet is well and what to do next, with the policies of each cluster, who is exempt from them, the history of channels, and the violations of requests and of stored workloads. You can sync,',

@@ -15,7 +15,6 @@ import { showPage } from './show-page.ts';
 
 export const playground: Verb = defineVerb({
   name: 'playground',
-  summary: 'try policies in the browser',
   usage: '[flags] [file|folder]...',
   description: [
     'Opens a page with your policies, a request, and the answer to it: the verdict, the value of each expression, and why a',

@@ -20,7 +20,6 @@ const WEEK_MS = 7 * 86_400_000;
 
 export const report: Verb = defineVerb({
   name: 'report',
-  summary: 'sum up what the policies objected to in your clusters',
   usage: '[flags]',
   description: [
     'Counts what was denied, warned about, audited or could not be decided: by policy, namespace, cluster and day. It names',

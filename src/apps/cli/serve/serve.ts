@@ -35,7 +35,6 @@ const FLAGS = {
 
 export const serve: Verb = defineVerb({
   name: 'serve',
-  summary: 'answer AdmissionReviews over HTTPS',
   usage: '[flags]',
   description: [
     'In a project it serves the clusters of its store, with the certificate and at the address of postern.yaml. With',

@@ -18,7 +18,6 @@ const WEEK_MS = 7 * 86_400_000;
 
 export const why: Verb = defineVerb({
   name: 'why',
-  summary: 'say why a workload was denied, warned about or changed',
   usage: '[flags] <kind>/<name>',
   description: [
     'Prints what the function has recorded about an object and its Pods, the newest first: each denial, warning, patch and',
