@@ -4,10 +4,10 @@
  */
 
 import type { Io } from '#authoring/output';
-import { type ClusterClient, getObjects, hasCode, kubectlClient, type ServedResource } from '#cluster-client';
+import { type ClusterClient, hasCode, kubectlClient, type Query, type ServedResource } from '#cluster-client';
 import { type Manifest, manifestOf } from '#compiler/manifest';
 import { groupResourceText, parseApiVersion } from '#engine/kubernetes';
-import { groupsOf, type JsonObject, objectAt, stringAt } from '#engine/values';
+import { groupsOf, type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/values';
 import { IGNORE_LABEL } from './gatekeeper/match.ts';
 import { isSettings } from './kyverno/settings.ts';
 import { ENGINE_GROUP, NO_POLICY } from './translate.ts';
@@ -19,12 +19,10 @@ type Lister = Pick<ClusterClient, 'list'>;
  * kind cannot be listed: an incomplete list must not say that the old engine can go.
  */
 export async function readCluster(io: Io, context: string, withPolicies: boolean): Promise<readonly Manifest[]> {
-  const definitions = await getObjects(io, context, 'customresourcedefinitions');
+  const client = kubectlClient(io, context);
+  const definitions = await client.list({ resource: 'customresourcedefinitions' });
   const policies = withPolicies
-    ? [
-        ...(await engineObjects(kubectlClient(io, context), definedResources(definitions))),
-        ...(await nativeObjects(io, context)),
-      ]
+    ? [...(await engineObjects(client, definedResources(definitions))), ...(await nativeObjects(client))]
     : [];
   return manifestsOf([...definitions, ...policies], context);
 }
@@ -95,18 +93,18 @@ async function withSettings(
 }
 
 /** Reads the native policies, their bindings, and the objects among which those choose params. Secrets are not read. */
-async function nativeObjects(io: Io, context: string): Promise<readonly JsonObject[]> {
-  const ifServed = (resource: string, ...flags: readonly string[]): Promise<readonly JsonObject[]> =>
-    getObjects(io, context, resource, ...flags).catch((error: unknown) => {
+async function nativeObjects(client: Lister): Promise<readonly JsonObject[]> {
+  const ifServed = (query: Query): Promise<readonly JsonObject[]> =>
+    client.list(query).catch((error: unknown) => {
       if (hasCode(error, 'not-served')) return [];
       throw error;
     });
 
   const objects: JsonObject[] = [];
   for (const phase of ['validating', 'mutating'])
-    objects.push(...(await ifServed(`${phase}admissionpolicies,${phase}admissionpolicybindings`)));
+    objects.push(...(await ifServed({ resource: `${phase}admissionpolicies,${phase}admissionpolicybindings` })));
 
-  // For each binding with params: the resource and the namespace to list, as arguments of kubectl.
+  // For each binding with params: the resource and the namespace to list.
   const places = objects.flatMap((binding) => {
     const isItsPolicy = (policy: JsonObject): boolean =>
       `${stringAt(policy, 'kind')}Binding` === stringAt(binding, 'kind') &&
@@ -116,10 +114,10 @@ async function nativeObjects(io: Io, context: string): Promise<readonly JsonObje
 
     const { group = '', version = '' } = parseApiVersion(stringAt(paramKind, 'apiVersion')) ?? {};
     const resource = `${stringAt(paramKind, 'kind')}.${version}.${group}`;
-    return [[resource, `--namespace=${stringAt(binding, 'spec', 'paramRef', 'namespace') || 'default'}`] as const];
+    return { resource, namespace: stringAt(binding, 'spec', 'paramRef', 'namespace') || 'default' };
   });
 
-  for (const [place] of groupsOf(places, String)) objects.push(...(await ifServed(...place)));
+  for (const [place] of groupsOf(places, stringifyJson)) objects.push(...(await ifServed(place)));
   return objects;
 }
 

@@ -6,7 +6,7 @@
  * guard.
  */
 
-import { parseDocument, visit } from 'yaml';
+import { readYaml } from '#compiler/manifest';
 import { unescapeToken } from '#engine/jsonpatch';
 import { isList, isObject, type Json } from '#engine/values';
 import { Input, refuse } from '../../input.ts';
@@ -97,21 +97,19 @@ function dependsOn({ op, path }: Edit, earlier: readonly Edit[]): boolean {
  */
 const QUOTED = '\u0000';
 
-/** Parses a patch whose variables are placeholders. A date stays a string, and an alias is refused. */
+/** Parses a patch whose variables are placeholders, and marks those in quotes. */
 function parsePatch(text: string): Json {
-  const document = parseDocument(text, { version: '1.1' });
-  if (document.errors[0]) refuse(`the patch is not YAML: ${document.errors[0].message.split('\n')[0]}`);
+  const { documents, diagnostics } = readYaml({ name: '', text });
+  if (diagnostics[0]) refuse(`the patch is not YAML: ${diagnostics[0].message}`);
 
-  visit(document, {
-    Alias: () => refuse('an alias in a patch has no translation'),
-    Scalar: (key, scalar) => {
-      if (scalar.value instanceof Date) scalar.value = scalar.source;
-      if (key !== 'key' && scalar.type !== 'PLAIN' && /^__\w+__$/.test(String(scalar.value)))
-        scalar.value = QUOTED + scalar.value;
-    },
-  });
-
-  return document.toJS() as Json;
+  // Each placeholder occurs once. It is a string if a quote or the header of a block scalar comes before it.
+  const isQuoted = (placeholder: string): boolean => new RegExp(`(?:["']|[|>]-\\s+)${placeholder}`).test(text);
+  const mark = (json: Json): Json => {
+    if (isList(json)) return json.map(mark);
+    if (isObject(json)) return Object.fromEntries(Object.entries(json).map(([key, item]) => [key, mark(item)]));
+    return typeof json === 'string' && /^__\w+__$/.test(json) && isQuoted(json) ? QUOTED + json : json;
+  };
+  return mark(documents[0]?.value ?? null);
 }
 
 /** Builds the value of an operation, with its placeholders filled. */

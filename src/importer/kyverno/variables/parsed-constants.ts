@@ -2,7 +2,7 @@
  * Parses constant YAML and JSON during the import. CEL cannot parse either, so where Kyverno parses a constant, the
  * policy gets the value.
  */
-import { parseDocument } from 'yaml';
+import { readYaml } from '#compiler/manifest';
 import { parse } from '#engine/cel';
 import { Double, isList, isObject, type Json, objectAt, objectsAt, stringAt } from '#engine/values';
 import { refuse } from '../../input.ts';
@@ -10,19 +10,11 @@ import { call, literal } from '../../ir/expr.ts';
 import { printCel } from '../../ir/print.ts';
 import { DYN } from '../../ir/types.ts';
 
-/** Parses a text as sigs.k8s.io/yaml does: as YAML 1.1, of which JSON is a part. Throws `Unsupported`. */
+/** Parses YAML or JSON as sigs.k8s.io/yaml does, for kubectl and for Kyverno. Throws `Unsupported`. */
 export function parsedConstant(text: string): Json {
-  const document = parseDocument(text, { version: '1.1', customTags: (tags) => tags.filter(isOfJson) });
-  const [error] = document.errors;
-  return error ? refuse(`a constant cannot be parsed: ${error.message.split('\n')[0]}`) : (document.toJS() ?? null);
-}
-
-/**
- * Whether to keep a tag of the YAML schema. Without the others, a date stays a string, and `1:30` is not a number of
- * base 60.
- */
-function isOfJson(tag: string | { readonly tag: string; readonly format?: string | undefined }): boolean {
-  return typeof tag === 'string' || (tag.format !== 'TIME' && !/timestamp|binary|omap|pairs|set$/.test(tag.tag));
+  const { documents, diagnostics } = readYaml({ name: '', text });
+  const [fault] = diagnostics;
+  return fault ? refuse(`a constant cannot be parsed: ${fault.message}`) : (documents[0]?.value ?? null);
 }
 
 const STRING = /[rR]?(?:"""[\s\S]*?"""|'''[\s\S]*?'''|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')/.source;
