@@ -8,7 +8,7 @@
 
 import { isList, isObject, type Json, stringifyJson } from '#engine/values';
 import { type Input, refuse } from '../../input.ts';
-import { EMPTY, isClosed, listOf, mapOf, same, select, TRUE } from '../../ir/expr.ts';
+import { EMPTY, isClosed, listOf, mapOf, mentions, same, select, TRUE } from '../../ir/expr.ts';
 import { and, compare, concat, not } from '../../ir/logic.ts';
 import { some } from '../../ir/loops.ts';
 import {
@@ -29,6 +29,7 @@ import { fieldOf, known, orElse, satisfies } from '../../ir/value.ts';
 import { anchorOf, hasAnchor, matched, patternOutcome } from '../validate/pattern.ts';
 import type { Scope } from '../variables/scope.ts';
 import { substituted, valueIn } from '../variables/variables.ts';
+import { type MergedItem, movesToFront } from './item-order.ts';
 import { type ListMerge, listMergeOf, type MergeKeys } from './merge-keys.ts';
 
 /** Returns the steps that merge a patch into `root`, which is the object or its Pod template. */
@@ -187,12 +188,29 @@ function mergedItemSteps(items: readonly Input[], keys: MergeKeys, list: Target,
 
   const keyed = plain.map((item) => keyedSteps(item, keys, list, scope));
   // New items go to the front, after the updates that rely on the old indexes.
-  const insertions = keyed.flatMap(({ insertion }) => insertion ?? []).toReversed();
+  const placed = keyed.flatMap(({ placement }) => placement ?? []).toReversed();
+  const field = String(plain[0]?.path.at(-2));
+  const isOrdered = placed.length > 1 && dependOnOrder(plain, field, list, scope);
+  if (!isOrdered && placed.length > 0 && /^(env|initContainers)$/.test(field))
+    scope.note(`an item that is already in \`${field}\` keeps its position; Kyverno moves it to the front`);
+
+  const insertions = isOrdered ? movesToFront(placed, list) : placed.map(({ insertion }) => insertion);
   return [
     ...anchored.flatMap((item) => anchoredSteps(item, list, scope)),
     ...keyed.flatMap(({ updates }) => updates),
     ...(insertions.length > 0 ? [ensure(list, []), ...insertions] : []),
   ];
+}
+
+/**
+ * Whether the items of a patch must keep their order: init containers run in it, and a variable can refer only to
+ * earlier ones, as `$(NODE_IP)` does. It is false if several turns of a `foreach` patch one list, and shift its indexes.
+ */
+function dependOnOrder(items: readonly Input[], field: string, list: Target, scope: Scope): boolean {
+  if (scope.loops.some(({ index }) => !mentions(list.pointer, index))) return false;
+  return (
+    field === 'initContainers' || (field === 'env' && items.some(({ value }) => stringifyJson(value).includes('$(')))
+  );
 }
 
 /** Whether two items write into the same map or list. Both would create it, and the second would empty it again. */
@@ -251,7 +269,7 @@ function keyedSteps(
   [field = '', secondMergeKey]: MergeKeys,
   list: Target,
   scope: Scope,
-): { readonly updates: readonly Step[]; readonly insertion?: Step } {
+): { readonly updates: readonly Step[]; readonly placement?: MergedItem } {
   const keyAt = (name: string): Input => (name === '' ? patch : patch.at(name));
   if (!keyAt(field).isGiven) patch.refuse(`an item of this list needs \`${field}\``);
 
@@ -268,15 +286,11 @@ function keyedSteps(
   const hasKey = (item: Value, name: string): Expr =>
     satisfies(name === '' ? item : fieldOf(item, name), (key) => compare(key, '==', valueIn(keyAt(name), scope).expr));
   const hasKeys = (item: Value): Expr => and(...keys.map((name) => hasKey(item, name)));
-  if (/^(env|initContainers)$/.test(String(patch.path.at(-2))))
-    scope.note(`an item that is already in \`${patch.path.at(-2)}\` keeps its position; Kyverno moves it to the front`);
 
   const isNew = not(some(orElse(list, EMPTY), (item) => hasKeys(known(item))));
-  return {
-    updates: lacksSecondKey ? [] : forItems(list, hasKeys, steps),
-    insertion: {
-      ...patchStep('add', concat(list.pointer, '/0'), freshValue(patch, scope), isNew),
-      shifts: isClosed(list.pointer),
-    },
+  const insertion = {
+    ...patchStep('add', concat(list.pointer, '/0'), freshValue(patch, scope), isNew),
+    shifts: isClosed(list.pointer),
   };
+  return { updates: lacksSecondKey ? [] : forItems(list, hasKeys, steps), placement: { insertion, hasKeys } };
 }
