@@ -8,7 +8,7 @@ import type { JsonObject } from '#engine/values';
 import { attempt, type Input, type Note, refuse, type Unsupported } from './input.ts';
 import { unique } from './kinds.ts';
 import type { Settings } from './kyverno/settings.ts';
-import { type Draft, isCostly, type NativePolicy, nativePolicy } from './native.ts';
+import { type Difference, type Draft, isCostly, type NativePolicy, nativePolicy } from './native.ts';
 
 export interface Entry {
   /** The document, or for a rule of Kyverno that rule in its document. */
@@ -19,6 +19,8 @@ export interface Entry {
   readonly notes: readonly string[];
   /** By policy: the oldest minor version whose API server runs it. One that needs the function has none. */
   readonly kubernetes?: ReadonlyMap<string, number>;
+  /** How its policies can answer otherwise than the original. The notes have these texts too. */
+  readonly differences?: readonly Difference[];
   /** Why it must stay with the old engine. */
   readonly refusal?: Unsupported;
 }
@@ -82,8 +84,9 @@ export function entryOf(source: Input, translate: (note: Note) => readonly Draft
     () => {
       const drafts = source.within(() => translate((text) => notes.push(text)));
       const policies = source.within(() => drafts.map(nativePolicy));
-      notes.push(...drafts.flatMap(endingNotes));
-      return { source, policies, notes: unique(drafts.some(isCostly) ? [...notes, COST_NOTE] : notes) };
+      const differences = drafts.flatMap((draft) => draft.differences ?? []);
+      notes.push(...drafts.flatMap(endingNotes), ...differences.map(({ text }) => text));
+      return { source, policies, differences, notes: unique(drafts.some(isCostly) ? [...notes, COST_NOTE] : notes) };
     },
     (refusal) => ({ source, policies: [], notes: [], refusal }),
   );

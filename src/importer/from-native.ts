@@ -3,7 +3,7 @@
  * and without what the API server and deployment tools have added.
  */
 import { labelsOf, POLICY_GROUP, parseSelector, selectorMatches } from '#engine/kubernetes';
-import { isList, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
+import { isList, type JsonObject, objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
 import { type Entry, groupKind, leftOut } from './entry.ts';
 import type { Input, Note } from './input.ts';
 import { unique } from './kinds.ts';
@@ -57,7 +57,7 @@ export function fromNativePolicy(source: Input, documents: readonly Input[]): re
     policy: inV1(object),
     bindings: bindings.map(inV1),
     attestors: [],
-    params: unique(params).map(asWritten),
+    params: unique(params).map((param) => copyParam(param, objects)),
   };
 
   return [{ source, policies: [policy], notes: unique(notes) }];
@@ -119,4 +119,24 @@ function asWritten(object: JsonObject): JsonObject {
   const annotations = keptAnnotations.length > 0 ? Object.fromEntries(keptAnnotations) : undefined;
   const { status: _, ...withoutStatus } = object;
   return { ...withoutStatus, metadata: compact({ name, namespace, labels, annotations }) };
+}
+
+/**
+ * Copies a param as `asWritten` does, but keeps each part that a policy for its kind may read, such as `status` or
+ * `metadata.uid`. All policies count, because those that share a param must get the same copy.
+ */
+function copyParam(param: JsonObject, objects: readonly JsonObject[]): JsonObject {
+  const readers = objects.filter((policy) => stringAt(policy, 'spec', 'paramKind', 'kind') === stringAt(param, 'kind'));
+  const code = stringifyJson(readers.map((policy) => objectAt(policy, 'spec') ?? {}));
+  const namedIn = (fields: JsonObject = {}): JsonObject =>
+    Object.fromEntries(Object.entries(fields).filter(([name]) => code.includes(name)));
+
+  const written = asWritten(param);
+  const annotations = {
+    ...objectAt(written, 'metadata', 'annotations'),
+    ...namedIn(objectAt(param, 'metadata', 'annotations')),
+  };
+  const metadata = { ...objectAt(written, 'metadata'), ...namedIn(objectAt(param, 'metadata')) };
+  const hasAnnotations = 'annotations' in metadata;
+  return { ...written, ...namedIn(param), metadata: hasAnnotations ? { ...metadata, annotations } : metadata };
 }

@@ -6,9 +6,9 @@
  * conditions cannot read variables, so there such parts are written in place.
  */
 
-import { exceptionOfCondition, exceptionVariableName, FURTHER_EXCEPTIONS } from '#compiler/compile';
+import { exceptionOfCondition, exceptionVariableName, FURTHER_EXCEPTIONS, withScopeComment } from '#compiler/compile';
 import { NAMESPACE_NAME, POLICY_GROUP } from '#engine/kubernetes';
-import { isList, type Json, type JsonObject, stringAt } from '#engine/values';
+import { isList, type Json, type JsonObject, stringAt, stringsAt } from '#engine/values';
 import { withLookUpsByValue } from './ir/by-value.ts';
 import { exceedsCostLimit } from './ir/cost.ts';
 import { EMPTY, identifier, literal, mapOf, named, node, typed } from './ir/expr.ts';
@@ -28,6 +28,8 @@ export interface Condition {
   readonly expression: Expr;
   /** Set if it stands for an exception that ends. It then becomes an Exception, and no match condition. */
   readonly ending?: Ending | undefined;
+  /** Set if it stands for a PolicyException: what that exempts, in its own words. */
+  readonly scope?: readonly string[];
 }
 
 /** A validation. */
@@ -66,6 +68,16 @@ export interface Logic {
   readonly auditAnnotations?: readonly JsonObject[];
   readonly mutations?: readonly Change[];
   readonly comments?: readonly Comment[];
+  /** The `scope` of each `named` expression that stands for a PolicyException, by its name. */
+  readonly scopes?: ReadonlyMap<string, readonly string[]>;
+}
+
+/** A way in which a policy can answer otherwise than its original, which must therefore stay. */
+export interface Difference {
+  /** What differs, and how to end that. */
+  readonly text: string;
+  /** It shows only while a param is missing, so it ends when the project has that param. */
+  readonly isAboutParams?: boolean;
 }
 
 export interface Draft extends Logic {
@@ -76,6 +88,12 @@ export interface Draft extends Logic {
   /** The `spec` of each binding, without `policyName`. */
   readonly bindings: readonly Fields[];
   readonly attestors?: readonly JsonObject[];
+  readonly differences?: readonly Difference[];
+}
+
+/** Whether the `spec` of a binding has this among its `validationActions`. */
+export function hasAction(binding: Fields, action: 'Deny' | 'Warn'): boolean {
+  return stringsAt(compact(binding), 'validationActions').includes(action);
 }
 
 export interface NativePolicy {
@@ -162,14 +180,16 @@ const DENIAL_REASON = 'Forbidden';
  */
 function logicFields(logic: Logic): Fields {
   const variables = new Map(logic.variables?.map(({ name, expression }) => [name, expression]));
+  const scopes = new Map(logic.scopes);
+  for (const { name, scope } of logic.variables ?? []) if (scope) scopes.set(name, scope);
   const cel = (expr: Expr): string => printCel(hoist(withLookUpsByValue(simplify(expr)), variables));
 
   const conditions = (logic.conditions ?? [])
     .filter(({ ending }) => !ending)
-    .map(({ name, expression }) => ({ name, expression: simplify(expression) }))
+    .map((condition) => ({ ...condition, expression: simplify(condition.expression) }))
     .filter(({ expression }) => expression.value !== true);
   const late = conditions.filter(({ expression }) => needsNamespace(expression));
-  const applies = named('applies', and(...late.map((condition) => markedIfException(condition, variables))));
+  const applies = named('applies', and(...late.map((condition) => markedIfException(condition, variables, scopes))));
 
   // `!applies || …` would hide an error of an author's condition behind a validation that passes, so that needs `? :`.
   // Its `true` is an identifier, because `choose` would turn a choice with a literal into `||` again.
@@ -205,7 +225,10 @@ function logicFields(logic: Logic): Fields {
   // Each call of `cel` above can add to `variables`, so they are written last.
   return {
     matchConditions: matchConditions(conditions.filter((condition) => !late.includes(condition))),
-    variables: [...variables].map(([name, value]) => ({ name, expression: printCel(value) })),
+    variables: [...variables].map(([name, value]) => ({
+      name,
+      expression: withScopeComment(printCel(value), scopes.get(name)),
+    })),
     validations,
     auditAnnotations,
     mutations,
@@ -216,13 +239,18 @@ function logicFields(logic: Logic): Fields {
  * Returns the expression of a condition that cannot be a match condition. That of a PolicyException moves into a new
  * entry of `variables`, whose name lets `check` and reports find the exception.
  */
-function markedIfException({ name, expression }: Condition, variables: Map<string, Expr>): Expr {
+function markedIfException(
+  { name, expression, scope }: Condition,
+  variables: Map<string, Expr>,
+  scopes: Map<string, readonly string[]>,
+): Expr {
   const exception = exceptionOfCondition(name);
-  if (exception === undefined) return expression;
+  if (exception === undefined || !scope) return expression;
 
   const isExempt = hoist(withLookUpsByValue(simplify(not(expression))), variables);
   const marker = freeName(exceptionVariableName(exception), (proposal) => !variables.has(proposal));
   variables.set(marker, isExempt);
+  scopes.set(marker, scope);
   return not(identifier(`variables.${marker}`, BOOL));
 }
 
@@ -232,11 +260,11 @@ export function isCostly({ variables = [], validations = [] }: Logic): boolean {
   return validations.some(({ expression }) => exceedsCostLimit(withLookUpsByValue(simplify(expression)), values));
 }
 
-function needsNamespace({ kind, name, args }: Expr): boolean {
+export function needsNamespace({ kind, name, args }: Expr): boolean {
   return ((kind === 'name' || kind === 'source') && name.includes(NAMESPACE_OBJECT.name)) || args.some(needsNamespace);
 }
 
-function isAuthored({ kind, args }: Expr): boolean {
+export function isAuthored({ kind, args }: Expr): boolean {
   return kind === 'source' || args.some(isAuthored);
 }
 
@@ -250,22 +278,29 @@ const MAX_CONDITIONS = 64;
 function withinLimit(conditions: readonly Condition[]): readonly Condition[] {
   if (conditions.length <= MAX_CONDITIONS) return conditions;
 
-  const isException = ({ name }: Condition): boolean => exceptionOfCondition(name) !== undefined;
+  const isException = ({ scope }: Condition): boolean => scope !== undefined;
   const ordered = [...conditions.filter((condition) => !isException(condition)), ...conditions.filter(isException)];
   const surplus = ordered.slice(MAX_CONDITIONS - 1);
 
-  const name = surplus.every(isException) ? FURTHER_EXCEPTIONS : 'others';
   const expression = and(...surplus.map((condition) => condition.expression));
-  return [...ordered.slice(0, MAX_CONDITIONS - 1), { name, expression }];
+  const alternatives = surplus.map(({ scope = [] }) => `(${scope.join('; ')})`);
+  const joined = surplus.every(isException)
+    ? { name: FURTHER_EXCEPTIONS, expression, scope: [alternatives.join(' or ')] }
+    : { name: 'others', expression };
+  return [...ordered.slice(0, MAX_CONDITIONS - 1), joined];
 }
 
 /** Writes match conditions, with names that are valid and distinct. */
 function matchConditions(conditions: readonly Condition[]): readonly JsonObject[] {
   const names = new Set<string>();
   return withinLimit(conditions).map((condition) => {
-    const name = freeName(slug(condition.name, 60) || 'condition', (proposal) => !names.has(proposal));
+    // Reports would take an author's `except-system` for the PolicyException of an earlier import.
+    const isMistakable = !condition.scope && exceptionOfCondition(slug(condition.name, 60)) !== undefined;
+    const wanted = isMistakable ? `all-${condition.name}` : condition.name;
+
+    const name = freeName(slug(wanted, 60) || 'condition', (proposal) => !names.has(proposal));
     names.add(name);
-    return { name, expression: printCel(condition.expression) };
+    return { name, expression: withScopeComment(printCel(condition.expression), condition.scope) };
   });
 }
 

@@ -33,7 +33,9 @@ export function planImport(manifests: readonly Manifest[], { isCluster, warn, li
   const entries = translate(manifests, isCluster, now).map(withPlaceholderNote);
   const inventory = inventoryOf(manifests, isCluster, now);
   const steps = stepsFor(entries, inventory, (entry) =>
-    warn ? 'with --warn postern enforces nothing' : unsentRequests(entry, inventory, limits),
+    warn
+      ? 'with --warn postern enforces nothing'
+      : (entry.differences?.[0]?.text ?? unsentRequests(entry, inventory, limits)),
   );
   return { entries: warn ? entries.map(forTrial) : entries, steps };
 }

@@ -119,8 +119,14 @@ function withoutFaultyExceptions(translator: Translator, document: Input, invent
 
   const documents = inventory.documents.filter(({ manifest }) => manifest !== input.manifest);
   const reason = `${message}. ${document.manifest.name} is imported without this exception`;
+  const difference = {
+    text: `its exception ${input.manifest.name} is left out, so postern does not exempt its requests`,
+  };
+  const excepted = entries.filter(({ refusal }) => refusal?.input?.manifest === input.manifest).map(({ rule }) => rule);
   return [
-    ...withoutFaultyExceptions(translator, document, { ...inventory, documents }),
+    ...withoutFaultyExceptions(translator, document, { ...inventory, documents }).map((entry) =>
+      excepted.includes(entry.rule) ? { ...entry, differences: [...(entry.differences ?? []), difference] } : entry,
+    ),
     entryOf(new Input(input.manifest), () => input.refuse(reason)),
   ];
 }

@@ -1,8 +1,8 @@
 /** Adapts an import for `--warn`: a trial beside the old engine, which goes on enforcing. */
 
-import { type JsonObject, valueAt } from '#engine/values';
+import { editAt, type JsonObject, objectAt, objectsAt, stringAt, stringsAt, withMember } from '#engine/values';
 import type { Entry } from './entry.ts';
-import { isMutatingPolicy } from './native.ts';
+import { isMutatingPolicy, type NativePolicy } from './native.ts';
 import { withActions } from './write.ts';
 
 /** Returns the entry without its mutations, and with bindings that warn and audit instead of denying. */
@@ -13,12 +13,30 @@ export function forTrial(entry: Entry): Entry {
     const notes = policies.length === 0 ? [note] : [...entry.notes, `its mutating policy is ${note}`];
     return forTrial({ ...entry, policies, notes });
   }
-  const asWarning = (binding: JsonObject): JsonObject =>
-    String(valueAt(binding, 'spec', 'validationActions')).includes('Deny')
-      ? withActions(binding, ['Warn', 'Audit'])
-      : binding;
-  return {
-    ...entry,
-    policies: entry.policies.map((policy) => ({ ...policy, bindings: policy.bindings.map(asWarning) })),
-  };
+  return { ...entry, policies: entry.policies.map(withoutDenials) };
+}
+
+/**
+ * k8s: whatever a binding's actions are, it denies for a missing param, and under `failurePolicy: Fail` also for an
+ * error in an audit annotation, and for params that it cannot look for, such as those of a kind that is not served.
+ */
+function withoutDenials(native: NativePolicy): NativePolicy {
+  const paramKind = stringAt(native.policy, 'spec', 'paramKind', 'kind');
+  const namesNamespace = native.bindings.every((binding) => stringAt(binding, 'spec', 'paramRef', 'namespace') !== '');
+  const canLookForParams = paramKind === '' || (paramKind === 'ConfigMap' && namesNamespace);
+
+  const policy = editAt(native.policy, ['spec'], (spec) => {
+    // A policy needs a validation or an audit annotation.
+    const hasValidations = objectsAt(spec, 'validations').length > 0;
+    if (canLookForParams && hasValidations) return withMember(spec, 'auditAnnotations', undefined);
+    return { ...spec, failurePolicy: 'Ignore' };
+  });
+  return { ...native, policy, bindings: native.bindings.map(asWarning) };
+}
+
+function asWarning(binding: JsonObject): JsonObject {
+  const denies = stringsAt(binding, 'spec', 'validationActions').includes('Deny');
+  const warning = denies ? withActions(binding, ['Warn', 'Audit']) : binding;
+  if (!objectAt(binding, 'spec', 'paramRef')) return warning;
+  return editAt(warning, ['spec', 'paramRef'], (paramRef) => ({ ...paramRef, parameterNotFoundAction: 'Allow' }));
 }

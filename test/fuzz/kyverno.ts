@@ -144,15 +144,31 @@ export function firstDifference(
   );
   try {
     const engine = engineFor([...documents, WIDGETS, settings()]);
+    const mild = withoutDenials(documents);
     return objects
       .flatMap((object) => {
-        const difference = compare(engine, object);
+        const difference = compare(engine, object) ?? wrongDenial(mild, object);
         return difference ? [{ expression, what: `${difference} for ${JSON.stringify(object)}` }] : [];
       })
       .slice(0, 1);
   } catch (error) {
     return [{ expression, what: String(error) }];
   }
+}
+
+/** Returns the engines for a trial of a validating policy, and for the same policy if it only audits. */
+function withoutDenials(documents: readonly JsonObject[]) {
+  const text = JSON.stringify([...documents, WIDGETS, settings()]);
+  if (!/"(?:Enforce|Deny)"/.test(text) || /"(?:mutate|mutations)"/.test(text)) return [];
+
+  const auditing = JSON.parse(text.replace(/"(?:Enforce|Deny)"/g, '"Audit"'));
+  return [engineFor(JSON.parse(text), { isTrial: true }), engineFor(auditing)];
+}
+
+/** The cluster has no ConfigMap here. */
+function wrongDenial(engines, object: JsonObject): string | undefined {
+  const denies = engines.some((engine) => !engine('validate', { object }).verdict.allowed);
+  return denies ? 'a trial or an audit denies' : undefined;
 }
 
 export function nameOf(object: Json): string {

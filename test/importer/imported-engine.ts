@@ -7,6 +7,7 @@ import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { admit, loadPolicies, NO_FACTS, type Outcome, type Phase, viewOf } from '#engine/policy';
 import { type JsonObject, stringAt, Work } from '#engine/values';
 import { translate } from '#importer/translate.ts';
+import { forTrial } from '#importer/trial.ts';
 import { answerFrom, mergeFacts, readSnapshot } from '#runtime/facts';
 
 export interface Situation {
@@ -35,7 +36,7 @@ function askingNeedsPatch(policy) {
 /** Throws if anything is left out. With `asksNeedsPatch`, the mutations only show whether a prefilter would call. */
 export function engineFor(
   documents: readonly JsonObject[],
-  { importedAt = 0, now = 0, kubernetes = undefined, asksNeedsPatch = false } = {},
+  { importedAt = 0, isTrial = false, ...options } = {},
 ): (phase: Phase, situation: Situation) => Outcome {
   const entries = translate(
     documents.flatMap((one) => manifestOf(one).documents),
@@ -43,14 +44,23 @@ export function engineFor(
     importedAt,
   );
   for (const { refusal } of entries) if (refusal) throw refusal;
+  const definitions = documents.filter(({ kind }) => kind === 'CustomResourceDefinition');
+  return engineOf(isTrial ? entries.map(forTrial) : entries, { ...options, definitions });
+}
+
+/** Runs the policies of these entries of an import. */
+export function engineOf(
+  entries,
+  { definitions = [], now = 0, kubernetes = undefined, asksNeedsPatch = false } = {},
+): (phase: Phase, situation: Situation) => Outcome {
   const native = entries
     .flatMap(({ policies }) => policies)
-    .flatMap(({ policy, bindings, exceptions = [] }) => [
+    .flatMap(({ policy, bindings, attestors, exceptions = [] }) => [
       asksNeedsPatch ? askingNeedsPatch(policy) : policy,
       ...bindings,
+      ...attestors,
       ...exceptions,
     ]);
-  const definitions = documents.filter(({ kind }) => kind === 'CustomResourceDefinition');
   const sources = [...native, ...definitions].flatMap((one) => manifestOf(one).documents);
   const { compiled } = compilePolicies(sources, { kubernetes });
   const set = compiled && loadPolicies(viewOf(compiled, { now }));

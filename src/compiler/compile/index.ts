@@ -8,7 +8,10 @@ export {
   exceptionVariableName,
   FURTHER_EXCEPTIONS,
   importedExceptionsOf,
+  variablesReading,
   withoutImportedExceptions,
+  withoutScopeComment,
+  withScopeComment,
 } from './exceptions/imported.ts';
 export { type Assist, assistFor, type Hover } from './expressions/assist.ts';
 export { compileExpression } from './expressions/compile-expression.ts';

@@ -6,11 +6,13 @@
  * the bindings.
  */
 
-import { type Json, stringAt, stringifyJson } from '#engine/values';
+import { isList, type Json, stringAt, stringifyJson } from '#engine/values';
 import { authoredList } from '../authored.ts';
 import { type Entry, entryOf, type Inventory } from '../entry.ts';
+import { withCelRuleErrors, withWebhookErrors } from '../errors/kyverno-errors.ts';
+import { withMissingParams } from '../errors/missing-params.ts';
 import { type Input, refuse } from '../input.ts';
-import { TRUE } from '../ir/expr.ts';
+import { literal, TRUE } from '../ir/expr.ts';
 import { and, implies, not } from '../ir/logic.ts';
 import { assuming } from '../ir/simplify.ts';
 import { noteUnresolved, resourceRules, unique } from '../kinds.ts';
@@ -105,13 +107,8 @@ function draftsOf(rule: Rule, name: string, earlier: readonly Condition[]): read
   const view = viewOf(rule);
   const logic = isMutating ? mutationLogic(rule) : validationLogic(rule);
 
-  const conditions = [
-    ...authoredList(rule.spec.webhookConfiguration.at('matchConditions')),
-    ...selectionOf(rule, view),
-    ...exceptionConditions(rule, view),
-    ...earlier,
-    ...(logic.conditions ?? []),
-  ];
+  const ofWebhook = authoredList(rule.spec.webhookConfiguration.at('matchConditions'));
+  const selection = [...ofWebhook, ...selectionOf(rule, view), ...exceptionConditions(rule, view), ...earlier];
 
   noteUnresolved(rule.resources, rule.note);
   // This must follow the translation of the logic, which fills `rule.configMaps`.
@@ -127,21 +124,56 @@ function draftsOf(rule: Rule, name: string, earlier: readonly Condition[]): read
     ? [{ suffix: '', condition: TRUE, bindings: [{ matchResources: bindingMatch(policy) }] }]
     : variantsOf(rule, view);
 
-  return variants.map(({ suffix, condition, bindings }) => ({
-    ...logic,
-    name: name + suffix,
-    annotations: annotationsOf(policy),
-    spec: {
-      failurePolicy: rule.failurePolicy,
-      reinvocationPolicy: isMutating
-        ? rulesReinvocation(rule.spec.rules.items().filter(mutates), rule.note)
-        : undefined,
-      paramKind,
-      matchConstraints,
-    },
-    conditions: [...conditions, { name: 'failure-action', expression: condition }],
-    bindings: bindings.map((binding) => ({ ...binding, paramRef })),
-  }));
+  const drafts = variants.map(
+    ({ suffix, condition, bindings }): Draft => ({
+      ...logic,
+      name: name + suffix,
+      annotations: annotationsOf(policy),
+      spec: {
+        failurePolicy: rule.failurePolicy,
+        reinvocationPolicy: isMutating
+          ? rulesReinvocation(rule.spec.rules.items().filter(mutates), rule.note)
+          : undefined,
+        paramKind,
+        matchConstraints,
+      },
+      conditions: [...selection, ...(logic.conditions ?? []), { name: 'failure-action', expression: condition }],
+      bindings: bindings.map((binding) => ({ ...binding, paramRef })),
+    }),
+  );
+
+  const mayBeSkipped = !rule.fields.preconditions.isEmpty || variants.length > 1;
+  const use = {
+    conditions: [...selection, { expression: literal(!mayBeSkipped) }],
+    alwaysFails: alwaysReadsContext(rule),
+  };
+  const isCel = rule.fields.validate.at('cel').isGiven;
+  return drafts
+    .map((draft) => (isCel ? withCelRuleErrors(draft, authoredList(rule.fields.celPreconditions), rule.note) : draft))
+    .map((draft) => withMissingParams(withWebhookErrors(draft, ofWebhook, draft), use));
+}
+
+/**
+ * Whether a rule that applies is sure to fail without its ConfigMap. Kyverno loads that only when a variable needs it,
+ * which an empty loop or an earlier condition can prevent. A `default` hides the error, and so does a message.
+ */
+function alwaysReadsContext({ fields: { validate, mutate, context } }: Rule): boolean {
+  if (validate.at('cel').isGiven) return true;
+  if (context.items().some((entry) => entry.at('variable', 'default').isGiven)) return false;
+
+  const conditions = validate.at('deny', 'conditions');
+  const lists = isList(conditions.value) ? [conditions] : [conditions.at('any'), conditions.at('all')];
+  const [firstCondition] = lists.flatMap((list) => list.items());
+  const parts = [
+    firstCondition,
+    validate.at('pattern'),
+    mutate.at('patchStrategicMerge'),
+    mutate.at('patchesJson6902'),
+  ];
+  const text = stringifyJson(parts.map((part) => part?.value ?? null));
+
+  const configMap = context.items().find((entry) => entry.at('configMap').isGiven);
+  return configMap !== undefined && text.includes(`${configMap.at('name').string()}.data`);
 }
 
 /**

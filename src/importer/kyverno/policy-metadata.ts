@@ -71,5 +71,5 @@ export function configMapParams(reference: JsonObject): Record<'paramKind' | 'pa
 }
 
 export function paramsNote(name: string): string {
-  return `the ConfigMap \`${name}\` is now its params: while it is missing, the failure policy decides every request for these kinds`;
+  return `the ConfigMap \`${name}\` is now its params: while it is missing, \`parameterNotFoundAction\` in the binding decides every request for these kinds`;
 }

@@ -3,6 +3,7 @@
  * is told to remove the original, so a wrong yes loses enforcement. It compares texts, and in doubt says no.
  */
 
+import { withoutScopeComment } from '#compiler/compile';
 import { type LabelSelector, type MatchResources, NAMESPACE_NAME } from '#engine/kubernetes';
 import type {
   CompiledBinding,
@@ -87,7 +88,7 @@ function conditionsOf({ policy, set }: PolicyInSet): readonly string[] {
 function withAttestors(source: string, { attestors = [] }: CompiledPolicies): string {
   return attestors.reduce(
     (text, { name, trustedRoot: _, ...accepted }) => replaceAttestor(text, name, canonicalJson(accepted)),
-    source,
+    withoutScopeComment(source),
   );
 }
 

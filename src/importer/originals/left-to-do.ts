@@ -6,7 +6,7 @@
 
 import { compilePolicies } from '#compiler/compile';
 import { type Manifest, manifestOf } from '#compiler/manifest';
-import type { CompiledPolicies } from '#engine/policy';
+import { type CompiledPolicies, isAlwaysBundled } from '#engine/policy';
 import { originalRules } from '../compare/original-rules.ts';
 import type { Entry, Inventory } from '../entry.ts';
 import { needsKyverno } from '../kyverno/remaining.ts';
@@ -172,6 +172,12 @@ function shortfallIn(
     if (!copy) return `postern's policy ${reasons[0]}`;
     covering.set(native, copy);
   }
+
+  const hasParams = copies.every(({ policy: { paramKind, bindings } }) =>
+    bindings.every(({ paramRef }) => paramKind && paramRef && isAlwaysBundled(paramKind, paramRef, view.params ?? [])),
+  );
+  const difference = entry.differences?.find(({ isAboutParams }) => !(isAboutParams && hasParams));
+  if (difference) return difference.text;
 
   const failsOpen = (native: NativePolicy): boolean => {
     const copy = covering.get(native);

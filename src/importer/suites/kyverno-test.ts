@@ -3,7 +3,7 @@
  * Kyverno's CLI, the objects get the defaults of an API server, unless a case then fails (trial-run.ts).
  */
 
-import { type JsonObject, objectAt, stringAt } from '#engine/values';
+import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import type { Entry } from '../entry.ts';
 import type { Input } from '../input.ts';
 import { exceptedPolicies } from '../kyverno/exceptions/exceptions.ts';
@@ -157,7 +157,7 @@ function mockedValues(values: Input, entry: Entry, object: string): JsonObject {
  */
 function requestOf({ value }: Input, mocked: JsonObject, entry: Entry, stored: readonly Input[]): Fields | undefined {
   const { 'request.operation': operation = 'CREATE', 'request.namespace': namespace, ...others } = mocked;
-  const reference = objectAt(entry.policies[0]?.bindings[0], 'spec', 'paramRef');
+  const reference = objectAt(entry.policies[0]?.bindings[0], 'spec', 'paramRef') ?? localConfigMap(entry);
   const data = Object.entries(others).map(([key, text]) => [/^\w+\.data\.(.+)/.exec(key)?.[1], text] as const);
   if (data.some(([key]) => !key || !reference) || (reference && data.length + stored.length === 0)) return undefined;
 
@@ -174,6 +174,15 @@ function requestOf({ value }: Input, mocked: JsonObject, entry: Entry, stored: r
     oldObject: operation === 'UPDATE' || operation === 'DELETE' ? value : undefined,
     params: [...stored.map((object) => object.value), ...(data.length > 0 ? [configMap] : [])],
   };
+}
+
+/** Returns the name of the ConfigMap that a rule looks up in the namespace of the request, if it has one. */
+function localConfigMap({ source }: Entry): JsonObject | undefined {
+  const local = objectsAt(source.value, 'context').find((entry) =>
+    /^\{\{\s*request\.namespace\s*\}\}$/.test(stringAt(entry, 'configMap', 'namespace')),
+  );
+  const name = stringAt(local, 'configMap', 'name');
+  return local && !name.includes('{{') ? { name } : undefined;
 }
 
 /**

@@ -36,6 +36,10 @@ const policyException = (name) => ({
   },
 });
 
+/** Up to 0.10.0, an import wrote no comment with the scope. */
+const asEarlierImport = (manifests) =>
+  JSON.parse(JSON.stringify(manifests).replace(/\/\/ PolicyException:.*?\\n/g, ''));
+
 const imported = (...exceptions) => importedWith(HOST_PID, exceptions);
 
 async function importedWith(original, exceptions) {
@@ -129,11 +133,11 @@ it('shows the PolicyExceptions that share the last match condition', async () =>
   expect(earlier.exemptions.find(({ name }) => name === '(all further ones)').scope.join()).toContain('for-t69');
 });
 
-it('lists a PolicyException that reads the labels of a namespace', async () => {
+it('lists an earlier PolicyException that reads the labels of a namespace', async () => {
   const labelled = await createWorld(CLUSTERS, NOW);
   const byLabel = policyException('node-agent.v2');
   byLabel.spec.match.any[0].resources = { kinds: ['Pod'], namespaceSelector: { matchLabels: { tier: 'system' } } };
-  await labelled.sync((await imported(byLabel)).manifests);
+  await labelled.sync(asEarlierImport((await imported(byLabel)).manifests));
   const { exemptions } = await listed((await projectOf(labelled)).report);
 
   expect(exemptions[0]).toMatchObject({ name: 'node-agent.v2', scope: [expect.stringMatching(/^if: .*"system"/)] });
@@ -212,7 +216,7 @@ it('a cluster of postern.yaml that the store lacks is not left out in silence', 
   expect((await damaged.report('--exemptions', '--cluster', 'prod')).code).toBe(0);
 });
 
-it('says if a PolicyException exempts only some controls, or all requests', async () => {
+it('says if an earlier PolicyException exempts only some controls, or all requests', async () => {
   const baseline = structuredClone(HOST_PID);
   baseline.spec.rules[0].validate = { podSecurity: { level: 'baseline', version: 'latest' } };
   const [partial, whole] = ['partial', 'whole'].map(policyException);
@@ -223,7 +227,7 @@ it('says if a PolicyException exempts only some controls, or all requests', asyn
   });
 
   const both = await createWorld(CLUSTERS, NOW);
-  await both.sync((await importedWith(baseline, [partial, whole])).manifests);
+  await both.sync(asEarlierImport((await importedWith(baseline, [partial, whole])).manifests));
   const { exemptions } = await listed((await projectOf(both)).report);
 
   expect(exemptions.slice(0, 2)).toMatchObject([

@@ -1,10 +1,12 @@
 /**
- * Finds Kyverno's PolicyExceptions in an imported policy. One without an end gets no document of its own, so only a name
- * marks it. `import` writes these names, and `check`, the audit and `report --exemptions` read them:
+ * Finds Kyverno's PolicyExceptions in an imported policy. One without an end gets no document of its own, so a name and
+ * a comment mark it. `import` writes these, and `check`, the audit and `report --exemptions` read them:
  *
  * - The match condition `except-<name>` is false for the exempt requests.
  * - The variable `except_<name>` is true for them. It stands for an exception that a match condition cannot express,
  *   because it reads the namespace's labels, or exempts only some controls, images or values.
+ * - The CEL of either begins with its scope, in lines such as `// PolicyException: namespaces: shop`. A bundle has no
+ *   annotations, but it keeps comments.
  */
 import type { CompiledExpression, CompiledPolicies } from '#engine/policy';
 import { compileExpression } from '../expressions/compile-expression.ts';
@@ -19,6 +21,8 @@ export interface ImportedException {
   readonly marker: string;
   /** The CEL of its match condition or variable. */
   readonly source: string;
+  /** What it exempts, as phrases that must all hold. Imports up to 0.10.0 did not write that. */
+  readonly scope: readonly string[] | undefined;
 }
 
 const CONDITION_PREFIX = 'except-';
@@ -46,17 +50,64 @@ function exceptionOfVariable(variable: string): string | undefined {
   return variable.slice(VARIABLE_PREFIX.length).replaceAll('__dot__', '.').replaceAll('_', '-');
 }
 
-export function importedExceptionsOf({ matchConditions, variables }: Policy): readonly ImportedException[] {
-  const marked = (form: ImportedException['form'], list: Policy['variables'], nameOf: typeof exceptionOfVariable) =>
+const SCOPE_PREFIX = '// PolicyException:';
+const SCOPE_LINE = /^\/\/ PolicyException:(.*)\n/gm;
+
+/** Puts the scope of a PolicyException before its CEL. Without a scope, the CEL stays as it is. */
+export function withScopeComment(cel: string, scope: readonly string[] | undefined): string {
+  if (!scope) return cel;
+  // A line break would end the comment, and the rest of the phrase would be code.
+  const lines = scope.map((phrase) => `${SCOPE_PREFIX} ${phrase.replace(/[\s\p{Cc}]+/gu, ' ').trim()}`);
+  return `${lines.join('\n') || SCOPE_PREFIX}\n${cel}`;
+}
+
+export function withoutScopeComment(cel: string): string {
+  return cel.replace(SCOPE_LINE, '');
+}
+
+function readScope(cel: string): readonly string[] | undefined {
+  const phrases = Array.from(cel.matchAll(SCOPE_LINE), ([, phrase = '']) => phrase.trim());
+  return phrases.length > 0 ? phrases.filter(Boolean) : undefined;
+}
+
+export function importedExceptionsOf(policy: Policy): readonly ImportedException[] {
+  const named = (form: ImportedException['form'], list: Policy['variables'], nameOf: typeof exceptionOfVariable) =>
     list.flatMap(({ name: marker, expression: { source } }) => {
       const name = nameOf(marker);
-      return name === undefined ? [] : [{ name, form, marker, source }];
+      return name === undefined ? [] : [{ name, form, marker, source, scope: readScope(source) }];
     });
 
   return [
-    ...marked('condition', matchConditions, exceptionOfCondition),
-    ...marked('variable', variables, exceptionOfVariable),
-  ];
+    ...named('condition', policy.matchConditions, exceptionOfCondition),
+    ...named('variable', policy.variables, exceptionOfVariable),
+  ].filter((exception) => exception.scope !== undefined || isOfEarlierImport(exception, policy));
+}
+
+/** The names that an import gives to its other match conditions, and to the variables that read an exception. */
+const IMPORTED_CONDITION = /^(?:user-not-excluded|not-excluded|not-filtered|failure-action)$/;
+const IMPORTED_READER = /^(?:applies|allowed(?:Images|Values)OfExceptions|passes[A-Z]\w*)$/;
+
+/**
+ * Whether an import up to 0.10.0 wrote an exception, which has no comment. Its policy then has Kyverno's exemptions, or
+ * matches all versions as the import of a ClusterPolicy does.
+ */
+function isOfEarlierImport({ form, marker }: ImportedException, policy: Policy): boolean {
+  const { namespaceSelector, resourceRules = [] } = policy.matchConstraints ?? {};
+  const seemsImported =
+    policy.matchConditions.some(({ name }) => IMPORTED_CONDITION.test(name)) ||
+    (namespaceSelector?.matchExpressions ?? []).some(({ values }) => values?.includes('kyverno')) ||
+    resourceRules.every(({ apiVersions }) => String(apiVersions) === '*');
+  return (
+    seemsImported &&
+    (form === 'condition' || variablesReading(marker, policy).some((name) => IMPORTED_READER.test(name)))
+  );
+}
+
+/** Returns the names of the variables that read the variable `marker`. */
+export function variablesReading(marker: string, { variables }: Policy): readonly string[] {
+  return variables
+    .filter(({ expression }) => expression.source.match(/variables\.\w+/g)?.includes(`variables.${marker}`))
+    .map(({ name }) => name);
 }
 
 /** Returns the policy as it would be if these exceptions had not been imported. */

@@ -1,5 +1,5 @@
 /** Describes each way in which something is exempt from policies, in one shape. */
-import { importedExceptionsOf } from '#compiler/compile';
+import { importedExceptionsOf, variablesReading } from '#compiler/compile';
 import type { CompiledException, CompiledPolicies } from '#engine/policy';
 import type { PolicySuspension } from '#runtime/bundle';
 
@@ -74,9 +74,9 @@ function importedExceptions(policy: Policy): readonly Exemption[] {
     .filter(({ name }) => marked.length > 0 && name === SURPLUS)
     .map(({ expression }) => ({ name: '(all further ones)', scope: conditionScope(expression.source) }));
 
-  const named = marked.map(({ name, form, marker, source }) => ({
+  const named = marked.map(({ name, form, marker, source, scope }) => ({
     name,
-    scope: form === 'condition' ? conditionScope(source) : variableScope(marker, source, policy),
+    scope: scope ?? (form === 'condition' ? conditionScope(source) : variableScope(marker, source, policy)),
   }));
   return [...named, ...surplus].map(({ name, scope }) => ({
     kind: 'PolicyException',
@@ -95,11 +95,8 @@ function conditionScope(source: string): readonly string[] {
  * A variable holds for the exempt requests. If `import` has put it into the variable `applies`, they are exempt from the
  * whole policy. Otherwise the variables that read it show from which controls, or for which images or values.
  */
-function variableScope(marker: string, source: string, { variables }: Policy): readonly string[] {
-  const readers = variables
-    .filter(({ expression }) => expression.source.match(/variables\.\w+/g)?.includes(`variables.${marker}`))
-    .map(({ name }) => name);
-
+function variableScope(marker: string, source: string, policy: Policy): readonly string[] {
+  const readers = variablesReading(marker, policy);
   const part = `only the controls, images or values that the policy names in: ${readers.join(', ') || 'its validations'}`;
   return [`if: ${onOneLine(source)}`, ...(readers.includes('applies') ? [] : [part])];
 }

@@ -1,12 +1,14 @@
 /**
  * Rewrites the calls of Kyverno's own CEL libraries that have a native form, by their text. `resource.Get` of one
- * constant ConfigMap becomes `params`, and that of the request's Namespace becomes `namespaceObject`. Other calls stay:
- * they are look-ups, or do not compile (missing-features.ts).
+ * constant ConfigMap becomes `params`, and that of the request's Namespace becomes `namespaceObject`. Any other becomes
+ * `resource.Find`, because an absent object is null in Kyverno 1.19. Other calls stay: they are look-ups, or do not
+ * compile (missing-features.ts).
  */
 
-import { isList, isObject, type Json, type JsonObject } from '#engine/values';
+import { isList, isObject, type Json, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import { type Rewrite, replaceInCode } from '../../authored.ts';
 import type { FrontEnd } from '../../entry.ts';
+import { withMissingParams } from '../../errors/missing-params.ts';
 import { Input } from '../../input.ts';
 import { mapOf } from '../../ir/expr.ts';
 import { printCel } from '../../ir/print.ts';
@@ -20,6 +22,7 @@ const CONFIG_MAP =
   /\bresource\.Get\(\s*["']v1["'],\s*["']configmaps["'],\s*["']([\w-]+)["'],\s*["']([\w.-]+)["']\s*\)/g;
 const NAMESPACE =
   /\bresource\.Get\(\s*["']v1["'],\s*["']namespaces["'],\s*["']{2},\s*(?:request|object\.metadata)\.namespace\s*\)/g;
+const GET = /(?<![\w.])resource\s*\.\s*Get(?=\s*\()/g;
 const ACCOUNT = /\bparseServiceAccount\(\s*request\.userInfo\.username\s*\)/g;
 
 /** Rewrites `resource.get` and `resource.list`, which Kyverno takes too, with capitals. */
@@ -55,7 +58,9 @@ function withRegistries(cel: string): string {
 export function withLibraries(frontEnd: FrontEnd): FrontEnd {
   return (policy, inventory, note) => {
     const configMaps = new Map<string, JsonObject>();
+    const code = expandedCode(policy.value);
     const asParams = (call: string, namespace: string, name: string): string => {
+      if (allowsForAbsence(call, code)) return call;
       if (configMaps.size > 0 && !configMaps.has(`${namespace}/${name}`)) return call;
       configMaps.set(`${namespace}/${name}`, { name, namespace });
       note(paramsNote(name));
@@ -74,8 +79,9 @@ export function withLibraries(frontEnd: FrontEnd): FrontEnd {
       const cel = withVariableNames(
         withParsedConstants(withExceptionLists(withRegistries(withCapitals(written))), policy.value),
       );
+      const native = cel.replace(CONFIG_MAP, asParams).replace(NAMESPACE, 'dyn(namespaceObject)');
       return replaceInCode(
-        cel.replace(CONFIG_MAP, asParams).replace(NAMESPACE, 'dyn(namespaceObject)'),
+        replaceInCode(native, GET, () => 'resource.Find'),
         ACCOUNT,
         account,
       );
@@ -86,12 +92,47 @@ export function withLibraries(frontEnd: FrontEnd): FrontEnd {
     if (!reference) return drafts;
 
     const { paramKind, paramRef } = configMapParams(reference);
-    return drafts.map((draft) => ({
-      ...draft,
-      spec: { paramKind, ...draft.spec },
-      bindings: draft.bindings.map((binding) => ({ ...binding, paramRef })),
-    }));
+    return drafts.map((draft) => {
+      const bindings = draft.bindings.map((binding) => ({ ...binding, paramRef }));
+      const obeysFailurePolicy = draft.mutations !== undefined || draft.spec['failurePolicy'] !== 'Ignore';
+      return withMissingParams(
+        { ...draft, spec: { paramKind, ...draft.spec }, bindings },
+        { conditions: draft.conditions ?? [], alwaysFails: obeysFailurePolicy && !BRANCH.test(code) },
+      );
+    });
   };
+}
+
+/** Matches what lets CEL have a result without reading all its operands. */
+const BRANCH = /\|\||(?<![.[])\?|\.(?:all|exists|filter|map)\(/;
+
+/** Returns all CEL of a policy. A variable that is only the read of a ConfigMap stands at each place that uses it. */
+function expandedCode(policy: Json): string {
+  const aliases = new Map(
+    objectsAt(policy, 'spec', 'variables')
+      .map((variable) => [stringAt(variable, 'name'), withCapitals(stringAt(variable, 'expression')).trim()] as const)
+      .filter(([, cel]) => cel.replace(CONFIG_MAP, '') === ''),
+  );
+
+  const expressions: string[] = [];
+  rewriteExpressions(objectAt(policy, 'spec') ?? {}, (cel) => {
+    expressions.push(withCapitals(cel).trim());
+    return cel;
+  });
+  const uses = expressions.filter((cel) => ![...aliases.values()].includes(cel)).join('\n');
+  return replaceInCode(uses, /(?<![\w.])variables\.(\w+)/g, (read, name) => aliases.get(name) ?? read);
+}
+
+/**
+ * Whether the code does anything with the result of a call but read a field of it, such as `.?data`, `has` or a
+ * comparison with null. Params cannot say that, because a policy does not run without them.
+ */
+function allowsForAbsence(call: string, code: string): boolean {
+  const pieces = code.split(call);
+  return pieces.slice(1).some((after, index) => {
+    const isTested = /\bhas\(\s*$/.test(pieces[index] ?? '') && /^\s*\.\w+\s*\)/.test(after);
+    return isTested || !/^\s*\.\s*\w/.test(after);
+  });
 }
 
 /** Rewrites each string in a document whose key ends in `expression`, such as `messageExpression`. */

@@ -7,9 +7,10 @@
 import { type Json, objectsAt } from '#engine/values';
 import { authoredConditions, authoredList } from '../../authored.ts';
 import { type Inventory, specOf } from '../../entry.ts';
+import { withMutatingErrors, withValidatingErrors } from '../../errors/kyverno-errors.ts';
 import type { Input, Note } from '../../input.ts';
 import { type Matched, resourceRules } from '../../kinds.ts';
-import type { Draft } from '../../native.ts';
+import { compact, type Difference, type Draft } from '../../native.ts';
 import { celLogic, templatePath, WORKLOADS, workloadResources } from '../autogen.ts';
 import { celExceptionConditions, exceptionLists } from '../exceptions/exceptions.ts';
 import { celReinvocation } from '../mutate/reinvocation.ts';
@@ -41,15 +42,14 @@ export function fromValidatingPolicy(policy: Input, inventory: Inventory, note: 
   const logic = celLogic({ ...spec, lists, conditions: spec.matchConditions }, workloads.length > 0);
   const rules = [...objectsAt(spec.matchConstraints.object(), 'resourceRules'), ...resourceRules(workloads, false)];
 
-  return [
-    {
-      ...base,
-      ...logic,
-      spec: { ...base.spec, matchConstraints: { ...spec.matchConstraints.object(), resourceRules: rules } },
-      conditions: [...(logic.conditions ?? []), ...celExceptionConditions(policy, inventory)],
-      bindings: [{ validationActions: spec.validationActions.value ?? ['Deny'], matchResources: bindingMatch(policy) }],
-    },
-  ];
+  const draft = {
+    ...base,
+    ...logic,
+    spec: { ...base.spec, matchConstraints: { ...spec.matchConstraints.object(), resourceRules: rules } },
+    conditions: [...(logic.conditions ?? []), ...celExceptionConditions(policy, inventory)],
+    bindings: [{ validationActions: spec.validationActions.value ?? ['Deny'], matchResources: bindingMatch(policy) }],
+  };
+  return [withValidatingErrors(draft, specOf(policy), note)];
 }
 
 /**
@@ -80,7 +80,7 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
   const draft = (suffix: string, matchConstraints: Json, path: readonly string[]): Draft => {
     const rewrite = intoTemplate(path);
     const variables = [...exceptionLists(policy, inventory, note), ...authoredList(spec.variables, rewrite)];
-    return {
+    return withMutatingErrors({
       ...base,
       name: base.name + suffix,
       spec: { ...base.spec, reinvocationPolicy, matchConstraints },
@@ -90,7 +90,7 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
       ],
       variables,
       mutations: celMutations(spec.mutations, path, note),
-    };
+    });
   };
   const forPods = draft('', spec.matchConstraints.value, []);
   const workloads = autogenResources(spec);
@@ -103,9 +103,16 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
     const resources = workloads.filter(
       (workload) => String(templatePath(workload.kind)) === String(templatePath(kind)),
     );
+    const namespaceSelector = spec.matchConstraints.at('namespaceSelector').value;
     return resources.length === 0
       ? []
-      : [draft(suffix, { resourceRules: resourceRules(resources, false) }, templatePath(kind))];
+      : [
+          draft(
+            suffix,
+            compact({ resourceRules: resourceRules(resources, false), namespaceSelector }),
+            templatePath(kind),
+          ),
+        ];
   };
   return [forPods, ...forWorkloads('-workloads', 'Deployment'), ...forWorkloads('-cronjobs', 'CronJob')];
 }
@@ -115,7 +122,10 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
  * admission, or whose `mode` is not `Kubernetes`.
  */
 export function baseDraft(policy: Input, spec: Shared): Draft {
-  const { admission, mode } = spec.evaluation.fields(['admission', 'mode'], ['background', 'mutateExisting']);
+  const { admission, mode } = spec.evaluation.fields(
+    ['admission', 'mode'],
+    ['background', 'mutateExisting', 'skipBackgroundRequests'],
+  );
   if (!admission.fields(['enabled']).enabled.boolean(true)) admission.refuse(STAYS.scans);
 
   mode.choice(['Kubernetes'], 'Kubernetes');
@@ -125,11 +135,22 @@ export function baseDraft(policy: Input, spec: Shared): Draft {
     annotations: annotationsOf(policy),
     spec: { failurePolicy: spec.failurePolicy.value },
     bindings: [{ matchResources: bindingMatch(policy) }],
+    differences: customControllers(spec),
   };
 }
 
+/** Since 1.19, autogen also finds the Pod templates in custom resources that a policy names. */
+function customControllers({ autogen }: Shared): readonly Difference[] {
+  const known = ['none', ...WORKLOADS.map((kind) => `${kind.toLowerCase()}s`)];
+  const controllers = autogen.at('podControllers', 'controllers').strings();
+  return controllers
+    .filter((name) => !known.includes(name))
+    .map((name) => ({ text: `Kyverno's autogen also applies it to ${name}, and postern only to their Pods` }));
+}
+
 /**
- * Returns the workloads that autogen adds, or none. It needs exactly one rule, for Pods, and no selector or exclusion.
+ * Returns the workloads that autogen adds, or none. It needs exactly one rule, for Pods, and no object selector or
+ * exclusion (Kyverno 1.19, pkg/cel/autogen/support.go).
  */
 function autogenResources({ autogen, matchConstraints }: Shared): readonly Matched[] {
   const { podControllers } = autogen.fields(
@@ -138,8 +159,8 @@ function autogenResources({ autogen, matchConstraints }: Shared): readonly Match
   );
   const { controllers } = podControllers.fields(['controllers']);
   const { resourceRules: rules, ...others } = matchConstraints.fields(
-    ['resourceRules', 'excludeResourceRules', 'namespaceSelector', 'objectSelector'],
-    ['matchPolicy'],
+    ['resourceRules', 'excludeResourceRules', 'objectSelector'],
+    ['matchPolicy', 'namespaceSelector'],
   );
   const [rule, second] = rules.items();
   if (!rule || second || Object.values(others).some((input) => !input.isEmpty)) return [];

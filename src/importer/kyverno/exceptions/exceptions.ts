@@ -8,9 +8,10 @@
  */
 
 import { exceptionConditionName, exceptionVariableName } from '#compiler/compile';
-import { objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
+import { objectAt, objectsAt, stringAt, stringifyJson, stringsAt } from '#engine/values';
 import { authored, authoredList, replaceInCode } from '../../authored.ts';
 import { documentsOf, type Inventory, specOf } from '../../entry.ts';
+import { failingAsFalse, namesIn } from '../../errors/guards.ts';
 import { Input, type Note } from '../../input.ts';
 import { identifier, literal, TRUE } from '../../ir/expr.ts';
 import { and, choose, not } from '../../ir/logic.ts';
@@ -26,6 +27,7 @@ import { filtersMatch, filtersOf } from '../match.ts';
 import { namespacesOf } from '../policy-metadata.ts';
 import { allHold, type Rule, scopeOf } from '../rule.ts';
 import { endOf, hasEnded } from './exception-ends.ts';
+import { statedScope } from './stated-scope.ts';
 
 export interface Exception {
   readonly document: Input;
@@ -130,7 +132,18 @@ export function exceptionConditions(rule: Rule, view: View): readonly Condition[
       name: exceptionConditionName(distinctName(exception.document, rule.inventory)),
       expression: not(exception.document.within(() => exceptionApplies(exception, rule, view))),
       ending: endingOf(exception.document, rule.inventory),
+      scope: statedScope(exception.document),
     }));
+}
+
+/** Returns the scope of each exception of a rule, by the name that its variable gets in `podSecurity`. */
+export function exceptionScopes(rule: Rule): ReadonlyMap<string, readonly string[]> {
+  return new Map(
+    exceptionsFor(rule).map(({ document }) => [
+      exceptionVariableName(distinctName(document, rule.inventory)),
+      statedScope(document),
+    ]),
+  );
 }
 
 /** By the name under `exceptions` in a policy's CEL: the field of a PolicyException that fills it. */
@@ -143,10 +156,12 @@ interface CelException {
   readonly spec: Input;
   readonly matches: Expr;
   readonly ending: Ending | undefined;
+  readonly scope: readonly string[];
 }
 
 /** Reads the exceptions of `policies.kyverno.io` that name a policy with its kind, and have not ended. */
-function celExceptionsOf({ manifest }: Input, inventory: Inventory): readonly CelException[] {
+function celExceptionsOf(policy: Input, inventory: Inventory): readonly CelException[] {
+  const { manifest } = policy;
   // What these lists do for an ImageValidatingPolicy is not translated.
   const lists = manifest.kind.includes('Image') ? [] : Object.values(LISTS);
   return documentsOf(inventory, 'policies.kyverno.io/PolicyException').flatMap((document) => {
@@ -164,9 +179,30 @@ function celExceptionsOf({ manifest }: Input, inventory: Inventory): readonly Ce
     );
     evaluationMode.choice(['Kubernetes'], 'Kubernetes');
     for (const field of lists) requireNoEnd(spec.at(field), inventory);
-    const matches = allHold(authoredList(matchConditions));
-    return [{ name: distinctName(document, inventory), spec, matches, ending: endingOf(document, inventory) }];
+    const ending = endingOf(document, inventory);
+    const matches = allHold(authoredList(matchConditions, (cel) => guardCondition(cel, policy, matchConditions)));
+    return [{ name: distinctName(document, inventory), spec, matches, ending, scope: statedScope(document) }];
   });
+}
+
+/**
+ * Guards a condition of an exception from a validation with `failurePolicy: Ignore`. If it fails, Kyverno takes the
+ * exception as not matching, while a native match condition would skip the policy. Refuses one that cannot be guarded.
+ */
+function guardCondition(cel: string, policy: Input, place: Input): string {
+  const spec = policy.at('spec');
+  if (spec.at('failurePolicy').value !== 'Ignore' || policy.manifest.kind.endsWith('MutatingPolicy')) return cel;
+
+  // Autogen does not rewrite exceptions, so one for Pods gets workloads too.
+  const rules = objectsAt(spec.value, 'matchConstraints', 'resourceRules');
+  const ofWorkloads = rules
+    .filter((rule) => stringsAt(rule, 'resources').includes('pods'))
+    .map((rule) => ({ ...rule, apiGroups: ['apps'], resources: ['deployments'] }));
+  const names = namesIn({ spec: { matchConstraints: { resourceRules: [...rules, ...ofWorkloads] } } });
+  return (
+    failingAsFalse(cel, names) ??
+    place.refuse('an error in it would skip the whole policy, which has `failurePolicy: Ignore`: write an Exception')
+  );
 }
 
 /**
@@ -176,7 +212,12 @@ function celExceptionsOf({ manifest }: Input, inventory: Inventory): readonly Ce
 export function celExceptionConditions(policy: Input, inventory: Inventory): readonly Condition[] {
   return celExceptionsOf(policy, inventory)
     .filter(({ spec }) => Object.values(LISTS).every((field) => spec.at(field).isEmpty))
-    .map(({ name, matches, ending }) => ({ name: exceptionConditionName(name), expression: not(matches), ending }));
+    .map(({ name, matches, ending, scope }) => ({
+      name: exceptionConditionName(name),
+      expression: not(matches),
+      ending,
+      scope,
+    }));
 }
 
 const variableOf = (list: string): string => `${list}OfExceptions`;
@@ -224,7 +265,7 @@ export function exceptionLists(policy: Input, inventory: Inventory, note: Note):
     };
   });
 
-  return [...[...markers].map(([{ matches }, name]) => ({ name, expression: matches })), ...lists];
+  return [...[...markers].map(([{ matches, scope }, name]) => ({ name, expression: matches, scope })), ...lists];
 }
 
 /**

@@ -6,7 +6,7 @@ import { isImageGlob } from '#engine/policy';
 import { type Json, type JsonObject, stringAt } from '#engine/values';
 import { authored } from '../../authored.ts';
 import { type Input, refuse } from '../../input.ts';
-import { compact, type Draft, type Fields, slug } from '../../native.ts';
+import { compact, type Draft, type Fields, hasAction, slug } from '../../native.ts';
 
 export const UNSUPPORTED = {
   notation: 'image signatures: Notation and certificates are not supported',
@@ -145,9 +145,11 @@ export function imageDrafts(
     .orValue([])).flatten()).flatten()`;
 
   const condition = authored(`${CONTAINERS}.exists(list, object.spec[?list].orValue([]).exists(c,\n  ${hasTag}))`);
+  // An error in a mutation would deny, which a rule that only audits must not.
+  const onlyAudits = !draft.bindings.some((binding) => hasAction(binding, 'Deny'));
   const pinning: Draft = {
     name: `${draft.name}-digests`,
-    spec: { ...draft.spec, reinvocationPolicy: 'IfNeeded' },
+    spec: { ...draft.spec, ...(onlyAudits && { failurePolicy: 'Ignore' }), reinvocationPolicy: 'IfNeeded' },
     conditions: [...(draft.conditions ?? []), { name: 'has-a-new-tag', expression: condition }],
     mutations: [{ patchType: 'JSONPatch', expression: authored(patch) }],
     bindings: draft.bindings.map((binding) => ({ ...binding, validationActions: undefined })),

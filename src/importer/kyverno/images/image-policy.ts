@@ -13,6 +13,7 @@ import {
   replaceInCode,
 } from '../../authored.ts';
 import { type Inventory, specOf } from '../../entry.ts';
+import { withValidatingErrors } from '../../errors/kyverno-errors.ts';
 import { type Input, type Note, refuse } from '../../input.ts';
 import { compact, type Draft, type Fields } from '../../native.ts';
 import { baseDraft, SHARED } from '../cel/policy.ts';
@@ -120,7 +121,7 @@ export function fromImageValidatingPolicy(policy: Input, inventory: Inventory, n
       ...binding,
     })),
   };
-  return imageDrafts(draft, attestors, options);
+  return imageDrafts(withValidatingErrors(draft, specOf(policy), note), attestors, options);
 }
 
 /**

@@ -15,6 +15,7 @@ import { BOOL, type Expr, listType, PLAIN } from '../../ir/types.ts';
 import type { Check, Logic } from '../../native.ts';
 import { isOneOf } from '../../request.ts';
 import { celLogic, newAndOld, type View } from '../autogen.ts';
+import { exceptionScopes } from '../exceptions/exceptions.ts';
 import { allHold, type Rule, scopeOf, selectionOf, viewOf } from '../rule.ts';
 import { isEnforced } from './actions.ts';
 import { fixedMessage, messageOf } from './message.ts';
@@ -76,7 +77,8 @@ export function validationLogic(rule: Rule): Logic {
     };
   }
 
-  if (validate.at('podSecurity').isGiven) return { validations: [...variableChecks, ...podSecurityValidations(rule)] };
+  if (validate.at('podSecurity').isGiven)
+    return { validations: [...variableChecks, ...podSecurityValidations(rule)], scopes: exceptionScopes(rule) };
 
   const text = messageOf(rule, scope);
   return { validations: [...variableChecks, { expression: withExistingViolations(rule, allows), ...text }] };

@@ -65,8 +65,9 @@ function variable(name: string, input: Input, scope: Scope): Result {
 }
 
 /**
- * Translates a `configMap`. The first one with a constant name, in a constant namespace or that of the request, becomes
- * the params, and is recorded in `scope.configMaps`. Any other is a look-up, which fails if it finds nothing.
+ * Translates a `configMap`. The first one with a constant name, in a constant namespace, becomes the params, and is
+ * recorded in `scope.configMaps`. Any other is a look-up, which fails if it finds nothing. That includes one in the
+ * namespace of the request: as params, it would be needed even in the namespaces that the rule skips.
  */
 function configMap(input: Input, scope: Scope): Result {
   const fields = input.fields(['name', 'namespace']);
@@ -74,12 +75,10 @@ function configMap(input: Input, scope: Scope): Result {
   const namespace = substituted(fields.namespace.string() || 'default', scope);
   const type = builtinType('v1', 'ConfigMap');
 
-  // Without a namespace, params are read from the namespace of the request.
-  const isLocal = /^\{\{\s*request\.namespace\s*\}\}$/.test(fields.namespace.string());
   const reference = { name: constant(name.expr), namespace: constant(namespace.expr) };
   const key = `${reference.namespace}/${reference.name}`;
   const areParamsFree = scope.configMaps.size === 0 || scope.configMaps.has(key);
-  if (reference.name && (isLocal || reference.namespace) && areParamsFree) {
+  if (reference.name && reference.namespace && areParamsFree) {
     scope.configMaps.set(key, compact(reference));
     scope.note(paramsNote(reference.name));
     return resultOf(known(identifier('params', type)));

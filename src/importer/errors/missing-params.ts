@@ -1,0 +1,39 @@
+/**
+ * Chooses what the bindings of a draft do while their param is missing. Kyverno fails only the requests for which a rule
+ * reads its ConfigMap. But `parameterNotFoundAction: Deny` comes before all match conditions, and denies even in a
+ * binding that only audits.
+ */
+
+import { objectAt, stringAt } from '#engine/values';
+import { simplify } from '../ir/simplify.ts';
+import { type Condition, compact, type Draft, type Fields, hasAction } from '../native.ts';
+
+/** How the original comes to read its param. */
+export interface ParamUse {
+  /** What it tests before that. */
+  readonly conditions: readonly Pick<Condition, 'expression'>[];
+  /** For each request that meets the conditions, a missing param is an error, and the failure policy decides. */
+  readonly alwaysFails: boolean;
+}
+
+/** Lets a missing param deny only if the original denies too, and records the difference that remains. */
+export function withMissingParams(draft: Draft, { conditions, alwaysFails }: ParamUse): Draft {
+  const paramRef = objectAt(compact(draft.bindings[0] ?? {}), 'paramRef');
+  if (stringAt(paramRef, 'parameterNotFoundAction') !== 'Deny') return draft;
+
+  const ignoresErrors = draft.spec['failurePolicy'] === 'Ignore';
+  const skipsSome = conditions.some(({ expression }) => simplify(expression).value !== true);
+  const denies = (binding: Fields): boolean => draft.mutations !== undefined || hasAction(binding, 'Deny');
+  const mustAllow = (binding: Fields): boolean => !ignoresErrors && (skipsSome || !denies(binding));
+  const bindings = draft.bindings.map((binding) =>
+    mustAllow(binding) ? { ...binding, paramRef: { ...paramRef, parameterNotFoundAction: 'Allow' } } : binding,
+  );
+
+  const answering = draft.bindings.filter((binding) => denies(binding) || hasAction(binding, 'Warn'));
+  if (answering.every((binding) => alwaysFails && !mustAllow(binding))) return { ...draft, bindings };
+
+  const param = `${stringAt(compact(draft.spec), 'paramKind', 'kind')} ${stringAt(paramRef, 'name')}`.trim();
+  const effect = ignoresErrors || answering.some(mustAllow) ? 'skips the policy' : 'denies all requests for its kinds';
+  const text = `while the ${param} is missing, postern ${effect}, and Kyverno fails just the requests that need it. Copy it among your policies`;
+  return { ...draft, bindings, differences: [...(draft.differences ?? []), { text, isAboutParams: true }] };
+}
