@@ -17,8 +17,8 @@ const SHORT_RUN = [
   '--semi-space-growth-factor=16',
   // By default the heap may grow to four times what is in use, which is much where each cluster has its own filter.
   '--heap-growing-percent=100',
-  // How much bytecode a function runs before it is optimized: about ten times the default. Later versions of Node lack this option.
-  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=600000'] : []),
+  // How much bytecode a function runs before it is optimized: about twenty times the default. Later versions of Node lack this option.
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=1500000'] : []),
 ];
 
 const OPTIONS: ReadonlyMap<string, readonly string[]> = new Map([

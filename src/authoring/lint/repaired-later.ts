@@ -42,7 +42,7 @@ export function deniedBeforeRepair(
     return repairs.map(({ mutation, before, after }) => ({
       mutation,
       before: requestFor(before),
-      after: requestFor(after),
+      after: once(() => requestFor(after)),
     }));
   });
 
@@ -51,8 +51,13 @@ export function deniedBeforeRepair(
     const denialsOf = (request: AdmissionRequest): readonly Decision[] | undefined =>
       validate(request)?.decisions.filter(({ action, ignored }) => action !== 'Audit' && !ignored);
 
+    const isRepairing = ({ before, after }: (typeof trials)[number]): boolean => {
+      const denials = denialsOf(before) ?? [];
+      return denials.length > 0 && isRepaired(denials, denialsOf(after()));
+    };
+
     const repairing = groupsOf(trials, ({ mutation }) => mutation).flatMap(
-      (ofMutation) => ofMutation.find(({ before, after }) => isRepaired(denialsOf(before), denialsOf(after))) ?? [],
+      (ofMutation) => ofMutation.find(isRepairing) ?? [],
     );
     const document = documents.find(({ kind, name }) => kind === 'ValidatingAdmissionPolicy' && name === policy.name);
     return document ? repairing.map(({ before, mutation }) => diagnosticOf(document, before.kind.kind, mutation)) : [];
@@ -63,12 +68,12 @@ export function deniedBeforeRepair(
  * Whether some check has fewer faults after the mutation. A message can list several, with `; ` between them. The
  * trial Pod may then still fail for another one, such as a missing limit, which a real Pod does not have.
  */
-function isRepaired(before: readonly Decision[] | undefined, after: readonly Decision[] | undefined): boolean {
+function isRepaired(before: readonly Decision[], after: readonly Decision[] | undefined): boolean {
   const faultsIn = (denials: readonly Decision[], wanted: Decision['check']): number =>
     denials.filter(({ check }) => check === wanted).flatMap(({ message }) => message.split('; ')).length;
 
   return (
-    after !== undefined && (before ?? []).some(({ check }, _, all) => faultsIn(after, check) < faultsIn(all, check))
+    after !== undefined && before.some(({ check }, _, all) => faultsIn(after, check) < faultsIn(all, check))
   );
 }
 

@@ -78,7 +78,7 @@ const selectors = memo<Node>(1_000);
  */
 function selectorTree(condition: string, of: Case): Node {
   const tree = selectors(condition, () => withNullLabels(readTree(condition, wholeLanguage(), [])?.tree ?? TRUE));
-  return simplify(tree, caseCondition(of));
+  return tree.kind === 'const' ? tree : simplify(tree, caseCondition(of));
 }
 
 /** Builds the condition that holds for every request of a case: its operation, group, resource and subresource. */

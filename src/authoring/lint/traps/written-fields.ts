@@ -1,4 +1,5 @@
 /** The writes of a policy's mutations, in the form in which traps compare them with its readings. */
+import { memoFor } from '#engine/values';
 import { ANY_STEPS } from '#compiler/compile/fields/paths.ts';
 import { type FieldWrite, ITEM, writesIn } from '#compiler/compile/fields/writes.ts';
 import { partsOf } from '#engine/cel';
@@ -11,7 +12,15 @@ export interface WrittenField extends Pick<FieldWrite, 'node' | 'value' | 'patch
   readonly steps: readonly string[];
 }
 
+/** Most traps of mutations begin with this list. */
+const cachedFields = memoFor<readonly WrittenField[]>();
+
 export function writtenFields(expressions: readonly ParsedExpression[]): readonly WrittenField[] {
+  const isMutating = expressions.some(({ use }) => use === 'applyConfiguration' || use === 'jsonPatch');
+  return isMutating ? cachedFields(expressions, '', () => findWrittenFields(expressions)) : [];
+}
+
+function findWrittenFields(expressions: readonly ParsedExpression[]): readonly WrittenField[] {
   const writes = writesIn(expressions.map(({ use, variable, expr }) => ({ use, name: variable, expr })));
   const owners = new Map(
     expressions.flatMap((expression) => partsOf(expression.expr).map((node) => [node, expression])),

@@ -47,8 +47,10 @@ export function annotationErrors(document: PolicyDocument): readonly Diagnostic[
     }
     const name = path[0] === 'metadata' ? afterPrefix(key) : undefined;
     if (name === undefined) return [];
-    const near = nearest(name, [...DECISIVE, ...DESCRIPTIVE]);
-    if (isAnnotation && key === `${PREFIX}${near}`) return [];
+    const names = [...DECISIVE, ...DESCRIPTIVE];
+    if (isAnnotation && key === `${PREFIX}${name}` && names.includes(name)) return [];
+
+    const near = nearest(name, names);
     const known = near === undefined ? Object.keys(FAULTS).join('` or `') : `${PREFIX}${near}`;
     const [message, help] = [`postern ignores \`${key}\` here`, `did you mean the annotation \`${known}\`?`];
     return [{ severity: 'warning', code: 'unknown-annotation', message, help, span: document.keySpan(path) }];

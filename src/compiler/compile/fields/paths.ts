@@ -8,14 +8,20 @@ export const ANY_STEPS = '**';
 
 /** Whether a field of one list is, contains or is part of a field of the other. */
 export function overlap(paths: readonly Path[], others: readonly Path[]): boolean {
-  const isAlong = (path: Path, other: Path): boolean =>
-    path.every((step, index) => step === '*' || [step, '*', undefined].includes(other[index]));
   return paths.some((path) => others.some((other) => isAlong(path, other)));
+}
+
+/** Whether one field is, contains or is part of the other. */
+export function isAlong(path: Path, other: Path): boolean {
+  const length = Math.min(path.length, other.length);
+  for (let index = 0; index < length; index++)
+    if (path[index] !== other[index] && path[index] !== '*' && other[index] !== '*') return false;
+  return true;
 }
 
 /** Whether two paths can name the same field. */
 export function isSameField(path: Path, other: Path): boolean {
-  return path.length === other.length && overlap([path], [other]);
+  return path.length === other.length && isAlong(path, other);
 }
 
 /** The steps before the first one that stands for any number of steps. */

@@ -1,15 +1,17 @@
 /** The fields of `object` on which some expressions of a policy depend. */
 import { children, type Expr, qualifiedName } from '#engine/cel';
 import type { CompiledVariable } from '#engine/policy';
-import type { JsonObject } from '#engine/values';
+import { type JsonObject, memoFor } from '#engine/values';
 import { syntaxOf } from '../expressions/parse-expression.ts';
 import { FieldsRead } from '../lookups/fields-read.ts';
 import { PossibleKeys } from '../lookups/possible-keys.ts';
-import type { Path } from './paths.ts';
+import { deepestReads, type Path } from './paths.ts';
 
 export interface Reads {
   /** Each field that is selected, also on the way to another. A last step `**` says that all below is read. */
   readonly paths: readonly Path[];
+  /** The `paths` that are not only passed on the way to another, each once. */
+  readonly deepest: readonly Path[];
   /** Those whose presence is tested. */
   readonly tested: readonly Path[];
   /** The syntax trees of the expressions. */
@@ -34,16 +36,17 @@ export interface ReadOptions {
   readonly withAllVariables?: boolean;
 }
 
+/** All checks of a policy share its variables. */
+const cachedDefinitions = memoFor<ReadonlyMap<string, Expr>>();
+
 /** Follows `sources` and the variables that they use. Without `params`, the result holds for any param. */
 export function readsOf(
   sources: readonly string[],
   declared: readonly CompiledVariable[] = [],
   { isCreation = false, withAllVariables = false, params }: ReadOptions = {},
 ): Reads {
-  const definitions = new Map<string, Expr>();
+  const definitions = cachedDefinitions(declared, String(isCreation), () => parseVariables(declared, isCreation));
   const simplified = (tree: Expr): Expr => (isCreation ? onCreation(tree, definitions) : tree);
-  for (const { name, expression } of declared)
-    for (const tree of syntaxOf(expression.source)) definitions.set(name, simplified(tree));
 
   const trees = sources.flatMap(syntaxOf).map(simplified);
   const used = usedVariables(trees, definitions);
@@ -59,12 +62,22 @@ export function readsOf(
   const paths = read.roots.get('object') ?? [];
   return {
     paths,
+    deepest: deepestReads([...new Map(paths.map((path) => [JSON.stringify(path), path])).values()]),
     tested: read.tested,
     trees,
     variables,
     fieldsAt: (node) => read.fieldsAt(node, 'object'),
     wholeFieldsAt: (node) => read.wholeFieldsAt(node, 'object'),
   };
+}
+
+/** Returns the tree of each variable, by its name. */
+function parseVariables(declared: readonly CompiledVariable[], isCreation: boolean): ReadonlyMap<string, Expr> {
+  const definitions = new Map<string, Expr>();
+  for (const { name, expression } of declared)
+    for (const tree of syntaxOf(expression.source))
+      definitions.set(name, isCreation ? onCreation(tree, definitions) : tree);
+  return definitions;
 }
 
 /** `a` of `variables.a`. */

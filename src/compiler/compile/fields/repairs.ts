@@ -5,7 +5,7 @@ import type { NamedRule } from '#engine/kubernetes';
 import { type CompiledMutatingPolicy, type CompiledValidatingPolicy, checkOf, expressionsOf } from '#engine/policy';
 import { isList, isObject, type Json, type JsonObject, memoFor, own } from '#engine/values';
 import { commonRule, EVERYTHING } from '#engine/webhook';
-import { ANY_STEPS, deepestReads, knownPart, overlap, type Path } from './paths.ts';
+import { ANY_STEPS, isAlong, knownPart, overlap, type Path } from './paths.ts';
 import { type KnownParams, type Reads, readsOf } from './reads.ts';
 import { canPassAfter, type Edit } from './trends.ts';
 import { type FieldWrite, type NamedItem, pathOfSteps, withDefaults, writesOf } from './writes.ts';
@@ -31,7 +31,9 @@ const FROM_TEMPLATES: NamedRule = { ...EVERYTHING, operations: ['CREATE'], resou
 
 const METADATA_MAPS: readonly string[] = ['labels', 'annotations'];
 
+/** By the variables of a policy, which its copies for single bindings share. */
 const cachedReads = memoFor<Reads>();
+const cachedChanges = memoFor<readonly Change[]>();
 
 /**
  * The fields through which `mutation` can repair a violation of `validation`; empty if there is none. For a mirror of
@@ -64,6 +66,9 @@ export function repairableFields(
     ...(isDependent ? inDependents(change) : []),
   ];
 
+  const changes = changesOf(mutation, params?.mutation).filter((change) => formsOf(change).length > 0);
+  if (changes.length === 0) return [];
+
   const checks = validation.validations.filter((candidate) => check === undefined || checkOf(candidate) === check);
   const checkReads = checks.map(({ expression }) =>
     policyReads(validation, [expression.source], isCreation, params?.validation),
@@ -77,7 +82,7 @@ export function repairableFields(
     checkReads.some((reads) => canSatisfy(change, reads, object)) ||
     ((isDecidedByMatch || isNamedField(change)) && overlap([change.path], matchPaths));
 
-  const paths = changesOf(mutation, params?.mutation)
+  const paths = changes
     .filter((change) => formsOf(change).some(repairs))
     .map(({ path }) => path);
   return [...new Map(paths.map((path) => [String(path), path])).values()];
@@ -104,7 +109,12 @@ function meet(rules: readonly NamedRule[], others: readonly NamedRule[]): boolea
 }
 
 function changesOf(mutation: CompiledMutatingPolicy, params?: KnownParams): readonly Change[] {
-  return writesOf(mutation, params).flatMap(
+  const writes = writesOf(mutation, params);
+  return cachedChanges(writes, '', () => listChanges(writes));
+}
+
+function listChanges(writes: readonly FieldWrite[]): readonly Change[] {
+  return writes.flatMap(
     ({ path, effect, leaves, namedItems, missing, patch }): readonly Change[] => {
       const canRemove = ['remove', 'move', '*'].includes(patch?.op ?? '');
       const change: Change = { path, effect, namedItems, missing, canRemove, makesParents: patch?.op !== 'replace' };
@@ -151,7 +161,7 @@ function inDependents(change: Change): readonly Change[] {
 }
 
 function canSatisfy(change: Change, reads: Reads, object: KnownDenial['object']): boolean {
-  if (!deepestReads(reads.paths).some((read) => isChanged(read, change))) return false;
+  if (!reads.deepest.some((read) => isChanged(read, change))) return false;
 
   // Then the item is new, and the `append` of the same mutation stands for it.
   if (object && !change.namedItems.every((item) => hasItem(object, item.path, item.names))) return false;
@@ -168,10 +178,11 @@ function editOf(change: Change, reads: Reads): Edit {
 
 /** A `read` that does not end with `**` only asks whether the field is there, or for a scalar. */
 function isChanged(read: Path, { path, effect, makesParents }: Change): boolean {
-  if (!overlap([path], [knownPart(read)])) return false;
+  const known = knownPart(read);
+  if (!isAlong(path, known)) return false;
 
   // An empty map has none of the fields below it.
-  if (knownPart(read).length > path.length) return effect !== 'create';
+  if (known.length > path.length) return effect !== 'create';
   return makesParents || read.at(-1) === ANY_STEPS || read.length === path.length;
 }
 
@@ -202,8 +213,8 @@ function isNamedField({ path, effect }: Change): boolean {
   return effect !== 'create' && !METADATA_MAPS.includes(last);
 }
 
-function deepestPaths({ paths }: Reads): readonly Path[] {
-  return deepestReads(paths).map(knownPart);
+function deepestPaths({ deepest }: Reads): readonly Path[] {
+  return deepest.map(knownPart);
 }
 
 /** What the match conditions and the object selectors of a policy read. */
@@ -225,7 +236,7 @@ function policyReads(
   isCreation: boolean,
   params?: KnownParams,
 ): Reads {
-  return cachedReads(policy, JSON.stringify([sources, isCreation, params]), () =>
+  return cachedReads(policy.variables, JSON.stringify([sources, isCreation, params]), () =>
     readsOf(sources, policy.variables, { isCreation, params }),
   );
 }

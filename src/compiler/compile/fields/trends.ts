@@ -5,7 +5,7 @@
  * so the fields do not tell them apart. This follows the direction in which each value moves through the edit.
  */
 import { children, constantString, type Expr, isSelecting } from '#engine/cel';
-import { isSameField, overlap, type Path } from './paths.ts';
+import { isAlong, isSameField, type Path } from './paths.ts';
 import { type Reads, variableName } from './reads.ts';
 
 export interface Edit {
@@ -52,7 +52,7 @@ class Trends {
 
   of(expr: Expr, locals: ReadonlyMap<string, Trend>): Trend {
     const { kind, path } = this.#edit;
-    const isOuter = (field: Path): boolean => field.length < path.length && overlap([field], [path]);
+    const isOuter = (field: Path): boolean => field.length < path.length && isAlong(field, path);
     if (this.#reads.wholeFieldsAt(expr).some(isOuter)) return ['any'];
 
     const name = variableName(expr);

@@ -124,7 +124,14 @@ export function children(expr: Expr): readonly Expr[] {
 
 /** A node and everything in it. */
 export function partsOf(expr: Expr): readonly Expr[] {
-  return [expr, ...children(expr).flatMap(partsOf)];
+  const parts: Expr[] = [];
+  const collect = (part: Expr): void => {
+    parts.push(part);
+    children(part).forEach(collect);
+  };
+
+  collect(expr);
+  return parts;
 }
 
 /** The value of a string literal; `undefined` for any other node. */
