@@ -165,6 +165,7 @@ const LINTED = [
   'src/compiler/compile/exceptions/scope.ts',
   'src/compiler/compile/versions/lowest-version.ts',
   'src/compiler/compile/warnings/rule-warnings.ts',
+  'src/compiler/compile/warnings/string-includes.ts',
   'src/compiler/compile/warnings/type-warnings.ts',
   'src/authoring/lint/unfiltered.ts',
   'src/authoring/lint/webhooks/hazards.ts',

@@ -80,6 +80,7 @@ export const test: Verb = defineVerb({
       kubernetes: args.text('kubernetes'),
       exclude,
       view,
+      explainsErrors: true,
       ordered: await declaredOrder(args, view),
     };
     if (args.given('update')) {

@@ -9,6 +9,7 @@ import { annotation, type ExitCode, type Io } from '#authoring/output';
 import { assumptionNote } from './judge/assumed-namespace.ts';
 import type { PolicySet } from './judge/judge.ts';
 import { judgeAll } from './judge/judge-all.ts';
+import { createErrorNote } from './reports/error-note.ts';
 import { inputAdvice } from './reports/input-advice.ts';
 import { policyClasses } from './reports/policy-classes.ts';
 import { isFormat, printSeriousSkips, REPORTS } from './reports/reports.ts';
@@ -32,12 +33,14 @@ export async function checkObjects(targets: Targets, policies: PolicySet, format
   const statuses = new Set<Status>();
   const failingSkips: Skipped[] = [];
   const assumptions = assumptionNote(io);
+  const errors = createErrorNote(policies, io);
 
   for await (const results of judgeAll(targets, policies, io)) {
     for (const result of results) statuses.add(resultStatus(result));
     // Clone them: V8 may hold a string as a slice of its file's text, which would keep that text in memory.
     failingSkips.push(...structuredClone(results.filter(isSkipped).filter(failsCheck)));
     results.forEach(assumptions.add);
+    results.forEach(errors.add);
     reporter.add(results);
   }
 
@@ -49,6 +52,7 @@ export async function checkObjects(targets: Targets, policies: PolicySet, format
 
   reporter.end();
   assumptions.end();
+  errors.end();
   if (foundNothing(statuses)) io.err('postern: found no Kubernetes object to check\n');
   if (advice) io.err(`postern: ${advice}\n`);
   return exitCodeFor(statuses);
@@ -56,7 +60,7 @@ export async function checkObjects(targets: Targets, policies: PolicySet, format
 
 /** Text is printed as the results come. Any other format is one document, so its results are kept until the end. */
 function reporterFor(format: string, policies: PolicySet, io: Io): Reporter {
-  if (!isFormat(format)) return textReporter(io);
+  if (!isFormat(format)) return textReporter(io, { showsChanges: !policies.withoutDetails });
   const results: ObjectResult[] = [];
   return {
     add: (batch) => void results.push(...batch.map((result) => reportCopy(result, policies))),

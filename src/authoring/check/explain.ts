@@ -8,6 +8,7 @@ import { InputError } from '#engine/diagnostics';
 import { assumptionNote } from './judge/assumed-namespace.ts';
 import { judgeFor, type PolicySet, setupFor } from './judge/judge.ts';
 import { compareReplay, comparisonLines, type Replay } from './replay.ts';
+import { createErrorNote } from './reports/error-note.ts';
 import { json, patchFields, skippedRow } from './reports/reports.ts';
 import { formatTitle } from './reports/text-report.ts';
 import {
@@ -69,6 +70,7 @@ export async function explainObjects(
   const rows: object[] = [];
   const statuses = new Set<Status>();
   const assumptions = assumptionNote(io);
+  const errors = createErrorNote(policies, io);
 
   for await (const subject of replay ? [replay.subject] : targets.subjects()) {
     const simulated = await judge(subject);
@@ -90,8 +92,10 @@ export async function explainObjects(
 
     statuses.add(resultStatus(result));
     assumptions.add(result);
+    errors.add(result);
   }
   assumptions.end();
+  errors.end();
 
   if (statuses.size === 0) throw new InputError('found no Kubernetes object to check');
   if (format === 'json') io.out(json(rows));

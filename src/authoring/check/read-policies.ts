@@ -36,5 +36,5 @@ export async function readPolicies(
 
   // `fleetSlips` finds unused params and unknown clusters. `deadRules` finds what can never match or object.
   printWithoutEffect([...diagnostics, ...fleetSlips(documents, declared)], io, deadRules(documents, diagnostics));
-  return { compiled, objects, source };
+  return { compiled, objects, documents, source };
 }

@@ -6,6 +6,7 @@
  * it is, and the values of `result` and `severity`. Users' scripts rely on those names and values.
  */
 
+import type { EvaluationError } from '#authoring/lint';
 import type { ExitCode } from '#authoring/output';
 import type { DiffOperation } from '#engine/jsonpatch';
 import type { Decision } from '#engine/policy';
@@ -80,6 +81,8 @@ export interface Judged {
    * would drop.
    */
   readonly hints?: readonly string[];
+  /** Where the evaluation has failed. No report has them. */
+  readonly errors?: readonly EvaluationError[];
   /** What mutations change in the object. */
   readonly patch?: readonly DiffOperation[];
   /** The same for the objects that controllers would create for it, if they change. */

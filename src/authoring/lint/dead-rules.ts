@@ -1,4 +1,7 @@
-/** Why a policy can never match, or never object. Without these warnings, "allowed" would look like a passed check. */
+/**
+ * Why a policy can never match, never object, or never be evaluated without an error. Without these warnings, "allowed"
+ * would look like a passed check, and "denied" like a violation.
+ */
 import type { PolicyDocument } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
 import { findTraps } from './traps/index.ts';
@@ -15,6 +18,16 @@ const COMPILER_CODES: ReadonlySet<string> = new Set([
   'unknown-object-field',
   'object-type',
   'yaml-tag',
+  'includes-on-string',
+  'unknown-param-kind',
+  'no-param-ref',
+  'param-without-namespace',
+  'atomic-part',
+  'undeclared-field',
+  'type-mismatch',
+  'literal-item',
+  'unknown-definition',
+  'look-up',
 ]);
 
 /** A constant can switch a policy off on purpose, so `lint`, which can fail a build, does not have this one. */

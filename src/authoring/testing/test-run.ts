@@ -15,11 +15,12 @@ export function admissionOf(engine: Engine, { request, cluster, prepare }: TestC
   return admission(engine, request, assumedCluster(cluster), prepare ? { prepare } : {});
 }
 
-/** The differences; none when the test passes. */
+/** The differences; none when the test passes. `watch` gets the outcome, if the request is decided. */
 export async function runTest(
   engine: Engine,
   test: TestCase,
   brokenPromises?: PromiseCheck,
+  watch?: (outcome: Outcome) => void,
 ): Promise<readonly string[]> {
   const { request, expect } = test;
   const result = await admissionOf(engine, test);
@@ -27,6 +28,7 @@ export async function runTest(
     if (expect.error === undefined) return [`could not decide: ${result.message}`];
     return contains(result.message, expect.error) ? [] : [`error: expected ${expect.error}, got ${result.message}`];
   }
+  watch?.(combined(result));
   if (expect.error !== undefined)
     return [`expected an error, but the request was ${result.allowed ? 'allowed' : 'denied'}`];
   const broken = result.mutated?.patch.length ? await brokenPromises?.(request, assumedCluster(test.cluster)) : [];

@@ -10,7 +10,7 @@ import {
   SEE_DETAILS,
   withoutQuotes,
 } from '#authoring/files';
-import { findTraps } from '#authoring/lint';
+import { deadRules, type EvaluationError, findErrorHints, findTraps, listErrors } from '#authoring/lint';
 import { type Io, isWithoutEffect, oneLine, paint, printDiagnostics, printWithoutEffect } from '#authoring/output';
 import {
   clusterView,
@@ -23,7 +23,7 @@ import {
 } from '#authoring/simulate';
 import type { Manifest } from '#compiler/manifest';
 import { type Diagnostic, InputError } from '#engine/diagnostics';
-import type { CompiledPolicies } from '#engine/policy';
+import type { CompiledPolicies, Outcome } from '#engine/policy';
 import { once, stringAt } from '#engine/values';
 import { type Engine, loadEngine } from '#runtime/review';
 import { readTestCase, readTestFile, type TestCase, type TestFile } from './test-file.ts';
@@ -58,6 +58,8 @@ export interface SuiteOptions {
   readonly exclude?: readonly string[];
   /** Tests that read another file print only the places of their errors and failures. By default all may be quoted. */
   readonly mayQuote?: (path: string) => boolean;
+  /** Prints hints for errors in tests that pass too: a test that expects a denial also passes through an error. */
+  readonly explainsErrors?: boolean;
   /** Makes the engine for the policies of a file. */
   readonly load?: (compiled: CompiledPolicies, documents: readonly Manifest[]) => Engine;
 }
@@ -69,8 +71,13 @@ export async function runSuite(files: readonly string[], io: Io, options: SuiteO
   for (const path of files) {
     io.progress(path);
     const loaded = await loadTests(path, io, options);
-    const ofFile = loaded ? await runFile(loaded, options.filter) : [];
-    if (ofFile.some(hasFailed)) await loaded?.printWarnings();
+    const errors: EvaluationError[] = [];
+    const ofFile = loaded
+      ? await runFile(loaded, (outcome) => errors.push(...listErrors(outcome)), options.filter)
+      : [];
+
+    const isFailing = ofFile.some(hasFailed);
+    if (isFailing || (options.explainsErrors && errors.length > 0)) await loaded?.printWarnings(errors, isFailing);
 
     results.push(...ofFile);
     broken ||= !loaded;
@@ -111,8 +118,8 @@ export interface LoadedTests {
   readonly brokenPromises: PromiseCheck;
   /** Whether `mayQuote` holds for the file, and for all that it names. */
   readonly isQuotable: boolean;
-  /** Prints what `lint` says of the policies, which often explains why a test fails. */
-  printWarnings(): Promise<void>;
+  /** Prints the hints for `errors`. With `isFailing` it adds all that `lint` says, which often explains a failed test. */
+  printWarnings(errors: readonly EvaluationError[], isFailing: boolean): Promise<void>;
 }
 
 /** Reads a test file and compiles its policies. Returns nothing when they do not compile, after it has said why. */
@@ -151,10 +158,14 @@ export async function loadTests(
         simulation: simulate(own, objects),
         brokenPromises: promiseCheck(own),
         isQuotable,
-        async printWarnings() {
+        async printWarnings(errors, isFailing) {
           const checked = await compileSources(sources, kubernetes);
           const unprinted = checked.diagnostics.filter((diagnostic) => !isWithoutEffect(diagnostic));
-          printDiagnostics(shown([...unprinted, ...findTraps(documents)]), io, true);
+          const warnings = isFailing ? [...unprinted, ...findTraps(documents)] : deadRules(documents, unprinted);
+          const hints = findErrorHints(documents, errors).filter(
+            ({ field, help }) => !warnings.some((warning) => warning.field === field && warning.help === help),
+          );
+          printDiagnostics(shown([...warnings, ...hints]), io, true);
         },
       }
     );
@@ -178,14 +189,18 @@ export function chosenTests({ tests }: TestFile, filter = /(?:)/): readonly (rea
     .filter(([, name]) => filter.test(name));
 }
 
-async function runFile(loaded: LoadedTests, filter?: RegExp): Promise<readonly TestResult[]> {
+async function runFile(
+  loaded: LoadedTests,
+  watch: (outcome: Outcome) => void,
+  filter?: RegExp,
+): Promise<readonly TestResult[]> {
   const { file, text, simulation, isQuotable } = loaded;
   // Finding the lines parses the file again, and a sync prints only those of tests that fail.
   const nodes = once(() => testNodes(text));
   const results: TestResult[] = [];
   for (const [index, name] of chosenTests(file, filter)) {
     const differences = await quoting(isQuotable, file.path, () =>
-      differencesOf(() => readTestCase(file, index, simulation), loaded),
+      differencesOf(() => readTestCase(file, index, simulation), loaded, watch),
     );
     results.push({
       file: file.path,
@@ -204,9 +219,10 @@ async function runFile(loaded: LoadedTests, filter?: RegExp): Promise<readonly T
 async function differencesOf(
   read: () => TestCase,
   { engine, brokenPromises }: LoadedTests,
+  watch: (outcome: Outcome) => void,
 ): Promise<readonly string[]> {
   try {
-    return await runTest(engine, read(), brokenPromises);
+    return await runTest(engine, read(), brokenPromises, watch);
   } catch (error) {
     if (error instanceof RequestError) return [error.message];
     throw error;

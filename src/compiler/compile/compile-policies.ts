@@ -5,13 +5,10 @@
 
 import type { Diagnostic } from '#engine/diagnostics';
 import {
-  apiVersionOf,
-  BUILTIN_RESOURCES,
   DEFAULT_VERSION,
   type ExactVersion,
   exactVersion,
   linkNative,
-  nearest,
   POLICY_GROUP,
   parseApiVersion,
 } from '#engine/kubernetes';
@@ -22,7 +19,6 @@ import type {
   CompiledBinding,
   CompiledCustomResource,
   CompiledMutatingPolicy,
-  CompiledParamKind,
   CompiledPolicies,
   CompiledValidatingBinding,
   CompiledValidatingPolicy,
@@ -43,7 +39,7 @@ import { GATEWAY_RESOURCES } from './kinds/gateway-resources.ts';
 import { matchedKinds } from './kinds/matched-kinds.ts';
 import { mutatedKinds, renamedKinds, type Served, servedResources, subresourceKinds } from './kinds/mutated-kinds.ts';
 import { type ObjectTypes, objectTypes } from './kinds/object-types.ts';
-import { paramErrors, paramObjects, resolveParamKind } from './kinds/param-kinds.ts';
+import { adviseOnParamKind, paramErrors, paramObjects, resolveParamKind } from './kinds/param-kinds.ts';
 import { callsResourceLibrary } from './lookups/library-calls.ts';
 import { compileLookups } from './lookups/lookups.ts';
 import type { PolicyDocument } from './policy-document.ts';
@@ -54,6 +50,7 @@ import { versionWarnings } from './versions/lowest-version.ts';
 import { configurationWarnings } from './warnings/configuration-warnings.ts';
 import { impossibleNames } from './warnings/impossible-names.ts';
 import { ruleWarnings } from './warnings/rule-warnings.ts';
+import { findStringIncludes } from './warnings/string-includes.ts';
 import { typeWarnings } from './warnings/type-warnings.ts';
 
 export interface CompileOptions {
@@ -291,14 +288,8 @@ function expressionDiagnostics(
   return [
     ...diagnostics,
     ...ruleWarnings(document, matchConstraints, ['spec', 'matchConstraints'], served),
-    ...(checkTypes ? typeWarnings(policy, types()) : []),
+    ...(checkTypes ? [...typeWarnings(policy, types()), ...findStringIncludes(policy, types())] : []),
   ];
-}
-
-function paramKindHelp({ apiVersion, kind }: CompiledParamKind): string {
-  const known = BUILTIN_RESOURCES.filter((row) => apiVersionOf(row) === apiVersion).map((row) => row.kind);
-  const near = nearest(kind, known);
-  return near === undefined ? 'add its CustomResourceDefinition to the files' : `did you mean \`${near}\`?`;
 }
 
 function compileBase(
@@ -318,7 +309,7 @@ function compileBase(
       message: `unknown paramKind \`${paramKind.kind}\` in \`${paramKind.apiVersion}\`: the policy always fails, and its failurePolicy decides`,
       field: 'spec.paramKind',
       span: document.span(['spec', 'paramKind']),
-      help: paramKindHelp(paramKind),
+      help: adviseOnParamKind(paramKind, customResources),
     });
   }
   const lookedUp = callsResourceLibrary(document)

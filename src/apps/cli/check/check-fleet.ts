@@ -1,5 +1,6 @@
 /** `postern check --all` and `--selector`: the stored objects of the declared clusters. */
 
+import { createErrorNote } from '#authoring/check/reports/error-note.ts';
 import {
   checkCluster,
   draftsFor,
@@ -106,6 +107,10 @@ export async function checkFleet(
   }
   const checked = await inEach(({ targets, policies }, own) => checkCluster(targets, policies, format, own));
   printFleetCheck(checked, format, io);
+
+  const errors = createErrorNote(all, io);
+  for (const outcome of checked) if ('found' in outcome) outcome.found.results.forEach(errors.add);
+  errors.end();
   return fleetExitCode(checked);
 }
 

@@ -1,9 +1,11 @@
 /**
  * Keeps the policies of some files published in a store, for one cluster: the heart of `serve -f` and `npm run dev`.
  */
+
 import { readPolicies } from '#authoring/check/read-policies.ts';
 import { stampOfFiles, watchFiles } from '#authoring/files';
-import type { Io } from '#authoring/output';
+import { ERROR_TRAPS, findTraps } from '#authoring/lint';
+import { type Io, printDiagnostics } from '#authoring/output';
 import { factsDocument } from '#authoring/simulate/facts-document.ts';
 import { type CompiledPolicies, hasGroups } from '#engine/policy';
 import { changeCluster, iso, tokenDigest } from '#fleet/operations';
@@ -57,7 +59,10 @@ export async function publishLive(options: LiveOptions, io: Io): Promise<LivePol
 }
 
 async function publishFiles({ paths, store, cluster, isForCluster }: LiveOptions, io: Io): Promise<CompiledPolicies> {
-  const { compiled, objects = [], source } = await readPolicies(paths, { exclude: [] }, io);
+  const { compiled, objects = [], documents = [], source } = await readPolicies(paths, { exclude: [] }, io);
+  // The function has no files, so it cannot point at the cause when a request fails.
+  printDiagnostics(findTraps(documents, ERROR_TRAPS), io);
+
   const bundle = await encodeBundle({ compiled, source });
   const time = iso(io.now());
 

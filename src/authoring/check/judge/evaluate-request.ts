@@ -5,6 +5,7 @@
  * A *dependent* is an object that a controller would create, such as a Deployment's Pod. The *writer* is the user who
  * sends the request.
  */
+import { type EvaluationError, listErrors } from '#authoring/lint';
 import { admission, combined, couldMatch, RequestError, submit } from '#authoring/simulate';
 import type { DiffOperation } from '#engine/jsonpatch';
 import type { AdmissionRequest, NamedRule } from '#engine/kubernetes';
@@ -34,6 +35,7 @@ export interface RequestAnswer {
   readonly violators?: readonly Violator[];
   /** A line for each warning that the API server would drop. */
   readonly hints?: readonly string[];
+  readonly errors?: readonly EvaluationError[];
   /** Set with `--missing-facts`. */
   readonly partial?: PartialAdmission | undefined;
   /** The object after the mutating phase, if that has changed it. */
@@ -137,7 +139,8 @@ async function evaluateSubmission(
     return { findings, partial, stored: request.object };
   }
 
-  const { patch, verdict, decisions } = combined(result);
+  const outcome = combined(result);
+  const { patch, verdict, decisions } = outcome;
   const findings = findingsOf(decisions, result.outcome).map(
     (finding): ObjectFinding => Object.assign(finding, dependentFields),
   );
@@ -161,6 +164,7 @@ async function evaluateSubmission(
     findings: [...findings, ...imageFindings(verdict).map((finding) => ({ ...finding, ...dependentFields }))],
     violators: isDraft ? await findViolators(toExcept, { request, stored: stored ?? null, creator }, context) : [],
     hints: droppedWarningHints(decisions),
+    errors: listErrors(outcome),
     partial,
     mutated: patch.length > 0 ? result.mutated?.object : undefined,
     oldObject: request.oldObject,

@@ -126,6 +126,7 @@ function combineAnswers(
     dependent && patch?.length ? [{ dependent, patch }] : [],
   );
   const hints = answers.flatMap((answer) => answer.hints ?? []);
+  const errors = answers.flatMap((answer) => answer.errors ?? []);
   const excepted = strongest(answers.flatMap((answer) => answer.excepted ?? []));
 
   return {
@@ -141,6 +142,7 @@ function combineAnswers(
     ...(isNamespaceAssumed && { assumedNamespace: 'default' }),
     ...(isUnlabelled && { assumedUnlabelled: String(namespace) }),
     ...(hints.length > 0 && { hints }),
+    ...(errors.length > 0 && { errors }),
     patch: objectAnswer.patch ?? [],
     ...(dependentPatches.length > 0 && { dependentPatches }),
   };

@@ -18,6 +18,7 @@ import {
   resourceOfObject,
   simulate,
 } from '#authoring/simulate';
+import type { PolicyDocument } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
 import { editAt, type JsonObject, stringAt } from '#engine/values';
 import type { FactSource, Snapshot } from '#runtime/facts';
@@ -46,6 +47,8 @@ export interface PolicySet {
   readonly compiled: CompiledPolicies;
   /** The objects that came with the policies, such as CustomResourceDefinitions. A bundle has none. */
   readonly objects?: readonly JsonObject[];
+  /** The same with their places in the files, for hints. */
+  readonly documents?: readonly PolicyDocument[];
   /** Whether the results are used to draft exceptions. They then get `violators`, which takes more evaluations. */
   readonly isDraft?: boolean;
   /** Leaves out the texts of errors that can quote an object: for messages that are stored or published. */
@@ -58,7 +61,7 @@ export type Judge = (subject: ObjectToJudge | Skipped) => Promise<ObjectResult>;
  * Everything besides the object itself that its result depends on: the policies, the cluster and the user. It is sent
  * to worker threads, so apart from `facts` and `images` it must be plain data.
  */
-export interface Setup extends Required<PolicySet>, Surroundings {
+export interface Setup extends Required<Omit<PolicySet, 'documents'>>, Surroundings {
   readonly user: Targets['user'];
 }
 

@@ -174,6 +174,8 @@ export interface AbsenceRecorder {
 /** Wraps a source of facts to record which params and look-ups it found nothing for. Use one for each judged object. */
 export function recordAbsences(assumed: FactSource, { validating, mutating }: CompiledPolicies): AbsenceRecorder {
   const answered: (readonly [Needs, Facts])[] = [];
+  // Without any role among the files, `assumed` rejects a question to the authorizer.
+  let hasOpenAccessCheck = false;
   const readersOf = (need: ParamNeed): readonly string[] =>
     [...validating, ...mutating]
       .filter(({ paramKind }) => paramKind?.kind === need.kind)
@@ -189,7 +191,9 @@ export function recordAbsences(assumed: FactSource, { validating, mutating }: Co
     facts: {
       ...assumed,
       async answer(needs, request) {
+        hasOpenAccessCheck = needs.access.length > 0;
         const facts = await assumed.answer(needs, request);
+        hasOpenAccessCheck = needs.access.some(({ key }) => facts.access.get(key)?.kind !== 'found');
         answered.push([needs, facts]);
         return facts;
       },
@@ -203,6 +207,7 @@ export function recordAbsences(assumed: FactSource, { validating, mutating }: Co
           .filter(({ key }) => hasNoObjects(facts.objects?.get(key)))
           .flatMap((need) => hintsFor(need, policiesWithFindings(need, findings))),
       ]);
+      if (hasOpenAccessCheck) lines.push(`a policy asks the authorizer: add the output of ${commandOf(ACCESS_GAP)} to the files, and give --as`);
       return [...new Set(lines)];
     },
   };

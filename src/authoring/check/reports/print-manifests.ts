@@ -1,4 +1,5 @@
 /** `postern check -o yaml`: the manifests with the changes of the policies, for `kubectl apply -f -`. */
+
 import type { ExitCode, Io } from '#authoring/output';
 import { type Admission, kindsOf } from '#authoring/simulate';
 import { writeYaml } from '#compiler/manifest';
@@ -17,6 +18,7 @@ import {
   type Status,
 } from '../results.ts';
 import type { Targets } from '../targets.ts';
+import { createErrorNote } from './error-note.ts';
 import { type Defaulting, mutatedManifest } from './mutated-manifest.ts';
 import { textReporter } from './text-report.ts';
 import { withChangedFields } from './updated-fields.ts';
@@ -52,6 +54,7 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
   const admitSilently = silentAdmitter(setup);
   const reporter = textReporter({ ...io, out: io.err, colours: io.errorColours });
   const assumptions = assumptionNote(io);
+  const errors = createErrorNote(policies, io);
   const statuses = new Set<Status>();
   const manifests: JsonObject[] = [];
 
@@ -59,6 +62,7 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
     const result = await judgeAsApplied(subject);
     reporter.add([result]);
     assumptions.add(result);
+    errors.add(result);
     statuses.add(resultStatus(result));
 
     // Empty the list for the next subject. What a chart renders only on an upgrade is judged, but not printed.
@@ -75,6 +79,7 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
   }
   reporter.end();
   assumptions.end();
+  errors.end();
 
   const code = exitCodeFor(statuses);
   if (code === 0) io.out(writeYaml(manifests.map((object) => ({ object: withBareNumbers(object), comments: [] }))));

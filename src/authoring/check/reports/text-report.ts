@@ -2,7 +2,7 @@
  * Prints the results of `check` for a terminal. A verdict is printed as soon as it is known. Only counts and skips are
  * kept for the end.
  */
-import { type Io, oneLine, paint, plural, someOf, table, wrap } from '#authoring/output';
+import { type Io, oneLine, paint, patchLines, plural, someOf, table, wrap } from '#authoring/output';
 import { groupBy } from '#engine/values';
 import {
   type FileLine,
@@ -34,16 +34,19 @@ const COLOURS = {
   skipped: 'yellow',
 } as const;
 const INDENT = ' '.repeat(11);
+/** The patches of so many objects fit a screen. */
+const MAX_CHANGED_OBJECTS = 5;
 
 /**
  * Creates a reporter whose `add` prints each object with findings. Its `end` prints the skips, a table of the policies,
- * and a summary.
+ * and a summary. With `showsChanges`, it first prints what mutations change, or for many objects how to see that.
  */
-export function textReporter(io: Io): Reporter {
+export function textReporter(io: Io, { showsChanges = false } = {}): Reporter {
   const verdictCounts = new Map<string, number>();
   const policyCounts = new Map<string, Counts>();
   const skips: Skipped[] = [];
   const noteCounts = new Map<string, number>();
+  const changed: Judged[] = [];
   let count = 0;
 
   return {
@@ -56,6 +59,8 @@ export function textReporter(io: Io): Reporter {
       for (const result of judged) {
         verdictCounts.set(result.result, (verdictCounts.get(result.result) ?? 0) + 1);
         countFindings(result, policyCounts);
+        const isChanged = result.patch?.length || result.dependentPatches;
+        if (showsChanges && isChanged && changed.length <= MAX_CHANGED_OBJECTS) changed.push(result);
         for (const note of summaryNotes(result)) noteCounts.set(note, (noteCounts.get(note) ?? 0) + 1);
       }
 
@@ -63,7 +68,7 @@ export function textReporter(io: Io): Reporter {
       if (text !== '') io.out(text);
     },
     end() {
-      io.out(skippedText(skips, io));
+      io.out(formatChanges(changed, io) + skippedText(skips, io));
 
       const rows = [...policyCounts.keys()]
         .sort()
@@ -80,6 +85,21 @@ export function textReporter(io: Io): Reporter {
       io.out(`${plural(count, 'object')}: ${parts.join(', ') || 'nothing was judged'}${notes}${skippedCount(skips)}\n`);
     },
   };
+}
+
+/** Formats the patches of a few objects, and of those that controllers would create for them. */
+function formatChanges(changed: readonly Judged[], io: Io): string {
+  if (changed.length > MAX_CHANGED_OBJECTS) return '--explain shows what the mutations change\n';
+
+  const blocks = changed.map((result) => {
+    const ofDependents = (result.dependentPatches ?? []).flatMap(({ dependent, patch }) => [
+      `its ${dependent}s:`,
+      ...patchLines(patch, io, Infinity).map((line) => `  ${line}`),
+    ]);
+    const title = `${paint(io, 'cyan', 'changed'.padEnd(9))}  ${nameWithPlace(result)}`;
+    return `${[title, ...patchLines(result.patch ?? [], io, Infinity), ...ofDependents].join(`\n${INDENT}`)}\n`;
+  });
+  return blocks.join('');
 }
 
 /** How the summary counts an object besides its verdict: `changed`, `with changed Pods`, `excepted`. */

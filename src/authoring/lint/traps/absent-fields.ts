@@ -1,4 +1,5 @@
 /** Fields that an object may not have. To read one is an error, and `failurePolicy` decides. */
+import { helpForJavaScriptName } from '#compiler/compile';
 import type { Expr } from '#engine/cel';
 import { isTested, mayBeAbsent } from './field-presence.ts';
 import type { ParsedExpression } from './readings.ts';
@@ -52,6 +53,8 @@ function subResource(expression: ParsedExpression, node: Expr): Found {
 
 function helpFor(root: string, steps: readonly string[]): string {
   const last = steps.at(-1) ?? '';
+  if (last === 'length') return `to count the keys, ${helpForJavaScriptName(last)}`;
+
   const parent = [root, ...steps.slice(0, -1)].join('.');
   const [test, optional] = /^\w+(?:\[\])*$/.test(last)
     ? [`has(${parent}.${last})`, `.?${last}`]

@@ -7,7 +7,8 @@ import { type CelType, callText, type Env, MACRO_NAMES, type Token, type TokenKi
 import { helpForInvisible, INVISIBLE_CHARACTER, nameOfInvisible } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
 import type { ExpressionIssue } from './compile-expression.ts';
-import { declaredFields, VARIABLES } from './declared-types.ts';
+import { AUTHORIZER, declaredFields, VARIABLES } from './declared-types.ts';
+import { explainJavaScriptSyntax, helpForJavaScriptName, MACRO_FORM } from './javascript-habits.ts';
 import { type ExpressionRange, placeOf } from './place.ts';
 import { explainWordOperator, NEGATION_HELP } from './word-operators.ts';
 
@@ -38,6 +39,9 @@ export interface ExplanationContext {
 export function explainAll(issues: readonly ExpressionIssue[], context: ExplanationContext): readonly Explanation[] {
   const sorted = issues.toSorted((a, b) => (a.offset ?? 0) - (b.offset ?? 0));
   const first = sorted.find(({ code }) => SYNTAX_ERRORS.has(code));
+  // Such syntax also causes other issues, such as a reserved word or a name in backquotes.
+  if (first && explainJavaScriptSyntax(context.source)) return [explain(first, context)];
+
   return sorted
     .filter((issue) => issue === first || !SYNTAX_ERRORS.has(issue.code))
     .map((issue) => explain(issue, context));
@@ -58,7 +62,10 @@ export function explain(issue: ExpressionIssue, context: ExplanationContext): Ex
   const fix = explained.fix ?? (explained.help === DECISION_HELP ? allowed(context.source) : undefined);
   const explanation = { code: issue.code, ...placeOf(context.source, issue.offset), ...explained, fix };
   if (!SYNTAX_ERRORS.has(issue.code)) return explanation;
-  return { ...explanation, ...explainWordOperator(explanation, context.source) };
+  return {
+    ...explanation,
+    ...(explainWordOperator(explanation, context.source) ?? explainJavaScriptSyntax(context.source)),
+  };
 }
 
 /** A row can replace the place that follows from the issue's offset. */
@@ -90,7 +97,6 @@ function allowed(source: string): Fix | undefined {
   return { start: end, end, text: '.allowed()' };
 }
 
-const MACRO_FORM = 'a macro has its variable as the first argument: `list.all(c, …)`';
 const SPLIT = 'define parts of it as variables of the policy';
 
 const EXPLANATIONS: Rows = {
@@ -135,7 +141,10 @@ const EXPLANATIONS: Rows = {
 
   'undeclared-reference': undeclared,
   'undefined-field': undefinedField,
-  'no-fields': ({ type }) => ({ message: `a value of type ${typeText(type)} has no fields`, help: typeHelp(type) }),
+  'no-fields': ({ type, offset }, { source }) => ({
+    message: `a value of type ${typeText(type)} has no fields`,
+    help: helpForMemberAt(source, offset) ?? typeHelp(type),
+  }),
   'no-overload': noOverload,
   'type-mismatch': ({ expected, found }) => ({
     message: `expected ${typeText(expected)}, found ${typeText(found)}`,
@@ -176,7 +185,6 @@ const EXPLANATIONS: Rows = {
 };
 
 function unrecognizedText(text: string): Row {
-  if (text.startsWith('=>')) return { message: 'CEL does not have `=>`', help: MACRO_FORM };
   if (/^["']/.test(text)) return { message: 'the string is not closed, or contains an unknown escape' };
   const character = String.fromCodePoint(text.codePointAt(0) ?? 0);
   if (INVISIBLE_CHARACTER.test(character))
@@ -188,6 +196,9 @@ function unrecognizedText(text: string): Row {
 /** Words that are tokens of their own, so that they cannot be the name of a field. */
 const WORDS: ReadonlySet<TokenKind> = new Set<TokenKind>(['in', 'true', 'false', 'null']);
 
+const QUOTED_FIELD_HELP =
+  'the name of a field has no quotes: write a map without a type, `{"a-b": …}`, or read `a["a-b"]`';
+
 function unexpectedToken({ kind, text, start }: Token, expected: readonly TokenKind[]): Row {
   const end = kind === 'EOF' ? start : start + text.length;
   const message = kind === 'EOF' ? 'the expression ends too early' : `unexpected \`${text}\``;
@@ -195,6 +206,7 @@ function unexpectedToken({ kind, text, start }: Token, expected: readonly TokenK
     case 'EOF':
       return { message, help: 'is an operator missing before it?', start, end };
     case 'IDENTIFIER':
+      if (kind === 'STRING') return { message, help: QUOTED_FIELD_HELP, start, end };
       if (!WORDS.has(kind)) return { message, help: 'expected the name of a field', start, end };
       return {
         message: `\`${kind}\` cannot be selected as a field`,
@@ -219,7 +231,8 @@ const MISSING_NAMES: ReadonlyMap<string, string> = new Map([
   ['params', 'only a policy with a `paramKind` has params'],
   ['authorizer', 'a messageExpression cannot use the authorizer'],
   ['variables', 'matchConditions cannot use variables'],
-  ['includes', '`includes` needs Kubernetes 1.37'],
+  ['self', '`self` is for the rules of a CustomResourceDefinition: in a policy, write `object`'],
+  ['oldSelf', '`oldSelf` is for the rules of a CustomResourceDefinition: in a policy, write `oldObject`'],
   ['isMask', '`isMask` needs Kubernetes 1.38'],
   ['Object', 'only mutations can build an `Object`'],
   ['JSONPatch', 'only mutations can build a `JSONPatch`'],
@@ -234,9 +247,12 @@ function undeclared(
 ): Row {
   if (kind === 'name') {
     const isKey = /[{,]\s*$/.test(source.slice(0, offset)) && /^\w+\s*:/.test(source.slice(offset));
-    const help = isKey
-      ? KEY_HELP
-      : (MISSING_NAMES.get(name) ?? suggestion(name, [...env.variables.keys(), ...env.typeNames.keys()]));
+    const known = [...env.variables.keys(), ...env.typeNames.keys()];
+    // In `Object.keys(a)`, it is the member that tells what was meant.
+    const habit =
+      name === 'Object' ? helpForMemberAt(source, (offset ?? 0) + name.length) : helpForJavaScriptName(name);
+    const asField = `a field needs its whole path, such as \`object.${name}\`, and a string needs quotes`;
+    const help = isKey ? KEY_HELP : (habit ?? MISSING_NAMES.get(name) ?? suggestion(name, known) ?? asField);
     return { message: `unknown name \`${name}\``, help };
   }
   if (kind === 'type') return { message: `unknown type \`${name}\``, help: MISSING_NAMES.get(name) };
@@ -244,8 +260,14 @@ function undeclared(
     return { message: `the macro \`${name}\` needs other arguments`, help: MISSING_NAMES.get(name) ?? MACRO_FORM };
   }
   const functions = [...env.functions.keys()].filter((known) => /^[a-z][^@]*$/i.test(known));
-  const help = MISSING_NAMES.get(name) ?? suggestion(name, [...functions, ...MACRO_NAMES]);
+  const help =
+    MISSING_NAMES.get(name) ?? helpForJavaScriptName(name) ?? suggestion(name, [...functions, ...MACRO_NAMES]);
   return { message: `unknown function \`${name}\``, help };
+}
+
+/** Returns the CEL for a member of JavaScript whose dot is at `offset`, such as `.length`. */
+function helpForMemberAt(source: string, offset: number | undefined): string | undefined {
+  return helpForJavaScriptName(/^\.\s*(\w+)/.exec(source.slice(offset))?.[1] ?? '');
 }
 
 const MISSING_FIELDS: ReadonlyMap<string, string> = new Map([
@@ -282,8 +304,18 @@ function noOverload(
   const operator = OPERATORS[name] ?? (/^_(.+)_$/.exec(name) ?? /^([!-])_$/.exec(name))?.[1];
   return {
     message: `\`${operator ?? MACRO_HELPERS[name] ?? name}\` does not accept ${callText(target, args)}`,
-    help: operator === undefined ? signatures(name, env) : operatorHelp(operator, args),
+    help:
+      operator === undefined ? (methodHelp(name, target, args) ?? signatures(name, env)) : operatorHelp(operator, args),
   };
+}
+
+function methodHelp(name: string, target: CelType | undefined, [first]: readonly CelType[]): string | undefined {
+  if (target?.name === 'kubernetes.Quantity' && first?.kind === 'string')
+    return 'convert the string: `quantity("1Gi")`';
+  if (target?.name === AUTHORIZER.name && name === 'resource')
+    return 'name the API group first: `.group("apps").resource(…)`';
+  if (target?.kind === 'list' && name === 'contains') return 'write `item in list`';
+  return target?.kind === 'string' && name === 'slice' ? helpForJavaScriptName('substr') : undefined;
 }
 
 const NUMBERS: ReadonlySet<string> = new Set(['int', 'uint', 'double']);
@@ -291,6 +323,9 @@ const NUMBERS: ReadonlySet<string> = new Set(['int', 'uint', 'double']);
 function operatorHelp(operator: string, args: readonly CelType[]): string | undefined {
   const [first] = args;
   if (operator === '?:') {
+    const branches = args.slice(1).map(({ kind }) => kind);
+    if (branches.includes('string') && branches.includes('null'))
+      return 'both branches must have the same type: write `""` in place of `null`';
     if (first?.kind === 'bool' || first?.kind === 'dyn') return 'both branches must have the same type';
     return typeHelp(first) ?? 'the condition must be bool';
   }
@@ -336,6 +371,7 @@ const RESULT_HELP: Readonly<Record<string, string>> = {
 
 function resultHelp([expected]: readonly CelType[], found: CelType): string | undefined {
   if (expected?.kind === 'bool' && found.kind === 'dyn') return 'compare the value: `… == true`';
+  if (expected?.kind === 'bool') return 'compare the value with what it must be: `… == …`';
   return expected && RESULT_HELP[typeText(expected)];
 }
 

@@ -2,8 +2,11 @@
 
 import type { Diagnostic } from '#engine/diagnostics';
 import {
+  apiVersionOf,
+  BUILTIN_RESOURCES,
   builtinResource,
   type NativeSchema,
+  nearest,
   type ParamKind,
   parseApiVersion,
   readManifest,
@@ -39,6 +42,29 @@ export function resolveParamKind(
     kind,
     resource: { name: builtin.resource, namespaced: builtin.namespaced, native: builtin.informer },
   };
+}
+
+/** Says how to correct a paramKind that `resolveParamKind` has not found. */
+export function adviseOnParamKind(
+  { apiVersion, kind }: CompiledParamKind,
+  customResources: readonly CompiledCustomResource[],
+): string {
+  const custom = customResources.flatMap((row) => row.versions.map(({ name }) => ({ ...row, version: name })));
+  const known = [...BUILTIN_RESOURCES, ...custom];
+
+  const near = nearest(
+    kind,
+    known.filter((row) => apiVersionOf(row) === apiVersion).map((row) => row.kind),
+  );
+  if (near !== undefined) return `did you mean \`${near}\`?`;
+
+  const otherVersion = known.find((row) => row.kind === kind && row.group === parseApiVersion(apiVersion)?.group);
+  if (otherVersion) return `did you mean \`${apiVersionOf(otherVersion)}\`?`;
+
+  // A definition is named by its plural, which is not known here. No other character may get into a shell.
+  const name = kind.replace(/[^\w-]/g, '');
+  const command = `kubectl get crd -o jsonpath='{.items[?(@.spec.names.kind=="${name}")]}' > policies/${name.toLowerCase()}-crd.json`;
+  return `add its CustomResourceDefinition to the files. To save that of a cluster: \`${command}\``;
 }
 
 /** The documents that can be params of a policy, with the defaults that the cluster would store. */

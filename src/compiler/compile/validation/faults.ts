@@ -19,6 +19,14 @@ export interface Faults {
   readonly diagnostics: readonly Diagnostic[];
 }
 
+/** Help for the required fields that have a few possible values. The API's own text does not name those. */
+const CHOICES: ReadonlyMap<string, string> = new Map([
+  ['parameterNotFoundAction', 'write `parameterNotFoundAction: Deny`, or `Allow` to skip the policy without its param'],
+  ['reinvocationPolicy', 'write `reinvocationPolicy: Never`, or `IfNeeded` to run again after later mutations'],
+  ['validationActions', 'write `validationActions: [Deny]`, or `[Warn, Audit]`'],
+  ['patchType', 'write `patchType: ApplyConfiguration`, or `JSONPatch`'],
+]);
+
 export function faultsOf(document: PolicyDocument): Faults {
   const diagnostics: Diagnostic[] = [];
   const isMistyped = (path: FieldPath): boolean =>
@@ -26,6 +34,7 @@ export function faultsOf(document: PolicyDocument): Faults {
   const add = (code: string, path: FieldPath, message: string, upstream: string): void => {
     if (isMistyped(path)) return;
     const field = fieldText(path);
+    const help = code === 'required' ? CHOICES.get(lastOf(path)) : undefined;
     diagnostics.push({
       severity: 'error',
       code,
@@ -33,6 +42,7 @@ export function faultsOf(document: PolicyDocument): Faults {
       upstream: `${field}: ${upstream}`,
       field,
       span: document.span(path),
+      ...(help && { help }),
     });
   };
   const suffix = (detail: string): string => (detail === '' ? '' : `: ${detail}`);

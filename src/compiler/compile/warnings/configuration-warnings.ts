@@ -4,11 +4,12 @@
  * that the rules of the policy match.
  */
 
-import { type Expr, parse } from '#engine/cel';
+import { type Expr, parse, partsOf } from '#engine/cel';
 import { at, type Diagnostic } from '#engine/diagnostics';
 import { type FieldPath, nearest, splitResource } from '#engine/kubernetes';
 import { ANY_CUSTOM_RESOURCE, type ListShape, lookup, type MergeNode, type MergeSchema } from '#engine/merge';
 import type { CompiledCustomResource, CompiledMutatingPolicy } from '#engine/policy';
+import { syntaxOf } from '../expressions/parse-expression.ts';
 import { OWN_KIND } from '../kinds/matched-kinds.ts';
 import { mutatedKinds } from '../kinds/mutated-kinds.ts';
 import type { PolicyDocument } from '../policy-document.ts';
@@ -44,6 +45,29 @@ export function configurationWarnings(
     return found.map((finding) => diagnostic(document, path, finding));
   });
 }
+
+/** Returns the first fault of an ApplyConfiguration for which the policy fails whenever it runs. */
+export function findCertainFault(
+  policy: CompiledMutatingPolicy,
+  schema: MergeSchema,
+  customResources: readonly CompiledCustomResource[],
+): Pick<Finding, 'message' | 'help'> | undefined {
+  const roots = rootsOf(policy, schema, customResources);
+  // Under a condition or in a loop, the faulty part may never be built.
+  const isChoice = (node: Expr): boolean =>
+    node.kind === 'comprehension' || (node.kind === 'call' && node.name === '_?_:_');
+  const isUnconditional = (tree: Expr): boolean => tree.kind === 'struct' && !partsOf(tree).some(isChoice);
+
+  return policy.mutations
+    .flatMap(({ patchType, expression }) =>
+      patchType === 'ApplyConfiguration' && expression ? [expression.source] : [],
+    )
+    .filter((source) => syntaxOf(source).some(isUnconditional))
+    .flatMap((source) => findings(source, roots))
+    .find(({ code }) => CERTAIN_CODES.includes(code));
+}
+
+const CERTAIN_CODES: readonly Finding['code'][] = ['atomic-part', 'type-mismatch', 'undeclared-field'];
 
 /** The schemas of the kinds that the rules match; none if the schema of any of them is unknown. */
 function rootsOf(

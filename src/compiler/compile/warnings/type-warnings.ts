@@ -202,7 +202,7 @@ function ownWords(
   if (issue.code === 'undefined-field') {
     const { type, field } = issue;
     const [owner = '', ...path] = type.slice(type.indexOf(' ') + 1).split('.');
-    const near = nearest(field, [...(types.fieldsOf(type)?.keys() ?? [])]);
+    const near = nearest(field, [...(types.fieldsOf(type)?.keys() ?? [])]) ?? findElsewhere(field, type, types);
     return {
       message: `${subject(owner, kinds, matched)} no field \`${[...path, field].join('.')}\``,
       help: near === undefined ? undefined : `did you mean \`${near}\`?`,
@@ -212,6 +212,28 @@ function ownWords(
   if (kindsOf.includes('null')) return { help: 'an absent field is an error, not null: use `has(…)`' };
   const isNumberAndText = kindsOf.includes('string') && kindsOf.includes('int');
   return isNumberAndText ? { help: 'a text is not a number: convert it with `int(…)`' } : {};
+}
+
+/** Where a field is mostly found that was looked for at the wrong level. */
+const USUAL_PARENTS = [
+  [],
+  ['spec'],
+  ['metadata'],
+  ['spec', 'template', 'spec'],
+  ['spec', 'jobTemplate', 'spec', 'template', 'spec'],
+];
+
+/** Returns the path of a field that the struct `type` lacks, but its kind has: `spec.replicas` for `replicas`. */
+function findElsewhere(field: string, type: string, types: ObjectTypes): string | undefined {
+  // A struct has its place as its name: `apps/v1 Deployment.spec`.
+  const root = type.replace(/( [^.]+)\..*/, '$1');
+  const enter = (struct: string, step: string): string =>
+    types.fieldsOf(struct)?.get(step)?.(`${struct}.${step}`).name ?? '';
+
+  const parent = USUAL_PARENTS.find((steps: readonly string[]) =>
+    types.fieldsOf(steps.reduce(enter, root))?.has(field),
+  );
+  return parent && [...parent, field].join('.');
 }
 
 const MOST_NAMED = 3;

@@ -1,0 +1,92 @@
+/** Finds the warnings of `lint` that explain an error in the evaluation of a policy. */
+import { helpForJavaScriptName, isPolicy, type PolicyDocument } from '#compiler/compile';
+import { constantString, type Expr, partsOf } from '#engine/cel';
+import type { Diagnostic } from '#engine/diagnostics';
+import type { Outcome } from '#engine/policy';
+import { groupBy } from '#engine/values';
+import { absentFields } from './traps/absent-fields.ts';
+import { nameBeforeGeneration } from './traps/generated-names.ts';
+import { findTraps } from './traps/index.ts';
+import { missingParent } from './traps/mutations.ts';
+import { nullObjects } from './traps/null-objects.ts';
+import { refusedVersion } from './traps/other-versions.ts';
+import { quantityOfInteger } from './traps/quantities.ts';
+import type { Found, Trap, TrapPolicy } from './traps/trap.ts';
+
+export interface EvaluationError {
+  readonly policy: string;
+  /** The path of the expression, such as `spec.validations[0].expression`. Absent if a patch has failed. */
+  readonly field?: string | undefined;
+  /** The key of a "no such key". It can come from an object, so it is only compared, and never printed. */
+  readonly missingKey?: string | undefined;
+}
+
+/** The traps through which some objects cause an error. */
+export const ERROR_TRAPS: readonly Trap[] = [
+  absentFields,
+  nullObjects,
+  quantityOfInteger,
+  missingParent,
+  nameBeforeGeneration,
+  refusedVersion,
+];
+
+/** Lists the errors in an outcome, whatever their effect. */
+export function listErrors({ records, decisions }: Outcome): readonly EvaluationError[] {
+  const ofExpressions = records
+    .filter(({ message }) => message !== undefined)
+    .map(({ policy, field, message = '' }) => ({ policy, field, missingKey: /no such key: (.+)$/.exec(message)?.[1] }));
+  // Only the error of an evaluation has a `detail`. That of a missing param, for example, has none.
+  const others = decisions.filter(({ policy, detail }) => detail !== undefined && !ofExpressions.some((error) => error.policy === policy));
+  return [...ofExpressions, ...others.map(({ policy }) => ({ policy }))];
+}
+
+/** Returns the warnings for the expressions that have these errors, each once. */
+export function findErrorHints(
+  documents: readonly PolicyDocument[],
+  errors: readonly EvaluationError[],
+): readonly Diagnostic[] {
+  return [...groupBy(errors, ({ policy }) => policy)].flatMap(([name, ofPolicy]) => {
+    const own = documents.filter((document) => !isPolicy(document) || document.name === name);
+    const find = (traps: readonly Trap[]): readonly Diagnostic[] =>
+      findTraps(own, traps).filter((hint) => ofPolicy.some((error) => explains(hint, error)));
+
+    const hints = find(ERROR_TRAPS);
+    return hints.length > 0 ? hints : find([{ code: 'likely-cause', find: findLikelyCauses }]);
+  });
+}
+
+function explains({ field = '', message }: Diagnostic, error: EvaluationError): boolean {
+  if (error.field === undefined) return /^spec\.(?:mutations|matchConstraints)/.test(field);
+  // A field that several expressions read has its warning only at the first.
+  return field === error.field || (error.missingKey !== undefined && message.includes(`${error.missingKey}\``));
+}
+
+/** Finds what can be right, so that `lint` does not warn of it, but is suspect in an expression that has failed. */
+function findLikelyCauses({ expressions }: TrapPolicy): readonly Found[] {
+  return expressions.flatMap((expression) =>
+    partsOf(expression.expr).flatMap((node) => {
+      const cause = describeSuspect(node);
+      return cause ? { place: { expression, node }, ...cause } : [];
+    }),
+  );
+}
+
+/** Such as `[0-9]*` or `\d*`. */
+const OPTIONAL_RUN = /^(?:\[[^\]]+\]|\\\w)\*$/;
+
+function describeSuspect(node: Expr): Pick<Found, 'message' | 'help'> | undefined {
+  if (node.kind === 'select' && node.field === 'length')
+    return { message: 'lists, maps and strings have no field `length`', help: helpForJavaScriptName('length') ?? '' };
+
+  if (node.kind === 'select' && /__(?:dash|dot|slash|underscores)__/.test(node.field))
+    return { message: 'only the rules of a CustomResourceDefinition escape names', help: 'use an index: `a["b-c"]`' };
+
+  if (
+    node.kind === 'call' &&
+    ['find', 'findAll'].includes(node.name) &&
+    OPTIONAL_RUN.test(constantString(node.args[0]) ?? '')
+  )
+    return { message: 'this pattern also finds the empty string', help: 'write `+` in place of `*`' };
+  return undefined;
+}
