@@ -71,7 +71,7 @@ export const lint: Verb = defineVerb({
     if (output === 'github') for (const one of found) io.out(annotationOf(one));
     else if (output === 'json') io.out(`${JSON.stringify({ corrected, diagnostics: found.map(plain) }, null, 2)}\n`);
     else {
-      printDiagnostics(found, io, true);
+      printDiagnostics(found, io, { showsCodes: true, showsEach: true });
       if (corrected > 0) io.out(`corrected ${plural(corrected, 'mistake')}\n`);
       const fixable = found.filter(({ fix }) => fix).length;
       if (fixable > 0) io.out(`--fix corrects ${fixable} of them\n`);

@@ -1,6 +1,6 @@
 /** Answers "what is denied most, and where?". */
 import { groupsOf } from '#engine/values';
-import type { ObjectViolation } from '#fleet/report';
+import { type ObjectViolation, type ShownAction, showAction } from '#fleet/report';
 
 export type TotalsKey = 'policy' | 'namespace' | 'cluster';
 
@@ -10,6 +10,7 @@ export interface Total {
   readonly denied: number;
   /** Warned about or audited. */
   readonly warned: number;
+  readonly excepted: number;
   /** The policy failed with an error, or lacked a fact. */
   readonly failed: number;
 }
@@ -20,6 +21,7 @@ export function totalsBy(violations: readonly ObjectViolation[], key: TotalsKey)
     name: group[0][key] ?? '',
     denied: countActions(group, ['Deny']),
     warned: countActions(group, ['Warn', 'Audit']),
+    excepted: countActions(group, ['Excepted']),
     failed: countActions(group, ['Error', 'Undecided']),
   }));
   return totals.sort(
@@ -31,6 +33,8 @@ export function totalsBy(violations: readonly ObjectViolation[], key: TotalsKey)
   );
 }
 
-function countActions(violations: readonly ObjectViolation[], actions: readonly ObjectViolation['action'][]): number {
-  return violations.filter(({ action }) => actions.includes(action)).reduce((sum, { count }) => sum + count, 0);
+function countActions(violations: readonly ObjectViolation[], actions: readonly ShownAction[]): number {
+  return violations
+    .filter((violation) => actions.includes(showAction(violation)))
+    .reduce((sum, { count }) => sum + count, 0);
 }

@@ -1,23 +1,48 @@
 /** Diagnostics for terminals and for reports. */
+
 import { type Diagnostic, position, renderDiagnostic, type Span } from '#engine/diagnostics';
+import { groupsOf } from '#engine/values';
 import { type Io, paint } from './io.ts';
 import { plural } from './plural.ts';
 import { shortMessage } from './short-lists.ts';
 
-/** Prints each diagnostic with its place in the source, then their number. With `showCodes` they begin `warning[no-binding]`. */
-export function printDiagnostics(diagnostics: readonly Diagnostic[], io: Io, showCodes = false): void {
-  for (const diagnostic of diagnostics) {
+/** Up to so many alike warnings are each printed. Each takes seven lines. */
+const MAX_ALIKE = 3;
+
+/**
+ * Prints diagnostics with their places in the source, then their number. A warning that many policies share is printed
+ * once, unless `showsEach` is set. With `showsCodes` they begin `warning[no-binding]`.
+ */
+export function printDiagnostics(
+  diagnostics: readonly Diagnostic[],
+  io: Io,
+  { showsCodes = false, showsEach = false } = {},
+): void {
+  const shared = showsEach ? [] : findSharedWarnings(diagnostics);
+  const repeats = new Set(shared.flatMap((group) => group.slice(1)));
+
+  for (const diagnostic of diagnostics.filter((candidate) => !repeats.has(candidate))) {
     const colour = diagnostic.severity === 'error' ? 'red' : 'yellow';
-    const word = showCodes ? `${diagnostic.severity}[${diagnostic.code}]:` : `${diagnostic.severity}:`;
+    const word = showsCodes ? `${diagnostic.severity}[${diagnostic.code}]:` : `${diagnostic.severity}:`;
     const text = renderDiagnostic({
       ...withExpiryDate(diagnostic, io.now()),
       message: shortMessage(diagnostic),
     }).replace(/\b(error|warning):/, () => paint({ colours: io.errorColours }, colour, word));
-    io.err(`${text}\n\n`);
+    const count = shared.find(([first]) => first === diagnostic)?.length;
+    const note = count ? `\n  note: ${count} places have such a warning; \`postern lint\` shows each` : '';
+    io.err(`${text}${note}\n\n`);
   }
   const errors = diagnostics.filter(({ severity }) => severity === 'error').length;
   const warnings = diagnostics.length - errors;
   if (diagnostics.length > 0) io.err(`${plural(errors, 'error')}, ${plural(warnings, 'warning')}\n`);
+}
+
+/** Returns the large groups of warnings in files that differ only in their place, and in the names that they quote. */
+function findSharedWarnings(diagnostics: readonly Diagnostic[]): readonly (readonly Diagnostic[])[] {
+  const warnings = diagnostics.filter(({ severity, span }) => severity === 'warning' && span);
+  return groupsOf(warnings, ({ code, message }) => `${code} ${message.replace(/`[^`]*`/g, '')}`).filter(
+    ({ length }) => length > MAX_ALIKE,
+  );
 }
 
 const DAY_MS = 86_400_000;

@@ -22,7 +22,7 @@ import {
   type ViewRequest,
 } from '#authoring/simulate';
 import type { Manifest } from '#compiler/manifest';
-import { type Diagnostic, InputError } from '#engine/diagnostics';
+import { type Diagnostic, InputError, renderDiagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies, Outcome } from '#engine/policy';
 import { once, stringAt } from '#engine/values';
 import { type Engine, loadEngine } from '#runtime/review';
@@ -67,6 +67,8 @@ export interface SuiteOptions {
 /** Runs the tests in some files. Prints the errors of policies that do not compile. */
 export async function runSuite(files: readonly string[], io: Io, options: SuiteOptions = {}): Promise<SuiteResult> {
   const results: TestResult[] = [];
+  // By their text, because several test files can have the same policy.
+  const warnings = new Map<string, Diagnostic>();
   let broken = false;
   for (const path of files) {
     io.progress(path);
@@ -77,11 +79,15 @@ export async function runSuite(files: readonly string[], io: Io, options: SuiteO
       : [];
 
     const isFailing = ofFile.some(hasFailed);
-    if (isFailing || (options.explainsErrors && errors.length > 0)) await loaded?.printWarnings(errors, isFailing);
+    if (loaded && (isFailing || (options.explainsErrors && errors.length > 0)))
+      for (const warning of await loaded.findWarnings(errors, isFailing))
+        warnings.set(renderDiagnostic(warning), warning);
 
     results.push(...ofFile);
     broken ||= !loaded;
   }
+
+  printDiagnostics([...warnings.values()], io, { showsCodes: true });
   return { results, failed: results.filter(hasFailed).length, broken };
 }
 
@@ -118,8 +124,8 @@ export interface LoadedTests {
   readonly brokenPromises: PromiseCheck;
   /** Whether `mayQuote` holds for the file, and for all that it names. */
   readonly isQuotable: boolean;
-  /** Prints the hints for `errors`. With `isFailing` it adds all that `lint` says, which often explains a failed test. */
-  printWarnings(errors: readonly EvaluationError[], isFailing: boolean): Promise<void>;
+  /** Returns the hints for `errors`. With `isFailing` it adds all that `lint` says, which often explains a failed test. */
+  findWarnings(errors: readonly EvaluationError[], isFailing: boolean): Promise<readonly Diagnostic[]>;
 }
 
 /** Reads a test file and compiles its policies. Returns nothing when they do not compile, after it has said why. */
@@ -158,14 +164,11 @@ export async function loadTests(
         simulation: simulate(own, objects),
         brokenPromises: promiseCheck(own),
         isQuotable,
-        async printWarnings(errors, isFailing) {
+        async findWarnings(errors, isFailing) {
           const checked = await compileSources(sources, kubernetes);
           const unprinted = checked.diagnostics.filter((diagnostic) => !isWithoutEffect(diagnostic));
           const warnings = isFailing ? [...unprinted, ...findTraps(documents)] : deadRules(documents, unprinted);
-          const hints = findErrorHints(documents, errors).filter(
-            ({ field, help }) => !warnings.some((warning) => warning.field === field && warning.help === help),
-          );
-          printDiagnostics(shown([...warnings, ...hints]), io, true);
+          return shown([...warnings, ...findErrorHints(documents, errors)]);
         },
       }
     );

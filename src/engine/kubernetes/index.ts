@@ -100,6 +100,7 @@ export {
   kindSince,
   knownVersion,
   minorOf,
+  NEWEST_VERSION,
   type Rules,
   rulesOf,
   SUPPORTED_VERSIONS,

@@ -17,6 +17,9 @@ export const SUPPORTED_VERSIONS = ['1.25', '1.26', '1.27', '1.28', '1.29', ...KN
 /** The version of everything that does not name one. */
 export const DEFAULT_VERSION: ExactVersion = '1.36';
 
+/** Its language and its types have all that those of older versions have. */
+export const NEWEST_VERSION: ExactVersion = EXACT_VERSIONS.at(-1) ?? DEFAULT_VERSION;
+
 interface Difference {
   /** The first minor version of Kubernetes 1 with this rule. */
   readonly since?: number;

@@ -4,9 +4,15 @@ import type { StandingRow } from './standing.ts';
 import type { Table } from './standing-tables.ts';
 import type { Summary } from './summary.ts';
 
-/** Formats a table as CSV. A cell that a spreadsheet would run as a formula, such as `=1+1`, gets a leading `'`. */
-export function csvText({ head, rows }: Table): string {
-  return stringify([head, ...rows], { escape_formulas: true });
+/**
+ * Formats a table as CSV. A cell that a spreadsheet would run as a formula, such as `=1+1`, gets a leading `'`.
+ *
+ * Excel reads UTF-8 only after a byte order mark, which a script would take for a part of the first column's name. In
+ * many countries it also begins a new cell at each `;`, so a formula after one gets the `'` too.
+ */
+export function csvText({ head, rows }: Table, isForExcel = false): string {
+  const text = stringify([head, ...rows], { escape_formulas: true, bom: isForExcel });
+  return isForExcel ? text.replace(/[;\n](?="*[=+@-])/g, "$&'") : text;
 }
 
 /** One row for each violation of requests and day. */

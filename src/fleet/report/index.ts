@@ -13,6 +13,7 @@ export { eventsOf, type ObjectEvent } from './object-events.ts';
 export { reportPage } from './page.ts';
 export type { PatchSummary, WorkloadPatches } from './patch-summary.ts';
 export { prometheusText } from './prometheus.ts';
+export { countExceptedApart, type ShownAction, type ShownCount, showAction } from './shown-action.ts';
 export {
   type PolicyInfo,
   type Selected,
@@ -32,9 +33,7 @@ export {
   type Table,
 } from './standing-tables.ts';
 export {
-  type Actions,
   type ClusterViolations,
-  type Count,
   type ObjectViolation,
   objectText,
   type Summary,

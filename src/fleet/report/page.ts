@@ -1,9 +1,9 @@
 /** A report as one HTML file, without scripts: charts are bars of SVG, and all texts around them are HTML. */
+
 import { html, Markup } from './markup.ts';
 import { patchesSection } from './patches-page.ts';
+import { countExceptedApart, type ShownActions, type ShownCount, showAction } from './shown-action.ts';
 import {
-  type Actions,
-  type Count,
   type ObjectViolation,
   type PolicySummary,
   type Summary,
@@ -19,19 +19,21 @@ export interface Days {
 }
 
 /** What policies did, in the order of the bars. Each has a colour of its name in the style. */
-const RESULTS: readonly (readonly [name: string, count: (actions: Actions) => number])[] = [
+const RESULTS: readonly (readonly [name: string, count: (actions: ShownActions) => number])[] = [
   ['denied', ({ Deny }) => Deny],
   ['failed', (actions) => actions.Error + actions.Undecided],
   ['warned', ({ Warn }) => Warn],
   ['audited', ({ Audit }) => Audit],
+  ['excepted', ({ Excepted }) => Excepted],
 ];
 
-const RESULT_OF: Readonly<Record<keyof Actions, string>> = {
+const RESULT_OF: Readonly<Record<keyof ShownActions, string>> = {
   Deny: 'denied',
   Error: 'failed',
   Undecided: 'failed',
   Warn: 'warned',
   Audit: 'audited',
+  Excepted: 'excepted',
 };
 
 const MOST_BARS = 12;
@@ -44,7 +46,8 @@ export function reportPage(
   standing: Markup = html``,
   exemptions: Markup = html``,
 ): string {
-  const { clusters, reviews, dropped, policies, objects, byNamespace, byCluster, byDay, unmatched } = summary;
+  const { clusters, reviews, dropped, objects, unmatched } = summary;
+  const { policies, byNamespace, byCluster, byDay } = countExceptedApart(summary);
   const warned = warningPolicies(summary);
   const sums = RESULTS.map(([name, count]) => {
     const sum = policies.reduce((all, { actions }) => all + count(actions), 0);
@@ -92,7 +95,7 @@ ${unused(summary)}${violations(objects)}${patchesSection(summary.patches)}${stan
 }
 
 /** One column for each day, with those that have no violations. */
-function columns(byDay: readonly Count[], { from, to }: Days): Markup {
+function columns(byDay: readonly ShownCount[], { from, to }: Days): Markup {
   const counts = new Map(byDay.map(({ name, actions }) => [name, actions]));
   const names: string[] = [];
   for (let time = Date.parse(from); time <= Date.parse(to); time += 86_400_000)
@@ -108,7 +111,7 @@ function columns(byDay: readonly Count[], { from, to }: Days): Markup {
   })}</div>`;
 }
 
-function bars(title: string, counts: readonly Count[], nameless: string): Markup {
+function bars(title: string, counts: readonly ShownCount[], nameless: string): Markup {
   const shown = counts.slice(0, MOST_BARS);
   const most = Math.max(1, ...shown.map(({ actions }) => total(actions)));
   const rows = shown.map(
@@ -120,7 +123,7 @@ function bars(title: string, counts: readonly Count[], nameless: string): Markup
 }
 
 /** The parts of a bar, of 100 units for `most`. The drawing is stretched to the space that it gets. */
-function bar(actions: Actions | undefined, most: number, isUpright: boolean): Markup {
+function bar(actions: ShownActions | undefined, most: number, isUpright: boolean): Markup {
   let start = 0;
   const parts = RESULTS.flatMap(([name, count]) => {
     const size = actions ? (count(actions) / most) * 100 : 0;
@@ -135,7 +138,7 @@ function bar(actions: Actions | undefined, most: number, isUpright: boolean): Ma
   return html`<svg viewBox="0 0 ${isUpright ? '10 100' : '100 10'}" preserveAspectRatio="none" aria-hidden="true">${parts}</svg>`;
 }
 
-function describe(name: string, actions: Actions | undefined): string {
+function describe(name: string, actions: ShownActions | undefined): string {
   const parts = RESULTS.flatMap(([result, count]) =>
     actions && count(actions) > 0 ? [`${count(actions)} ${result}`] : [],
   );
@@ -165,7 +168,7 @@ function violations(objects: readonly ObjectViolation[]): Markup {
   const shown = rows.slice(0, MOST_ROWS).map(
     ({ cluster, resource, namespace, name, policy, action, message, count, time }) => html`<tr>
 <td class="number">${count}</td>
-<td><i class="${RESULT_OF[action]}"></i>${RESULT_OF[action]}</td>
+<td><i class="${RESULT_OF[showAction({ action, message })]}"></i>${RESULT_OF[showAction({ action, message })]}</td>
 <td>${[namespace, name].filter((text) => text !== undefined).join('/') || '-'}<small>${resource} in ${cluster}</small></td>
 <td>${message}<small>${policy}</small></td>
 <td>${time.slice(0, 10)}</td>
@@ -200,6 +203,7 @@ const STYLE = new Markup(`
   --denied: light-dark(#c8372d, #ef6a5f);
   --failed: light-dark(#7a4fd0, #a88bf0);
   --warned: light-dark(#e09a1f, #e5b04a);
+  --excepted: light-dark(#8a919c, #9aa3af);
   --audited: light-dark(#4f86c6, #6ea3df);
 }
 * { box-sizing: border-box; margin: 0; padding: 0; }
@@ -214,6 +218,7 @@ i { display: inline-block; width: 10px; height: 10px; margin-right: 7px; border-
 .denied { background: var(--denied); fill: var(--denied); }
 .failed { background: var(--failed); fill: var(--failed); }
 .warned { background: var(--warned); fill: var(--warned); }
+.excepted { background: var(--excepted); fill: var(--excepted); }
 .audited { background: var(--audited); fill: var(--audited); }
 .sums { display: grid; grid-template-columns: repeat(auto-fit, minmax(130px, 1fr)); gap: 16px; }
 .sums dd { font-size: 26px; font-weight: 650; font-variant-numeric: tabular-nums; }

@@ -73,7 +73,9 @@ export function standingTables(standing: Standing, now: number): readonly Table[
 export function standingNotes({ clusters }: Pick<Standing, 'clusters'>): readonly string[] {
   const notes = clusters.flatMap(({ cluster, state, problem, gaps }) =>
     [
-      ...(state === 'off' ? ['not audited; `sender: true` or `audit: true` in postern.yaml turns that on'] : []),
+      ...(state === 'off' && !problem
+        ? ['not audited; `sender: true` or `audit: true` in postern.yaml turns that on']
+        : []),
       ...(problem === undefined ? [] : [problem]),
       ...gapTexts(gaps),
     ].map((text) => ({ cluster, text })),

@@ -32,7 +32,9 @@ async function check(policies, objects, ...flags) {
 }
 
 it('the summary counts changed objects, and workloads whose Pods change', async () => {
-  expect((await check(SIDECAR, [POD, JOB])).out).toBe('2 objects: 2 allowed; 1 changed; 1 with changed Pods\n');
+  expect((await check(SIDECAR, [POD, JOB])).out).toMatch(
+    /^changed +Pod web .*\n +\+ \/spec\/containers\/1 .*logs:1.*\nchanged +Job job .*\n +its Pods:\n +\+ .*\n2 objects: 2 allowed; 1 changed; 1 with changed Pods\n$/,
+  );
 });
 
 it.each([POD, JOB])('--explain shows a long change for a $kind uncut', async (object) => {

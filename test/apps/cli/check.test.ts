@@ -88,7 +88,10 @@ it.each([
 ])('the Pod of a workload has %s', async (_, expression) => {
   const path = join(folder, 'pods.yaml');
   await writeFile(path, POLICY_FOR_PODS.replace('EXPRESSION', expression));
-  expect((await check(['-f', path, '-'], STATEFUL_SET)).out).toBe('1 object: 1 allowed; 1 changed\n');
+  expect((await check(['-f', path, '-'], STATEFUL_SET)).out).toBe(`changed    StatefulSet shop/db  -:1
+           + /spec/template/metadata/labels/team "apples"
+1 object: 1 allowed; 1 changed
+`);
 });
 
 it.each<readonly [string, readonly string[], string, number, string]>([

@@ -255,3 +255,39 @@ it.each([
 ])('refuses %s', async (flags, message) => {
   expect(await report(...flags.split(' '))).toMatchObject({ code: 2, err: expect.stringContaining(message) });
 });
+
+it('people see an excepted request apart from the warned ones, and JSON keeps its action', async () => {
+  expect((await report()).out).toMatch(/WARNED +AUDITED +FAILED +EXCEPTED +OBJECTS\nmaps +2 +0 +0 +0 +2 +1\n/);
+  expect((await report('-o', 'html')).out).toContain('<td><i class="excepted"></i>excepted</td>');
+  expect(JSON.parse((await report('-o', 'json')).out).policies[0].actions).toMatchObject({ Deny: 2, Warn: 2 });
+});
+
+it('only a CSV for Excel has a byte order mark, and no formula after a semicolon', async () => {
+  const batch = {
+    violations: [{ ...record, action: 'Deny', message: 'ü;=1+1' }],
+    reviews: 1,
+    matched: new Map(),
+    dropped: 0,
+  };
+  const { report: run } = await projectOf(world, batch);
+
+  expect((await run('-o', 'csv')).out).toMatch(/^cluster,.*ü;=1/s);
+  expect((await run('-o', 'csv', '--excel')).out).toMatch(/^\ufeffcluster,.*ü;'=1/s);
+  expect((await run('-o', 'csv', '--excel', '--exemptions')).out).toMatch(/^\ufeffkind,/);
+  expect((await run('--excel')).code).toBe(2);
+});
+
+it('only a project with an earlier import is told to import again', async () => {
+  const { folder, report: run } = await projectOf(world);
+  await writeFile(
+    join(folder, 'new.json'),
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: fromKyverno.manifests }),
+  );
+  expect((await run('--exemptions')).out).not.toContain('0.9.0');
+
+  await writeFile(
+    join(folder, 'old.yaml'),
+    await readFile('test/authoring/lint/imported-by-0.8.0/status-r/policy.yaml'),
+  );
+  expect((await run('--exemptions')).out).toContain('0.9.0');
+});

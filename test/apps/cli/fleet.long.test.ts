@@ -136,7 +136,7 @@ describe('a channel', () => {
   it('is published, changed and rolled back; a second rollback goes one further', async () => {
     await run('publish');
     await write('one');
-    expect((await run('publish')).out).toContain('+ ValidatingAdmissionPolicy one\n');
+    expect((await run('publish')).out).toContain('+ ValidatingAdmissionPolicy one: + Deny binding one\n');
     await write('two');
     await run('publish');
     const digest = async (): Promise<string> => /^\d+ .*(sha256-\w+)/m.exec((await run('history')).out)?.[1] ?? '';

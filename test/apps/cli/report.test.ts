@@ -202,3 +202,8 @@ test('a violation has the time of its last request of a day, and the text still 
   });
   expect((await report()).match(/shop\/twice/g)).toHaveLength(1);
 });
+
+test('does not advise `audit: true` if that only waits for a sync', async () => {
+  await writeFile(join(folder, 'postern.yaml'), 'store: store\nclusters: {prod: {audit: true}}\n');
+  expect(await report('--findings', '-o', 'csv')).toContain('no cluster is audited: run `postern sync`');
+});

@@ -1,4 +1,4 @@
-/** A test that fails because of a mutation's error shows that error and the policy's warnings, unless an exception spares the object. */
+/** A mutation's error shows in a test that fails, and its hint also in one that passes, unless an exception spares the object. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -32,6 +32,6 @@ it.each([
 
     const { out, err } = await runPostern(['test', folder, '-o', 'json']);
     expect(JSON.parse(out).results[0].differences).toEqual(differences.map((text) => expect.stringMatching(text)));
-    expect(err.includes('warning[absent-field]')).toBe(differences.length > 0);
+    expect(err.includes('warning[absent-field]')).toBe(exceptions.length === 0);
   },
 );

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parseAllDocuments, stringify } from 'yaml';
 import { postern } from '#apps/cli/postern.ts';
-import { clusterKey } from '#runtime/bundle';
+import { clusterKey, encodeViolations, violationsKey } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { createAuditor } from '#sender';
 import { deployment } from '../../authoring/check/stored.ts';
@@ -70,6 +70,20 @@ async function makeProject() {
   const store = fileStore(join(folder, 'store'));
   for (const key of await world.bucket.list('')) await store.putIfAbsent(key, (await world.bucket.get(key)).bytes);
   await writeFile(join(folder, 'store', clusterKey('store-60')), '{');
+
+  const request = {
+    time: inDays(0),
+    policy: 'latest-tag',
+    operation: 'CREATE',
+    resource: 'pods',
+    namespace: 'blog',
+    count: 3,
+  };
+  const violations = ['Deny', 'Warn'].map((action) => ({ ...request, action, name: 'cache', message: `${action} it` }));
+  await store.putIfAbsent(
+    violationsKey('store-1', NOW, 'a'),
+    await encodeViolations({ violations, reviews: 6, matched: new Map(), dropped: 0 }),
+  );
 
   await mkdir(join(folder, 'policies'));
   await writeFile(join(folder, 'policies/tags.yaml'), latestTag.map((manifest) => stringify(manifest)).join('---\n'));
@@ -155,6 +169,9 @@ describe.skipIf(!browserPath)('in the browser', { timeout: 120_000 }, () => {
     const dialog = page.getByRole('dialog');
     await dialog.getByLabel('Cluster').selectOption('store-1');
     await dialog.getByText('As store-1 runs it. Your project has it in policies/tags.yaml:1.').waitFor();
+    expect(await dialog.getByLabel('Recorded denials').textContent()).toMatch(
+      /^blog.cache, 3 times, last at [\d :-]+ UTC: Deny it$/,
+    );
     const text = await dialog.textContent();
     for (const part of [
       'images should have a fixed version',

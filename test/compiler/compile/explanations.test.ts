@@ -108,7 +108,12 @@ const ROWS: Readonly<Record<ExpressionIssue['code'], readonly Row[]>> = {
   'sort-target': [['"ab".sortBy(x, x)', '"ab"', '`sortBy` can only sort a list', undefined]],
   'undeclared-reference': [
     ['objet.a == 1', 'objet', 'unknown name `objet`', 'did you mean `object`?'],
-    ['constructor == 1', 'constructor', 'unknown name `constructor`', undefined],
+    [
+      'constructor == 1',
+      'constructor',
+      'unknown name `constructor`',
+      'a field needs its whole path, such as `object.constructor`, and a string needs quotes',
+    ],
     ['math.abs(1) == 1', 'math', 'unknown name `math`', 'Kubernetes does not include the math library'],
     ['object.a.startWith ("a")', 'startWith', 'unknown function `startWith`', 'did you mean `startsWith`?'],
     ['[1].exist(1)', 'exist', 'unknown function `exist`', 'did you mean `exists`?'],

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { syncReport } from '#apps/cli/fleet/sync-report.ts';
 import { testIo } from '../../support/fake-io.ts';
-import { NOT_BAD, policy } from '../../support/fixtures/manifests.ts';
+import { NOT_BAD, object, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { createWorld } from './world.ts';
 
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
@@ -43,4 +43,43 @@ it('cuts nothing off, and does not hide another change of a binding behind its n
   });
   expect(plan.match(/exclude the namespace team-/g)).toHaveLength(50);
   expect(plan).toContain('updates ValidatingAdmissionPolicyBinding maps');
+});
+
+const manyPolicies = (validationActions) =>
+  NAMES.flatMap((name) => {
+    const { spec, binding } = withParam({ name, namespace: 'default' });
+    return [policy(name, NOT_BAD, { spec, binding: { ...binding, validationActions } }), object('ConfigMap', name)];
+  });
+
+it('has one line for each new policy, and one for what the clusters gain', async () => {
+  const plan = await planOf(() => [WARNS, ...manyPolicies(['Deny'])]);
+
+  expect(plan.match(/^ {2}\+ .*/gm)).toEqual(
+    NAMES.map((name) => `  + ValidatingAdmissionPolicy ${name}: + Deny binding ${name}, + ConfigMap default/${name}`),
+  );
+  expect(plan.match(/gains .*/g)).toEqual(['gains Deny binding a, Deny binding b, Deny binding c and 11 more objects']);
+});
+
+it('names each denial that a cluster loses, and the narrowest flag for a deletion', async () => {
+  const world = await createWorld({ prod: {} });
+  await world.sync([WARNS, ...manyPolicies(['Deny'])]);
+  const plan = async (manifests, allowDeletion) =>
+    syncReport(
+      await world.sync(manifests, { isDryRun: true, allowRemoval: false, allowDeletion }),
+      'text',
+      true,
+      testIo(),
+    );
+
+  await expect(plan([WARNS], false)).rejects.toThrow('`--allow-deletion` publishes that');
+  expect((await plan([WARNS], true)).match(/loses Deny binding/g)).toHaveLength(7);
+  expect((await plan([WARNS, ...manyPolicies(['Warn'])])).match(/from Deny to Warn/g)).toHaveLength(7);
+});
+
+it('prints a warning once for all policies that have it', async () => {
+  const plan = await planOf(() => [WARNS, ...NAMES.map((name) => policy(name, NOT_BAD, { clusters: 'env=none' }))]);
+
+  expect(plan.match(/warning: .*/g)).toEqual([
+    'warning: binding a: `env=none` selects no cluster (7 such warnings: a, b, c and 4 more policies)',
+  ]);
 });

@@ -1,6 +1,6 @@
 /** One policy is suspended, among the other operations of a fleet. */
 import { describe, expect, it } from 'vitest';
-import { fleetStatus, policyMatrix, readCluster, resumePolicy, suspendPolicy } from '#fleet/operations';
+import { diagnose, fleetStatus, policyMatrix, readCluster, resumePolicy, suspendPolicy } from '#fleet/operations';
 import { stateText } from '#fleet/report/status-words.ts';
 import { bundleKey, clusterKey, probeKey, StoreError } from '#runtime/bundle';
 import { mutation, NATIVE, object, policy, withParam } from '../../support/fixtures/manifests.ts';
@@ -345,4 +345,15 @@ describe('it says what it cannot reach:', () => {
     const clusters = new Map([['prod', await fleet.document()]]);
     expect((await suspendPolicy(fleet.ci(), clusters, 'strict', HOUR_MS)).warnings).toEqual(warnings);
   });
+});
+
+it('`doctor` names a policy while it is suspended, without failing', async () => {
+  const { world, suspend, resume } = await night();
+  const findings = async () =>
+    (await diagnose(world.fleet(), 'prod')).clusters[0].findings.filter(({ check }) => check === 'suspension');
+
+  await suspend();
+  expect(await findings()).toMatchObject([{ result: 'ok', warning: true, message: expect.stringContaining('strict') }]);
+  await resume();
+  expect(await findings()).toEqual([]);
 });

@@ -1,6 +1,5 @@
 /** `postern check --all` and `--selector`: the stored objects of the declared clusters. */
 
-import { createErrorNote } from '#authoring/check/reports/error-note.ts';
 import {
   checkCluster,
   draftsFor,
@@ -18,6 +17,7 @@ import {
   requireTargetOptions,
   writeDrafts,
 } from '#authoring/check';
+import { createErrorNote } from '#authoring/check/reports/error-note.ts';
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { selectorMatches } from '#engine/kubernetes';
@@ -26,7 +26,7 @@ import type { Arguments, Flag } from '../arguments.ts';
 import { versionOfContext } from '../kubernetes-version.ts';
 import { selectorOf } from '../selector-flag.ts';
 import { type DRAFT_FILE_FLAGS, draftFiles } from './draft-flags.ts';
-import { type FoundCluster, inventoryCluster } from './inventory-cluster.ts';
+import type { FoundCluster } from './inventory-cluster.ts';
 import { judgingLike } from './judging-cluster.ts';
 import { type CheckFlag, type OpenedCheck, openCheck } from './open-check.ts';
 import { liveCluster, targetOptions } from './targets.ts';
@@ -130,7 +130,9 @@ export async function openCluster(
     (error: unknown) => {
       // An outage is rehearsed with the webhooks that the cluster has.
       if (!(error instanceof InputError) || !settings.inventory || args.given('outage')) throw error;
-      return inventoryCluster(project, name, error, io);
+      return import('./inventory-cluster.ts').then(({ inventoryCluster }) =>
+        inventoryCluster(project, name, error, io),
+      );
     },
   );
   const view = { cluster: name, declared: project.clusters, now: io.now() };

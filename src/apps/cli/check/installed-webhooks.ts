@@ -3,7 +3,7 @@ import type { OutageOptions } from '#authoring/check';
 import { type Io, oneLine } from '#authoring/output';
 import { kubectlClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { posternWebhooks } from '#fleet/operations';
+import { posternWebhooks } from '#fleet/operations/objects/installed.ts';
 
 /** A user who may not read webhook configurations gets a note, and the rehearsal of the files alone. */
 export async function withInstalled(options: OutageOptions, context: string, io: Io): Promise<OutageOptions> {

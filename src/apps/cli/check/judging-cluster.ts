@@ -5,7 +5,7 @@ import type { Io } from '#authoring/output';
 import { parseCluster, type ViewRequest, withoutNamespaces } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, decidingLike } from '#engine/policy';
-import { readCluster } from '#fleet/operations';
+import { readCluster } from '#fleet/operations/documents/clusters.ts';
 import { connectionOf, namespacesWithoutPolicies } from '#fleet/operations/documents/connection.ts';
 import { type DeclaredCluster, findProject, openProjectStore, type Project } from '#fleet/project';
 import { BundleError, isName, StoreError } from '#runtime/bundle';

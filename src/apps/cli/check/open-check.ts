@@ -17,7 +17,6 @@ import { readProject } from '../project-flag.ts';
 import type { FileOptions } from './file-flags.ts';
 import { withInstalled } from './installed-webhooks.ts';
 import type { JudgingCluster } from './judging-cluster.ts';
-import { recordedViolations } from './recorded-violations.ts';
 import { isPublished, type TARGET_FLAGS, targetOptions } from './targets.ts';
 
 export type CheckFlag = keyof typeof TARGET_FLAGS | 'output' | 'owner' | 'project' | 'verify-images';
@@ -56,7 +55,8 @@ export async function openCheck(
       ownerLabel: await ownerLabelOf(args),
       view,
       taken: (all.compiled.exceptions ?? []).map(({ name }) => name),
-      recorded: cluster && (() => recordedViolations(args, view, io)),
+      // Loaded late, because it brings all operations of a fleet.
+      recorded: cluster && (async () => (await import('./recorded-violations.ts')).recordedViolations(args, view, io)),
     }),
     outageOptions: async () => (cluster ? withInstalled(webhooks, cluster.context, io) : webhooks),
   };

@@ -3,7 +3,8 @@
 import { type PolicySet, readPolicies } from '#authoring/check';
 import type { Io } from '#authoring/output';
 import type { CompiledPolicies } from '#engine/policy';
-import { existingChannel, fetchBundle } from '#fleet/operations';
+import { fetchBundle } from '#fleet/operations/bundles/bundles.ts';
+import { existingChannel } from '#fleet/operations/documents/channels.ts';
 import { openProjectStore } from '#fleet/project';
 import type { Arguments } from '../arguments.ts';
 import { openBundleFile } from '../bundle-file.ts';

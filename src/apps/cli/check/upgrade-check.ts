@@ -65,7 +65,7 @@ export const upgradeCheck: Verb = defineVerb({
       ...later.diagnostics.filter(({ severity }) => severity === 'error'),
       ...upgradeWarnings(documents, from, to),
     ];
-    printDiagnostics(found, io);
+    printDiagnostics(found, io, { showsEach: true });
     const changed = await changedObjects(args, manifests, now.compiled, [from, to], io);
     const { unknown, notes } = upgradeLimits(from, to);
     for (const note of notes) io.err(`note: ${note}\n`);

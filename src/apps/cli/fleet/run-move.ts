@@ -101,7 +101,7 @@ export function candidateLines(
 
 /** What happens to the channel. */
 export function moveLines(
-  { intent, channel, isUnchanged, changes, restored }: MovePlan,
+  { intent, channel, isUnchanged, changesByPolicy: changes, restored }: MovePlan,
   isDryRun: boolean,
 ): readonly string[] {
   const { channel: name } = intent;

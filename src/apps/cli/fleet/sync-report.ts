@@ -1,23 +1,12 @@
 /** The plan or the result of a sync: for a terminal, a pull request or a program. */
 
 import { join } from 'node:path';
-import {
-  allNamesHint,
-  type Io,
-  markdownCell,
-  oneLine,
-  paint,
-  plain,
-  plural,
-  someOf,
-  warningText,
-  wrap,
-} from '#authoring/output';
-import { groupBy } from '#engine/values';
-import { describeEnding, leavingFix, type SyncResult } from '#fleet/operations';
+import { allNamesHint, type Io, markdownCell, oneLine, paint, plain, plural, someOf, wrap } from '#authoring/output';
+import { describeEnding, type SyncResult } from '#fleet/operations';
 import { type Impact, impactMarkdown, impactText } from './impact-report.ts';
 import { candidateLines, moveLines } from './run-move.ts';
 import { changesOf, type Row, rowsOf } from './sync-rows.ts';
+import { listWarnings } from './sync-warnings.ts';
 
 /** The longest comment that GitHub takes for a pull request, in characters. */
 const MAX_COMMENT = 65_536;
@@ -53,7 +42,7 @@ function planText(result: SyncResult, format: string, isDryRun: boolean, io: Io)
 
   const rows = rowsOf(clusters, isDryRun);
   const ending = result.exceptions.map((exception) => `exception ${describeEnding(exception, io.now())}`);
-  const warnings = [...warningsOf(result), ...ending];
+  const warnings = [...listWarnings(result), ...ending];
 
   const lines =
     format === 'markdown'
@@ -71,7 +60,10 @@ function planText(result: SyncResult, format: string, isDryRun: boolean, io: Io)
           ...textRows(rows, io),
           ...warnings.map((line) => `${paint(io, 'yellow', 'warning:')} ${oneLine(line)}`),
         ];
-  const hint = allNamesHint([...rows.flatMap((row) => row.lines), ...warnings], 'postern sync --dry-run -o json');
+  const hint = allNamesHint(
+    [...moves.flatMap((move) => move.changesByPolicy), ...rows.flatMap((row) => row.lines), ...warnings],
+    'postern sync --dry-run -o json',
+  );
   return `${[...lines, ...hint, isDryRun ? `${sum}; dry run: nothing was changed` : sum].join('\n')}\n`;
 }
 
@@ -99,23 +91,6 @@ function textRows(rows: readonly Row[], io: Io): readonly string[] {
     ...(names.length > 0 ? wrap(`(${names.join(', ')})`) : []).map((line) => `  ${line}`),
     ...lines.map((line) => `  ${oneLine(line)}`),
   ]);
-}
-
-/** A warning that many clusters have stands once. */
-function warningsOf({ clusters, undeclared, moves, warnings, out, adopt }: SyncResult): readonly string[] {
-  const ofDeclared = clusters.flatMap(({ name, diagnostics }) =>
-    diagnostics.map((diagnostic) => ({ name, text: warningText(diagnostic) })),
-  );
-  const ofUndeclared = undeclared.map((name) => {
-    const state = moves.some(({ pending }) => pending.includes(name)) ? 'pending' : 'connected';
-    const leave = out === undefined ? '`postern disconnect` removes it' : `or ${leavingFix(name)}`;
-    return { name, text: `${state}, but not in postern.yaml; ${adopt} adds it, ${leave}` };
-  });
-  const shared = [...groupBy([...ofDeclared, ...ofUndeclared], ({ text }) => text)].map(([text, some]) => {
-    const names = some.map(({ name }) => name);
-    return `${someOf(names, 'clusters')}: ${text}`;
-  });
-  return [...warnings, ...shared];
 }
 
 function jsonOf({ moves, clusters, adopt: _, transitions: __, ...rest }: SyncResult, dryRun: boolean): object {

@@ -1,6 +1,6 @@
 /** The rows of a sync's report. What several clusters have in common stands once, so that the one that differs is seen. */
 import { sep } from 'node:path';
-import { plural } from '#authoring/output';
+import { plural, someOf } from '#authoring/output';
 import { groupBy, groupsOf } from '#engine/values';
 import { bindingText, type SyncResult } from '#fleet/operations';
 
@@ -21,7 +21,7 @@ const MOST_ALIKE = 5;
 /** Up to so many names make a title. */
 const MOST_NAMED = 3;
 
-/** First the lines that clusters share, then the result of each cluster with its own lines. Nothing is left out. */
+/** First the lines that clusters share, then the result of each cluster with its own lines. */
 export function rowsOf(clusters: readonly ClusterResult[], isDryRun: boolean): readonly Row[] {
   const all = clusters.flatMap((one) =>
     linesOf(one).map((line) => ({ name: one.name, line: withoutName(line, one.name) })),
@@ -53,7 +53,10 @@ export function rowsOf(clusters: readonly ClusterResult[], isDryRun: boolean): r
   ];
 }
 
-/** What a sync changes in a cluster. A binding that goes from Warn to Deny is one change. */
+/**
+ * What a sync changes in a cluster. A binding that goes from Warn to Deny is one change. A long list is cut, because the
+ * changes of the channel have it already, but never one of what the cluster loses.
+ */
 export function changesOf(result: ClusterResult): readonly string[] {
   const { actions, gains = [], loses = [], updates = [], switches = [], failure, delivered } = result;
   const isDone = failure === undefined || delivered;
@@ -64,19 +67,55 @@ export function changesOf(result: ClusterResult): readonly string[] {
       ...(hasOtherChanges ? [] : [`ValidatingAdmissionPolicyBinding ${binding}`]),
     ]),
   );
-  const said = (verb: string, verbs: string, some: readonly string[]): readonly string[] =>
-    some.filter((one) => !switched.has(one)).map((one) => `${isDone ? verbs : `is to ${verb}`} ${one}`);
+  const unswitched = (objects: readonly string[]): readonly string[] =>
+    objects.filter((object) => !switched.has(object));
+  const said = (verb: string, verbs: string, objects: readonly string[]): readonly string[] =>
+    objects.map((object) => `${isDone ? verbs : `is to ${verb}`} ${object}`);
+  const listSwitches = (isToDeny: boolean): readonly string[] =>
+    switches
+      .filter(({ to }) => to.includes('Deny') === isToDeny)
+      .map(({ binding, from, to }) => `binding ${binding} from ${from} to ${to}`);
+
   return [
-    ...actions,
-    ...said('lose', 'loses', loses),
-    ...said(
-      'switch',
-      'switches',
-      switches.map(({ binding, from, to }) => `binding ${binding} from ${from} to ${to}`),
-    ),
-    ...said('gain', 'gains', gains),
-    ...said('update', 'updates', updates),
+    ...joinActions(actions),
+    ...said('lose', 'loses', unswitched(loses)),
+    ...said('switch', 'switches', [...listSwitches(false), ...abridge(listSwitches(true))]),
+    ...said('gain', 'gains', abridge(unswitched(gains))),
+    ...said('update', 'updates', abridge(unswitched(updates))),
   ];
+}
+
+/** Up to so many objects get a line each. */
+const MAX_LISTED = 4;
+
+/** Makes one line of a long list. Exceptions take something from a cluster, so they get another, which is whole. */
+function abridge(objects: readonly string[]): readonly string[] {
+  if (objects.length <= MAX_LISTED) return objects;
+
+  const isException = (object: string): boolean => object.startsWith('Exception ');
+  const others = objects.filter((object) => !isException(object));
+  return [someOf(others, 'objects'), objects.filter(isException).join(', ')].filter((line) => line !== '');
+}
+
+/** The actions of which a first sync has many. The groups are the start that they share, their object, and their end. */
+const REPEATED_ACTIONS = [/^(look-ups may [a-z ]+ )(\S+ \(\S+\))(.*)$/, /^(apply )(\S+ \S+)()$/];
+
+/** A cluster's webhooks, with a native policy, still get a line each. */
+const MAX_ALIKE_ACTIONS = 6;
+
+/** Makes one line of many actions that differ only in their object. It names each object. */
+function joinActions(actions: readonly string[]): readonly string[] {
+  const parsed = actions.map((action) => {
+    const [, start = action, object = '', end = ''] =
+      REPEATED_ACTIONS.map((form) => form.exec(action)).find(Boolean) ?? [];
+    return { action, start, object, end };
+  });
+
+  return parsed.flatMap((line) => {
+    const alike = parsed.filter(({ start, end }) => start === line.start && end === line.end);
+    if (alike.length <= MAX_ALIKE_ACTIONS) return line.action;
+    return line === alike[0] ? `${line.start}${alike.map(({ object }) => object).join(', ')}${line.end}` : [];
+  });
 }
 
 function linesOf(result: ClusterResult): readonly string[] {

@@ -39,6 +39,7 @@ export interface Report {
   readonly exemptions?: ExemptionList | undefined;
   /** A format with one table should have the findings of the audits, and not the violations of requests. */
   readonly wantsFindings: boolean;
+  readonly isForExcel: boolean;
 }
 
 interface ReportFormat {
@@ -97,8 +98,8 @@ function printJson({ summary, native, standing, audits }: Report, io: Io): void 
   io.out(`${JSON.stringify(whole, null, 2)}\n`);
 }
 
-function printCsv({ summary, audits, wantsFindings }: Report, io: Io): void {
-  io.out(csvText(wantsFindings ? findingTable(standingRows(audits)) : violationTable(summary)));
+function printCsv({ summary, audits, wantsFindings, isForExcel }: Report, io: Io): void {
+  io.out(csvText(wantsFindings ? findingTable(standingRows(audits)) : violationTable(summary), isForExcel));
 }
 
 function printPage({ summary, days, native, standing, audits, exemptions, now }: Report, io: Io): void {

@@ -1,7 +1,11 @@
 /** `postern report --exemptions`: who is exempt from which policy. */
+import { readManifests } from '#authoring/files';
+import { isEarlierImport } from '#authoring/lint/traps/earlier-imports.ts';
 import { type ExitCode, type Io, oneLine, plural, someOf, wrap } from '#authoring/output';
+import { loadManifests } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { readExemptions } from '#fleet/operations';
+import type { Project } from '#fleet/project';
 import {
   type ExemptionList,
   type ExemptionRow,
@@ -14,10 +18,10 @@ import { chosenClusters, csvText, type ReadOptions, readViolations } from '#flee
 import type { BundleStore } from '#runtime/bundle';
 
 /** By the value of `--output`. The format `html` is the whole report, which has the list. */
-const FORMATS: Readonly<Record<string, (list: ExemptionList) => string>> = {
+const FORMATS: Readonly<Record<string, (list: ExemptionList, isForExcel: boolean) => string>> = {
   text: listText,
   json: (list) => `${JSON.stringify(list, null, 2)}\n`,
-  csv: (list) => csvText(exemptionTable(list)),
+  csv: (list, isForExcel) => csvText(exemptionTable(list), isForExcel),
 };
 
 export const EXEMPTION_FORMATS: readonly string[] = [...Object.keys(FORMATS), 'html'];
@@ -27,32 +31,46 @@ const LONGEST_SCOPE = 300;
 
 interface ListRequest {
   readonly period: ReadOptions;
-  /** The names of the clusters in postern.yaml. */
-  readonly declared: readonly string[];
+  readonly project: Project;
+  readonly isForExcel: boolean;
   readonly output: string;
 }
 
 /** Prints the list. Returns 3 if the exemptions of a cluster are not known. Throws `InputError` without any cluster. */
 export async function listExemptions(
   store: BundleStore,
-  { period, declared, output }: ListRequest,
+  { period, project, output, isForExcel }: ListRequest,
   io: Io,
 ): Promise<ExitCode> {
   const chosen = await chosenClusters(store, period.names);
   if (chosen.length === 0)
     throw new InputError('the store has no cluster: check `store` in postern.yaml, or run `postern sync` first');
-  const clusters = await readExemptions(store, period.names.length > 0 ? chosen : [], period.now, declared);
+  const clusters = await readExemptions(
+    store,
+    period.names.length > 0 ? chosen : [],
+    period.now,
+    Object.keys(project.clusters),
+  );
 
   // One damaged cluster must not hide the others. Without names, the reader would take all.
   const names = clusters.filter((one) => 'exemptions' in one).map(({ cluster }) => cluster);
   const records = names.length > 0 ? await readViolations(store, { ...period, names }) : [];
 
-  const list = exemptionList(clusters, records);
-  io.out((FORMATS[output] ?? listText)(list));
+  const list = exemptionList(clusters, records, await hasEarlierImports(project, io));
+  io.out((FORMATS[output] ?? listText)(list, isForExcel));
 
   const notes = exemptionNotes(list).flatMap((note) => wrap(oneLine(note)));
   (output === 'text' ? io.out : io.err)(`\n${notes.join('\n')}\n`);
   return list.unknown.length > 0 ? 3 : 0;
+}
+
+/** Whether the project has a policy that postern 0.9.0 or earlier has imported. A report also works without the files. */
+export async function hasEarlierImports({ policies }: Project, io: Io): Promise<boolean> {
+  const files = await readManifests(policies, { ...io, err: () => undefined }).catch((error: unknown) => {
+    if (error instanceof InputError) return [];
+    throw error;
+  });
+  return loadManifests(files).documents.some(isEarlierImport);
 }
 
 function listText({ exemptions, unknown }: ExemptionList): string {

@@ -2,7 +2,7 @@
 
 import { type ExitCode, type Io, oneLine, plural, wrap } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { iso, nativePolicies, readAudits, readExemptions } from '#fleet/operations';
+import { type ClusterAudit, iso, nativePolicies, readAudits, readExemptions } from '#fleet/operations';
 import { isAddress, openProjectStore, type Project } from '#fleet/project';
 import { exemptionList, lacksAudits, selected, standingNotes, standingOf, summaryOf } from '#fleet/report';
 import { deleteOldViolations, readViolations } from '#fleet/report/store.ts';
@@ -11,7 +11,7 @@ import { durationOf } from '../duration.ts';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { nativeNote, REPORT_FORMATS, reportFormat } from './formats.ts';
-import { EXEMPTION_FORMATS, listExemptions } from './list-exemptions.ts';
+import { EXEMPTION_FORMATS, hasEarlierImports, listExemptions } from './list-exemptions.ts';
 import { requireOwners, unknownNamespaces } from './mistyped-filters.ts';
 import { policyInfos } from './policy-infos.ts';
 import { rollUp, rollupAdvice } from './roll-up.ts';
@@ -47,6 +47,7 @@ export const report: Verb = defineVerb({
     },
     exemptions: { help: 'list all exceptions, excluded namespaces and suspensions' },
     findings: { help: 'with -o csv: the findings of the audits, instead of the violations of requests' },
+    excel: { help: 'with -o csv: begin with a byte order mark, without which Excel misreads letters such as ü' },
     prune: { value: 'time', help: 'make no report; delete what is older than this: 90d. For stores that are a folder' },
     'roll-up': { help: 'make no report; add new records up in the store, so that `why` and `report` read few files' },
     'dry-run': {
@@ -77,7 +78,9 @@ export const report: Verb = defineVerb({
     const output = args.text('output') ?? 'text';
     const period = { names, since, now, onProgress: io.progress, onUncached: rollupAdvice(io) };
     const declared = Object.keys(project.clusters);
-    if (args.given('exemptions') && output !== 'html') return listExemptions(store, { period, declared, output }, io);
+    const isForExcel = args.given('excel');
+    if (args.given('exemptions') && output !== 'html')
+      return listExemptions(store, { period, project, output, isForExcel }, io);
 
     const found = await readViolations(store, period);
     const native = await nativePolicies(store, names, { project, now: io.now });
@@ -88,13 +91,10 @@ export const report: Verb = defineVerb({
       selected(one, filter),
     );
     const isAudited = audits.some(({ state }) => state !== 'off');
-    if (args.given('findings') && !isAudited)
-      throw new InputError(
-        'no cluster is audited: set `audit: true` for a cluster in postern.yaml, then run `postern sync`',
-      );
+    if (args.given('findings') && !isAudited) throw new InputError(`no cluster is audited: ${adviseOnAudits(audits)}`);
     if (found.length === 0 && !isAudited && !args.given('exemptions'))
       throw new InputError(
-        `the store has nothing since ${iso(since).slice(0, 16)}Z; the function keeps violations if POSTERN_VIOLATIONS is true. For stored objects, run \`postern check --all\`, or give a cluster \`audit: true\``,
+        `the store has nothing since ${iso(since).slice(0, 16)}Z; ${adviseOnRecords(project)}. For stored objects, run \`postern check --all\`, or ${adviseOnAudits(audits)}`,
       );
     requireOwners(filter.owners, audits);
     const byName = new Map(audits.map((one) => [one.cluster, one]));
@@ -108,10 +108,25 @@ export const report: Verb = defineVerb({
     const isFiltered = filter.namespaces.length + filter.owners.length > 0;
     // A page for one team must not show the exemptions of the others.
     const hasList = output === 'html' && !isFiltered;
-    const exemptions = hasList ? exemptionList(await readExemptions(store, names, now, declared), found) : undefined;
+    const exemptions = hasList
+      ? exemptionList(await readExemptions(store, names, now, declared), found, await hasEarlierImports(project, io))
+      : undefined;
     const [hasRequests, wantsFindings] = [found.length > 0, args.given('findings')];
     format.print(
-      { now, days, summary, hasRequests, native, audits, standing, infos, isFiltered, exemptions, wantsFindings },
+      {
+        now,
+        days,
+        summary,
+        hasRequests,
+        native,
+        audits,
+        standing,
+        infos,
+        isFiltered,
+        exemptions,
+        wantsFindings,
+        isForExcel,
+      },
       io,
     );
     if (args.given('exemptions') && exemptions?.unknown.length) return 3;
@@ -126,10 +141,23 @@ export const report: Verb = defineVerb({
   },
 });
 
+/** For clusters that are all not audited. One has a `problem` if postern.yaml already asks for its audits. */
+function adviseOnAudits(audits: readonly Pick<ClusterAudit, 'problem'>[]): string {
+  return audits.some(({ problem }) => problem)
+    ? 'run `postern sync`, which starts the audits of postern.yaml'
+    : 'set `audit: true` for a cluster in postern.yaml, then run `postern sync`';
+}
+
+function adviseOnRecords({ keepRecords }: Project): string {
+  return keepRecords
+    ? '`postern serve` stores a violation within 20 seconds, and any other function if POSTERN_VIOLATIONS is true'
+    : 'the function keeps violations if POSTERN_VIOLATIONS is true';
+}
+
 const NOT_FOR_ROLLUPS = ['prune', 'namespace', 'owner', 'output', 'exemptions'] as const;
 const NOT_FOR_EXEMPTIONS = ['prune', 'namespace', 'owner', 'findings'] as const;
 
-type CheckedFlag = 'roll-up' | 'dry-run' | (typeof NOT_FOR_ROLLUPS | typeof NOT_FOR_EXEMPTIONS)[number];
+type CheckedFlag = 'roll-up' | 'dry-run' | 'excel' | (typeof NOT_FOR_ROLLUPS | typeof NOT_FOR_EXEMPTIONS)[number];
 
 /** Above all, `--prune 30d --dry-run` must not delete. */
 function refuseMixedFlags(args: Arguments<CheckedFlag>): void {
@@ -139,7 +167,8 @@ function refuseMixedFlags(args: Arguments<CheckedFlag>): void {
   if (args.given('roll-up') && other) throw new InputError(`give only one of --roll-up and --${other}`);
 
   const output = args.text('output') ?? 'text';
-  if (args.given('findings') && output !== 'csv') throw new InputError('--findings is only for -o csv');
+  for (const flag of ['findings', 'excel'] as const)
+    if (args.given(flag) && output !== 'csv') throw new InputError(`--${flag} is only for -o csv`);
   if (!args.given('exemptions')) return;
 
   const mixed = NOT_FOR_EXEMPTIONS.find((flag) => args.given(flag));

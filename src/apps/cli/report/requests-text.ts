@@ -1,6 +1,14 @@
 /** The violations and patches of requests for a terminal. */
 import { type Io, oneLine, plural, table, wrap } from '#authoring/output';
-import { type Count, objectText, type PatchSummary, type Summary, warningPolicies, withoutDays } from '#fleet/report';
+import {
+  countExceptedApart,
+  objectText,
+  type PatchSummary,
+  type ShownCount,
+  type Summary,
+  warningPolicies,
+  withoutDays,
+} from '#fleet/report';
 
 /** The most rows that a table shows, and the most objects for one policy. */
 const MOST_ROWS = 15;
@@ -8,7 +16,8 @@ const MOST_OBJECTS = 5;
 
 /** `period` is like `2027-01-01 to 2027-01-08`. */
 export function printRequests(summary: Summary, period: string, io: Io): void {
-  const { clusters, reviews, dropped, unreadable, policies, byNamespace, byCluster, byDay, unmatched } = summary;
+  const { clusters, reviews, dropped, unreadable, unmatched } = summary;
+  const { policies, byNamespace, byCluster, byDay } = countExceptedApart(summary);
   io.out(`${period}: ${plural(reviews, 'request')} in ${plural(clusters.length, 'cluster')}\n`);
   if (policies.length === 0) io.out('\nno violations are recorded\n');
   else {
@@ -84,12 +93,22 @@ function printTable(head: readonly string[], rows: readonly (readonly string[])[
   if (rows.length > MOST_ROWS) io.out(`and ${rows.length - MOST_ROWS} more\n`);
 }
 
-function printCounts(title: string, counts: readonly (Count & { readonly objects?: number })[], io: Io): void {
+function printCounts(title: string, counts: readonly (ShownCount & { readonly objects?: number })[], io: Io): void {
+  const hasExcepted = counts.some(({ actions }) => actions.Excepted > 0);
   const rows = counts.map(({ name, actions, objects }) => {
     const numbers = [actions.Deny, actions.Warn, actions.Audit, actions.Error + actions.Undecided];
+    if (hasExcepted) numbers.push(actions.Excepted);
     return [name || (NAMELESS[title] ?? ''), ...[...numbers, ...(objects === undefined ? [] : [objects])].map(String)];
   });
-  const head = [title, 'DENIED', 'WARNED', 'AUDITED', 'FAILED', ...(title === 'POLICY' ? ['OBJECTS'] : [])];
+  const head = [
+    title,
+    'DENIED',
+    'WARNED',
+    'AUDITED',
+    'FAILED',
+    ...(hasExcepted ? ['EXCEPTED'] : []),
+    ...(title === 'POLICY' ? ['OBJECTS'] : []),
+  ];
   printTable(head, rows, io);
 }
 

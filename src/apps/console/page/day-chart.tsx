@@ -13,11 +13,11 @@ export function DayChart({ days }: { readonly days: readonly Day[] }) {
         <h2>Violations by day</h2>
         <span class="about">UTC</span>
         <span class="badge bad">denied, failed or undecided</span>
-        <span class="badge warn">warned or audited</span>
+        <span class="badge warn">warned, audited or excepted</span>
       </header>
       <ul class="chart" aria-label="Violations by day">
         {days.map(({ date, warned, total }, index) => (
-          <li key={date} title={`${date}: ${total}, of which ${warned} warned or audited`}>
+          <li key={date} title={`${date}: ${total}, of which ${warned} warned, audited or excepted`}>
             {step === 1 && <small>{total}</small>}
             <div class="warn" style={{ height: `${warned * scale}px` }} />
             <div class="bad" style={{ height: `${(total - warned) * scale}px` }} />

@@ -1,4 +1,5 @@
-/** One policy in one cluster: what it asks for, its bindings, exemptions and violators, and its source. */
+/** One policy in one cluster: what it asks for, its bindings, exemptions, denials and violators, and its source. */
+
 import type { ExemptionList } from '#fleet/report';
 import { filterExemptions } from '../exemption-filter.ts';
 import type { Audits } from '../matrix.ts';
@@ -7,6 +8,7 @@ import type { PolicySummary } from '../policy-summaries.ts';
 import { ClusterDialog } from './cluster-dialog.tsx';
 import { readPolicy } from './console-client.ts';
 import { ExemptionTable } from './exemption-table.tsx';
+import { RecordedDenials } from './recorded-denials.tsx';
 import { Words } from './words.tsx';
 
 interface Props {
@@ -42,6 +44,9 @@ export function PolicyDialog({ summary, audits, exemptions, onWorkloads, onClose
 
           {!onlyMutates && (
             <>
+              <h3>Denials of the last seven days</h3>
+              <RecordedDenials key={cluster} policy={policy} cluster={cluster} />
+
               <h3>Violators</h3>
               <Violators policy={policy} cluster={cluster} audits={audits} onAll={() => onWorkloads(cluster)} />
             </>

@@ -15,6 +15,7 @@ export function TotalsTable({ by, totals, onChoose }: Props) {
   const [isExpanded, setExpanded] = useState(false);
   const shown = isExpanded ? totals : totals.slice(0, FIRST_ROWS);
   const hasFailures = totals.some(({ failed }) => failed > 0);
+  const hasExcepted = totals.some(({ excepted }) => excepted > 0);
   return (
     <section class="card totals" aria-label={`By ${by}`}>
       <table>
@@ -26,10 +27,11 @@ export function TotalsTable({ by, totals, onChoose }: Props) {
             <th scope="col">Denied</th>
             {hasFailures && <th scope="col">Failed or undecided</th>}
             <th scope="col">Warned or audited</th>
+            {hasExcepted && <th scope="col">Excepted</th>}
           </tr>
         </thead>
         <tbody>
-          {shown.map(({ name, denied, failed, warned }) => (
+          {shown.map(({ name, denied, failed, warned, excepted }) => (
             <tr key={name}>
               <th scope="row">
                 {name === '' ? (
@@ -43,6 +45,7 @@ export function TotalsTable({ by, totals, onChoose }: Props) {
               <td class={denied > 0 ? 'bad' : 'hint'}>{denied}</td>
               {hasFailures && <td class={failed > 0 ? 'bad' : 'hint'}>{failed}</td>}
               <td class={warned > 0 ? '' : 'hint'}>{warned}</td>
+              {hasExcepted && <td class="hint">{excepted}</td>}
             </tr>
           ))}
         </tbody>

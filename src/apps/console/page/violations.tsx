@@ -1,6 +1,6 @@
 /** What the policies objected to or changed, down to one object, and from there into the playground. */
 import { useEffect, useState } from 'preact/hooks';
-import { type ObjectViolation, objectText, type Summary } from '#fleet/report';
+import { type ObjectViolation, objectText, type Summary, showAction } from '#fleet/report';
 import { encodeFragment } from '../link.ts';
 import { type TotalsKey, totalsBy } from '../totals.ts';
 import { byDay, byWorkload } from '../workloads.ts';
@@ -34,13 +34,14 @@ export function Violations() {
   }, [days]);
   const objects = summary?.objects ?? [];
   const patches = (summary?.patches.workloads ?? []).map((row) => ({ ...row, action: 'Patch' }));
+  const asShown = (row: ObjectViolation): Filters => ({ ...row, action: showAction(row) });
   const valuesOf = (key: keyof Filters): readonly string[] =>
-    [...new Set([...objects, ...patches].flatMap((row) => row[key] || []))].sort();
+    [...new Set([...objects.map(asShown), ...patches].flatMap((row) => row[key] || []))].sort();
   // A value can be gone when the days change.
   const active = FILTERS.filter((key) => valuesOf(key).includes(filters[key] ?? ''));
   const isShown = (row: Filters, text: string): boolean =>
     active.every((key) => row[key] === filters[key]) && text.toLowerCase().includes(words.toLowerCase());
-  const rows = objects.filter((row) => isShown(row, `${objectText(row)} ${row.message}`));
+  const rows = objects.filter((row) => isShown(asShown(row), `${objectText(row)} ${row.message}`));
   const patchRows = patches.filter((row) => isShown(row, [row.namespace, row.workload, ...row.paths].join(' ')));
   const totalsKeys: TotalsKey[] = ['policy', 'namespace'];
   if (valuesOf('cluster').length > 1) totalsKeys.push('cluster');

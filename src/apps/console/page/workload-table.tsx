@@ -1,17 +1,18 @@
 /** Violations, grouped by workload. */
-import type { Actions, ObjectViolation } from '#fleet/report';
+import { type ObjectViolation, type ShownAction, showAction } from '#fleet/report';
 import { type Finding, lastSeen, type Workload } from '../workloads.ts';
 import { minuteText } from './ages.ts';
 import { useStoredObjects } from './stored-objects.ts';
 import { TableHead } from './table-head.tsx';
 import { Words } from './words.tsx';
 
-const ACTIONS: Readonly<Record<keyof Actions, readonly [word: string, tone: string]>> = {
+const ACTIONS: Readonly<Record<ShownAction, readonly [word: string, tone: string]>> = {
   Deny: ['denied', 'bad'],
   Error: ['failed', 'bad'],
   Undecided: ['undecided', 'bad'],
   Warn: ['warned', 'warn'],
   Audit: ['audited', 'info'],
+  Excepted: ['excepted', 'none'],
 };
 
 const COLUMNS = ['Requests', 'Action', 'Policy', 'Clusters', 'First seen (UTC)', 'Last seen (UTC)', 'Message'];
@@ -68,7 +69,7 @@ interface RowProps extends Props {
 }
 
 function Row({ finding: { latest, firstSeen, clusters, count }, hasObject, onTry }: RowProps) {
-  const [word, tone] = ACTIONS[latest.action];
+  const [word, tone] = ACTIONS[showAction(latest)];
   return (
     <tr>
       <td data-label="Requests">{count}</td>

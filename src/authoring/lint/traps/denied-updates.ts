@@ -21,6 +21,6 @@ export function validationsOf({ spec }: TrapPolicy): readonly Partial<Validation
   return ('validations' in spec && spec.validations) || [];
 }
 
-export function rulesOf({ spec }: TrapPolicy): readonly NamedRule[] {
+export function rulesOf({ spec }: Pick<TrapPolicy, 'spec'>): readonly NamedRule[] {
   return spec.matchConstraints?.resourceRules ?? [];
 }

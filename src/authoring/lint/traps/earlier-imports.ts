@@ -1,5 +1,6 @@
 /** Faults in the files that `postern import` wrote up to 0.8.0. Those have no version, so their shape must tell. */
-import { objectAt } from '#engine/values';
+import { isPolicy, type PolicyDocument, specOf } from '#compiler/compile';
+import { objectAt, stringAt } from '#engine/values';
 import { canDenyApply, rulesOf, updatedResources, validationsOf } from './denied-updates.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 
@@ -59,7 +60,17 @@ function wronglyExcused(policy: TrapPolicy): readonly string[] {
     .map(({ resource, subresource }) => `${resource}/${subresource}`);
 }
 
-function seemsImported(policy: TrapPolicy): boolean {
+/** Whether a document seems to be a policy that was imported before imports began to name their originals. */
+export function isEarlierImport(document: PolicyDocument): boolean {
+  const namesOriginal = stringAt(document.object, 'metadata', 'annotations', 'postern/original-engine') !== '';
+  return (
+    isPolicy(document) &&
+    !namesOriginal &&
+    seemsImported({ document, spec: specOf<'ValidatingAdmissionPolicy'>(document) })
+  );
+}
+
+function seemsImported(policy: Pick<TrapPolicy, 'document' | 'spec'>): boolean {
   const { document, spec } = policy;
   return (
     Object.keys(objectAt(document.object, 'metadata', 'annotations') ?? {}).some((key) => ANNOTATION.test(key)) ||
@@ -73,7 +84,7 @@ function seemsImported(policy: TrapPolicy): boolean {
  * A plain constraint of Gatekeeper leaves none of those marks. But like a rule of Kyverno it matches all API versions,
  * has a name of two parts, and is written to `<name>/policy.yaml`.
  */
-function hasImportedLayout(policy: TrapPolicy): boolean {
+function hasImportedLayout(policy: Pick<TrapPolicy, 'document' | 'spec'>): boolean {
   const { name } = policy.document;
   const path = policy.document.span([])?.source.name.replaceAll('\\', '/') ?? '';
   return (

@@ -213,9 +213,10 @@ async function fromSender(fleet: Fleet, { name, present, next }: Transition, clu
   if (audit instanceof Error) return unknownImpact(name, `the audit of its sender cannot be used: ${audit.message}`);
   if (!audit?.shadow || canonicalJson([audit.view, audit.shadow.view]) !== canonicalJson([present, next])) {
     const command = syncCommand(fleet.project, deliveryTo(fleet.project.out), '--shadow', '--impact');
+    const when = fleet.project.clusters[name]?.inventory ? 'After the next sync' : 'With `inventory: true`';
     return unknownImpact(
       name,
-      `this machine cannot read it, and its sender has not audited this change: ${command} asks for that. With \`inventory: true\`, each plan has its impact`,
+      `this machine cannot read it, and its sender has not audited this change: ${command} asks for that. ${when}, each plan has its impact`,
     );
   }
 

@@ -63,7 +63,15 @@ export async function readAudits(
     channels.set(name, (await readChannel(store, name))?.channel);
 
   const auditOf = async ([name, cluster]: readonly [string, Cluster]): Promise<ClusterAudit> => {
-    if (!audited.some(([other]) => other === name)) return { cluster: name, state: 'off' };
+    if (!audited.some(([other]) => other === name)) {
+      const awaitsSync = isAudited(declared[name] ?? {});
+      return {
+        cluster: name,
+        state: 'off',
+        ...(awaitsSync && { problem: 'not audited until the next `postern sync`' }),
+      };
+    }
+
     onProgress(`reading the audit of ${name}`);
     return judgeAudit(name, cluster, channels.get(cluster.channel), await readAudit(store, name, cluster), now);
   };

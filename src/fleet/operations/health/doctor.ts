@@ -17,6 +17,7 @@ import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { NO_ACCESS_FIX, removedText } from '../hints.ts';
 import { findOriginals, type OriginalSource } from '../objects/originals.ts';
 import { presentPins } from '../rollout/pins.ts';
+import { suspensionLines } from '../rollout/suspensions.ts';
 import { describeEnding, endingExceptions, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { copyReminder } from '../state/identity-condition.ts';
 import { readState, type StateRequest } from '../state/read-state.ts';
@@ -159,6 +160,7 @@ async function clusterChecks(
     [PROBE_CHECK, async () => describeEnforcement(cluster, health)],
     ...unmet.slice(1).map(({ type, reason }) => rejectedCheck(`and ${type}`, new Error(reason))),
     ...(copy && unmet.length === 0 ? [['copy', async () => copyReminder(name, copy.uid)] as const] : []),
+    ...suspensionLines([[name, cluster]], fleet.now()).map((text) => warningCheck('suspension', text)),
     ...(health.outageWarnings ?? []).map((warning) => warningCheck('outage', warningText(warning))),
     ...snapshotChecks(state.observed),
     ...(await missingParams(fleet, state, client)).map((text) => warningCheck('param', text)),

@@ -37,8 +37,9 @@ export async function orderChecks(
       skippedCheck('which webhooks mutate before postern', reported ? 'a sender of this release' : 'the cluster'),
     ];
 
+  const { mutateFirst = fleet.project.mutateFirst } = fleet.project.clusters[state.name] ?? {};
   return [
-    ...earlierWebhooks(neighbours, installed).map((text) => warningCheck('order', text)),
+    ...earlierWebhooks(neighbours, installed, mutateFirst).map((text) => warningCheck('order', text)),
     ...(seesFreshSidecars(neighbours, installed) ? await limitRangeChecks(fleet, state, client) : []),
   ];
 }

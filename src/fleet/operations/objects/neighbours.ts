@@ -31,20 +31,24 @@ function sharedResources(rules: readonly NamedRule[], others: readonly NamedRule
 
 /**
  * Returns a warning for each foreign configuration that mutates some of the same resources before postern does. The API
- * server calls configurations in the order of their names.
+ * server calls configurations in the order of their names. `mutateFirst` is the setting in postern.yaml.
  */
-export function earlierWebhooks(neighbours: readonly Neighbour[], postern: PosternWebhooks): readonly string[] {
+export function earlierWebhooks(
+  neighbours: readonly Neighbour[],
+  postern: PosternWebhooks,
+  mutateFirst = false,
+): readonly string[] {
   const [first] = earlyConfigurations(postern);
   if (!first) return [];
 
+  const advice = mutateFirst
+    ? '`mutateFirst` changes that once a sync has switched this cluster'
+    : 'to mutate first, as native policies do, set `mutateFirst: true` in postern.yaml';
   return neighbours.flatMap(({ name, rules }) => {
     const resources = name < first.metadata.name ? sharedResources(configurationRules(first), rules) : [];
     if (resources.length === 0) return [];
 
-    const fix =
-      name < FIRST
-        ? `its name sorts before ${FIRST}, so \`mutateFirst\` does not change that`
-        : 'to mutate first, as native policies do, set `mutateFirst: true` in postern.yaml';
+    const fix = name < FIRST ? `its name sorts before ${FIRST}, so \`mutateFirst\` does not change that` : advice;
     return oneLine(
       `the webhook ${name} mutates ${someOf(resources, 'resources')} before postern, and can miss its patches: ${fix} (${ORDER_PAGE})`,
     );

@@ -32,6 +32,7 @@ import { deliveryFor, syncCommand } from '../hints.ts';
 import { refuseLargeNativeCopies } from '../installation/native-copies.ts';
 import { formatFor, inFormat, oldestFormat } from '../older-formats/channel.ts';
 import { type BundleChange, changesBetween, changeText, refuseLoss, shortened } from '../rollout/changes.ts';
+import { formatChangesByPolicy } from '../rollout/changes-by-policy.ts';
 import { wantedView } from '../rollout/views.ts';
 import { without } from '../without.ts';
 import { type Effects, effectsOf } from './effects.ts';
@@ -50,6 +51,10 @@ export interface MovePlan extends MoveTarget, Effects {
   readonly isUnchanged: boolean;
   /** One line for each object that differs: `+ ValidatingAdmissionPolicy a`. */
   readonly changes: readonly string[];
+  /** The same for people, with one line for each policy. */
+  readonly changesByPolicy: readonly string[];
+  /** The names of the policies afterwards. */
+  readonly policyNames: readonly string[];
   /**
    * Some cluster gets other labels, in the channel or in its candidate. Labels come from the checkout, so make-move.ts
    * then checks the commit even for a promotion from another channel.
@@ -90,6 +95,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   const isTrial = content.candidate !== undefined && !(intent.kind === 'publish' && intent.keepsCandidate);
   const comparedSide = (isTrial && content.candidate) || content;
   const compiled = await archive.policies(comparedSide.digest);
+  const policyNames = [...compiled.validating, ...compiled.mutating].map(({ name }) => name);
   const expires = expiryOf(intent, current, fleet.now());
 
   // `labelLines` go into the list of changes, and can be about the candidate. `relabels` is always about the channel's
@@ -112,14 +118,18 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
       channel: current,
       isUnchanged: true,
       changes: [],
+      changesByPolicy: [],
+      policyNames,
       changesLabels: false,
       held: [],
       sync,
     };
   }
 
-  // Run the guards.
-  const differences = await checkPolicies(fleet, intent, target, compiled);
+  // Run the guards. A bundle that is lost must not keep people from publishing a new one.
+  const before = current && (await unlessLost(archive.policies(current.digest)));
+  const differences = await checkPolicies(fleet, intent, target, before, compiled);
+  const changesByPolicy = [...labelLines, ...formatChangesByPolicy(differences, before, compiled)];
   const changes = [...labelLines, ...differences.map(changeText)];
   if (!target.restored)
     for (const { name, first } of members)
@@ -148,7 +158,19 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   const formatWithPins = effects.needsPins ? Math.max(format, FIRST_FORMAT.routings) : format;
   const channel = inFormat(await oldestFormat(archive, formatWithPins, whole), whole);
   const held = await readersToHold(fleet, intent.channel, target, channel, stored.clusters);
-  return { ...target, ...effects, intent, channel, isUnchanged: false, changes, changesLabels, held, sync };
+  return {
+    ...target,
+    ...effects,
+    intent,
+    channel,
+    isUnchanged: false,
+    changes,
+    changesByPolicy,
+    policyNames,
+    changesLabels,
+    held,
+    sync,
+  };
 }
 
 /**
@@ -158,11 +180,10 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
 async function checkPolicies(
   fleet: Fleet,
   intent: Intent,
-  { found, restored }: MoveTarget,
+  { restored }: MoveTarget,
+  before: CompiledPolicies | undefined,
   compiled: CompiledPolicies,
 ): Promise<readonly BundleChange[]> {
-  // A bundle that is lost must not keep people from publishing a new one.
-  const before = found && (await unlessLost(fleet.archive.policies(found.channel.digest)));
   const differences = changesBetween(before, compiled);
 
   if (!restored) await requireCelFunctions(fleet, compiled, before);

@@ -8,7 +8,7 @@
 
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, clusterSelectorOf, withoutRootOrigin } from '#engine/policy';
-import { memo, memoFor, objectAt, stringAt } from '#engine/values';
+import { type JsonObject, memo, memoFor, objectAt, stringAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 
 /** A policy, binding, param, exception or attestor that differs. */
@@ -92,16 +92,19 @@ function isShallowCopy(original: object, copy: object): boolean {
   return fields.size === copied.length && copied.every(([key, value]) => fields.has(key) && fields.get(key) === value);
 }
 
+/** `ConfigMap shop/limits`, or for a group of clusters `ConfigMap shop/limits for env=prod`. */
+export function formatParamName(param: JsonObject): string {
+  const metadata = objectAt(param, 'metadata') ?? {};
+  const place = [stringAt(metadata, 'namespace'), stringAt(metadata, 'name')].filter(Boolean).join('/');
+  const selector = clusterSelectorOf(param);
+  return `${stringAt(param, 'kind')} ${place}${selector ? ` for ${selector}` : ''}`;
+}
+
 function canonicalTexts(policies: CompiledPolicies): ReadonlyMap<string, string> {
   const objects = new Map(
     [...policiesAndBindings(policies)].map(([name, object]) => [name, cachedCanonicalJson(name, object)]),
   );
-  for (const param of policies.params) {
-    const metadata = objectAt(param, 'metadata') ?? {};
-    const place = [stringAt(metadata, 'namespace'), stringAt(metadata, 'name')].filter(Boolean).join('/');
-    const selector = clusterSelectorOf(param);
-    objects.set(`${stringAt(param, 'kind')} ${place}${selector ? ` for ${selector}` : ''}`, canonicalJson(param));
-  }
+  for (const param of policies.params) objects.set(formatParamName(param), canonicalJson(param));
 
   // `help` is compared apart from its policy. Otherwise a new `help` of the project would change the policy's text, and
   // a policy that was rolled back would look corrected.
@@ -129,18 +132,20 @@ export function shortened(lines: readonly string[], length: number): readonly st
  * Throws `InputError` if the new policies have no binding at all or, without `allowDeletion`, if `changes` remove a
  * policy or a binding. Policies must not vanish by accident, through a wrong path or an empty file.
  *
- * `allowDeletion` is `--allow-deletion`, which the generated CI passes. With `--allow-any-loss`, this is not called.
+ * `allowDeletion` is `--allow-deletion`, which the generated CI passes. It is absent for a command without that flag.
+ * With `--allow-any-loss`, this is not called.
  */
 export function refuseLoss(
   changes: readonly BundleChange[],
   { validating, mutating }: CompiledPolicies,
-  allowDeletion = false,
+  allowDeletion?: boolean,
 ): void {
   const hasBinding = [...validating, ...mutating].some(({ bindings }) => bindings.length > 0);
   if (!hasBinding)
     throw new InputError('no policy has a binding, so everything would be admitted; `--allow-any-loss` publishes that');
 
   const removed = changes.filter((change) => change.sign === '-' && change.decides).map(({ object }) => object);
+  const flag = allowDeletion === undefined ? '--allow-any-loss' : '--allow-deletion';
   if (removed.length > 0 && !allowDeletion)
-    throw new InputError(`${shortened(removed, 10).join(', ')} would be removed; \`--allow-any-loss\` publishes that`);
+    throw new InputError(`${shortened(removed, 10).join(', ')} would be removed; \`${flag}\` publishes that`);
 }

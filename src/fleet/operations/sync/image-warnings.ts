@@ -48,7 +48,11 @@ function openImagePolicies(
     });
     if (openClusters.length === 0) return [];
 
-    const fix = `set ${isIgnored ? '`failurePolicy: Fail` and ' : ''}\`failClosed: true\``;
+    const settings = [
+      ...(isIgnored ? ['`failurePolicy: Fail`'] : []),
+      ...(openClusters.some((name) => !clusters[name]?.failClosed) ? ['`failClosed: true`'] : []),
+    ];
+    const fix = `set ${settings.join(' and ')}`;
     return [
       `policy ${policy.name}: an outage of the function would admit unsigned images in ${someOf(openClusters, 'clusters')}; ${fix}`,
     ];

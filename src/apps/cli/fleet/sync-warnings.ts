@@ -1,0 +1,38 @@
+/** The warnings of a sync, for people. */
+import { someOf, warningText } from '#authoring/output';
+import { groupBy, groupsOf } from '#engine/values';
+import { leavingFix, type SyncResult } from '#fleet/operations';
+
+/** A warning that many clusters or policies have stands once. */
+export function listWarnings({ clusters, undeclared, moves, warnings, out, adopt }: SyncResult): readonly string[] {
+  const ofDeclared = clusters.flatMap(({ name, diagnostics }) =>
+    diagnostics.map((diagnostic) => ({ name, text: warningText(diagnostic) })),
+  );
+  const ofUndeclared = undeclared.map((name) => {
+    const state = moves.some(({ pending }) => pending.includes(name)) ? 'pending' : 'connected';
+    const leave = out === undefined ? '`postern disconnect` removes it' : `or ${leavingFix(name)}`;
+    return { name, text: `${state}, but not in postern.yaml; ${adopt} adds it, ${leave}` };
+  });
+  const shared = [...groupBy([...ofDeclared, ...ofUndeclared], ({ text }) => text)].map(([text, some]) => {
+    const names = some.map(({ name }) => name);
+    return `${someOf(names, 'clusters')}: ${text}`;
+  });
+  return joinByPolicy([...warnings, ...shared], new Set(moves.flatMap(({ policyNames }) => policyNames)));
+}
+
+/** A word that can be the name of an object. */
+const NAME = /[a-z\d]+(?:[.-]+[a-z\d]+)*/g;
+
+/** Joins the lines that differ only in the first policy that they name. */
+function joinByPolicy(lines: readonly string[], policies: ReadonlySet<string>): readonly string[] {
+  const parsed = lines.map((line) => {
+    const policy = line.match(NAME)?.find((word) => policies.has(word)) ?? '';
+    return { line, policy, form: line.replace(NAME, (word) => (word === policy ? '\0' : word)) };
+  });
+
+  return groupsOf(parsed, ({ form }) => form).map((group) => {
+    const names = [...new Set(group.map(({ policy }) => policy))];
+    const [{ line }] = group;
+    return names.length > 1 ? `${line} (${names.length} such warnings: ${someOf(names, 'policies')})` : line;
+  });
+}

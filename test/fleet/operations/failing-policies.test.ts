@@ -1,0 +1,75 @@
+/** A sync stops before it enforces a policy that always fails. */
+import { expect, it } from 'vitest';
+import { findCertainFailures } from '#compiler/compile';
+import { makeMove } from '#fleet/operations';
+import { build, compile, mutation, NOT_BAD, policy, withParam } from '../../support/fixtures/manifests.ts';
+import { createWorld } from './world.ts';
+
+const CUSTOM = withParam({ name: 'usual', namespace: 'default' }, 'Allowance');
+const FAILING = policy('limit', NOT_BAD, CUSTOM);
+const { spec: WITH_KIND } = withParam({});
+const WARNS = { validationActions: ['Warn'] };
+const when = (expression) => ({ matchConditions: [{ name: 'when', expression }] });
+const applying = (expression) =>
+  mutation('p', '', {
+    resources: ['pods'],
+    spec: { mutations: [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }] },
+  });
+const ATOMIC = "Object{spec: Object.spec{nodeSelector: {'a': 'b'}}}";
+
+it.each([
+  ['paramKind `Allowance` is unknown', policy('p', NOT_BAD, { ...CUSTOM, binding: { ...CUSTOM.binding, ...WARNS } })],
+  ['a Node has no namespace', policy('p', NOT_BAD, withParam({ name: 'a', namespace: 'b' }, 'Node'))],
+  ['`params` is null', policy('p', "params.data.a == 'b'", { spec: WITH_KIND })],
+  [
+    'no ConfigMap has `object.spec`',
+    policy('p', 'variables.size > 1', { spec: { variables: [{ name: 'size', expression: 'object.spec.size' }] } }),
+  ],
+  ['is an atomic map', applying(ATOMIC)],
+])('finds: %s', (message, manifests) => {
+  expect([...findCertainFailures(compile(manifests)).values()]).toMatchObject([
+    { message: expect.stringContaining(message) },
+  ]);
+});
+
+it.each([
+  ['has no binding', [FAILING[0]]],
+  ['ignores failures', policy('p', NOT_BAD, { ...CUSTOM, spec: { ...CUSTOM.spec, failurePolicy: 'Ignore' } })],
+  ['only warns of an error', policy('p', 'object.size > 1', { binding: WARNS })],
+  ['can pass without its param', policy('p', "params == null || params.data.a == 'b'", { spec: WITH_KIND })],
+  [
+    'is skipped without its param',
+    policy('p', "params.data.a == 'b'", { spec: { ...WITH_KIND, ...when('params != null') } }),
+  ],
+  ['reads a key of a map', policy('p', "object.data.size == 'a'")],
+  ['waits for a new field', policy('p', 'object.size > 1', { spec: when('has(object.size)') })],
+  ['reads a field in one branch', policy('p', 'has(object.size) ? object.size > 1 : true')],
+  ['also matches a kind with the field', policy('p', 'object.spec.priority > 1', { resources: ['pods', 'secrets'] })],
+  ['patches only some objects', applying(`has(object.spec.hostname) ? ${ATOMIC} : Object{}`)],
+])('spares a policy that %s', (_, manifests) => {
+  expect(findCertainFailures(compile(manifests)).size).toBe(0);
+});
+
+it('a plan and a sync stop with the fix, also after a shadow', async () => {
+  const world = await createWorld({ prod: {} });
+  await world.sync([policy('maps')]);
+  await world.sync([policy('maps'), FAILING], { isShadow: true });
+
+  for (const isDryRun of [true, false])
+    await expect(world.sync([policy('maps'), FAILING], { isDryRun })).rejects.toThrow(
+      /limit would refuse every request.*kubectl get crd/,
+    );
+  expect(await world.verdict('prod', 'ConfigMap', 'good')).toBe('allowed');
+});
+
+it('a project that has published one can still sync, but not add another', async () => {
+  const world = await createWorld({ prod: {} });
+  await makeMove(
+    world.fleet(),
+    { kind: 'publish', channel: 'stable', ...(await build([FAILING])) },
+    { warn: () => {} },
+  );
+
+  expect((await world.sync([FAILING, policy('maps')])).moves[0].channel.revision).toBe(2);
+  await expect(world.sync([FAILING, policy('maps', NOT_BAD, CUSTOM)])).rejects.toThrow('maps would refuse');
+});
