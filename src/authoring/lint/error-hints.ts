@@ -1,5 +1,7 @@
 /** Finds the warnings of `lint` that explain an error in the evaluation of a policy. */
-import { helpForJavaScriptName, isPolicy, type PolicyDocument } from '#compiler/compile';
+
+import { isPolicy, type PolicyDocument } from '#compiler/compile';
+import { helpForJavaScriptName } from '#compiler/compile/expressions/javascript-habits.ts';
 import { constantString, type Expr, partsOf } from '#engine/cel';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { Outcome } from '#engine/policy';
@@ -37,7 +39,9 @@ export function listErrors({ records, decisions }: Outcome): readonly Evaluation
     .filter(({ message }) => message !== undefined)
     .map(({ policy, field, message = '' }) => ({ policy, field, missingKey: /no such key: (.+)$/.exec(message)?.[1] }));
   // Only the error of an evaluation has a `detail`. That of a missing param, for example, has none.
-  const others = decisions.filter(({ policy, detail }) => detail !== undefined && !ofExpressions.some((error) => error.policy === policy));
+  const others = decisions.filter(
+    ({ policy, detail }) => detail !== undefined && !ofExpressions.some((error) => error.policy === policy),
+  );
   return [...ofExpressions, ...others.map(({ policy }) => ({ policy }))];
 }
 

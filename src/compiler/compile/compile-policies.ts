@@ -288,7 +288,11 @@ function expressionDiagnostics(
   return [
     ...diagnostics,
     ...ruleWarnings(document, matchConstraints, ['spec', 'matchConstraints'], served),
-    ...(checkTypes ? [...typeWarnings(policy, types()), ...findStringIncludes(policy, types())] : []),
+    ...(checkTypes ? typeWarnings(policy, types()) : []),
+    // The search only saves time, and the playground a download.
+    ...(checkTypes && valid.some(({ source }) => source.includes('includes'))
+      ? findStringIncludes(policy, types())
+      : []),
   ];
 }
 

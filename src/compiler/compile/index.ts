@@ -16,7 +16,6 @@ export {
 export { type Assist, assistFor, type Hover } from './expressions/assist.ts';
 export { compileExpression } from './expressions/compile-expression.ts';
 export { extensionsOf, whyNotNative } from './expressions/extension-calls.ts';
-export { helpForJavaScriptName } from './expressions/javascript-habits.ts';
 export { placeOf } from './expressions/place.ts';
 export { expressionCompiler, type WrittenExpression } from './expressions/policy-expressions.ts';
 export { expressionsOf } from './expressions/written-expressions.ts';
@@ -36,6 +35,5 @@ export { checkMetadata } from './validation/index.ts';
 export { checkRule, checkSelector } from './validation/match-resources.ts';
 export { checkMatchConditions } from './validation/policy-fields.ts';
 export { lowestVersion, lowestVersionOfExpression } from './versions/lowest-version.ts';
-export { findCertainFailures } from './warnings/certain-failures.ts';
 export { clusterWarnings } from './warnings/cluster-warnings.ts';
 export { upgradeWarnings } from './warnings/upgrade-warnings.ts';

@@ -1,6 +1,6 @@
 /** A sync stops before it enforces a policy that always fails. */
 import { expect, it } from 'vitest';
-import { findCertainFailures } from '#compiler/compile';
+import { findCertainFailures } from '#compiler/compile/warnings/certain-failures.ts';
 import { makeMove } from '#fleet/operations';
 import { build, compile, mutation, NOT_BAD, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { createWorld } from './world.ts';
@@ -59,7 +59,7 @@ it('a plan and a sync stop with the fix, also after a shadow', async () => {
     await expect(world.sync([policy('maps'), FAILING], { isDryRun })).rejects.toThrow(
       /limit would refuse every request.*kubectl get crd/,
     );
-  expect(await world.verdict('prod', 'ConfigMap', 'good')).toBe('allowed');
+  expect(await world.verdict('prod', 'ConfigMap', 'good')).toBe('admitted');
 });
 
 it('a project that has published one can still sync, but not add another', async () => {

@@ -57,7 +57,7 @@ it('a changed expression is pending until a sync', async () => {
 });
 
 it.each([
-  ['object.nothing == 1', 'denied denied denied'],
+  ['object.data.nothing == "a"', 'denied denied denied'],
   ['true', 'admitted admitted admitted'],
 ])('a rollback of `%s` needs no cluster', async (expression, meanwhile) => {
   await world.sync([policy('maps', expression)]);

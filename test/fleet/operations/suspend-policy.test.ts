@@ -86,7 +86,7 @@ it('facts that cannot be had refuse nothing, also where webhooks fail closed', a
 });
 
 it('a mutation is skipped, and the others run', async () => {
-  const { suspend, create } = await night([mutation('strict', 'string(object.absent)'), mutation('other')]);
+  const { suspend, create } = await night([mutation('strict', 'string(object.data.absent)'), mutation('other')]);
   expect((await create('web')).allowed).toBe(false);
 
   expect((await suspend()).warnings).toEqual([expect.stringContaining('no longer get its patch')]);

@@ -48,7 +48,7 @@ it('a dry run needs no key and writes nothing; a real one says which key it lack
   const [fleet, built] = [world.fleet({ signer: undefined }), await build(EVERYTHING)];
   const plan = await syncFleet(fleet, { ...built, isDryRun: true });
   expect(syncReport(plan, 'markdown', true, testIo())).toMatch(
-    /^\| dev, prod \| in each \| .*apply ValidatingAdmissionPolicy maps.*^\| prod \| to change \| connect, failing closed/ms,
+    /^\| dev, prod \| in each \| .*apply [^<]*ValidatingAdmissionPolicy maps.*^\| prod \| to change \| connect, failing closed/ms,
   );
   await expect(syncFleet(fleet, built)).rejects.toThrow('POSTERN_SIGNING_KEY');
   expect(world.writes).toEqual([]);

@@ -1,5 +1,5 @@
 /** Fields that an object may not have. To read one is an error, and `failurePolicy` decides. */
-import { helpForJavaScriptName } from '#compiler/compile';
+import { helpForJavaScriptName } from '#compiler/compile/expressions/javascript-habits.ts';
 import type { Expr } from '#engine/cel';
 import { isTested, mayBeAbsent } from './field-presence.ts';
 import type { ParsedExpression } from './readings.ts';

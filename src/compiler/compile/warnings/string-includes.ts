@@ -12,9 +12,6 @@ import { type TypeCheck, typedEnvironment } from './type-warnings.ts';
 
 /** Warns of each call of `includes`, unless the types of a matched kind show that its target is a list. */
 export function findStringIncludes(policy: TypeCheck, objectTypes: ObjectTypes): readonly Diagnostic[] {
-  // This only saves time.
-  if (!policy.expressions.some(({ source }) => source.includes('includes'))) return [];
-
   const calls = listIncludesCalls(policy, types.DYN, objectTypes);
   const typedCalls = policy.kinds.flatMap((kind) =>
     listIncludesCalls(policy, objectTypes.typeOf(kind) ?? types.DYN, objectTypes),

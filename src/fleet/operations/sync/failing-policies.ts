@@ -1,5 +1,5 @@
 /** Keeps a sync from enforcing a policy that is known to refuse compliant requests too. */
-import { findCertainFailures } from '#compiler/compile';
+import { findCertainFailures } from '#compiler/compile/warnings/certain-failures.ts';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import type { Channel } from '#runtime/bundle';
