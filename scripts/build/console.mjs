@@ -28,8 +28,8 @@ const LATE = [
   [/\/semver-version\.ts$/, ['compareVersions', 'parseLooseVersion', 'parseVersion', 'versionText']],
   [/^\.\/apply-patch\.ts$/, ['applyPatch']],
   [/^\.\/value-index\.ts$/, ['objectsWhere'], /facts\/snapshot/],
-  [/\/javascript-habits\.ts$/, ['helpForJavaScriptName'], /absent-fields/],
   [/\/string-includes\.ts$/, ['findStringIncludes']],
+  [/^\.\/updates\.ts$/, ['preparedUpdate', 'withGeneratedValues', 'withStoredIdentity'], /src\/authoring\/intake\//],
   [/\/diff-lines\.ts$/, ['diffLines']],
   [/\/explain\.ts$/, ['explain', 'explainAll'], /src\/compiler\/compile\//],
 ];
