@@ -16,7 +16,7 @@ export const COMMAND_MANAGER = 'kubectl-postern';
 const OWN_MANAGERS = [FIELD_MANAGER, COMMAND_MANAGER];
 
 /** The managers of Flux, and of Argo CD with the sync option `ServerSideApply`. */
-const CONTROLLERS = ['kustomize-controller', 'argocd-controller'];
+export const CONTROLLERS: readonly string[] = ['kustomize-controller', 'argocd-controller'];
 
 /** Others fill in these kinds, and their fields must stay. So only the listed managers are taken over. */
 const SHARED_KINDS: Readonly<Record<string, readonly string[]>> = {
@@ -89,21 +89,16 @@ export function withLastApplied(object: JsonObject): JsonObject {
   return { ...object, metadata: { ...objectAt(object, 'metadata'), annotations } };
 }
 
-/**
- * Returns postern's manager if it shares an object with another server-side applier, which then cannot remove those
- * fields. That is how `suspend` and `sync` up to 0.9.0 left the objects of Flux.
- */
-export function leftoverManagerOf(object: JsonObject): string | undefined {
-  const appliers = appliersOf(object);
-  const isShared = appliers.some((applier) => !OWN_MANAGERS.includes(applier));
-  return isShared ? appliers.find((applier) => OWN_MANAGERS.includes(applier)) : undefined;
+/** Names the managers that have written an object by server-side apply. */
+function appliersOf(object: JsonObject): readonly string[] {
+  return listApplyEntries(object).map((entry) => stringAt(entry, 'manager'));
 }
 
-/** Names the managers that have written an object by server-side apply. */
-export function appliersOf(object: JsonObject): readonly string[] {
-  return objectsAt(object, 'metadata', 'managedFields')
-    .filter((entry) => entry['operation'] === 'Apply' && !entry['subresource'])
-    .map((entry) => stringAt(entry, 'manager'));
+/** Lists the entries of `managedFields` that come from a server-side apply of the object itself. */
+export function listApplyEntries(object: JsonObject): readonly JsonObject[] {
+  return objectsAt(object, 'metadata', 'managedFields').filter(
+    (entry) => entry['operation'] === 'Apply' && !entry['subresource'],
+  );
 }
 
 /** Whether an entry of `managedFields` is postern's. */

@@ -6,7 +6,7 @@
  * Anything that can quote a webhook's URL must pass `withoutTokens`.
  */
 
-import { appliersOf, type ClusterClient, leftoverManagerOf } from '#cluster-client';
+import { type ClusterClient, summarizeAppliers } from '#cluster-client';
 import { type JsonObject, objectAt, stringAt, timeSince } from '#engine/values';
 import {
   asObject,
@@ -199,11 +199,10 @@ function reportedFields({ status: _, ...object }: JsonObject): JsonObject {
 
 /** Returns the metadata that `status` needs to name and repair a leftover field manager. Empty if there is none. */
 function leftoverFields(object: JsonObject): JsonObject {
-  if (leftoverManagerOf(object) === undefined) return {};
-  return {
-    resourceVersion: stringAt(object, 'metadata', 'resourceVersion'),
-    managedFields: appliersOf(object).map((manager) => ({ manager, operation: 'Apply' })),
-  };
+  const managedFields = summarizeAppliers(object);
+  if (managedFields.length === 0) return {};
+
+  return { resourceVersion: stringAt(object, 'metadata', 'resourceVersion'), managedFields };
 }
 
 /** Replaces each token in a URL path with its digest, because whoever may read the store must not learn a token. */

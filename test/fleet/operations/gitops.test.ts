@@ -412,6 +412,7 @@ it.each([
   // Flux has not applied yet, so the repair would remove all webhooks.
   [VALIDATING, ['postern'], undefined],
   [VALIDATING, ['kustomize-controller'], undefined],
+  [VALIDATING, ['kubectl-postern', 'Terraform'], undefined],
 ])("the sender's report shows a leftover manager of %s among %j", async (key, managers, leftover) => {
   await sync([policy('maps', NOT_BAD, NATIVE)]);
   await apply();
