@@ -15,7 +15,7 @@ export { directReader } from './listing.ts';
 export { sharedQueriesOf } from './lists.ts';
 export { type Mirrors, startMirrors } from './mirrors.ts';
 export { findNamespaces, mayBeAbsent, namedNamespaces } from './named-namespaces.ts';
-export { cutterFor, listsNamespaces, queriesOf, RBAC_GROUP } from './queries.ts';
+export { cutterFor, queriesOf, RBAC_GROUP } from './queries.ts';
 export { readFacts } from './read.ts';
 export { createSendSnapshot, ListFailure, type SendSnapshot } from './send.ts';
 export { FACTS_MAX_AGE_SECONDS, MAX_CAUSE } from './source-states.ts';

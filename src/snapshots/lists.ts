@@ -10,6 +10,7 @@ import { groupsOf, type JsonObject, objectAt } from '#engine/values';
 import {
   type FactsScope,
   fieldsOfLookup,
+  listsNamespaces,
   lookupSource,
   matchesAnySelector,
   NAMESPACES_SOURCE,
@@ -20,7 +21,7 @@ import {
   withOnlyAnnotations,
   withoutVolatileFields,
 } from '#runtime/facts';
-import { listsNamespaces, lookupQuery, paramQuery, rbacQuery, withOnlyAccessFields } from './queries.ts';
+import { lookupQuery, paramQuery, rbacQuery, withOnlyAccessFields } from './queries.ts';
 
 /** One entry of a scope. */
 export type ScopeEntry =

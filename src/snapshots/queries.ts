@@ -5,7 +5,14 @@
 import { type Query, SNAPSHOT_LIMITS, withoutManagedFields } from '#cluster-client';
 import type { CompiledLookup } from '#engine/policy';
 import { isObject, type JsonObject, own } from '#engine/values';
-import { type FactsScope, type ParamScope, partOfLookup, projection, RBAC_RESOURCES } from '#runtime/facts';
+import {
+  type FactsScope,
+  listsNamespaces,
+  type ParamScope,
+  partOfLookup,
+  projection,
+  RBAC_RESOURCES,
+} from '#runtime/facts';
 
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';
 
@@ -42,11 +49,6 @@ export function queriesOf(scope: FactsScope): readonly Query[] {
     ...(scope.lookups ?? []).map((lookup) => lookupQuery(lookup, scope)),
     ...rbacQueries(scope),
   ];
-}
-
-/** Whether the namespaces must be listed: a policy reads them, or takes params from each request's namespace. */
-export function listsNamespaces({ namespaces, params }: FactsScope): boolean {
-  return namespaces || params.some(({ namespaced, namespace }) => namespaced && namespace === undefined);
 }
 
 /** Builds the query for params. Outside the core group the resource is fully qualified, as in `deployments.v1.apps`. */

@@ -18,6 +18,7 @@ import {
   rules,
   tenant,
   verdictsIn,
+  withOlderFunction,
 } from './joined-cluster.ts';
 
 const DOWN = new ClusterError('other', 'conversion webhook failed');
@@ -49,34 +50,69 @@ describe('a param that an old source lacks', () => {
   });
 });
 
-it.each([false, true])(
-  "old facts let the sender's rights pass, and nothing like them (failClosed: %s)",
-  async (failClosed) => {
+describe.each([false, true])('with failClosed: %s', (failClosed) => {
+  const onRoles = (more) => {
     const resourceRules = [
-      { apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE'], resources: ['roles', 'rolebindings'] },
+      { apiGroups: ['rbac.authorization.k8s.io'], apiVersions: ['*'], operations: ['CREATE'], resources: ['*'] },
     ];
-    const guard = policy('guard', 'true', { ...PARAM, spec: { ...PARAM.spec, matchConstraints: { resourceRules } } });
-    const { world, prod } = await joinedCluster([namespace('shop')], { failClosed }, [guard]);
-    const passes = (objects) => Promise.all(objects.map(async (sent) => (await prod.create(sent)).allowed));
+    return { ...more, spec: { ...more.spec, matchConstraints: { resourceRules } } };
+  };
+  const IN_SHOP = withParam({ name: 'rules', namespace: 'shop' });
 
-    const subjects = [{ kind: 'ServiceAccount', namespace: 'postern', name: 'postern-facts' }];
-    const own = [
-      role('postern-facts', 'shop', { verbs: ['list', 'watch'] }),
-      { ...roleBinding('postern-facts', 'shop'), subjects },
-    ];
+  it("old facts let the sender's rights pass, and nothing like them", async () => {
+    const policies = [...POLICIES, policy('guard', 'true', onRoles(IN_SHOP))];
+    const { world, prod } = await joinedCluster([namespace('shop'), namespace('team')], { failClosed }, policies);
+    const passes = (objects) => Promise.all(objects.map(async (sent) => (await prod.create(sent)).allowed));
+    const withMetadata = (sent, fields) => ({ ...sent, metadata: { ...sent.metadata, ...fields } });
+
+    const own = ['Role shop/', 'RoleBinding shop/', 'ClusterRole ', 'ClusterRoleBinding '].map((start) =>
+      withMetadata(prod.objects.get(`${start}postern-facts`), { labels: { 'kustomize.toolkit.fluxcd.io/name': 'a' } }),
+    );
+    const [ownRole, ownBinding, clusterRole] = own;
     const others = [
-      role('other', 'shop', { verbs: ['list'] }),
-      role('postern-facts', 'shop', { verbs: ['list', '*'] }),
+      withMetadata(ownRole, { name: 'other' }),
+      withMetadata(ownRole, { namespace: 'team' }),
+      withMetadata(ownBinding, { namespace: 'team' }),
+      role('postern-facts', 'shop', { verbs: ['list', 'watch'] }),
+      { ...ownRole, rules: [{ ...ownRole.rules[0], verbs: ['list', '*'] }] },
+      { ...ownRole, rules: [{ ...ownRole.rules[0], resourceNames: undefined }] },
+      withMetadata(clusterRole, { labels: { 'rbac.authorization.k8s.io/aggregate-to-view': 'true' } }),
+      { ...clusterRole, aggregationRule: { clusterRoleSelectors: [{}] } },
       roleBinding('postern-facts', 'shop'),
-      { ...own[1], roleRef: { kind: 'ClusterRole', name: 'cluster-admin' } },
+      { ...ownBinding, roleRef: { kind: 'Role', name: 'admin' } },
+      { ...ownBinding, roleRef: { kind: 'ClusterRole', name: 'postern-facts' } },
     ];
-    expect(await passes(own)).toEqual([false, false]);
+    expect(await passes(own)).not.toContain(true);
 
     world.tick(3_600);
-    expect(await passes(own)).toEqual([true, true]);
-    expect(await passes(others)).not.toContain(true);
-  },
-);
+    expect(await passes(own)).not.toContain(false);
+    expect(await passes(others)).toEqual(others.map(() => false));
+  });
+
+  it.each([
+    ['each source', undefined],
+    ['the whole snapshot', withOlderFunction],
+  ])('a sender that is cut off, and reports that for %s, opens no new namespace early', async (_, changes) => {
+    const guard = policy('guard', 'namespaceObject == null || has(namespaceObject.metadata.name)', onRoles({}));
+    const policies = [POLICIES[0], guard, policy('other', 'true', only('other', IN_SHOP))];
+    const cluster = await joinedCluster([namespace('default')], { failClosed }, policies);
+    const send = await cluster.startSender({ changes });
+    await send();
+
+    for (const resource of ['namespaces', 'configmaps']) cluster.failing.set(resource, DOWN);
+    cluster.prod.put(namespace('shop', { frozen: 'yes' }));
+    await send();
+    expect((await cluster.ask('label', 'default')).allowed).toBe(!failClosed);
+    expect((await cluster.ask('label', 'shop')).message).toContain("not in the cluster's facts yet");
+
+    const subjects = [{ kind: 'ServiceAccount', namespace: 'postern', name: 'postern-sender' }];
+    expect((await cluster.prod.create({ ...roleBinding('postern-facts', 'shop'), subjects })).allowed).toBe(true);
+
+    cluster.world.tick(300);
+    await send();
+    expect((await cluster.ask('label', 'shop')).allowed).toBe(!failClosed);
+  });
+});
 
 describe.each([
   ['Service', true],

@@ -8,6 +8,7 @@ export type {
   UserInfo,
 } from './admission-review.ts';
 export { defaultingSchema, withDefaults } from './custom-defaults.ts';
+export { DEPLOYER_LABELS } from './deployer-labels.ts';
 export { type FieldPath, fieldText } from './field-path.ts';
 export {
   apiVersionOf,

@@ -46,6 +46,7 @@ export {
   isEmptyScope,
   isSecret,
   joinScopes,
+  listsNamespaces,
   lookupText,
   type ParamScope,
   paramNeedOf,

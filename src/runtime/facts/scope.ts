@@ -107,6 +107,11 @@ export function lookupText({ verb, apiVersion, resource, namespaced, namespace, 
   return `${verb} ${resource}${name === undefined ? '' : `/${name}`} (${apiVersion})${namespaced ? place : ''}`;
 }
 
+/** Whether the namespaces must be listed: a policy reads them, or takes params from each request's namespace. */
+export function listsNamespaces({ namespaces, params }: FactsScope): boolean {
+  return namespaces || params.some(({ namespaced, namespace }) => namespaced && namespace === undefined);
+}
+
 export function isEmptyScope({ namespaces, access, params, lookups }: FactsScope): boolean {
   return !namespaces && !access && params.length === 0 && !lookups;
 }

@@ -64,14 +64,23 @@ it.each([
   expect([await rowWith([SLOW_STORE]), await rowWith([])]).toEqual(['unconfirmed', 'none']);
 });
 
-it('in an upgrade, a policy is skipped for a new namespace only with a warning, and while that source fails', async () => {
+it('in an upgrade, a new namespace can be denied while that source fails, but no denial is skipped', async () => {
   const skipped = { ...ADMITTED, warnings: [skipping('validate-label')] };
+  const refused = { ...REQUEST, denial: "the namespace is not in the cluster's facts yet" };
   const failing = { facts: undefined, failing: ['namespaces'] };
 
-  expect(await rowOf(DENIED, skipped, failing, UPGRADE, ALWAYS_DENIES.cluster)).toBe('old source');
+  expect(await rowOf(ADMITTED, refused, failing, UPGRADE)).toBe('old source');
+  expect(await rowOf(ADMITTED, refused, { ...failing, failing: ['RBAC'] }, UPGRADE)).toBe('none');
+  expect(await rowOf(ADMITTED, refused, failing, undefined)).toBe('none');
+  expect(await rowOf(DENIED, skipped, failing, UPGRADE, ALWAYS_DENIES.cluster)).toBe('none');
   expect(await rowOf(DENIED, ADMITTED, failing, UPGRADE, ALWAYS_DENIES.cluster)).toBe('none');
-  expect(await rowOf(DENIED, skipped, { facts: undefined }, UPGRADE, ALWAYS_DENIES.cluster)).toBe('none');
-  expect(await rowOf(DENIED, skipped, failing, undefined, ALWAYS_DENIES.cluster)).toBe('none');
+});
+
+it('in an upgrade, a failing source excuses only its own facts', async () => {
+  const joined = { ...ADMITTED, ...changed('label', 60_000), warnings: [LAST_STATE] };
+
+  expect(await rowOf(DENIED, joined, { failing: ['namespaces'] }, UPGRADE)).toBe('old source');
+  expect(await rowOf(DENIED, joined, { failing: ['Limit params (v1)'] }, UPGRADE)).toBe('none');
 });
 
 /** By row: evidence that proves it for "native denies, we admit", and what takes the proof away, by another cause. */

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { OLD_SOURCES, STOPS_SENDER, UPGRADE } from './faults.ts';
-import { FACTS } from './story.ts';
+import { FACTS, SOURCES } from './story.ts';
 
 const PAGE = 'docs/reference/differences.md';
 /** The column "bound" by the name of the row. */
@@ -121,7 +121,7 @@ async function excuseFor(difference, cluster) {
   const snapshots = await cluster.snapshotsOf(joined);
   const lacking = snapshots.filter(({ facts }) => !facts);
   if (lacking.length > 0 && (await isForLackOfNamespace({ ...difference, remarks }, snapshots, cluster)))
-    return rowForDelay(difference, lacking, joined.changes[0].at);
+    return rowForDelay(difference, lacking, joined.changes[0].at, ['label']);
 
   const isOfFault = (remark) =>
     OLD_SOURCES[fault]?.test(/last state of the source \\?"(.+?)\\?"/.exec(remark)?.[1] ?? '');
@@ -140,7 +140,7 @@ async function excuseFor(difference, cluster) {
     if (isRecent && native.stored && joined.stored && isDeepStrictEqual(native.stored, joined.stored))
       return { row: joined.warnings.length > native.warnings.length ? 'early warning' : 'old fact' };
     if (isRecent && (joined.stored || native.denial || isByApiServer)) return { row: 'old fact' };
-    return rowForDelay(difference, behind, Math.min(...old.map((fact) => lastChangeOf(joined, fact))));
+    return rowForDelay(difference, behind, Math.min(...old.map((fact) => lastChangeOf(joined, fact))), old);
   }
   return undefined;
 }
@@ -176,7 +176,7 @@ function lateRowOf({ warnings }) {
 
 /**
  * Only a policy that would not deny may be skipped for a namespace that the snapshot lacks. Any may be if that snapshot
- * has expired, and the store has not given the instance a newer one in time, or if the sender cannot list namespaces.
+ * has expired, and the store has not given the instance a newer one in time.
  */
 async function isForLackOfNamespace(difference, snapshots, cluster) {
   const { native, joined, fault, remarks } = difference;
@@ -192,7 +192,7 @@ async function isForLackOfNamespace(difference, snapshots, cluster) {
     lateRowOf(joined)?.row === 'slow store' &&
     joined.tookMs >= LEAST_WAIT_MS &&
     snapshots.some((snapshot) => !snapshot.facts && isExpired(snapshot, joined));
-  const mayBeSkipped = (name) => isStranded || isSourceOld || cluster.mayBeSkipped(name);
+  const mayBeSkipped = (name) => isStranded || cluster.mayBeSkipped(name);
 
   const skipped = remarks.flatMap((remark) => [...remark.matchAll(/policy '(.+?)'/g)].map(([, name]) => name));
   if (skipped.length === 0 || !skipped.every(mayBeSkipped)) return false;
@@ -216,14 +216,16 @@ function commonNotices(native, joined) {
 /**
  * The function decided by `snapshots` that lack a change of the time `changedAt`. That is the sender's delay only if they
  * are from before the change, and the store had no newer one. If it had, an admission needs the warning that says so.
+ * `oldFacts` are those by which the result differs. A failing source excuses it only if it has one of them.
  */
-function rowForDelay({ native, joined, fault, remarks }, snapshots, changedAt) {
+function rowForDelay({ native, joined, fault, remarks }, snapshots, changedAt, oldFacts) {
   const isOldSource = snapshots.length > 0 && snapshots.every((snapshot) => isExpired(snapshot, joined));
   if (fault === 'the sender is away for an hour' && isOldSource)
     return joined.denial || remarks.length > 0 ? { row: 'old source' } : undefined;
 
   // The sender's address leads to a server that is not ready, and a slow start makes sources old.
-  const hasOldSource = fault === UPGRADE && snapshots.some(({ failing }) => failing.length > 0);
+  const hasOldFact = (source) => oldFacts.some((fact) => source.startsWith(SOURCES[fact]));
+  const hasOldSource = fault === UPGRADE && snapshots.some(({ failing }) => failing.some(hasOldFact));
   const admitsInSilence = native.denial && joined.stored && remarks.length === 0;
   if (hasOldSource && !admitsInSilence) return { row: 'old source' };
 

@@ -4,6 +4,7 @@ import { FOLDERS, factsKey, signedStore } from '#runtime/bundle';
 import { answerFrom } from '#runtime/facts';
 import { readStored } from '#snapshots';
 import { GROUP } from './policies.ts';
+import { SOURCES } from './story.ts';
 
 const CONFIG_MAP = { apiVersion: 'v1', kind: 'ConfigMap' };
 const PARAM_NEEDS = {
@@ -12,8 +13,6 @@ const PARAM_NEEDS = {
   custom: { apiVersion: `${GROUP}/v1`, kind: 'Limit', name: 'custom' },
   late: { apiVersion: `${GROUP}/v1`, kind: 'Late', name: 'late' },
 };
-/** The sources that differences.ts asks about by name. */
-const NAMED_SOURCES = ['namespaces', 'Limit params'];
 /** A log line can arrive after its response. */
 const LOG_MS = 1_000;
 
@@ -56,7 +55,7 @@ export function collectEvidence(bucket, logs, trusted) {
  * first minutes. That form has one failure for all sources.
  */
 function failingIn({ sender }) {
-  if (sender?.failure) return NAMED_SOURCES;
+  if (sender?.failure) return Object.values(SOURCES);
   return (sender?.sources ?? []).filter(({ failure }) => failure).map(({ name }) => name);
 }
 

@@ -10,6 +10,17 @@ export const USERS = ['developer', 'operator', 'cloud-admin'];
 const ACTIONS = ['create', 'update', 'scale', 'set image', 'debug', 'delete'];
 /** The first two are labels of the namespace. */
 export const FACTS = ['label', 'selector', 'named', 'selected', 'custom', 'late', 'right', 'lookup'];
+/** How the name of each fact's source begins. */
+export const SOURCES = {
+  label: 'namespaces',
+  selector: 'namespaces',
+  named: 'ConfigMap params',
+  selected: 'ConfigMap params',
+  custom: 'Limit params',
+  late: 'Late params',
+  right: 'RBAC',
+  lookup: 'look-up of',
+};
 /** As many as a new AWS account has instances. */
 const BURST = 10;
 

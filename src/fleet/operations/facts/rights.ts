@@ -1,8 +1,8 @@
 /** The service account that reads facts. It may read what bindings and look-ups name, and nothing else. */
 
 import type { JsonObject } from '#engine/values';
-import { type FactsScope, type ParamScope, RBAC_RESOURCES } from '#runtime/facts';
-import { listsNamespaces, RBAC_GROUP } from '#snapshots';
+import { type FactsScope, listsNamespaces, type ParamScope, RBAC_RESOURCES } from '#runtime/facts';
+import { RBAC_GROUP } from '#snapshots';
 
 /**
  * This name is also that of the roles for facts, and of the sender's Deployment and ConfigMap. Some code repeats it as
@@ -42,8 +42,8 @@ export function liveRights(scope: FactsScope): readonly JsonObject[] {
  * Builds the roles and bindings that let `subjects` list and watch what a snapshot holds.
  * k8s: a rule with `resourceNames` allows a list that selects by that name.
  *
- * Keep to these two verbs. While facts are old, the function lets a repair of these roles through only if they have no
- * other (`runtime/serve/decide/repair.ts`).
+ * While facts are old, the function lets a repair of these roles through only if it expects each of their rules. So a
+ * new rule must be in `runtime/serve/decide/repair.ts` too.
  */
 export function snapshotRoles(scope: FactsScope, subjects: readonly JsonObject[]): readonly JsonObject[] {
   const verbs = ['list', 'watch'];

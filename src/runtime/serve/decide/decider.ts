@@ -31,6 +31,7 @@ import { sharesOf } from './memory.ts';
 import { createObjectCache, type ObjectCache, type Section } from './object-cache.ts';
 import { bundleKind, snapshotKind } from './object-kinds.ts';
 import { answerProbe, type ProbeTask } from './probe.ts';
+import type { RoutingScopes } from './repair.ts';
 import { decideBySnapshot } from './snapshot-decision.ts';
 import { probeSource } from './snapshot-source.ts';
 import { withTimedSources } from './timed-sources.ts';
@@ -43,6 +44,8 @@ export interface ReviewTask extends EngineChoice {
   readonly digest: string;
   /** Absent for a cluster whose document names no facts. */
   readonly facts?: FactsReference;
+  /** For a cluster with snapshots. They show which rights its sender needs. */
+  readonly routings?: RoutingScopes;
   /** Milliseconds until the answer must be there. */
   readonly budgetMs: number;
   /** Whether the answer must name the policies that matched. */
@@ -269,7 +272,8 @@ async function decideTask(
     images: bundle.attestors && images.source(imageDeadline, task.images),
     carriedAccess: engine.carriedAccess,
     bySnapshot:
-      storedFacts && ((decoded) => decideBySnapshot(decoded, storedFacts, { isStrict: engine.isStrict, failsOpen })),
+      storedFacts &&
+      ((decoded) => decideBySnapshot(decoded, storedFacts, { isStrict: engine.isStrict, failsOpen }, task.routings)),
     ...(liveSource && { source: liveSource }),
   };
 

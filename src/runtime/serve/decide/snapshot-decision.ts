@@ -7,7 +7,7 @@ import type { Skipped, Undecided } from '#engine/policy';
 import { decide, type FinalOutcome, isDenial, type Question } from '#runtime/review';
 import { isUndecided, withRemark } from './decision-result.ts';
 import { type OldSource, oldSourceText } from './old-facts.ts';
-import { admitUndecided, grantsSenderRights } from './repair.ts';
+import { admitUndecided, grantsSenderRights, type RoutingScopes } from './repair.ts';
 import { type StoredFacts, snapshotSource } from './snapshot-source.ts';
 import { decideWithUnknownRights } from './unknown-rights.ts';
 
@@ -62,8 +62,9 @@ export async function decideBySnapshot(
   question: Question,
   stored: StoredFacts,
   { failsOpen, isStrict }: Webhook,
+  routings: RoutingScopes = [],
 ): Promise<SnapshotDecision> {
-  const isRepair = grantsSenderRights(question.request);
+  const isRepair = grantsSenderRights(question.request, routings);
   const hasLastState = !stored.reference.isFromReserve && !isRepair;
   const mayUseLastState = ({ failure }: OldSource): boolean => hasLastState && (failsOpen || failure !== undefined);
   const source = snapshotSource(stored, mayUseLastState);

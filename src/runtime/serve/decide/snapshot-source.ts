@@ -71,6 +71,10 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
     snapshot && !oldOf(name) ? lagText(snapshot, name, now) : undefined;
   const hasCurrentNamespaces = !oldOf(NAMESPACES_SOURCE) && !lagOf(NAMESPACES_SOURCE) && !kept?.has(NAMESPACES_SOURCE);
 
+  // A dead sender reports no failure, so a new namespace is denied for `maxAgeSeconds`. One that cannot list namespaces
+  // says so within seconds, and that must not let requests in earlier.
+  const wasConfirmedLately = (old: OldSource): boolean => mayUse(old) && old.ageMs <= (maxAgeSeconds ?? 0) * 1000;
+
   const reads: SnapshotReads = {
     isRead: false,
     isEvicted: false,
@@ -119,16 +123,17 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
         return reads.old ? withOldAbsences(facts, needs, oldOf) : facts;
       } catch (error) {
         // `NotInSnapshot` has a `right` for an access check that RBAC cannot judge, and none for an unknown namespace.
-        // If the namespace is missing because the list of namespaces is old, report that as the cause.
         const lacksNamespace = error instanceof NotInSnapshot && !error.right;
         const oldNamespaces = lacksNamespace && oldOf(NAMESPACES_SOURCE);
-        if (oldNamespaces) throw oldSourceError(oldNamespaces, maxAgeSeconds);
 
         // A snapshot of store format 1 does not list the namespaces, so there the fact may not exist at all.
-        if (lacksNamespace && snapshot.created) {
+        if (lacksNamespace && snapshot.created && (!oldNamespaces || wasConfirmedLately(oldNamespaces))) {
           reads.lacksNamespace = true;
           onCurrentRead();
         }
+
+        // If the namespace is missing because the list of namespaces is old, report that as the cause.
+        if (oldNamespaces) throw oldSourceError(oldNamespaces, maxAgeSeconds);
 
         // Other authorizers may grant what RBAC does not. That RBAC does not is an answer of its source too.
         if (error instanceof NotInSnapshot && error.right && snapshot.rbac) {

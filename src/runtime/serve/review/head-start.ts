@@ -38,7 +38,14 @@ export async function answerOfHeadStart(headStart: HeadStart, task: ReviewTask):
   return answer.snapshotUse ? undefined : answer;
 }
 
-/** All that the store contributes to a task, except for the snapshot, as a string to compare. */
-function inputsOf({ text: _text, budgetMs: _budgetMs, images: _images, facts, ...inputs }: ReviewTask): string {
+/** All that the store contributes to a task, except for what only concerns the snapshot, as a string to compare. */
+function inputsOf({
+  text: _text,
+  budgetMs: _budgetMs,
+  images: _images,
+  routings: _routings,
+  facts,
+  ...inputs
+}: ReviewTask): string {
   return JSON.stringify([inputs, facts !== undefined, facts?.live]);
 }
