@@ -1,8 +1,12 @@
 /**
- * Writes the CEL that recognises a request for one of the objects that postern installs, such as the sender's roles.
+ * Writes the CEL by which webhooks and native copies skip harmless requests for the objects that postern has installed,
+ * such as the sender's roles.
  *
- * Webhooks and native copies skip such a request. Flux tries each object of a folder as a dry run, and applies none if
- * one is refused. So a policy that denied one of these objects could be neither corrected nor removed.
+ * Flux tries each object of a folder as a dry run, also an unchanged one, and applies none if one is refused. So a
+ * policy that denied those dry runs could be neither corrected nor removed.
+ *
+ * Names and rights do not show whose object it is: Flux and Argo CD often write the manifests of all teams as one
+ * administrator. So no request that stores new content is skipped.
  */
 import { singleQuoted } from '#compiler/cel-text';
 import type { NamedRule } from '#engine/kubernetes';
@@ -20,12 +24,23 @@ export interface OwnObjects {
 /** The name of the match condition. */
 export const NOT_OWN_OBJECT = 'postern/not-its-own-object';
 
+/** CEL that is true if the stored object has the annotation with which postern marks what it installs. */
+const IS_INSTALLED = "oldObject != null && oldObject.?metadata.?annotations[?'postern/digest'].hasValue()";
+
 /**
- * Writes the match condition that is false if a request is for one of the objects, and its user passes `accessCheck`.
- * Returns `undefined` if the rules match none of the objects. The condition cannot fail.
+ * CEL that is true if an update changes nothing. It leaves out `managedFields`, which change when another manager
+ * applies the same content.
+ */
+const IS_UNCHANGED =
+  "[object, oldObject].all(o, o.all(k, k == 'metadata' ? " +
+  "o[k].all(m, m == 'managedFields' || object[k][?m] == oldObject[k][?m]) : object[?k] == oldObject[?k]))";
+
+/**
+ * Writes the match condition that is false if a request deletes one of the objects or leaves it unchanged, and its user
+ * passes `accessCheck`. Returns `undefined` if the rules match no such request. The condition cannot fail.
  *
- * Anybody can use one of the names. So `accessCheck` must be CEL for a right that lets its holder switch the policies
- * off anyway. It comes last, because it is expensive.
+ * `accessCheck` must be CEL for a right that lets its holder switch the policies off anyway. It comes last, because it
+ * is expensive.
  */
 export function unlessOwnObject(
   all: readonly OwnObjects[],
@@ -35,11 +50,18 @@ export function unlessOwnObject(
   const matched = all.filter((objects) => rules.some((rule) => commonRule(rule, writesOf(objects))));
   if (matched.length === 0) return undefined;
 
-  return `!(has(request.name) && (${matched.map(requestText).join(' || ')}) && ${accessCheck})`;
+  const tests = [
+    'has(request.name)',
+    `(${matched.map(requestText).join(' || ')})`,
+    IS_INSTALLED,
+    `(object == null || ${IS_UNCHANGED})`,
+    accessCheck,
+  ];
+  return `!(${tests.join(' && ')})`;
 }
 
 function writesOf({ apiGroups, resources }: OwnObjects): NamedRule {
-  return { apiGroups, apiVersions: ['*'], operations: ['CREATE', 'UPDATE', 'DELETE'], resources };
+  return { apiGroups, apiVersions: ['*'], operations: ['UPDATE', 'DELETE'], resources };
 }
 
 function requestText({ apiGroups, resources, names, namespace }: OwnObjects): string {

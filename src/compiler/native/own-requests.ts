@@ -3,7 +3,7 @@
  * would change it.
  *
  * Anybody can give an object one of postern's names. So a name alone is never enough: the request must also be a dry
- * run, or come from a user who could delete the copy anyway.
+ * run, or come from a user who could delete the copy anyway. For roles and Pods, own-objects.ts asks for more.
  */
 import type { CompiledValidatingPolicy } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
@@ -24,12 +24,17 @@ const FIRST_NAME = "'0-postern'";
 const MAY_DELETE_BINDING =
   "authorizer.group('admissionregistration.k8s.io').resource('validatingadmissionpolicybindings').check('delete').allowed()";
 
+const RBAC_GROUP = 'rbac.authorization.k8s.io';
+
 /**
- * Writes the CEL that is false for a sync's request for a webhook configuration or an RBAC object with one of these
- * names. Keep this text as it is: after a change, `status` reports each copy that has it as out of date.
+ * Writes the CEL that is false for a sync's request for a webhook configuration with one of these names.
+ *
+ * After a change of this text, `status` reports each copy that has it as out of date. So the group of RBAC, which
+ * installed copies list here, stays in those whose policy cannot match it.
  */
-function notSync(names: string): string {
-  return `!(request.resource.group in ['admissionregistration.k8s.io', 'rbac.authorization.k8s.io'] &&
+function notSync(names: string, matchesRbac: boolean): string {
+  const unmatchedGroup = matchesRbac ? '' : `, '${RBAC_GROUP}'`;
+  return `!(request.resource.group in ['admissionregistration.k8s.io'${unmatchedGroup}] &&
   has(request.name) && request.name in [${names}] &&
   ${MAY_DELETE_BINDING})`;
 }
@@ -57,7 +62,10 @@ export function withoutOwnRequests(
   const configurations = usesFirstName ? `${FIRST_NAME}, ${OWN_NAMES}` : OWN_NAMES;
   const guards = [
     { name: 'postern-probe', source: matchesGroup('networking.k8s.io') && NOT_PROBE },
-    { name: SYNC_CONDITION, source: matchesGroup('admissionregistration.k8s.io') && notSync(configurations) },
+    {
+      name: SYNC_CONDITION,
+      source: matchesGroup('admissionregistration.k8s.io') && notSync(configurations, matchesGroup(RBAC_GROUP)),
+    },
     { name: NOT_OWN_OBJECT, source: unlessOwnObject(ownObjects, rules, MAY_DELETE_BINDING) },
   ];
 

@@ -52,6 +52,6 @@ export {
   type Routing,
   type RoutingOptions,
 } from './routing.ts';
-export { type RoutingEntry, webhooksOf } from './routing-entry.ts';
+export { type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
 export { filterIn, subjectsOf } from './subjects.ts';
 export { REQUEST_SECONDS, timeoutWarnings } from './timeouts.ts';

@@ -5,7 +5,6 @@
  * and *open* ones (`Ignore`) for all else that needs the function. Each of the two can be split by resource into
  * *shards*. prefilter.ts supplies their conditions, and this file adds the names and the fixed conditions.
  */
-import { NOT_OWN_OBJECT } from '#compiler/native';
 import { IS_API_SERVER, type ShardFilter } from '#compiler/prefilter';
 import type { MatchCondition } from '#engine/kubernetes';
 import { NOT_EXCLUDED } from '#engine/webhook';
@@ -110,11 +109,11 @@ export function part(
 
 /**
  * Returns the conditions of the plain webhook that a prefilter must keep, because the function does not test them
- * again: those for excluded namespaces, for access checks and for postern's own objects.
+ * again: those for excluded namespaces and for access checks.
  */
 export function keptConditions({ webhook, checks }: RoutingEntry): readonly MatchCondition[] {
   const isKept = ({ name, expression }: MatchCondition): boolean =>
-    name === NOT_EXCLUDED || name === NOT_OWN_OBJECT || checks.access.includes(expression);
+    name === NOT_EXCLUDED || checks.access.includes(expression);
   return webhook.matchConditions?.filter(isKept) ?? [];
 }
 

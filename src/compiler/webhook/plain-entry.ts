@@ -10,7 +10,6 @@
  * cluster new webhook URLs at its next sync.
  */
 import { lowestVersionOfExpression } from '#compiler/compile';
-import { NOT_OWN_OBJECT, type OwnObjects, unlessOwnObject } from '#compiler/native';
 import { type MatchCondition, minorOf } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import {
@@ -21,7 +20,7 @@ import {
   type Webhook,
   type WebhookRule,
 } from '#engine/webhook';
-import { carriedBy, MOST_CHECKS } from './access-variants.ts';
+import { carriedBy } from './access-variants.ts';
 import { inPolicyOrder } from './conversions.ts';
 import type { EntryPlan, EntrySettings } from './entries.ts';
 import { filterOf } from './filter.ts';
@@ -33,7 +32,6 @@ export interface WebhookSettings extends EntrySettings {
   /** The minor version of the cluster, if it is known. */
   readonly kubernetes: string | undefined;
   readonly customResources: CompiledPolicies['customResources'];
-  readonly ownObjects: readonly OwnObjects[];
 }
 
 /**
@@ -156,12 +154,11 @@ function selectionOf(
   const { rules, namespaces, object, conditions } = filterOf(terms);
   const access = bound[0]?.policy.matchConditions.filter(({ expression }) => checks.access.includes(expression.source));
 
-  // Excluded namespaces, access checks and postern's own objects come first, so that the limit keeps them: the function
-  // does not test them again.
+  // Excluded namespaces and access checks come first, so that the limit keeps them: the function does not test them
+  // again.
   const matchConditions = uniquelyNamed([
     ...outsideOfPatterns(excluded),
     ...(access ?? []).map(({ name, expression }) => ({ name, expression: expression.source })),
-    ...ownObjectConditions(rules, checks.access.length + carriedCount, settings),
     ...conditions,
   ]).slice(0, MOST_CONDITIONS - carriedCount);
 
@@ -172,25 +169,6 @@ function selectionOf(
     ...(object.length > 0 && { objectSelector: { matchExpressions: object } }),
     ...(matchConditions.length > 0 && { matchConditions }),
   };
-}
-
-/** Whoever passes this check can switch all validations off, and so gains nothing by skipping them. */
-const MAY_EDIT_WEBHOOKS =
-  "authorizer.group('admissionregistration.k8s.io').resource('validatingwebhookconfigurations').name('postern').check('patch').allowed()";
-
-/**
- * Builds the condition that skips postern's own objects, if the rules match any. A webhook that has the most access
- * checks already gets none: one more could exceed its cost limit, and a webhook that fails open is then skipped.
- */
-function ownObjectConditions(
-  rules: readonly Rule[],
-  checkCount: number,
-  { ownObjects, lacks }: WebhookSettings,
-): readonly MatchCondition[] {
-  if (lacks === 'conditions' || checkCount >= MOST_CHECKS) return [];
-
-  const expression = unlessOwnObject(ownObjects, rules, MAY_EDIT_WEBHOOKS);
-  return expression === undefined ? [] : [{ name: NOT_OWN_OBJECT, expression }];
 }
 
 /** Leaves out `scope: '*'`, which is the API's default. `scopedRules` puts it back. */

@@ -17,10 +17,11 @@ import {
   splitFilter,
   withoutFilter,
 } from '#compiler/prefilter';
+import type { MatchCondition } from '#engine/kubernetes';
 import type { CompiledException } from '#engine/policy';
 import { MOST_CHECKED } from './entries.ts';
 import { keptConditions } from './parts.ts';
-import { copiesOf, type RoutingEntry, scopedRules } from './routing-entry.ts';
+import { copiesOf, type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
 
 /**
  * The room for all entries. `kubectl apply` keeps a whole configuration in an annotation of 256 KiB, and the rest of
@@ -106,6 +107,28 @@ export function fittedFilters(wanted: readonly WantedFilter[], options: RoomOpti
     if (split) filters.set(entry, split);
   }
   return filters;
+}
+
+/**
+ * Computes the bytes that are left in a configuration with these finished entries. `isLate` chooses the second mutating
+ * configuration. Addresses count with their real size, so some room remains also beside a full prefilter.
+ */
+export function countSpareBytes(entries: readonly RoutingEntry[], isLate: boolean, limits: AddressLimits): number {
+  const sizes = entries.flatMap((entry) => {
+    const addedBytes = URL_BYTES + entry.name.length + limits.caBundleLength + jsonBytes(entry.carried?.join() ?? '');
+    const webhooks = webhooksOf(entry).filter((webhook) => Boolean(webhook.isLate) === isLate);
+
+    return webhooks.map(({ matchConditions = [], ...fields }) => {
+      const conditionBytes = matchConditions.reduce((sum, condition) => sum + countConditionBytes(condition), 0);
+      return copiesOf(entry) * (JSON.stringify(fields).length + conditionBytes + addedBytes);
+    });
+  });
+  return sizes.reduce((left, size) => left - size, CONFIGURATION_BYTES);
+}
+
+/** Counts the bytes that a match condition takes in a configuration. */
+export function countConditionBytes({ name, expression }: MatchCondition): number {
+  return JSON.stringify({ name, expression: '' }).length + jsonBytes(expression);
 }
 
 /** Whether a binding's denials or patches go to the webhook that fails closed. */

@@ -26,6 +26,7 @@ import {
 import { type LayoutOptions, layoutOf } from './layout.ts';
 import { dependenciesIn, misplacedIn } from './order/inversions.ts';
 import { unfilteredWarnings, widenedWarnings } from './outage.ts';
+import { addOwnObjectConditions, warnOfUnsparedObjects } from './own-object-conditions.ts';
 import { sparingApiServer } from './parts.ts';
 import { acceptsExpression } from './plain-entry.ts';
 import { withPrefilters } from './prefilter.ts';
@@ -65,7 +66,7 @@ export interface RoutingOptions {
   readonly timeoutSeconds?: number | undefined;
   /** Names and patterns of namespaces that no policy is enforced in, besides the one of `service`. */
   readonly excludedNamespaces?: readonly string[] | undefined;
-  /** The objects that postern installs. Webhooks skip those if their user may edit the webhooks anyway. */
+  /** The objects that postern installs. Webhooks skip harmless requests for those (own-object-conditions.ts). */
   readonly ownObjects?: readonly OwnObjects[];
   /** Set for a function inside the cluster. */
   readonly service?: { readonly namespace: string } | undefined;
@@ -129,11 +130,13 @@ export function planRouting(
   // Add the prefilters. An entry that fails closed without one gets an open twin for the API server's own writes.
   const input = { ...layoutOptions, main, others, dependencies };
   const compilesFilters = layoutOptions.isFiltered && !skipsFilters;
-  const entries =
-    options.knownEntries ??
-    layouts
-      .flatMap((layout) => (compilesFilters ? withPrefilters(layout.entries, input) : layout.entries))
-      .map((entry) => (settings.lacks === 'conditions' ? entry : sparingApiServer(entry)));
+  const finishEntries = (plain: readonly RoutingEntry[]): readonly RoutingEntry[] => {
+    const filtered = compilesFilters ? withPrefilters(plain, input) : plain;
+    if (settings.lacks === 'conditions') return filtered;
+
+    return addOwnObjectConditions(filtered.map(sparingApiServer), options.ownObjects ?? [], layoutOptions);
+  };
+  const entries = options.knownEntries ?? layouts.flatMap((layout) => finishEntries(layout.entries));
 
   const routing: Routing = {
     ...settings,
@@ -160,7 +163,6 @@ function layoutOptionsOf(main: CompiledPolicies, settings: EntrySettings, option
     kubernetes,
     timeoutSeconds,
     caBundleLength,
-    ownObjects: options.ownObjects ?? [],
     customResources: main.customResources,
     callsService: options.callsService === true || options.service !== undefined,
     isFiltered: options.prefilter === true && !isTooOldForPrefilter(kubernetes),
@@ -176,7 +178,7 @@ function diagnosticsOf(
   routing: Routing,
   plans: readonly EntryPlan[],
   main: CompiledPolicies,
-  { kubernetes, provider = 'self-managed', service }: RoutingOptions,
+  { kubernetes, provider = 'self-managed', service, ownObjects = [] }: RoutingOptions,
 ): readonly Diagnostic[] {
   const enforced = PHASES.flatMap((phase) => boundIn(main, phase, routing));
   const planned = plans.flatMap((plan) => plan.bound);
@@ -187,6 +189,7 @@ function diagnosticsOf(
     ...enforced.flatMap(unreachable),
     ...(routing.prefilter ? prefilterWarnings() : []),
     ...widenedWarnings(routing),
+    ...(routing.lacks === 'conditions' ? [] : warnOfUnsparedObjects(routing.entries, ownObjects)),
     ...stallWarnings(routing, main, kubernetes),
     ...timeoutWarnings(routing),
     ...(routing.failClosed ? enforced.flatMap(leftOpen) : []),

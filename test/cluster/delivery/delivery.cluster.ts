@@ -1,7 +1,7 @@
 /** Whatever postern's commands do to a cluster, Flux and Argo CD go on delivering its folder. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { condaPrograms } from '../../support/conda.ts';
-import { patching } from '../../support/fixtures/manifests.ts';
+import { NATIVE, patching, policy } from '../../support/fixtures/manifests.ts';
 import { commitOf } from '../../support/releases.ts';
 import { RUNS_ALL } from '../../support/runs-all.ts';
 import { borrowCluster } from '../harness/borrow.ts';
@@ -9,6 +9,7 @@ import { oldRelease } from '../harness/old-release.ts';
 import { clusterPrograms, SERVER_PROGRAMS } from '../harness/programs.ts';
 import { listOf } from '../harness/project.ts';
 import { soon } from '../harness/soon.ts';
+import { callApi } from '../production/api.ts';
 import { argoCd, flux } from './appliers.ts';
 import { installedObjects } from './judge.ts';
 import { openStage } from './stage.ts';
@@ -96,37 +97,78 @@ describe.skipIf(!helm || !OLD)('a cluster as 0.9.0 has left it', () => {
   });
 });
 
-it.skipIf(!helm)('somebody who may write roles, but not webhooks, gains nothing by one of our names', async () => {
-  const stage = await stageFor('Flux');
-  await stage.run(`kubectl create clusterrole roles --verb='*' --resource='*.rbac.authorization.k8s.io,deployments,configmaps'
-    kubectl create clusterrolebinding roles --clusterrole=roles --user=jane`);
-  await stage.write(
-    'objects.json',
-    listOf([
-      { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name: 'postern-reports' } },
-      { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata: { name: 'postern-audit' } },
-      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'postern-facts', namespace: 'postern' } },
-      // Not ours: it is in another namespace.
-      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'postern-facts', namespace: 'default' } },
-    ]),
+describe.skipIf(!helm)('a changed role that a policy denies', () => {
+  const resourceRules = [
+    {
+      apiGroups: ['rbac.authorization.k8s.io'],
+      apiVersions: ['v1'],
+      operations: ['CREATE', 'UPDATE'],
+      resources: ['clusterroles'],
+    },
+  ];
+  const OWNERS = policy(
+    'owners',
+    "object.metadata.name != 'postern-audit' || object.metadata.?labels.?owner.hasValue()",
+    {
+      ...NATIVE,
+      spec: { matchConstraints: { resourceRules } },
+    },
   );
-  const denials = async (flags) => {
-    const printed = await stage.run(`kubectl create --dry-run=server --validate=false -f objects.json ${flags}`, 1);
-    return printed.match(/Policy 'broad'/g).length;
-  };
+  /** The audit needs a new right for this policy. */
+  const ENDPOINTS = policy('endpoints', 'true', { resources: ['endpoints'] });
 
-  Object.assign(stage.state, { lacksSender: true, broad: 'webhook', failMode: 'prefilter' });
-  await stage.exportFiles();
-  await stage.reconcile();
-  await soon(async () => expect([await denials('--as jane'), await denials('')]).toEqual([4, 1]));
+  const exceptionIn = (printed) => JSON.parse(/and sync: (\{.*\})/.exec(printed)[1]);
+  const auditRole = (stage) => callApi(stage.cluster, '/apis/rbac.authorization.k8s.io/v1/clusterroles/postern-audit');
+  const hasNewRight = async (stage) => (await auditRole(stage)).rules[0].resources.includes('endpoints');
 
-  // The native copy alone.
-  stage.state.broad = 'native';
-  await stage.exportFiles();
-  await stage.reconcile();
-  await stage.run('kubectl delete validatingwebhookconfiguration postern');
-  await stage.expectOpen();
-  await soon(async () => expect([await denials('--as jane'), await denials('')]).toEqual([4, 1]));
+  it.each([
+    ['through Git', 'KUBECONFIG=/dev/null postern suspend prod --out clusters'],
+    ['directly', 'postern suspend prod --context prod'],
+  ])('follows its exception, and does not stop a suspension %s', async (way, suspend) => {
+    const stage = await stageFor('Flux');
+    Object.assign(stage.state, { failMode: 'failClosed', more: [OWNERS] });
+    await stage.exportFiles();
+    await stage.reconcile();
+    await stage.expectEnforcing();
+
+    stage.state.more.push(ENDPOINTS);
+    stage.state.more.push(exceptionIn(await stage.exportFiles()));
+    await stage.reconcile();
+    expect(await stage.exportFiles()).toContain('sync again after the cluster has applied the files');
+    await stage.reconcile();
+    expect(await hasNewRight(stage)).toBe(false);
+
+    // The exception admits the role of the files, and no other.
+    await stage.exportFiles();
+    const tryRoles = 'kubectl apply --server-side --force-conflicts --validate=false --dry-run=server -f -';
+    await soon(() => stage.run(`${tryRoles} < clusters/prod/facts.yaml`));
+    expect(await stage.run(`sed s/endpoints/secrets/ clusters/prod/facts.yaml | ${tryRoles}`, 1)).toContain("'owners'");
+
+    await stage.stopFunction();
+    await expect(stage.reconcile()).rejects.toThrow(/ClusterRole\/postern-audit dry-run failed/);
+    await stage.run(suspend);
+    if (way === 'through Git') await stage.reconcile();
+    await stage.expectOpen();
+
+    await stage.startFunction();
+    await stage.exportFiles();
+    await stage.reconcile();
+    await stage.expectEnforcing();
+    expect(await hasNewRight(stage)).toBe(true);
+  });
+
+  it('is applied by the direct sync that brings its exception', async () => {
+    const stage = await stageFor('Flux');
+    stage.state.more = [OWNERS];
+    await stage.syncDirectly();
+
+    stage.state.more.push(ENDPOINTS);
+    stage.state.more.push(exceptionIn(await stage.syncDirectly('postern', 1)));
+    expect(await hasNewRight(stage)).toBe(false);
+
+    await stage.syncDirectly();
+    expect(await hasNewRight(stage)).toBe(true);
+  });
 });
 
 it.skipIf(!helm)("a provider's changes to the sender are no drift, but an edit is", async () => {

@@ -50,12 +50,16 @@ export async function expectEqualToFiles(cluster, wanted) {
   expect(contentOf(await installedObjects(cluster))).toEqual(contentOf(wanted));
 }
 
-/** Creates an object as a dry run. Resolves to `admitted`, or to the API server's message. */
-export function verdictOn(cluster, object) {
+export function collectionPath(object) {
   const { apiVersion, metadata } = object;
   const group = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
   const namespace = metadata.namespace ? `/namespaces/${metadata.namespace}` : '';
-  return callApi(cluster, `${group}${namespace}/${resourceOf(object)}?dryRun=All`, object).then(
+  return `${group}${namespace}/${resourceOf(object)}`;
+}
+
+/** Creates an object as a dry run. Resolves to `admitted`, or to the API server's message. */
+export function verdictOn(cluster, object) {
+  return callApi(cluster, `${collectionPath(object)}?dryRun=All`, object).then(
     () => 'admitted',
     ({ message }) => message,
   );

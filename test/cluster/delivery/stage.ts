@@ -31,7 +31,7 @@ const conditionsNamed = (names) => ({
  * `violator` is the name that the newest policies deny. A `trial` and a `mutation` have a namespace selector, which
  * gives them a webhook whose name depends on it.
  */
-function policiesOf({ violator, conditions, trial, mutatedEnv, broad }) {
+function policiesOf({ violator, conditions, trial, mutatedEnv, broad, more = [] }) {
   const names = { spec: conditionsNamed(conditions) };
   return [
     policy('names', `object.metadata.name != '${violator}'`, names),
@@ -39,6 +39,7 @@ function policiesOf({ violator, conditions, trial, mutatedEnv, broad }) {
     ...(trial ? [policy('trial', 'false', { resources: ['serviceaccounts'], ...inEnv(trial) })] : []),
     ...(mutatedEnv ? [mutation('mark', "'x'", inEnv(mutatedEnv))] : []),
     ...(broad ? [againstOurObjects('broad', broad === 'native' ? NATIVE : {})] : []),
+    ...more,
   ];
 }
 
@@ -72,11 +73,11 @@ export async function openStage(cluster, applierOf, ...programs) {
     /** As CI does it, without access to the cluster. `command` can be that of another release. */
     async exportFiles(command = 'postern') {
       await declare();
-      await project.run(`KUBECONFIG=/dev/null ${command} sync --out clusters --allow-any-loss`);
+      return project.run(`KUBECONFIG=/dev/null ${command} sync --out clusters --allow-any-loss`);
     },
-    async syncDirectly(command = 'postern') {
+    async syncDirectly(command = 'postern', code = 0) {
       await declare();
-      await project.run(`${command} sync --allow-any-loss`);
+      return project.run(`${command} sync --allow-any-loss`, code);
     },
     async reconcile() {
       await expectEqualToFiles(cluster, await applier.reconcile());

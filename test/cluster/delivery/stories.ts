@@ -1,5 +1,7 @@
 /** Seeded stories of a cluster that gets its webhooks through Git. Each scene ends with the cluster enforcing. */
+import { expect } from 'vitest';
 import { random } from '../../support/random.ts';
+import { soon } from '../harness/soon.ts';
 import { FAIL_MODES } from './stage.ts';
 
 /** Changes the policies and settings, so that webhooks, conditions and variables are added, renamed and dropped. */
@@ -86,9 +88,29 @@ export const SCENES = {
     await deliverEdit(stage, chance);
     await stage.expectEnforcing();
 
-    // The present webhooks judge the new sender, because they do not exclude its namespace.
+    // The present webhooks judge the new sender, because they do not exclude its namespace. So it comes second.
     Object.assign(stage.state, { broad: undefined, lacksSender: false });
     await deliverEdit(stage, chance);
+    await stage.expectEnforcing();
+    await stage.exportFiles();
+    await soon(() => stage.reconcile());
+    await stage.run('kubectl -n postern get deployment/postern-facts clusterrole/postern-audit');
+  },
+
+  async 'a third manager sets a label after a direct suspension'(stage) {
+    await suspendDirectly(stage);
+    await stage.reconcile();
+
+    const metadata = { name: 'postern', labels: { owner: 'platform' } };
+    const label = { apiVersion: 'admissionregistration.k8s.io/v1', kind: 'ValidatingWebhookConfiguration', metadata };
+    await stage.cluster.kubectl(
+      ['apply', '--server-side', '--validate=false', '--field-manager=Terraform', '-f', '-'],
+      JSON.stringify(label),
+    );
+
+    const status = await stage.run('postern status || true');
+    expect(status).toMatch(/^prod /m);
+    expect(status).not.toContain('kubectl apply --server-side');
   },
 
   ...Object.fromEntries(Object.keys(FAIL_MODES).map((mode) => [`an outage with ${mode}`, outageIn(mode)])),

@@ -8,7 +8,7 @@ import { installedReferences } from '#fleet/operations/installation/installation
 import { ownObjectsOf } from '#fleet/operations/installation/own-objects.ts';
 import { isCurrent } from '#fleet/operations/objects/objects.ts';
 import { scopeOf } from '#runtime/facts';
-import { compile, NATIVE, policy, resourceOf, withParam } from '../../support/fixtures/manifests.ts';
+import { compile, inEnv, NATIVE, policy, resourceOf, withParam } from '../../support/fixtures/manifests.ts';
 
 const ownObjectsFor = (record) => ownObjectsOf({ ...connectionOf('prod', undefined), record });
 const EXPORTED = ownObjectsFor({ out: 'clusters' });
@@ -92,6 +92,42 @@ it.each([
   const spec = { ...on(...ROLES).spec, matchConditions: [{ name: 'may-get', expression }] };
   const manifests = [policy('broad', carried.join(' || '), { spec })];
   expect(sparing(manifests, { carriesAccess: true })).toEqual([expected]);
+});
+
+describe('the room for the condition', () => {
+  const plan = (manifests, options) => planRouting([compile(manifests)], { ownObjects: EXPORTED, ...options });
+  const withoutCondition = ({ routing }) =>
+    routing.entries.flatMap(webhooksOf).map(({ matchConditions = [], ...fields }) => ({
+      ...fields,
+      matchConditions: matchConditions.filter(({ name }) => name !== NOT_OWN_OBJECT),
+    }));
+
+  it.each([
+    [500, false],
+    [4_500, true],
+  ])(
+    'is not taken from a full prefilter. With a caBundle of %i bytes it is missing: %s',
+    (caBundleLength, isMissing) => {
+      const manifests = Array.from({ length: 40 }, (_, index) => {
+        const expression = `object.metadata.name != '${index}${'x'.repeat(6_000)}'`;
+        return policy(`p${index}`, expression, on(...ROLES, inEnv(`env${index % 8}`)));
+      });
+      const planned = plan(manifests, { prefilter: true, caBundleLength });
+
+      expect(withoutCondition(planned)).toEqual(withoutCondition(plan(manifests, { prefilter: true, ownObjects: [] })));
+      expect(planned.routing.entries.flatMap(webhooksOf).every(isSparing)).toBe(!isMissing);
+      expect(planned.diagnostics.some(({ code }) => code === 'own-objects-not-skipped')).toBe(isMissing);
+    },
+  );
+
+  it('is not needed where only creations match', () => {
+    expect(sparing([policy('maps')])).toEqual([false]);
+  });
+});
+
+it('a native copy for all resources skips no role by its name alone', () => {
+  const [copy] = nativeCopiesOf(compile([policy('broad', 'false', on('*', '*', NATIVE))]), '1.36', []).objects;
+  expect(copy.spec.matchConditions.find(({ name }) => name === 'postern-sync').expression).not.toContain('rbac');
 });
 
 describe('whether a Deployment is current', () => {

@@ -34,7 +34,7 @@ import { withRenewal } from './live-facts.ts';
 import { DELIVERED_IN_OUTAGE, loosen, outageDelivery, showsOutage, unneededNative } from './loosen.ts';
 import { applyNative, applyNativeAndWait, pruneNative } from './native-order.ts';
 import type { Delivery, Preparation, Verify } from './prepare.ts';
-import { applyRights, prepareFunction, withOldSources } from './prepare.ts';
+import { applyRights, prepareFunction, tryToApplyRights, withOldSources } from './prepare.ts';
 import { endRotation, isSaved, updateRecord } from './record.ts';
 import { hasNewRanges, restoreRanges } from './source-ranges.ts';
 
@@ -52,7 +52,7 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
   // Go on with the prepared plan, because a fallback to snapshots can bring other webhooks. A new reserve changes the
   // local copy's ConfigMap, which is among the objects of `applyRights`.
   const plan = await withFreshReserve(fleet, prepared.plan);
-  if (plan !== prepared.plan) await applyRights(fleet, plan);
+  if (plan !== prepared.plan) await tryToApplyRights(fleet, plan);
   const { connection, served, nativeCopies, changes } = plan;
 
   // Steps 3 and 4. A source that fails but keeps its last state is only a warning.
@@ -69,6 +69,7 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
   // Step 5. A policy leaves the API server only after the function has proved that it runs the revision. Without that
   // proof, only the copies of policies that the cluster no longer gets are pruned, unless this is a rollback.
   await pruneNative(fleet, client, failure ? unneededNative(plan, changes.native.prune) : changes.native.prune);
+  await applyRefusedRights(fleet, plan);
   if (failure) return { ...done, failure: await describeFailure(fleet, plan, checked.cluster, failure) };
 
   const cluster = await updateRecord(fleet, name, checked.cluster, {
@@ -108,6 +109,7 @@ async function applyWithoutProbe(
     const afterApply = await applyObjects(fleet, plan, cluster);
     await pruneNative(fleet, client, unneededNative(plan, plan.changes.native.prune));
     await updateRecord(fleet, plan.request.name, afterApply, { applied: plan.served.routing });
+    await tryToApplyRights(fleet, plan);
     return { plan, actions, failure: `${reason}; ${DELIVERED_IN_OUTAGE}`, delivered: true };
   }
 
@@ -165,9 +167,16 @@ async function applyObjects(fleet: Fleet, plan: Plan, saved: Cluster): Promise<C
   });
 
   await applyAdmission(fleet, plan);
-  // The old webhooks may have refused the sender's objects in step 1. The new ones leave its namespace out.
-  if (connection.record.hasSender) await retryWhileDenied(fleet.sleep, () => applyRights(fleet, plan));
   return cluster;
+}
+
+/**
+ * Applies the roles and Pods that the old policies have refused in step 1. By now the cluster has the new exceptions
+ * and excluded namespaces, and has lost the native copies of removed policies. Throws `InputError` if it still refuses.
+ */
+async function applyRefusedRights(fleet: Fleet, plan: Plan): Promise<void> {
+  if (plan.connection.record.hasSender || plan.changes.rights.apply.length > 0)
+    await retryWhileDenied(fleet.sleep, () => applyRights(fleet, plan));
 }
 
 /** Applies the webhooks and the native policies, and prunes the webhooks. */

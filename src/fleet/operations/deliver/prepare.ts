@@ -3,7 +3,7 @@
  * for the webhooks.
  */
 
-import { referenceOf } from '#cluster-client';
+import { hasCode, referenceOf } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
 import { factsModeOf, hasAccess } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
@@ -107,6 +107,13 @@ export async function applyRights(fleet: Fleet, plan: Plan, objects = plan.facts
   await client.apply(rightsChanges(target, { ...plan.present, objects: existing }).apply);
 }
 
+/** Like `applyRights`, but leaves an object that a policy denies to the end of a sync, after the new policies. */
+export async function tryToApplyRights(fleet: Fleet, plan: Plan): Promise<void> {
+  await applyRights(fleet, plan).catch((error: unknown) => {
+    if (!hasCode(error, 'denied') || plan.request.delivery.kind !== 'apply') throw error;
+  });
+}
+
 /** One probe from this machine, through a routing. */
 export function probeFromHere(fleet: Fleet, { request, secrets }: Plan, routing: string): Promise<ProbeResult> {
   return probeFunction(fleet, reviewPath(request.name, secrets.callerToken), routing, secrets.probeToken);
@@ -134,13 +141,15 @@ async function saveWithFacts(fleet: Fleet, plan: Plan): Promise<Cluster> {
     ? applyRights(fleet, plan, facts.interim)
     : fleet.cluster(connection.context).apply(changes.rights.apply);
   await applying.catch((error: unknown) => {
-    // The old webhooks may refuse the sender. `sync` applies it again after the new ones, which leave it out.
-    if (!connection.record.hasSender) throw error;
+    // The old policies may refuse these objects. `sync` applies them again after the new ones. Live facts cannot begin
+    // without their account.
+    const canWait = hasCode(error, 'denied') && request.delivery.kind === 'apply' && before?.facts?.source === 'live';
+    if (!connection.record.hasSender && !canWait) throw error;
   });
 
   const live = needsCredentials(plan) ? await liveFacts(fleet, connection.context) : undefined;
   const cluster = await save(fleet, plan, { ...document, ...(live && { facts: live }) });
-  if (facts.interim) await applyRights(fleet, plan);
+  if (facts.interim) await tryToApplyRights(fleet, plan);
 
   // A cluster that no longer has snapshots gets an empty one, so that its objects leave the store.
   if ([cluster, before].some((stored) => stored?.facts?.source === 'snapshot'))

@@ -2,6 +2,7 @@
 
 import { dirname, join, relative } from 'node:path';
 import { referenceOf, referenceText } from '#cluster-client';
+import { scopedRules, webhooksOf } from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
 import { tokenVariable } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
@@ -10,13 +11,15 @@ import type { FileChange } from '../diff/files.ts';
 import { exportedPath, fileChanges, keptWebhooks } from '../diff/files.ts';
 import { connectionOf, senderKeyOf, storedConnection } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
+import { listChangedObjects } from '../gitops/changed-objects.ts';
 import type { Exported } from '../gitops/folder.ts';
 import { NATIVE, secretsPath, WEBHOOKS, yamlOf } from '../gitops/folder.ts';
 import { digestOfCopies } from '../installation/native-copies.ts';
+import { canMatchWrite, type ObjectWrite } from '../installation/own-denials.ts';
 import { indexObjects } from '../objects/objects.ts';
 import { FLUX_NAMESPACE, tokenSecretIn } from '../objects/token-secret.ts';
 import type { Plan } from '../plan/plan.ts';
-import { renderAgain } from '../plan/plan.ts';
+import { holdBackObjects, renderAgain } from '../plan/plan.ts';
 import type { Preconditions } from '../render/input.ts';
 import { tokenDigest } from '../tokens.ts';
 import { without } from '../without.ts';
@@ -51,10 +54,15 @@ export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported)
   const isOutage = (isPossible || advice !== '') && showsOutage(await probeFromHere(fleet, plan, exportedRouting));
   if (isPossible && isOutage) {
     const kept = stillNeededNative(plan, exported);
-    const files = fileChanges(plan, { ...plan.present, exported }, kept);
+    const safePlan = holdBackObjects(
+      plan,
+      listWritesRefusedInOutage(plan, exported),
+      "the function, which must admit postern's changed objects",
+    );
+    const files = fileChanges(safePlan, { ...plan.present, exported }, kept);
     // The recorded digest includes the kept copies, so that they show as out of date until a sync removes them.
     const nativeDigest = digestOfCopies([...plan.nativeCopies.objects, ...kept]);
-    const written = await writeAll(fleet, { ...plan, changes: { ...plan.changes, files } }, cluster, nativeDigest);
+    const written = await writeAll(fleet, { ...safePlan, changes: { ...plan.changes, files } }, cluster, nativeDigest);
     return { ...written, failure: `${failure.reason}; ${DELIVERED_IN_OUTAGE}`, delivered: true };
   }
 
@@ -66,6 +74,18 @@ export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported)
     actions: changeLines(plan.request, { ...plan.changes, settings: [], files }),
     failure: `${failure.reason}; ${files.length > 0 ? 'only what needs no probe' : 'no file'} was written${isOutage ? advice : ''}`,
   };
+}
+
+/**
+ * Lists the changes of postern's own objects that an exported webhook can refuse while the function is down. With one
+ * of them in the files, Flux would apply no other change either.
+ */
+function listWritesRefusedInOutage({ facts, present: { routing } }: Plan, exported: Exported): readonly ObjectWrite[] {
+  if (!routing || !facts.areDelivered) return [];
+
+  const closedWebhooks = routing.entries.flatMap(webhooksOf).filter(({ failurePolicy }) => failurePolicy === 'Fail');
+  const rules = closedWebhooks.flatMap(scopedRules);
+  return listChangedObjects(facts.objects, exported).filter((write) => canMatchWrite(write, rules, routing.excluded));
 }
 
 /** The facts of a plan, after the function has said that it cannot use them. */

@@ -20,7 +20,7 @@ export type FactsSource = 'none' | 'live' | 'snapshot';
 
 /**
  * All that determines which objects postern installs in a cluster, except the scope of the facts. roles/roles.ts builds
- * one too, to find the rights that a sync needs, and own-objects.ts to find the objects that no policy may deny. So a
+ * one too, to find the rights that a sync needs, and own-objects.ts to list the names of all objects. So a
  * field that adds objects must be switched on in both.
  */
 export interface Installation {

@@ -1,8 +1,8 @@
 /**
- * Lists the objects that postern can install in a cluster, so that no policy stops their delivery.
+ * Lists the objects that postern can install in a cluster, so that no policy refuses them while they are unchanged.
  *
- * The list has the objects of all settings, and not only those that a cluster has now. When a setting adds an object,
- * the webhooks of the previous sync judge it.
+ * The list has the objects of all settings, and not only those that a cluster has now. When a setting drops an object,
+ * the new webhooks judge its deletion.
  */
 import type { ObjectReference } from '#cluster-client';
 import type { OwnObjects } from '#compiler/native';
@@ -58,10 +58,10 @@ const IN_OWN_NAMESPACE: OwnObjects = {
 };
 
 /**
- * Returns the objects that a cluster's webhooks and native copies must skip.
+ * Returns the objects for which a cluster's webhooks and native copies skip deletions and updates without a change.
  *
- * Those in postern's namespace count only for an export, and only until a sender makes that an excluded namespace. A
- * direct sync applies the webhooks with that exclusion, and then tries the sender again. Flux has no second step.
+ * Those in postern's namespace count only for an export, because a direct sync does not send unchanged objects, and
+ * only until a sender makes that an excluded namespace.
  */
 export function ownObjectsOf(connection: Connection): readonly OwnObjects[] {
   const isExport = connection.record.out !== undefined;

@@ -24,12 +24,14 @@ import { readExport, secretsPath } from '../gitops/folder.ts';
 import { checkExportFolder } from '../gitops/foreign.ts';
 import { newFolderWarnings } from '../gitops/new-folder.ts';
 import { recoverExport } from '../gitops/recover.ts';
+import type { ObjectWrite } from '../installation/own-denials.ts';
 import { refuseForeign } from '../objects/objects.ts';
 import { findOriginals } from '../objects/originals.ts';
 import type { ClusterRequest, PublishedState, RenderInput } from '../render/input.ts';
 import { roleNamespaces } from '../render/namespace-roles.ts';
 import { without } from '../without.ts';
 import { conditionWarnings } from './condition-warnings.ts';
+import { findDeniedObjects } from './denied-objects.ts';
 import { refuseEditedCredentials, revertWarnings } from './edited-credentials.ts';
 import { type ClusterKnowledge, observeWithAccess, observeWithoutAccess } from './observation.ts';
 import { platformWarnings } from './platform-namespaces.ts';
@@ -174,7 +176,8 @@ async function planWithAccess(
 
   // Compare with what the cluster has.
   const present = await readPresent(fleet, target, before, isDryRun);
-  const plan = planOf(input, target, present, await adviceFor(fleet, target, isDryRun));
+  const { warnings } = await findDeniedObjects(fleet, input, target, present);
+  const plan = planOf(input, target, present, [...(await adviceFor(fleet, target, isDryRun)), ...warnings]);
 
   const { rights, webhooks, native } = plan.changes;
   refuseForeign([...rights.foreign, ...webhooks.foreign, ...native.foreign]);
@@ -211,12 +214,32 @@ async function planExport(
   const { found = [], needed = [] } = reported ? await findOriginals(source, fleet.archive, target.served) : {};
   const originals = [...found.map((text) => `once its files are applied, ${text}`), ...needed];
 
-  return planOf(input, target, { document: before, ...known.given.lastRendered, exported }, [
+  const present = { document: before, ...known.given.lastRendered, exported };
+  const { denied, isTemporary, warnings } = await findDeniedObjects(fleet, input, target, present);
+  const plan = planOf(input, target, present, [
     ...advice,
+    ...warnings,
     ...unmet,
     ...revertWarnings(input),
     ...originals.map((message): Diagnostic => ({ severity: 'warning', code: 'native-twin', message })),
   ]);
+
+  // Only a report shows that the files were applied. Without one, an automatic second sync could come too early.
+  const canWait = isTemporary && known.observed.installed !== undefined;
+  return holdBackObjects(
+    plan,
+    denied,
+    canWait ? "its new policies to be applied, which admit postern's objects" : undefined,
+  );
+}
+
+/** Keeps some changes of postern's own objects out of an export's files. `waitsFor` completes "it waits for …". */
+export function holdBackObjects(plan: Plan, writes: readonly ObjectWrite[], waitsFor: string | undefined): Plan {
+  if (writes.length === 0) return plan;
+
+  const { given } = plan.input;
+  const heldBack = { writes: [...(given.heldBack?.writes ?? []), ...writes], waitsFor };
+  return renderAgain(plan, { given: { ...given, heldBack } });
 }
 
 async function inputOf(

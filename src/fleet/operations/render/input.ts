@@ -8,6 +8,7 @@ import type { Channel, Cluster, ClusterRouting } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
 import type { LoadedView, MakeRouting } from '../bundles/archive.ts';
 import type { FleetRouting } from '../bundles/routings.ts';
+import type { ObjectWrite } from '../installation/own-denials.ts';
 import type { Installed } from '../objects/installed.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { CopyReserve } from '../pods/copy-reserve.ts';
@@ -110,6 +111,11 @@ export interface Preconditions {
   readonly exportedRoles?: readonly string[];
   /** For an export: the native copies of the last render. */
   readonly exportedNatives?: Observation['natives'];
+  /**
+   * For an export: changes of postern's own objects that the cluster would refuse, and that must stay out of the files.
+   * `waitsFor` completes "it waits for …", and is set if a later sync can see that they will pass.
+   */
+  readonly heldBack?: { readonly writes: readonly ObjectWrite[]; readonly waitsFor: string | undefined };
   /** With access to the cluster: the namespaces that need a Role, and that the cluster does not have. */
   readonly absentNamespaces?: readonly string[];
   /**

@@ -13,6 +13,7 @@ import type { ClusterRecord, Connection } from '../documents/connection.ts';
 import { canDeploySender, connectionOf, isAudited, storedConnection } from '../documents/connection.ts';
 import { servesPriority } from '../facts/priority.ts';
 import { providedScope } from '../facts/send.ts';
+import { holdBackWrites } from '../gitops/changed-objects.ts';
 import {
   hasSenderManifests,
   type Installation,
@@ -237,7 +238,7 @@ function wantedFacts(
   const unseen = unseenNamespaces(input, source, withAllRoles);
   const applicable = (all: readonly JsonObject[]) =>
     withApplicableRoles(all, unseen, isReportedBySender(input, source));
-  const objects = applicable(withAllRoles);
+  const objects = holdBackWrites(applicable(withAllRoles), given.heldBack?.writes ?? []);
 
   // With live facts, the function may read what the stored document's routings need until the new document replaces it.
   // So if rights are taken away, `interim` has the same objects with both the old and the new rights.

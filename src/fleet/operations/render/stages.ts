@@ -51,6 +51,7 @@ export function stageOf(
     lacksFacts && factsText(input, connection, credentials),
     lacksProof && connection.sender && `its sender's report, because ${NEEDS_PROOF}`,
     credentials.waitsFor,
+    given.heldBack?.waitsFor,
     copyStageOf(input).waitsFor,
     waitsForNativeCopies(input) && 'its new native policies to be applied, before `mutateFirst` takes effect',
   ];

@@ -135,7 +135,11 @@ export function deliverClusters(
     fleet.progress(`${done} of ${plans.length} clusters; now ${name}`);
     const result = await deliver(plan)
       .then((delivered) => clusterResult(fleet, delivered))
-      .catch((error: unknown) => failureResult(name, error));
+      .catch((error: unknown) => ({
+        ...failureResult(name, error),
+        // The plan's warnings have the exception for an object that a policy denies.
+        ...(hasCode(error, 'denied') && { diagnostics: plan.diagnostics }),
+      }));
     done += 1;
     return result;
   };

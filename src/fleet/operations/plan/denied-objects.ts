@@ -1,0 +1,179 @@
+/**
+ * Finds the changes of postern's own objects that a cluster's policies deny, and says how to get them in.
+ *
+ * The policy wins. But Flux applies nothing if one object is refused, not even the exception for that object. So an
+ * export keeps such a change out of its files until the cluster's policies admit it.
+ */
+import { someOf } from '#authoring/output';
+import { referenceOf, referenceText } from '#cluster-client';
+import { compilePolicies } from '#compiler/compile';
+import { manifestOf } from '#compiler/manifest';
+import { excludedNamespacesOf } from '#compiler/webhook';
+import type { Diagnostic } from '#engine/diagnostics';
+import { viewOf } from '#engine/policy';
+import { type JsonObject, memo, stringAt, stringifyJson } from '#engine/values';
+import { urlRoutingOf } from '#runtime/bundle';
+import { unlessLost } from '../bundles/archive.ts';
+import { rightsChanges } from '../diff/diff.ts';
+import type { ClusterTarget, PresentState } from '../diff/sides.ts';
+import { connectionOf, routingOptionsOf } from '../documents/connection.ts';
+import type { Fleet } from '../fleet.ts';
+import { listChangedObjects } from '../gitops/changed-objects.ts';
+import {
+  draftOwnException,
+  type EnforcedPolicies,
+  type ObjectWrite,
+  type OwnDenial,
+  predictVerdict,
+} from '../installation/own-denials.ts';
+import { isSuspended } from '../objects/suspend.ts';
+import type { RenderInput } from '../render/input.ts';
+
+export interface DeniedObjects {
+  /** The writes that the cluster would refuse now. */
+  readonly denied: readonly ObjectWrite[];
+  /** Whether the new policies admit one of them, so that a later sync can deliver it. */
+  readonly isTemporary: boolean;
+  readonly warnings: readonly Diagnostic[];
+}
+
+const GUIDE = 'docs/guides/gitops.md#policies-and-posterns-own-objects';
+
+/** Decides each changed object by the policies that the cluster has now. Rejects with `StoreError`. */
+export async function findDeniedObjects(
+  fleet: Fleet,
+  input: RenderInput,
+  target: ClusterTarget,
+  present: PresentState,
+): Promise<DeniedObjects> {
+  const writes = listWrites(target, present);
+  const enforced = writes.length > 0 ? await readEnforcedPolicies(fleet, input, present) : [];
+
+  const denied: ObjectWrite[] = [];
+  const unchecked: ObjectWrite[] = [];
+  for (const write of writes) {
+    const verdicts = await Promise.all(enforced.map((policies) => predictVerdict(write, policies)));
+    if (verdicts.some(({ kind }) => kind === 'denied')) denied.push(write);
+    else if (verdicts.some(({ kind }) => kind === 'unknown')) unchecked.push(write);
+  }
+
+  const warnings: Diagnostic[] = [];
+  const admittedLater: ObjectWrite[] = [];
+  for (const write of denied) {
+    const verdict = await predictVerdict(write, getWantedPolicies(input, target));
+    if (verdict.kind === 'denied') warnings.push(warnOfDenial(verdict, input));
+    else admittedLater.push(write);
+  }
+
+  // A direct sync tries the objects again after the new policies, and reports the API server's own verdict.
+  if (present.exported && admittedLater.length > 0) warnings.push(warnOfDelay(admittedLater, target));
+  if (present.exported && unchecked.length > 0) warnings.push(warnOfUnchecked(unchecked));
+  return { denied, isTemporary: admittedLater.length > 0, warnings };
+}
+
+/** Lists what the delivery would create or change. It leaves out the sender's key, which must not be printed. */
+function listWrites(target: ClusterTarget, present: PresentState): readonly ObjectWrite[] {
+  const { exported, objects } = present;
+  if (!target.facts.areDelivered) return [];
+  if (exported) return listChangedObjects(target.facts.objects, exported);
+  if (!objects) return [];
+
+  const changed = rightsChanges(target, { ...present, objects }).apply.map(nameObject);
+  return target.facts.objects
+    .filter((object) => changed.includes(nameObject(object)))
+    .map((object) => ({ object, oldObject: objects.get(nameObject(object)) }));
+}
+
+/**
+ * Reads the policies that can judge the next delivery: those that the cluster was seen to have, and those of the last
+ * export, which it can apply at any time. A suspended cluster has none.
+ */
+async function readEnforcedPolicies(
+  { archive }: Fleet,
+  { request, published, observed, now }: RenderInput,
+  present: PresentState,
+): Promise<readonly EnforcedPolicies[]> {
+  if (present.installed && isSuspended(present.installed)) return [];
+
+  const { applied } = connectionOf(request.name, published.before).record;
+  const seen = [observed.installed, present.installed].flatMap((installed) => installed?.routings ?? []);
+  // Before its first export, a cluster has what a direct sync has applied.
+  const inUse = seen.length === 0 && present.exported && applied ? [applied] : seen;
+
+  const enforced: EnforcedPolicies[] = [];
+  for (const pin of [...published.restored, ...published.pins].filter((pin) => inUse.includes(urlRoutingOf(pin)))) {
+    const compiled = await unlessLost(archive.policies(pin.digest));
+    const routing = await unlessLost(archive.routing(pin.routing));
+    if (compiled && routing)
+      enforced.push({ view: viewOf(compiled, { ...pin, cluster: request.name, now }), excluded: routing.excluded });
+  }
+
+  return [...enforced, ...compileNativeCopies(observed.natives), ...compileNativeCopies(present.exported?.native)];
+}
+
+/** Most clusters of a fleet have the same native copies. */
+const compiledCopies = memo<readonly EnforcedPolicies[]>(8);
+
+/** Compiles native copies, which have their exceptions and excluded namespaces built in. Empty if that fails. */
+function compileNativeCopies(copies: readonly JsonObject[] = []): readonly EnforcedPolicies[] {
+  if (copies.length === 0) return [];
+
+  return compiledCopies(stringifyJson(copies), () => {
+    const documents = copies.flatMap(
+      (copy) => manifestOf({ ...copy, metadata: { name: referenceOf(copy).name } }).documents,
+    );
+    const { compiled } = compilePolicies(documents, { checkTypes: false });
+    return compiled ? [{ view: compiled, excluded: [] }] : [];
+  });
+}
+
+function getWantedPolicies({ request, published, now }: RenderInput, { connection }: ClusterTarget): EnforcedPolicies {
+  const { compiled, labels } = published.wanted;
+  return {
+    view: viewOf(compiled, { cluster: request.name, labels, now }),
+    excluded: excludedNamespacesOf(routingOptionsOf(connection)),
+  };
+}
+
+function warnOfDenial(denial: OwnDenial, { now }: RenderInput): Diagnostic {
+  const exception = draftOwnException(denial, now);
+  const file = `${stringAt(exception, 'metadata', 'name')}.yaml`;
+
+  return {
+    severity: 'warning',
+    code: 'own-object-denied',
+    message: `postern cannot write its ${nameObject(denial.validated)}, which is denied by ${denial.policies.join(', ')}`,
+    help: `save this exception among your policies as ${file}, and sync: ${stringifyJson(exception)}`,
+  };
+}
+
+function warnOfDelay(writes: readonly ObjectWrite[], { keepsWebhooks }: ClusterTarget): Diagnostic {
+  return {
+    severity: 'warning',
+    code: 'own-object-waits',
+    message: `the files do not have postern's new ${nameWrites(writes)} yet, which the cluster's present policies deny`,
+    help: keepsWebhooks
+      ? `the new policies wait for facts, and so may wait for these objects: see ${GUIDE}`
+      : 'sync again after the cluster has applied the files',
+  };
+}
+
+function warnOfUnchecked(writes: readonly ObjectWrite[]): Diagnostic {
+  return {
+    severity: 'warning',
+    code: 'own-object-not-checked',
+    message: `not checked: whether your policies admit postern's new ${nameWrites(writes)} depends on the writer or on the cluster`,
+    help: `if Flux or Argo CD reports a denial, see ${GUIDE}`,
+  };
+}
+
+function nameWrites(writes: readonly ObjectWrite[]): string {
+  return someOf(
+    writes.map(({ object }) => nameObject(object)),
+    'objects',
+  );
+}
+
+function nameObject(object: JsonObject): string {
+  return referenceText(referenceOf(object));
+}
