@@ -21,6 +21,7 @@ updates:
         versions: [">=11"]
       - dependency-name: "@azure/identity"
         versions: [">=4.13.2"]
+      - dependency-name: "@azure/core-rest-pipeline"
       # @sigstore/mock needs version 2. Beside 3, npm duplicates their ASN.1 schemas, and the mock fails.
       - dependency-name: "@peculiar/x509"
         versions: [">=3"]

@@ -4,13 +4,16 @@ import { excerpt, ImageFailure, UnlistedHost } from './failure.ts';
 
 type Hosts = Pick<CompiledAttestor, 'tokenHosts' | 'redirectHosts'>;
 
-/** `<account>.dkr.ecr.<region>.amazonaws.com`, its dual-stack form `<account>.dkr-ecr.<region>.on.aws`, and both with `-fips`. The group is the region. */
-export const ECR_HOST = /^\d{12}\.dkr[.-]ecr(?:-fips)?\.([a-z0-9-]+)\.(?:amazonaws\.com|on\.aws)$/;
+/**
+ * `<account>.dkr.ecr.<region>.amazonaws.com`, its dual-stack form `<account>.dkr-ecr.<region>.on.aws`, and both with
+ * `-fips`. China has `.com.cn`, and the European Sovereign Cloud `.eu`. The group is the region.
+ */
+export const ECR_HOST = /^\d{12}\.dkr[.-]ecr(?:-fips)?\.([a-z0-9-]+)\.(?:amazonaws\.(?:com|com\.cn|eu)|on\.aws)$/;
 
 /** The registries of each cloud. Google's are Artifact Registry, and gcr.io, which it serves too. */
 const CLOUD_HOSTS = {
   aws: ECR_HOST,
-  google: /^(?:[a-z0-9-]+-docker\.pkg\.dev|(?:(?:us|eu|asia)\.)?gcr\.io)$/,
+  google: /^(?:[a-z0-9-]+-docker\.pkg\.dev|docker\.[a-z0-9-]+\.rep\.pkg\.dev|(?:(?:us|eu|asia)\.)?gcr\.io)$/,
   azure: /^[a-z0-9-]+\.azurecr\.io$/,
 };
 

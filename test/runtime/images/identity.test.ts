@@ -292,3 +292,27 @@ it.each(['ghcr.io', 'shop.azurecr.io.example.test', 'https://shop.azurecr.io', '
     expect(read).toThrow('POSTERN_REGISTRY_IDENTITY must hold hosts of ECR');
   },
 );
+
+it.each([
+  ['docker.europe-west3.rep.pkg.dev', 'Artifact Registry'],
+  ['111122223333.dkr.ecr.eusc-de-east-1.amazonaws.eu', 'ECR'],
+  ['111122223333.dkr.ecr.cn-north-1.amazonaws.com.cn', 'ECR'],
+])('%s gets the login of %s', async (host, cloud) => {
+  const { verify } = await start({ ...CLOUDS[cloud], host });
+  expect(await verify()).toBe('verified');
+});
+
+it("a throttled endpoint of Azure's managed identity is an outage, and an unknown identity is none", async () => {
+  const { service, verify } = await start({
+    ...CLOUDS.ACR,
+    async start(issue) {
+      const url = await serve(() => issue({}));
+      stubEnv({ AZURE_TOKEN_CREDENTIALS: 'ManagedIdentityCredential', AZURE_POD_IDENTITY_AUTHORITY_HOST: url });
+    },
+  });
+
+  service.fault = [429, { error: 'too_many_requests' }];
+  expect(await verify()).toMatch(/^outage: /);
+  service.fault = [400, { error: 'invalid_request' }];
+  expect(await verify()).toMatch(/^denied: .*status 400/);
+});
