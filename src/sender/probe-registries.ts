@@ -5,11 +5,14 @@
 import type { ClusterClient } from '#cluster-client';
 import { timeSince } from '#engine/values';
 import { iso, probeRegistries } from '#fleet/operations/for-sender.ts';
+import { REFUSED_PASSWORD } from '#runtime/images';
 import type { Proof } from '#runtime/report-schemas';
 import type { ProbeReport } from '#runtime/review';
 
 /** Each try logs in to each registry, and a fleet has many senders. docs/guides/images.md states this time. */
 const INTERVAL_MS = 5 * 60_000;
+/** Registries lock an account after some wrong passwords. The guide states this time too. */
+const REFUSED_INTERVAL_MS = 60 * 60_000;
 
 /**
  * Returns what the function says about its registries; `undefined` if its policies have no attestor. It reuses `last`
@@ -22,7 +25,10 @@ export async function tryRegistries(
   now: number,
 ): Promise<Proof['registries']> {
   if (!attestors) return undefined;
-  const isCurrent = last?.digest === digest && timeSince(Date.parse(last.time), now) < INTERVAL_MS;
+
+  const wasRefused = last?.reports.some(({ message }) => message.startsWith(REFUSED_PASSWORD));
+  const intervalMs = wasRefused ? REFUSED_INTERVAL_MS : INTERVAL_MS;
+  const isCurrent = last?.digest === digest && timeSince(Date.parse(last.time), now) < intervalMs;
   if (isCurrent && last.reports.length > 0) return last;
 
   const reports = await probeRegistries(client).catch(() => []);

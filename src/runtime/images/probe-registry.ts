@@ -1,11 +1,16 @@
-/** Tries a registry for `postern doctor`: whether the function can log in, or read the images without a login. */
+/** Tries a registry for `postern doctor`: whether the function may read the attestors' repositories there. */
 import { type CompiledAttestor, parseImage, registriesOf } from '#engine/policy';
-import { isRefusal, Refused, statusFailure } from './failure.ts';
+import { ImageFailure, isRefusal, Refused, statusFailure } from './failure.ts';
 import { cloudOf, originOf } from './hosts.ts';
 import { ping, request, type Session } from './login.ts';
 
-/** Begins the message for a registry that may or may not need a login. `doctor` goes by it. */
-export const UNPROVEN_LOGIN = 'but has no login for it';
+/** The messages for a registry that has allowed a read. Only these are a passed check for `doctor`. */
+export const PROVEN_READS = { withLogin: 'logged in, and may read', anonymous: 'without credentials' };
+
+/** Begins the message for a wrong password. A sender then waits longer, so that the account is not locked. */
+export const REFUSED_PASSWORD = 'the password is refused';
+
+const TRY_AN_IMAGE = 'try one with `postern check --verify-images`';
 
 /** Takes the place of a `*`. A registry answers 404 for it if the caller may read there. */
 const STAND_IN = 'postern-probe';
@@ -27,16 +32,37 @@ export async function probeRegistry(
   attestors: readonly CompiledAttestor[],
 ): Promise<string> {
   const ofHost = attestors.filter((attestor) => registriesOf(attestor).includes(host));
-  const logins = await Promise.all(ofHost.slice(-1).map((attestor) => ping({ ...shared, attestor }, host)));
+  const logins = await Promise.all(ofHost.slice(-1).map((attestor) => tryLogin({ ...shared, attestor }, host)));
   const isLoggedIn = logins.includes(true);
 
-  // A login may be good only for the repositories that exist, so a pattern says nothing about it.
-  const trials = ofHost.flatMap((attestor) => trialsOf(attestor, host)).filter(({ isExact }) => isExact || !isLoggedIn);
-  const proofs = await Promise.all(trials.slice(0, MOST_REPOSITORIES).map((trial) => mayRead(shared, host, trial)));
+  const exactFirst = ofHost
+    .flatMap((attestor) => trialsOf(attestor, host))
+    .sort((left, right) => Number(right.isExact) - Number(left.isExact));
+  const proofs = await Promise.all(
+    exactFirst.slice(0, MOST_REPOSITORIES).map((trial) => {
+      const reading = mayRead(shared, host, trial);
+      // A login may be good only for the repositories that exist, so a failure for a made-up name proves nothing.
+      return isLoggedIn && !trial.isExact ? reading.catch(() => false) : reading;
+    }),
+  );
 
-  if (isLoggedIn) return 'logged in';
-  if (proofs.every(Boolean)) return 'without credentials';
-  return `${UNPROVEN_LOGIN}, and cannot tell whether the images are public: try one with \`postern check --verify-images\``;
+  if (proofs.length > 0 && proofs.every(Boolean)) return isLoggedIn ? PROVEN_READS.withLogin : PROVEN_READS.anonymous;
+  return isLoggedIn
+    ? `logged in, but cannot tell a missing repository from a missing right to read images: ${TRY_AN_IMAGE}`
+    : `but has no login for it, and cannot tell whether the images are public: ${TRY_AN_IMAGE}`;
+}
+
+/** Like `ping`, but says so if the registry refuses a password. */
+async function tryLogin(session: Session, host: string): Promise<boolean> {
+  const { credentials, signal } = session;
+  try {
+    return await ping(session, host);
+  } catch (error) {
+    if (!(error instanceof Refused) || credentials.usesIdentity?.(host)) throw error;
+
+    const hasPassword = (await credentials(host, signal)) !== undefined;
+    throw hasPassword ? new ImageFailure(`${REFUSED_PASSWORD}: ${error.message}`) : error;
+  }
 }
 
 function trialsOf(attestor: CompiledAttestor, host: string): readonly Trial[] {
@@ -53,7 +79,9 @@ async function mayRead(shared: Omit<Session, 'attestor'>, host: string, trial: T
   // The clouds grant rights for a whole registry or folder. Docker Hub and GHCR refuse each name that they do not know.
   const isCertain = isExact || cloudOf(host) !== undefined;
 
-  const reply = await request({ ...shared, attestor }, { host, repository }, url, {}).catch((error: unknown) => {
+  // Docker Hub counts a GET of a manifest as a pull, but no HEAD.
+  const sent = { method: 'HEAD' } as const;
+  const reply = await request({ ...shared, attestor }, { host, repository }, url, sent).catch((error: unknown) => {
     // With 401, the token service has turned down anonymous callers as such.
     if (isCertain || !(error instanceof Refused) || error.status === 401) throw error;
   });

@@ -93,7 +93,7 @@ it.each([false, true])('the probe tries the login; with tokens: %s', async (toke
       compiledOf([attestor(key)]).attestors,
       Date.now() + 60_000,
     );
-  expect(await probe('robot:test')).toMatchObject([{ isReached: true, message: 'logged in' }]);
+  expect(await probe('robot:test')).toMatchObject([{ isReached: true, message: 'logged in, and may read' }]);
   expect(await probe('robot:old')).toMatchObject([{ isReached: false }]);
 });
 

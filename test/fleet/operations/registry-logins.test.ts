@@ -64,10 +64,37 @@ it('with only a sender, a missing, a corrected and an ended login show within fi
   registry.requests.length = 0;
   await reportAfter(60);
   expect(registry.requests).toEqual([]);
-  expect((await registryFindings())[0].message).toMatch(/logged in \(reported by its sender, \d+ s ago\)$/);
+  expect((await registryFindings())[0].message).toMatch(/may read \(reported by its sender, \d+ s ago\)$/);
 
   await reportAfter(240);
   expect(await registryFindings()).toMatchObject([REFUSED]);
+});
+
+it('the sender pulls nothing, and waits an hour after a refused password', async () => {
+  logins.central = 'robot:wrong';
+  await fleet.join();
+  await deliver(signedIn(registry.host));
+
+  logins.central = 'robot:right';
+  await reportAfter(3_000);
+  expect(await registryFindings()).toMatchObject([REFUSED]);
+  await reportAfter(600);
+  expect(await registryFindings()).toMatchObject([LOGGED_IN]);
+
+  const methods = registry.requests.filter(({ path }) => path.includes('/manifests/')).map(({ method }) => method);
+  expect(new Set(methods)).toEqual(new Set(['HEAD']));
+});
+
+it('a login that may read nothing neither passes nor fails', async () => {
+  const closed = await startRegistry({ login: 'robot:right', fault: (path) => path.includes('/manifests/') && [403] });
+  onTestFinished(closed.close);
+  logins.central = 'robot:right';
+  await fleet.join();
+  await deliver(signedIn(closed.host));
+
+  expect(await registryFindings()).toMatchObject([
+    { result: 'skipped', message: expect.stringContaining('a missing right') },
+  ]);
 });
 
 it('a new registry is tried with the next report, and is not passed before', async () => {

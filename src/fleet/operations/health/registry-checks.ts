@@ -4,7 +4,7 @@ import type { ClusterClient } from '#cluster-client';
 import { RENEW_ROOT, rootStateOf } from '#compiler/compile/attestors';
 import { type CompiledAttestor, registriesOf } from '#engine/policy';
 import { once } from '#engine/values';
-import { type RegistryReport, UNPROVEN_LOGIN } from '#runtime/images';
+import { PROVEN_READS, type RegistryReport } from '#runtime/images';
 import type { Observation } from '../observe/observation.ts';
 import { probeRegistries } from '../observe/probe.ts';
 import { CheckSkipped, type HealthCheck, rejectedCheck } from './checks.ts';
@@ -56,7 +56,7 @@ function describeLogin(host: string, reports: readonly RegistryReport[], origin 
   if (!report.isReached) throw new Error(`${host}: ${message}`);
 
   const text = `the function reaches ${host}, ${message}`;
-  if (message.startsWith(UNPROVEN_LOGIN)) throw new CheckSkipped(text);
+  if (!Object.values(PROVEN_READS).includes(report.message)) throw new CheckSkipped(`no read has passed: ${text}`);
   return text;
 }
 
