@@ -48,11 +48,16 @@ const baselineWith = ([{ spec }]) => [
 
 const scan = (day, critical) => ({
   attestor: 'scans',
-  predicateType: 'https://example.com/scan',
-  predicate: { scannedAt: `2026-01-0${day}T02:00:00Z`, critical },
+  predicateType: 'https://cosign.sigstore.dev/attestation/vuln/v1',
+  predicate: {
+    metadata: { scanFinishedOn: `2026-01-0${day}T02:00:00Z` },
+    scanner: {
+      result: { SchemaVersion: 2, Results: [{ Vulnerabilities: [{ Severity: critical ? 'CRITICAL' : 'LOW' }] }] },
+    },
+  },
 });
 const SCANS = { clean: [scan(2, 0), scan(1, 1)], critical: [scan(1, 0), scan(2, 1)], unscanned: [] };
-const [SCAN_POLICY] = example('guides/images', 'images.newestAttestations');
+const [{ spec: SCAN_POLICY }] = example('guides/images', 'images.newestAttestations');
 const containersOf = (name) => [{ name, image: `ghcr.io/shop/${name}:1` }];
 const scanned = (list, name) => ({
   ...pod('shop/a', { containers: containersOf('clean'), [list]: containersOf(name) }),

@@ -102,7 +102,7 @@ async function referrersOf(registry: Registry, digest: string, predicateType: st
     return { kind: 'dated', filedAt, read };
   };
 
-  // Under the fallback tag, cosign 3.0 lists no annotations. The date is then known only once the manifest was read.
+  // Under the fallback tag, cosign lists no annotations. The date is then known only once the manifest was read.
   const stepOf = (referrer: JsonObject): Candidate | Dated => {
     if (referrer['artifactType'] === NOTATION) return async () => ({ kind: 'notation' });
     const name = stringAt(referrer, 'digest');

@@ -40,6 +40,12 @@ const UNDATED = Number.POSITIVE_INFINITY;
 /** Entries can share a blob, which is requested only once. So the review's budget of requests does not bound these. */
 const MAX_STEPS = { request: 4_000, download: MAX_SIGNATURES, check: 4_000 };
 
+/**
+ * So many dated leads are followed one at a time, before waves begin to read ahead. An entry takes three steps up to its
+ * download, so this is enough for the newest scan, and for an SBOM that was filed after it.
+ */
+const SINGLE_STEPS = 6;
+
 /** Finds all statements of the newest time. What could not be read counts only if it may be as new as these. */
 export async function searchNewest(first: readonly Candidate[], search: NewestSearch): Promise<Findings> {
   const { timeField, examiner, now } = search;
@@ -78,9 +84,10 @@ export async function searchNewest(first: readonly Candidate[], search: NewestSe
     if (statement === undefined) return;
 
     const time = timeOfStatement(parseJson(statement), timeField);
-    if (time === undefined) throw new ImageFailure(missingTimeText(timeField));
+    if (time === undefined) throw new ImageFailure(missingTimeText(timeField, adviseNewScan(bound, now)));
     // Such a scan would hide those that follow it, and shows that this signer's dates are no upper bounds.
-    if (time > Math.min(bound, now + CLOCK_SKEW_MS)) throw new ImageFailure(earlyFilingText(timeField, time));
+    if (time > Math.min(bound, now + CLOCK_SKEW_MS))
+      throw new ImageFailure(earlyFilingText(timeField, time, adviseNewScan(bound, now)));
 
     if (time > newest.time) newest = { time, statements: new Set() };
     if (time === newest.time) newest.statements.add(statement);
@@ -111,15 +118,15 @@ export async function searchNewest(first: readonly Candidate[], search: NewestSe
  */
 function wavePlanner(): (leads: readonly Lead[]) => ReadonlySet<Lead> {
   const taken = { request: 0, download: 0, check: 0 };
-  let datedRequests = 0;
+  let datedWaves = 0;
 
   const sizeOf = ({ bound, cost }: Lead): number => {
     if (cost === 'check') return 1;
     // Each undated lead must be taken anyway. Of the dated ones, the first is usually the last.
     if (bound === UNDATED) return cost === 'download' ? FIRST_WAVE : WAVE;
     if (cost === 'download') return 1;
-    datedRequests = Math.min(2 * datedRequests || FEW, WAVE);
-    return datedRequests;
+    datedWaves += 1;
+    return Math.min(2 ** Math.max(0, datedWaves - SINGLE_STEPS), WAVE);
   };
 
   return (leads) => {
@@ -135,8 +142,18 @@ function wavePlanner(): (leads: readonly Lead[]) => ReadonlySet<Lead> {
   };
 }
 
-function earlyFilingText(field: string, time: number): string {
+/**
+ * Says how to get rid of a wrong attestation. A scan from after its `bound` ends the error. Without a date, or with one
+ * in the future, it may always be the newest, and must go.
+ */
+function adviseNewScan(bound: number, now: number): string {
+  return bound <= now + CLOCK_SKEW_MS
+    ? `attest a scan that is made later than ${new Date(bound).toISOString()}`
+    : 'attest again with `--new-bundle-format=false --replace` if that one has the legacy format, or else delete it';
+}
+
+function earlyFilingText(field: string, time: number, nextStep: string): string {
   const stated = `\`${excerpt(field)}\` is ${new Date(time).toISOString()}`;
-  const fix = "check the scanner's clock and time zone, delete that attestation, and attest again";
+  const fix = `correct the scanner's clock or time zone, and ${nextStep}`;
   return `an attestation was filed before the time that it states (${stated}): ${fix}`;
 }

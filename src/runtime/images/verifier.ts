@@ -6,6 +6,7 @@ import { createConnections } from './connections.ts';
 import type { Credentials } from './credentials.ts';
 import { ImageFailure, TimedOut, timeoutFailure, Unavailable } from './failure.ts';
 import type { RegistryFetch } from './http.ts';
+import { asksForNewest, inferVerdict } from './implied-verdict.ts';
 import { downloadLimit, reviewBudget, type Spend } from './limits.ts';
 import type { ReferrerNote, Repository, Session } from './login.ts';
 import { probeRegistry } from './probe-registry.ts';
@@ -165,13 +166,24 @@ export function createImageVerifier(options: VerifierOptions): ImageVerifier {
 
           const { session, tags } = begin();
           const ask = async (need: ImageNeed, spend: Spend): Promise<ImageAnswer> => {
-            const found = await answer({ ...session, spend, attestor: need.attestor }, need, tags, time);
+            // `images.verify` would download any scan. So it waits for the newest one, if a policy asks for that too.
+            const newest = needs.find((other) => asksForNewest(other, need));
+            const implied = newest && inferVerdict(await askOnce(newest, spend));
+            const image = implied && !implied.failure && parseImage(need.image);
+            if (image) verdicts.set(keyOf(need, image, implied.digest), implied, LIFETIME_MS.statements);
+
+            const found = implied ?? (await answer({ ...session, spend, attestor: need.attestor }, need, tags, time));
             review?.answers.set(questionOf(need), found);
             return found;
           };
-          return withDownloads(session.spend, (spend) =>
-            Promise.all(needs.map((need) => earlier(need) ?? ask(need, spend))),
-          );
+
+          const asked = new Map<ImageNeed, ImageAnswer | Promise<ImageAnswer>>();
+          const askOnce = (need: ImageNeed, spend: Spend): ImageAnswer | Promise<ImageAnswer> => {
+            const found = asked.get(need) ?? earlier(need) ?? ask(need, spend);
+            asked.set(need, found);
+            return found;
+          };
+          return withDownloads(session.spend, (spend) => Promise.all(needs.map((need) => askOnce(need, spend))));
         },
       };
     },

@@ -10,8 +10,8 @@ import { newSigstore } from '../../support/images/signing.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** `undefined` without micromamba. `strays` lists what it asked of that server. */
-export async function openCosign() {
-  const bin = await condaPrograms('cosign=3.0.4');
+export async function openCosign(version = '3.0.4') {
+  const bin = await condaPrograms(`cosign=${version}`);
   if (!bin) return undefined;
   const home = temporaryFolder('cosign');
   const strays = [];
@@ -48,6 +48,16 @@ export async function openCosign() {
   return {
     home,
     strays,
+    env,
+    /** Runs `cosign attest` with a user's arguments, and those that keep it offline. */
+    attestWith: (format, ...args) =>
+      run(
+        'attest',
+        '--oidc-disable-ambient-providers',
+        ...(format === 'bundle' ? ['--trusted-root=root.json'] : []),
+        ...formats[format],
+        ...args,
+      ),
     generateKey: () => run('generate-key-pair'),
     sign: (image, format) =>
       run(

@@ -1,17 +1,14 @@
 /** The guide's policy for scans, in a decider whose webhook fails open and with `onUnavailable: Allow`. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { writtenImages } from '#authoring/simulate/written-images.ts';
-import { encodeBundle } from '#runtime/bundle';
-import { createDecider } from '#runtime/serve';
 import { policy } from '../../support/fixtures/manifests.ts';
-import { attestorOf, compiledOf, reviewOf } from '../../support/images/documents.ts';
-import { stopHedging } from '../../support/images/hedging.ts';
-import { acceptPushes, startRegistry } from '../../support/images/registry.ts';
+import { acceptPushes } from '../../support/images/registry.ts';
 import { guideScanPolicy, SCAN, scanOf } from '../../support/images/scans.ts';
 import { DAY_MS, newKey, push, sign } from '../../support/images/signing.ts';
 import { openCosign } from './cosign.ts';
+import { startScanDecider } from './scan-decider.ts';
 
 const cosign = await openCosign();
 afterAll(() => cosign?.close());
@@ -21,27 +18,7 @@ const CREATED = 'org.opencontainers.image.created';
 const BY_FINDINGS = expect.stringMatching(/^denied: .*needs a scan without critical findings$/s);
 const TOO_MANY = expect.stringMatching(/^denied: .*are too many to read .*: delete the old ones/s);
 
-async function start(options, { pem = key.pem, policies = guideScanPolicy() } = {}) {
-  const registry = await startRegistry(options);
-  onTestFinished(registry.close);
-  stopHedging();
-  const spec = { images: [`${registry.host}/shop/*`], key: pem, transparencyLog: false, onUnavailable: 'Allow' };
-  const { bytes, digest } = await encodeBundle({ compiled: compiledOf([...policies, attestorOf(spec, 'scans')]) });
-  let ahead = 0;
-  const decider = createDecider({ now: () => Date.now() + ahead });
-  await decider.loadBundle(digest, bytes);
-
-  /** No verdict of an earlier call is left in the cache. */
-  const ask = async (...images) => {
-    ahead += 600_001;
-    registry.requests.length = 0;
-    const text = reviewOf(images.map(({ pinned }) => pinned));
-    const task = { cluster: 'prod', phase: 'validate', digest, text, budgetMs: 200_000, failsOpen: true };
-    const { allowed, status, warnings = [] } = JSON.parse((await decider.decide(task)).body).response;
-    return allowed ? ['admitted', ...warnings].join('; ') : `denied: ${status.message}`;
-  };
-  return { registry, ask };
-}
+const start = (options, more) => startScanDecider(options, { pem: key.pem, policies: guideScanPolicy(), ...more });
 
 /** Files a scan. `more` has further options of `sign`, and can have `signer` and `format`. */
 const scan = (image, result, { signer = key, format = 'bundle', ...more } = {}) =>
@@ -70,6 +47,15 @@ describe.each([
     await scan(image, { daysAgo: 0, critical: 1, bytes: 1e6 });
     expect(await ask(image)).toEqual(BY_FINDINGS);
     expect(registry.requests.length).toBeLessThan(45);
+  });
+
+  it.each([0, 100_000])('only the newest of the scans of %i bytes is downloaded', async (bytes) => {
+    const { registry, ask } = await start(options);
+    expect(await ask(await scanDaily(push(registry), 30, 1, { critical: 0, bytes }))).toBe('admitted');
+
+    const read = (part) =>
+      new Set(registry.requests.map(({ path }) => path).filter((path) => path.includes(part))).size;
+    expect([read('/blobs/'), read('/manifests/sha256:')]).toEqual([1, undated ? 30 : 1]);
   });
 
   it.each([
@@ -149,6 +135,7 @@ it("a scanner's clock may be a little ahead, and an old scan with a new date gai
 
 it.each([
   ['has no time', { predicate: { critical: 0 } }, 'has no time in the field `scannedAt`'],
+  ['has the time 0', { predicate: { critical: 0, scannedAt: '1970-01-01T00:00:00Z' } }, 'has no time'],
   ['has a time without a zone', { predicate: { critical: 0, scannedAt: '2020-01-01T00:00:00' } }, 'has no time'],
   ['is dated before its time', { predicate: scanOf({ daysAgo: 1.5, critical: 0 }).predicate }, 'time zone'],
   ['is too large', { predicate: scanOf({ daysAgo: 2, critical: 0, bytes: 5e6 }).predicate }, 'more than 4194304 bytes'],
@@ -195,6 +182,16 @@ it('questions about all scans and about the newest, by two fields, get their own
   await sign(image, key, 'bundle', { type: SCAN, predicate: { id: 1, at: late, db: { at: early } } });
   await sign(image, key, 'bundle', { type: SCAN, predicate: { id: 2, at: early, db: { at: late } } });
   expect(await ask(image)).toBe('admitted');
+});
+
+it('the newest scan proves nothing for another type or image', async () => {
+  const ask = (image, type) => `images.verify(object.spec.containers[${image}].image, 'scans', '${type}').verified`;
+  const newest = `images.newestAttestations(object.spec.containers[0].image, 'scans', '${SCAN}', 'scannedAt')`;
+  const text = `size(${newest}) == 1 && !${ask(0, 'https://example.com/other')} && !${ask(1, SCAN)}`;
+  const decider = await start({}, { policies: policy('both', text, { resources: ['pods'] }) });
+
+  const scanned = await scan(push(decider.registry), { daysAgo: 1, critical: 0 });
+  expect(await decider.ask(scanned, push(decider.registry))).toBe('admitted');
 });
 
 it("a test's written answers give the newest scan too", () => {
