@@ -1,21 +1,30 @@
 /**
- * `npm run bench -- cold [--rounds 7] [--other <dist>] [--project <folder>]`: the CPU time of a new instance, from the
- * start of its process to its first denial, on the hosts of test/hosts. Linux only.
+ * `npm run bench -- cold [--rounds 7] [--other <dist>] [--project <folder>]`: how long a denial takes in a new
+ * instance, and in one that was idle for a minute, on the hosts of test/hosts. The store is 30 ms away. Linux only.
  *
  * `--other` measures another build in the same run. `--project` keeps the project there for the next run.
  */
+import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { startLambdaHost } from '../hosts/lambda.ts';
+import { lambdaRuntime } from '../hosts/lambda-runtime.ts';
 import { send } from '../hosts/send.ts';
 import { startWorkerHost } from '../hosts/worker.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { ROUND_TRIP_MS, startDistantStore } from './cold/distant-store.ts';
 import { coldFixture } from './cold/fixture.ts';
 
 const text = { type: 'string' } as const;
 const { rounds = 7, other, project } = parseArgs({ options: { rounds: text, other: text, project: text } }).values;
+
+// Node would parse these certificates at each start.
+delete process.env.NODE_EXTRA_CA_CERTS;
+
+const IDLE_MS = 60_000;
 
 const scratch = temporaryFolder('bench');
 const fixture = await coldFixture(resolve(project ?? join(scratch, 'project')));
@@ -28,65 +37,89 @@ function cpuMs(pid: number): number {
   return threads.reduce((sum, line) => sum + Number.parseInt(line, 10) / 1e6, 0);
 }
 
-async function measure(host, { code, variables, isProbed }) {
-  await host.deploy({ POSTERN_PUBLIC_KEYS: fixture.publicKey, POSTERN_LOG_LEVEL: 'warn', ...variables }, code);
-  await host.warm?.();
-  if (isProbed) await send(host, fixture.probe);
+/** Each starts a host with a distant store, and gives the variables that lead there. */
+const HOSTS = {
+  async Lambda() {
+    const host = await startLambdaHost();
+    // Node still loads its roots and checks the self-signed certificate, so the handshake costs what a real one does.
+    const variables = {
+      AWS_ENDPOINT_URL: await startDistantStore(host.bucket.endpoint),
+      NODE_TLS_REJECT_UNAUTHORIZED: '0',
+    };
+    return { host, variables };
+  },
+  async Worker() {
+    const host = await startWorkerHost({ isolates: 1 });
+    host.r2Fails = () => sleep(ROUND_TRIP_MS, false);
+    return { host, variables: {} };
+  },
+};
+
+/** Resolves to the milliseconds that a denial takes, by the clock and of CPU time. */
+async function timeDenial(host) {
   const [pid] = host.pids();
-  const start = cpuMs(pid);
+  const [cpuBefore, sentAt] = [cpuMs(pid), performance.now()];
 
   const { body } = await send(host, fixture.violation);
-  const total = cpuMs(pid);
   if (!body.includes('"allowed":false')) throw new Error(`no denial: ${body} ${JSON.stringify(host.logs)}`);
-
-  await send(host, fixture.violation);
-  return { start, first: total - start, total, next: cpuMs(pid) - total };
+  return { wait: performance.now() - sentAt, cpu: cpuMs(pid) - cpuBefore };
 }
 
-/** Runs the candidates in turns, and prints their medians. The ratio is to the total of `baseline`. */
-async function compare(title: string, host, baseline: string, candidates) {
+/** Starts an instance on a host of its own, so that all can be idle in the same minute. */
+async function measureStart({ name, platform, code }) {
+  const { host, variables } = await HOSTS[platform]();
   for (const key of await fixture.store.list(''))
     await host.store.putIfAbsent(key, (await fixture.store.get(key)).bytes);
 
-  const runs = Object.fromEntries(Object.keys(candidates).map((name) => [name, []]));
-  try {
-    for (let round = 0; round < Number(rounds); round++)
-      for (const [name, candidate] of Object.entries(candidates)) runs[name].push(await measure(host, candidate));
-  } finally {
-    await host.stop();
-  }
+  const settings = { POSTERN_PUBLIC_KEYS: fixture.publicKey, POSTERN_LOG_LEVEL: 'warn', POSTERN_VIOLATIONS: 'true' };
+  await host.deploy({ ...settings, ...variables }, code);
+  await host.warm?.();
+  const startCpu = cpuMs(host.pids()[0]);
 
-  const median = (name, field) => runs[name].map((run) => run[field]).sort((a, b) => a - b)[Math.floor(rounds / 2)];
-  console.log(
-    `\n| ${title} | start | first denial | both | times ${baseline} | next denial |\n|---|---|---|---|---|---|`,
-  );
-  for (const name of Object.keys(runs)) {
-    const [start, first, total, next] = ['start', 'first', 'total', 'next'].map((field) =>
-      median(name, field).toFixed(),
-    );
-    console.log(
-      `| ${name} | ${start} | ${first} | ${total} | ${(total / median(baseline, 'total')).toFixed(2)} | ${next} |`,
-    );
-  }
+  const first = await timeDenial(host);
+  await send(host, fixture.probe);
+  return { name, host, cold: { wait: startCpu + first.wait, cpu: startCpu + first.cpu } };
 }
 
-const builds = (codeIn) => ({
-  postern: { code: codeIn('dist'), variables: { POSTERN_VIOLATIONS: 'false' } },
-  'postern, storing the violation': { code: codeIn('dist'), variables: { POSTERN_VIOLATIONS: 'true' } },
-  'postern, with a probe in the start': { code: codeIn('dist'), isProbed: true },
-  ...(other && { 'the other build': { code: codeIn(other) } }),
+const lambda = (name, folder, file) => ({
+  name: `Lambda: ${name}`,
+  platform: 'Lambda',
+  code: { task: resolve(folder), Handler: `${file}.handler`, MemorySize: 1024 },
 });
-const handler = (folder, file) => ({ task: resolve(folder), Handler: `${file}.handler`, MemorySize: 1024 });
+const worker = (name, code) => ({ name: `Worker: ${name}`, platform: 'Worker', code });
 
-await compare('Lambda', await startLambdaHost(), 'the floor', {
-  'an empty handler': { code: handler('test/bench/cold', 'empty') },
-  'the floor': { code: handler('test/bench/cold', 'floor') },
-  ...builds((dist) => handler(dist, 'lambda/index')),
-});
-await compare('Worker', await startWorkerHost({ isolates: 1 }), other ? 'the other build' : 'an empty Worker', {
-  'an empty Worker': { code: 'test/bench/cold/worker' },
-  ...builds((dist) => join(dist, 'worker')),
-});
+const builds = Object.entries({ postern: 'dist', ...(other && { 'the other build': other }) });
+const candidates = [
+  lambda('an empty handler', 'test/bench/cold', 'empty'),
+  lambda('the floor', 'test/bench/cold', 'floor'),
+  ...builds.map(([name, dist]) => lambda(name, dist, 'lambda/index')),
+  worker('an empty Worker', 'test/bench/cold/worker'),
+  ...builds.map(([name, dist]) => worker(name, join(dist, 'worker'))),
+];
 
-console.log(`\nCPU milliseconds, medians of ${rounds}; load average ${loadavg()[0].toFixed(1)}`);
+const runs = [];
+try {
+  for (let round = 0; round < Number(rounds); round++)
+    for (const candidate of candidates) runs.push(await measureStart(candidate));
+
+  await sleep(IDLE_MS);
+  for (const run of runs) run.idle = await timeDenial(run.host);
+} finally {
+  await Promise.all(runs.map(({ host }) => host.stop()));
+}
+
+console.log(`| ms, medians of ${rounds} | cold: wait | cold: CPU | idle: wait | idle: CPU |\n|---|---|---|---|---|`);
+for (const { name } of candidates) {
+  const own = runs.filter((run) => run.name === name);
+  const median = (state, field) => own.map((run) => run[state][field]).sort((a, b) => a - b)[own.length >> 1];
+  const cells = ['cold', 'idle'].flatMap((state) => [median(state, 'wait'), median(state, 'cpu')]);
+  console.log(`| ${name} | ${cells.map(Math.round).join(' | ')} |`);
+}
+
+const { node } = await lambdaRuntime();
+if (String(execFileSync(node, ['-p', 'process.config.variables.node_use_node_snapshot'])).trim() !== 'true')
+  console.log(
+    "\nLambda's Node here has no start-up snapshot. That adds the same time to each of its cold starts, and so lowers their ratios.",
+  );
+console.log(`\nload average ${loadavg()[0].toFixed(1)}`);
 rmSync(scratch, { recursive: true });

@@ -1,7 +1,7 @@
 /** The floor for Lambda: it reads, verifies, unpacks and parses the four objects with Node's own modules. It evaluates nothing. */
 // An `import` would also load all that these modules export lazily, such as the WebSocket of `http`.
 const { createHash, createHmac, createPublicKey, verify } = process.getBuiltinModule('node:crypto');
-const { get } = process.getBuiltinModule('node:http');
+const { get } = process.getBuiltinModule('node:https');
 const { gunzipSync } = process.getBuiltinModule('node:zlib');
 
 const { env } = process;
