@@ -9,7 +9,7 @@ import { build } from 'esbuild';
 import { buildConsole } from './build/console.mjs';
 import { importSource, root } from './bundle-module.mjs';
 
-const { lazySdkExtras, requiredBuiltins, SDK_EXTRAS_SOURCE } = await importSource('scripts/build/lambda.ts');
+const { lazySdkExtras, nodeZlib, requiredBuiltins, SDK_EXTRAS_SOURCE } = await importSource('scripts/build/lambda.ts');
 
 /** A file of its own beside a function: `postern reserve` fills it. */
 const RESERVE = './reserve.mjs';
@@ -70,7 +70,7 @@ const products = [
     ...node,
     external: [RESERVE],
     minify: true,
-    plugins: [lazyFiles, lazySdkExtras, requiredBuiltins],
+    plugins: [lazyFiles, lazySdkExtras, nodeZlib, requiredBuiltins],
   },
   { stdin: { contents: SDK_EXTRAS_SOURCE, resolveDir: root }, file: 'lambda/sdk-extras.mjs', ...node, minify: true },
   { file: 'lambda/sigstore.mjs', ...sigstore },

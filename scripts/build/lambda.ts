@@ -1,4 +1,5 @@
 /** Options of esbuild that shorten the start of the Lambda function. `npm run bench -- cold` measures them. */
+import { join } from 'node:path';
 import type { Plugin } from 'esbuild';
 
 /**
@@ -35,4 +36,13 @@ export const lazySdkExtras: Plugin = {
     onResolve({ filter: /^@(aws-sdk|smithy)\// }, ({ path, kind }) =>
       kind === 'dynamic-import' && SDK_EXTRAS.includes(path) ? { path: './sdk-extras.mjs', external: true } : undefined,
     ),
+};
+
+/** Replaces the web streams for gzip with Node's own zlib. */
+export const nodeZlib: Plugin = {
+  name: 'node-zlib',
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /^\.\/gzip-streams\.ts$/ }, ({ resolveDir }) => ({
+      path: join(resolveDir, '../serve/node/gzip-zlib.ts'),
+    })),
 };

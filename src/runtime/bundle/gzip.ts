@@ -5,7 +5,7 @@
  * platform decompresses. Functions compress only violations, for which the platform will do.
  */
 import { gzipSync } from 'fflate';
-import { BundleError } from './errors.ts';
+import { deflate, inflate } from './gzip-streams.ts';
 
 /** Compresses, with a header that holds neither time nor system. */
 export function gzip(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
@@ -14,12 +14,9 @@ export function gzip(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return packed;
 }
 
-/** Compresses with the platform's zlib. It needs no `Response`, for which Node would load its whole HTTP client. */
+/** Compresses with the platform's zlib. */
 export async function platformGzip(bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array<ArrayBuffer>> {
-  const reader = transformed(bytes, new CompressionStream('gzip'));
-  const chunks: Uint8Array[] = [];
-  for (let read = await reader.read(); !read.done; read = await reader.read()) chunks.push(read.value);
-  return concat(chunks);
+  return concat(await deflate(bytes));
 }
 
 /** Unpacks gzip, up to `maxBytes`. Rejects with `BundleError`. */
@@ -57,37 +54,6 @@ export async function gunzipTextInChunks(
   const decoder = new TextDecoder();
   await inflate(bytes, maxBytes, (chunk) => onText(decoder.decode(chunk, { stream: true })));
   onText(decoder.decode());
-}
-
-function transformed(
-  bytes: Uint8Array<ArrayBuffer>,
-  { readable, writable }: CompressionStream | DecompressionStream,
-): ReadableStreamDefaultReader<Uint8Array> {
-  const writer = writable.getWriter();
-  // The reader gets the same error.
-  Promise.all([writer.write(bytes), writer.close()]).catch(() => undefined);
-  return readable.getReader();
-}
-
-async function inflate(
-  bytes: Uint8Array<ArrayBuffer>,
-  maxBytes: number,
-  onChunk: (chunk: Uint8Array) => void,
-): Promise<void> {
-  const reader = transformed(bytes, new DecompressionStream('gzip'));
-  let size = 0;
-  for (;;) {
-    const { done, value } = await reader.read().catch((cause: unknown) => {
-      throw new BundleError('corrupt', 'the bytes are not whole gzip data', cause);
-    });
-    if (done) return;
-    size += value.byteLength;
-    if (size > maxBytes) {
-      reader.cancel().catch(() => undefined);
-      throw new BundleError('too-large', `more than ${maxBytes} bytes once unpacked`);
-    }
-    onChunk(value);
-  }
 }
 
 /** RFC 1952: the last four bytes. Decompression fails when they are wrong. */

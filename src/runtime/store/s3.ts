@@ -46,12 +46,23 @@ const PAGE_TIMEOUTS = 10;
 /** As in the SDK's own agents. */
 const AGENT_OPTIONS = { keepAlive: true, maxSockets: 50 };
 
+/**
+ * Settings that the SDK would look up in files during a cold start. They do not matter here, because postern has its
+ * own retries and timeouts. Those that choose the endpoint or the credentials stay with the SDK.
+ */
+const FIXED_SETTINGS: S3ClientConfig = {
+  defaultsMode: 'legacy',
+  retryMode: 'standard',
+  defaultUserAgentProvider: async () => [['aws-sdk-js'], ['postern']],
+};
+
 /** The store in a bucket. */
 export function s3Store(options: S3Options): BundleStore {
   const { timeoutMs = 3000 } = options;
   const agents = { httpAgent: new HttpAgent(AGENT_OPTIONS), httpsAgent: proxyAgent() ?? new HttpsAgent(AGENT_OPTIONS) };
   const client = new S3Client({
     ...awsProxyConfig(),
+    ...FIXED_SETTINGS,
     maxAttempts: 1,
     followRegionRedirects: true,
     requestChecksumCalculation: 'WHEN_REQUIRED',
