@@ -63,12 +63,12 @@ function callsOf(sent) {
  * Declares the tests of a release. `afterWrites` says which recorded reviews are allowed after its recorded writes, twenty days later.
  * `prepare` gets the copy of the fixture, and returns how to adapt recorded text to this run. With `keepsUrl`, postern.yaml keeps
  * the recorded URL, and the fixture's clock.mjs sends its calls to the port of this run. `more` declares further tests, which run after
- * the recorded writes. `afterInit` runs once the keys of this run exist.
+ * the recorded writes. `afterInit` runs once the keys of this run exist. `adaptEnvironment` changes the variables of each process.
  */
 export async function testRelease(
   release,
   afterWrites,
-  { prepare = async () => (same) => same, keepsUrl = false, afterInit, more } = {},
+  { prepare = async () => (same) => same, keepsUrl = false, afterInit, more, adaptEnvironment = (same) => same } = {},
 ) {
   const folder = temporaryFolder('compat');
   const at = (name) => join(folder, name);
@@ -81,24 +81,30 @@ export async function testRelease(
   const recordedUrl = /^url: (.*)/m.exec(read('postern.yaml'))[1];
   const running = { port: 0, server: undefined, log: '' };
 
-  const environment = (days = 0) => ({
-    PATH: at('no-programs'),
-    HOME: folder,
-    AWS_EC2_METADATA_DISABLED: 'true',
-    NODE_OPTIONS: `--import ${pathToFileURL(at('clock.mjs'))}`,
-    CLOCK_SHIFT_MS: String(Date.parse(written) + days * 86_400_000 - Date.now()),
-    ...(keepsUrl && {
-      PORT_MAP: `${new URL(recordedUrl).port}:${running.port}`,
-      NODE_EXTRA_CA_CERTS: at('.postern/tls.crt'),
-    }),
-  });
+  const environment = (days = 0) =>
+    adaptEnvironment({
+      PATH: at('no-programs'),
+      HOME: folder,
+      AWS_EC2_METADATA_DISABLED: 'true',
+      NODE_OPTIONS: `--import ${pathToFileURL(at('clock.mjs'))}`,
+      CLOCK_SHIFT_MS: String(Date.parse(written) + days * 86_400_000 - Date.now()),
+      ...(keepsUrl && {
+        PORT_MAP: `${new URL(recordedUrl).port}:${running.port}`,
+        NODE_EXTRA_CA_CERTS: at('.postern/tls.crt'),
+      }),
+    });
 
   const node = (args, env = environment(), cwd = folder) =>
     new Promise((done) => {
       execFile(NODE, args, { cwd, env }, (error, out, err) => done({ code: error?.code ?? 0, out, err }));
     });
 
-  const postern = (line, days = 0) => node([resolve('dist/postern.mjs'), ...line.split(' ')], environment(days));
+  // Only a comparison was recorded with a kubectl.
+  const postern = (line, days = 0) =>
+    node([resolve('dist/postern.mjs'), ...line.split(' ')], {
+      ...environment(days),
+      ...(line.includes('--compare') && { PATH: at('bin') }),
+    });
 
   /** `code` is an exit code, or a list of those that are right. */
   async function command(line, code, ...parts) {

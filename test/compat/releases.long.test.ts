@@ -124,6 +124,7 @@ describe.each([
   'a6540b5',
   '5e4c9489',
   '8c45964f',
+  '614e45ff',
 ])('%s', (release) => {
   it('its commands and flags are all there', async () => {
     const recorded = JSON.parse(await (await copyOf(release)).read('verbs.json'));

@@ -4,7 +4,7 @@ import { ImageFailure, isRefusal, Refused, statusFailure } from './failure.ts';
 import { cloudOf, originOf } from './hosts.ts';
 import { ping, request, type Session } from './login.ts';
 
-/** The messages for a registry that has allowed a read. Only these are a passed check for `doctor`. */
+/** The messages for a registry that has allowed a read. `doctor` goes by them. */
 export const PROVEN_READS = { withLogin: 'logged in, and may read', anonymous: 'without credentials' };
 
 /** Begins the message for a wrong password. A sender then waits longer, so that the account is not locked. */

@@ -9,6 +9,9 @@ import type { Observation } from '../observe/observation.ts';
 import { probeRegistries } from '../observe/probe.ts';
 import { CheckSkipped, type HealthCheck, rejectedCheck } from './checks.ts';
 
+/** A function before 0.11.0 says only `logged in`, whether it has read or not. Its check keeps its result. */
+const PASSING_MESSAGES = [...Object.values(PROVEN_READS), 'logged in'];
+
 /**
  * One check for each registry. Only the function has the credentials, so a probe asks it through the cluster's
  * webhooks. With a local copy, that is who answers.
@@ -56,7 +59,7 @@ function describeLogin(host: string, reports: readonly RegistryReport[], origin 
   if (!report.isReached) throw new Error(`${host}: ${message}`);
 
   const text = `the function reaches ${host}, ${message}`;
-  if (!Object.values(PROVEN_READS).includes(report.message)) throw new CheckSkipped(`no read has passed: ${text}`);
+  if (!PASSING_MESSAGES.includes(report.message)) throw new CheckSkipped(`no read has passed: ${text}`);
   return text;
 }
 
