@@ -136,7 +136,7 @@ it(`seed ${SEED}: with the function up and down, under a native copy, and in che
 
   Object.assign(stage.state, { lacksSender: true, failMode: 'prefilter', more: [approval()] });
   await stage.exportFiles();
-  await stage.reconcile();
+  await stage.applier.reconcile();
   await expectEqualVerdicts();
 
   stage.state.more = [approval(NATIVE)];
@@ -144,7 +144,7 @@ it(`seed ${SEED}: with the function up and down, under a native copy, and in che
   await stage.stopFunction();
   await expectEqualVerdicts();
 
-  await stage.reconcile();
+  await stage.applier.reconcile();
   await stage.run('kubectl delete validatingwebhookconfiguration postern');
   const forWebhooksOnly = manifest('ConfigMap', stage.state.violator, 'default', { annotations: { approved: 'yes' } });
   await soon(async () => expect(await verdictOn(cluster, forWebhooksOnly)).toBe('admitted'));

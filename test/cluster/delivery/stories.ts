@@ -2,6 +2,8 @@
 import { expect } from 'vitest';
 import { random } from '../../support/random.ts';
 import { soon } from '../harness/soon.ts';
+import { callApi } from '../production/api.ts';
+import { collectionPath } from './judge.ts';
 import { FAIL_MODES } from './stage.ts';
 
 /** Changes the policies and settings, so that webhooks, conditions and variables are added, renamed and dropped. */
@@ -103,10 +105,8 @@ export const SCENES = {
 
     const metadata = { name: 'postern', labels: { owner: 'platform' } };
     const label = { apiVersion: 'admissionregistration.k8s.io/v1', kind: 'ValidatingWebhookConfiguration', metadata };
-    await stage.cluster.kubectl(
-      ['apply', '--server-side', '--validate=false', '--field-manager=Terraform', '-f', '-'],
-      JSON.stringify(label),
-    );
+    // Not through kubectl, which would take over the fields of Argo CD's client-side apply, and then remove them.
+    await callApi(stage.cluster, `${collectionPath(label)}/postern?fieldManager=Terraform`, label, 'PATCH');
 
     const status = await stage.run('postern status || true');
     expect(status).toMatch(/^prod /m);

@@ -3,9 +3,10 @@ import { once } from 'node:events';
 import { request } from 'node:https';
 import { json } from 'node:stream/consumers';
 
-/** Resolves to `undefined` for 404, and rejects for other errors. */
+/** Resolves to `undefined` for 404, and rejects for other errors. A `PATCH` is a server-side apply. */
 export async function callApi({ url, certificate }, path, body, method = body ? 'POST' : 'GET') {
-  const headers = { authorization: 'Bearer admin', 'content-type': 'application/json' };
+  const type = method === 'PATCH' ? 'application/apply-patch+yaml' : 'application/json';
+  const headers = { authorization: 'Bearer admin', 'content-type': type };
   const sent = request(url + path, { ca: certificate, headers, method });
   const [response] = await once(sent.end(body && JSON.stringify(body)), 'response');
   const answer = await json(response);

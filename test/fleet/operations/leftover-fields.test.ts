@@ -35,3 +35,15 @@ it.each([
 it('a sender does not report a controller that has only set a label', () => {
   expect(summarizeAppliers(sharedWith('kustomize-controller', LABEL))).toEqual([]);
 });
+
+it('a wanted field that only a client-side apply owns rules the repair out', () => {
+  const object = sharedWith('kustomize-controller', { 'f:webhooks': webhook('a') });
+  object.metadata.managedFields.push({
+    manager: 'kubectl',
+    operation: 'Update',
+    fieldsV1: { 'f:webhooks': webhook('b') },
+  });
+
+  expect(findLeftoverManager(object, WANTED)).toBe('postern');
+  expect(findLeftoverManager(object, { webhooks: [...WANTED.webhooks, { name: 'b' }] })).toBeUndefined();
+});

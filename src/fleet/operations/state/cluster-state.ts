@@ -45,6 +45,8 @@ export interface ClusterState extends ObservedCluster {
   readonly areNativeCopiesDue?: boolean;
   /** Present when its webhooks were read, and still follow the channel. */
   readonly drift?: Drift | undefined;
+  /** Set if postern's field manager keeps Flux or Argo CD from removing fields. It has the repair. */
+  readonly leftoverProblem?: string | undefined;
   /** What an outage of the function would do with the cluster's present routing, if that has a prefilter. */
   readonly outage?: ClusterOutage | undefined;
   /** The count of its `Deny` bindings and a plan's warnings about outages, for `status`. */

@@ -30,8 +30,6 @@ export interface Drift {
   readonly setting: string | undefined;
   /** A native policy or binding that a sync would apply or delete. */
   readonly native: ObjectReference | undefined;
-  /** The webhook configurations and native copies with which the cluster was compared, by `referenceText`. */
-  readonly wantedObjects: ReadonlyMap<string, JsonObject>;
 }
 
 export interface DriftInput {
@@ -92,7 +90,6 @@ export function driftOf(input: DriftInput): Drift {
     edited: isMoving ? edits.map(withoutAddress).find(({ fields }) => fields.length > 0) : edits[0],
     setting: pendingSetting ?? (lacksToken ? 'the function does not know its new token yet' : undefined),
     native: natives && firstNativeChange(nativeCopies.objects, natives, connection.provider),
-    wantedObjects: indexObjects([...wantedWebhooks({ configurations }), ...nativeCopies.objects]),
   };
 }
 

@@ -2,7 +2,12 @@
 import { shellCommand } from '#authoring/output';
 import { findLeftoverManager, referenceOf, referenceText } from '#cluster-client';
 import { type JsonObject, stringAt, stringifyJson } from '#engine/values';
+import { connectionOf, serviceReference } from '../documents/connection.ts';
+import type { Fleet } from '../fleet.ts';
+import { wantedNativeCopies } from '../installation/native-copies.ts';
 import { asObject } from '../objects/installed.ts';
+import { indexObjects } from '../objects/objects.ts';
+import { clusterConfigurations } from '../render/configurations.ts';
 import type { ClusterState } from './cluster-state.ts';
 
 /** Commands for further objects follow after these, when `status` runs again. */
@@ -10,16 +15,18 @@ const MOST_COMMANDS = 3;
 
 /**
  * Describes the problem with its fix, or returns `undefined`. A direct sync takes all fields over, so only a cluster
- * that gets files can have it.
+ * that gets files can have it. Rejects with `StoreError` or `BundleError`.
  */
-export function leftoverManagerProblem({ delivery, observed, drift }: ClusterState): string | undefined {
-  if (delivery.kind !== 'export') return undefined;
-
+export async function readLeftoverProblem(fleet: Fleet, state: ClusterState): Promise<string | undefined> {
+  const { delivery, observed } = state;
   const objects = [...(observed.installed?.configurations ?? []).map(asObject), ...(observed.natives ?? [])];
-  const affected = objects.flatMap((object) => {
+  const shared = objects.filter((object) => findLeftoverManager(object, {}) !== undefined);
+  if (delivery.kind !== 'export' || shared.length === 0) return undefined;
+
+  const wanted = indexObjects(await readWantedObjects(fleet, state));
+  const affected = shared.flatMap((object) => {
     // If it is not known what the files want, all that the object has must stay.
-    const wanted = drift?.wantedObjects.get(referenceText(referenceOf(object))) ?? object;
-    const manager = findLeftoverManager(object, wanted);
+    const manager = findLeftoverManager(object, wanted.get(referenceText(referenceOf(object))) ?? object);
     return manager === undefined ? [] : [{ object, manager }];
   });
   const [first] = affected;
@@ -31,6 +38,24 @@ export function leftoverManagerProblem({ delivery, observed, drift }: ClusterSta
     `a direct \`suspend\` or \`sync\` still owns fields of its ${referenceText(referenceOf(first.object))}${others}, ` +
     `so Flux or Argo CD cannot remove those: run \`${commands}\` in the cluster`
   );
+}
+
+/**
+ * Builds the native copies, and the webhooks of the newest routing that the cluster has got. Leftover webhooks have
+ * older routings. Only the names of their fields matter, so the address is a placeholder.
+ */
+async function readWantedObjects(
+  fleet: Fleet,
+  { name, cluster, observed, wanted }: ClusterState,
+): Promise<readonly JsonObject[]> {
+  const { objects: nativeCopies } = await wantedNativeCopies(fleet, name, cluster, wanted);
+  const newest = cluster.routings?.findLast(({ routing }) => observed.installed?.routings.includes(routing));
+  if (!newest) return nativeCopies;
+
+  const { service } = connectionOf(name, cluster);
+  const address = { ...(service === undefined ? { url: '' } : { service: serviceReference(service) }), caBundle: '' };
+  const configurations = clusterConfigurations(await fleet.archive.routing(newest.routing), address);
+  return [...configurations.map(({ object }) => asObject(object)), ...nativeCopies];
 }
 
 /**

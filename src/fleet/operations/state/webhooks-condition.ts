@@ -13,7 +13,6 @@ import { isSuspended } from '../objects/suspend.ts';
 import { isSameLabels, isSameView } from '../rollout/views.ts';
 import type { ClusterState } from './cluster-state.ts';
 import { failing, type Problem, pending } from './condition.ts';
-import { leftoverManagerProblem } from './leftover-manager.ts';
 import { hasOldWebhooks, oldWebhooksProblem } from './older-webhooks.ts';
 import { suspensionText } from './suspension.ts';
 import type { WebhookEdit } from './webhook-edit.ts';
@@ -30,8 +29,7 @@ export function webhooksProblem(state: ClusterState): Problem | undefined {
     return failing(`AKS exempts each namespace with the label control-plane=true from its webhooks: ${fix}`);
 
   // This can be the cause of each difference below.
-  const leftover = leftoverManagerProblem(state);
-  if (leftover !== undefined) return failing(leftover);
+  if (state.leftoverProblem !== undefined) return failing(state.leftoverProblem);
 
   if (hasOldWebhooks(installed)) {
     const problem = oldWebhooksProblem(project, cluster, installed);
