@@ -147,7 +147,6 @@ export async function testRelease(
   async function serve(days, variables = {}) {
     if (running.server?.kill('SIGKILL')) await once(running.server, 'exit');
     const env = {
-      ...environment(days),
       POSTERN_STORE: 'store',
       POSTERN_HOST: '127.0.0.1',
       POSTERN_PORT: String(running.port),
@@ -163,6 +162,7 @@ export async function testRelease(
       POSTERN_LOG_LEVEL: 'warn',
       POSTERN_LOG_SAMPLE: '0',
       POSTERN_STATUS_TOKENS: `sha256-${createHash('sha256').update(read('.postern/status-token').trim()).digest('hex')}`,
+      ...environment(days),
       ...variables,
     };
     running.server = spawn(NODE, [resolve('dist/node/index.mjs')], { cwd: folder, env });

@@ -19,7 +19,12 @@ afterAll(() => void images.close());
 /** The attestor names the registry under two ports, and the function has a login only for the first. */
 function adaptEnvironment(variables) {
   const { port } = images.address();
-  return { ...variables, PORT_MAP: `${variables.PORT_MAP},40801:${port},40802:${port}`, POSTERN_REGISTRY_AUTH: logins };
+  return {
+    ...variables,
+    PORT_MAP: `${variables.PORT_MAP},40801:${port},40802:${port}`,
+    POSTERN_REGISTRY_AUTH: logins,
+    POSTERN_CLUSTERS: 'prod,edge',
+  };
 }
 
 function addKubectl(release) {

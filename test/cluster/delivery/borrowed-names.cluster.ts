@@ -56,8 +56,10 @@ const approval = (more) =>
 const CHANGES = {
   subject: ({ subjects }, { pick }) =>
     subjects?.push({ kind: 'Group', name: pick(['system:unauthenticated', 'shop']) }),
-  rule: ({ rules }, { pick }) =>
-    rules?.push({ apiGroups: [''], resources: [pick(['secrets', 'pods'])], verbs: [pick(['list', 'watch', '*'])] }),
+  rule(object, { pick }) {
+    const rule = { apiGroups: [''], resources: [pick(['secrets', 'pods'])], verbs: [pick(['list', 'watch', '*'])] };
+    return object.kind.endsWith('Role') && Object.assign(object, { rules: [...(object.rules ?? []), rule] });
+  },
   label: ({ metadata }, { pick }) =>
     Object.assign(metadata, {
       labels: { [`rbac.authorization.k8s.io/aggregate-to-${pick(['view', 'edit'])}`]: 'true' },
