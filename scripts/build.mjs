@@ -82,7 +82,8 @@ const products = [
   { entry: 'src/runtime/settings/azure-login.ts', file: 'node/azure-login.mjs', ...node, minify: true },
   { entry: 'src/runtime/serve/node/thread.ts', file: 'node/thread.mjs', ...node, plugins: [lazyFiles] },
   { entry: 'src/apps/api/index.ts', file: 'library/index.mjs', ...node, plugins: [lazyLogins] },
-  { entry: 'src/apps/api/worker.ts', file: 'library/worker.mjs', ...worker, external: [] },
+  { entry: 'src/apps/api/worker.ts', file: 'library/worker.mjs', ...worker, external: [], plugins: [lazyFiles] },
+  { file: 'library/sigstore.mjs', ...sigstore },
   { entry: 'src/apps/cli/main.ts', file: 'postern.mjs', ...node, banner: {}, make: makeCommand },
 ];
 

@@ -1,11 +1,13 @@
-/** Runs the commands of docs/start/install.md with the npm of the PATH, and the examples of docs/reference/interfaces.md. */
+/** Runs the commands of docs/start/install.md with the npm of the PATH, and the examples of docs/guides/library.md. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFile, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Miniflare } from 'miniflare';
-import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { fileStore } from '#runtime/store/fs.ts';
+import { freePort } from '../cluster/harness/cluster.ts';
 import { runIn } from '../fleet/scaffold/packaged.ts';
 import { commandBlocks } from '../support/documentation.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -80,56 +82,87 @@ it('wrangler accepts a project that the installed package has made', SLOW, async
   expect(await runIn(join(folder, 'edge'), ['wrangler', 'deploy', '--dry-run'])).toContain('POSTERN_PUBLIC_KEYS');
 });
 
-/** A machine with the package as a library, and a project whose store has signed documents. */
-async function withPublishedProject() {
-  const { folder, shell } = await newMachine();
-  await shell(`${DOWNLOAD} && npm install --prefix . ./postern-*.tgz`);
-  await shell('PATH=node_modules/.bin:$PATH && postern init fleet && postern publish --project fleet');
-  await shell('ln -s "$ROOT"/node_modules/{hono,@types} node_modules');
-  return { project: join(folder, 'fleet'), shell, page: await readFile('docs/reference/interfaces.md', 'utf8') };
-}
+describe("the library's examples", SLOW, () => {
+  let [project, shell, page, publicKey, token] = [];
+  const readReview = (name) => readFile(`examples/reviews/${name}.json`, 'utf8');
 
-it("the library's examples have the right types, and print what their comments say", SLOW, async () => {
-  const { project, shell, page } = await withPublishedProject();
-  const [first, second, ...others] = page.match(/(?<=```js\n).*?(?=```)/gs);
+  // The example policies are published for the cluster `prod`, and each block is in the file that it names.
+  beforeAll(async () => {
+    const machine = await newMachine();
+    project = join(machine.folder, 'examples');
+    shell = (script) => machine.shell(`cd examples && PATH=../node_modules/.bin:$PATH && ${script}`);
+    await machine.shell(`${DOWNLOAD} && npm install --prefix . ./postern-*.tgz && npm pkg set type=module --prefix .
+      ln -s "$ROOT"/node_modules/{hono,@types} node_modules
+      mkdir examples && cp -r "$ROOT"/examples/{policies,reviews} examples`);
 
-  for (const [index, code] of [first + second, ...others].entries()) {
-    await writeFile(join(project, `example-${index}.mjs`), code);
-    const expected = [...code.matchAll(/^console\.log.* \/\/ (.*\n)/gm)].map(([, line]) => line);
-    expect(await shell(`cd fleet && NO_COLOR=1 node example-${index}.mjs`)).toBe(expected.join(''));
+    await shell(`postern init . --url https://127.0.0.1:${await freePort()}
+      echo 'clusters: {prod: {sender: false}}' >> postern.yaml
+      postern serve > /dev/null 2>&1 & trap "kill $!" EXIT
+      postern sync --out out`);
+    [publicKey] = /ed25519:.*/.exec(await shell('cat postern.yaml'));
+    [, token] = /POSTERN_TOKEN: "?([\w-]+)/.exec(await shell('cat .postern/clusters/prod.yaml'));
+
+    page = await readFile('docs/guides/library.md', 'utf8');
+    for (const [, code, file] of page.matchAll(/^```(?:ts|toml)\n(\S+ ([\w.]+).*?)^```/gms))
+      await appendFile(join(project, file), code.replace('ed25519:…', publicKey));
+    await appendFile(join(project, 'wrangler.toml'), /(?<=`)rules = [^`]+/.exec(page)[0]);
+    await writeFile(join(project, 'yaml.d.ts'), /declare module [^`]+/.exec(page)[0]);
+  }, SLOW.timeout);
+
+  /** Bundles an example with wrangler, and runs it in workerd with the bindings of the page's wrangler.toml. */
+  async function startExample(name) {
+    await runIn(project, ['wrangler', 'deploy', `${name}.ts`, '--dry-run', '--outdir', name], {
+      WRANGLER_HIDE_BANNER: 'true',
+    });
+
+    const worker = new Miniflare({
+      modules: true,
+      modulesRoot: project,
+      modulesRules: [{ type: 'Text', include: ['**/*.yaml'] }],
+      scriptPath: join(project, name, `${name}.js`),
+      compatibilityDate: /compatibility_date = "(.+)"/.exec(page)[1],
+      r2Buckets: [/binding = "(\w+)"/.exec(page)[1]],
+      bindings: { [/vars = \{(\w+)/.exec(page)[1]]: publicKey },
+      cf: false,
+    });
+    onTestFinished(() => worker.dispose());
+
+    const headers = { 'content-type': 'application/json' };
+    const post = async (path, body) =>
+      (await worker.dispatchFetch(`http://localhost${path}`, { method: 'POST', headers, body })).json();
+    return { worker, post };
   }
-  await shell(
-    '"$ROOT"/node_modules/.bin/tsc --noEmit --strict --checkJs --skipLibCheck --module nodenext --types node fleet/example-*.mjs',
-  );
-});
 
-it("the manual's own Worker, bundled by wrangler, compiles, decides and reviews in workerd", SLOW, async () => {
-  const { project, shell, page } = await withPublishedProject();
-  const compatibilityDate = '2026-04-01';
-  const settings = ['name = "own"', 'main = "own.mjs"', `compatibility_date = "${compatibilityDate}"`];
-  await writeFile(join(project, 'wrangler.toml'), [...settings, /(?<=`)rules = [^`]+/.exec(page)[0]].join('\n'));
-  await writeFile(join(project, 'own.mjs'), /(?<=```js worker\n).*?(?=```)/s.exec(page)[0]);
-  await shell('(echo --- && cat "$ROOT"/examples/policies/default-team.yaml) >> fleet/policies/latest-tag/policy.yaml');
-  await runIn(project, ['wrangler', 'deploy', '--dry-run', '--outdir', 'out'], { WRANGLER_HIDE_BANNER: 'true' });
+  it('compile strictly, and print on Node what their comments say', async () => {
+    await shell(
+      '"$ROOT"/node_modules/.bin/tsc --strict --skipLibCheck --module nodenext --types node --outDir built *.ts',
+    );
 
-  const worker = new Miniflare({
-    modules: true,
-    modulesRoot: project,
-    modulesRules: [{ type: 'Text', include: ['**/*.yaml'] }],
-    scriptPath: join(project, 'out/own.js'),
-    compatibilityDate,
-    cf: false,
+    for (const name of ['decide', 'server']) {
+      const code = await readFile(join(project, `${name}.ts`), 'utf8');
+      const expected = [...code.matchAll(/^console\.log.* \/\/ (.*\n)/gm)].map(([, line]) => line);
+      const settings = `NO_COLOR=1 POSTERN_STORE=store POSTERN_PUBLIC_KEYS=${publicKey}`;
+      expect(await shell(`${settings} node built/${name}.js`)).toBe(expected.join(''));
+    }
   });
-  onTestFinished(() => worker.dispose());
-  const post = async (path, value) =>
-    (await worker.dispatchFetch(`http://localhost${path}`, { method: 'POST', body: JSON.stringify(value) })).json();
 
-  const review = JSON.parse((await readFile('examples/reviews/pod.json', 'utf8')).replace(':1.29', ':latest'));
-  const warnings = [expect.stringContaining('nginx:latest')];
-  expect(await post('/decide', review.request.object)).toMatchObject({
-    warnings,
-    object: { metadata: { labels: { team: 'unknown' } } },
+  it('deny and patch in workerd by the bundle in R2, only for the token', async () => {
+    const { worker, post } = await startExample('worker');
+    const [store, bucket] = [fileStore(join(project, 'store')), await worker.getR2Bucket('BUNDLES')];
+    for (const key of await store.list('')) await bucket.put(key, new Uint8Array((await store.get(key)).bytes));
+
+    const ask = async (path, review) => post(`/admission/v1/clusters/prod/${path}`, await readReview(review));
+    expect((await ask(`${token}/validate`, 'host-network')).response.status.message).toContain('host network');
+    expect(atob((await ask(`${token}/mutate`, 'pod')).response.patch)).toContain('"team":"unknown"');
+    expect(await ask('wrong/mutate', 'pod')).toMatchObject({ code: 404 });
   });
-  expect((await post('/validate', review)).response.warnings).toEqual(warnings);
-  expect(atob((await post('/mutate', review)).response.patch)).toContain('"team":"unknown"');
+
+  it('compile, decide and review in workerd', async () => {
+    const { post } = await startExample('inline');
+    const review = await readReview('pod');
+
+    const decision = await post('/decide', JSON.stringify(JSON.parse(review).request.object));
+    expect(decision.object.metadata.labels).toEqual({ team: 'unknown' });
+    expect(JSON.parse(atob((await post('/mutate', review)).response.patch))).toEqual(decision.patch);
+  });
 });

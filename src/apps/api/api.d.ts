@@ -1,4 +1,4 @@
-/** The types of `import … from 'postern'` (docs/reference/interfaces.md). This file is shipped as it is, so it imports nothing. */
+/** The types of `import … from 'postern'` (docs/guides/library.md). This file is shipped as it is, so it imports nothing. */
 
 export interface CompileOptions {
   /** The minor version of Kubernetes that decides; `1.36` by default. */
@@ -10,8 +10,10 @@ export interface CompileOptions {
 }
 
 export interface DecideOptions {
-  /** Makes the request an UPDATE. */
+  /** Makes the request an UPDATE. As in the API server, that keeps the old status, unless you set `subResource`. */
   readonly oldObject?: object;
+  /** Sends the update to the `status` subresource. It needs `oldObject`. */
+  readonly subResource?: 'status';
   readonly user?: { readonly username: string; readonly groups?: readonly string[] };
 }
 
@@ -22,7 +24,68 @@ export interface Decision {
   readonly warnings: readonly string[];
   /** The object with defaults and mutations; `undefined` when it is denied. */
   readonly object: Readonly<Record<string, unknown>> | undefined;
+  /** What the mutations change in the manifest with its defaults. It is empty when the manifest is denied. */
+  readonly patch: readonly PatchOperation[];
 }
+
+/** One step of a JSON Patch (RFC 6902). */
+export type PatchOperation =
+  | { readonly op: 'add' | 'replace'; readonly path: string; readonly value: unknown }
+  | { readonly op: 'remove'; readonly path: string };
+
+/** The API server first calls the mutating webhooks, and then the validating ones with the patched object. */
+export type Phase = 'mutate' | 'validate';
+
+/** `admission.k8s.io/v1`. The API server sends one with a `request`, and gets one with a `response`. */
+export interface AdmissionReview {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly request?: AdmissionRequest;
+  readonly response?: AdmissionResponse;
+}
+
+export interface AdmissionRequest {
+  readonly uid: string;
+  readonly operation: 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT';
+  readonly kind: { readonly group: string; readonly version: string; readonly kind: string };
+  readonly resource: { readonly group: string; readonly version: string; readonly resource: string };
+  readonly subResource?: string;
+  /** These three say what the client sent, before the API server converted it. */
+  readonly requestKind?: AdmissionRequest['kind'];
+  readonly requestResource?: AdmissionRequest['resource'];
+  readonly requestSubResource?: string;
+  readonly name?: string;
+  readonly namespace?: string;
+  readonly userInfo: {
+    readonly username?: string;
+    readonly uid?: string;
+    readonly groups?: readonly string[];
+    readonly extra?: Readonly<Record<string, readonly string[]>>;
+  };
+  readonly object?: object | null;
+  readonly oldObject?: object | null;
+  readonly dryRun?: boolean;
+  readonly options?: object | null;
+}
+
+export interface AdmissionResponse {
+  readonly uid: string;
+  readonly allowed: boolean;
+  /** Why the request is denied. */
+  readonly status?: { readonly code?: number; readonly reason?: string; readonly message?: string };
+  /** A JSON Patch in base64. */
+  readonly patch?: string;
+  readonly patchType?: 'JSONPatch';
+  readonly warnings?: readonly string[];
+  readonly auditAnnotations?: Readonly<Record<string, string>>;
+}
+
+/** Text for text or its bytes, and an object for an object. A body of the type `any` gets an `any`. */
+export type Answer<Body> = unknown extends Body
+  ? Body
+  : Body extends string | Uint8Array
+    ? string
+    : AdmissionReview & { readonly response: AdmissionResponse };
 
 /** Both methods reject with `InputError` or `UndecidedError`. */
 export interface Policies {
@@ -30,13 +93,19 @@ export interface Policies {
   readonly warnings: readonly string[];
   /** Decides one manifest: defaults, mutations, validations. A namespace that the sources lack is assumed to have no labels. */
   decide(manifest: object, options?: DecideOptions): Promise<Decision>;
-  /** Answers one phase of an AdmissionReview, from JSON to JSON. A namespace that the sources lack is a missing fact. */
-  review(body: string, phase: 'mutate' | 'validate'): Promise<string>;
+  /**
+   * Answers one phase of an AdmissionReview, which is JSON text or parsed. Only text keeps integers above 2^53 exact.
+   * A namespace that the sources lack is a missing fact.
+   */
+  review<Body extends string | Uint8Array | AdmissionReview>(body: Body, phase: Phase): Promise<Answer<Body>>;
 }
 
 export interface Webhook {
-  /** All routes of the function. `env` is that of `@hono/node-server`, and gives the caller's address. */
-  fetch(request: Request, env?: object): Promise<Response>;
+  /**
+   * All routes of the function. On Node, `env` is that of `@hono/node-server`, and gives the caller's address. A Worker
+   * must pass its `context`. Hono's `mount` passes both.
+   */
+  fetch(request: Request, env?: object, context?: { waitUntil(work: Promise<unknown>): void }): Promise<Response>;
   /** Writes the violations that are still in memory. Call it before the process ends. */
   flush(): Promise<void>;
 }
@@ -45,10 +114,10 @@ export interface Webhook {
 export function compile(sources: string | Readonly<Record<string, string>>, options?: CompileOptions): Policies;
 
 /**
- * The function without a listener, on Node only. `settings` are its environment variables (docs/reference/settings.md).
- * Rejects when one is wrong.
+ * Creates the function without a listener. `settings` are its environment variables (docs/reference/settings.md). On
+ * Cloudflare, pass the Worker's `env`, with the R2 bucket bound as `BUNDLES`. Rejects when a setting is wrong.
  */
-export function createWebhook(settings: Readonly<Record<string, string | undefined>>): Promise<Webhook>;
+export function createWebhook(settings: object): Promise<Webhook>;
 
 /** Policies, a manifest, a review or an option cannot be used. */
 export class InputError extends Error {}

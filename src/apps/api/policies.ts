@@ -15,10 +15,11 @@ import { loadManifests } from '#compiler/manifest';
 import { InputError, renderDiagnostic } from '#engine/diagnostics';
 import { SUPPORTED_VERSIONS } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
-import { type JsonObject, parseJson, stringifyJson } from '#engine/values';
+import { type JsonObject, stringifyJson } from '#engine/values';
 import { answerFrom, FactError, type FactSource, type Snapshot } from '#runtime/facts';
 import { decide, decodeReview, type Engine, encodeReview, loadEngine } from '#runtime/review';
 import type * as Api from './api.d.ts';
+import { encodeJson, readDecideInput } from './input.ts';
 
 export class UndecidedError extends Error {
   override readonly name = 'UndecidedError';
@@ -43,8 +44,12 @@ export const compile: typeof Api.compile = (sources, { kubernetes, cluster, labe
   const engine = currentEngine(compiled, cluster, labels);
   return {
     warnings: diagnostics.map(renderDiagnostic),
-    decide: (object, { oldObject, user } = {}) => decideManifest(engine(), simulation, { object, oldObject, user }),
-    review: (body, phase) => answerReview(engine(), simulation, body, phase),
+    decide: async (object, options = {}) => decideManifest(engine(), simulation, readDecideInput(object, options)),
+    async review(body, phase) {
+      if (typeof body === 'string') return answerReview(engine(), simulation, body, phase);
+      if (body instanceof Uint8Array) return answerReview(engine(), simulation, new TextDecoder().decode(body), phase);
+      return JSON.parse(await answerReview(engine(), simulation, encodeJson(body), phase));
+    },
   };
 };
 
@@ -69,17 +74,22 @@ function currentEngine(
   };
 }
 
-async function decideManifest(engine: Engine, { kinds, snapshot }: Simulation, test: object): Promise<Api.Decision> {
-  // Through JSON, as a client would send it: without `undefined`, and with dates as strings.
-  const submission = submit(parseJson(JSON.stringify(test)) as JsonObject, kinds);
+async function decideManifest(
+  engine: Engine,
+  { kinds, snapshot }: Simulation,
+  test: JsonObject,
+): Promise<Api.Decision> {
+  const submission = submit(test, kinds);
   const result = await admission(engine, submission.request, assumedCluster(snapshot), submission);
   if (result.kind === 'undecided') throw new UndecidedError(result.message);
-  const { allowed, status, warnings } = combined(result).verdict;
+  const { verdict, patch } = combined(result);
+  const { allowed, status, warnings } = verdict;
   return {
     allowed,
     message: status?.message,
     warnings,
     object: result.object && JSON.parse(stringifyJson(result.object)),
+    patch: allowed ? JSON.parse(stringifyJson(patch)) : [],
   };
 }
 

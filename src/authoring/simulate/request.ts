@@ -186,7 +186,7 @@ function resourceOf(object: JsonObject, named: string, subResource: string, kind
       ({ resource }) => named === '' || resource === named,
     );
     const [target, ...others] = targets.filter(({ resource }) => !known || named !== '' || resource === known.resource);
-    if (target && others.length === 0) return { resource: target, namespaced: true };
+    if (target && others.length === 0) return { resource: target, namespaced: known?.namespaced ?? true };
     if (target) {
       const names = [target, ...others].map(({ resource }) => resource).join(', ');
       throw new RequestError(

@@ -1,8 +1,10 @@
-/** The library API. test/dist/install.long.test.ts runs the examples of docs/reference/interfaces.md. */
+/** The library API. test/dist/install.long.test.ts runs the examples of docs/guides/library.md. */
 import { readFileSync } from 'node:fs';
 import { Hono } from 'hono';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import * as library from '#apps/api';
+import * as inWorker from '#apps/api/worker.ts';
+import { createSigningKey, readSigningKey } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { createWorld } from '../../fleet/operations/world.ts';
 import {
@@ -36,6 +38,50 @@ it('mutates, then validates', async () => {
   expect(await decide(good)).toMatchObject({ allowed: true, object: { metadata: { annotations: { team: 'x' } } } });
   expect(await decide(bad)).toMatchObject({ allowed: false, message: expect.stringContaining("'names'") });
   expect(await decide(bad, { oldObject: bad })).toMatchObject({ allowed: true });
+});
+
+it('gives the patch of a decision, and none with a denial', async () => {
+  const { decide } = compile(yaml(policy('names'), mutation('team')));
+  expect((await decide(good)).patch).toEqual([{ op: 'add', path: '/metadata/annotations', value: { team: 'x' } }]);
+  expect((await decide(bad)).patch).toEqual([]);
+});
+
+it('answers a review as text, as bytes and parsed alike', async () => {
+  const policies = compile(yaml(policy('names')));
+  const text = await policies.review(review, 'validate');
+
+  expect(text).toContain('"allowed":false');
+  expect(await policies.review(Buffer.from(review), 'validate')).toBe(text);
+  expect(await policies.review(JSON.parse(review), 'validate')).toEqual(JSON.parse(text));
+});
+
+it.each([
+  ['PersistentVolumeClaim', 'Namespaced'],
+  ['Node', 'Cluster'],
+  ['Namespace', 'Cluster'],
+])('judges a new status of a %s only through the subresource', async (kind, scope) => {
+  const [definition, binding] = policy('phases', "object.?status.?phase.orValue('') != 'Lost'");
+  const resources = [`${kind.toLowerCase()}s`, `${kind.toLowerCase()}s/status`];
+  definition.spec.matchConstraints = {
+    resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['UPDATE'], resources, scope }],
+  };
+  const { decide } = compile(yaml(definition, binding));
+
+  const oldObject = { apiVersion: 'v1', kind, metadata: { name: 'a' } };
+  const changed = { ...oldObject, status: { phase: 'Lost' } };
+  expect((await decide(changed, { oldObject })).allowed).toBe(true);
+  expect((await decide(changed, { oldObject, subResource: 'status' })).allowed).toBe(false);
+});
+
+it('in a Worker, names the binding or the argument that is missing', async () => {
+  const { publicKey: POSTERN_PUBLIC_KEYS } = await readSigningKey(await createSigningKey());
+  await expect(inWorker.createWebhook({ POSTERN_PUBLIC_KEYS })).rejects.toThrow('bound as BUNDLES');
+
+  const BUNDLES = { get: async () => null };
+  await expect(inWorker.createWebhook({ BUNDLES })).rejects.toThrow('POSTERN_PUBLIC_KEYS');
+
+  const webhook = await inWorker.createWebhook({ BUNDLES, POSTERN_PUBLIC_KEYS });
+  await expect(webhook.fetch(new Request('http://localhost/healthz'))).rejects.toThrow('all three arguments');
 });
 
 it("takes a cluster's view, and ends an exception on time", async () => {
@@ -75,6 +121,15 @@ it.each([
   ['must be strings', () => compile(Buffer.from('a'))],
   ['kubernetes must be', () => compile('', { kubernetes: '2' })],
   ['kind', () => compile(yaml(policy('a'))).decide({})],
+  ['to `review`', () => compile(yaml(policy('a'))).decide(JSON.parse(review))],
+  ['to `review`', () => compile(yaml(policy('a'))).decide(undefined, { oldObject: JSON.parse(review) })],
+  ['kind', () => compile(yaml(policy('a'))).decide(requestOf(bad))],
+  ['not text', () => compile(yaml(policy('a'))).decide(JSON.stringify(bad), { oldObject: good })],
+  ['`items`', () => compile(yaml(policy('a'))).decide({ apiVersion: 'a.io/v1', kind: 'AList', items: [bad] })],
+  ['`oldObject`', () => compile(yaml(policy('a'))).decide(bad, { subResource: 'status' })],
+  ['must be `status`', () => compile(yaml(policy('a'))).decide(bad, { oldObject: good, subResource: 'Status' })],
+  ['not JSON', () => compile(yaml(policy('a'))).review({ size: 1n }, 'validate')],
+  ['AdmissionReview', () => compile(yaml(policy('a'))).review(bad, 'validate')],
   ['phase', () => compile(yaml(policy('a'))).review(review)],
   ['JSON', () => compile(yaml(policy('a'))).review('{', 'validate')],
 ])('refuses bad input: %s', async (message, call) => {

@@ -1,0 +1,39 @@
+/** Reads what callers pass to `decide` and `review`. A parsed body has the type `any`, so it can be anything. */
+import { InputError } from '#engine/diagnostics';
+import { isObject, type Json, type JsonObject, parseJson, stringAt, valueAt } from '#engine/values';
+import type { DecideOptions } from './api.d.ts';
+
+/** Returns the arguments of `decide` in the form that `submit` takes. Throws `InputError`. */
+export function readDecideInput(object: object, { oldObject, subResource, user }: DecideOptions): JsonObject {
+  if (subResource && subResource !== 'status')
+    throw new InputError('`subResource` must be `status`: for another one, pass an AdmissionReview to `review`');
+  if (subResource && !(object && oldObject))
+    throw new InputError('a change of the status is an update: give a manifest and its `oldObject`');
+
+  // Through JSON, as a client would send it: without `undefined`, and with dates as strings.
+  const input = parseJson(encodeJson({ object, oldObject, subResource, user })) as JsonObject;
+  requireManifest(input['object']);
+  requireManifest(input['oldObject']);
+  return input;
+}
+
+/** Refuses what only wraps a manifest. No policy matches the wrapper, so a violator in it would be allowed. */
+function requireManifest(value: Json | undefined): void {
+  if (value === undefined || value === null) return;
+  if (!isObject(value)) throw new InputError('`decide` takes one parsed manifest, not text or an array');
+
+  const kind = stringAt(value, 'kind');
+  if (kind === 'AdmissionReview' || stringAt(value, 'apiVersion').startsWith('admission.k8s.io/'))
+    throw new InputError('`decide` takes a manifest: pass an AdmissionReview to `review`');
+  if (kind.endsWith('List') && Array.isArray(valueAt(value, 'items')))
+    throw new InputError(`\`decide\` takes one manifest: call it for each of the \`items\` of this ${kind}`);
+}
+
+/** `JSON.stringify`, but it throws `InputError` for a cycle or a bigint. */
+export function encodeJson(value: unknown): string {
+  try {
+    return JSON.stringify(value) ?? 'null';
+  } catch (error) {
+    throw new InputError(`the input is not JSON: ${(error as Error).message}`);
+  }
+}
