@@ -3,6 +3,9 @@
 service: postern
 frameworkVersion: "4"
 
+# Only in a clone: builds the function, and stops a deployment that lacks the key or the bucket.
+plugins: [./deploy/clone/serverless-plugin.cjs]
+
 custom:
   bucket: ${env:POSTERN_BUCKET, 'postern-bundles'}
   # The bucket with POSTERN_PREFIX.
@@ -12,7 +15,7 @@ custom:
 
 provider:
   name: aws
-  region: ${opt:region, env:AWS_REGION, env:AWS_DEFAULT_REGION}
+  region: ${opt:region, env:AWS_REGION, env:AWS_DEFAULT_REGION, file(deploy/clone/region.cjs):missing}
   runtime: nodejs24.x
   architecture: arm64
   # Lambda gives CPU by memory. With less, a cold start takes much of a webhook's timeout.

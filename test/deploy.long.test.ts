@@ -75,6 +75,19 @@ const worker = (config, binding) => ({
   'versions view': answer({ resources: { bindings: [binding] } }),
 });
 
+const lambdaTrusting = (POSTERN_PUBLIC_KEYS) => ({
+  'get-function': answer({
+    Configuration: { Environment: { Variables: { POSTERN_PUBLIC_KEYS, POSTERN_BUCKET: 'b' } } },
+  }),
+});
+
+it.each([
+  ['Worker', worker('wrangler.toml', { name: 'BUNDLES' }), {}, /wrangler deploy .*POSTERN_PUBLIC_KEYS:/],
+  ['Lambda', lambdaTrusting(''), LAMBDA, /osls deploy/],
+])('repairs a %s that has no key', { timeout: 60_000 }, async (_, replies, request, command) => {
+  expect((await dryRun(replies, request)).changes).toContainEqual(expect.stringMatching(command));
+});
+
 it.each([
   [
     'all that Cloudflare needs',
@@ -152,6 +165,14 @@ it.each([
     {},
     /failed: .*10000/,
   ],
+  [
+    'a Worker whose key is a secret',
+    worker('wrangler.toml', { name: 'POSTERN_PUBLIC_KEYS', type: 'secret_text' }),
+    { project: PROJECT },
+    /its key is a secret/,
+  ],
+  ['a Worker that is no postern', worker('wrangler.toml', { name: 'DATABASE' }), {}, /Worker postern exists/],
+  ["a Lambda with another's key", lambdaTrusting('a'), LAMBDA, /stack postern-dev exists/],
   ["another's Lambda", { 'get-function': answer({}) }, LAMBDA, /stack postern-dev exists/],
   [
     "another's stack",

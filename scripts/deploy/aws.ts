@@ -56,9 +56,12 @@ export function openAws(shell: Shell, knownStore = ''): Cloud | Missing {
         'ResourceNotFoundException',
       );
       const variables = objectAt(deployed, 'Configuration', 'Environment', 'Variables');
-      const isOwn = deployed
-        ? trustsAny(stringAt(variables, 'POSTERN_PUBLIC_KEYS'), publicKeys)
-        : !hasOtherFunctions(shell, functionStack);
+      const deployedKeys = stringAt(variables, 'POSTERN_PUBLIC_KEYS').trim();
+
+      // A postern without a key decides nothing for any project, so it may be replaced.
+      const lacksKey = deployedKeys === '' && stringAt(variables, 'POSTERN_BUCKET') !== '';
+      const isOwn =
+        deployed && !lacksKey ? trustsAny(deployedKeys, publicKeys) : !hasOtherFunctions(shell, functionStack);
       if (!isOwn) throw ofAnotherProject(`the stack ${functionStack}`, 'change `service` in serverless.yml');
     },
     hasBucket() {

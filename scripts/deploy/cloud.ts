@@ -15,7 +15,7 @@ export interface Cloud {
   readonly unchecked: readonly string[];
   /** A warning that stands again after a successful deployment, because success does not disprove it. */
   readonly lastWarning?: string | undefined;
-  /** Throws `InputError` if a function with our name exists, and is not that of a project with these keys. */
+  /** Throws `InputError` if a function with our name exists, unless it is a postern with one of these keys or with none. */
   requireOwnFunction(publicKeys: readonly string[]): void;
   hasBucket(): boolean;
   createBucket(): Promise<void>;

@@ -1,6 +1,7 @@
 /** The two Workers of wrangler.toml and wrangler.store.toml, and their bucket, through wrangler. */
 import { dirname } from 'node:path';
 import type { Io } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
 import { type Json, type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { type Cloud, type Missing, ofAnotherProject, trustsAny } from './cloud.ts';
 import { checkR2Token, findAccount, findApiUrl, hasSubdomain, jsonIn } from './cloudflare-account.ts';
@@ -28,7 +29,7 @@ interface LiveWorker {
 /** `knownStore` is that of an earlier run. */
 export async function openCloudflare(shell: Shell, io: Io, knownStore = ''): Promise<Cloud | Missing> {
   const { unstable_readConfig: readConfig } = await import('wrangler');
-  const configOf = (config: string) => readConfig({ config });
+  const configOf = (config: string) => readConfig({ config }, { hideWarnings: true });
   const { bucket_name: bucket = '', jurisdiction } = configOf(STORE_CONFIG).r2_buckets[0] ?? {};
   const bucketArguments = [bucket, ...(jurisdiction ? ['--jurisdiction', jurisdiction] : [])];
 
@@ -68,8 +69,7 @@ export async function openCloudflare(shell: Shell, io: Io, knownStore = ''): Pro
     ],
     lastWarning: checksPlan ? undefined : FREE_PLAN_WARNING,
     requireOwnFunction(publicKeys) {
-      if (admission && !trustsAny(bindingField(admission, 'POSTERN_PUBLIC_KEYS', 'text'), publicKeys))
-        throw ofAnotherProject(`the Worker ${configOf(FUNCTION_CONFIG).name}`, `change \`name\` in ${FUNCTION_CONFIG}`);
+      if (admission) requireOwnWorker(admission, `the Worker ${configOf(FUNCTION_CONFIG).name}`, publicKeys);
       if (storage && bindingField(storage, 'BUNDLES', 'bucket_name') !== bucket)
         throw ofAnotherProject(
           `the Worker ${configOf(STORE_CONFIG).name}`,
@@ -92,6 +92,20 @@ export async function openCloudflare(shell: Shell, io: Io, knownStore = ''): Pro
       return deployWorker(shell, io, FUNCTION_CONFIG, keys, sourcesOf(FUNCTION_CONFIG), admission?.version);
     },
   };
+}
+
+/** Throws `InputError` unless the Worker trusts one of `publicKeys`, or is a postern without a key, which decides nothing. */
+function requireOwnWorker(worker: LiveWorker, what: string, publicKeys: readonly string[]): void {
+  const rename = `change \`name\` in ${FUNCTION_CONFIG}`;
+  if (bindingField(worker, 'POSTERN_PUBLIC_KEYS', 'type').startsWith('secret'))
+    throw new InputError(
+      `${what} exists, and its key is a secret, so it may belong to another project. Nothing was changed. If it is yours, update it with \`npx wrangler deploy\`, or run \`npx wrangler secret delete POSTERN_PUBLIC_KEYS\` and deploy again: it decides nothing in between. Otherwise ${rename}`,
+    );
+
+  const deployedKeys = bindingField(worker, 'POSTERN_PUBLIC_KEYS', 'text').trim();
+  const isPostern = worker.bindings.some((binding) => /^(?:BUNDLES$|POSTERN_)/.test(stringAt(binding, 'name')));
+  const isOwn = deployedKeys === '' ? isPostern : trustsAny(deployedKeys, publicKeys);
+  if (!isOwn) throw ofAnotherProject(what, rename);
 }
 
 /** `undefined` only for the error `absence`. Any other failure must not pass for a free name. */

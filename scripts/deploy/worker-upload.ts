@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { writeWhole } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { SECRETS_FOLDER } from './project.ts';
-import { type Command, CommandFailed, type Shell } from './shell.ts';
+import { type Command, CommandFailed, type Shell, type Variables } from './shell.ts';
 
 /** The code with which Cloudflare refuses an upload that binds a dataset, if Analytics Engine is not enabled. */
 const NO_ANALYTICS_ENGINE = 10_089;
@@ -57,7 +57,7 @@ export async function deployWorker(
   try {
     const outputFile = join(scratch, 'output.jsonl');
     try {
-      shell.change(command, { WRANGLER_OUTPUT_FILE_PATH: outputFile });
+      shell.change(command, uploadVariables(outputFile));
     } catch (error) {
       const lacksAnalytics = readEntries(outputFile).some(({ code }) => code === NO_ANALYTICS_ENGINE);
       if (!(error instanceof CommandFailed && lacksAnalytics)) throw error;
@@ -81,10 +81,15 @@ function uploadWithoutMetrics(shell: Shell, config: string, flags: readonly stri
   writeFileSync(CONFIG_WITHOUT_METRICS, readFileSync(config, 'utf8').replace(DATASET_TABLE, ''));
   try {
     const command: Command = ['wrangler', 'deploy', '--config', CONFIG_WITHOUT_METRICS, ...flags];
-    shell.change(command, { WRANGLER_OUTPUT_FILE_PATH: outputFile });
+    shell.change(command, uploadVariables(outputFile));
   } finally {
     rmSync(CONFIG_WITHOUT_METRICS);
   }
+}
+
+/** The second variable turns off the build step, whose advice is to run `npm run deploy`. */
+function uploadVariables(outputFile: string): Variables {
+  return { WRANGLER_OUTPUT_FILE_PATH: outputFile, POSTERN_DEPLOYING: 'true' };
 }
 
 /** wrangler appends to the file, and makes none if it fails early. */

@@ -26,7 +26,8 @@ export async function unpackArchive(archive: string, task: string): Promise<void
 
 /** The function of this repository's serverless.yml. osls takes seconds, so it runs once for each content. */
 export async function packagedFunction(): Promise<PackagedFunction> {
-  const sources = ['serverless.yml', ...(await readdir('dist/lambda')).map((name) => `dist/lambda/${name}`)];
+  const filesIn = async (folder) => (await readdir(folder)).map((name) => `${folder}/${name}`);
+  const sources = ['serverless.yml', ...(await filesIn('deploy/clone')), ...(await filesIn('dist/lambda'))];
   const hash = createHash('sha256');
   for (const source of sources) hash.update(await readFile(source));
 

@@ -110,7 +110,12 @@ function accountApi(account) {
 
   const upload = async ({ req }) => {
     const [name, id] = [req.param('name'), randomUUID()];
-    const { bindings } = JSON.parse((await req.formData()).get('metadata'));
+    const metadata = JSON.parse((await req.formData()).get('metadata'));
+    const present = workers.get(name)?.bindings ?? [];
+    const bindings = metadata.bindings.map((binding) =>
+      binding.type === 'inherit' ? present.find((old) => old.name === binding.name) : binding,
+    );
+    if (bindings.includes(undefined)) return failure(10_057, 400);
     if (!account.hasAnalyticsEngine && bindings.some(({ type }) => type === 'analytics_engine'))
       return failure(10_089, 403);
 

@@ -1,7 +1,7 @@
 /** The function on AWS Lambda. */
 import { namesOf } from '#fleet/project';
 import { filled, type ProjectValues, type Step } from '../values.ts';
-import { FOR_GITOPS, NPM_CI, type Platform } from './platform.ts';
+import { FOR_GITOPS, NPM_CI, type Platform, WITHOUT_CLONE_PARTS } from './platform.ts';
 import { INSTALL, imageSteps, SET_URL, setupStep } from './steps.ts';
 
 export const LAMBDA: Platform = {
@@ -69,13 +69,14 @@ function serverlessText(template: string, values: ProjectValues): string {
   const { address, publicKeys, statusDigests, region, unseals } = values;
   const { bucket, prefix } = address;
   return filled(template, [
+    WITHOUT_CLONE_PARTS,
     [/^# AWS Lambda behind.*$/m, '# The function on AWS Lambda behind a function URL: `npx osls deploy`.'],
     [/(?<=^service: )postern/m, namesOf(values.name).id],
     ...(values.hasPublicUrl ? [] : PRIVATE),
     [/dist\/lambda/g, 'postern/lambda'],
     [/^ {2}bucket: .*$/m, `  bucket: "${bucket}"`],
     [/^ {2}root: .*$/m, `  root: \${self:custom.bucket}${prefix && `/${prefix}`}`],
-    [/env:AWS_DEFAULT_REGION/, `env:AWS_DEFAULT_REGION${region ? `, '${region}'` : ''}`],
+    [/env:AWS_DEFAULT_REGION[^}]*/, `env:AWS_DEFAULT_REGION${region ? `, '${region}'` : ''}`],
     [/# POSTERN_UNSEALING_KEY_SECRET/, `${unseals ? '' : '# '}POSTERN_UNSEALING_KEY_SECRET`],
     [
       /^ {4}POSTERN_PUBLIC_KEYS: .*$/m,

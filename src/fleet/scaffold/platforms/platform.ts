@@ -49,3 +49,6 @@ export const APPLICATION_SET = 'deploy/argo-cd.yaml';
 export const FOR_GITOPS: readonly string[] = ['deploy/Dockerfile', 'dist/node', 'deploy/setup', APPLICATION_SET];
 
 export const NPM_CI = 'npm ci --ignore-scripts';
+
+/** Removes the paragraphs of a template that only a clone needs. A project has a built function, and its key. */
+export const WITHOUT_CLONE_PARTS = [/^# Only in a clone:.*\n(?:.+\n)+\n/gm, ''] as const;

@@ -1,7 +1,7 @@
 /** Two Workers on Cloudflare: the function, and the one that limits what it may write. */
 import { namesOf } from '#fleet/project';
 import { filled, type ProjectValues } from '../values.ts';
-import { FOR_GITOPS, NPM_CI, type Platform } from './platform.ts';
+import { FOR_GITOPS, NPM_CI, type Platform, WITHOUT_CLONE_PARTS } from './platform.ts';
 import { INSTALL, imageSteps, SET_URL, setupStep } from './steps.ts';
 
 const DEPLOY_WORKERS = ['npx wrangler deploy --config wrangler.store.toml', 'npx wrangler deploy'] as const;
@@ -57,6 +57,7 @@ function wranglerText(template: string, values: ProjectValues): string {
 routes = [{pattern = "${values.domain}", custom_domain = true}]
 workers_dev = false`;
   return filled(template, [
+    WITHOUT_CLONE_PARTS,
     inProject(values),
     [/(?<=^(?:name|service) = ")postern/gm, id],
     [/(?<=^dataset = ")postern/m, dataset],
@@ -78,6 +79,7 @@ function inProject({ address }: ProjectValues): readonly [RegExp, string] {
 function wranglerStoreText(template: string, values: ProjectValues): string {
   const { bucket, jurisdiction } = values.address;
   return filled(template, [
+    WITHOUT_CLONE_PARTS,
     inProject(values),
     [/(?<=^name = ")postern/m, namesOf(values.name).id],
     [/^bucket_name = .*$/m, `bucket_name = "${bucket}"${jurisdiction && `\njurisdiction = "${jurisdiction}"`}`],
