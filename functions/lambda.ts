@@ -1,5 +1,4 @@
 /** AWS Lambda behind a function URL, API Gateway or a load balancer: bundles from the S3 bucket `POSTERN_BUCKET`. */
-import type { LambdaEvent } from 'hono/aws-lambda';
 import { orAfter } from '#runtime/facts';
 import {
   type App,
@@ -12,7 +11,7 @@ import {
   withMetrics,
 } from '#runtime/serve';
 import { arrivalOf, type Start, timeLeftMs } from '#runtime/serve/lambda/arrival.ts';
-import { plainResponse, respondToEvent } from '#runtime/serve/lambda/events.ts';
+import { isHttpEvent, plainResponse, refuseBareReview, respondToEvent } from '#runtime/serve/lambda/events.ts';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
 import { misconfiguredApp, readSettings, trustedStore } from '#runtime/settings';
 import { awsRegistryAuth } from '#runtime/settings/aws-registry-auth.ts';
@@ -78,8 +77,11 @@ await orAfter(START_MS, warming, () => undefined);
 let start: Start | undefined = { beganAt: Date.now() - Math.round(process.uptime() * 1000), endedAt: Date.now() };
 
 /** Responds to one event. Events that are not HTTP requests keep the function warm. */
-export async function handler(event: LambdaEvent): Promise<unknown> {
-  if (!('requestContext' in event)) return { statusCode: 204 };
+export async function handler(event: unknown): Promise<unknown> {
+  if (!isHttpEvent(event)) {
+    refuseBareReview(event);
+    return { statusCode: 204 };
+  }
 
   const arrivedAt = arrivalOf(event, Date.now(), start);
   start = undefined;

@@ -27,6 +27,7 @@ const DEFAULT_URL = 'http://127.0.0.1:8787';
 
 /** Fixed, so that the README can show the URL. Only the store of this run knows them. */
 const CALLER = { cluster: 'dev', token: 'token' };
+const CALLER_PATH = `/v1/clusters/${CALLER.cluster}/${CALLER.token}`;
 
 async function dev(root: string, io: Io): Promise<ExitCode> {
   const args = readArguments(process.argv.slice(2), FLAGS, (text) => io.err(`warning: ${text}\n`));
@@ -44,7 +45,16 @@ async function dev(root: string, io: Io): Promise<ExitCode> {
 
   const start = args.given('lambda') ? startLambda : startWorker;
   await requireFreePort(port);
-  const running = await start({ root, port, variables });
+  const running = await start({
+    root,
+    port,
+    variables,
+    // A review that is posted there must not look successful.
+    answerRoot: ({ method, url }) => ({
+      status: method === 'GET' ? 200 : 404,
+      text: describeCalls(new URL(url).origin, io),
+    }),
+  });
 
   try {
     const store = signedStore(running.store, { trusted: [signer.publicKey], signer });
@@ -52,13 +62,23 @@ async function dev(root: string, io: Io): Promise<ExitCode> {
     const stopFollowing = live.follow();
 
     io.out(`${running.name} listens on ${running.url}. Edit the policies, or try in another terminal:\n`);
-    io.out(`${curlLines(`${running.url}/v1/clusters/${CALLER.cluster}/${CALLER.token}`, io)}\n`);
+    io.out(`${curlLines(`${running.url}${CALLER_PATH}`, io)}\n`);
     await io.interrupted();
     await stopFollowing();
     return 0;
   } finally {
     await running.stop();
   }
+}
+
+/** Says what to send to the function at `origin`. */
+function describeCalls(origin: string, io: Io): string {
+  const url = `${origin}${CALLER_PATH}`;
+  return `postern is running. POST an AdmissionReview to
+
+  ${url}/validate    for the verdict
+  ${url}/mutate      for the patch
+${curlLines(url, io)}`;
 }
 
 /** Throws `InputError`. workerd itself would print a stack trace. */

@@ -15,14 +15,20 @@ type Handler = (event: object) => Promise<{
   readonly isBase64Encoded?: boolean;
 }>;
 
-export async function startLambda({ root, port, variables }: LocalOptions): Promise<LocalFunction> {
+export async function startLambda({ root, port, variables, answerRoot }: LocalOptions): Promise<LocalFunction> {
   const store = memoryStore();
   const s3 = await listen(s3Api(store), { host: LOOPBACK, port: 0 });
 
   try {
     replaceEnvironment(s3.url, variables);
     const { handler } = await import(pathToFileURL(join(root, 'dist/lambda/index.mjs')).href);
-    const server = await listen({ fetch: (request) => invoke(handler, request) }, { host: LOOPBACK, port });
+    const fetch = async (request: Request): Promise<Response> => {
+      if (!answerRoot || new URL(request.url).pathname !== '/') return invoke(handler, request);
+
+      const { status, text } = answerRoot(request);
+      return new Response(text, { status });
+    };
+    const server = await listen({ fetch }, { host: LOOPBACK, port });
     return { name: 'the Lambda handler', url: server.url, store, stop: () => server.stop().then(() => s3.stop(0)) };
   } catch (error) {
     await s3.stop(0);

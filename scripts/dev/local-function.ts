@@ -10,6 +10,11 @@ export interface LocalOptions {
   readonly port: number;
   /** Settings of the function. */
   readonly variables: Readonly<Record<string, string>>;
+  /** Answers requests for `/`, where a deployed function has only a 404. */
+  readonly answerRoot?: (request: Pick<Request, 'method' | 'url'>) => {
+    readonly status: number;
+    readonly text: string;
+  };
 }
 
 export interface LocalFunction {

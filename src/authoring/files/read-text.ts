@@ -104,7 +104,9 @@ export function decodeText(bytes: Uint8Array, name: string): string {
 function encodingOf(bytes: Uint8Array, name: string): string {
   const [mark] = MARKS.find(([, first]) => first.every((byte, index) => bytes[index] === byte)) ?? ['utf-8'];
   if (mark === 'gzip')
-    throw new InputError(`\`${name}\` is a compiled bundle: give the YAML files that it was made from`);
+    throw new InputError(
+      `\`${name}\` is a compiled bundle: give the YAML files that it was made from. \`postern publish <folder>\` compiles and uploads those; only \`postern inspect\` and --bundle read this file`,
+    );
   return mark;
 }
 

@@ -1,6 +1,6 @@
 /** A store that a flag names, as the first release had it: there may be no `postern.yaml`. */
 import { resolve } from 'node:path';
-import type { Io } from '#authoring/output';
+import { type Io, shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { readSigningKey } from '#runtime/bundle';
 import { findProject, isAddress, loadProject, type Project } from './project.ts';
@@ -19,7 +19,7 @@ export async function projectOfStore(address: string, folder: string | undefined
   const publicKeys = [...(env['POSTERN_PUBLIC_KEYS']?.match(/[^\s,]+/g) ?? []), ...(signer ? [signer.publicKey] : [])];
   if (isAddress(store) && publicKeys.length === 0)
     throw new InputError(
-      'a bucket must be signed: set POSTERN_SIGNING_KEY, or POSTERN_PUBLIC_KEYS to read it. docs/operate/upgrade.md says how to sign an old one',
+      `a bucket must be signed, and there is no key. For a new bucket, \`${shellCommand(['postern', 'init', 'admission', '--store', store])}\` makes one; then add \`--project admission\` (docs/start/step-by-step.md). If you have a key, set POSTERN_SIGNING_KEY, or POSTERN_PUBLIC_KEYS only to read`,
     );
   return { folder: resolve('.'), store, channel: 'stable', policies: [], publicKeys, signingKey: '', clusters: {} };
 }

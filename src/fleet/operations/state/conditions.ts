@@ -85,7 +85,9 @@ function probeProblem({ delivery, observed, fix, functionProblem }: ObservedClus
   if (!isProved && functionProblem !== undefined) return failing(functionProblem);
 
   if (installed && hasOldWebhooks(installed))
-    return unverified(`its webhooks are of an older postern, and have no probe: ${fix}`);
+    return unverified(
+      `its webhooks have no probe, as when they are written by hand, so what they enforce is not checked. To replace them: ${fix}`,
+    );
   if (!probed) return unverified('no probe was made');
   // A probe that did not call the function (`uncalled`) is left to the condition `webhooks`.
   if (probed.kind !== 'unknown') return undefined;

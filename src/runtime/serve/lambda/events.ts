@@ -15,6 +15,23 @@ import type { ReviewHttpRequest } from '../http/body.ts';
 type HttpEvent = Extract<LambdaEvent, { rawPath: string }>;
 type Fetch = (request: Request) => ReturnType<App['fetch']>;
 
+/** Whether an event comes from a function URL, API Gateway or a load balancer. */
+export function isHttpEvent(event: unknown): event is LambdaEvent {
+  return typeof event === 'object' && event !== null && 'requestContext' in event;
+}
+
+/**
+ * Throws if an event that is no HTTP request holds an AdmissionReview: as itself, as text, or in a field like `body`.
+ * It names no cluster, token or phase, and an empty answer would look like success.
+ */
+export function refuseBareReview(event: unknown): void {
+  if (!/"AdmissionReview\\*"/.test(JSON.stringify(event))) return;
+
+  throw new Error(
+    'postern needs the event of a Lambda function URL (payload format 2.0), not a bare AdmissionReview. Put the review into `body` as text, set `rawPath` to /v1/clusters/<cluster>/<token>/validate or /mutate, and `requestContext.http.method` to POST: docs/deploy/aws.md#serverless-invoke-local',
+  );
+}
+
 /** Answers a Lambda event with the app. The routes find `requestContext` and `arrivedAt` in Hono's `env`. */
 export function respondToEvent(
   app: Pick<App, 'fetch'>,
