@@ -103,7 +103,7 @@ it('the sources and the manual name earlier releases by version or store format,
 // The site's sidebar is made from this table.
 it('the index leads to every page', () => {
   const table = textOf('docs/README.md');
-  const pages = PAGES.filter((page) => /^docs\/(?!adr\/|README)/.test(page));
+  const pages = PAGES.filter((page) => /^docs\/(?!adr\/|README|reference\/moved)/.test(page));
   expect(pages.filter((page) => !table.includes(`(${page.replace('docs/', '')})`))).toEqual([]);
 });
 

@@ -100,7 +100,9 @@ describe.skipIf(!browserPath)('the site', () => {
   it('has each page of the manual in its sidebar', async () => {
     const page = await open('');
     const links = await page.locator('.VPSidebar a').evaluateAll((all) => all.map((link) => link.href));
-    const manual = readdirSync('docs', { recursive: true }).filter((name) => /^(?!adr\/|README).*\.md$/.test(name));
+    const manual = readdirSync('docs', { recursive: true }).filter((name) =>
+      /^(?!adr\/|README|reference\/moved).*\.md$/.test(name),
+    );
 
     expect(links).toEqual(expect.arrayContaining(manual.map((name) => `${address}docs/${name.slice(0, -3)}.html`)));
   });
@@ -131,6 +133,9 @@ describe.skipIf(!browserPath)('the site', () => {
     const hits = () => page.locator('.results a').evaluateAll((links) => links.map((link) => link.href));
 
     for (const [words, section] of [
+      ['clientConfig url', 'start/step-by-step.html#5-write-the-webhooks-clientconfigurl'],
+      ['caBundle', 'start/step-by-step.html#cabundle'],
+      ['deploy lambda', 'deploy/aws.html#from-a-clone'],
       ['break glass', 'operate/troubleshooting.html#open-a-cluster-in-an-outage'],
       ['disable a policy', 'operate/troubleshooting.html#a-policy-blocks-production'],
       ['exclude a namespace', 'guides/fleet.html#exclude-a-namespace'],

@@ -64,11 +64,24 @@ describe.each(['npm run dev --', 'npm run dev -- --lambda', 'dist/postern.mjs se
       expect(JSON.parse(await shell(curls[1])).response.patchType).toBe('JSONPatch');
     });
 
-    it.each(['README.md', 'docs/deploy/local.md'])('answers the curl of %s as that page shows', async (page) => {
-      const [, line, shown] = /^(curl .*?)\n```\n\n```text\n(.*?)\n```/ms.exec(await readFile(page, 'utf8'));
+    it.each([0, 1])("answers the README's curl %i as it shows", async (index) => {
+      const examples = (await readFile('README.md', 'utf8')).matchAll(/^(curl .*?)\n```\n\n```text\n(.*?)\n```/gms);
+      const [, line, shown] = [...examples][index];
       // Only `serve` has another cluster and token.
       const ownPart = command.includes('serve') ? /http:\S+(?=\/(validate|mutate))/ : /http:\/\/[^/]+/;
       expect(`${await shell(line.replace(ownPart, ownPart.exec(curls[0])[0]))}\n`).toMatch(patternOf(shown));
+    });
+
+    it.runIf(command.startsWith('npm'))('says what to send at the address that it prints', async () => {
+      const [address] = /http:\/\/[\d.]+:\d+/.exec(printed);
+      for (const [method, status] of [
+        ['GET', 200],
+        ['POST', 404],
+      ]) {
+        const response = await fetch(address, { method });
+        expect([response.status, await response.text()]).toEqual([status, expect.stringContaining(curls[0])]);
+      }
+      expect(printed).not.toMatch(/warning/i);
     });
 
     it('after a broken edit, prints the error and keeps the last good policies', async () => {

@@ -8,7 +8,6 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, inject, it, onTestFinished } from 'vitest';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { fileStore } from '#runtime/store/fs.ts';
@@ -19,6 +18,7 @@ import { runIn, TEMPLATE } from '../../fleet/scaffold/packaged.ts';
 import { startLambdaHost } from '../../hosts/lambda.ts';
 import { unpackArchive } from '../../hosts/lambda-archive.ts';
 import { lambdaRuntime } from '../../hosts/lambda-runtime.ts';
+import { startWorkerHost } from '../../hosts/worker.ts';
 import { commandBlocks } from '../../support/documentation.ts';
 import { RUNS_ALL } from '../../support/runs-all.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -27,6 +27,7 @@ import { freePort } from '../harness/cluster.ts';
 import { soon } from '../harness/soon.ts';
 import { awsPrograms, REGION, startAccount } from './aws-account.ts';
 import { startCloudflare } from './cloudflare-account.ts';
+import { APPLY_WITH_CA, STEPS } from './single-steps.ts';
 
 /** Only the journey of `npm run deploy` on Workers runs always. For Lambda, that is production.cluster.ts. */
 const python = RUNS_ALL && (await lambdaRuntime()) && (await awsPrograms());
@@ -34,7 +35,7 @@ const tls = await selfSigned(['127.0.0.1'], Date.now());
 const TRUST = 'echo "certificate: ../tls.crt" >> examples/postern.yaml';
 const DENIAL = /The pods "web" is invalid: .* denied request: the host network is not allowed/;
 
-/** A built clone, a cluster, and the commands of a page: `npm run deploy`, and the six single steps. */
+/** A built clone, a cluster, and the first commands of a page. */
 async function openClone(page, variables) {
   const root = temporaryFolder('clone');
   const cluster = await borrowCluster();
@@ -56,15 +57,13 @@ async function openClone(page, variables) {
 
   await run(
     `cp -r ${resolve('.')}/{.gitignore,package*.json,tsconfig.json,src,functions,scripts,serverless.yml,wrangler*.toml,dist,deploy,docs,policies} .
-    mkdir examples && cp -r ${resolve('examples/policies')} examples`,
+    mkdir examples && cp -r ${resolve('examples')}/{policies,pod.yaml} examples`,
   );
   await run(`mkdir node_modules && ln -s ${resolve('node_modules')}/{.bin,*} node_modules`);
   await run('git init -q && git add examples && git -c user.name=test -c user.email=test@example.com commit -qm test');
   await writeFile(join(root, 'tls.crt'), tls.cert);
 
-  const [{ lines: deployLines }, , { lines }] = commandBlocks(page);
-  expect(lines).toHaveLength(6);
-  return { root, run, lines, deployLines };
+  return { root, run, deployLines: commandBlocks(page)[0].lines };
 }
 
 /** moto runs functions only in Docker. So the archive runs here, with the deployed settings and the rights of its role. */
@@ -82,49 +81,49 @@ async function hostDeployedArchive({ root, run }, account, lambda) {
   await lambda.warm();
 }
 
-it.skipIf(!python)('serverless.yml leads to a denial in six commands', async () => {
+const INSTALL = 'postern() { node dist/postern.mjs "$@"; }';
+const scriptOf = (...steps) => [INSTALL, ...steps.map(({ script }) => script)].join('\n');
+
+async function connectByHand(run, url) {
+  await run([TRUST, `URL=${url}`, scriptOf(STEPS.connect), APPLY_WITH_CA].join('\n'));
+  await soon(async () => expect(await run(`exec 2>&1; set +e\n${STEPS.see.script}true`)).toMatch(STEPS.see.shows));
+}
+
+it.skipIf(!python)('serverless.yml leads to a denial in single steps', async () => {
   const [account, lambda] = await Promise.all([startAccount(python), startLambdaHost({ tls })]);
   onTestFinished(() => Promise.all([lambda.stop(), account.stop()]));
-  const variables = { ...account.as('admin'), POSTERN_BUCKET: 'trial', URL: `${lambda.url}/` };
-  const { root, run, lines } = await openClone('docs/deploy/aws.md', variables);
-  const [sync, violate] = lines.slice(4);
-  // The two commands that change the project are pasted twice. moto, unlike AWS, refuses a change set without changes.
-  await run([...lines.slice(0, 4), lines[0], lines[3], TRUST].join('\n'));
+  const { root, run } = await openClone('docs/deploy/aws.md', { ...account.as('admin'), POSTERN_BUCKET: 'trial' });
+  // The step that makes the project is pasted twice. moto, unlike AWS, refuses a change set without changes.
+  await run(scriptOf(STEPS.makeS3, STEPS.publish, STEPS.publish, STEPS.deployLambda));
 
   await hostDeployedArchive({ root, run }, account, lambda);
-
-  expect(await run(sync)).toContain('enforcing revision 1');
-  await expect(run(violate)).rejects.toThrow(DENIAL);
+  await connectByHand(run, `${lambda.url}/`);
   expect(account.refused).toEqual([]);
 });
 
-it.runIf(RUNS_ALL)('wrangler.toml leads to a denial in six commands', async () => {
-  const port = await freePort();
-  const variables = { ACCOUNT_ID: '0123456789abcdef', URL: `https://127.0.0.1:${port}` };
-  const { root, run, lines } = await openClone('docs/deploy/cloudflare.md', variables);
-  const [init, createBucket, deployStore, deploy, sync, violate] = lines;
-  await run(`${init}\n${TRUST}`);
+it.runIf(RUNS_ALL)('wrangler.toml leads to a denial in single steps', async () => {
+  const host = await startWorkerHost({ isolates: 1, tls });
+  const account = await startCloudflare(host.store, tls);
+  onTestFinished(() => Promise.all([host.stop(), account.stop()]));
+  account.hasAnalyticsEngine = true;
 
-  // Without an account, wrangler only checks the deployments. Miniflare then runs them, with the variable of the
-  // command.
-  const [, bucket] = /bucket create (\S+)/.exec(createBucket);
-  expect(init).toContain(`/${bucket}"`);
-  expect(await run(`${deployStore} --dry-run`)).toContain(`env.BUNDLES (${bucket})`);
-  expect(await run(`${deploy} --dry-run`)).toContain('env.POSTERN_PUBLIC_KEYS');
-  const [, name, value] = /--var (\w+):(\S+)/.exec(await run(`echo ${deploy}`));
-  const worker = await startWorker({ root, port, variables: { [name]: value } }, tls);
-  onTestFinished(worker.stop);
+  const ACCOUNT_ID = '0123456789abcdef'.repeat(2);
+  const { run } = await openClone('docs/deploy/cloudflare.md', {
+    ...account.variables,
+    ACCOUNT_ID,
+    CLOUDFLARE_ACCOUNT_ID: ACCOUNT_ID,
+  });
+  await run(scriptOf(STEPS.makeR2, STEPS.publish, STEPS.deployWorker));
+  expect(account.changes).toEqual(['bucket postern-bundles', 'worker postern-store', 'worker postern']);
 
-  // Miniflare's R2 has no S3 API. So the command writes to a folder, which is copied into the bucket.
-  await run(`sed -i 's/^store: .*/store: store/' examples/postern.yaml`);
-  const synced = run(sync);
-  const ended = Promise.allSettled([synced]);
-  while (!(await Promise.race([ended, sleep(200)])))
-    await copyStore(fileStore(join(root, 'examples/store')), worker.store);
-
-  expect(await synced).toContain('enforcing revision 1');
-  await expect(run(violate)).rejects.toThrow(DENIAL);
+  await host.deploy(uploadedVariables(account));
+  await connectByHand(run, host.url);
 });
+
+function uploadedVariables({ workers }) {
+  const texts = workers.get('postern').bindings.filter(({ type }) => type === 'plain_text');
+  return Object.fromEntries(texts.map(({ name, text }) => [name, text]));
+}
 
 const TEAM_OF_POD =
   "kubectl --context prod run web --image=nginx:1.29 --dry-run=server -o 'jsonpath={.metadata.labels.team}'";
@@ -159,8 +158,7 @@ it('npm run deploy leads to a denial and a patch on Workers', async () => {
   account.refuses = undefined;
 
   // Miniflare runs the Worker with the uploaded variables, at an address of the user's own.
-  const texts = account.workers.get('postern').bindings.filter(({ type }) => type === 'plain_text');
-  const variables = Object.fromEntries(texts.map(({ name, text }) => [name, text]));
+  const variables = uploadedVariables(account);
   const worker = await startWorker({ root, port: await freePort(), variables }, tls);
   onTestFinished(worker.stop);
   Object.assign(store, worker.store);
@@ -289,13 +287,6 @@ async function refusedAfter(writes, folder, publicKey) {
     await requireOwnBucket(folder, [publicKey], {}).catch(() => refused.push(key));
   }
   return refused;
-}
-
-async function copyStore(source, target) {
-  for (const key of await source.list('')) {
-    const { bytes } = await source.get(key);
-    if (bytes) await overwrite(target, key, bytes);
-  }
 }
 
 async function overwrite(store, key, bytes) {

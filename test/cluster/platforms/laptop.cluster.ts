@@ -30,9 +30,9 @@ async function openLaptop(host) {
 it('kubectl takes the webhooks of `serve -f`, and the cluster then denies and patches', async () => {
   const shell = await openShell({ dev: cluster });
   const url = `https://127.0.0.1:${await freePort()}`;
-  const [serve, apply, violate, remove] = commandBlocks('docs/deploy/local.md')
-    .slice(1)
-    .flatMap(({ lines }) => lines.map((line) => line.replace('$CONTEXT', 'dev').replace('$URL', url)));
+  const [serve, apply, violate, remove] = commandBlocks('docs/deploy/local.md').flatMap(({ lines }) =>
+    lines.map((line) => line.replace('$CONTEXT', 'dev').replace('$URL', url)),
+  );
   await shell.run(`cp -r ${resolve('examples')} .`);
   await shell.start(serve);
 
