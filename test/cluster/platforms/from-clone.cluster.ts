@@ -57,7 +57,7 @@ async function openClone(page, variables) {
 
   await run(
     `cp -r ${resolve('.')}/{.gitignore,package*.json,tsconfig.json,src,functions,scripts,serverless.yml,wrangler*.toml,dist,deploy,docs,policies} .
-    mkdir examples && cp -r ${resolve('examples')}/{policies,pod.yaml} examples`,
+    mkdir examples && cp -r ${resolve('examples/policies')} examples`,
   );
   await run(`mkdir node_modules && ln -s ${resolve('node_modules')}/{.bin,*} node_modules`);
   await run('git init -q && git add examples && git -c user.name=test -c user.email=test@example.com commit -qm test');
@@ -85,6 +85,7 @@ const INSTALL = 'postern() { node dist/postern.mjs "$@"; }';
 const scriptOf = (...steps) => [INSTALL, ...steps.map(({ script }) => script)].join('\n');
 
 async function connectByHand(run, url) {
+  await run(`cp ${resolve('examples/pod.yaml')} examples`);
   await run([TRUST, `URL=${url}`, scriptOf(STEPS.connect), APPLY_WITH_CA].join('\n'));
   await soon(async () => expect(await run(`exec 2>&1; set +e\n${STEPS.see.script}true`)).toMatch(STEPS.see.shows));
 }
