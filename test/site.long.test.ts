@@ -135,7 +135,7 @@ describe.skipIf(!browserPath)('the site', () => {
     for (const [words, section] of [
       ['clientConfig url', 'start/step-by-step.html#5-write-the-webhooks-clientconfigurl'],
       ['caBundle', 'start/step-by-step.html#cabundle'],
-      ['deploy lambda', 'deploy/aws.html#from-a-clone'],
+      ['deploy lambda', 'deploy/aws.html#deploy-to-aws-lambda'],
       ['break glass', 'operate/troubleshooting.html#open-a-cluster-in-an-outage'],
       ['disable a policy', 'operate/troubleshooting.html#a-policy-blocks-production'],
       ['exclude a namespace', 'guides/fleet.html#exclude-a-namespace'],
