@@ -28,8 +28,10 @@ const LATE = [
   [/\/semver-version\.ts$/, ['compareVersions', 'parseLooseVersion', 'parseVersion', 'versionText']],
   [/^\.\/apply-patch\.ts$/, ['applyPatch']],
   [/^\.\/value-index\.ts$/, ['objectsWhere'], /facts\/snapshot/],
-  [/\/string-includes\.ts$/, ['findStringIncludes']],
-  [/^\.\/updates\.ts$/, ['preparedUpdate', 'withGeneratedValues', 'withStoredIdentity'], /src\/authoring\/intake\//],
+  [/\/javascript-habits\.ts$/, ['helpForJavaScriptName'], /string-includes/],
+  [/^\.\/service-updates\.ts$/, ['withAllocatedValues', 'withoutStaleServiceFields']],
+  [/\/rbac\.ts$/, ['decideByRbac', 'readRbac', 'rbacWithChanges', 'RBAC_RESOURCES']],
+  [/^\.\/custom-resource\.ts$/, ['definedVersion', 'preparedCustom', 'takeInCustom', 'takeInUndefined']],
   [/\/diff-lines\.ts$/, ['diffLines']],
   [/\/explain\.ts$/, ['explain', 'explainAll'], /src\/compiler\/compile\//],
 ];

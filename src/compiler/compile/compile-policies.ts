@@ -289,7 +289,7 @@ function expressionDiagnostics(
     ...diagnostics,
     ...ruleWarnings(document, matchConstraints, ['spec', 'matchConstraints'], served),
     ...(checkTypes ? typeWarnings(policy, types()) : []),
-    // The search only saves time, and the playground a download.
+    // The search only saves time.
     ...(checkTypes && valid.some(({ source }) => source.includes('includes'))
       ? findStringIncludes(policy, types())
       : []),
