@@ -13,7 +13,7 @@ export { ClusterError, causeInKubectl, hasCode } from './cluster-error.ts';
 export { type ClusterInfo, clusterInfo, providerByMarks } from './cluster-info.ts';
 export { toolEnvironment, withoutGitHookVariables } from './environment.ts';
 export { isOwnEntry } from './field-ownership.ts';
-export { contextNames, getObjects } from './kubectl.ts';
+export { contextNames } from './kubectl.ts';
 export { kubectlClient } from './kubectl-client.ts';
 export { findLeftoverManager, summarizeAppliers } from './leftover-fields.ts';
 export {

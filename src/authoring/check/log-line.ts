@@ -8,7 +8,7 @@
 import { readDocument, readText } from '#authoring/files';
 import { type Io, oneLine, shellCommand } from '#authoring/output';
 import { podOf } from '#authoring/simulate';
-import { getObjects } from '#cluster-client';
+import { kubectlClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES, builtinResource, groupResourceText, parseApiVersion } from '#engine/kubernetes';
 import { isNamedAfter, type NamedObject, withSampleSuffix, workloadByName } from '#engine/policy';
@@ -197,16 +197,13 @@ export async function storedSubjectsOfLine(
 }
 
 /** Fetches the object of this name as it is in a cluster now. With an empty name, it fetches all of the resource. */
-export function subjectsOfLine(
+export async function subjectsOfLine(
   { resource, namespace, name }: Pick<LoggedReview, 'resource' | 'namespace' | 'name'>,
   context: string,
   io: Io,
 ): Promise<readonly ObjectToJudge[]> {
-  const place = namespace === '' ? [] : [`--namespace=${namespace}`];
-  const chosen = name === '' ? [] : [`--field-selector=metadata.name=${name}`];
-  return getObjects(io, context, resource, ...place, ...chosen).then((objects) =>
-    objects.map((object) => ({ object })),
-  );
+  const query = { resource, ...(namespace && { namespace }), ...(name && { name }) };
+  return (await kubectlClient(io, context).list(query)).map((object) => ({ object }));
 }
 
 /** Builds the error for a line that came without an object. It shows what the log says, and how to get the object. */

@@ -3,7 +3,7 @@
  *
  * API server: pkg/apis/<group>/<version>/conversion.go.
  */
-import { withOneAccount } from '#engine/kubernetes';
+import { TEMPLATE_KINDS, withOneAccount } from '#engine/kubernetes';
 import {
   editAt,
   editItems,
@@ -18,23 +18,14 @@ import {
   withMember,
 } from '#engine/values';
 
-/** Where the Pod template of a workload is. */
-const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
-  'v1/PodTemplate': ['template'],
-  'v1/ReplicationController': ['spec', 'template'],
-  'apps/v1/DaemonSet': ['spec', 'template'],
-  'apps/v1/Deployment': ['spec', 'template'],
-  'apps/v1/ReplicaSet': ['spec', 'template'],
-  'apps/v1/StatefulSet': ['spec', 'template'],
-  'batch/v1/CronJob': ['spec', 'jobTemplate', 'spec', 'template'],
-  'batch/v1/Job': ['spec', 'template'],
-};
+/** By `<apiVersion>/<kind>`. */
+const TEMPLATES = new Map(TEMPLATE_KINDS.map((row) => [`${row.apiVersion}/${row.kind}`, row.templatePath]));
 
 type Change = (object: JsonObject, manifest: JsonObject) => JsonObject;
 
 const CONVERSIONS: Readonly<Record<string, Change>> = {
   'v1/Node': (node) => editAt(node, ['spec'], convertPodCidrs),
-  'v1/Pod': (pod) => editAt(pod, ['spec'], (spec) => convertGracePeriod(withOneAccount(spec))),
+  'v1/Pod': (pod) => editAt(pod, ['spec'], convertGracePeriod),
   'v1/Secret': convertSecret,
   'apps/v1/DaemonSet': (object) => editAt(convertTemplateGeneration(object), ['spec', 'updateStrategy'], zeroRolling),
   'apps/v1/Deployment': (object) => editAt(object, ['spec', 'strategy'], zeroRolling),
@@ -55,7 +46,7 @@ const CONVERSIONS: Readonly<Record<string, Change>> = {
 
 /** `name` is `<apiVersion>/<kind>`. The object has its defaults; `manifest` is what it was made of. */
 export function converted(name: string, object: JsonObject, manifest: JsonObject): JsonObject {
-  const template = TEMPLATES[name];
+  const template = TEMPLATES.get(name);
   const own = template ? editAt(object, [...template, 'spec'], withOneAccount) : object;
   return CONVERSIONS[name]?.(own, manifest) ?? own;
 }

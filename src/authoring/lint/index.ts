@@ -3,7 +3,6 @@ export { ERROR_TRAPS, type EvaluationError, findErrorHints, listErrors } from '.
 export { fleetSlips } from './fleet-slips.ts';
 export { correct, type Linted, lintAll } from './lint-sources.ts';
 export { type RepairedObject, repairedObject } from './patch-evidence.ts';
-export type { TestedObjects } from './tested-objects.ts';
 export { findTraps } from './traps/index.ts';
 export { unnamedVersions } from './traps/other-versions.ts';
 export type { FilteringCluster } from './unfiltered.ts';

@@ -2,9 +2,12 @@
  * Finds what a check denies besides the values that `allow` can list, by running it on trial Pods. Up to 0.5.0, an
  * exception with `allow` excused that too.
  */
+
 import { assumedCluster, buildRequest, kindsOf } from '#authoring/simulate';
-import { withVariables } from '#compiler/compile/expressions/with-variables.ts';
+import { BARE_POD, listPodVariants, wrapTemplate } from '#authoring/simulate/samples';
+import { queryExpressions } from '#compiler/compile';
 import type { AdmissionRequest } from '#engine/kubernetes';
+import { POD_KIND, WORKLOAD_KINDS } from '#engine/kubernetes';
 import {
   admit,
   type CompiledPolicies,
@@ -19,7 +22,6 @@ import {
 } from '#engine/policy';
 import type { AllowedList } from '#engine/policy/matching/allowed-lists.ts';
 import { type JsonObject, memoFor, unbounded } from '#engine/values';
-import { BARE_POD, trialPods } from './trial-pods.ts';
 
 export interface OtherDenials {
   /** The check fails for a Pod that sets nothing, so it demands a field. */
@@ -37,19 +39,6 @@ const PATHS: Readonly<Record<AllowedList, RegExp>> = {
   hostPorts: /\.hostPort$/,
   sysctls: /\.sysctls\b/,
 };
-
-/** A policy can judge Pods, or only the workloads that make them. */
-export const WORKLOADS: readonly { readonly head: JsonObject; readonly bodyOf: (pod: JsonObject) => JsonObject }[] = [
-  { head: { apiVersion: 'v1', kind: 'Pod' }, bodyOf: (pod) => pod },
-  { head: { apiVersion: 'apps/v1', kind: 'Deployment' }, bodyOf: (template) => ({ spec: { template } }) },
-  { head: { apiVersion: 'apps/v1', kind: 'DaemonSet' }, bodyOf: (template) => ({ spec: { template } }) },
-  { head: { apiVersion: 'apps/v1', kind: 'StatefulSet' }, bodyOf: (template) => ({ spec: { template } }) },
-  { head: { apiVersion: 'batch/v1', kind: 'Job' }, bodyOf: (template) => ({ spec: { template } }) },
-  {
-    head: { apiVersion: 'batch/v1', kind: 'CronJob' },
-    bodyOf: (template) => ({ spec: { jobTemplate: { spec: { template } } } }),
-  },
-];
 
 const trials = memoFor<OtherDenials>();
 
@@ -73,16 +62,23 @@ function tryCheck(compiled: CompiledPolicies, policy: CompiledValidatingPolicy, 
   if ('error' in policies) return { deniesBarePod: false, fields: [] };
 
   const kinds = kindsOf({});
-  const requestsFor = WORKLOADS.map(({ head, bodyOf }) => {
+  // A policy can judge Pods, or only the workloads that make them.
+  const requestsFor = [POD_KIND, ...WORKLOAD_KINDS].map((kind) => {
     const metadata = { name: 'trial', namespace: NAMESPACE };
-    const request = buildRequest({ object: { ...head, metadata } }, kinds);
-    return (pod: JsonObject): AdmissionRequest => ({ ...request, object: { ...head, metadata, ...bodyOf(pod) } });
+    const request = buildRequest({ object: wrapTemplate(kind, BARE_POD, metadata) }, kinds);
+    return (pod: JsonObject): AdmissionRequest => ({
+      ...request,
+      object: wrapTemplate(kind, pod, kind === POD_KIND ? {} : metadata),
+    });
   });
   const denies = (pod: JsonObject): boolean => requestsFor.some((requestFor) => isDenied(policies, requestFor(pod)));
   if (denies(BARE_POD)) return { deniesBarePod: true, fields: [] };
 
-  const source = alone.validations.map(({ expression }) => withVariables(expression.source, policy)).join('\n');
-  const denied = trialPods(source).filter(({ pod }) => denies(pod));
+  const query = queryExpressions(
+    alone.validations.map(({ expression }) => expression),
+    policy.variables,
+  );
+  const denied = listPodVariants(query).filter(({ pod }) => denies(pod));
   return { deniesBarePod: false, fields: [...new Set(denied.map(({ field }) => field))] };
 }
 

@@ -3,15 +3,16 @@
  * on simple objects, and then on those of the project's tests. If it finds none, nothing follows: a real object may
  * still depend on the patch.
  */
-import { buildRequest, type Kinds, kindsOf } from '#authoring/simulate';
+
+import { type AssumedCluster, buildRequest, type Kinds, type Simulation, simulate } from '#authoring/simulate';
+import { readTestObjects, type TestText } from '#authoring/simulate/samples';
 import type { PatchDependency } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
-import { type JsonObject, memoFor } from '#engine/values';
+import { type JsonObject, memoFor, objectAt, stringifyJson } from '#engine/values';
 import { OWN_NAMESPACE } from './own-requests.ts';
 import { podsPatchedBy, simpleObjects } from './simple-objects.ts';
-import type { TestedObjects } from './tested-objects.ts';
 import { ANY_REGISTRY, inEveryNamespace, runnerOf } from './trial-runs.ts';
 
 export interface RepairedObject {
@@ -20,53 +21,97 @@ export interface RepairedObject {
   readonly place?: string;
 }
 
-const kindsOfViews = memoFor<Kinds>();
+interface Sample extends RepairedObject {
+  /** Its creation. `undefined` for an object that no API server would take. */
+  readonly request: AdmissionRequest | undefined;
+  /** What its test says of the cluster. */
+  readonly cluster?: AssumedCluster;
+}
+
+// Pairs of one view share their samples, and pairs with one mutation its patches.
+const simulations = memoFor<Simulation>();
+const simpleSamples = memoFor<Sample>(2_000);
+const testedSamples = memoFor<readonly Sample[]>(1_000);
 const specialPods = memoFor<readonly JsonObject[]>();
-const requestsOfManifests = memoFor<AdmissionRequest | undefined>();
+const patchedObjects = memoFor<JsonObject | undefined>();
 
 /** `view` has the cluster's params and exceptions. */
 export function repairedObject(
   { validation, mutation, fields }: PatchDependency,
   view: CompiledPolicies,
-  tested: TestedObjects = () => [],
+  tests: readonly TestText[] = [],
 ): RepairedObject | undefined {
-  const kinds = kindsOfViews(view, '', () => ({ ...kindsOf(view), onUnknownField: () => {} }));
+  const simulation = simulations(view, '', () => simulate(view, []));
+  const kinds = { ...simulation.kinds, onUnknownField: () => {} };
   // The caller knows that some namespace has both.
   const pair = { ...view, validating: [inEveryNamespace(validation)], mutating: [inEveryNamespace(mutation)] };
   const [mutate, validate] = [runnerOf(pair, 'mutate', ANY_REGISTRY), runnerOf(pair, 'validate', ANY_REGISTRY)];
-
-  // `undefined` if the policy needs a fact of the cluster.
-  const admits = (request: AdmissionRequest, object: JsonObject): boolean | undefined =>
-    validate({ ...request, object: kinds.intake.prepare(object) })?.verdict.allowed;
+  const binding = mutation.bindings[0]?.name ?? '';
 
   /** `undefined` unless the mutation changes the object. */
-  const patchOf = (manifest: JsonObject) => {
-    const request = requestsOfManifests(manifest, '', () => creationOf(manifest, kinds));
-    const { object: after, patch = [] } = (request && mutate(request)) ?? {};
-    return request?.object && after && patch.length > 0 ? { request, before: request.object, after } : undefined;
+  const applyPatch = (sample: Sample): JsonObject | undefined =>
+    patchedObjects(sample, binding, () => {
+      const outcome = sample.request && mutate(sample.request, sample.cluster);
+      return outcome?.patch.length ? outcome.object : undefined;
+    });
+
+  const isRepaired = (sample: Sample): boolean => {
+    const { request, cluster } = sample;
+    const patched = applyPatch(sample);
+    if (!patched || !request?.object) return false;
+
+    // `undefined` if the policy needs a fact of the cluster.
+    const admits = (object: JsonObject): boolean | undefined =>
+      validate({ ...request, object: kinds.intake.prepare(object) }, cluster)?.verdict.allowed;
+    return admits(patched) === true && admits(request.object) === false;
   };
-  const isRepaired = (manifest: JsonObject): boolean => {
-    const trial = patchOf(manifest);
-    return (
-      trial !== undefined &&
-      admits(trial.request, trial.after) === true &&
-      admits(trial.request, trial.before) === false
+
+  const toSample = (manifest: JsonObject): Sample =>
+    simpleSamples(view, stringifyJson(manifest), () => ({
+      manifest,
+      request: buildCreation({ object: manifest, namespace: OWN_NAMESPACE }, kinds),
+    }));
+  const special = (): readonly JsonObject[] =>
+    specialPods(view, binding, () =>
+      podsPatchedBy(mutation, (manifest) => applyPatch(toSample(manifest)) !== undefined),
     );
-  };
+  for (const manifest of simpleObjects(pair, fields, special)) if (isRepaired(toSample(manifest))) return { manifest };
 
-  // This search is most of the work, and the same for each validation.
-  const special = specialPods(view, mutation.bindings[0]?.name ?? '', () =>
-    podsPatchedBy(mutation, (manifest) => patchOf(manifest) !== undefined),
-  );
-
-  for (const manifest of simpleObjects(pair, fields, special)) if (isRepaired(manifest)) return { manifest };
-  return tested().find(({ manifest }) => isRepaired(manifest));
+  for (const file of tests.filter((candidate) => mayConcern(candidate, [validation.name, mutation.name], view))) {
+    const found = testedSamples(view, file.path, () => readSamples(file, { ...simulation, kinds })).find(isRepaired);
+    if (found) return found;
+  }
+  return undefined;
 }
 
-/** `undefined` for an object that no API server would take. */
-function creationOf(object: JsonObject, kinds: Kinds): AdmissionRequest | undefined {
+/** Parsing all tests would take longer than the rest of `status`. So one in the folder of a third policy must name ours. */
+function mayConcern(
+  { path, text }: TestText,
+  names: readonly string[],
+  { validating, mutating }: CompiledPolicies,
+): boolean {
+  const folders = path.split(/[\\/]/).slice(-3, -1);
+  if (names.some((name) => folders.includes(name) || text.includes(name))) return true;
+  return ![...validating, ...mutating].some(({ name }) => folders.includes(name));
+}
+
+function readSamples(file: TestText, simulation: Simulation): readonly Sample[] {
+  return readTestObjects(file, simulation).flatMap(({ test, place, namespace, facts }) => {
+    const manifest = objectAt(test, 'object');
+    if (!manifest) return [];
+
+    const { user } = test;
+    const request = buildCreation(
+      { object: manifest, namespace, ...(user !== undefined && { user }) },
+      simulation.kinds,
+    );
+    return { manifest, place, request, cluster: facts };
+  });
+}
+
+function buildCreation(test: JsonObject, kinds: Kinds): AdmissionRequest | undefined {
   try {
-    return buildRequest({ object, namespace: OWN_NAMESPACE }, kinds);
+    return buildRequest(test, kinds);
   } catch (error) {
     if (error instanceof InputError) return undefined;
     throw error;

@@ -2,15 +2,17 @@
  * Finds a policy that denies a workload for something that a mutation of its Pods would repair. Such a mutation runs when
  * the controller creates a Pod, which never happens for a denied workload. The policies are run on trial Pods.
  */
+
 import { buildRequest, kindsOf } from '#authoring/simulate';
+import { BARE_POD, listPodVariants, usualImages, wrapTemplate } from '#authoring/simulate/samples';
 import type { PolicyDocument } from '#compiler/compile';
+import { queryExpressions } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { AdmissionRequest } from '#engine/kubernetes';
+import { WORKLOAD_KINDS } from '#engine/kubernetes';
 import { type CompiledPolicies, type Decision, viewOf, withoutGroups } from '#engine/policy';
 import { groupsOf, type JsonObject, objectAt, once } from '#engine/values';
-import { WORKLOADS } from './other-denials.ts';
 import { OWN_NAMESPACE } from './own-requests.ts';
-import { BARE_POD, trialPods, usualImages } from './trial-pods.ts';
 import { ANY_REGISTRY, denyingEverywhere, inEveryNamespace, runnerOf } from './trial-runs.ts';
 
 /** The `metadata` and `spec` of a Pod before and after one mutating policy. */
@@ -19,6 +21,12 @@ interface Repair {
   readonly before: JsonObject;
   readonly after: JsonObject;
 }
+
+/**
+ * A Deployment's ReplicaSet gets a template that is mutated already, so a sample of its own would mislead.
+ * Hardly anybody writes a ReplicationController.
+ */
+const LEFT_OUT: readonly string[] = ['ReplicaSet', 'ReplicationController'];
 
 export function deniedBeforeRepair(
   documents: readonly PolicyDocument[],
@@ -34,9 +42,9 @@ export function deniedBeforeRepair(
 
   // A mutation that matches the workload too repairs it in time.
   const mutate = runnerOf({ ...view, mutating }, 'mutate', ANY_REGISTRY);
-  const trials = WORKLOADS.filter(({ head }) => head['kind'] !== 'Pod').flatMap(({ head, bodyOf }) => {
+  const trials = WORKLOAD_KINDS.filter(({ kind }) => !LEFT_OUT.includes(kind)).flatMap((kind) => {
     const requestFor = (pod: JsonObject): AdmissionRequest => {
-      const request = requestOf({ ...head, ...bodyOf(pod) });
+      const request = requestOf(wrapTemplate(kind, pod, {}));
       return { ...request, object: mutate(request)?.object ?? request.object ?? null };
     };
     return repairs.map(({ mutation, before, after }) => ({
@@ -72,9 +80,7 @@ function isRepaired(before: readonly Decision[], after: readonly Decision[] | un
   const faultsIn = (denials: readonly Decision[], wanted: Decision['check']): number =>
     denials.filter(({ check }) => check === wanted).flatMap(({ message }) => message.split('; ')).length;
 
-  return (
-    after !== undefined && before.some(({ check }, _, all) => faultsIn(after, check) < faultsIn(all, check))
-  );
+  return after !== undefined && before.some(({ check }, _, all) => faultsIn(after, check) < faultsIn(all, check));
 }
 
 function repairsBy(mutation: CompiledPolicies['mutating'][number], view: CompiledPolicies): readonly Repair[] {
@@ -91,8 +97,8 @@ function repairsBy(mutation: CompiledPolicies['mutating'][number], view: Compile
   if (usual.length > 0) return usual;
 
   // It is only for some Pods, such as those with a label.
-  const conditions = mutation.matchConditions.map(({ expression }) => expression.source).join('\n');
-  const matching = trialPods(conditions).find(({ pod }) => repairsOf(pod).length > 0);
+  const conditions = mutation.matchConditions.map(({ expression }) => expression);
+  const matching = listPodVariants(queryExpressions(conditions)).find(({ pod }) => repairsOf(pod).length > 0);
   return matching ? repairsOf(matching.pod) : [];
 }
 

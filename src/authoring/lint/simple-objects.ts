@@ -1,11 +1,19 @@
 /** Small objects that a mutation and a validation both match, and that lack what the mutation may write. */
+
 import { withMetadata } from '#authoring/simulate';
-import { apiVersionOf, BUILTIN_RESOURCES, type NamedRule, resourceCovers } from '#engine/kubernetes';
+import { BARE_POD, listPodVariants, usualImages, wrapTemplate } from '#authoring/simulate/samples';
+import { queryExpressions } from '#compiler/compile';
+import {
+  apiVersionOf,
+  BUILTIN_RESOURCES,
+  type NamedRule,
+  POD_KIND,
+  resourceCovers,
+  WORKLOAD_KINDS,
+} from '#engine/kubernetes';
 import type { CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
-import { editAt, isList, isObject, type Json, type JsonObject, objectAt } from '#engine/values';
+import { editAt, isList, isObject, type Json, type JsonObject } from '#engine/values';
 import { requirementsOf } from '#engine/webhook';
-import { WORKLOADS } from './other-denials.ts';
-import { BARE_POD, trialPods, usualImages } from './trial-pods.ts';
 
 /** A field with `*` for any index or key. */
 type Path = readonly string[];
@@ -14,6 +22,8 @@ type Path = readonly string[];
 const MOST_KINDS = 3;
 const MOST_VARIANTS = 150;
 const MOST_PATCHED = 4;
+
+const WITH_PODS = [POD_KIND, ...WORKLOAD_KINDS];
 
 const RESOURCES = { requests: { cpu: '100m', memory: '128Mi' }, limits: { cpu: '100m', memory: '128Mi' } };
 
@@ -40,12 +50,12 @@ const HARDENED_POD: JsonObject = {
 
 /**
  * `pair` has one policy of each kind. `fields` are those through which the mutation may repair a violation, and `special`
- * the result of `podsPatchedBy`.
+ * gives the result of `podsPatchedBy`.
  */
 export function* simpleObjects(
   pair: CompiledPolicies,
   fields: readonly Path[],
-  special: readonly JsonObject[],
+  special: () => readonly JsonObject[],
 ): Generator<JsonObject> {
   const policies = [...pair.validating, ...pair.mutating];
   const kinds = BUILTIN_RESOURCES.filter(({ group, resource }) =>
@@ -53,17 +63,18 @@ export function* simpleObjects(
       matchConstraints?.resourceRules?.some((rule) => creates(rule, group, resource)),
     ),
   );
-  const isWorkload = (kind: string): boolean => WORKLOADS.some(({ head }) => head['kind'] === kind);
   const chosen = kinds.toSorted((a, b) => rankOf(a.kind) - rankOf(b.kind)).slice(0, MOST_KINDS);
   const labels = selectedLabels(pair);
 
   for (const row of chosen) {
-    const { bodyOf = (): JsonObject => ({}) } = WORKLOADS.find(({ head }) => head['kind'] === row.kind) ?? {};
-    const pods = isWorkload(row.kind) ? podsFor(pair, fields, row.kind === 'Pod' ? special : []) : [BARE_POD];
+    const kind = WITH_PODS.find((candidate) => candidate.kind === row.kind);
+    const metadata = { name: 'trial' };
 
-    for (const pod of pods) {
-      const body = bodyOf(row.kind === 'Pod' ? pod : { spec: objectAt(pod, 'spec') ?? {} });
-      const named = { apiVersion: apiVersionOf(row), kind: row.kind, metadata: { name: 'trial' }, ...body };
+    for (const pod of kind ? podsFor(pair, fields, kind === POD_KIND ? special : () => []) : [BARE_POD]) {
+      const { metadata: _, ...template } = pod;
+      const head = { apiVersion: apiVersionOf(row), kind: row.kind, metadata };
+      const ofWorkload = kind ? wrapTemplate(kind, template, metadata) : head;
+      const named = kind === POD_KIND ? { ...head, ...pod } : ofWorkload;
       const object = Object.keys(labels).length > 0 ? withMetadata(named, 'labels', labels) : named;
 
       if (pod === HARDENED_POD) yield* withoutFields(object, fields);
@@ -89,26 +100,27 @@ function creates(
 
 /** Pods come first, then their workloads. */
 function rankOf(kind: string): number {
-  const index = WORKLOADS.findIndex(({ head }) => head['kind'] === kind);
-  return index < 0 ? WORKLOADS.length : index;
+  const index = WITH_PODS.findIndex((row) => row.kind === kind);
+  return index < 0 ? WITH_PODS.length : index;
 }
 
-function podsFor(
+function* podsFor(
   pair: CompiledPolicies,
   fields: readonly Path[],
-  special: readonly JsonObject[],
-): readonly JsonObject[] {
+  special: () => readonly JsonObject[],
+): Generator<JsonObject> {
   const withImages = usualImages(pair).map((image) => ({
     ...BARE_POD,
     spec: { containers: [{ name: 'app', image }] },
   }));
 
+  yield* [BARE_POD, ...withImages, HARDENED_POD];
+  yield* special();
+
   // Only a Pod with limits of its own gets the requests of its containers.
   const resources = { limits: { memory: '1Gi' } };
-  const limited = fields.some((field) => field[1] === 'resources') ? [BARE_POD, ...special] : [];
-  const withLimits = limited.map((pod) => editAt(pod, ['spec'], (spec) => ({ ...spec, resources })));
-
-  return [BARE_POD, ...withImages, HARDENED_POD, ...special, ...withLimits];
+  const limited = fields.some((field) => field[1] === 'resources') ? [BARE_POD, ...special()] : [];
+  yield* limited.map((pod) => editAt(pod, ['spec'], (spec) => ({ ...spec, resources })));
 }
 
 /** A few Pods that a mutation patches, each with one field that it names. It may be only for Pods with an annotation. */
@@ -116,10 +128,10 @@ export function podsPatchedBy(
   { matchConditions, variables }: CompiledMutatingPolicy,
   isPatched: (manifest: JsonObject) => boolean,
 ): readonly JsonObject[] {
-  const source = [...matchConditions, ...variables].map(({ expression }) => expression.source).join('\n');
+  const query = queryExpressions([...matchConditions, ...variables].map(({ expression }) => expression));
   const found: JsonObject[] = [];
 
-  for (const { pod } of trialPods(source).slice(0, MOST_VARIANTS)) {
+  for (const { pod } of listPodVariants(query).slice(0, MOST_VARIANTS)) {
     if (found.length < MOST_PATCHED && isPatched({ apiVersion: 'v1', kind: 'Pod', ...pod })) found.push(pod);
   }
   return found;

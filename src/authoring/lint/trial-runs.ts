@@ -1,5 +1,5 @@
 /** Runs policies on requests that `lint` makes up. */
-import { assumedCluster } from '#authoring/simulate';
+import { type AssumedCluster, assumedCluster } from '#authoring/simulate';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import {
   admit,
@@ -40,16 +40,22 @@ export function inEveryNamespace<Policy extends CompiledPolicies['validating' | 
   };
 }
 
-/** The function gives `undefined` if the policies need a fact, such as a param of the cluster or a look-up. */
+/**
+ * The function gives `undefined` if the policies need a fact, such as a param of the cluster or a look-up.
+ * It takes the request's namespace from `cluster`, where it has no labels by default.
+ */
 export function runnerOf(
   compiled: CompiledPolicies,
   phase: Phase,
   moreFacts: Partial<Facts> = {},
-): (request: AdmissionRequest) => Outcome | undefined {
+): (request: AdmissionRequest, cluster?: AssumedCluster) => Outcome | undefined {
   const policies = loadPolicies(compiled, { lazy: true });
-  const facts = { ...(assumedCluster({ params: new Map() }).atHand?.(OWN_NAMESPACE) ?? NO_FACTS), ...moreFacts };
 
-  return (request) => {
+  return (request, cluster = { params: new Map() }) => {
+    const facts = {
+      ...(assumedCluster(cluster).atHand?.(request.namespace || OWN_NAMESPACE) ?? NO_FACTS),
+      ...moreFacts,
+    };
     const answer = 'error' in policies ? undefined : admit(policies, phase, request, facts, unbounded());
     return answer?.kind === 'outcome' ? answer : undefined;
   };

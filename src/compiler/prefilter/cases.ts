@@ -14,8 +14,10 @@ import {
   apiVersionOf,
   BUILTIN_RESOURCES,
   EXACT_VERSIONS,
+  findTemplateKind,
   hasGoTypes,
   linkNative,
+  NEWEST_VERSION,
   nativeStruct,
   parseApiVersion,
   splitResource,
@@ -85,19 +87,6 @@ export const TEMPLATE_NAMES = [
   ['oldObject', 'old'],
 ] as const;
 
-/** By kind, the path to the Pod template. A Pod counts as its own template. */
-const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
-  Pod: [],
-  PodTemplate: ['template'],
-  CronJob: ['spec', 'jobTemplate', 'spec', 'template'],
-  ...Object.fromEntries(
-    ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'ReplicationController', 'Job'].map((kind) => [
-      kind,
-      ['spec', 'template'],
-    ]),
-  ),
-};
-
 /** Whether a rule's groups or resources are not known one by one. Such a rule has one case for each operation. */
 export function hasWildcard({ apiGroups, resources }: Rule): boolean {
   // Events are served in two groups.
@@ -153,12 +142,14 @@ function caseOf(operation: string, group: string, entry: string): Case {
   const row = rowsOfResource.find((candidate) => candidate.group === group);
   const kind =
     row &&
-    (subresource ? subresourceKind('1.38', row, subresource) : { apiVersion: apiVersionOf(row), kind: row.kind });
+    (subresource
+      ? subresourceKind(NEWEST_VERSION, row, subresource)
+      : { apiVersion: apiVersionOf(row), kind: row.kind });
   const structs = schemas().flatMap((schema) => (kind && nativeStruct(schema, kind)) ?? []);
   if (!row || !hasOneVersion(group, resource) || !kind || structs.length < EXACT_VERSIONS.length)
     return { ...untypedCase(identity, ANY), isUnserved: !row && rowsOfResource.length > 0 };
 
-  const template = TEMPLATES[kind.kind];
+  const template = findTemplateKind(kind.kind)?.templatePath;
   const typed = withFields(oneOf(structs.map(shapeOfType)), {
     kind: fixed(kind.kind),
     apiVersion: fixed(kind.apiVersion),

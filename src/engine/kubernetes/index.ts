@@ -106,3 +106,11 @@ export {
   rulesOf,
   SUPPORTED_VERSIONS,
 } from './versions.ts';
+export {
+  findTemplateKind,
+  guessTemplatePath,
+  POD_KIND,
+  TEMPLATE_KINDS,
+  type TemplateKind,
+  WORKLOAD_KINDS,
+} from './workloads.ts';

@@ -5,8 +5,8 @@ import { mkdir, rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf, writeWhole } from '#authoring/files';
-import { readTestedObjects, type TestedObjects } from '#authoring/lint/tested-objects.ts';
 import type { Io } from '#authoring/output';
+import { readTestFiles, type TestText } from '#authoring/simulate/samples';
 import { type ClusterClient, contextNames, kubectlClient, toolEnvironment } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { once } from '#engine/values';
@@ -68,7 +68,7 @@ export interface Fleet {
    */
   checkout(): Promise<Checkout | undefined>;
   /** Reads the objects in the project's tests, which a warning can name as examples. Absent if it has no tests. */
-  testedObjects?(): Promise<TestedObjects>;
+  testedObjects?(): Promise<readonly TestText[]>;
   /** Inside `withLease`, rejects once the lease is lost. Outside, it does nothing. */
   requireLease(): Promise<unknown>;
   /** Reads a file of an export. Returns `undefined` if it cannot be read. */
@@ -167,7 +167,7 @@ export async function openFleet(
     hasPresentSignature: (key) => hasPresentSignature(project, io, signer, key),
     origin: once(() => originOf(project, io)),
     checkout: () => checkoutOf(project, io),
-    testedObjects: once(() => readTestedObjects(project.policies, io)),
+    testedObjects: once(() => readTestFiles(project.policies, io)),
     requireLease: async () => undefined,
     ...DISK,
     now: io.now,

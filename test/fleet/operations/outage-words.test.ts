@@ -2,8 +2,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { readTestedObjects } from '#authoring/lint/tested-objects.ts';
 import { allNamesHint, warningText } from '#authoring/output';
+import { readTestFiles } from '#authoring/simulate/samples';
 import { diagnose, fleetStatus, readCluster, suspendPolicy, syncFleet } from '#fleet/operations';
 import { outageText, outageWarningLines } from '#fleet/report/status-words.ts';
 import { testIo } from '../../support/fake-io.ts';
@@ -84,7 +84,7 @@ describe('a denial that depends on a patch', () => {
     await writeFile(join(folder, 'tests.yaml'), JSON.stringify(tests));
 
     const world = await createWorld({ prod: { prefilter: true } });
-    const fleet = world.fleet({ testedObjects: () => readTestedObjects([folder], testIo()) });
+    const fleet = world.fleet({ testedObjects: () => readTestFiles([folder], testIo()) });
     const { clusters } = await syncFleet(fleet, await build([policy('teams', HAS_TEAM), RARE]));
     const [status] = (await fleetStatus(fleet, true)).clusters;
 

@@ -6,7 +6,14 @@ import { type ExitCode, type Io, plural, printDiagnostics } from '#authoring/out
 import { compilePolicies, upgradeLimits, upgradeWarnings } from '#compiler/compile';
 import { loadManifests } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { DEFAULT_VERSION, EXACT_VERSIONS, exactVersion, KNOWN_VERSIONS, minorOf } from '#engine/kubernetes';
+import {
+  DEFAULT_VERSION,
+  EXACT_VERSIONS,
+  exactVersion,
+  KNOWN_VERSIONS,
+  minorOf,
+  NEWEST_VERSION,
+} from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import type { Arguments } from '../arguments.ts';
 import { decidingLike, versionOfContext } from '../kubernetes-version.ts';
@@ -14,7 +21,6 @@ import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { TARGET_FLAGS, targetOptions } from './targets.ts';
 
-const NEWEST = EXACT_VERSIONS[EXACT_VERSIONS.length - 1] ?? DEFAULT_VERSION;
 /** Without `--to`, the upgrade ends at the first of these that is newer than `--from`. */
 const DEFAULT_TARGETS = EXACT_VERSIONS.filter((version) => minorOf(version) > minorOf(DEFAULT_VERSION));
 const WITH_DATA = `there is data for ${KNOWN_VERSIONS.join(', ')}`;
@@ -47,7 +53,7 @@ export const upgradeCheck: Verb = defineVerb({
   ],
   async run(args, io): Promise<ExitCode> {
     const from = args.text('from') ?? (await versionOfContext(args.text('context'), io)) ?? DEFAULT_VERSION;
-    const to = args.text('to') ?? DEFAULT_TARGETS.find((version) => minorOf(version) > minorOf(from)) ?? NEWEST;
+    const to = args.text('to') ?? DEFAULT_TARGETS.find((version) => minorOf(version) > minorOf(from)) ?? NEWEST_VERSION;
     const malformed = [from, to].find((version) => !/^1\.\d{1,3}$/.test(version));
     if (malformed !== undefined)
       throw new InputError(`\`${malformed}\` is not a minor version of Kubernetes: write it like 1.33`);

@@ -3,7 +3,7 @@
 import { readDocument, readManifests, readText } from '#authoring/files';
 import { type ExitCode, type Io, paint, printDiagnostics } from '#authoring/output';
 import { buildRequest, kindsOf } from '#authoring/simulate';
-import { getObjects, kubectlClient } from '#cluster-client';
+import { kubectlClient } from '#cluster-client';
 import { loadManifests } from '#compiler/manifest';
 import { type EntryExplanation, explainWebhooks, type WebhookConfiguration } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
@@ -81,7 +81,7 @@ async function namespaceOf(
   io: Io,
 ): Promise<JsonObject | undefined> {
   if (!name || context === undefined) return undefined;
-  const [found] = await getObjects(io, context, 'namespaces', `--field-selector=metadata.name=${name}`);
+  const [found] = await kubectlClient(io, context).list({ resource: 'namespaces', name });
   return found;
 }
 

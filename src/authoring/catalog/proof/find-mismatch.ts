@@ -2,15 +2,17 @@
  * Checks an edit of `add --workloads` with the engine. Afterwards a workload must be denied exactly where its Pods are,
  * check by check, and every other request must keep its verdict.
  */
+
 import { dependentsOf, type Submission, simulate, submit } from '#authoring/simulate';
+import { readTestObjects, SAMPLE_NAMESPACE, type TestObject, wrapTemplate } from '#authoring/simulate/samples';
 import type { Manifest } from '#compiler/manifest';
-import { type AdmissionRequest, NAMESPACE_NAME } from '#engine/kubernetes';
+import { type AdmissionRequest, NAMESPACE_NAME, WORKLOAD_KINDS } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
-import { editAt, goJson, type JsonObject, objectAt, stringAt } from '#engine/values';
-import { ANY_NAMESPACE, type Situation, situationsOf } from './situations.ts';
-import { judgedSamples, readTestObjects, type Sample, type TestObject, violatorsAmong } from './test-objects.ts';
+import { editAt, goJson, groupsOf, type JsonObject, objectAt, stringAt } from '#engine/values';
+import { type Situation, situationsOf } from './situations.ts';
+import { judgedSamples, type Sample, violatorsAmong } from './test-objects.ts';
 import { type Judgement, type TrialJudge, trialJudge } from './trial-judge.ts';
-import { EARLIER_TEMPLATE, templateOf, WORKLOAD_KINDS, withIdentity, workloadOf } from './trial-workloads.ts';
+import { EARLIER_TEMPLATE, templateOf, withIdentity } from './trial-workloads.ts';
 
 export interface Edit {
   /** Each has the edited policy as its only one, with all its bindings, params and exceptions. */
@@ -63,7 +65,8 @@ export async function findMismatch(edit: Edit): Promise<Proof> {
   const simulation = simulate(edit.after, []);
   const trials = trialsOf(edit, (test) => submit(test, simulation.kinds));
 
-  const tests = readTestObjects(edit.tests, simulation);
+  const written = [...new Set(edit.tests)].flatMap((text) => readTestObjects({ path: 'tests.yaml', text }, simulation));
+  const tests = groupsOf(written, ({ test }) => JSON.stringify(test)).map(([first]) => first);
   const anywhere = trialJudge(unrestricted(edit.before), edit.defaultParams, edit.now);
   const judged = (await judgedSamples(tests, anywhere, simulation)).filter(({ object }) => isUsable(object, trials));
   const samples = await judgedAlike(judged, { ...trials, before: anywhere, after: anywhere });
@@ -128,7 +131,7 @@ function isUsable(object: JsonObject, { reference }: Trials): boolean {
  * the Pod. No binding can change that. `trials` must have the policy without its selectors.
  */
 async function judgedAlike(samples: readonly Sample[], trials: Trials): Promise<readonly Sample[]> {
-  const situation = { cluster: {}, namespace: { [NAMESPACE_NAME]: ANY_NAMESPACE }, identity: {} };
+  const situation = { cluster: {}, namespace: { [NAMESPACE_NAME]: SAMPLE_NAMESPACE }, identity: {} };
   const alike: Sample[] = [];
 
   for (const sample of samples) {
@@ -147,8 +150,8 @@ function candidatesOf({ object, facts }: Sample, compliant: readonly Sample[], t
   }
 
   return WORKLOAD_KINDS.filter(({ resource }) => trials.matches('CREATE', resource)).map((kind) => ({
-    workload: workloadOf(kind, templateOf(object) ?? {}),
-    earlier: workloadOf(kind, EARLIER_TEMPLATE),
+    workload: wrapTemplate(kind, templateOf(object) ?? {}, {}),
+    earlier: wrapTemplate(kind, EARLIER_TEMPLATE, {}),
     facts,
   }));
 }

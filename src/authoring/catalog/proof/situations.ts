@@ -1,4 +1,6 @@
 /** The clusters, namespaces, labels and names under which a policy's bindings and exceptions can decide differently. */
+import { SAMPLE_NAMESPACE } from '#authoring/simulate/samples';
+import { type ExpressionQuery, queryExpressions, readPath } from '#compiler/compile';
 import type { Manifest } from '#compiler/manifest';
 import {
   type LabelSelector,
@@ -36,9 +38,6 @@ export interface Identity {
   readonly source?: string;
 }
 
-/** For a namespace whose name no selector mentions. */
-export const ANY_NAMESPACE = 'example';
-
 /** Nothing creates these, so an exception for one covers all that it leads to. */
 const TOP_KINDS: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob'];
 
@@ -69,7 +68,7 @@ export function situationsOf(
     const selectors = matches.flatMap(({ namespaceSelector }) => selectorIn(namespaceSelector));
     const named = names.map((name) => ({ requirements: [{ key: NAMESPACE_NAME, operator: 'In', values: [name] }] }));
     const samples = labelSamples([...selectors, ...(named as readonly Selector[])])
-      .map((labels) => ({ [NAMESPACE_NAME]: ANY_NAMESPACE, ...labels }))
+      .map((labels) => ({ [NAMESPACE_NAME]: SAMPLE_NAMESPACE, ...labels }))
       .filter((labels) => !exception?.namespaces || names.includes(labels[NAMESPACE_NAME]));
 
     const cluster = exception?.clusters?.[0];
@@ -163,30 +162,33 @@ function workloadNames(pattern: string): readonly string[] {
 }
 
 /** The strings of an expression that can be a name, or the key or value of a label. */
-function literalsIn(source: string): readonly string[] {
-  return [...new Set(Array.from(source.matchAll(/['"]([a-zA-Z0-9][\w./-]*)['"]/g), ([, text = '']) => text))];
+function literalsIn(query: ExpressionQuery): readonly string[] {
+  return query.listStrings().filter((text) => /^[a-zA-Z0-9][\w./-]*$/.test(text));
 }
 
 function namespacesIn(source: string): readonly string[] {
-  return /\bnamespace\b/.test(source) ? literalsIn(source) : [];
+  const query = queryExpressions([{ source }]);
+  return query.selects('namespace') ? literalsIn(query) : [];
 }
 
 /** For a condition that reads names, labels or annotations: identities that have its strings there. */
 function identitiesIn(source: string): readonly Identity[] {
-  const literals = literalsIn(source);
-  const fields = Array.from(source.matchAll(/\b(?:labels|annotations)\.\??(\w+)\b(?!\()/g), ([, key = '']) => key);
+  const query = queryExpressions([{ source }]);
+  const literals = literalsIn(query);
+  const paths = query.nodes.flatMap((node) => readPath(node) ?? []);
+  const fields = paths.flatMap((path) => /\.(?:labels|annotations)\.(.+)/.exec(path)?.[1] ?? []);
   const keys = [...literals, ...fields];
 
   const withMaps = ['labels', 'annotations']
-    .filter((field) => source.includes(field))
+    .filter((field) => query.selects(field))
     .flatMap((field) =>
       [...literals, 'true'].map((value) => ({ [field]: Object.fromEntries(keys.map((key) => [key, value])) })),
     );
-  const readsName = /(?:metadata|request)\.\??(?:name|generateName)\b/.test(source);
+  const readsName = paths.some((path) => /(?:metadata|request)\.(?:name|generateName)$/.test(path));
 
   return [
     ...withMaps.flatMap(withMetadataAnywhere),
     ...(readsName ? literals.flatMap(workloadNames).map((name) => ({ name })) : []),
-    ...(source.includes('serviceAccountName') ? literals.map((name) => ({ serviceAccountName: name })) : []),
+    ...(query.selects('serviceAccountName') ? literals.map((name) => ({ serviceAccountName: name })) : []),
   ];
 }

@@ -1,29 +1,15 @@
 /** Makes the workloads that `add --workloads` tries, from the objects of a policy's tests. */
+
 import { withMetadata } from '#authoring/simulate';
+import { guessTemplatePath } from '#engine/kubernetes';
 import { editAt, editItems, type JsonObject, listAt, objectAt, objectsAt, stringAt, stringsAt } from '#engine/values';
 import type { Identity } from './situations.ts';
-
-export interface WorkloadKind {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly resource: string;
-}
-
-export const WORKLOAD_KINDS: readonly WorkloadKind[] = [
-  { apiVersion: 'apps/v1', kind: 'Deployment', resource: 'deployments' },
-  { apiVersion: 'apps/v1', kind: 'DaemonSet', resource: 'daemonsets' },
-  { apiVersion: 'apps/v1', kind: 'StatefulSet', resource: 'statefulsets' },
-  { apiVersion: 'apps/v1', kind: 'ReplicaSet', resource: 'replicasets' },
-  { apiVersion: 'batch/v1', kind: 'Job', resource: 'jobs' },
-  { apiVersion: 'batch/v1', kind: 'CronJob', resource: 'cronjobs' },
-  { apiVersion: 'v1', kind: 'ReplicationController', resource: 'replicationcontrollers' },
-];
 
 /** What a workload ran before an update. No test has this container or image, so all of a new template is new. */
 export const EARLIER_TEMPLATE: JsonObject = { spec: { containers: [{ name: 'earlier', image: 'earlier:1' }] } };
 
 function templatePath(workload: JsonObject): readonly string[] {
-  return stringAt(workload, 'kind') === 'CronJob' ? ['spec', 'jobTemplate', 'spec', 'template'] : ['spec', 'template'];
+  return guessTemplatePath(stringAt(workload, 'kind'));
 }
 
 /** The template of a workload, or a Pod as a template. `undefined` for any other object. */
@@ -46,11 +32,6 @@ function withHostPorts(podSpec: JsonObject): JsonObject {
   const withPorts = (container: JsonObject): JsonObject =>
     editItems(container, 'ports', (port) => ({ hostPort: port['containerPort'] ?? 0, ...port }));
   return editItems(editItems(podSpec, 'containers', withPorts), 'initContainers', withPorts);
-}
-
-export function workloadOf({ apiVersion, kind }: WorkloadKind, template: JsonObject): JsonObject {
-  const spec = kind === 'CronJob' ? { schedule: '@daily', jobTemplate: { spec: { template } } } : { template };
-  return { apiVersion, kind, metadata: { name: 'web' }, spec };
 }
 
 /** The workload in a namespace, with the name, the labels and the values of an identity. */

@@ -5,7 +5,9 @@
  * A draft must admit its own object, so this file has to read the same fields as the code that enforces `allow`:
  * compiler/compile/exceptions/allowed-values.ts and engine/policy/validating/pod-values.ts.
  */
+
 import type { Allowed, AllowedHostPath } from '#compiler/compile/exceptions/allowed-values.ts';
+import { TEMPLATE_KINDS } from '#engine/kubernetes';
 import { CONTAINER_LISTS } from '#engine/policy';
 import { groupsOf, isList, type JsonObject, objectAt, objectsAt, order, stringAt, valueAt } from '#engine/values';
 
@@ -19,8 +21,8 @@ export interface Values {
 
 /** Finds the Pod spec of a Pod or a workload. It looks where the condition of `allow` looks. */
 export function podSpecOf(object: JsonObject | null): JsonObject | undefined {
-  const paths = [['template'], ['spec', 'template'], ['spec', 'jobTemplate', 'spec', 'template']];
-  const spec = objectAt(paths.map((path) => objectAt(object, ...path)).find(Boolean) ?? object, 'spec');
+  const template = TEMPLATE_KINDS.map(({ templatePath }) => objectAt(object, ...templatePath)).find(Boolean);
+  const spec = objectAt(template, 'spec');
   return isList(spec?.['containers']) ? spec : undefined;
 }
 

@@ -3,6 +3,7 @@
  * asks this for files with names like `patch.yaml`, and a patch's violations are not reported. So list only fields that
  * every valid object has.
  */
+import { findTemplateKind } from '#engine/kubernetes';
 import { isList, isObject, type Json, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 import { builtinResourceOf } from './builtin-kinds.ts';
 
@@ -26,19 +27,6 @@ const ALTERNATIVE_FIELDS: Readonly<Record<string, readonly string[]>> = {
   Service: ['spec.ports', 'spec.externalName', 'spec.clusterIP'],
 };
 
-const TEMPLATE = ['spec', 'template', 'spec'];
-
-/** By kind: the path of its Pod's spec. */
-const POD_SPECS: Readonly<Record<string, readonly string[]>> = {
-  CronJob: ['spec', 'jobTemplate', ...TEMPLATE],
-  DaemonSet: TEMPLATE,
-  Deployment: TEMPLATE,
-  Job: TEMPLATE,
-  Pod: ['spec'],
-  ReplicaSet: TEMPLATE,
-  StatefulSet: TEMPLATE,
-};
-
 /**
  * Whether an object has the fields that its kind requires, unlike a patch. In doubt the answer is yes, so that the
  * object is judged.
@@ -46,15 +34,15 @@ const POD_SPECS: Readonly<Record<string, readonly string[]>> = {
 export function isWholeObject(object: JsonObject): boolean {
   const kind = builtinResourceOf(object)?.kind ?? '';
   const has = (field: string): boolean => (valueAt(object, ...field.split('.')) ?? null) !== null;
-  const ofKind = (table: typeof POD_SPECS): readonly string[] | undefined =>
+  const ofKind = (table: typeof REQUIRED_FIELDS): readonly string[] | undefined =>
     Object.hasOwn(table, kind) ? table[kind] : undefined;
 
-  const podSpec = ofKind(POD_SPECS);
+  const template = findTemplateKind(kind)?.templatePath;
   return (
     ['metadata.name', 'metadata.generateName'].some(has) &&
     (ofKind(REQUIRED_FIELDS)?.every(has) ?? true) &&
     (ofKind(ALTERNATIVE_FIELDS)?.some(has) ?? true) &&
-    (!podSpec || hasImages(objectAt(object, ...podSpec))) &&
+    (!template || hasImages(objectAt(object, ...template, 'spec'))) &&
     !hasDirective(object)
   );
 }

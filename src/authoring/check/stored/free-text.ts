@@ -2,7 +2,7 @@
  * Tells free text from identifiers among the strings of an object. Users can write a password into any free text, so an
  * inventory leaves it out by default.
  */
-import { EXACT_VERSIONS, linkNative, type NativeType } from '#engine/kubernetes';
+import { linkNative, type NativeType, NEWEST_VERSION } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { matchesName } from '#engine/policy';
 import { isList, isObject, type Json, type JsonObject, once, own, stringAt } from '#engine/values';
@@ -43,7 +43,7 @@ const LABEL_HOLDERS: readonly string[] = [
 const KNOWN_ANNOTATION =
   /^(?:container\.apparmor\.security\.beta\.kubernetes\.io\/.*|[\w.]+\.kubernetes\.io\/is-default-class|deprecated\.daemonset\.template\.generation)$/;
 
-const builtin = once(() => linkNative(builtinNative(EXACT_VERSIONS.at(-1))).kinds);
+const builtin = once(() => linkNative(builtinNative(NEWEST_VERSION)).kinds);
 
 export interface Redaction {
   /** As kubectl names it: `pods`, `deployments.apps`. */

@@ -2,7 +2,7 @@
  * Finds typos in the setting `inventoryFields`. A custom resource can have any path, so a path counts as misspelt only
  * if it is close to one of a built-in kind.
  */
-import { EXACT_VERSIONS, linkNative, type NativeType, nearest } from '#engine/kubernetes';
+import { linkNative, type NativeType, NEWEST_VERSION, nearest } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { once } from '#engine/values';
 
@@ -31,7 +31,7 @@ export function meantPath(path: string): string | undefined {
 
 /** All struct types of the built-in kinds, at any depth, since a path can begin in any of them. */
 const builtinStructs = once((): readonly NativeType[] => {
-  const { kinds } = linkNative(builtinNative(EXACT_VERSIONS.at(-1)));
+  const { kinds } = linkNative(builtinNative(NEWEST_VERSION));
   const found = new Set<NativeType>([...kinds.values()].flatMap((byKind) => [...byKind.values()]));
   // The loop also visits what it adds.
   for (const struct of found) for (const [, type] of structFields(struct)) if (type.kind === 'struct') found.add(type);

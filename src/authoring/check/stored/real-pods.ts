@@ -5,7 +5,8 @@
  * add, such as the image for Istio's `image: auto`. So if the workload has real Pods of its present template, their
  * results take precedence.
  */
-import { type JsonObject, objectAt, stringAt, valueAt } from '#engine/values';
+import { guessTemplatePath } from '#engine/kubernetes';
+import { type JsonObject, stringAt, valueAt } from '#engine/values';
 import {
   isSkipped,
   type Judged,
@@ -80,11 +81,10 @@ const UPDATED_PODS: ReadonlyMap<string, string> = new Map([
  */
 function runsPresentTemplate(workload: JsonObject): boolean {
   // A real Pod is judged without its node, so it cannot stand for a template that names one.
-  const spec = objectAt(workload, 'spec', 'jobTemplate', 'spec') ?? objectAt(workload, 'spec');
-  if (stringAt(spec, 'template', 'spec', 'nodeName') !== '') return false;
+  const kind = stringAt(workload, 'kind');
+  if (stringAt(workload, ...guessTemplatePath(kind), 'spec', 'nodeName') !== '') return false;
 
   // The template of a Job, or of a ReplicaSet that has a controller, never changes.
-  const kind = stringAt(workload, 'kind');
   if (kind === 'Job' || (kind === 'ReplicaSet' && controllerOf(workload))) return true;
 
   const generation = Number(valueAt(workload, 'metadata', 'generation'));

@@ -1,5 +1,7 @@
 /** Where the expressions of a policy read lists of containers. An exception for some containers rests on these places. */
+
 import { check, type Expr, parse, partsOf, rangesIn, selectionOf, types } from '#engine/cel';
+import { NEWEST_VERSION } from '#engine/kubernetes';
 import { CONTAINER_LISTS, type CompiledValidatingPolicy } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { environment, type VariableDeclaration } from '../expressions/compile-expression.ts';
@@ -43,16 +45,13 @@ function readerOf(variables: CompiledValidatingPolicy['variables'], lists: reado
   };
 }
 
-/** The newest language, which has the functions of all older ones. */
-const KUBERNETES = '1.37';
-
 function analysed(
   source: string,
   variables: readonly VariableDeclaration[],
   dependent: ReadonlySet<string>,
   lists: readonly string[],
 ): { readonly reads: readonly ContainerRead[]; readonly type?: VariableDeclaration['type'] } {
-  const env = environment('validation', { params: true, variables, kubernetes: KUBERNETES });
+  const env = environment('validation', { params: true, variables, kubernetes: NEWEST_VERSION });
   const parsing = parse(source, env.dialect);
   if (!('parsed' in parsing)) return { reads: [] };
   const result = check(parsing.parsed, env);

@@ -1,8 +1,10 @@
 /** The fields of `object` on which some expressions of a policy depend. */
-import { children, type Expr, qualifiedName } from '#engine/cel';
+
+import { type Expr, qualifiedName } from '#engine/cel';
 import type { CompiledVariable } from '#engine/policy';
 import { type JsonObject, memoFor } from '#engine/values';
 import { syntaxOf } from '../expressions/parse-expression.ts';
+import { ANY_VARIABLE, listVariables } from '../expressions/queries.ts';
 import { FieldsRead } from '../lookups/fields-read.ts';
 import { PossibleKeys } from '../lookups/possible-keys.ts';
 import { deepestReads, type Path } from './paths.ts';
@@ -86,11 +88,8 @@ export function variableName(expr: Expr): string | undefined {
 }
 
 function usedVariables(trees: readonly Expr[], definitions: ReadonlyMap<string, Expr>): ReadonlySet<string> {
-  const namesIn = (expr: Expr): readonly string[] => {
-    if (qualifiedName(expr) === 'variables') return [...definitions.keys()];
-    const name = variableName(expr);
-    return name === undefined ? children(expr).flatMap(namesIn) : [name];
-  };
+  const namesIn = (expr: Expr): readonly string[] =>
+    listVariables(expr).flatMap((name) => (name === ANY_VARIABLE ? [...definitions.keys()] : name));
 
   // A loop over a Set also visits what it adds.
   const used = new Set(trees.flatMap(namesIn));

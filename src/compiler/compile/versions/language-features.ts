@@ -1,5 +1,7 @@
 /** The parts of CEL that an expression uses, by the names under which `recorded-versions.json` has their first versions. */
+
 import { type Expr, partsOf, qualifiedName } from '#engine/cel';
+import { NEWEST_VERSION } from '#engine/kubernetes';
 import { once } from '#engine/values';
 import { environment } from '../expressions/compile-expression.ts';
 import { parseExpression } from '../expressions/parse-expression.ts';
@@ -21,7 +23,7 @@ export const SYNTAX = {
 
 /** The functions and types of all versions. */
 export const wholeLanguage = once(() =>
-  environment('validation', { params: false, variables: [], kubernetes: '1.38' }),
+  environment('validation', { params: false, variables: [], kubernetes: NEWEST_VERSION }),
 );
 
 /** `arity` does not count the target of a method. */

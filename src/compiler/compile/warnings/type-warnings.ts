@@ -3,9 +3,17 @@
  * `status.typeChecking` (API server: pkg/admission/plugin/policy/validating/typechecking.go). Nothing is reported that
  * is correct when the policy runs, where objects are maps.
  */
+
 import { type CelType, check, displayIssues, type Env, type Issue, type ParsedExpr } from '#engine/cel';
 import { at, type Diagnostic } from '#engine/diagnostics';
-import { type ExactVersion, fieldText, nearest, type ObjectKind, objectKindText } from '#engine/kubernetes';
+import {
+  type ExactVersion,
+  fieldText,
+  nearest,
+  type ObjectKind,
+  objectKindText,
+  WORKLOAD_KINDS,
+} from '#engine/kubernetes';
 import { environment, type VariableDeclaration } from '../expressions/compile-expression.ts';
 import { variableType } from '../expressions/declared-types.ts';
 import { explain } from '../expressions/explain.ts';
@@ -219,8 +227,7 @@ const USUAL_PARENTS = [
   [],
   ['spec'],
   ['metadata'],
-  ['spec', 'template', 'spec'],
-  ['spec', 'jobTemplate', 'spec', 'template', 'spec'],
+  ...WORKLOAD_KINDS.map(({ templatePath }) => [...templatePath, 'spec']),
 ];
 
 /** Returns the path of a field that the struct `type` lacks, but its kind has: `spec.replicas` for `replicas`. */

@@ -5,7 +5,9 @@
  * marks.ts calls this for each case (one operation on one resource). Without an exact translation it takes the
  * conditions as true, and reports the exception as widened.
  */
+
 import { environment } from '#compiler/compile/expressions/compile-expression.ts';
+import { NEWEST_VERSION } from '#engine/kubernetes';
 import type { CompiledVariable } from '#engine/policy';
 import { memoFor, OutOfWork } from '#engine/values';
 import type { Case } from '../cases.ts';
@@ -44,7 +46,7 @@ const translations = memoFor<Node | undefined>(500);
  * "some condition is not true", and the result is negated again.
  */
 function translateConditions(sources: readonly string[], of: Case, root: Root, evaluator: Evaluator): Node | undefined {
-  const env = environment('validation', { params: false, variables: [], kubernetes: '1.37' });
+  const env = environment('validation', { params: false, variables: [], kubernetes: NEWEST_VERSION });
   const translate = translator(of.roots, new Map(), evaluator);
   try {
     const trees = sources.map((source) => readTree(source, env, [])?.tree ?? unknown('it does not compile'));

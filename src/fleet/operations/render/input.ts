@@ -1,6 +1,6 @@
 /** All that `render` needs, as plain values. `plan/` reads them from the project, the store and the cluster. */
 
-import type { TestedObjects } from '#authoring/lint';
+import type { TestText } from '#authoring/simulate/samples';
 import type { Labels } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import type { ClusterMode, DeclaredCluster, Project } from '#fleet/project';
@@ -29,7 +29,7 @@ export interface RenderInput {
   /** Milliseconds since the epoch. */
   readonly now: number;
   readonly makeRouting: MakeRouting;
-  readonly testedObjects?: TestedObjects | undefined;
+  readonly testedObjects?: readonly TestText[] | undefined;
   /** Leaves the prefilter uncompiled, for a pass that only asks which facts the routing needs (`withoutFilters`). */
   readonly skipsFilters?: true;
 }

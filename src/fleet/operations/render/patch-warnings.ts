@@ -2,7 +2,9 @@
  * Warns of denials that depend on a patch, which an outage skips. A pair of policies has one of three outcomes: an
  * object shows the dependency, the analysis of fields rules it out, or it is not known.
  */
-import { type RepairedObject, repairedObject, type TestedObjects } from '#authoring/lint';
+
+import { type RepairedObject, repairedObject } from '#authoring/lint';
+import type { TestText } from '#authoring/simulate/samples';
 import { type PatchDependency, patchDependencies, type Routing } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
@@ -30,7 +32,7 @@ export function patchWarnings(
   view: CompiledPolicies,
   native: readonly string[],
   { service }: Connection,
-  tested?: TestedObjects,
+  tested?: readonly TestText[],
 ): readonly Diagnostic[] {
   if (service === LOCAL_SERVICE) return [];
 

@@ -1,5 +1,5 @@
 /** What needs attention only because time passes: exceptions end, and clusters get newer than this release. */
-import { KNOWN_VERSIONS, minorOf } from '#engine/kubernetes';
+import { minorOf, NEWEST_VERSION } from '#engine/kubernetes';
 import type { Channel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
@@ -47,7 +47,7 @@ export function describeEnding({ name, channel, owner, expires }: EndingExceptio
 
 /** One warning if a version like `1.38` is newer than all whose rules postern has, or else none. */
 export function newerVersionWarnings(kubernetes: string | undefined): readonly string[] {
-  const newest = KNOWN_VERSIONS.at(-1) ?? '';
+  const newest = NEWEST_VERSION;
   if (kubernetes === undefined || !(minorOf(kubernetes) > minorOf(newest))) return [];
 
   return [`Kubernetes ${kubernetes} is newer than this release knows, so it decides as ${newest}: upgrade postern`];

@@ -7,7 +7,7 @@
  */
 
 import type { Context, Hono } from 'hono';
-import { EXACT_VERSIONS } from '#engine/kubernetes';
+import { NEWEST_VERSION } from '#engine/kubernetes';
 import { DOCUMENT_FORMAT } from '#runtime/bundle';
 import { jsonResponse, NOT_FOUND, rejectionResponse } from '#runtime/review';
 import { mainServing } from '../clusters/state.ts';
@@ -45,7 +45,7 @@ export function addOperatorRoutes(hono: Hono, instance: Instance): void {
   hono.get('/formats', (context) =>
     jsonResponse({
       documents: DOCUMENT_FORMAT,
-      kubernetes: EXACT_VERSIONS.at(-1),
+      kubernetes: NEWEST_VERSION,
       maxFactsBytes: platform.limits?.maxFactsBytes,
       ...(!platform.sourceAddress?.(context) && { sourceAddress: false }),
     }),

@@ -1,11 +1,12 @@
 /** Pods that each differ in one field from a Pod with nothing set. They come from the API's types, so no field is left out. */
+import type { ExpressionQuery } from '#compiler/compile';
 import { linkNative, type NativeType } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/builtin-types.ts';
 import type { StructType } from '#engine/kubernetes/types/go-types.ts';
 import type { CompiledPolicies } from '#engine/policy';
 import { isList, isObject, type Json, type JsonObject, objectAt } from '#engine/values';
 
-export interface TrialPod {
+export interface PodVariant {
   /** The path of the field from the Pod, without the indexes of lists: `spec.volumes.nfs`. */
   readonly field: string;
   /** Its `metadata` and `spec`. */
@@ -33,15 +34,15 @@ export function usualImages({ attestors = [], params }: CompiledPolicies): reado
 /** Bounds the work for a check with a long list of strings. */
 const MOST_LITERALS = 12;
 
-/** By the kind of a field: a low value, a high one, and those that the CEL in `source` names. */
-function samplesFor(source: string): Readonly<Record<string, readonly Json[]>> {
-  const literals = (pattern: RegExp): readonly string[] =>
-    [...new Set(Array.from(source.matchAll(pattern), ([, text = '']) => text))].slice(0, MOST_LITERALS);
-  const numbers = [0, 65_000, ...literals(/\b([1-9]\d{0,8})\b/g).map(Number)];
+/** By the kind of a field: a low value, a high one, and those that the expressions name. */
+function samplesFor(query: ExpressionQuery): Readonly<Record<string, readonly Json[]>> {
+  const strings = query.listStrings().filter((text) => /^\S+$/.test(text));
+  const positive = query.listNumbers().filter((number) => Number.isInteger(number) && number > 0 && number < 2 ** 31);
+  const numbers = [0, 65_000, ...positive.slice(0, MOST_LITERALS)];
 
   return {
     bool: [true, false],
-    string: ['other', ...literals(/['"]([^'"\s]+)['"]/g)],
+    string: ['other', ...strings.slice(0, MOST_LITERALS)],
     int32: numbers,
     int64: numbers,
     intorstring: numbers,
@@ -55,16 +56,15 @@ interface Variant {
 }
 
 /**
- * `source` is the CEL of a check. A struct or list is entered only if the source has its name. Each of its fields is then
+ * `query` has the CEL of a check. A struct or list is entered only if that selects it. Each of its fields is then
  * tried, named or not, because a check can list what it permits: `has(v.configMap) || has(v.secret)` denies `nfs`.
  */
-export function trialPods(source: string): readonly TrialPod[] {
-  const words = new Set(['metadata', 'spec', ...(source.match(/\w+/g) ?? [])]);
-  const samples = samplesFor(source);
+export function listPodVariants(query: ExpressionQuery): readonly PodVariant[] {
+  const samples = samplesFor(query);
   const keys = samples['string']?.map(String) ?? [];
 
   const variantsOf = (type: NativeType, path: readonly string[]): readonly Variant[] => {
-    const isNamed = path.length === 0 || words.has(path.at(-1) ?? '');
+    const isNamed = ['', 'metadata', 'spec'].includes(path.join('.')) || query.selects(path.at(-1) ?? '');
     const wrapped = (item: NativeType, wrap: (value: Json) => Json): readonly Variant[] =>
       variantsOf(item, path).map((variant) => ({ ...variant, value: wrap(variant.value) }));
 
