@@ -34,7 +34,7 @@ const native = local.map(({ name }) => name);
 const candidates = patchDependencies(routing, view, native);
 const keyOf = (mutation, validation) => `${mutation.name} ${validation.name}`;
 
-it('these pairs are shown, none is unknown, and all others are ruled out', () => {
+it('these pairs are shown or unknown, and all others are ruled out', () => {
   const outcomes = {};
   for (const pair of candidates)
     if (outcomes[keyOf(pair.mutation, pair.validation)] !== 'shown')
@@ -43,6 +43,10 @@ it('these pairs are shown, none is unknown, and all others are ruled out', () =>
   expect(outcomes).toEqual({
     'default-resource-requests resource-limits': 'shown',
     'image-mirror image-registries': 'shown',
+    // These use different parts of an image, which the analysis of fields cannot tell.
+    'image-mirror image-digests': 'unknown',
+    'image-mirror latest-tag': 'unknown',
+    'image-pinning image-registries': 'unknown',
     'image-pinning image-digests': 'shown',
     'image-pinning latest-tag': 'shown',
     // The sidecar's request for CPU becomes that of a Pod which has limits of its own.
@@ -64,32 +68,25 @@ it('the object that shows a pair has the labels that its bindings select', () =>
   expect(repairedObject(pair, own)).toBeDefined();
 });
 
-/** Whether a pair is ruled out after an edit of the manifests, which gets and returns JSON text. */
-function isRuledOut(mutation, validation, edit) {
-  const own = manifests.filter(({ metadata, spec }) =>
-    [mutation, validation].includes(spec?.policyName ?? metadata.name),
-  );
-  const edited = JSON.parse(edit(JSON.stringify(own)));
-  const pair = viewOf(compile([...edited, ATTESTOR], { checkTypes: false }), { now: 0 });
-  return patchDependencies(planRouting([pair], { prefilter: true }).routing, pair, [validation]).length === 0;
-}
+const findPair = (own) => candidates.find(({ mutation, validation }) => keyOf(mutation, validation) === own);
 
-it.each([
-  ['exempts a namespace', 'image-mirror', 'latest-tag', ["['kube-system']", "['kube-system', 'ci']"], true],
-  ['changes a check', 'image-mirror', 'latest-tag', ["endsWith(':latest')", "startsWith('docker.io/')"], false],
-  ['exempts images', 'image-mirror', 'latest-tag', ["['kube-system']", '[object.spec.containers[0].image]'], false],
-  ['has `@` in a mirror', 'image-mirror', 'image-digests', ['example.com/hub', 'example.com/@sha256:'], false],
-  ['has `@` in a prefix', 'image-pinning', 'image-registries', ['ghcr.io/example/', 'ghcr.io/shop/api@'], false],
-  [
-    'keeps a param in the cluster',
-    'image-mirror',
-    'latest-tag',
-    ['"name":"image-mirror","namespace":"kube-system"},"data"', '"name":"other","namespace":"kube-system"},"data"'],
-    false,
-  ],
-])('if a team %s, %s with %s', (_, mutation, validation, [before, after], expected) => {
-  expect(isRuledOut(mutation, validation, String)).toBe(true);
-  expect(isRuledOut(mutation, validation, (text) => text.replace(before, after))).toBe(expected);
+it('a sample has an image that the params mirror into an allowed project', () => {
+  const data = { registries: 'registry.example.com/quay/shop/' };
+  const params = view.params.map((param) => (param.metadata.name === 'image-registries' ? { ...param, data } : param));
+
+  const { manifest } = repairedObject(findPair('image-mirror image-registries'), { ...view, params });
+  expect(manifest.spec.containers[0].image).toBe('quay.io/shop/app:1');
+});
+
+it("the object of a test comes with that test's namespace", () => {
+  const needsOwner = policyOf('owned', 'object.metadata.?annotations.?owner.hasValue()');
+  const own = viewOf(compile([mutationOf('owner', 'namespaceObject.metadata.labels.team'), needsOwner]), { now: 0 });
+  const [pair] = patchDependencies(planRouting([own], { prefilter: true }).routing, own, ['owned']);
+  const tests = [{ object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace: 'blog' } } }];
+  const text = JSON.stringify({ namespaces: [namespace('blog', { team: 'content' })], tests });
+
+  expect(repairedObject(pair, own)).toBeUndefined();
+  expect(repairedObject(pair, own, [{ path: 'owner/tests.yaml', text }]).place).toBe('tests[0] of owner/tests.yaml');
 });
 
 /** Each combination of these parts, valid or not. */

@@ -24,6 +24,7 @@ const SHORT_RUN = [
 const OPTIONS: ReadonlyMap<string, readonly string[]> = new Map([
   ['facts', SMALL_HEAP],
   ['sync', SHORT_RUN],
+  ['status', SHORT_RUN],
   ['lint', SHORT_RUN],
   ['check', SHORT_RUN],
   ['test', SHORT_RUN],

@@ -1,7 +1,7 @@
 /** Small objects that a mutation and a validation both match, and that lack what the mutation may write. */
 
 import { withMetadata } from '#authoring/simulate';
-import { BARE_POD, listPodVariants, usualImages, wrapTemplate } from '#authoring/simulate/samples';
+import { BARE_POD, listMirroredImages, listPodVariants, usualImages, wrapTemplate } from '#authoring/simulate/samples';
 import { queryExpressions } from '#compiler/compile';
 import {
   apiVersionOf,
@@ -109,7 +109,7 @@ function* podsFor(
   fields: readonly Path[],
   special: () => readonly JsonObject[],
 ): Generator<JsonObject> {
-  const withImages = usualImages(pair).map((image) => ({
+  const withImages = [...usualImages(pair), ...listMirroredImages(pair)].map((image) => ({
     ...BARE_POD,
     spec: { containers: [{ name: 'app', image }] },
   }));

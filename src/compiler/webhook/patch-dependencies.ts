@@ -16,7 +16,6 @@ import { bundledParams } from '#engine/policy/matching/params.ts';
 import type { JsonObject } from '#engine/values';
 import type { BoundPolicy } from '#engine/webhook';
 import { type Bound, boundIn, type EntrySettings } from './entries.ts';
-import { useOtherImageParts } from './image-parts.ts';
 import { isSatisfiable } from './label-sets.ts';
 import { canMeet } from './order/dependencies.ts';
 import { outageInPhase } from './outage.ts';
@@ -32,8 +31,8 @@ export interface PatchDependency {
 
 /**
  * Lists the pairs of a validation that holds in an outage, and a mutation that is skipped then and may repair what the
- * validation checks. It leaves out a pair only if the fields, the keys in the policies' params, or the parts of an
- * image that they use rule that out. `native` names the policies that the API server runs too.
+ * validation checks. It leaves out a pair only if the fields, or the keys in the policies' params, rule that
+ * out. `native` names the policies that the API server runs too.
  */
 export function patchDependencies(
   routing: EntrySettings & { readonly entries: readonly RoutingEntry[] },
@@ -74,7 +73,7 @@ function dependencyOf(writer: Bound, denial: Bound, { params }: CompiledPolicies
 
   const known = { mutation: paramsOf(writer, params), validation: paramsOf(denial, params) };
   const fields = repairableFields(mutation, validation, undefined, known);
-  if (fields.length === 0 || useOtherImageParts(mutation, validation, known)) return undefined;
+  if (fields.length === 0) return undefined;
 
   const isBinding = (bound: Bound) => (binding: CompiledBinding) => binding.name === bound.binding.name;
   return {

@@ -90,6 +90,11 @@ const VALIDATIONS = {
   'has a team': "'team' in object.metadata.labels",
   'team is not test':
     "object.metadata.?labels.orValue({}).all(key, key != 'team' || object.metadata.labels[key] != 'test')",
+  'no value is test': "object.metadata.?labels.orValue({}).all(key, object.metadata.labels[key] != 'test')",
+  'no value is test, by two variables': "object.metadata.?labels.orValue({}).all(key, value, value != 'test')",
+  'debug is not yes': "object.metadata.?labels.orValue({}).all(key, value, !(key in ['debug']) || value != 'yes')",
+  'no legacy label, or an error': "!('legacy' in object.metadata.labels)",
+  'has an app': "'app' in object.metadata.labels && object.metadata.labels.app != ''",
   'no debug label': "object.metadata.?labels.orValue({}).all(key, !key.startsWith('deb'))",
 };
 
@@ -112,6 +117,8 @@ const IN_VAIN = [
   ['image of a named container', 'has a proxy, within all'],
   ['removed label', 'team is not test'],
   ['removed label', 'has labels'],
+  ['removed label', 'no value is test'],
+  ['removed label', 'no value is test, by two variables'],
 ];
 
 describe('a field is named if the mutation repairs some Pod', () => {
@@ -151,7 +158,7 @@ it('a write into a named container repairs only a Pod that has it', () => {
 it('what a check spares only in an update does not count for a creation', () => {
   const annotation = mutating("Object{metadata: Object.metadata{annotations: {'example.com/keep': 'true'}}}");
   const passes =
-    "object.metadata.annotations.all(key, !key.startsWith('container.') || object.metadata.annotations[key] == '')";
+    "object.metadata.?annotations.orValue({}).all(key, !key.startsWith('container.') || object.metadata.annotations[key] == '')";
   const sparing = (operation) => validating(`${passes} || (request.operation == '${operation}' && !${passes})`);
 
   expect([fieldsOf(annotation, sparing('UPDATE')).length, fieldsOf(annotation, sparing('CREATE')).length]).toEqual([
@@ -200,10 +207,18 @@ it('of the shipped policies, these depend on a mutation', () => {
     'image-mirror': ['image-digests', 'image-registries', 'latest-tag'],
     'image-pinning': ['image-digests', 'image-registries', 'latest-tag'],
     'inject-sidecar': ['resource-limits'],
-    'namespace-labels': ['bare-pods'],
+    // Without its params, it can write any annotation, also that for AppArmor.
+    'namespace-labels': ['bare-pods', 'pod-security-baseline', 'pod-security-restricted'],
     'namespace-scheduling': [],
     'pull-secrets': [],
     'secure-defaults': ['pod-security-restricted'],
     'security-context-defaults': ['pod-security-restricted'],
   });
+});
+
+it('a label whose key is computed can exempt an object', () => {
+  const computed = mutating("Object{metadata: Object.metadata{labels: {string(request.name): 'true'}}}");
+  const matchConditions = [{ name: 'not-exempt', expression: '!object.metadata.?labels.?exempt.hasValue()' }];
+
+  expect(fieldsOf(computed, validating(FROM_MIRROR, { ...PODS, matchConditions }))).not.toEqual([]);
 });

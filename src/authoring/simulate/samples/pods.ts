@@ -31,6 +31,26 @@ export function usualImages({ attestors = [], params }: CompiledPolicies): reado
   return ['nginx', ...mirrored.slice(0, MOST_REGISTRIES), ...attested].map((repository) => `${repository}:latest`);
 }
 
+/**
+ * Lists images that a mirror turns into one that a param allows. With the mirror `ghcr.io: mirror.example/ghcr` and the
+ * allowed `mirror.example/ghcr/shop/`, that is `ghcr.io/shop/app:1`.
+ */
+export function listMirroredImages({ params }: CompiledPolicies): readonly string[] {
+  const entries = params.flatMap((param) => Object.entries(objectAt(param, 'data') ?? {}));
+  const words = entries.flatMap(([, value]) => String(value).split(/[\s,]+/));
+
+  const originals = entries
+    .filter(([host]) => HOST_NAME.test(host))
+    .flatMap(([host, value]) => {
+      const mirror = String(value).trim().replace(/\/?$/, '/');
+      return words.filter((word) => word.startsWith(mirror)).map((word) => `${host}/${word.slice(mirror.length)}`);
+    });
+  return originals
+    .slice(0, MOST_REGISTRIES)
+    .flatMap((start) => [`${start.replace(/\/?$/, '/')}app:1`, start])
+    .filter((image) => !image.endsWith('/'));
+}
+
 /** Bounds the work for a check with a long list of strings. */
 const MOST_LITERALS = 12;
 

@@ -1,10 +1,10 @@
 /** Whether a mutation can make an object pass a validation that it would fail without it. */
 
-import { constantString, partsOf } from '#engine/cel';
 import type { NamedRule } from '#engine/kubernetes';
 import { type CompiledMutatingPolicy, type CompiledValidatingPolicy, checkOf, expressionsOf } from '#engine/policy';
-import { isList, isObject, type Json, type JsonObject, memoFor, own } from '#engine/values';
+import { isList, isObject, type Json, type JsonObject, memoFor, own, valueAt } from '#engine/values';
 import { commonRule, EVERYTHING } from '#engine/webhook';
+import { canPassWithParents } from './new-parents.ts';
 import { ANY_STEPS, isAlong, knownPart, overlap, type Path } from './paths.ts';
 import { type KnownParams, type Reads, readsOf } from './reads.ts';
 import { canPassAfter, type Edit } from './trends.ts';
@@ -44,7 +44,7 @@ const cachedChanges = memoFor<readonly Change[]>();
  * counts as a whole, so a field can be named in vain. The paths are those in the object that the mutation gets.
  *
  * The policies' resource rules must meet, if only in the Pods of a mutated workload. Their bindings' rules, namespace
- * selectors and actions are left to the caller. Without `denial`, the answer is for creations if the validation gets
+ * selectors and actions are left to the caller. Without `denial`, the answer is for creations if both policies get
  * any, and otherwise for updates. With `params`, the answer holds only for those.
  */
 export function repairableFields(
@@ -55,7 +55,9 @@ export function repairableFields(
 ): readonly Path[] {
   const validated = validation.matchConstraints?.resourceRules ?? [];
   const { check, isCreation, object } = denial ?? {
-    isCreation: meet(validated, [{ ...EVERYTHING, operations: ['CREATE'] }]),
+    isCreation: [validated, mutation.matchConstraints?.resourceRules ?? []].every((rules) =>
+      meet(rules, [{ ...EVERYTHING, operations: ['CREATE'] }]),
+    ),
   };
 
   // An update also has what the mutation did to the object when it was created.
@@ -73,18 +75,26 @@ export function repairableFields(
   const checkReads = checks.map(({ expression }) =>
     policyReads(validation, [expression.source], isCreation, params?.validation),
   );
-  const matchPaths = deepestPaths(matchReadsOf(validation, isCreation));
+  const matchReads = matchReadsOf(validation, isCreation);
+  const matchPaths = deepestPaths(matchReads);
 
-  // A check such as `false` leaves the decision to the match conditions. Otherwise a label exempts only if the
-  // mutation names it.
-  const isDecidedByMatch = checkReads.some(({ paths }) => paths.length === 0);
+  // A denial that was seen stands, unless the mutation names the label that exempts, or the check is one such as `false`,
+  // which leaves the decision to the match conditions. An answer for all objects must count any label.
+  const countsAnyLabel = !denial || checkReads.some(({ paths }) => paths.length === 0);
+  const canEndError = ({ path, makesParents, canRemove }: Change): boolean =>
+    makesParents &&
+    !canRemove &&
+    !(object && valueAt(object, ...path.slice(0, -1))) &&
+    [...checkReads, matchReads].some((reads) => canPassWithParents(reads, path, reads !== matchReads));
+  const canExempt = (change: Change): boolean =>
+    (countsAnyLabel || isNamedField(change)) &&
+    (change.effect === 'create'
+      ? matchReads.deepest.some((read) => isChanged(read, change))
+      : overlap([change.path], matchPaths));
   const repairs = (change: Change): boolean =>
-    checkReads.some((reads) => canSatisfy(change, reads, object)) ||
-    ((isDecidedByMatch || isNamedField(change)) && overlap([change.path], matchPaths));
+    checkReads.some((reads) => canSatisfy(change, reads, object)) || canExempt(change) || canEndError(change);
 
-  const paths = changes
-    .filter((change) => formsOf(change).some(repairs))
-    .map(({ path }) => path);
+  const paths = changes.filter((change) => formsOf(change).some(repairs)).map(({ path }) => path);
   return [...new Map(paths.map((path) => [String(path), path])).values()];
 }
 
@@ -114,22 +124,20 @@ function changesOf(mutation: CompiledMutatingPolicy, params?: KnownParams): read
 }
 
 function listChanges(writes: readonly FieldWrite[]): readonly Change[] {
-  return writes.flatMap(
-    ({ path, effect, leaves, namedItems, missing, patch }): readonly Change[] => {
-      const canRemove = ['remove', 'move', '*'].includes(patch?.op ?? '');
-      const change: Change = { path, effect, namedItems, missing, canRemove, makesParents: patch?.op !== 'replace' };
-      if (effect === 'read') return [];
-      if (effect === 'append') return [change, ...inPodResources(change, leaves)];
+  return writes.flatMap(({ path, effect, leaves, namedItems, missing, patch }): readonly Change[] => {
+    const canRemove = ['remove', 'move', '*'].includes(patch?.op ?? '');
+    const change: Change = { path, effect, namedItems, missing, canRemove, makesParents: patch?.op !== 'replace' };
+    if (effect === 'read') return [];
+    if (effect === 'append') return [change, ...inPodResources(change, leaves)];
 
-      const members = (effect === 'create' ? leaves.map(pathOfSteps) : [])
-        .filter((leaf) => leaf.length > path.length)
-        .map((leaf): Change => ({ ...change, path: leaf, effect: 'set', makesParents: true }));
-      const defaulted = [change, ...members]
-        .flatMap((written) => withDefaults(written.path).slice(1))
-        .map((field): Change => ({ ...change, path: field, effect: 'set', missing: undefined, makesParents: true }));
-      return [change, ...members, ...defaulted, ...inPodResources(change, leaves)];
-    },
-  );
+    const members = (effect === 'create' ? leaves.map(pathOfSteps) : [])
+      .filter((leaf) => leaf.length > path.length)
+      .map((leaf): Change => ({ ...change, path: leaf, effect: 'set', makesParents: true }));
+    const defaulted = [change, ...members]
+      .flatMap((written) => withDefaults(written.path).slice(1))
+      .map((field): Change => ({ ...change, path: field, effect: 'set', missing: undefined, makesParents: true }));
+    return [change, ...members, ...defaulted, ...inPodResources(change, leaves)];
+  });
 }
 
 /** k8s: a Pod that has limits of its own gets the sum of its containers' requests as its own, also after a mutation. */
@@ -166,14 +174,14 @@ function canSatisfy(change: Change, reads: Reads, object: KnownDenial['object'])
   // Then the item is new, and the `append` of the same mutation stands for it.
   if (object && !change.namedItems.every((item) => hasItem(object, item.path, item.names))) return false;
 
-  return change.canRemove || canPassAfter(reads, editOf(change, reads));
+  return change.canRemove || canPassAfter(reads, editOf(change));
 }
 
-function editOf(change: Change, reads: Reads): Edit {
+function editOf(change: Change): Edit {
   const { path, effect, missing, makesParents } = change;
   if (effect === 'append') return { kind: 'item', path: path.slice(0, path.lastIndexOf('*') + 1), makesParents };
   if (missing) return { kind: 'field', path: missing, makesParents };
-  return { kind: isUnmentionedKey(path, reads) ? 'field' : 'value', path, makesParents };
+  return { kind: 'value', path, makesParents };
 }
 
 /** A `read` that does not end with `**` only asks whether the field is there, or for a scalar. */
@@ -184,18 +192,6 @@ function isChanged(read: Path, { path, effect, makesParents }: Change): boolean 
   // An empty map has none of the fields below it.
   if (known.length > path.length) return effect !== 'create';
   return makesParents || read.at(-1) === ANY_STEPS || read.length === path.length;
-}
-
-/**
- * Whether a path is that of a label or an annotation that the check does not name. It then counts as a new one: a loop
- * over all annotations that forbids some of them is not about this one.
- */
-function isUnmentionedKey(path: Path, { trees, variables }: Reads): boolean {
-  if (!METADATA_MAPS.includes(path.at(-2) ?? '')) return false;
-
-  const [key = '*'] = path.slice(-1);
-  const strings = [...trees, ...variables.values()].flatMap(partsOf).flatMap((node) => constantString(node) || []);
-  return !strings.some((string) => key.startsWith(string));
 }
 
 function hasItem(value: Json | undefined, [step, ...rest]: Path, names: NamedItem['names']): boolean {

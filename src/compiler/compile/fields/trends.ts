@@ -4,7 +4,9 @@
  * A sidecar satisfies "some container is the proxy", but never "no container is privileged". Both read the same list,
  * so the fields do not tell them apart. This follows the direction in which each value moves through the edit.
  */
+
 import { children, constantString, type Expr, isSelecting } from '#engine/cel';
+import { ignoresValueAt } from './other-keys.ts';
 import { isAlong, isSameField, type Path } from './paths.ts';
 import { type Reads, variableName } from './reads.ts';
 
@@ -36,7 +38,7 @@ export function canPassAfter(reads: Reads, edit: Edit): boolean {
   return reads.trees.some((tree) => ['up', 'any'].includes(trends.of(tree, new Map())[0] ?? 'none'));
 }
 
-/** Stands for the variable of a loop over the keys of the map that gets the new field. */
+/** Stands for the variable of a loop over the keys of the edited map, if no turn that it had sees another value. */
 const LOOP_KEY: Trend = [];
 
 class Trends {
@@ -57,6 +59,7 @@ class Trends {
 
     const name = variableName(expr);
     if (name !== undefined) return this.#variables.get(name) ?? [];
+    if (expr.kind === 'ident' && locals.get(expr.name) === LOOP_KEY) return [];
     if (expr.kind === 'ident')
       return kind === 'value' && this.#is(expr, path) ? ['any'] : (locals.get(expr.name) ?? []);
     if (expr.kind === 'comprehension') return this.#ofLoop(expr, locals);
@@ -84,14 +87,14 @@ class Trends {
     if (expr.kind !== 'call') return this.#is(expr, path) ? ['any'] : undefined;
     if (expr.name === 'size' && children(expr).some((map) => this.#is(map, path.slice(0, -1)))) return ['up'];
 
-    if (kind === 'field') {
-      // `has(a.b) && …` was false, whatever the rest says.
-      if (expr.name === '_&&_' && expr.args.some((operand) => this.#tests(operand, path))) return ['up'];
+    // `has(a.b) && …` was false, whatever the rest says.
+    if (kind === 'field' && expr.name === '_&&_' && expr.args.some((operand) => this.#tests(operand, path)))
+      return ['up'];
 
-      // In `labels.all(key, labels[key] != '')`, the turns that were there keep their values.
-      const key = isSelecting(expr.name) ? expr.args[1] : undefined;
-      if (key?.kind === 'ident' && locals.get(key.name) === LOOP_KEY) return [];
-    }
+    // In `labels.all(key, labels[key] != '')`, the turns that were there keep their values.
+    const key = isSelecting(expr.name) ? expr.args[1] : undefined;
+    if (key?.kind === 'ident' && locals.get(key.name) === LOOP_KEY) return [];
+
     return isSelecting(expr.name) && this.#is(expr, path) ? ['any'] : undefined;
   }
 
@@ -105,6 +108,8 @@ class Trends {
       .set(expr.variable, [])
       .set(expr.variable2 ?? expr.variable, ofItems);
     if (isOverParent && this.#edit.kind === 'field') turn.set(expr.variable, LOOP_KEY);
+    else if (isOverParent && ignoresValueAt(expr, this.#edit.path.at(-1) ?? '*'))
+      turn.set(expr.variable, LOOP_KEY).set(expr.variable2 ?? expr.variable, LOOP_KEY);
 
     // A further turn can only make `all` false. It makes `exists` true, and the other macros give more.
     const isAll = expr.init.kind === 'const' && expr.init.value === true;
@@ -145,6 +150,8 @@ function trendOfCall({ name, args }: Call, operands: readonly Trend[]): Trend {
   const [first = [], second = [], third = []] = operands;
   const [left = 'none', right = 'none'] = [first[0], second[0]];
   const isFixed = (trend: Trend): boolean => trend.every((direction) => direction === 'none');
+  // A first item also takes away those of the default, as in `list.orValue(['none'])`.
+  if (name === 'orValue' && left !== 'none' && args[0]?.kind === 'list' && !isLeast(args[0])) return ['any'];
   if (FOLLOWING.has(name)) return joined(operands);
 
   switch (name) {
