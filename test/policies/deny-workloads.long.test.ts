@@ -105,8 +105,8 @@ it.each([
     writeFileSync(join(folder, 'attestor.yaml'), readFileSync('policies/image-pinning/test/attestor.yaml.off'));
     expect(await warns()).toBe(before);
 
-    await add(policy, '--enforce', '--workloads');
-    expect(await warns()).toBe(after);
+    const { text } = await add(policy, '--enforce', '--workloads');
+    expect([await warns(), text.includes(`\`${mutation}\` would repair`)]).toEqual([after, after]);
   },
 );
 

@@ -95,7 +95,7 @@ const PLAIN_EXCEPTIONS = [
 const HARD_EXCEPTIONS = [
   { objects: [{ kind: 'Pod', name: 'agent-*' }], namespaces: ['monitoring'] },
   { objects: [{ kind: 'Pod', name: 'agent-0' }], clusters: ['prod'] },
-  { objects: [{ kind: 'Job', name: 'agent-*' }], containers: ['main'] },
+  { objects: [{ kind: 'Pod', name: 'agent-*' }], containers: ['main'] },
   { objects: [{ kind: 'ReplicaSet', name: 'agent-*' }] },
   whenever("object.metadata.?labels.?legacy.orValue('') == 'true'"),
   whenever("object.kind == 'Pod' && request.namespace == 'shop'"),
@@ -196,6 +196,10 @@ it.each(['pod-security-baseline', 'image-registries'])('seeded edits of %s', { t
     const { code, text } = await copy.switchOn();
     const story = `${text}\n${texts.filter((file) => /policyName|Exception/.test(file)).join('---\n')}`;
     codes.add(code);
+    if (text.includes('denies already\nwarning: ')) {
+      expect([isPlain, copy.texts()], story).toEqual([false, texts]);
+      continue;
+    }
     if (code !== 0) {
       expect([code, isPlain, copy.texts()], story).toEqual([2, false, texts]);
       expect(text).toMatch(/nothing was written: .* would .*\n(.*\n)* {2}object: /);
@@ -395,4 +399,53 @@ it.each(['Warn', 'Deny'])('`lint` names two bindings that differ, if that for wo
       '`privileged-containers` and `privileged-containers-workloads` differ in `namespaceSelector`',
     ),
   ]);
+});
+
+const PRIVILEGED = 'privileged-containers';
+const IS_SANDBOXED = "object.spec.?runtimeClassName.orValue('') == 'kata'";
+
+it.each([
+  [whenever(IS_SANDBOXED), /not checked: .* the exception `ours`/],
+  [whenever(`!(${IS_SANDBOXED})`), /not checked: .* the exception `ours`/],
+  [whenever(`request.namespace == 'ci' || ${IS_SANDBOXED}`), /not checked: .* the exception `ours`/],
+  [{ objects: [{ kind: 'Job', name: 'migrate-*' }] }, /too\n {2}warning: .*`ours` .* CronJob `migrate`/],
+  [
+    { objects: [{ kind: 'Pod', name: 'runner-*' }], reason: 'These objects broke the policy on 2026-01-01.' },
+    /warning: .*`runner`/,
+  ],
+  [whenever("request.namespace == 'ci'"), /workloads too\n(?! )/],
+  [{ ...whenever(IS_SANDBOXED), expires: '2020-01-01' }, /workloads too\n(?! )/],
+])('with the exception %j it edits, and says what it does not know', async (spec, said) => {
+  const copy = await copyOf(PRIVILEGED);
+  copy.write(TEAMS, [forPolicy(PRIVILEGED, spec)]);
+
+  expect(await copy.switchOn()).toMatchObject({ code: 0, text: expect.stringMatching(said) });
+});
+
+it("names a team's match condition that no sample has met", async () => {
+  const copy = await copyOf(PRIVILEGED);
+  const [policy] = documentsOf(readFileSync(copy.pathOf('policy.yaml'), 'utf8'));
+  policy.spec.matchConditions.push({ name: 'unsandboxed', expression: `!(${IS_SANDBOXED})` });
+  copy.write('policy.yaml', [policy]);
+
+  expect((await copy.switchOn()).text.match(/not checked.*/g)).toEqual([expect.stringContaining('`unsandboxed`')]);
+});
+
+it('a second run only warns of an exception that would have stopped the first', async () => {
+  const copy = await copyOf(PRIVILEGED);
+  await copy.switchOn();
+  copy.write(TEAMS, [forPolicy(PRIVILEGED, HARD_EXCEPTIONS[0])]);
+
+  expect(await copy.switchOn()).toMatchObject({
+    code: 0,
+    text: expect.stringMatching(/already\nwarning: .*covers only the Pods/s),
+  });
+});
+
+it('a mutation has nothing to enforce', async () => {
+  const copy = await copyOf('image-mirror');
+  expect(await copy.run('add', 'image-mirror', '--enforce')).toMatchObject({
+    code: 0,
+    text: expect.stringContaining('has nothing to deny'),
+  });
 });

@@ -3,8 +3,8 @@ import { join, resolve } from 'node:path';
 import { type Io, placeOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { BINDING, DENY_OFF, type Files, manifestsOf, POLICY } from './copy-files.ts';
+import { checkWorkloadEdit, requireNoNewError } from './edit-check/check-edit.ts';
 import { isBinding, loadFiles, type ProjectFiles, readProject, withEdits } from './project-files.ts';
-import { proveWorkloads, requireNoNewError } from './proof/prove-edit.ts';
 import { allowingScaling, denyingWorkloads } from './workload-bindings.ts';
 
 export interface PlannedCopy {
@@ -14,6 +14,8 @@ export interface PlannedCopy {
   readonly shipped: Files;
   /** What the folder will have. */
   readonly files: Files;
+  /** What it has now, if it exists. */
+  readonly present?: Files;
 }
 
 interface Checked {
@@ -46,8 +48,15 @@ export async function checkedCopies<Copy extends PlannedCopy>(
   const checked: (Copy & Checked)[] = [];
   for (const copy of extended) {
     const { name: policy, shipped, files } = copy;
-    const edit = { policy, before: denyingPods, after: edited, shipped, copy: files };
-    const caveat = workloads && sparesWorkloads(shipped) ? await proveWorkloads(edit, io) : '';
+    const edit = {
+      policy,
+      before: denyingPods,
+      after: edited,
+      shipped,
+      copy: files,
+      isUnchanged: files === copy.present,
+    };
+    const caveat = workloads && sparesWorkloads(shipped) ? await checkWorkloadEdit(edit, io) : '';
     checked.push({ ...copy, isExtended: !copies.includes(copy), caveat });
   }
   return checked;

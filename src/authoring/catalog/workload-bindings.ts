@@ -1,7 +1,7 @@
 /**
  * Most shipped policies deny a Pod, and only warn about its workload, in a second binding. A Deployment with the strategy
  * `Recreate` then loses its old Pods and gets no new ones. `--workloads` makes that binding deny too, or adds one.
- * It never changes a binding for Pods. Whether the result is right is decided in `proof/`.
+ * It never changes a binding for Pods. Whether the result is right is decided in `edit-check/`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { Document, isSeq, parseAllDocuments } from 'yaml';

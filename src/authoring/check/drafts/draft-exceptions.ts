@@ -30,7 +30,7 @@ import type { Targets } from '../targets.ts';
 import { type Draft, exceptionsOf } from './documents.ts';
 import { whyNotWritable } from './faults.ts';
 import { forNextRuns } from './generated-violators.ts';
-import { canExist, exactName } from './names.ts';
+import { canExist, DRAFT_REASON, exactName } from './names.ts';
 import { type DraftFiles, writeDrafts } from './output.ts';
 import { goneViolators, type ObjectsByNamespace } from './recorded-violators.ts';
 import { ofAdmittedObjects, withoutRefused } from './refused-violators.ts';
@@ -116,10 +116,10 @@ export async function draftsFor(
 
   const today = todayOf(options);
   const drafts = [
-    ...draftsWithReason(violators, `These objects broke the policy on ${today}.`),
+    ...draftsWithReason(violators, `${DRAFT_REASON} on ${today}.`),
     ...draftsWithReason(
       gone,
-      `These objects broke the policy before ${today}, and were gone on that day. Keep those that come back, such as Helm hooks.`,
+      `${DRAFT_REASON} before ${today}, and were gone on that day. Keep those that come back, such as Helm hooks.`,
     ),
   ];
 
@@ -156,7 +156,7 @@ async function ownersIn(
 /** Builds the exceptions for violators that are already known. Leaves out those that no exception could name. */
 export function draftsOfViolators(violators: readonly Violator[], options: DraftOptions): readonly object[] {
   const { view, owner } = options;
-  const reason = `These objects broke the policy on ${todayOf(options)}.`;
+  const reason = `${DRAFT_REASON} on ${todayOf(options)}.`;
   const possible = violators.filter((violator) => canExist(violator) && whyNotWritable(violator) === undefined);
 
   const scopes = draftScopes(possible.map((violator) => ({ ...violator, ...exactName(violator) })));

@@ -42,3 +42,6 @@ export function canExist({ kind, name }: NamedObject): boolean {
 export function impossibleName(what: 'namespace' | 'container', names: readonly string[]): string | undefined {
   return names.find((name) => nameFaults(what, name, []).length > 0);
 }
+
+/** How the `reason` of a draft begins. `add` knows a draft by it. */
+export const DRAFT_REASON = 'These objects broke the policy';

@@ -61,7 +61,7 @@ export function readPath(node: Expr | undefined): string | undefined {
   if (node?.kind === 'ident') return node.name.startsWith('.') ? node.name.slice(1) : node.name;
 
   const selection = node && selectionOf(node);
-  const parent = readPath(selection?.operand);
+  const parent = selection && readPath(selection.operand);
   return parent && `${parent}.${selection?.field}`;
 }
 

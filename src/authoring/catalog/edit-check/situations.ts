@@ -1,4 +1,5 @@
 /** The clusters, namespaces, labels and names under which a policy's bindings and exceptions can decide differently. */
+import { DRAFT_REASON } from '#authoring/check/drafts/names.ts';
 import { SAMPLE_NAMESPACE } from '#authoring/simulate/samples';
 import { type ExpressionQuery, queryExpressions, readPath } from '#compiler/compile';
 import type { Manifest } from '#compiler/manifest';
@@ -36,6 +37,8 @@ export interface Identity {
   readonly excepted?: JsonObject;
   /** What mentions this identity, for messages: "the objectSelector of the binding `prod`". */
   readonly source?: string;
+  /** The exception names objects that probably have no owner, so a workload above them is only a guess. */
+  readonly isGuess?: boolean;
 }
 
 /** Nothing creates these, so an exception for one covers all that it leads to. */
@@ -133,11 +136,15 @@ function withMetadataAnywhere(metadata: JsonObject): readonly Identity[] {
 }
 
 function exceptedIdentities({ name, objects }: CompiledException, spec: JsonObject): readonly Identity[] {
-  const named = objects?.flatMap((object): readonly Identity[] =>
-    TOP_KINDS.includes(object.kind)
-      ? [{ kind: object.kind, name: sampleName(object.name) }]
-      : workloadNames(object.name).map((workload) => ({ name: workload })),
-  );
+  // A draft names the workload of each object that has one. And a Job, unlike a Pod, is mostly made by people or by Helm.
+  const isDraft = stringAt(spec, 'reason').startsWith(DRAFT_REASON);
+  const named = objects?.flatMap(({ kind, name: pattern }): readonly Identity[] => {
+    const itself = { kind, name: sampleName(pattern) };
+    if (TOP_KINDS.includes(kind)) return [itself];
+
+    const isGuess = isDraft || kind === 'Job';
+    return [...(isGuess ? [itself] : []), ...workloadNames(pattern).map((workload) => ({ name: workload, isGuess }))];
+  });
   const mentioned = [{}, ...conditionsOf(spec).flatMap(identitiesIn)];
 
   return (named ?? [{}]).flatMap((object) =>

@@ -1,10 +1,13 @@
 /** Lets the engine judge a request in a made-up cluster and namespace. Mutations do not run. */
+
 import { type AssumedCluster, admission, assumedCluster, type Submission } from '#authoring/simulate';
 import { type Labels, NAMESPACE_NAME } from '#engine/kubernetes';
+import type { EvaluatedCode } from '#engine/policy';
 import { type CompiledPolicies, type Decision, notedExceptions, viewOf } from '#engine/policy';
 import { groupBy, type JsonObject, memoFor, stringAt } from '#engine/values';
 import { type Engine, loadEngine } from '#runtime/review';
 import type { Situation } from './situations.ts';
+import type { Met } from './unmet.ts';
 
 export interface Judgement {
   /** The checks that deny the request. An error, and a request that cannot be decided, count as one check each. */
@@ -19,12 +22,24 @@ export interface Judgement {
 export type TrialJudge = (submission: Submission, situation: Situation, facts: AssumedCluster) => Promise<Judgement>;
 
 /** `defaultParams` stand in for each param that a binding names and the project lacks: a cluster can have it. */
-export function trialJudge(compiled: CompiledPolicies, defaultParams: readonly JsonObject[], now: number): TrialJudge {
+export function trialJudge(
+  compiled: CompiledPolicies,
+  defaultParams: readonly JsonObject[],
+  now: number,
+  met?: Met,
+): TrialJudge {
+  const options = {
+    lazy: false,
+    observe({ code, evaluation: { value } }: EvaluatedCode): void {
+      if (value === true) met?.wereTrue.add(code);
+      if (value === false) met?.wereFalse.add(code);
+    },
+  };
   const engines = memoFor<Engine>();
 
   return async (submission, { cluster, namespace }, facts) => {
     const view = viewOf(compiled, { ...cluster, now });
-    const engine = engines(view, '', () => loadEngine(view));
+    const engine = engines(view, '', () => loadEngine(view, met && options));
     const standIns = standInParams(view, defaultParams, namespace[NAMESPACE_NAME] ?? '');
     const source = assumedCluster({
       ...facts,
@@ -34,7 +49,10 @@ export function trialJudge(compiled: CompiledPolicies, defaultParams: readonly J
 
     const result = await admission(engine, submission.request, source, { ...submission, phases: ['validate'] });
     if (result.kind === 'undecided') return { ...judgementOf([]), denied: new Set(['undecided']) };
-    return judgementOf(result.outcome.decisions.filter(({ ignored }) => !ignored));
+
+    const judgement = judgementOf(result.outcome.decisions.filter(({ ignored }) => !ignored));
+    for (const name of judgement.exceptions) met?.exceptions.add(name);
+    return judgement;
   };
 }
 

@@ -1,5 +1,5 @@
 /**
- * Checks an edit of `add --workloads` with the engine. Afterwards a workload must be denied exactly where its Pods are,
+ * Checks an edit of `add --workloads` on samples. Afterwards a workload must be denied exactly where its Pods are,
  * check by check, and every other request must keep its verdict.
  */
 
@@ -13,6 +13,7 @@ import { type Situation, situationsOf } from './situations.ts';
 import { judgedSamples, type Sample, violatorsAmong } from './test-objects.ts';
 import { type Judgement, type TrialJudge, trialJudge } from './trial-judge.ts';
 import { EARLIER_TEMPLATE, templateOf, withIdentity } from './trial-workloads.ts';
+import type { Met } from './unmet.ts';
 
 export interface Edit {
   /** Each has the edited policy as its only one, with all its bindings, params and exceptions. */
@@ -40,8 +41,12 @@ export interface Mismatch {
   readonly expected: Judgement;
 }
 
-export interface Proof {
+export interface SearchResult {
   readonly mismatch?: Mismatch;
+  /** The mismatches of workloads that are only a guess. They do not end the search. */
+  readonly guessed: readonly Mismatch[];
+  /** What the samples have met in the project before the edit. */
+  readonly met: Met;
   /** Without a test object that violates the policy, the check says little. */
   readonly hasViolator: boolean;
 }
@@ -61,9 +66,10 @@ interface Candidate extends Pick<Sample, 'facts'> {
   readonly earlier: JsonObject | undefined;
 }
 
-export async function findMismatch(edit: Edit): Promise<Proof> {
+export async function findMismatch(edit: Edit): Promise<SearchResult> {
   const simulation = simulate(edit.after, []);
-  const trials = trialsOf(edit, (test) => submit(test, simulation.kinds));
+  const met: Met = { exceptions: new Set(), wereTrue: new Set(), wereFalse: new Set() };
+  const trials = trialsOf(edit, met, (test) => submit(test, simulation.kinds));
 
   const written = [...new Set(edit.tests)].flatMap((text) => readTestObjects({ path: 'tests.yaml', text }, simulation));
   const tests = groupsOf(written, ({ test }) => JSON.stringify(test)).map(([first]) => first);
@@ -78,24 +84,26 @@ export async function findMismatch(edit: Edit): Promise<Proof> {
   const candidates = candidatesFrom([...violators, ...compliant.slice(0, 1)]);
 
   const namespaces = violators.map(({ namespace }) => namespace);
-  const hasViolator = violators.length > 0;
+  const guessed: Mismatch[] = [];
+  const result = { hasViolator: violators.length > 0, guessed, met };
   for (const situation of situationsOf(edit.after, edit.documents, namespaces)) {
     const mismatch = await tryWorkloads(candidates, situation, trials);
-    if (mismatch) {
+    if (mismatch && situation.identity.isGuess) guessed.push(mismatch);
+    else if (mismatch) {
       // The candidates fail many checks at once. A smaller object is easier to read.
       const bySize = samples.toSorted((a, b) => goJson(a.object).length - goJson(b.object).length);
-      return { mismatch: (await tryWorkloads(candidatesFrom(bySize), situation, trials)) ?? mismatch, hasViolator };
+      return { mismatch: (await tryWorkloads(candidatesFrom(bySize), situation, trials)) ?? mismatch, ...result };
     }
 
     for (const test of situation.identity.source === undefined ? tests : []) {
       const changed = await tryTest(test, situation, trials);
-      if (changed) return { mismatch: changed, hasViolator };
+      if (changed) return { mismatch: changed, ...result };
     }
   }
-  return { hasViolator };
+  return result;
 }
 
-function trialsOf({ before, after, defaultParams, now }: Edit, submitTest: Trials['submit']): Trials {
+function trialsOf({ before, after, defaultParams, now }: Edit, met: Met, submitTest: Trials['submit']): Trials {
   const rules = after.validating.flatMap(({ matchConstraints }) => matchConstraints?.resourceRules ?? []);
   const has = (list: readonly string[] = [], wanted = ''): boolean => list.includes(wanted) || list.includes('*');
   const matches: Trials['matches'] = (operation, resource) =>
@@ -103,7 +111,7 @@ function trialsOf({ before, after, defaultParams, now }: Edit, submitTest: Trial
 
   const forWorkloadsAlone = matches('CREATE', 'persistentvolumeclaims') ? 'claims' : 'creation';
   return {
-    before: trialJudge(before, defaultParams, now),
+    before: trialJudge(before, defaultParams, now, met),
     after: trialJudge(after, defaultParams, now),
     submit: submitTest,
     matches,

@@ -1,9 +1,11 @@
 /** `add` checks an edit in memory before it writes any file. */
+import { deniedBeforeRepair } from '#authoring/lint/repaired-later.ts';
 import { type Io, oneLine } from '#authoring/output';
 import type { Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
-import { type Files, PARAMS, TEST_ATTESTOR, TESTS } from '../copy-files.ts';
+import { groupsOf, objectsAt, stringAt } from '#engine/values';
+import { type Files, PARAMS, POLICY, TEST_ATTESTOR, TESTS } from '../copy-files.ts';
 import {
   compileDocuments,
   documentsFor,
@@ -13,8 +15,10 @@ import {
   newError,
   type ProjectFiles,
 } from '../project-files.ts';
+import { allowingScaling } from '../workload-bindings.ts';
 import { findMismatch } from './find-mismatch.ts';
 import { explainMismatch } from './mismatch-text.ts';
+import { listUnmet } from './unmet.ts';
 
 /** Throws `InputError` if the edited project has an error that the present one lacks. */
 export function requireNoNewError(before: ProjectFiles, after: ProjectFiles): void {
@@ -30,13 +34,18 @@ export interface WorkloadEdit {
   /** The files of the shipped policy, and those of the team's copy. */
   readonly shipped: Files;
   readonly copy: Files;
+  /** The copy is switched already, so there is no edit to refuse. */
+  readonly isUnchanged: boolean;
 }
 
 /**
- * Rejects with `InputError` unless the edit denies workloads exactly where their Pods are denied, and changes no other
- * verdict. Gives a caveat to add to the outcome, which is usually empty.
+ * Rejects with `InputError` if a sample shows that the edit denies workloads elsewhere than their Pods, or changes another
+ * verdict. Otherwise it gives what to add to the outcome: warnings, and what was not checked. That is usually empty.
  */
-export async function proveWorkloads({ policy, before, after, shipped, copy }: WorkloadEdit, io: Io): Promise<string> {
+export async function checkWorkloadEdit(
+  { policy, before, after, shipped, copy, isUnchanged }: WorkloadEdit,
+  io: Io,
+): Promise<string> {
   io.progress(`checking ${policy}`);
   // A file with a syntax error has no documents, so its bindings and exceptions would be missed.
   const unreadable = loadFiles(after.filter(({ text }) => text.includes(policy))).diagnostics.find(isError);
@@ -54,17 +63,54 @@ export async function proveWorkloads({ policy, before, after, shipped, copy }: W
   ];
 
   const documents = documentsIn(after);
-  const { mismatch, hasViolator } = await findMismatch({
-    before: compileAlone(policy, documentsIn(before)),
+  const present = compileAlone(policy, documentsIn(before));
+  const { mismatch, guessed, met, hasViolator } = await findMismatch({
+    before: present,
     after: compileAlone(policy, documents),
     documents,
     tests: [shipped, copy].flatMap((files) => files.get(TESTS) ?? []),
     defaultParams: shippedDocuments(PARAMS).map(({ object }) => object),
     now: io.now(),
   });
+  if (mismatch && isUnchanged) return `\nwarning: ${policy} ${explainMismatch(mismatch, documents)}`;
   if (mismatch) throw new InputError(`nothing was written: ${policy} ${explainMismatch(mismatch, documents)}`);
 
-  return hasViolator ? '' : '; that is not checked, because no object of its tests violates it with your params';
+  if (!hasViolator) return '; that is not checked, because no object of its tests violates it with your params';
+
+  const unmet = listUnmet(present, met, listShippedConditions(policy, shipped), io.now());
+  const notes = [
+    ...unmet.map(
+      (what) =>
+        `not checked: no sample has met all of ${what}. See with \`postern check\` whether it treats workloads like their Pods`,
+    ),
+    ...groupsOf(guessed, ({ situation }) => situation.identity.source ?? '').map(
+      ([{ situation, request }]) =>
+        `warning: if the objects of ${situation.identity.source} come from a workload, such as a ${request.kind.kind} \`${request.name}\`, name that too`,
+    ),
+    ...warnOfPatches(policy, after),
+  ];
+  return notes.map((note) => `\n  ${oneLine(note)}`).join('');
+}
+
+/** Lists the match conditions of the shipped policy, with the one that `--workloads` adds. */
+function listShippedConditions(policy: string, shipped: Files): readonly string[] {
+  const { documents } = loadFiles([{ name: POLICY, text: allowingScaling(policy, shipped.get(POLICY) ?? '') }]);
+  return documents
+    .flatMap(({ object }) => objectsAt(object, 'spec', 'matchConditions'))
+    .map((condition) => stringAt(condition, 'expression'));
+}
+
+/** Warns if Pods comply only through a patch, which comes too late for their workload. */
+function warnOfPatches(policy: string, project: ProjectFiles): readonly string[] {
+  const all = loadFiles(project).documents;
+  const mutations = all.filter(({ kind }) => kind === 'MutatingAdmissionPolicy').map(({ name }) => name);
+  if (mutations.length === 0) return [];
+
+  const documents = documentsFor([policy, ...mutations], all);
+  const { compiled } = compileDocuments(documents);
+  if (!compiled)
+    return ['not checked: whether Pods comply only through a patch, because your mutations do not compile'];
+  return deniedBeforeRepair(documents, compiled).map(({ message, help }) => `warning: ${message}: ${help}`);
 }
 
 /** Validating policies do not affect each other, so one can be judged without the rest. Throws `InputError`. */
