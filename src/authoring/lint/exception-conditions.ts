@@ -1,7 +1,7 @@
 /** A condition of an exception that limits the values of `containers`, and so leaves those of init and ephemeral containers open. */
+
 import type { PolicyDocument } from '#compiler/compile';
-import { syntaxOf } from '#compiler/compile/expressions/parse-expression.ts';
-import { constantString, partsOf } from '#engine/cel';
+import { queryExpressions } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
 import { CONTAINER_LISTS } from '#engine/policy';
 import { objectsAt, stringAt } from '#engine/values';
@@ -9,9 +9,9 @@ import { objectsAt, stringAt } from '#engine/values';
 export function forgottenContainers(document: PolicyDocument): readonly Diagnostic[] {
   if (document.apiVersion !== 'postern.dev/v1' || document.kind !== 'Exception') return [];
   const conditions = objectsAt(document.object, 'spec', 'matchConditions');
-  const read = conditions.map((one) => fieldsIn(stringAt(one, 'expression')));
-  const index = read.findIndex((fields) => fields.includes('containers'));
-  const missing = CONTAINER_LISTS.filter((list) => !read.flat().includes(list));
+  const queries = conditions.map((condition) => queryExpressions([{ source: stringAt(condition, 'expression') }]));
+  const index = queries.findIndex((query) => query.selects('containers'));
+  const missing = CONTAINER_LISTS.filter((list) => !queries.some((query) => query.selects(list)));
   if (index < 0 || missing.length === 0) return [];
   return [
     {
@@ -22,10 +22,4 @@ export function forgottenContainers(document: PolicyDocument): readonly Diagnost
       help: 'list the capabilities, host paths, host ports or sysctls under `allow`, or read all three lists of containers',
     },
   ];
-}
-
-/** String literals count too, because the parser makes one of the field in `a.?b`, as in `a['b']`. */
-function fieldsIn(source: string): readonly string[] {
-  const parts = syntaxOf(source).flatMap(partsOf);
-  return parts.flatMap((part) => (part.kind === 'select' ? part.field : (constantString(part) ?? [])));
 }

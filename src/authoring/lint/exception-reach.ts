@@ -3,8 +3,8 @@
 import { someOf } from '#authoring/output';
 import { couldMatch } from '#authoring/simulate';
 import type { PolicyDocument } from '#compiler/compile';
+import { queryExpressions } from '#compiler/compile';
 import { listsReadBy } from '#compiler/compile/exceptions/allowed-values.ts';
-import { withVariables } from '#compiler/compile/expressions/with-variables.ts';
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CompiledPolicies, type CompiledValidatingPolicy, checkOf, exceptsCheck } from '#engine/policy';
 import { groupBy, isList, type JsonObject, objectAt, valueAt } from '#engine/values';
@@ -53,8 +53,8 @@ function allowFindings(
   return [...checks]
     .filter(([check]) => isExcepted(check))
     .flatMap(([check, validations]) => {
-      const text = validations.map(({ expression }) => withVariables(expression.source, policy)).join('\n');
-      const lists = listsReadBy(text);
+      const expressions = validations.map(({ expression }) => expression);
+      const lists = listsReadBy(queryExpressions(expressions, policy.variables));
       const subject = checks.size > 1 ? `the check \`${check}\` of \`${policy.name}\`` : `\`${policy.name}\``;
 
       if (!lists.some(hasValues))

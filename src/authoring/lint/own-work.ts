@@ -2,8 +2,10 @@
  * Finds policies that deny what Kubernetes does by itself. No manifest shows these requests, so neither `check` nor a
  * test meets them, and a controller that is denied only retries in silence. The policies are run on each of them.
  */
+
 import { buildRequest, kindsOf } from '#authoring/simulate';
 import type { PolicyDocument } from '#compiler/compile';
+import { queryExpressions } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CompiledPolicies, type CompiledValidatingPolicy, viewOf, withoutGroups } from '#engine/policy';
 import { OWN_REQUESTS, type OwnRequest } from './own-requests.ts';
@@ -41,7 +43,8 @@ export function stoppedOwnWork(
 /** Where people choose the labels, a policy about labels can be met. */
 function isJudgeable({ hasChosenLabels }: OwnRequest, { validations, variables }: CompiledValidatingPolicy): boolean {
   return (
-    !hasChosenLabels || ![...validations, ...variables].some(({ expression }) => /\blabels\b/.test(expression.source))
+    !hasChosenLabels ||
+    !queryExpressions([...validations, ...variables].map(({ expression }) => expression)).selects('labels')
   );
 }
 

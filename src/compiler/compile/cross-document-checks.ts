@@ -1,8 +1,11 @@
 /** Checks across documents: policies without a binding, bindings without a policy, and repeated objects. */
+
 import { type Diagnostic, position, type Span } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
 import type { CompiledMutatingPolicy, CompiledValidatingPolicy } from '#engine/policy';
 import { clusterSelectorOf } from '#engine/policy';
+import { findComparison, queryExpressions, readPath } from './expressions/queries.ts';
+import { expressionsOf } from './expressions/written-expressions.ts';
 import type { PolicyDocument } from './policy-document.ts';
 import { specOf } from './spec.ts';
 
@@ -106,14 +109,18 @@ export function withoutParams(
   policies: readonly PolicyDocument[],
   bindings: readonly PolicyDocument[],
 ): readonly Diagnostic[] {
-  const reading = policies.filter((policy) => {
-    const spec = specOf<'ValidatingAdmissionPolicy'>(policy);
-    const text = JSON.stringify(spec);
-    return spec.paramKind && /\bparams\./.test(text) && !/\bparams [!=]= null/.test(text);
-  });
+  const needsParams = (policy: PolicyDocument): boolean => {
+    if (!specOf<'ValidatingAdmissionPolicy'>(policy).paramKind) return false;
+
+    const { nodes } = queryExpressions(expressionsOf(policy));
+    return (
+      nodes.some((node) => readPath(node)?.startsWith('params.')) &&
+      !nodes.some((node) => findComparison(node, 'params', null))
+    );
+  };
   return bindings
-    .filter((binding) => reading.some(({ name }) => name === policyNameOf(binding)))
     .filter((binding) => !specOf<'ValidatingAdmissionPolicyBinding'>(binding).paramRef)
+    .filter((binding) => policies.some((policy) => policy.name === policyNameOf(binding) && needsParams(policy)))
     .map((binding) => ({
       severity: 'warning',
       code: 'no-param-ref',

@@ -18,7 +18,7 @@ export { compileExpression } from './expressions/compile-expression.ts';
 export { extensionsOf, whyNotNative } from './expressions/extension-calls.ts';
 export { placeOf } from './expressions/place.ts';
 export { expressionCompiler, type WrittenExpression } from './expressions/policy-expressions.ts';
-export { type ExpressionQuery, queryExpressions, readPath } from './expressions/queries.ts';
+export { type ExpressionQuery, findComparison, queryExpressions, readPath } from './expressions/queries.ts';
 export { expressionsOf } from './expressions/written-expressions.ts';
 export { formatFieldPath } from './fields/paths.ts';
 export type { KnownParams } from './fields/reads.ts';

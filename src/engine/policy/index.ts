@@ -1,5 +1,6 @@
 export { admit } from './admit.ts';
 export { decidingLike, decidingVersion, statedVersion } from './compiled/deciding-version.ts';
+export { expressionsOf, readsName } from './compiled/expressions.ts';
 export type {
   CompiledAttestor,
   CompiledBinding,
@@ -53,7 +54,7 @@ export {
 } from './facts/facts.ts';
 export { factsReader } from './facts/facts-reader.ts';
 export { CannotDecide } from './facts/needs.ts';
-export { expressionsOf, requirements } from './facts/requirements.ts';
+export { requirements } from './facts/requirements.ts';
 export { isImageWarning, UnaskedRegistry } from './images/image-facts.ts';
 export { readsNewestAttestations } from './images/newest-calls.ts';
 export { canonicalHost, isImageGlob, parseImage, splitHost } from './images/reference.ts';

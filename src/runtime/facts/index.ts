@@ -44,6 +44,7 @@ export {
   holdsLookup,
   holdsScope,
   isEmptyScope,
+  isReadByOlderRelease,
   isSecret,
   joinScopes,
   listsNamespaces,

@@ -5,8 +5,8 @@
  * The check's CEL text suggests the candidates. For containers and values, the object is then validated again without
  * them. The result becomes part of a `Violator`, which scopes.ts turns into the exception's limits.
  */
+import { queryExpressions } from '#compiler/compile';
 import { listsReadBy } from '#compiler/compile/exceptions/allowed-values.ts';
-import { withVariables } from '#compiler/compile/expressions/with-variables.ts';
 import { type CompiledPolicies, checkOf, checksOf, containersIn } from '#engine/policy';
 import { withoutValues } from '#engine/policy/validating/pod-values.ts';
 import { type JsonObject, stringAt } from '#engine/values';
@@ -15,8 +15,6 @@ import { type Failure, failingContainers, hasPassed, type Revalidate, readsConta
 import { podSpecOf, type Values } from './values.ts';
 
 type Causes = Pick<Violator, 'allChecks' | 'containers' | 'images' | 'opensAllContainers' | 'values'>;
-
-const READS_IMAGE = /[.?'"]image\b/;
 
 /** An image, with its repository in the group 1. A placeholder such as `${IMAGE}` does not match. */
 const IMAGE = /^(\w[\w.:/-]*?)(?::[\w.-]+)?(?:@[\w:]+)?$/;
@@ -34,15 +32,15 @@ export function failureCauses(
     const policy = compiled.validating.find(({ name }) => name === failure.policy);
     if (!policy) return {};
 
-    const text = policy.validations
+    const expressions = policy.validations
       .filter((validation) => failure.check === undefined || checkOf(validation) === failure.check)
-      .map(({ expression }) => withVariables(expression.source, policy))
-      .join('\n');
+      .map(({ expression }) => expression);
+    const query = queryExpressions(expressions, policy.variables);
     const containers = await containersOf(failure);
-    const images = containers && READS_IMAGE.test(text) ? repositoriesOf(object, containers) : undefined;
+    const images = containers && query.selects('image') ? repositoriesOf(object, containers) : undefined;
 
     // `lists` are the keys of `allow` whose fields the check reads, such as `capabilities` or `hostPaths`.
-    const lists = listsReadBy(text);
+    const lists = listsReadBy(query);
     let values: Values | undefined;
     if (spec && lists.length > 0) {
       const trial = await revalidate((given) => withoutListed(given, lists, containers));

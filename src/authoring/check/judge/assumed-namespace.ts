@@ -5,20 +5,28 @@
  *
  * It prints a note when an assumption can change a verdict.
  */
+
 import { type Io, oneLine, plural, someOf } from '#authoring/output';
 import { boundRules } from '#authoring/simulate';
+import { queryExpressions } from '#compiler/compile';
 import { type MatchResources, NAMESPACE_NAME, type NamedRule } from '#engine/kubernetes';
 import {
+  type CompiledExpression,
   type CompiledMutatingPolicy,
   type CompiledPolicies,
   type CompiledValidatingPolicy,
   expressionsOf,
   namesPolicy,
+  readsName,
 } from '#engine/policy';
 import { isSkipped, type ObjectResult } from '../results.ts';
 
-/** CEL that may depend on the namespace. `authorizer.requestResource` asks for rights in that of the request. */
-const READS_NAMESPACE = /namespace|requestResource/;
+/** `authorizer.requestResource` asks for rights in the namespace of the request. */
+function readsNamespace(expressions: readonly CompiledExpression[]): boolean {
+  // The search only saves the work on the other trees.
+  const query = queryExpressions(expressions.filter(({ source }) => /namespace|requestResource/.test(source)));
+  return query.selects('namespace', 'requestResource') || query.reads('namespaceObject');
+}
 
 /** The rules of the policies that can decide differently in another namespace. */
 export function namespaceSensitiveRules({
@@ -30,7 +38,7 @@ export function namespaceSensitiveRules({
     selectsNamespaces(policy.matchConstraints) ||
     policy.bindings.some(({ matchResources }) => selectsNamespaces(matchResources)) ||
     takesParamFromRequestNamespace(policy) ||
-    expressionsOf(policy).some(({ source }) => READS_NAMESPACE.test(source)) ||
+    readsNamespace(expressionsOf(policy)) ||
     activeExceptions.some((exception) => exception.namespaces && namesPolicy(exception, policy));
   return boundRules({ validating: validating.filter(isSensitive), mutating: mutating.filter(isSensitive) });
 }
@@ -42,7 +50,7 @@ export function labelSensitiveRules({ validating, mutating }: CompiledPolicies):
   const isSensitive = (policy: CompiledValidatingPolicy | CompiledMutatingPolicy): boolean =>
     selectsLabels(policy.matchConstraints) ||
     policy.bindings.some(({ matchResources }) => selectsLabels(matchResources)) ||
-    expressionsOf(policy).some(({ source }) => source.includes('namespaceObject'));
+    readsName(expressionsOf(policy), 'namespaceObject');
   return boundRules({ validating: validating.filter(isSensitive), mutating: mutating.filter(isSensitive) });
 }
 

@@ -2,9 +2,10 @@
  * Recognises objects that are among the files because a policy reads them. Such an object may be in another namespace
  * than that of `--namespace`. judge.ts reports any other object there as invalid, as `kubectl apply` would.
  */
+
 import { CONTEXT_KINDS, typeOf } from '#authoring/simulate';
 import { labelsOf, type ParamRef, parseSelector, selectorMatches } from '#engine/kubernetes';
-import { type CompiledPolicies, expressionsOf } from '#engine/policy';
+import { type CompiledPolicies, expressionsOf, readsName } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 
 /** Whether an object is the param of a binding, could be found by a look-up, or answers an access check. */
@@ -30,7 +31,7 @@ export function isReadByPolicies({ validating, mutating }: CompiledPolicies, obj
 
     const isParam = hasItsKind && bindings.some(({ paramRef }) => paramRef && isParamOf(paramRef));
     const isLookedUp = lookups.some((lookup) => lookup.kind === object['kind'] && canReferToObject(lookup));
-    const answersAccessCheck = isRole && expressionsOf(policy).some(({ source }) => source.includes('authorizer'));
+    const answersAccessCheck = isRole && readsName(expressionsOf(policy), 'authorizer');
     return isParam || isLookedUp || answersAccessCheck;
   });
 }

@@ -2,8 +2,9 @@
  * A stored object does not say which user wrote it. This file infers the user where that is possible, and finds the
  * verdicts that depend on an unknown user.
  */
+
 import { controllerUser, type User } from '#authoring/simulate';
-import { withVariables } from '#compiler/compile/expressions/with-variables.ts';
+import { type ExpressionQuery, queryExpressions } from '#compiler/compile';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { attributesOf, type CompiledPolicies, checkOf, type Decision, exceptsCheck, exempts } from '#engine/policy';
 import { isList, isObject, type Json, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
@@ -44,10 +45,9 @@ function isEdited(object: JsonObject): boolean {
     );
 }
 
-const READS_WRITER = /\b(?:userInfo|authorizer)\b/;
-const READS_OBJECTS = /\b(?:object|oldObject|namespaceObject)\b/;
-/** A comment, or a string literal with its text in the group 1 or 2. */
-const COMMENT_OR_STRING = /\/\/.*|'((?:\\.|[^'\\])*)'|"((?:\\.|[^"\\])*)"/g;
+const readsWriter = (query: ExpressionQuery): boolean => query.selects('userInfo') || query.reads('authorizer');
+const readsObjects = (query: ExpressionQuery): boolean => query.reads('object', 'oldObject', 'namespaceObject');
+
 /** The users and groups of Kubernetes' own components. What they write is known by `knownWriter`. */
 const COMPONENT = /^system:(?:apiserver$|kube-|nodes$|node:|serviceaccounts?:kube-system(?::|$))/;
 /**
@@ -58,7 +58,7 @@ const PROVIDER = /^(?:(?:system|eks):addon-manager|system:(?:k3s|rke2)-superviso
 
 /**
  * Whether a failed check could pass for the same object if another user wrote it. This evaluates nothing: it reads the
- * policy's text and params, and in doubt it says yes.
+ * policy's code and params, and in doubt it says yes.
  *
  * - The validation is `request.userInfo.username == 'operator'`: yes.
  * - A match condition exempts the operator, by a literal or by a param: yes.
@@ -74,25 +74,24 @@ export function dependsOnWriter(
 
   const validations = policy.validations
     .filter((validation) => failure.check === undefined || checkOf(validation) === failure.check)
-    .map(({ expression }) => withVariables(expression.source, policy));
-  if (validations.some((text) => READS_WRITER.test(text))) return true;
+    .map(({ expression }) => queryExpressions([expression], policy.variables));
+  if (validations.some(readsWriter)) return true;
 
   const conditions = policy.matchConditions
-    .map(({ expression }) => withVariables(expression.source, policy))
-    .filter((text) => READS_WRITER.test(text));
+    .map(({ expression }) => queryExpressions([expression], policy.variables))
+    .filter(readsWriter);
   if (conditions.length === 0) return false;
   // A validation that reads no object, such as `false`, forbids the request to whoever the conditions select.
-  if (!validations.every((text) => READS_OBJECTS.test(text))) return true;
+  if (!validations.every(readsObjects)) return true;
 
   // Only match conditions read the user. They matter if they could exempt somebody besides Kubernetes and providers.
   const policyParams = params.filter(({ kind }) => kind === policy.paramKind?.kind);
   const hasUnknownParams = policyParams.length === 0 && policy.bindings.some(({ paramRef }) => paramRef);
-  return conditions.some((text) => {
-    if (READS_OBJECTS.test(text) || /\bauthorizer\b/.test(text) || namesSomebody(text)) return true;
+  return conditions.some((query) => {
+    if (readsObjects(query) || query.reads('authorizer') || namesSomebody(query)) return true;
 
     // A param exempts somebody if a field that the condition names, such as `exemptUsers`, has a value.
-    const words = new Set(text.match(/[\w-]+/g));
-    return words.has('params') && (hasUnknownParams || policyParams.some((param) => hasValueAt(param, words)));
+    return query.reads('params') && (hasUnknownParams || policyParams.some((param) => hasValueAt(param, query)));
   });
 }
 
@@ -107,7 +106,7 @@ export function isExceptedForSomebody(
 ): boolean {
   return activeExceptions.some(
     (exception) =>
-      exception.matchConditions?.some(({ expression }) => READS_WRITER.test(expression.source)) &&
+      exception.matchConditions?.some(({ expression }) => readsWriter(queryExpressions([expression]))) &&
       (check === undefined || exceptsCheck(exception, policy, check)) &&
       request !== undefined &&
       exempts(exception, policy, attributesOf(request, 'validate')),
@@ -118,18 +117,18 @@ export function isExceptedForSomebody(
  * Whether a CEL expression has a string literal that could be a user or a group, other than those of Kubernetes and of
  * providers. A literal without a letter or digit, such as the separator `'\n'`, does not count.
  */
-function namesSomebody(source: string): boolean {
-  return [...source.matchAll(COMMENT_OR_STRING)]
-    .map(([, single, double]) => (single ?? double ?? '').replace(/\\./g, ''))
+function namesSomebody(query: ExpressionQuery): boolean {
+  return query
+    .listStrings()
     .some((literal) => /[\p{L}\d]/u.test(literal) && !COMPONENT.test(literal) && !PROVIDER.test(literal));
 }
 
 /**
- * Whether `value` has, at any depth, a string that is not blank in a field with one of these `names`. `field` is the
+ * Whether `value` has, at any depth, a string that is not blank in a field that `query` selects. `field` is the
  * name of the field that holds `value`.
  */
-function hasValueAt(value: Json | undefined, names: ReadonlySet<string>, field = ''): boolean {
-  if (isList(value)) return value.some((item) => hasValueAt(item, names, field));
-  if (isObject(value)) return Object.entries(value).some(([key, item]) => hasValueAt(item, names, key));
-  return names.has(field) && typeof value === 'string' && value.trim() !== '';
+function hasValueAt(value: Json | undefined, query: ExpressionQuery, field = ''): boolean {
+  if (isList(value)) return value.some((item) => hasValueAt(item, query, field));
+  if (isObject(value)) return Object.entries(value).some(([key, item]) => hasValueAt(item, query, key));
+  return query.selects(field) && typeof value === 'string' && value.trim() !== '';
 }

@@ -1,6 +1,6 @@
 /** Mutations of fields that a controller keeps equal to something else. The two then undo each other without end. */
 import type { Expr } from '#engine/cel';
-import { covering, mentions } from './coverage.ts';
+import { covering } from './coverage.ts';
 import type { Trap } from './trap.ts';
 import { type WrittenField, writtenFields } from './written-fields.ts';
 
@@ -17,7 +17,7 @@ const RECONCILED: readonly (readonly [string, RegExp, string])[] = [
 export const foughtController: Trap = {
   code: 'fights-controller',
   find: (policy) => {
-    if (mentions(policy, /\bownerReferences\b/)) return [];
+    if (policy.query.selects('ownerReferences')) return [];
     const written = writtenFields(policy.expressions).filter(({ patch }) => patch?.op !== 'test');
     return RECONCILED.flatMap(([resource, fields, reaction]) => {
       const place = written.find((one) => pathsOf(one).some((path) => fields.test(path)));

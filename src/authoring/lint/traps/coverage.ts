@@ -26,7 +26,3 @@ export function fieldsRead({ reads, tests }: TrapPolicy): readonly string[] {
   const paths = [...reads.map(({ path }) => path), ...tests.keys()];
   return paths.flatMap((path) => (path.startsWith('object.') ? path.slice('object.'.length) : []));
 }
-
-export function mentions({ expressions }: TrapPolicy, pattern: RegExp): boolean {
-  return expressions.some(({ source }) => pattern.test(source));
-}

@@ -1,26 +1,11 @@
 /** A policy that keeps violators out, and by the way keeps the older ones from being deleted. */
 
+import { findComparison, readPath } from '#compiler/compile';
+import type { Expr } from '#engine/cel';
 import { groupResourceText } from '#engine/kubernetes';
 import { covering, fieldsRead } from './coverage.ts';
+import { isEitherObject, listNodesOutside } from './operation-tests.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
-
-const NULL_OBJECT = String.raw`(?:object == null|request\.operation == ["']DELETE["'])`;
-
-/** The ways to say "the object, or on DELETE the old one". */
-const EITHER_OBJECT = new RegExp(
-  [
-    String.raw`${NULL_OBJECT} \? oldObject : object\b`,
-    String.raw`(?:object != null|request\.operation != ["']DELETE["']) \? object : oldObject\b`,
-    String.raw`\[object, oldObject\]\.filter\((\w+), \1 != null\)`,
-  ].join('|'),
-  'g',
-);
-
-/** It lets an older violator be updated, and says nothing of its deletion. */
-const IS_UPDATE = /request\.operation == ["']UPDATE["']/g;
-
-/** An author who writes one of these has thought of deletions. */
-const ASKS = /\bDELETE\b|\brequest\.operation\b|(?<![\w.])(?:object|oldObject) [!=]= null/;
 
 export const blockedDeletion: Trap = {
   code: 'blocks-deletion',
@@ -48,15 +33,27 @@ export const blockedDeletion: Trap = {
 
 /** A policy that reads only `object` fails on DELETE, which `null-object` reports. */
 function judgesDeletionsAlike(policy: TrapPolicy): boolean {
-  const text = policy.expressions.map(({ source }) => source.replace(/\s+/g, ' ')).join('\n');
-  if (ASKS.test(text.replace(EITHER_OBJECT, '').replace(IS_UPDATE, ''))) return false;
-  if (text.search(EITHER_OBJECT) >= 0) return true;
+  const isSkipped = (node: Expr): boolean => isEitherObject(node) || isUpdateTest(node);
+  if (policy.expressions.flatMap(({ expr }) => listNodesOutside(expr, isSkipped)).some(asksForOperation)) return false;
+  if (policy.query.nodes.some(isEitherObject)) return true;
 
   // It forbids a whole kind, whatever the object and whoever the user.
   const verdicts = policy.expressions.filter(({ use }) => use !== 'matchCondition');
   return (
     fieldsRead(policy).length === 0 &&
-    verdicts.every(({ source }) => /^(?:false)?$/.test(source.replace(IS_UPDATE, '').trim()))
+    verdicts.every(({ expr }) => isUpdateTest(expr) || (expr.kind === 'const' && expr.value === false))
+  );
+}
+
+/** It lets an older violator be updated, and says nothing of its deletion. */
+function isUpdateTest(node: Expr): boolean {
+  return findComparison(node, 'request.operation', 'UPDATE') === '==';
+}
+
+/** An author who writes such a node has thought of deletions. */
+function asksForOperation(node: Expr): boolean {
+  return (
+    readPath(node) === 'request.operation' || ['object', 'oldObject'].some((name) => findComparison(node, name, null))
   );
 }
 

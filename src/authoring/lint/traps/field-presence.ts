@@ -1,4 +1,5 @@
 /** Which fields an object of a built-in kind can lack when a policy sees it. */
+import { queryExpressions } from '#compiler/compile';
 import { NEEDS_PATCH } from '#compiler/prefilter';
 import type { NativeType } from '#engine/kubernetes';
 import type { ParsedExpression } from './readings.ts';
@@ -64,7 +65,9 @@ function isAlwaysSet(go: string, path: string): boolean {
 export function isTested(field: string, { tests, spec }: TrapPolicy, user: ParsedExpression): boolean {
   // Only a prefilter evaluates `posternNeedsPatch`, so its tests guard nothing unless an expression reads it.
   const guards = ({ variable }: ParsedExpression): boolean =>
-    variable !== NEEDS_PATCH || user.variable === NEEDS_PATCH || user.source.includes(NEEDS_PATCH);
+    variable !== NEEDS_PATCH ||
+    user.variable === NEEDS_PATCH ||
+    queryExpressions([user]).reads(`variables.${NEEDS_PATCH}`);
   const testing = [...(tests.get(`object.${field}`) ?? []), ...(tests.get(`oldObject.${field}`) ?? [])].filter(guards);
   const isBefore = (one: ParsedExpression): boolean =>
     one === user || one.use === 'matchCondition' || one.variable !== undefined;

@@ -9,6 +9,7 @@ import {
   matchedKinds,
   type PolicySpec,
   placeOf,
+  queryExpressions,
   servedResources,
   specOf,
 } from '#compiler/compile';
@@ -84,7 +85,8 @@ export function findTraps(documents: readonly PolicyDocument[], traps = TRAPS): 
       ({ kind, namespaced }) => namespaced && kind === spec.paramKind?.kind,
     );
     const readings = readingsOf(expressionsOf(document));
-    return { document, spec, bindings, hasNamespacedParams, definitions, matched, native, ...readings };
+    const query = queryExpressions(readings.expressions);
+    return { document, spec, query, bindings, hasNamespacedParams, definitions, matched, native, ...readings };
   });
   return policies.flatMap((policy) =>
     traps.flatMap(({ code, find }) =>

@@ -1,4 +1,6 @@
 /** Objects that are null for some requests, so that each field of them is an error. */
+import { readPath } from '#compiler/compile';
+import { partsOf } from '#engine/cel';
 import { at } from '#engine/diagnostics';
 import type { Trap, TrapPolicy } from './trap.ts';
 
@@ -14,10 +16,7 @@ export const nullObjects: Trap = {
       const read = policy.reads.find(
         ({ steps: [root, field] }) => root === name && !policy.tests.has(`${root}.${field}`),
       );
-      const asks =
-        policy.tests.has(name) ||
-        policy.tests.has(other) ||
-        policy.expressions.some(({ source }) => source.includes('request.operation'));
+      const asks = policy.tests.has(name) || policy.tests.has(other) || policy.query.reads('request.operation');
       if (!read || asks || !operationsOf(policy).has(operation)) return [];
       return [
         {
@@ -39,14 +38,17 @@ export const namespaceInConditions: Trap = {
   code: 'namespace-in-conditions',
   find: ({ document, expressions }) =>
     expressions
-      .filter(({ use, source }) => use === 'matchCondition' && source.includes('namespaceObject'))
-      .map((expression) => {
-        const { source, path } = expression;
-        const start = source.indexOf('namespaceObject');
+      .filter(({ use }) => use === 'matchCondition')
+      .flatMap((expression) => {
+        const { source, path, expr, offsets } = expression;
+        const [read, ...others] = partsOf(expr).filter((node) => readPath(node) === 'namespaceObject');
+        if (!read) return [];
+
+        const start = offsets.get(read.id) ?? 0;
         const end = start + 'namespaceObject'.length;
         const text = document.text(path);
         // the name of the namespace is in the request too
-        const isName = source.startsWith(NAMESPACE_NAME, start) && !source.includes('namespaceObject', end);
+        const isName = source.startsWith(NAMESPACE_NAME, start) && others.length === 0;
         const fix =
           isName && text ? [{ span: at(text, start, start + NAMESPACE_NAME.length), text: 'request.namespace' }] : [];
         return {

@@ -9,7 +9,7 @@ export const initContainers: Trap = {
   find: ({ document, reads, tests }, all) => {
     if (document.kind !== 'ValidatingAdmissionPolicy') return [];
     // the containers of each kind can have a policy of their own
-    if (all.some(({ expressions }) => expressions.some(({ source }) => source.includes('initContainers')))) return [];
+    if (all.some(({ query }) => query.selects('initContainers'))) return [];
     const read = reads.find(({ path }) => /spec\.containers$/.test(path));
     const matters = [...reads.map(({ path }) => path), ...tests.keys()].some((path) => FIELDS.test(path));
     if (!read || !matters) return [];

@@ -1,7 +1,7 @@
 /** Mutations that change their own result again. k8s: they can run on it, by `reinvocationPolicy` or in an update. */
-import { children, type Expr } from '#engine/cel';
+import { queryExpressions } from '#compiler/compile';
+import { children, type Expr, selectionOf } from '#engine/cel';
 import { stringAt } from '#engine/values';
-import { mentions } from './coverage.ts';
 import { fieldsAt } from './field-presence.ts';
 import type { ParsedExpression, Readings } from './readings.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
@@ -35,7 +35,9 @@ function runsOnce(policy: TrapPolicy): boolean {
   if (stringAt(policy.document.object, 'spec', 'reinvocationPolicy') === 'IfNeeded') return false;
 
   const operations = (policy.spec.matchConstraints?.resourceRules ?? []).flatMap((rule) => rule.operations ?? []);
-  return operations.every((operation) => operation === 'CREATE') || mentions(policy, /request\.operation|oldObject/);
+  return (
+    operations.every((operation) => operation === 'CREATE') || policy.query.reads('request.operation', 'oldObject')
+  );
 }
 
 /** Whether the policy asks about a field that it writes: the one that grows, or a marker such as an annotation. */
@@ -50,10 +52,12 @@ function looksAt(field: WrittenField, growing: readonly WrittenField[], policy: 
 
   // `has(list) ? append : create` says nothing about the items of the list. `.?list.orValue([])` leads to them.
   const isAppendedTo = growing.some((other) => other.patch?.appends && pathOf(other) === path);
-  const onlyTestsPresence = ({ use, source }: ParsedExpression): boolean =>
-    isAppendedTo &&
-    !source.includes(`?${path.split('.').at(-1)}`) &&
-    (use !== 'matchCondition' || !source.includes('!'));
+  const leadsToItems = (node: Expr): boolean =>
+    node.kind === 'call' && node.name === '_?._' && path.endsWith(`.${selectionOf(node)?.field}`);
+  const onlyTestsPresence = (tester: ParsedExpression): boolean => {
+    const { nodes, calls } = queryExpressions([tester]);
+    return isAppendedTo && !nodes.some(leadsToItems) && (tester.use !== 'matchCondition' || !calls('!_', '_!=_'));
+  };
   return [...policy.tests].some(
     ([tested, testers]) =>
       isInside(tested) &&

@@ -1,6 +1,6 @@
 /** What a trap is: something that the API server accepts, but that does not do what its author wants. */
 
-import type { MatchedKinds, PolicyDocument, PolicySpec } from '#compiler/compile';
+import type { ExpressionQuery, MatchedKinds, PolicyDocument, PolicySpec } from '#compiler/compile';
 import type { Expr } from '#engine/cel';
 import type { Edit } from '#engine/diagnostics';
 import type { FieldPath, NativeSchema, ValidatingAdmissionPolicyBinding } from '#engine/kubernetes';
@@ -9,6 +9,8 @@ import type { ParsedExpression, Readings } from './readings.ts';
 export interface TrapPolicy extends Readings {
   readonly document: PolicyDocument;
   readonly spec: PolicySpec;
+  /** Of all its expressions. */
+  readonly query: ExpressionQuery;
   /** The specs of its bindings among the documents. */
   readonly bindings: readonly Partial<ValidatingAdmissionPolicyBinding['spec']>[];
   /** Whether its `paramKind` is known to have namespaces. */

@@ -1,8 +1,10 @@
 /** Policies that make objects from before them impossible to update, and so impossible to delete while they have a finalizer. */
-import { BUILTIN_GROUPS } from '#compiler/compile';
+
+import { BUILTIN_GROUPS, queryExpressions, readPath } from '#compiler/compile';
 import { apiVersionOf, BUILTIN_RESOURCES, groupResourceText } from '#engine/kubernetes';
-import { covering, fieldsRead, mentions } from './coverage.ts';
+import { covering, fieldsRead } from './coverage.ts';
 import { isTested } from './field-presence.ts';
+import { isAboutDeletion, listNodesOutside } from './operation-tests.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 import { type WrittenField, writtenFields } from './written-fields.ts';
 
@@ -48,26 +50,19 @@ export const immutableUpdate: Trap = {
   },
 };
 
-/** What imports write for a rule that also matches DELETE. None tells a creation from an update. */
-const ABOUT_DELETION = [
-  /request\.operation\s*==\s*["']DELETE["']\s*\?\s*oldObject\b/g,
-  /request\.operation\s*[!=]=\s*["']DELETE["']/g,
-  /request\.operation\s+in\s*\[\s*["']CREATE["'],\s*["']UPDATE["']\s*\]/g,
-];
-
 /** Whether a policy can treat the update of an older object differently from a creation. */
 function tellsUpdatesApart({ expressions }: TrapPolicy): boolean {
-  return expressions.some(({ source }) => {
-    const rest = ABOUT_DELETION.reduce((text, pattern) => text.replace(pattern, ''), source);
-    return /\boldObject\b|\brequest\.operation\b/.test(rest);
-  });
+  return expressions
+    .flatMap(({ expr }) => listNodesOutside(expr, isAboutDeletion))
+    .some((node) => ['oldObject', 'request.operation'].includes(readPath(node) ?? ''));
 }
 
 /** A Pod's AppArmor annotations are immutable. Each key ends with the name of a container, so it is mostly computed. */
 function setsAppArmor({ steps, expression }: WrittenField): boolean {
   const [top, map, key] = steps;
   if (top !== 'metadata' || map !== 'annotations' || key === undefined) return false;
-  return (key === '*' ? expression.source : key).includes('container.apparmor.security.beta.kubernetes.io');
+  const keys = key === '*' ? queryExpressions([expression]).listStrings() : [key];
+  return keys.some((text) => text.includes('container.apparmor.security.beta.kubernetes.io'));
 }
 
 const TOLERATIONS = 'spec.tolerations';
@@ -155,9 +150,9 @@ const FINALIZED_BY_TOOLS = [
 export const blockedFinalizers: Trap = {
   code: 'blocks-finalizers',
   find: (policy) => {
-    const judgesObjects = fieldsRead(policy).length > 0 || mentions(policy, /\bnamespaceObject\b/);
+    const judgesObjects = fieldsRead(policy).length > 0 || policy.query.reads('namespaceObject');
     if (policy.document.kind !== 'ValidatingAdmissionPolicy' || !judgesObjects) return [];
-    if (tellsUpdatesApart(policy) || mentions(policy, /\bdeletionTimestamp\b/)) return [];
+    if (tellsUpdatesApart(policy) || policy.query.selects('deletionTimestamp')) return [];
     const bindings = policy.bindings.filter(({ validationActions }) => validationActions?.includes('Deny'));
     if (bindings.length === 0) return [];
     const [place] = [...FINALIZED, ...FINALIZED_BY_TOOLS, ...customResourcesOf(policy)]

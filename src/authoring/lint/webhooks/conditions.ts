@@ -1,5 +1,5 @@
 /** The traps in the match conditions of a webhook. They are those of a policy that has only match conditions. */
-import { matchedKinds, servedResources, type WrittenExpression } from '#compiler/compile';
+import { matchedKinds, queryExpressions, servedResources, type WrittenExpression } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
 import { linkNative, type MatchResources } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
@@ -31,6 +31,7 @@ export function conditionTraps(entries: readonly WrittenEntry[]): readonly Diagn
     const policy: TrapPolicy = {
       document,
       spec: { matchConstraints, failurePolicy },
+      query: queryExpressions(written),
       bindings: [],
       hasNamespacedParams: false,
       definitions: [],

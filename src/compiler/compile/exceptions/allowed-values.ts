@@ -2,10 +2,12 @@
  * The field `allow` of an exception. The capabilities and host ports of named containers narrow which containers are excepted. All else is
  * about the whole Pod, and becomes a match condition. `allowedLists` of the engine recognises that condition by its text.
  */
+
 import { literalText } from '#compiler/cel-text';
 import { type CompiledException, imageRegex, isPattern, regexOfName } from '#engine/policy';
 import { ALLOW_CONDITION, POD_SPEC } from '#engine/policy/matching/allowed-lists.ts';
 import { type Group, groupsOf } from '#engine/values';
+import type { ExpressionQuery } from '../expressions/queries.ts';
 
 export interface AllowedHostPath {
   readonly path: string;
@@ -23,17 +25,17 @@ export interface Allowed {
   readonly sysctls?: readonly string[];
 }
 
-/** How to find each list's field in the text of a check. */
-const FIELDS: readonly (readonly [keyof Allowed, RegExp])[] = [
-  ['capabilities', /\bcapabilities\b[\s\S]*\badd\b/],
-  ['hostPaths', /\bhostPath\b/],
-  ['hostPorts', /\bhostPort\b/],
-  ['sysctls', /\bsysctls\b/],
+/** The fields that a check selects to get at the values of each list. */
+const FIELDS: readonly (readonly [keyof Allowed, readonly string[]])[] = [
+  ['capabilities', ['capabilities', 'add']],
+  ['hostPaths', ['hostPath']],
+  ['hostPorts', ['hostPort']],
+  ['sysctls', ['sysctls']],
 ];
 
-/** The lists whose field is read by CEL with this text. */
-export function listsReadBy(text: string): readonly (keyof Allowed)[] {
-  return FIELDS.filter(([, field]) => field.test(text)).map(([list]) => list);
+/** The lists whose values a check reads. */
+export function listsReadBy(check: ExpressionQuery): readonly (keyof Allowed)[] {
+  return FIELDS.filter(([, fields]) => fields.every((field) => check.selects(field))).map(([list]) => list);
 }
 
 type Named = Pick<CompiledException, 'containers' | 'images'>;

@@ -1,8 +1,9 @@
 /** The mistakes that make an exception cover nothing, or far more than its author meant. */
+
 import type { Diagnostic } from '#engine/diagnostics';
 import { type FieldPath, nearest } from '#engine/kubernetes';
 import { type CompiledException, type CompiledValidatingPolicy, checkOf, checksOf, isPattern } from '#engine/policy';
-import { withVariables } from '../expressions/with-variables.ts';
+import { queryExpressions } from '../expressions/queries.ts';
 import type { PolicyDocument } from '../policy-document.ts';
 import { type Allowed, listsReadBy } from './allowed-values.ts';
 import { containerReader } from './container-reads.ts';
@@ -60,7 +61,7 @@ function readingsOf({ policies, checks }: Scope, validating: readonly CompiledVa
       .filter((one) => checks?.includes(checkOf(one)) ?? true)
       .map(({ expression: { source } }) => ({
         readsContainers: containerReader(policy)(source).length > 0,
-        lists: listsReadBy(withVariables(source, policy)),
+        lists: listsReadBy(queryExpressions([{ source }], policy.variables)),
       })),
   );
 }

@@ -65,6 +65,16 @@ export function readPath(node: Expr | undefined): string | undefined {
   return parent && `${parent}.${selection?.field}`;
 }
 
+/** Returns the operator if a node compares the name `path` with the constant `value`. */
+export function findComparison(node: Expr | undefined, path: string, value: string | null): '==' | '!=' | undefined {
+  if (node?.kind !== 'call' || !['_==_', '_!=_'].includes(node.name)) return undefined;
+
+  const hasName = node.args.some((operand) => readPath(operand) === path);
+  const hasValue = node.args.some((operand) => operand.kind === 'const' && operand.value === value);
+  if (!hasName || !hasValue) return undefined;
+  return node.name === '_==_' ? '==' : '!=';
+}
+
 /** Stands for `variables` as a whole, as in `dyn(variables)[name]`. */
 export const ANY_VARIABLE = '*';
 

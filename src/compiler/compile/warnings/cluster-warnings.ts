@@ -1,4 +1,5 @@
 /** Fields that mutations write and a cluster lacks. Its API server drops them from a webhook's patch without a word. */
+
 import type { Diagnostic } from '#engine/diagnostics';
 import {
   knownVersion,
@@ -12,6 +13,7 @@ import {
 import type { CompiledMutatingPolicy, CompiledPolicies, CompiledValidatingPolicy } from '#engine/policy';
 import { expressionsOf } from '#engine/policy';
 import { memoFor, once } from '#engine/values';
+import { queryExpressions } from '../expressions/queries.ts';
 import { ANY_STEPS, type Path } from '../fields/paths.ts';
 import { ITEM, writesOf } from '../fields/writes.ts';
 import { mutatedKinds } from '../kinds/mutated-kinds.ts';
@@ -40,7 +42,7 @@ function cidrWarnings(
   kubernetes: string,
 ): readonly Diagnostic[] {
   const { sameStartCidrs } = rulesOf({ kubernetes: knownVersion(kubernetes) });
-  if (!sameStartCidrs || !expressionsOf(policy).some(({ source }) => source.includes('containsCIDR'))) return [];
+  if (!sameStartCidrs || !queryExpressions(expressionsOf(policy)).calls('containsCIDR')) return [];
 
   const message = `\`${policy.name}\` uses \`containsCIDR\`, which in Kubernetes ${kubernetes} is false for most ranges inside`;
   const help = 'write `a.containsIP(b.ip()) && a.prefixLength() <= b.prefixLength()`';

@@ -19,6 +19,7 @@ import { variableType } from '../expressions/declared-types.ts';
 import { explain } from '../expressions/explain.ts';
 import { parseExpression } from '../expressions/parse-expression.ts';
 import type { WrittenExpression } from '../expressions/policy-expressions.ts';
+import { queryExpressions } from '../expressions/queries.ts';
 import type { ObjectTypes } from '../kinds/object-types.ts';
 import type { PolicyDocument } from '../policy-document.ts';
 
@@ -170,9 +171,6 @@ function comparesEmpty({ args }: NoOverload): boolean {
   return args.some(({ kind }) => kind === 'null') && args.some(({ kind }) => kind === 'list' || kind === 'map');
 }
 
-const ASKS_FOR_KIND = /\b(kind|resource|requestKind|requestResource)\b/;
-const ASKS_FOR_FIELD = /\bhas\(|\.\?|\[\?/;
-
 /**
  * Whether the issue concerns every object that the policy can get. A field that only some of the kinds lack is a fault
  * only if nothing in the policy can prevent that it is read.
@@ -180,8 +178,11 @@ const ASKS_FOR_FIELD = /\bhas\(|\.\?|\[\?/;
 function isCertain({ expression, issue, kinds }: Finding, policy: TypeCheck): boolean {
   if (policy.complete && kinds.length === policy.kinds.length) return true;
   if (issue.code !== 'undefined-field') return false;
+
+  const { nodes, calls } = queryExpressions([expression]);
+  const asksForField = calls('_?._', '_[?_]') || nodes.some((node) => node.kind === 'select' && node.test);
   return (
-    !ASKS_FOR_FIELD.test(expression.source) && !policy.expressions.some(({ source }) => ASKS_FOR_KIND.test(source))
+    !asksForField && !queryExpressions(policy.expressions).selects('kind', 'resource', 'requestKind', 'requestResource')
   );
 }
 

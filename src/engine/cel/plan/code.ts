@@ -38,6 +38,13 @@ export const OP = {
   type: 10,
 } as const;
 
+/** Whether code has the identifier `name`, or a qualified one below it, such as `authorizer.requestResource`. */
+export function hasIdentifier(code: unknown, name: string): boolean {
+  if (!Array.isArray(code)) return false;
+  if (code[0] === OP.ident && typeof code[1] === 'string') return code[1].split('.').includes(name);
+  return code.some((part) => hasIdentifier(part, name));
+}
+
 /** The code does not have the stored form, or cannot become a program. `message` says why. */
 export class PlanError extends Error {}
 

@@ -1,4 +1,5 @@
 /** Policies in the form in which they are evaluated: with parsed selectors, an index of their rules, and programs. */
+
 import { linkNative, type NativeSchema, type Rules } from '#engine/kubernetes';
 import { link } from '#engine/merge';
 import { groupBy, interned, type JsonObject, once } from '#engine/values';
@@ -9,6 +10,7 @@ import { exceptionsInPhase } from '../matching/exception-phases.ts';
 import { type Matcher, matcherOf } from '../matching/match-request.ts';
 import type { Param } from '../matching/params.ts';
 import { type Patchers, patchers } from '../mutating/find-patcher.ts';
+import { expressionsOf, readsName } from './expressions.ts';
 import type {
   CompiledBinding,
   CompiledException,
@@ -176,7 +178,7 @@ function loadValidating(policy: CompiledValidatingPolicy, load: LoadExpression):
     validations,
     messages,
     auditAnnotations,
-    ...loadBase(policy, load, [...validations, ...messages, ...auditAnnotations]),
+    ...loadBase(policy, load),
   };
 }
 
@@ -185,19 +187,19 @@ function loadMutating(policy: CompiledMutatingPolicy, load: LoadExpression): Loa
     const block = patchType === 'JSONPatch' ? 'jsonPatch' : 'applyConfiguration';
     return expression && load(expression, `spec.mutations[${index}].${block}.expression`);
   });
-  return { mutations, ...loadBase(policy, load, mutations) };
+  return { mutations, ...loadBase(policy, load) };
 }
 
 function loadBase<Policy extends CompiledValidatingPolicy | CompiledMutatingPolicy>(
   policy: Policy,
   load: LoadExpression,
-  expressions: readonly (Expression | undefined)[],
 ): LoadedPolicyBase<Policy, Policy['bindings'][number]> {
   const variables = loadVariables(policy.variables, load);
   const conditions = policy.matchConditions.map(({ expression }, index) =>
     load(expression, `spec.matchConditions[${index}].expression`),
   );
-  const readers = [...expressions, ...variables.values()];
+  // This only saves work. A read of the namespace must be real, because it asks for a fact.
+  const mayRead = (name: string): boolean => expressionsOf(policy).some(({ source }) => source.includes(name));
   return {
     policy,
     matcher: policy.matchConstraints && matcherOf(policy.matchConstraints),
@@ -207,14 +209,10 @@ function loadBase<Policy extends CompiledValidatingPolicy | CompiledMutatingPoli
     })),
     conditions,
     variables,
-    readsNamespace: readers.some((expression) => names(expression, 'namespaceObject')),
-    readsRequest: [...readers, ...conditions].some((expression) => names(expression, 'request')),
-    readsAccess: [...readers, ...conditions].some((expression) => names(expression, 'authorizer')),
+    readsNamespace: readsName(expressionsOf({ ...policy, matchConditions: [] }), 'namespaceObject'),
+    readsRequest: mayRead('request'),
+    readsAccess: mayRead('authorizer'),
   };
-}
-
-function names(expression: Expression | undefined, name: string): boolean {
-  return expression?.source.includes(name) ?? false;
 }
 
 /** The variables by name. Of several variables with one name, all expressions use the last. */

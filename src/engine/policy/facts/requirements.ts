@@ -1,6 +1,7 @@
 /** Finds which facts a policy set can need, so that an operator knows what to provide. */
+
 import { type LabelSelector, NAMESPACE_NAME } from '#engine/kubernetes';
-import type { CompiledExpression, CompiledMutatingPolicy, CompiledValidatingPolicy } from '../compiled/format.ts';
+import { expressionsOf, readsName } from '../compiled/expressions.ts';
 import type { PolicySet } from '../compiled/policy-set.ts';
 import { isAlwaysBundled } from '../matching/params.ts';
 import type { Requirements } from './facts.ts';
@@ -11,11 +12,11 @@ export function requirements({ compiled, params }: Pick<PolicySet, 'compiled' | 
   const access: string[] = [];
   let namespaces = false;
   for (const policy of policies) {
-    const sources = expressionsOf(policy).map(({ source }) => source);
-    if (sources.some((source) => source.includes('authorizer'))) access.push(policy.name);
+    const expressions = expressionsOf(policy);
+    if (readsName(expressions, 'authorizer')) access.push(policy.name);
     const selectors = [policy.matchConstraints, ...policy.bindings.map(({ matchResources }) => matchResources)];
     namespaces ||= selectors.some((match) => match?.namespaceSelector && needsLabels(match.namespaceSelector));
-    namespaces ||= sources.some((source) => source.includes('namespaceObject'));
+    namespaces ||= readsName(expressions, 'namespaceObject');
     const { paramKind } = policy;
     const bundled = (paramKind && params.get(`${paramKind.apiVersion}/${paramKind.kind}`)) ?? [];
     const isAsked = policy.bindings.some(
@@ -29,22 +30,6 @@ export function requirements({ compiled, params }: Pick<PolicySet, 'compiled' | 
   }
   const lookups = policies.flatMap((policy) => policy.lookups ?? []);
   return { namespaces, paramKinds: [...paramKinds.values()], access, ...(lookups.length > 0 && { lookups }) };
-}
-
-/** All expressions of a policy. */
-export function expressionsOf(
-  policy: CompiledValidatingPolicy | CompiledMutatingPolicy,
-): readonly CompiledExpression[] {
-  const named = [...policy.matchConditions, ...policy.variables].map(({ expression }) => expression);
-  if ('mutations' in policy) return [...named, ...policy.mutations.flatMap(({ expression }) => expression ?? [])];
-  return [
-    ...named,
-    ...policy.validations.flatMap(({ expression, messageExpression }) => [
-      expression,
-      ...(messageExpression ? [messageExpression] : []),
-    ]),
-    ...policy.auditAnnotations.map(({ valueExpression }) => valueExpression),
-  ];
 }
 
 /** The name of a namespace is part of the request. */

@@ -1,6 +1,7 @@
 /** Finds the policies that a function before store format 10 cannot run. */
+
+import { expressionsOf } from '../compiled/expressions.ts';
 import type { CompiledPolicies } from '../compiled/format.ts';
-import { expressionsOf } from '../facts/requirements.ts';
 
 /** Whether a policy calls `images.newestAttestations`. Exceptions can call no function of `images`. */
 export function readsNewestAttestations({ attestors, validating, mutating }: CompiledPolicies): boolean {

@@ -1,6 +1,7 @@
 /** What the compiler, the engine and the sources of facts share about `resource.ListBy` and `resource.ListByHost`. */
+
+import { expressionsOf } from '../compiled/expressions.ts';
 import type { CompiledPolicies } from '../compiled/format.ts';
-import { expressionsOf } from '../facts/requirements.ts';
 
 const STEP = /\.([\w-]+)|\[(\*)\]|\["([^"*]+)"\]|\['([^'*]+)'\]/gy;
 

@@ -1,10 +1,11 @@
 /** What an audit may read: what the policies match, and never a Secret. It may only list. */
+
 import { matchesDependents, PLUGIN_RESOURCES, storedRules } from '#authoring/check';
 import { couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
 import { BUILTIN_RESOURCES, type NamedRule, resourceCovers, splitResource } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupBy, type JsonObject, memoFor, order } from '#engine/values';
-import { RBAC_RESOURCES } from '#runtime/facts';
+import { isReadByOlderRelease, RBAC_RESOURCES } from '#runtime/facts';
 import { RBAC_GROUP } from '#snapshots';
 import { readingRoles, rule } from '../facts/rights.ts';
 import { auditScope } from './surroundings.ts';
@@ -60,7 +61,9 @@ function auditedResources(views: readonly CompiledPolicies[], withWorkloads: boo
     // What the API server's admission plugins read, such as LimitRanges.
     ...PLUGIN_RESOURCES,
     ...(withWorkloads ? [...WORKLOADS, { group: '', resource: 'podtemplates' }] : []),
-    ...(auditScope(views).access ? RBAC_RESOURCES.map((resource) => ({ group: RBAC_GROUP, resource })) : []),
+    ...(views.some((view) => isReadByOlderRelease(view, 'authorizer'))
+      ? RBAC_RESOURCES.map((resource) => ({ group: RBAC_GROUP, resource }))
+      : []),
     ...views.flatMap(matchedBy),
     ...custom.filter(({ group, resource }) => couldMatch(rules, group, resource)),
   ].filter((candidate) => !includesSecrets(candidate));

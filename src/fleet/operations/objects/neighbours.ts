@@ -1,6 +1,8 @@
 /** What else mutates objects in a cluster, and where that changes the results of postern's mutations. */
+
 import { oneLine, someOf } from '#authoring/output';
 import type { ClusterReader } from '#cluster-client';
+import { queryExpressions } from '#compiler/compile';
 import { footprintOf, overlap, type WebhookConfiguration } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { NamedRule } from '#engine/kubernetes';
@@ -74,7 +76,7 @@ const CONTAINER_MUTATIONS: ReadonlySet<string> = new Set([
 export function placeholderWarnings({ mutating }: CompiledPolicies): readonly Diagnostic[] {
   return mutating
     .filter(({ name, bindings }) => CONTAINER_MUTATIONS.has(name) && bindings.length > 0)
-    .filter((policy) => !expressionsOf(policy).some(({ source }) => /['"]auto['"]/.test(source)))
+    .filter((policy) => !queryExpressions(expressionsOf(policy)).listStrings().includes('auto'))
     .map(({ name }) => ({
       severity: 'warning',
       code: 'changes-placeholder',

@@ -1,0 +1,30 @@
+import { hasIdentifier } from '#engine/cel/runtime.ts';
+import type { CompiledExpression, CompiledMutatingPolicy, CompiledValidatingPolicy } from './format.ts';
+
+/** All expressions of a policy. */
+export function expressionsOf(
+  policy: CompiledValidatingPolicy | CompiledMutatingPolicy,
+): readonly CompiledExpression[] {
+  const named = [...policy.matchConditions, ...policy.variables].map(({ expression }) => expression);
+  if ('mutations' in policy) return [...named, ...policy.mutations.flatMap(({ expression }) => expression ?? [])];
+  return [
+    ...named,
+    ...policy.validations.flatMap(({ expression, messageExpression }) => [
+      expression,
+      ...(messageExpression ? [messageExpression] : []),
+    ]),
+    ...policy.auditAnnotations.map(({ valueExpression }) => valueExpression),
+  ];
+}
+
+/**
+ * Whether one of the expressions reads a variable, such as `authorizer`. A string or a comment with that word does not
+ * count, except in an expression that does not compile.
+ */
+export function readsName(expressions: readonly CompiledExpression[], name: string): boolean {
+  return expressions.some(
+    (expression) =>
+      expression.source.includes(name) &&
+      (!('code' in expression && Array.isArray(expression.code)) || hasIdentifier(expression.code, name)),
+  );
+}

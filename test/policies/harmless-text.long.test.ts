@@ -1,0 +1,91 @@
+/** A comment or a string in an expression is no code: it changes no warning, and asks for no fact. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { lintAll } from '#authoring/lint';
+import { requirements } from '#engine/policy';
+import { auditRights } from '#fleet/operations/audit/rights.ts';
+import { scopeOf } from '#runtime/facts';
+import { compile, policy } from '../support/fixtures/manifests.ts';
+
+const WORDS = [
+  'authorizer namespaceObject oldObject request.operation request.userInfo DELETE initContainers ownerReferences',
+  'deletionTimestamp labels hostPath containsCIDR kind has( .? ! params.data params != null',
+].join(' ');
+
+const ADDITIONS = {
+  comment: (source) => `${source}\n// ${WORDS}`,
+  // In a check, because the form of a match condition or a patch decides how it is planned.
+  string: (source, list) => (list === 'validations' ? `(${source}\n) && '${WORDS}' != ''` : source),
+};
+
+// These two need a key first.
+const names = readdirSync('policies').filter((name) => !['image-provenance', 'image-signatures'].includes(name));
+const shipped = names
+  .flatMap((name) => ['policy', 'binding', 'params'].map((file) => `policies/${name}/${file}.yaml`))
+  .filter((file) => existsSync(file))
+  .flatMap((file) => parseAllDocuments(readFileSync(file, 'utf8')).map((document) => document.toJS()));
+
+const onPods = (operations, expression, spec = {}) =>
+  policy('faulty', expression, {
+    spec: {
+      matchConstraints: { resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], operations, resources: ['pods'] }] },
+      ...spec,
+    },
+  });
+
+/** The shipped policies have hardly a warning that could be lost. */
+const FAULTY = [
+  ['init-containers', onPods(['CREATE'], "object.spec.containers.all(c, c.image != 'a')")],
+  ['blocks-finalizers', onPods(['UPDATE'], '!has(object.spec.hostname)')],
+  ['null-object', onPods(['DELETE'], "object.metadata.name != 'a'")],
+  ['blocks-deletion', onPods(['CREATE', 'DELETE'], "(object == null ? oldObject : object).metadata.name != 'a'")],
+];
+
+function addTo(value, add, list = '') {
+  if (Array.isArray(value)) return value.map((item) => addTo(item, add, list));
+  if (typeof value !== 'object' || value === null) return value;
+
+  const change = (key, member) =>
+    /^(message|value)?expression$/i.test(key) ? add(member, key === 'expression' && list) : addTo(member, add, key);
+  return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, change(key, member)]));
+}
+
+function analyse(manifests) {
+  const files = manifests.map((manifest, index) => ({ name: `${index}.json`, text: JSON.stringify(manifest) }));
+  const compiled = compile(manifests, { checkTypes: false });
+  const alone = [
+    ...compiled.validating.map((validation) => ({ ...compiled, validating: [validation], mutating: [] })),
+    ...compiled.mutating.map((mutation) => ({ ...compiled, validating: [], mutating: [mutation] })),
+  ];
+  return {
+    warnings: lintAll(files, undefined).found.map(({ code, message }) => `${code}: ${message}`),
+    facts: alone.map((one) => requirements({ compiled: one, params: new Map() })),
+  };
+}
+
+it('the shipped policies keep their warnings and their facts', () => {
+  const plain = analyse(shipped);
+  for (const [name, add] of Object.entries(ADDITIONS)) expect(analyse(addTo(shipped, add)), name).toEqual(plain);
+});
+
+it.each(FAULTY)('a policy with the warning %s keeps it', (code, manifests) => {
+  const plain = analyse(manifests);
+
+  expect(plain.warnings.join('\n')).toContain(`${code}:`);
+  for (const [name, add] of Object.entries(ADDITIONS)) expect(analyse(addTo(manifests, add)), name).toEqual(plain);
+});
+
+it('a function and a sender of 0.10.0 keep what they take for read, but no snapshot has the roles', () => {
+  const compiled = compile([policy('named', `object.metadata.name != '${WORDS}'`)]);
+
+  expect(scopeOf(compiled)).toMatchObject({ namespaces: true, access: false });
+  expect(JSON.stringify(auditRights('audit', [compiled], []))).toContain('clusterrolebindings');
+});
+
+it('an expression without code counts as reading what it names', () => {
+  const compiled = compile([policy('broken')]);
+  const validations = [{ expression: { source: 'authorizer.(', error: 'syntax' } }];
+
+  expect(scopeOf({ ...compiled, validating: [{ ...compiled.validating[0], validations }] }).access).toBe(true);
+});
