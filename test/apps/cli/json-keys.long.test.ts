@@ -1,4 +1,4 @@
-/** docs/reference/interfaces.md has each key that the commands print with `-o json`, in the row of its command. */
+/** docs/reference/interfaces.md has each key that the commands print with `-o json`, in the rows of its command. */
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -41,14 +41,23 @@ function keysIn(value, byName, isNamed = false) {
   ]);
 }
 
-const rows = readFileSync('docs/reference/interfaces.md', 'utf8').split('\n');
+/** Each row that names a command, together with the following rows whose first cell is empty. */
+const rowGroups = readFileSync('docs/reference/interfaces.md', 'utf8').match(/^\| `.*(?:\n\| \|.*)*/gm);
+
+/** The words in code spans, and the parts of paths like `.clusters[].outage`. */
+function documentedKeys(command) {
+  const rows = rowGroups.find((group) => group.split('|')[1].includes(`\`${command}\``));
+  const spans = [...rows.matchAll(/`([^`]+)`/g)].map(([, code]) => code);
+
+  return spans.flatMap((code) => (code.startsWith('.') ? code.split(/[.[\]]/) : [code]));
+}
 
 function undocumented(command, json) {
-  const row = rows.find((line) => line.startsWith('| `') && line.split('|')[1].includes(`\`${command}\``));
+  const documented = documentedKeys(command);
   const keys = new Set(keysIn(JSON.parse(json), BY_NAME[command] ?? []));
 
   expect(keys.size).toBeGreaterThan(1);
-  return [...keys].filter((key) => !row.includes(`\`${key}\``));
+  return [...keys].filter((key) => !documented.includes(key));
 }
 
 // A fleet in which much is worth reporting: a warning of each kind, an exception, a suspension and an audit.
@@ -131,7 +140,7 @@ it.each([
   ['compile', [pathOf('policies.json')]],
   ['inspect', ['--channel', 'stable', ...PROJECT]],
   ['catalog', []],
-  ['catalog', ['--standard', 'cis', ...PROJECT]],
+  ['catalog --standard', ['cis', ...PROJECT]],
   ['check --outage', [pathOf('objects.json'), ...POLICIES]],
 ])('%s %j', async (command, args) => {
   const { out, err } = await runPostern([...command.split(' '), ...args, '-o', 'json'], { env: { PATH } });
