@@ -68,6 +68,7 @@ export interface Logic {
   readonly auditAnnotations?: readonly JsonObject[];
   readonly mutations?: readonly Change[];
   readonly comments?: readonly Comment[];
+  readonly differences?: readonly Difference[];
   /** The `scope` of each `named` expression that stands for a PolicyException, by its name. */
   readonly scopes?: ReadonlyMap<string, readonly string[]>;
 }
@@ -88,7 +89,6 @@ export interface Draft extends Logic {
   /** The `spec` of each binding, without `policyName`. */
   readonly bindings: readonly Fields[];
   readonly attestors?: readonly JsonObject[];
-  readonly differences?: readonly Difference[];
 }
 
 /** Whether the `spec` of a binding has this among its `validationActions`. */

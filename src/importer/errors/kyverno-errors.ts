@@ -26,8 +26,10 @@ const DIFFERENCES = {
     'Kyverno takes an error in `celPreconditions` as a violation even under `failurePolicy: Ignore`, and postern skips the rule. Test their fields with `has`',
   webhook:
     "an error in a match condition makes Kyverno's webhook deny whatever the action is, and postern only warns or audits. Test its fields with `has`",
-  timed:
-    'Kyverno fails each request for which the condition of an exception is an error, and an Exception that ends just does not apply. Test its fields with `has`',
+  ownWebhook:
+    'with `webhookConfiguration.matchConditions`, Kyverno warns of what the rule only audits, and postern does not. Set `emitWarning` in the original',
+  exception:
+    'Kyverno fails each request for which the condition of an exception is an error, and postern does not. Test its fields with `has`',
   mutation:
     'under `failurePolicy: Ignore` an error in one mutation drops all of them in Kyverno, and only that one in postern. Join them, or set `Fail`',
 };
@@ -62,7 +64,7 @@ export function withValidatingErrors(given: Draft, spec: Input, note: Note): Dra
     ({ expression }) => !/(?<![\w.])(?:resource\.|variables\.|params\b|namespaceObject\b)/.test(expression.name),
   );
   const beforeAutogen = { spec: { matchConstraints: spec.at('matchConstraints').value } };
-  const draft = withTimedExceptions(withGuardedValidations(withWebhookErrors(given, ofWebhook, beforeAutogen), note));
+  const draft = withExceptionErrors(withGuardedValidations(withWebhookErrors(given, ofWebhook, beforeAutogen), note));
   if (alwaysDenies(draft) && !ignoresErrors(draft)) return draft;
 
   const values = (draft.auditAnnotations ?? []).map((annotation) => stringAt(annotation, 'valueExpression'));
@@ -82,19 +84,28 @@ export function withCelRuleErrors(given: Draft, celPreconditions: readonly Condi
 
 /** Adapts the draft of a MutatingPolicy. A patch can also fail when it is applied, which its CEL does not show. */
 export function withMutatingErrors(draft: Draft): Draft {
-  return differIf(ignoresErrors(draft) && (draft.mutations?.length ?? 0) > 1, 'mutation', withTimedExceptions(draft));
+  return differIf(ignoresErrors(draft) && (draft.mutations?.length ?? 0) > 1, 'mutation', withExceptionErrors(draft));
+}
+
+/** Adapts the draft of a rule for the `conditions` with which its policy gets a webhook of its own. */
+export function withOwnWebhook(draft: Draft, conditions: readonly Condition[]): Draft {
+  return differIf(conditions.length > 0 && !answers(draft), 'ownWebhook', withWebhookErrors(draft, conditions, draft));
 }
 
 /** Adapts a draft for the `conditions` of Kyverno's webhook, which read the requests that `matched` matches. */
-export function withWebhookErrors(draft: Draft, conditions: readonly Condition[], matched: Pick<Draft, 'spec'>): Draft {
+function withWebhookErrors(draft: Draft, conditions: readonly Condition[], matched: Pick<Draft, 'spec'>): Draft {
   const admitsErrors = !draft.mutations && !ignoresErrors(draft) && !alwaysDenies(draft);
   return differIf(admitsErrors && someCanFail(conditions, matched), 'webhook', draft);
 }
 
-/** Under `Ignore`, the exceptions of a validation have their guards already, but not those of a mutation. */
-function withTimedExceptions(draft: Draft): Draft {
-  const timed = (draft.conditions ?? []).filter(({ ending }) => ending);
-  return differIf(answers(draft) && someCanFail(timed, draft), 'timed', draft);
+/**
+ * An Exception that ends just does not apply if it fails. The error of any other quotes its lines, and the API server
+ * drops a warning with a line break. Under `Ignore`, the exceptions of a validation have their guards already.
+ */
+function withExceptionErrors(draft: Draft): Draft {
+  const warns = draft.bindings.some((binding) => hasAction(binding, 'Warn'));
+  const silent = (draft.conditions ?? []).filter(({ ending, scope }) => ending || (scope && warns));
+  return differIf(answers(draft) && someCanFail(silent, draft), 'exception', draft);
 }
 
 function withGuardedValidations(draft: Draft, note: Note): Draft {

@@ -19,12 +19,14 @@ export interface ParamUse {
 /** Lets a missing param deny only if the original denies too, and records the difference that remains. */
 export function withMissingParams(draft: Draft, { conditions, alwaysFails }: ParamUse): Draft {
   const paramRef = objectAt(compact(draft.bindings[0] ?? {}), 'paramRef');
-  if (stringAt(paramRef, 'parameterNotFoundAction') !== 'Deny') return draft;
+  const isAllowed = stringAt(paramRef, 'parameterNotFoundAction') !== 'Deny';
+  // Kyverno honours `Allow` only with a selector. A param with a name must exist.
+  if (isAllowed && stringAt(paramRef, 'name') === '') return draft;
 
   const ignoresErrors = draft.spec['failurePolicy'] === 'Ignore';
   const skipsSome = conditions.some(({ expression }) => simplify(expression).value !== true);
   const denies = (binding: Fields): boolean => draft.mutations !== undefined || hasAction(binding, 'Deny');
-  const mustAllow = (binding: Fields): boolean => !ignoresErrors && (skipsSome || !denies(binding));
+  const mustAllow = (binding: Fields): boolean => !ignoresErrors && (isAllowed || skipsSome || !denies(binding));
   const bindings = draft.bindings.map((binding) =>
     mustAllow(binding) ? { ...binding, paramRef: { ...paramRef, parameterNotFoundAction: 'Allow' } } : binding,
   );

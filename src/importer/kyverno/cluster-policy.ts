@@ -9,7 +9,7 @@
 import { isList, type Json, stringAt, stringifyJson } from '#engine/values';
 import { authoredList } from '../authored.ts';
 import { type Entry, entryOf, type Inventory } from '../entry.ts';
-import { withCelRuleErrors, withWebhookErrors } from '../errors/kyverno-errors.ts';
+import { withCelRuleErrors, withOwnWebhook } from '../errors/kyverno-errors.ts';
 import { withMissingParams } from '../errors/missing-params.ts';
 import { type Input, refuse } from '../input.ts';
 import { literal, TRUE } from '../ir/expr.ts';
@@ -113,6 +113,10 @@ function draftsOf(rule: Rule, name: string, earlier: readonly Condition[]): read
   noteUnresolved(rule.resources, rule.note);
   // This must follow the translation of the logic, which fills `rule.configMaps`.
   const { paramKind, paramRef } = paramsOf(rule);
+  const hasVariables = Object.values(rule.fields).some(({ value }) => stringifyJson(value).includes('{{'));
+  if (rule.failurePolicy === 'Ignore' && (hasVariables || paramRef !== null))
+    rule.note('both engines admit a request for which it is an error, but only Kyverno warns the user of that');
+
   const withEphemeral = !isMutating || stringifyJson(rule.fields.mutate.value).includes('ephemeralContainers');
 
   const matchConstraints = compact({
@@ -150,7 +154,7 @@ function draftsOf(rule: Rule, name: string, earlier: readonly Condition[]): read
   const isCel = rule.fields.validate.at('cel').isGiven;
   return drafts
     .map((draft) => (isCel ? withCelRuleErrors(draft, authoredList(rule.fields.celPreconditions), rule.note) : draft))
-    .map((draft) => withMissingParams(withWebhookErrors(draft, ofWebhook, draft), use));
+    .map((draft) => withMissingParams(withOwnWebhook(draft, ofWebhook), use));
 }
 
 /**

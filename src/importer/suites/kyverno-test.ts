@@ -7,6 +7,7 @@ import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import type { Entry } from '../entry.ts';
 import type { Input } from '../input.ts';
 import { exceptedPolicies } from '../kyverno/exceptions/exceptions.ts';
+import { OWN_NAMESPACE } from '../kyverno/variables/context.ts';
 import { compact, type Fields, isMutatingPolicy } from '../native.ts';
 import { type ImportedCase, isNamespace, namespaceFrom, namespaceObject, type Suite } from './cases.ts';
 import { mismatchOf } from './kyverno-mismatch.ts';
@@ -179,7 +180,7 @@ function requestOf({ value }: Input, mocked: JsonObject, entry: Entry, stored: r
 /** Returns the name of the ConfigMap that a rule looks up in the namespace of the request, if it has one. */
 function localConfigMap({ source }: Entry): JsonObject | undefined {
   const local = objectsAt(source.value, 'context').find((entry) =>
-    /^\{\{\s*request\.namespace\s*\}\}$/.test(stringAt(entry, 'configMap', 'namespace')),
+    OWN_NAMESPACE.test(stringAt(entry, 'configMap', 'namespace')),
   );
   const name = stringAt(local, 'configMap', 'name');
   return local && !name.includes('{{') ? { name } : undefined;

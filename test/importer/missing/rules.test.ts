@@ -22,6 +22,13 @@ it('a ConfigMap of the own namespace is needed only where the rule matches', () 
   expect(engine('mutate', { object: pod(), params }).object.metadata.labels).toEqual({ id: 'a' });
 });
 
+it('a pattern from such a ConfigMap is left out, because it can have operators', () => {
+  const rule = `context: [{name: c, configMap: {name: c, namespace: "{{request.namespace}}"}}],
+    validate: {pattern: {metadata: {name: "{{c.data.names}}"}}}`;
+
+  expect(() => engineFor([clusterPolicy(rule)])).toThrow('a pattern from a ConfigMap');
+});
+
 const celPolicy = (kind, fields) =>
   document(
     'policies.kyverno.io/v1',

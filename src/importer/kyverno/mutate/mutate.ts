@@ -9,7 +9,8 @@ import type { Input } from '../../input.ts';
 import { call, FALSE, literal, select, TRUE } from '../../ir/expr.ts';
 import { and, choose, compare, concat, not, or } from '../../ir/logic.ts';
 import { inEachTurn, iterationOver, onlyIf, patchOf, patchStep, type Step, type Target } from '../../ir/patch.ts';
-import { assuming } from '../../ir/simplify.ts';
+import { printCel } from '../../ir/print.ts';
+import { assuming, simplify } from '../../ir/simplify.ts';
 import { DYN, type Expr } from '../../ir/types.ts';
 import { known } from '../../ir/value.ts';
 import { unique } from '../../kinds.ts';
@@ -25,11 +26,13 @@ import { mergeSteps } from './strategic-merge.ts';
 
 const PATCHES = ['patchStrategicMerge', 'patchesJson6902', 'foreach'] as const;
 
+const MISSING_FIELD = 'a field that the rule reads is missing';
+
 /**
  * An expression that always fails. CEL has no function that raises an error, but a missing key does, and the message
  * has its name.
  */
-const FAILURE = select(call('dyn', DYN, literal({})), 'a field that the rule reads is missing');
+const FAILURE = select(call('dyn', DYN, literal({})), MISSING_FIELD);
 
 /**
  * Translates a mutating rule. Its preconditions become a match condition. Each entry of `foreach` is a mutation of its
@@ -62,7 +65,17 @@ export function mutationLogic(rule: Rule): Logic {
   return {
     conditions: [{ name: 'preconditions', expression: or(fails, holds) }],
     mutations: mutations.map((expression) => ({ patchType: 'JSONPatch', expression })),
+    differences: scope.failsOpen && canFail(foreach, root, scope) ? [{ text: PARTLY_PATCHED }] : [],
   };
+}
+
+const PARTLY_PATCHED =
+  'under `failurePolicy: Ignore`, a missing field in a `foreach` drops all its patches in Kyverno, and only those that read it in postern. Give each variable a fallback with `||`';
+
+/** Whether a variable of a `foreach` can fail, which its translation for `failurePolicy: Fail` shows. */
+function canFail(foreach: Input, root: Target, scope: Scope): boolean {
+  const patches = foreach.items().map((item) => patchOf(loopSteps(item, root, { ...scope, failsOpen: false })));
+  return patches.some((patch) => printCel(simplify(patch)).includes(MISSING_FIELD));
 }
 
 /**

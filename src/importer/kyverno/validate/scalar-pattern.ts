@@ -5,13 +5,14 @@
 
 import type { Json } from '#engine/values';
 import { refuse } from '../../input.ts';
-import { constant, FALSE, identifier, literal, mentions, TRUE } from '../../ir/expr.ts';
+import { constant, FALSE, literal, TRUE } from '../../ir/expr.ts';
 import { and, choose, compare, implies, isIn, or } from '../../ir/logic.ts';
 import { every } from '../../ir/loops.ts';
 import { compareAmounts, isDuration, isQuantity, like, numberIn, stringOf } from '../../ir/strings.ts';
 import type { Expr, Value } from '../../ir/types.ts';
 import { ABSENT, asList, satisfies } from '../../ir/value.ts';
 import { deepEqual } from '../jmespath/result.ts';
+import { readsSettings } from '../variables/context.ts';
 import type { Scope } from '../variables/scope.ts';
 import { substituted, templateOf } from '../variables/variables.ts';
 
@@ -43,7 +44,7 @@ function leafTest(pattern: Json, scope: Scope): (value: Value) => Expr {
   if (expr.type.kind === 'bool') return (value) => satisfies(value, (actual) => deepEqual(actual, expr));
   if (expr.type.kind === 'number')
     return (value) => satisfies(value, (actual) => or(deepEqual(actual, expr), deepEqual(actual, stringOf(expr))));
-  if (mentions(expr, identifier('params'))) refuse('a pattern from a ConfigMap has no translation: use `deny`');
+  if (readsSettings(expr)) refuse('a pattern from a ConfigMap has no translation: use `deny`');
 
   const template = templateOf(String(pattern), scope);
   if (!template.string(template.text.replace(/[*?]/g, '')).type.isPlain)

@@ -7,6 +7,7 @@ import { once } from '#engine/values';
 import type { Input } from '../../input.ts';
 import { constant, identifier, named, TRUE } from '../../ir/expr.ts';
 import { and } from '../../ir/logic.ts';
+import type { Expr } from '../../ir/types.ts';
 import { ABSENT, known } from '../../ir/value.ts';
 import { compact } from '../../native.ts';
 import { builtinType } from '../../schemas.ts';
@@ -18,6 +19,10 @@ import type { Scope } from './scope.ts';
 import { expressionIn, substituted, valueIn } from './variables.ts';
 
 const LOOK_UPS = ['imageRegistry', 'globalReference'] as const;
+
+/** Matches the `namespace` of a ConfigMap that each namespace has for itself. */
+export const OWN_NAMESPACE = /^\{\{\s*request\.namespace\s*\}\}$/;
+const LOCAL_CONFIG_MAP = 'localConfigMap';
 
 /**
  * Adds the entries of a `context` to a scope. Each can read those before it, and is translated only when something
@@ -85,5 +90,16 @@ function configMap(input: Input, scope: Scope): Result {
   }
 
   const { expr, present } = foundObject('v1', 'configmaps', namespace.expr, name.expr, type);
-  return { expr, present: TRUE, found: TRUE, valid: and(name.valid, namespace.valid, present) };
+  const isLocal = reference.name && areParamsFree && OWN_NAMESPACE.test(fields.namespace.string());
+  const valid = and(name.valid, namespace.valid, present);
+  return { expr: isLocal ? named(LOCAL_CONFIG_MAP, expr) : expr, present: TRUE, found: TRUE, valid };
+}
+
+/** Whether an expression reads the rule's settings: its params, or its ConfigMap in the namespace of the request. */
+export function readsSettings({ kind, name, args }: Expr): boolean {
+  return (
+    (kind === 'name' && name === 'params') ||
+    (kind === 'named' && name === LOCAL_CONFIG_MAP) ||
+    args.some(readsSettings)
+  );
 }
