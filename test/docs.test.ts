@@ -157,6 +157,7 @@ const LINTED = [
   'src/authoring/lint/exception-reach.ts',
   'src/authoring/lint/own-work.ts',
   'src/authoring/lint/stale-roots.ts',
+  'src/authoring/lint/unselected-clusters.ts',
   'src/compiler/compile/attestors/slips.ts',
   'src/compiler/compile/lookups/lookups.ts',
   'src/compiler/compile/compile-policies.ts',

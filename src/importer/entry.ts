@@ -4,6 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import { attempt, type Input, type Note, refuse, type Unsupported } from './input.ts';
 import { unique } from './kinds.ts';
@@ -19,6 +20,8 @@ export interface Entry {
   readonly notes: readonly string[];
   /** By policy: the oldest minor version whose API server runs it. One that needs the function has none. */
   readonly kubernetes?: ReadonlyMap<string, number>;
+  /** Its policies, as verify.ts has compiled them. */
+  readonly compiled?: CompiledPolicies | undefined;
   /** How its policies can answer otherwise than the original. The notes have these texts too. */
   readonly differences?: readonly Difference[];
   /** Why it must stay with the old engine. */

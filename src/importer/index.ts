@@ -6,13 +6,15 @@
  * writes those as manifests, and verify.ts compiles them as a check. What has no exact translation is refused
  * (input.ts), and the report names it.
  */
-export { engineResources, readDefinitions, readEngines } from './cluster.ts';
+export { engineResources, readDefinitions, readEngines, readWholeCluster } from './cluster.ts';
 export { compareEngines } from './compare/compare-engines.ts';
 export { printComparisons } from './compare/comparison-report.ts';
 export type { RuleComparison } from './compare/tally.ts';
 export { runFleetImport } from './fleet/run-fleet-import.ts';
-export { type Enforcement, leftToDo, type MoveWarning } from './originals/left-to-do.ts';
-export { ENGINES, engineOf, type ImportedPolicy, importedPolicies } from './originals/original.ts';
+export { type ImportFolder, openFolder } from './folder/import-folder.ts';
+export { readSavedOriginals } from './folder/saved-originals.ts';
+export { type LeftToDo, leftToDo, type MoveState, type MoveWarning } from './originals/left-to-do.ts';
+export { ENGINES, engineOf, importedPolicies } from './originals/original.ts';
 export { ORIGINALS_FOLDER } from './originals/saved.ts';
-export type { WebhookLimits } from './originals/unsent.ts';
+export type { TargetCluster } from './plan-import.ts';
 export { runImport } from './run-import.ts';

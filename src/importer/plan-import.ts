@@ -3,39 +3,77 @@
  * the steps for the originals.
  */
 
+import { compilePolicies } from '#compiler/compile';
 import type { Manifest } from '#compiler/manifest';
+import { excludedNamespacesOf, planRouting, type Routing, type RoutingOptions, replacementBy } from '#compiler/webhook';
+import type { Labels } from '#engine/kubernetes';
+import { type CompiledPolicies, viewOf } from '#engine/policy';
+import { memoFor } from '#engine/values';
 import type { Entry } from './entry.ts';
+import { identityOf, type Source } from './folder/source.ts';
+import { unique } from './kinds.ts';
+import { importedPolicies } from './originals/original.ts';
 import { type Step, stepsFor } from './originals/steps.ts';
-import { unsentRequests, type WebhookLimits } from './originals/unsent.ts';
 import { withPlaceholderNote } from './source-faults.ts';
 import { inventoryOf, translate } from './translate.ts';
 import { forTrial } from './trial.ts';
 
-export interface PlanOptions {
-  /** The manifests are all that a cluster has. */
-  readonly isCluster: boolean;
-  readonly warn: boolean;
-  readonly limits: WebhookLimits;
-  /** Milliseconds since the epoch. */
-  readonly now: number;
-}
-
-export interface ImportPlan {
+export interface Translation {
+  readonly source: Source;
+  /** The translation of all saved originals, without regard to `--warn`. */
+  readonly whole: readonly Entry[];
+  /** What the import writes. */
   readonly entries: readonly Entry[];
-  readonly steps: readonly Step[];
+  /** The translation of the originals as they were last read. */
+  readonly present: readonly Entry[];
 }
 
-/**
- * Translates the manifests. The steps are chosen from the full translation, before `warn` removes its mutations. Throws
- * `InputError`.
- */
-export function planImport(manifests: readonly Manifest[], { isCluster, warn, limits, now }: PlanOptions): ImportPlan {
-  const entries = translate(manifests, isCluster, now).map(withPlaceholderNote);
-  const inventory = inventoryOf(manifests, isCluster, now);
-  const steps = stepsFor(entries, inventory, (entry) =>
-    warn
-      ? 'with --warn postern enforces nothing'
-      : (entry.differences?.[0]?.text ?? unsentRequests(entry, inventory, limits)),
-  );
-  return { entries: warn ? entries.map(forTrial) : entries, steps };
+/** Identifies the rule or the document that an entry was made of. */
+export function entryKey({ source, rule = '' }: Entry): string {
+  return `${identityOf(source.manifest)} ${rule}`;
+}
+
+/** Translates a source. `now` is in milliseconds since the epoch. Throws `InputError`. */
+export function translateSource(source: Source, warn: boolean, now: number): Translation {
+  const whole = translate(source.saved, source.isCluster, now).map(withPlaceholderNote);
+  const present = source.present === source.saved ? whole : translate(source.present, source.isCluster, now);
+
+  // A rule that has left the old engine is past its trial: nothing else would enforce it.
+  const inOldEngine = new Set(present.filter(({ refusal }) => !refusal).map(entryKey));
+  const entries = whole.map((entry) => (warn && inOldEngine.has(entryKey(entry)) ? forTrial(entry) : entry));
+  return { source, whole, entries, present };
+}
+
+/** The settings of a cluster that will run the imported policies. */
+export interface TargetCluster extends Pick<RoutingOptions, 'excludedNamespaces' | 'failClosed' | 'prefilter'> {
+  readonly labels?: Labels | undefined;
+}
+
+/** Chooses the steps that hold in each of the `targets`. Without any, it assumes the default namespaces. */
+export type StepPlanner = (translation: Translation, targets: readonly TargetCluster[]) => readonly Step[];
+
+/** Creates the planner for what the `documents` would enforce: those of the import's files, and the project's params. */
+export function stepPlanner(documents: readonly Manifest[], now: number): StepPlanner {
+  const { compiled } = compilePolicies(documents, { checkTypes: false });
+  const imported = importedPolicies(documents.map(({ object }) => object));
+
+  return ({ source, present }, targets) => {
+    const view = compiled && viewOf(compiled, { labels: targets.length === 1 ? targets[0]?.labels : {}, now });
+    const enforcement = view && {
+      view,
+      imported,
+      excluded: unique((targets.length > 0 ? targets : [{}]).flatMap(excludedNamespacesOf)),
+      obstacleTo: () => undefined,
+      failsOpen: ({ name }: { name: string }) =>
+        targets.some((target) => replacementBy(name, 'validate', view, routingFor(view, target)).isSkippedInOutage),
+    };
+    return stepsFor(present, inventoryOf(source.present, source.isCluster, now), enforcement);
+  };
+}
+
+const routings = memoFor<Routing>();
+
+/** Plans a cluster's webhooks as a sync would. That is slow with a prefilter, so equal clusters share the result. */
+function routingFor(view: CompiledPolicies, { labels: _, ...options }: TargetCluster): Routing {
+  return routings(view, JSON.stringify(options), () => planRouting([view], options).routing);
 }

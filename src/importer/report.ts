@@ -5,7 +5,7 @@
 
 import { relative } from 'node:path';
 import { type Package, renderCommand } from '#authoring/files';
-import { type Io, paint, placeOf, wrap } from '#authoring/output';
+import { type Io, paint, placeOf, someOf, wrap } from '#authoring/output';
 import { fieldText } from '#engine/kubernetes';
 import { groupsOf } from '#engine/values';
 import { categoryOf, type Entry } from './entry.ts';
@@ -13,7 +13,9 @@ import { isNativePolicy } from './from-native.ts';
 import type { Input } from './input.ts';
 import { unique } from './kinds.ts';
 import type { Settings } from './kyverno/settings.ts';
-import { ENGINES } from './originals/original.ts';
+import { ENGINES, isSupporting } from './originals/original.ts';
+import type { Step } from './originals/steps.ts';
+import { entryKey, type Translation } from './plan-import.ts';
 
 /**
  * Prints what differs or is left out, for each entry. A note that many entries share is printed once, at the end. With
@@ -40,15 +42,26 @@ export function printNotes(entries: readonly Entry[], namesPolicies: boolean, io
 
 /**
  * Prints the end of the report. `unread` counts the faults in files and the packages that were not rendered, which
- * count as left out. With `isCluster` the entries are all that a cluster has, so it also says whether each engine can
- * go.
+ * count as left out. If the entries are all that a cluster has, its `steps` say whether each engine can go.
  */
-export function printSummary(entries: readonly Entry[], unread: number, isCluster: boolean, io: Io): void {
+export function printSummary(entries: readonly Entry[], unread: number, steps: readonly Step[], io: Io): void {
   printRequirements(entries, io);
   const count = entries.flatMap(({ policies }) => policies).length;
   printCounts(count, unread + entries.filter(({ refusal }) => refusal).length, io);
-  if (isCluster) for (const engine of ENGINES) io.err(conclusion(engine, entries));
+  for (const engine of ENGINES) io.err(conclusion(engine, steps));
   printNativeAdvice(entries, io);
+}
+
+/** Names the rules that the old engine no longer has. Their policies stay, which the user may not expect. */
+export function printRemoved(translations: readonly Translation[], io: Io): void {
+  const titles = translations.flatMap(({ whole, present }) => {
+    const remaining = new Set(present.map(entryKey));
+    return whole.filter((entry) => entry.policies.length > 0 && !remaining.has(entryKey(entry))).map(entryTitle);
+  });
+  if (titles.length === 0) return;
+
+  io.err('Translated from the saved originals, because the source no longer has them\n');
+  printIndented([`${someOf(unique(titles), 'rules')}. To end one, remove the folder of its policy`], io);
 }
 
 export function printCounts(takenOver: number, leftOut: number, io: Io): void {
@@ -178,15 +191,19 @@ const NATIVE_NEXT =
   'The native policies go on deciding, whatever exceptions postern has. Delete one only when `postern sync` prints the command for it (docs/guides/migration.md)\n';
 
 /**
- * Returns a line that says whether the engine can go, or for what it must stay. It is empty if no entry is of that
+ * Returns a line that says whether the engine can go, or for what it must stay. It is empty if no step is for that
  * engine.
  */
-export function conclusion(engine: string, all: readonly Entry[]): string {
-  const entries = all.filter(({ source }) => source.manifest.apiVersion.includes(engine.toLowerCase()));
-  if (entries.length === 0) return '';
-  const reasons = entries.flatMap(({ refusal }) => (refusal ? [categoryOf(refusal)] : []));
+export function conclusion(engine: string, all: readonly Step[]): string {
+  const steps = all.filter(({ original }) => original.engine === engine);
+  if (steps.length === 0) return '';
+
+  const reasons = steps.flatMap(({ entries, action, source }) => {
+    const refusals = entries.flatMap(({ refusal }) => (refusal ? [categoryOf(refusal)] : []));
+    return refusals.length > 0 || action === 'delete' || isSupporting(source) ? refusals : ['what its steps keep'];
+  });
   if (reasons.length === 0)
-    return `${engine} can go: all its policies are taken over. Compare first${engine === 'Gatekeeper' ? ', and copy the exemptions of its webhooks' : ''} (docs/guides/migration.md)\n`;
+    return `${engine} can go once \`postern sync\` says so: all its policies are taken over. Compare first${engine === 'Gatekeeper' ? ', and copy the exemptions of its webhooks' : ''} (docs/guides/migration.md)\n`;
 
   const counts = groupsOf(reasons, (reason) => reason).map((group) => `${group[0]} (${group.length})`);
   return `${engine} must stay for: ${counts.join(', ')}\n`;

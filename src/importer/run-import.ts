@@ -6,33 +6,50 @@
 import { readManifests } from '#authoring/files';
 import { type Io, placeOf, printDiagnostics } from '#authoring/output';
 import { kubectlClient } from '#cluster-client';
-import { loadManifests } from '#compiler/manifest';
+import { loadManifests, type Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { groupsOf, stringifyJson } from '#engine/values';
 import { readCluster, readSettings } from './cluster.ts';
+import {
+  documentsAfter,
+  earlierImport,
+  type ImportFolder,
+  requireWholeRecord,
+  saveImport,
+} from './folder/import-folder.ts';
+import { mergeSources, type Source, sourceOf } from './folder/source.ts';
 import { coverageGaps } from './gatekeeper/coverage.ts';
 import { imageTimeoutOf } from './kyverno/images/image-timeout.ts';
 import { isSettings, settingsAmong } from './kyverno/settings.ts';
 import { documentsIn } from './native.ts';
 import { handOverFiles, handOverText } from './originals/hand-over.ts';
-import type { WebhookLimits } from './originals/unsent.ts';
-import { planImport } from './plan-import.ts';
-import { printGaps, printNotes, printSettings, printSummary, printTimeout, printUnrendered } from './report.ts';
+import { stepPlanner, type TargetCluster, translateSource } from './plan-import.ts';
+import {
+  printGaps,
+  printNotes,
+  printRemoved,
+  printSettings,
+  printSummary,
+  printTimeout,
+  printUnrendered,
+} from './report.ts';
 import { withLostDocument } from './source-faults.ts';
 import { convertSuites, isSuite } from './suites/convert.ts';
 import { unrenderedPackages } from './unrendered.ts';
-import { filesOf, writeFiles, yamlOf } from './write.ts';
+import { filesOf, yamlOf } from './write.ts';
 
 export interface ImportOptions {
   readonly paths: readonly string[];
   /** A context of the kubeconfig. With `paths`, only its CustomResourceDefinitions and Kyverno's settings are read. */
   readonly context: string | undefined;
   /** Without a folder, the policies go to standard output. */
-  readonly out: string | undefined;
+  readonly folder: ImportFolder | undefined;
   /** For a trial beside the old engine: bindings warn instead of denying, and mutating policies are not written. */
   readonly warn: boolean;
-  /** Those of the clusters that will run the policies, as far as they are known. */
-  readonly limits: WebhookLimits;
+  /** The clusters that will run the policies, as far as they are known. */
+  readonly targets: readonly TargetCluster[];
+  /** The ConfigMaps among the project's policies, which an imported policy may have as its params. */
+  readonly params: readonly Manifest[];
   /**
    * Sets `timeoutSeconds` in the project of `out`, unless it has one. Resolves to the project's value; `undefined`
    * without a project.
@@ -42,12 +59,11 @@ export interface ImportOptions {
 
 /** Runs an import. Resolves to whether everything was taken over. Throws `InputError`. */
 export async function runImport(options: ImportOptions, io: Io): Promise<boolean> {
-  const { paths, context, out, warn, limits, keepTimeout } = options;
-  const isCluster = paths.length === 0;
-  if (isCluster && context === undefined) throw new InputError('no file or folder is given, and no --context');
+  const { paths, folder, warn, targets, params, keepTimeout } = options;
+  const out = folder?.path;
 
   // Read the files, and report their faults.
-  const { documents, ...loaded } = loadManifests(isCluster ? [] : await readManifests(paths, io));
+  const { documents, ...loaded } = loadManifests(paths.length === 0 ? [] : await readManifests(paths, io));
   const diagnostics = loaded.diagnostics.map(withLostDocument);
   // A test suite gets no warnings. Its `violations: no` would cause one, but nobody gives a suite to kubectl.
   const suites = new Set(documents.filter(isSuite).map((suite) => placeOf(suite.span([])).file));
@@ -59,31 +75,74 @@ export async function runImport(options: ImportOptions, io: Io): Promise<boolean
   printUnrendered(unrendered, io);
   const unread = diagnostics.filter(({ severity }) => severity === 'error').length + unrendered.length;
 
-  // Add what the cluster has.
-  const manifests = [...documents, ...(context === undefined ? [] : await readCluster(io, context, isCluster))];
-  const hasKyverno = manifests.some(({ apiVersion }) => apiVersion.includes('kyverno.io/'));
-  if (context !== undefined && hasKyverno && !documents.some(isSettings))
-    manifests.push(...(await readSettings(kubectlClient(io, context), context)));
+  // An exception in a file that cannot be read would count as removed.
+  if (folder?.isUpdate && unread > 0) throw new InputError('nothing was written, because not all files could be read');
 
   // Translate. Tests are converted only if there is a folder to write them to.
-  const { entries, steps } = planImport(manifests, { isCluster, warn, limits, now: io.now() });
+  const source = await readSource(options, documents, io);
+  const { saved: manifests, isCluster } = source;
+  const translation = translateSource(source, warn, io.now());
+  const { entries } = translation;
   if (entries.length === 0) throw new InputError('found no policy of Kyverno or Gatekeeper, and no native one');
   const { cases, remarks } = await convertSuites(out === undefined ? [] : documents, manifests, entries, io);
+
+  const files = filesOf(entries, cases, manifests);
+  const steps = stepPlanner(await documentsAfter(folder, files, params), io.now())(translation, targets);
 
   // Write. Policies can share a param or an attestor, which standard output gets once.
   const policies = entries.flatMap((entry) => entry.policies);
   const written = groupsOf(policies.flatMap(documentsIn), stringifyJson).map(([first]) => first);
-  if (out === undefined) io.out(yamlOf(written, policies));
-  else
-    await writeFiles(out, new Map([...filesOf(entries, cases, manifests), ...handOverFiles({ steps, context })]), io);
+  if (folder)
+    await saveImport(
+      folder,
+      new Map([...files, ...handOverFiles({ steps, source })]),
+      [translation],
+      folder.record,
+      io,
+    );
+  else io.out(yamlOf(written, policies));
 
   // Report.
-  if (hasKyverno) printSettings(settingsAmong(manifests), io);
+  if (hasKyverno(manifests)) printSettings(settingsAmong(manifests), io);
   const seconds = imageTimeoutOf(entries);
   if (seconds !== undefined) printTimeout(seconds, out === undefined ? undefined : await keepTimeout(out, seconds), io);
   printGaps(coverageGaps(entries), io);
   printNotes([...entries, ...remarks], isCluster, io);
-  io.err(handOverText({ steps, context }, out));
-  printSummary([...entries, ...remarks], unread, isCluster, io);
+  printRemoved([translation], io);
+  io.err(handOverText({ steps, source }, out));
+  printSummary([...entries, ...remarks], unread, isCluster ? steps : [], io);
   return unread === 0 && entries.every(({ refusal }) => !refusal);
+}
+
+/** Adds to the `documents` of the files what the cluster has, and with `--update` what the folder has saved. */
+async function readSource(
+  { paths, context, folder }: ImportOptions,
+  documents: readonly Manifest[],
+  io: Io,
+): Promise<Source> {
+  const isCluster = paths.length === 0;
+  const { sources } = earlierImport(folder);
+  const [earlier] = sources;
+  if (sources.some(({ cluster }) => cluster !== ''))
+    throw new InputError(`\`${folder?.path}\` has the import of several clusters: give --all or --selector`);
+
+  if (isCluster && context === undefined) {
+    if (folder?.isUpdate) requireWholeRecord(folder, 'their files, --context or --all');
+    if (!earlier) throw new InputError('no file or folder is given, and no --context');
+    return earlier;
+  }
+  // What one cluster lacks of another's exceptions would count as removed.
+  if (isCluster && earlier?.isCluster && earlier.context !== context)
+    throw new InputError(
+      `\`${folder?.path}\` has the import of ${earlier.context}: to add a cluster, declare both and give --all`,
+    );
+
+  const read = [...documents, ...(context === undefined ? [] : await readCluster(io, context, isCluster))];
+  if (context !== undefined && hasKyverno(read) && !documents.some(isSettings))
+    read.push(...(await readSettings(kubectlClient(io, context), context)));
+  return mergeSources(earlier, sourceOf({ cluster: '', context, isCluster }, read));
+}
+
+function hasKyverno(manifests: readonly Manifest[]): boolean {
+  return manifests.some(({ apiVersion }) => apiVersion.includes('kyverno.io/'));
 }

@@ -18,6 +18,9 @@ export interface Ending {
   readonly expires: string;
 }
 
+/** Begins the `reason` of each imported Exception. */
+export const IMPORTED_REASON = 'Imported from the PolicyException';
+
 export interface ExceptedPolicy {
   readonly name: string;
   readonly isMutating: boolean;
@@ -33,12 +36,12 @@ export function timedException(
   condition: Expr,
   { source, expires }: Ending,
 ): JsonObject {
-  const { kind, namespace } = source.manifest;
+  const { namespace } = source.manifest;
   const applies = simplify(not(condition));
   const spec = {
     [policy.isMutating ? 'mutations' : 'policies']: [policy.name],
     ...(applies.value !== true && { matchConditions: [{ name: 'imported', expression: printCel(applies) }] }),
-    reason: `Imported from the ${kind} ${namespace ? `${namespace}/` : ''}${source.manifest.name}.`,
+    reason: `${IMPORTED_REASON} ${namespace ? `${namespace}/` : ''}${source.manifest.name}.`,
     owner: namespace || 'cluster administrators',
     expires,
   };

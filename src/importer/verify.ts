@@ -39,6 +39,7 @@ export function verified(entries: readonly Entry[], manifests: readonly Manifest
     for (const key of keys) names.add(key);
     return {
       ...entry,
+      compiled,
       kubernetes: new Map(
         policies.flatMap((policy) => (whyNotNative(policy) ? [] : [[policy.name, lowestVersion(policy).minor]])),
       ),

@@ -175,7 +175,7 @@ function definitionFile(name: string): string {
  * and each saves its originals there. kubectl applies files in the order of their names, so `policies_02.yaml` wins
  * over `policies.yaml`.
  */
-function besideEarlierOriginals(folder: string, path: string): string {
+export function besideEarlierOriginals(folder: string, path: string): string {
   if (basename(path) !== SAVED_FILE) return path;
 
   let free = path;
@@ -188,13 +188,12 @@ function besideEarlierOriginals(folder: string, path: string): string {
  * Writes files below a folder, and prints what it wrote. Throws `InputError` before it writes anything if a file is
  * there already, except for a definition: that of an earlier import stays.
  */
-export async function writeFiles(folder: string, given: ReadonlyMap<string, string>, io: Io): Promise<void> {
-  const files = new Map([...given].map(([path, text]) => [besideEarlierOriginals(folder, path), text]));
+export async function writeFiles(folder: string, files: ReadonlyMap<string, string>, io: Io): Promise<void> {
   const existing = [...files.keys()].filter((path) => existsSync(join(folder, path)));
   const conflict = existing.find((path) => dirname(path) !== 'definitions');
   if (conflict)
     throw new InputError(
-      `\`${join(folder, conflict)}\` is there already, so nothing was written: remove the folders of the earlier import, or give another --out`,
+      `\`${join(folder, conflict)}\` is there already, so nothing was written: add --update to bring the earlier import up to date, or give another --out`,
     );
 
   const fresh = [...files].filter(([path]) => !existing.includes(path));

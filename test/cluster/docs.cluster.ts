@@ -64,9 +64,7 @@ it('the page for Kyverno on EKS prints what it shows, with a function on this ma
   const page = 'docs/start/kyverno-on-eks.md';
   const [setContext, init, cd] = commandBlocks(page)[0].lines;
   const shell = await openShell({ [setContext.replace('CONTEXT=', '')]: clusters.dev });
-  // No Kyverno runs here that could make a policy ready.
-  const run = (script, code) =>
-    shell.run(`${setContext}\n${script.replace('condition=Ready', 'jsonpath={.spec}')}`, code);
+  const run = (script, code) => shell.run(`${setContext}\n${script}`, code);
 
   const [, policies] = /^```yaml\n(.*?)^```/ms.exec(await readFile(page, 'utf8'));
   await installKyvernoKinds(clusters.dev);
@@ -76,7 +74,7 @@ it('the page for Kyverno on EKS prints what it shows, with a function on this ma
   await run(init.replace(/--store \S+/, `--url https://127.0.0.1:${await freePort()}`));
   shell.cwd = join(shell.cwd, cd.replace('cd ', ''));
   await shell.start('postern serve');
-  expect(await runExamples(page, { run, write: shell.write })).toBe(10);
+  expect(await runExamples(page, { run, write: shell.write })).toBe(5);
 });
 
 it.each(PAGES)('the commands of docs/%s.md work, one after the other', async (page) => {

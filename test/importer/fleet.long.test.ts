@@ -7,7 +7,7 @@ import { compilePolicies } from '#compiler/compile';
 import { loadManifests, manifestOf } from '#compiler/manifest';
 import { viewOf } from '#engine/policy';
 import { declareLabel, loadProject } from '#fleet/project';
-import { clusterSelectors } from '#importer/fleet/cluster-selectors.ts';
+import { clusterSelectors, LATER_CLUSTER } from '#importer/fleet/cluster-selectors.ts';
 import { differencesText } from '#importer/fleet/differences.ts';
 import { mergeClusters } from '#importer/fleet/merge-clusters.ts';
 import { translate } from '#importer/translate.ts';
@@ -124,11 +124,17 @@ it.each(process.env['POSTERN_TEST_ALL'] ? [1, 2, 3, 4, 5] : [1])(
     const declared = new Map(imports.map(({ cluster }) => [cluster, { env: pick(['dev', 'prod']) }]));
     declared.set('not-imported', { env: 'prod' });
 
-    const selectors = clusterSelectors(declared);
-    const fleet = compiled(
-      mergeClusters(imports, selectors.of).flatMap((versions) => versions.map(({ value }) => value)),
+    const selectors = clusterSelectors(
+      declared,
+      imports.map(({ cluster }) => cluster),
+      '',
     );
-    for (const cluster of selectors.unlabelled()) declared.get(cluster)[selectors.ownKey] = cluster;
+    const fleet = compiled(
+      mergeClusters(imports, selectors.of, new Map()).versions.flatMap((versions) =>
+        versions.map(({ value }) => value),
+      ),
+    );
+    for (const cluster of selectors.named()) declared.get(cluster)[selectors.ownKey] = cluster;
     const viewFor = (cluster) => viewOf(fleet, { cluster, labels: declared.get(cluster), now: 0 });
 
     const seen = new Set();
@@ -151,6 +157,7 @@ it('an equal policy is written once, and the table has the others', () => {
     dev: [same, needsLabel('team', 'tier', 'Audit'), ...strict('warn')],
     eu: [same, team, ...strict('deny'), setsLabel('owner', 'x')],
     us: [same, team, ...strict('deny')],
+    [LATER_CLUSTER]: [same, team, ...strict('deny')],
   }).map(([cluster, objects]) => ({ cluster, policies: importOf(objects) }));
   const selectors = clusterSelectors(
     new Map([
@@ -158,27 +165,29 @@ it('an equal policy is written once, and the table has the others', () => {
       ['eu', { env: 'prod' }],
       ['us', { env: 'prod' }],
     ]),
+    ['dev', 'eu', 'us'],
+    '',
   );
 
-  const merged = mergeClusters(imports, selectors.of);
+  const merged = mergeClusters(imports, selectors.of, new Map()).versions;
 
   const bindings = merged.flat().flatMap(({ value }) => value.bindings);
   expect(bindings.map(({ metadata }) => [metadata.name, metadata.annotations?.['postern/clusters']])).toEqual([
     ['same-r', undefined],
-    ['team-r', 'env=prod'],
-    ['team-r--2', 'env=dev'],
-    ['strict-p', 'env=prod'],
-    ['strict-p--2', 'env=dev'],
+    ['team-r', 'imported-from notin (dev)'],
+    ['team-r--2', 'imported-from=dev'],
+    ['strict-p', 'imported-from notin (dev)'],
+    ['strict-p--2', 'imported-from=dev'],
     ['owner-r', 'imported-from=eu'],
   ]);
-  expect(selectors.unlabelled()).toEqual(['eu']);
+  expect(selectors.named()).toEqual(['dev', 'eu']);
   expect(differencesText(merged, ['dev', 'eu', 'us']).replace(/ {2,}/g, '|').split('\n').slice(2, -1)).toEqual([
-    '|team-r|Audit|eu, us',
+    '|team-r|Audit|eu, us; a later cluster',
     '|team-r--2|Audit, other validations|dev',
     '|strict-p|Warn|dev',
-    '|strict-p|Deny|eu, us',
+    '|strict-p|Deny|eu, us; a later cluster',
     '|owner-r|mutates|eu',
-    '|owner-r|absent|dev, us',
+    '|owner-r|absent|dev, us; a later cluster',
   ]);
 });
 
@@ -191,6 +200,8 @@ it('a label that another cluster has copied no longer names one', () => {
         ['a', copied],
         ['b', copied],
       ]),
+      ['a', 'b'],
+      '',
     ).of(['a']),
   ).toBe('imported-from-2=a');
 });

@@ -26,7 +26,14 @@ const signedBy = (key) =>
   );
 
 /** postern has the import of `before`, changed by `edit`. The cluster has `now`. */
-function warnings({ before = [TEAM], now = before, edit = (text) => text, isPlanned = false, ...enforcement }) {
+function warnings({
+  before = [TEAM],
+  now = before,
+  edit = (text) => text,
+  isPlanned = false,
+  isProved = true,
+  ...enforcement
+}) {
   const documents = translate(manifestsOf(before)).flatMap(({ policies }) => policies.flatMap(documentsIn));
   const objects = JSON.parse(edit(JSON.stringify(documents)));
   const { compiled: view, diagnostics } = compilePolicies(manifestsOf(objects));
@@ -45,8 +52,10 @@ function warnings({ before = [TEAM], now = before, edit = (text) => text, isPlan
     manifests: manifestsOf(now),
     imported: importedPolicies(objects),
     ...(isPlanned ? { enforcement: undefined, planned: view } : { enforcement: served }),
+    saved: [],
+    isProved,
     now: 0,
-  }).map(({ message }) => message);
+  }).warnings.map(({ message, command }) => (command ? `${message}. Run \`${command}\`` : message));
 }
 
 const replacing = (from, to) => (text) => {
@@ -86,6 +95,7 @@ it('a mutation runs twice also if its original must stay', () => {
 it.each([
   ['only warns', { edit: replacing('["Deny"]', '["Warn"]') }, 'does not deny'],
   ['is suspended', { obstacleTo: () => 'is suspended' }, 'is suspended'],
+  ['is not proved to run', { isProved: false }, 'not proved'],
   ['fails open', { failsOpen: () => true }, 'function is down'],
   ['leaves out a namespace', { excluded: ['shop'] }, 'also holds in shop'],
   ['is not bound', { edit: (text) => JSON.stringify(JSON.parse(text).slice(0, 1)) }, 'does not enforce it'],
@@ -149,4 +159,13 @@ it('a rule that was added since the import stays', () => {
     '[{"op":"test","path":"/spec/rules/0/name","value":"r"},{"op":"remove","path":"/spec/rules/0"}]',
   );
   expect(others).toEqual([]);
+});
+
+it.each([
+  ['kyverno', /^keep Kyverno for now: .*ConfigMap kyverno\/c/],
+  ['ops', /can be uninstalled.*Not checked: .*ConfigMap ops\/c/],
+])('the advice to uninstall names a param in %s', (namespace, advice) => {
+  const rule = `context: [{name: c, configMap: {name: c, namespace: ${namespace}}}], validate: {deny: {conditions: [{key: "{{c.data.name}}", operator: Equals, value: a}]}}`;
+
+  expect(warnings({ before: [named('team', rule)], now: [] })).toEqual([expect.stringMatching(advice)]);
 });

@@ -3,17 +3,14 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { manifestOf } from '#compiler/manifest';
-import { stepText } from '#importer/originals/step-text.ts';
-import { planImport } from '#importer/plan-import.ts';
+import { cutOverText, stepText } from '#importer/originals/step-text.ts';
 import { runPostern } from '../support/run-postern.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { clusterPolicy, constraint, document, mutator, NEEDS_TEAM, settings, TEMPLATE, yaml } from './documents.ts';
+import { planImport } from './planned-steps.ts';
 
-function stepsOf(documents, { excluded = ['kube-system', 'kube-node-lease'], failsOpen = false, warn = false } = {}) {
-  const manifests = documents.flatMap((object) => manifestOf(object).documents);
-  return planImport(manifests, { isCluster: true, warn, limits: { excluded, failsOpen: () => failsOpen }, now: 0 })
-    .steps;
+function stepsOf(documents, { excluded = undefined, failsOpen = false, ...options } = {}) {
+  return planImport(documents, { excludedNamespaces: excluded, failClosed: !failsOpen, ...options }).steps;
 }
 
 const rule = (name, fields) => ({ ...clusterPolicy(fields).spec.rules[0], name });
@@ -38,6 +35,18 @@ const config = (namespaces, process) =>
 const EXPANSION = document('expansion.gatekeeper.sh/v1beta1', 'ExpansionTemplate', 'generatedGVK: {kind: Pod}');
 const ofKinds = (kinds) => policy([rule('team', `match: {any: [{resources: {kinds: [${kinds}]}}]}, ${NEEDS_TEAM}`)]);
 const inNamespaces = (side, more) => policy([rule('team', `${side}: {any: [{resources: {${more}}}]}, ${NEEDS_TEAM}`)]);
+const LISTED = rule(
+  'listed',
+  `context: [{name: n, apiCall: {urlPath: /api/v1/services, jmesPath: "length(items)"}}],
+  validate: {deny: {conditions: [{key: "{{n}}", operator: GreaterThan, value: 4}]}}`,
+);
+const APPROVED = rule(
+  'approved',
+  `exclude: {resources: {names: [a]}}, context: [{name: c, configMap: {name: c, namespace: ops}}],
+  validate: {deny: {conditions: [{key: "{{c.data.name}}", operator: Equals, value: a}]}}`,
+);
+const PARAM = yaml('apiVersion: v1, kind: ConfigMap, metadata: {name: c, namespace: ops}');
+const PREFILTER = { failsOpen: true, prefilter: true };
 const SANDBOX = { excluded: ['sandbox-*'] };
 
 it.each([
@@ -45,7 +54,23 @@ it.each([
   ['one that also generates', [policy([TEAM, QUOTA])], {}, 'replace', 'the rule quota must stay'],
   ['one with a signature check', [policy([TEAM, SIGNED])], {}, 'replace', 'the rule signed must stay'],
   ['only a signature check', [policy([SIGNED])], {}, 'keep', 'signatures'],
-  ['a trial', [policy([TEAM, QUOTA])], { warn: true }, 'keep', '--warn'],
+  ['a trial', [policy([TEAM, QUOTA])], { warn: true }, 'keep', 'does not deny'],
+  [
+    'a look-up that the prefilter skips',
+    [policy([TEAM, LISTED])],
+    PREFILTER,
+    'replace',
+    'listed must stay: Kyverno fails closed',
+  ],
+  ['a param that can be missing', [policy([APPROVED])], {}, 'keep', 'ConfigMap c is missing'],
+  ['the same among the policies', [policy([APPROVED])], { params: [PARAM] }, 'delete', ''],
+  [
+    'a policy of which Kyverno has made a native one',
+    [{ ...policy([TEAM]), status: { validatingadmissionpolicy: { generated: true } } }],
+    {},
+    'keep',
+    'kube-system',
+  ],
   [
     'rules that depend on each other',
     [policy([TEAM, rule('odd', 'validate: {assert: {}}')], { applyRules: 'One' })],
@@ -143,6 +168,24 @@ it('a replacement has each rule that postern does not enforce, and does not turn
   expect(stepsOf([policy([TEAM, SIGNED])])[0].reduction.object.metadata).toEqual({ name: 'p' });
 });
 
+it('a cut-over has one command for the mutations, and one for the rest', () => {
+  const named = (name, rules) => ({ ...policy(rules), metadata: { name } });
+  const steps = stepsOf([named('a', [TEAM]), named('b', [SIDECAR]), named('c', [TEAM])]);
+
+  expect(cutOverText(steps, {}, ['saved']).match(/kubectl.*/g)).toEqual([
+    'kubectl delete clusterpolicy.kyverno.io/b',
+    'kubectl delete clusterpolicy.kyverno.io/a clusterpolicy.kyverno.io/c',
+    'kubectl apply -f saved',
+    'kubectl wait --for=condition=Ready clusterpolicy.kyverno.io --all -A',
+  ]);
+});
+
+it('exceptions of both API groups can have one name', () => {
+  const exceptions = ['kyverno.io/v2', 'policies.kyverno.io/v1'].map((group) => document(group, 'PolicyException', ''));
+
+  expect(stepsOf(exceptions)).toHaveLength(2);
+});
+
 it('mutations come first', () => {
   const named = (name, rules) => ({ ...policy(rules), metadata: { name } });
 
@@ -204,7 +247,7 @@ it('each import into a folder names and saves its originals, and other commands 
   await importList([constraint(), TEMPLATE]);
 
   expect(first.err).toContain(`kubectl apply -f ${join(out, 'originals')}\n`);
-  expect(await readdir(join(out, 'originals'))).toEqual(['policies.yaml', 'policies_02.yaml']);
+  expect(await readdir(join(out, 'originals'))).toEqual(['import.lock', 'policies.yaml', 'policies_02.yaml']);
   expect(await saved('policies.yaml')).toEqual([original]);
   expect(await saved('policies_02.yaml')).toEqual([TEMPLATE, constraint()]);
   expect(await annotations('shop-p-team')).toEqual({

@@ -5,6 +5,7 @@ import { groupsOf, type JsonObject, objectAt, stringsAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 import { unique } from '../kinds.ts';
 import type { NativePolicy } from '../native.ts';
+import { LATER_CLUSTER } from './cluster-selectors.ts';
 import type { PolicyVersion } from './merge-clusters.ts';
 
 type Row = readonly [policy: string, difference: string, clusters: string];
@@ -15,7 +16,7 @@ type Row = readonly [policy: string, difference: string, clusters: string];
  */
 export function differencesText(policies: readonly (readonly PolicyVersion[])[], all: readonly string[]): string {
   const rows = policies.flatMap((versions) => rowsOf(versions, all));
-  if (rows.length === 0) return 'All clusters have the same policies\n';
+  if (rows.length === 0) return 'All clusters have the same policies, and a later cluster gets them too\n';
 
   const lines = table([['policy', 'action, and difference', 'clusters'], ...rows], Number.POSITIVE_INFINITY);
   return `What differs between the clusters\n${lines.replace(/^(?=.)/gm, '  ')}`;
@@ -36,12 +37,14 @@ function rowsOf(versions: readonly PolicyVersion[], all: readonly string[]): rea
       // If an earlier row has the same action, their bindings differ in something else.
       const others = actions.indexOf(action) < index ? [...fields, 'binding'] : fields;
       const difference = others.length > 0 ? `${action}, other ${others.join(' and ')}` : action;
-      return [version.value.name, difference, clustersText(clusters, all)];
+      return [version.value.name, difference, withLaterCluster(clusters, all)];
     });
   });
 
-  const absent = all.filter((cluster) => !versions.some(({ clusters }) => clusters.includes(cluster)));
-  if (absent.length > 0) return [...rows, [usual.value.name, 'absent', clustersText(absent, all)]];
+  const absent = [...all, LATER_CLUSTER].filter(
+    (cluster) => !versions.some(({ clusters }) => clusters.includes(cluster)),
+  );
+  if (absent.length > 0) return [...rows, [usual.value.name, 'absent', withLaterCluster(absent, all)]];
   return rows.length > 1 ? rows : [];
 }
 
@@ -60,6 +63,12 @@ function differingFields(usual: NativePolicy, other: NativePolicy): readonly str
     (field) => canonicalJson(first[field] ?? null) !== canonicalJson(second[field] ?? null),
   );
   return fields.length > 0 ? fields : ['original'];
+}
+
+function withLaterCluster(clusters: readonly string[], all: readonly string[]): string {
+  const imported = clusters.filter((cluster) => cluster !== LATER_CLUSTER);
+  if (imported.length === 0) return LATER_CLUSTER;
+  return `${clustersText(imported, all)}${imported.length < clusters.length ? `; ${LATER_CLUSTER}` : ''}`;
 }
 
 /** Names the clusters, or the others if those are much fewer. */

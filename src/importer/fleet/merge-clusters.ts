@@ -18,8 +18,10 @@ import {
 } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 import { replaceAttestor } from '../kyverno/images/attestors.ts';
-import { isMutatingPolicy, type NativePolicy } from '../native.ts';
+import { documentsIn, isMutatingPolicy, type NativePolicy } from '../native.ts';
 import { importedPolicies } from '../originals/original.ts';
+import { LATER_CLUSTER } from './cluster-selectors.ts';
+import { kindAndName, type NameGiver, nameGiver, type VersionNames } from './version-names.ts';
 
 export interface ClusterPolicies {
   readonly cluster: string;
@@ -45,20 +47,27 @@ interface InCluster<Value> {
   readonly value: Value;
 }
 
+interface Merged {
+  /** The versions of each policy, the most common one first. */
+  readonly versions: readonly (readonly PolicyVersion[])[];
+  readonly names: VersionNames;
+}
+
 /**
- * Merges the imports. Returns the versions of each policy, the most common one first, which keeps the name.
- * `selectorOf` gives the selector for some clusters, or `undefined` for all.
+ * Merges the imports. `selectorOf` gives the selector for some clusters, or `undefined` for all. `earlier` has the names
+ * of the last run into the same folder.
  */
 export function mergeClusters(
   imports: readonly ClusterPolicies[],
   selectorOf: SelectorOf,
-): readonly (readonly PolicyVersion[])[] {
-  const policies = withAttestorVersions(
-    imports.flatMap(({ cluster, policies }) => policies.map((value) => ({ cluster, value }))),
+  earlier: VersionNames,
+): Merged {
+  const given = imports.flatMap(({ cluster, policies }) => policies.map((value) => ({ cluster, value })));
+  const { nameOf: newName, given: names } = nameGiver(
+    given.flatMap(({ value }) => documentsIn(value)),
+    earlier,
   );
-  const newName = nameGiver(
-    policies.flatMap(({ value }) => [value.policy, ...value.bindings, ...(value.exceptions ?? [])]),
-  );
+  const policies = withAttestorVersions(given, newName);
   const withClusters = ({ value, clusters }: Shared<JsonObject>): JsonObject =>
     withSelector(value, selectorOf(clusters));
 
@@ -73,10 +82,13 @@ export function mergeClusters(
   /** Builds one version from its copies in several clusters. Its bindings and exceptions refer to its new name. */
   const versionOf = (copies: Group<InCluster<NativePolicy>>): PolicyVersion => {
     const [{ value: first }] = copies;
-    const name = newName(first.policy);
+    const name = newName(first.policy, clustersOf(copies));
     const renamed = (reference: JsonObject) => (document: Shared<JsonObject>) => ({
       ...document,
-      value: editAt(withName(document.value, newName(document.value)), ['spec'], (spec) => ({ ...spec, ...reference })),
+      value: editAt(withName(document.value, newName(document.value, document.clusters)), ['spec'], (spec) => ({
+        ...spec,
+        ...reference,
+      })),
     });
 
     const bindings = sharedDocuments(copies, (policy) => policy.bindings).map(renamed({ policyName: name }));
@@ -97,9 +109,10 @@ export function mergeClusters(
     return { value, clusters: clustersOf(copies), bindings };
   };
 
-  return groupsOf(policies, ({ value }) => identityOf(value.policy)).map((namesakes) =>
+  const versions = groupsOf(policies, ({ value }) => kindAndName(value.policy)).map((namesakes) =>
     mostCommonFirst(groupsOf(namesakes, ({ value }) => contentOf(value))).map(versionOf),
   );
+  return { versions, names };
 }
 
 /**
@@ -110,16 +123,13 @@ function contentOf({ policy }: NativePolicy): string {
   return canonicalJson(policy['spec'] ?? null) + JSON.stringify(importedPolicies([policy]));
 }
 
-function identityOf(document: JsonObject): string {
-  return `${stringAt(document, 'kind')} ${stringAt(document, 'metadata', 'name')}`;
-}
-
 function clustersOf(copies: readonly InCluster<unknown>[]): readonly string[] {
   return [...new Set(copies.map(({ cluster }) => cluster))];
 }
 
-function mostCommonFirst<Copies extends readonly unknown[]>(groups: readonly Copies[]): readonly Copies[] {
-  return groups.toSorted((first, second) => second.length - first.length);
+function mostCommonFirst<Copies extends readonly InCluster<unknown>[]>(groups: readonly Copies[]): readonly Copies[] {
+  const count = (copies: Copies): number => copies.filter(({ cluster }) => cluster !== LATER_CLUSTER).length;
+  return groups.toSorted((first, second) => count(second) - count(first));
 }
 
 /** Collects the distinct documents that `pick` finds in the policies, each with its clusters, the most common first. */
@@ -146,34 +156,20 @@ function takeOut<Value>(pool: Map<string, Value>, documents: readonly JsonObject
 }
 
 /**
- * Creates a function that gives the first version of a document its own name, and later ones `name--2` and so on.
- *
- * Mutations run in the order of their names. Two dashes keep that order: `a--2` sorts before `a-b`, as `a` does.
- */
-function nameGiver(documents: readonly JsonObject[]): (document: JsonObject) => string {
-  const reserved = new Set(documents.map(identityOf));
-  const given = new Set<string>();
-  return (document) => {
-    const identity = identityOf(document);
-    const isFree = (suffix: string): boolean =>
-      !given.has(identity + suffix) && (suffix === '' || !reserved.has(identity + suffix));
-
-    let suffix = '';
-    for (let number = 2; !isFree(suffix); number++) suffix = `--${number}`;
-    given.add(identity + suffix);
-    return stringAt(document, 'metadata', 'name') + suffix;
-  };
-}
-
-/**
  * Gives each version of an attestor a name of its own, also in the CEL of its clusters. An attestor holds for all
  * clusters, so a selector cannot tell versions apart.
  */
-function withAttestorVersions(policies: readonly InCluster<NativePolicy>[]): readonly InCluster<NativePolicy>[] {
+function withAttestorVersions(
+  policies: readonly InCluster<NativePolicy>[],
+  newName: NameGiver['nameOf'],
+): readonly InCluster<NativePolicy>[] {
   const attestors = sharedDocuments(policies, (policy) => policy.attestors);
-  const newName = nameGiver(attestors.map(({ value }) => value));
   const renamings = attestors
-    .map(({ value, clusters }) => ({ clusters, from: stringAt(value, 'metadata', 'name'), to: newName(value) }))
+    .map(({ value, clusters }) => ({
+      clusters,
+      from: stringAt(value, 'metadata', 'name'),
+      to: newName(value, clusters),
+    }))
     .filter(({ from, to }) => from !== to);
 
   const rename = (native: NativePolicy, { from, to }: (typeof renamings)[number]): NativePolicy => ({

@@ -4,22 +4,21 @@
  */
 
 import { join } from 'node:path';
-import { inClusters } from '#authoring/check';
 import { type Io, oneLine, someOf, table } from '#authoring/output';
 import type { Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import type { Labels } from '#engine/kubernetes';
 import { groupBy, groupsOf, listAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
-import { readWholeCluster } from '../cluster.ts';
 import type { Entry } from '../entry.ts';
+import { documentsAfter, earlierImport, saveImport } from '../folder/import-folder.ts';
 import { coverageGaps } from '../gatekeeper/coverage.ts';
 import { imageTimeoutOf } from '../kyverno/images/image-timeout.ts';
-import { type Settings, settingsAmong } from '../kyverno/settings.ts';
-import { handOverFiles, handOverText } from '../originals/hand-over.ts';
+import { settingsAmong } from '../kyverno/settings.ts';
+import { type HandOver, handOverFiles, handOverText } from '../originals/hand-over.ts';
 import { ENGINES } from '../originals/original.ts';
-import type { WebhookLimits } from '../originals/unsent.ts';
-import { type ImportPlan, planImport } from '../plan-import.ts';
+import { STEPS_FOLDER } from '../originals/saved.ts';
+import type { Step } from '../originals/steps.ts';
+import { entryKey, stepPlanner, type Translation, translateSource } from '../plan-import.ts';
 import {
   conclusion,
   entryTitle,
@@ -27,111 +26,131 @@ import {
   printGaps,
   printNativeAdvice,
   printNotes,
+  printRemoved,
   printSettings,
   printTimeout,
 } from '../report.ts';
 import type { ImportOptions } from '../run-import.ts';
 import { definitionsFor } from '../verify.ts';
-import { policyFiles, writeFiles } from '../write.ts';
-import { clusterSelectors } from './cluster-selectors.ts';
+import { policyFiles } from '../write.ts';
+import { clusterSelectors, LATER_CLUSTER } from './cluster-selectors.ts';
 import { clustersText, differencesText } from './differences.ts';
-import { mergeClusters } from './merge-clusters.ts';
+import { type FleetInput, readFleetSources } from './fleet-sources.ts';
+import { entriesForLaterCluster } from './later-cluster.ts';
+import { type ClusterPolicies, mergeClusters, type PolicyVersion } from './merge-clusters.ts';
 
-export interface FleetImportOptions extends Pick<ImportOptions, 'warn' | 'keepTimeout'> {
-  readonly out: string;
-  /** The clusters to import, by name. */
-  readonly clusters: ReadonlyMap<string, { readonly context: string; readonly limits: WebhookLimits }>;
-  /** The labels of all clusters of the project, by name. */
-  readonly declared: ReadonlyMap<string, Labels>;
+export interface FleetImportOptions extends FleetInput, Pick<ImportOptions, 'warn' | 'params' | 'keepTimeout'> {
   /** Gives a cluster of the project a label whose value is its name. */
   addLabel(cluster: string, key: string): Promise<void>;
 }
 
-interface ClusterImport extends ImportPlan {
+interface ClusterImport extends Translation {
   readonly cluster: string;
-  readonly context: string;
-  /** The CustomResourceDefinitions that its policies need. */
-  readonly definitions: readonly Manifest[];
-  /** Absent without Kyverno. */
-  readonly settings: Settings | undefined;
+  readonly steps: readonly Step[];
 }
-
-const STEPS_FOLDER = 'steps';
 
 /**
  * Runs the import. Resolves to whether everything was taken over. Throws `InputError`, before it writes, if a cluster
  * cannot be read.
  */
 export async function runFleetImport(options: FleetImportOptions, io: Io): Promise<boolean> {
-  const { out, declared, addLabel, keepTimeout } = options;
-  const imports = await importEach(options, io);
-  const names = imports.map(({ cluster }) => cluster);
-  const entries = distinctEntries(imports);
-  if (entries.length === 0) throw new InputError('found no policy of Kyverno or Gatekeeper, and no native one');
+  const { folder, declared, warn, params, addLabel } = options;
+  const { sources, scope } = await readFleetSources(options, io);
+  const saved = sources.map((source) => translateSource(source, warn, io.now()));
+  const translations = saved.filter(({ source }) => declared.has(source.cluster));
+  const clusters = translations.map(({ source }) => source.cluster);
+  if (translations.every(({ entries }) => entries.length === 0))
+    throw new InputError('found no policy of Kyverno or Gatekeeper, and no native one');
 
-  // Merge and write.
-  const selectors = clusterSelectors(declared);
-  const merged = mergeClusters(
-    imports.map(({ cluster, entries }) => ({ cluster, policies: entries.flatMap(({ policies }) => policies) })),
-    selectors.of,
-  );
-  const policies = merged.flat().map(({ value }) => value);
-  const definitions = chooseDefinitions(imports);
-  const files = [
-    ...policyFiles(policies, definitions.chosen),
-    ...imports.flatMap((imported) => [...clusterFiles(imported, out)]),
-  ];
-  await writeFiles(out, new Map(files), io);
+  // Merge.
+  const labels = new Map([...declared].map(([name, { target }]) => [name, target.labels ?? {}]));
+  const selectors = clusterSelectors(labels, clusters, scope);
+  const bound = policiesByCluster(translations, entriesForLaterCluster(saved, warn, io.now()));
+  const { versions, names } = mergeClusters(bound, selectors.of, earlierImport(folder).names);
+  const policies = versions.flat().map(({ value }) => value);
+  const definitions = chooseDefinitions(saved);
+  const files = policyFiles(policies, definitions.chosen);
 
-  const labelled = selectors.unlabelled();
+  // Choose the steps, for the labels that the clusters are about to get.
+  const stepsOf = stepPlanner(await documentsAfter(folder, files, params), io.now());
+  const imports = translations.map((translation): ClusterImport => {
+    const { cluster } = translation.source;
+    const target = {
+      ...declared.get(cluster)?.target,
+      labels: { ...labels.get(cluster), [selectors.ownKey]: cluster },
+    };
+    return { ...translation, cluster, steps: stepsOf(translation, [target]) };
+  });
+
+  // Write. A cluster that is no longer declared keeps its saved originals.
+  const undeclared = sources.filter(({ cluster }) => !declared.has(cluster)).map((source) => ({ source, steps: [] }));
+  const ofClusters = [...imports, ...undeclared].flatMap((handOver) => [...clusterFiles(handOver, folder.path)]);
+  await saveImport(folder, new Map([...files, ...ofClusters]), saved, { selector: scope, names }, io);
+
+  const needLabel = versions.some(differsAndIsNotShared) ? clusters : selectors.named();
+  const labelled = needLabel.filter((cluster) => labels.get(cluster)?.[selectors.ownKey] === undefined);
   for (const cluster of labelled) await addLabel(cluster, selectors.ownKey);
   if (labelled.length > 0)
     io.out(`added the label \`${selectors.ownKey}\` to ${someOf(labelled, 'clusters')}, for bindings to select them\n`);
 
-  // Report.
-  const settings = imports.flatMap((imported) => imported.settings ?? []);
+  return printReport(imports, versions, definitions.notes, options, io);
+}
+
+/** A cluster that has joined later keeps what it got then, for each rule of which it has no version of its own. */
+function policiesByCluster(
+  translations: readonly Translation[],
+  forLater: readonly Entry[],
+): readonly ClusterPolicies[] {
+  const policiesOf = (entries: readonly Entry[]) => entries.flatMap(({ policies }) => policies);
+  const imported = translations.map(({ source, entries }) => {
+    const own = new Set(entries.map(entryKey));
+    const inherited = source.joinedLater ? forLater.filter((entry) => !own.has(entryKey(entry))) : [];
+    return { cluster: source.cluster, policies: policiesOf([...entries, ...inherited]) };
+  });
+  return [...imported, { cluster: LATER_CLUSTER, policies: policiesOf(forLater) }];
+}
+
+/** `lint` warns of a cluster without any version of such a policy, unless its label shows that it was imported. */
+function differsAndIsNotShared(versions: readonly PolicyVersion[]): boolean {
+  const bindings = versions.flatMap((version) => version.bindings);
+  return bindings.length > 1 && !bindings.some(({ clusters }) => clusters.includes(LATER_CLUSTER));
+}
+
+/** Resolves to whether everything was taken over. */
+async function printReport(
+  imports: readonly ClusterImport[],
+  versions: readonly (readonly PolicyVersion[])[],
+  definitionNotes: readonly string[],
+  { folder: { path: out }, keepTimeout }: FleetImportOptions,
+  io: Io,
+): Promise<boolean> {
+  const settings = imports
+    .filter(({ steps }) => steps.some(({ original }) => original.engine === 'Kyverno'))
+    .map(({ source }) => settingsAmong(source.saved));
   for (const [first] of groupsOf(settings, ({ origin, untranslated }) => `${origin} ${untranslated}`))
     printSettings(first, io);
   const allEntries = imports.flatMap((imported) => imported.entries);
   const seconds = imageTimeoutOf(allEntries);
   if (seconds !== undefined) printTimeout(seconds, await keepTimeout(out, seconds), io);
+
+  const entries = distinctEntries(imports);
   printGaps(coverageGaps(allEntries), io);
   printNotes(entries, false, io);
-  io.err(differencesText(merged, names));
-  for (const note of definitions.notes) io.err(`${oneLine(note)}\n`);
+  printRemoved(imports, io);
+  io.err(
+    differencesText(
+      versions,
+      imports.map(({ cluster }) => cluster),
+    ),
+  );
+  for (const note of definitionNotes) io.err(`${oneLine(note)}\n`);
   io.err(stepCounts(imports, out));
 
   const leftOut = entries.filter(({ refusal }) => refusal).length;
-  printCounts(policies.length, leftOut, io);
+  printCounts(versions.flat().length, leftOut, io);
   printConclusions(imports, io);
   printNativeAdvice(allEntries, io);
   return leftOut === 0;
-}
-
-/** Reads and translates each cluster. Throws `InputError` if any fails. */
-async function importEach({ clusters, warn }: FleetImportOptions, io: Io): Promise<readonly ClusterImport[]> {
-  const importCluster = async (cluster: string, clusterIo: Io): Promise<ClusterImport> => {
-    // INVARIANT: `inClusters` gets the keys of `clusters`.
-    const { context, limits } = clusters.get(cluster) as { context: string; limits: WebhookLimits };
-    clusterIo.progress('reading the policies');
-    const manifests = await readWholeCluster(clusterIo, context);
-    const plan = planImport(manifests, { isCluster: true, warn, limits, now: io.now() });
-
-    const policies = plan.entries.flatMap((entry) => entry.policies);
-    const hasKyverno = plan.steps.some(({ original }) => original.engine === 'Kyverno');
-    const settings = hasKyverno ? settingsAmong(manifests) : undefined;
-    return { ...plan, cluster, context, settings, definitions: definitionsFor(policies, manifests) };
-  };
-
-  const outcomes = await inClusters([...clusters.keys()], importCluster, io);
-  const failures = outcomes.flatMap((outcome) =>
-    'failure' in outcome ? `${outcome.cluster}: ${outcome.failure}` : [],
-  );
-  if (failures.length > 0)
-    throw new InputError(
-      `nothing was written, because a cluster that cannot be read would get no policy. Leave it out with --selector, or fix this: ${failures.join('; ')}`,
-    );
-  return outcomes.flatMap((outcome) => ('found' in outcome ? outcome.found : []));
 }
 
 /** Returns the entries of all clusters. Those that the report would print alike count once. */
@@ -147,11 +166,14 @@ function distinctEntries(imports: readonly ClusterImport[]): readonly Entry[] {
  * Takes the most common version of each CustomResourceDefinition, and notes the others. A project has one for all its
  * clusters.
  */
-function chooseDefinitions(imports: readonly ClusterImport[]): {
+function chooseDefinitions(translations: readonly Translation[]): {
   chosen: readonly Manifest[];
   notes: readonly string[];
 } {
-  const copies = imports.flatMap(({ cluster, definitions }) => definitions.map((manifest) => ({ cluster, manifest })));
+  const copies = translations.flatMap(({ source: { cluster, saved }, entries }) => {
+    const policies = entries.flatMap((entry) => entry.policies);
+    return definitionsFor(policies, saved).map((manifest) => ({ cluster, manifest }));
+  });
   const chosen: Manifest[] = [];
   const notes: string[] = [];
 
@@ -168,11 +190,11 @@ function chooseDefinitions(imports: readonly ClusterImport[]): {
 }
 
 /** Returns the files of one cluster by their paths: its saved originals, what stays in its Kyverno, and its steps. */
-function clusterFiles(imported: ClusterImport, out: string): ReadonlyMap<string, string> {
-  if (imported.steps.length === 0) return new Map();
+function clusterFiles(imported: HandOver, out: string): ReadonlyMap<string, string> {
+  if (imported.steps.length === 0) return handOverFiles(imported);
   return new Map([
     ...handOverFiles(imported),
-    [join(STEPS_FOLDER, `${imported.cluster}.txt`), handOverText(imported, out)],
+    [`${STEPS_FOLDER}/${imported.source.cluster}.txt`, handOverText(imported, out)],
   ]);
 }
 
@@ -203,7 +225,7 @@ function stepCounts(imports: readonly ClusterImport[], out: string): string {
 function printConclusions(imports: readonly ClusterImport[], io: Io): void {
   const all = imports.map(({ cluster }) => cluster);
   for (const engine of ENGINES) {
-    for (const [text, group] of groupBy(imports, ({ entries }) => conclusion(engine, entries))) {
+    for (const [text, group] of groupBy(imports, ({ steps }) => conclusion(engine, steps))) {
       const clusters = group.map(({ cluster }) => cluster);
       if (text !== '') io.err(`in ${clustersText(clusters, all)}: ${text}`);
     }

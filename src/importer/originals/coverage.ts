@@ -3,10 +3,11 @@
  * is told to remove the original, so a wrong yes loses enforcement. It compares texts, and in doubt says no.
  */
 
-import { withoutScopeComment } from '#compiler/compile';
+import { exceptionOfCondition, withoutScopeComment } from '#compiler/compile';
 import { type LabelSelector, type MatchResources, NAMESPACE_NAME } from '#engine/kubernetes';
 import type {
   CompiledBinding,
+  CompiledException,
   CompiledExpression,
   CompiledMutatingPolicy,
   CompiledPolicies,
@@ -15,6 +16,7 @@ import type {
 } from '#engine/policy';
 import { canonicalJson } from '#runtime/bundle';
 import { replaceAttestor } from '../kyverno/images/attestors.ts';
+import { IMPORTED_REASON } from '../timed-exceptions.ts';
 
 /** A compiled policy, and the set that has its attestors. */
 export interface PolicyInSet {
@@ -46,8 +48,7 @@ export function shortfallOf(served: PolicyInSet, wanted: PolicyInSet): string | 
   for (const binding of wanted.policy.bindings) {
     const alike = (served.policy.bindings as readonly Binding[]).filter(
       ({ matchResources, paramRef }) =>
-        matchesAll(matchResources, binding.matchResources) &&
-        canonicalJson(paramRef ?? null) === canonicalJson(binding.paramRef ?? null),
+        matchesAll(matchResources, binding.matchResources) && coversParams(paramRef, binding.paramRef),
     );
     if (alike.length === 0) return differsIn('bindings');
     if (!alike.some((candidate) => strictness(candidate) >= strictness(binding)))
@@ -56,14 +57,54 @@ export function shortfallOf(served: PolicyInSet, wanted: PolicyInSet): string | 
   return undefined;
 }
 
+/**
+ * Like `shortfallOf`, but `served` must also exempt just what `wanted` does. Otherwise the removal of the original would
+ * lose an exception that was made since the import.
+ */
+export function differenceOf(served: PolicyInSet, wanted: PolicyInSet): string | undefined {
+  const shortfall = shortfallOf(served, wanted);
+  if (shortfall !== undefined) return shortfall;
+
+  const conditions = conditionsOf(served);
+  const lacking = wanted.policy.matchConditions[conditionsOf(wanted).findIndex((text) => !conditions.includes(text))];
+  const exception = lacking && exceptionOfCondition(lacking.name);
+  if (exception) return `lacks the PolicyException ${exception}: ${IMPORT_AGAIN}`;
+  if (lacking) return differsIn('matchConditions');
+
+  return timedExceptionsOf(served) === timedExceptionsOf(wanted)
+    ? undefined
+    : `differs from the original in a PolicyException that ends: ${IMPORT_AGAIN}`;
+}
+
+/** Returns a text for the imported Exceptions of a policy. Those that the team has written do not count. */
+function timedExceptionsOf({ policy, set }: PolicyInSet): string {
+  const namesPolicy = ({ policies, mutations = [] }: CompiledException): boolean =>
+    ('validations' in policy ? policies : mutations).includes(policy.name);
+  const texts = (set.activeExceptions ?? set.exceptions ?? [])
+    .filter((exception) => exception.reason.startsWith(IMPORTED_REASON) && namesPolicy(exception))
+    .map(({ expires, matchConditions = [] }) => [
+      expires,
+      ...matchConditions.map(({ expression }) => expression.source),
+    ]);
+  return JSON.stringify(texts.sort());
+}
+
+/** A binding that denies for a missing param is stricter than one that allows. */
+function coversParams(served: Binding['paramRef'], wanted: Binding['paramRef']): boolean {
+  const accepted = wanted ? [wanted, { ...wanted, parameterNotFoundAction: 'Deny' }] : [null];
+  return accepted.map(canonicalJson).includes(canonicalJson(served ?? null));
+}
+
+const IMPORT_AGAIN = 'import again with --context or --all, and --update';
+
 function differsIn(field: string): string {
-  return `differs from a new import of the original in its \`${field}\`: import again with --context`;
+  return `differs from a new import of the original in its \`${field}\`: ${IMPORT_AGAIN}`;
 }
 
 const DENIES = 2;
 
 /** Ranks a binding: 2 if it denies or mutates, 1 if it warns, and 0 if it only audits. */
-function strictness(binding: Binding): number {
+export function strictness(binding: Binding): number {
   if (!('validationActions' in binding) || binding.validationActions.includes('Deny')) return DENIES;
   return binding.validationActions.includes('Warn') ? 1 : 0;
 }

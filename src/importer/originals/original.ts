@@ -1,7 +1,7 @@
 /** An *original* is a policy of Kyverno or Gatekeeper. Each imported policy names its original in its annotations. */
 
 import type { Manifest } from '#compiler/manifest';
-import { editAt, type JsonObject, objectAt, stringAt } from '#engine/values';
+import { editAt, type JsonObject, objectAt, stringAt, valueAt } from '#engine/values';
 import type { Entry } from '../entry.ts';
 
 export const ENGINES = ['Kyverno', 'Gatekeeper'] as const;
@@ -38,6 +38,15 @@ export function isConstraint({ apiVersion }: Manifest): boolean {
 
 export function isSupporting(manifest: Manifest): boolean {
   return SUPPORTING_KIND.test(manifest.kind) && !isConstraint(manifest);
+}
+
+/** Whether Kyverno has made a native policy of this one. For a file, which has no status: whether it is to do so. */
+export function hasGeneratedPolicy(object: JsonObject): boolean {
+  const status = objectAt(object, 'status');
+  if (status) return (status['generated'] ?? valueAt(status, 'validatingadmissionpolicy', 'generated')) === true;
+
+  const switches = ['validatingAdmissionPolicy', 'mutatingAdmissionPolicy'];
+  return switches.some((name) => valueAt(object, 'spec', 'autogen', name, 'enabled') === true);
 }
 
 /** Returns the namespace of an engine's object. It is empty for a cluster-scoped kind. */

@@ -10,6 +10,7 @@ import { compact } from '../native.ts';
 import { isSupporting, namespaceOf } from './original.ts';
 
 export const ORIGINALS_FOLDER = 'originals';
+export const STEPS_FOLDER = 'steps';
 export const SAVED_FILE = 'policies.yaml';
 
 /** Commands that read a folder of policies skip a file that begins like this. */

@@ -1,10 +1,11 @@
 /** Writes the sentence and the kubectl command for a step (steps.ts). */
 
 import { shellCommand } from '#authoring/output';
-import { groupsOf, stringifyJson } from '#engine/values';
+import { type Group, groupsOf, stringifyJson } from '#engine/values';
+import { unique } from '../kinds.ts';
 import { namespaceOf, originalTitle } from './original.ts';
 import { whereToChange } from './owner.ts';
-import type { Step } from './steps.ts';
+import { mutates, type Step } from './steps.ts';
 
 export interface StepText {
   /** `delete ClusterPolicy a: postern takes over all of it`. */
@@ -35,24 +36,80 @@ export function stepTexts(steps: readonly Step[], place: StepPlace): readonly St
 }
 
 /** Writes the text for one step. Only `replace` has a `reduction`, so that field tells it from `delete`. */
-export function stepText(step: Step, { context, fileOf }: StepPlace): StepText {
+export function stepText(step: Step, place: StepPlace): StepText {
   const { action, original, source, reason, reduction } = step;
   const sentence = `${action} ${originalTitle(original)}: ${reason}`;
   if (action === 'keep') return { sentence };
 
-  const file = reduction && fileOf?.(step);
+  const file = reduction && place.fileOf?.(step);
   const where = whereToChange(source.object);
   if (where !== undefined) {
     const change = reduction ? (file ? `Put ${file} in its place` : 'Remove what postern takes over') : 'Remove it';
     return { sentence: `${sentence}. ${change} in ${where}, which would undo a change by kubectl` };
   }
 
-  const [group] = source.apiVersion.split('/');
+  return { sentence, command: commandFor([step], place) };
+}
+
+/** Writes the command for steps with the same `batchOf`. */
+function commandFor(steps: Group<Step>, { context, fileOf }: StepPlace): string {
+  const [{ source, reduction }] = steps;
+  if (reduction && fileOf) return kubectlCommand(context, ['apply', ...steps.flatMap((step) => ['-f', fileOf(step)])]);
+
   const namespace = namespaceOf(source);
-  const target = [`${source.kind.toLowerCase()}.${group}/${source.name}`, ...(namespace ? ['-n', namespace] : [])];
-  const run = (...args: readonly string[]): StepText => ({ sentence, command: kubectlCommand(context, args) });
-  if (!reduction) return run('delete', ...target);
-  return file ? run('apply', '-f', file) : run('patch', ...target, '--type=json', '-p', stringifyJson(reduction.patch));
+  const targets = [
+    ...steps.map((step) => `${resourceOf(step)}/${step.source.name}`),
+    ...(namespace ? ['-n', namespace] : []),
+  ];
+  if (!reduction) return kubectlCommand(context, ['delete', ...targets]);
+  return kubectlCommand(context, ['patch', ...targets, '--type=json', '-p', stringifyJson(reduction.patch)]);
+}
+
+function resourceOf({ source }: Step): string {
+  return `${source.kind.toLowerCase()}.${source.apiVersion.split('/')[0]}`;
+}
+
+/** Returns a key that is equal for the steps that one command can take. Each patch needs its own. */
+function batchOf(step: Step, { fileOf }: StepPlace): string {
+  if (!step.reduction) return `${mutates(step)} delete ${namespaceOf(step.source)}`;
+  return `${mutates(step)} replace ${fileOf ? '' : originalTitle(step.original)}`;
+}
+
+/**
+ * Writes the commands for all steps as one indented block, and those for the way back as another. `saved` has the
+ * folders with the cluster's originals. The text is empty if no step has a command.
+ */
+export function cutOverText(steps: readonly Step[], place: StepPlace, saved: readonly string[]): string {
+  const due = steps.filter((step) => stepText(step, place).command !== undefined);
+  if (due.length === 0) return '';
+
+  const block = (title: string, commands: readonly string[]): string =>
+    `  ${title}\n${commands.map((command) => `    ${command}\n`).join('')}`;
+  const commands = groupsOf(due, (step) => batchOf(step, place)).map((batch) => commandFor(batch, place));
+  const there = block('Run these, mutations first:', commands);
+  if (saved.length === 0) return `${there}  Save the originals before that: an import with --out does so.\n`;
+
+  const restore = ['apply', ...saved.flatMap((folder) => ['-f', folder])];
+  const back = [restore, ...waitArguments(due)].map((args) => kubectlCommand(place.context, args));
+  return there + block('To go back, run these before `postern rollback`:', back);
+}
+
+/** What `kubectl wait` must see until an engine enforces an object, by the end of its API group. The first counts. */
+const READY: readonly (readonly [group: string, condition: string])[] = [
+  ['policies.kyverno.io', 'jsonpath={.status.conditionStatus.ready}=true'],
+  ['kyverno.io', 'condition=Ready'],
+  ['gatekeeper.sh', 'jsonpath={.status.byPod[0].enforced}=true'],
+];
+
+function waitArguments(steps: readonly Step[]): readonly (readonly string[])[] {
+  const conditionOf = (resource: string): string => READY.find(([group]) => resource.endsWith(`.${group}`))?.[1] ?? '';
+  return groupsOf(unique(steps.map(resourceOf)), conditionOf).map((resources) => [
+    'wait',
+    `--for=${conditionOf(resources[0])}`,
+    resources.join(','),
+    '--all',
+    '-A',
+  ]);
 }
 
 export function kubectlCommand(context: string | undefined, args: readonly string[]): string {

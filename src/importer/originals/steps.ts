@@ -1,16 +1,20 @@
 /**
  * Chooses the step for each original: delete it, replace it with a copy that has only the rules which must stay, or
- * keep it. A rule is removed from the old engine only if it was translated, and the caller finds no shortfall in
- * postern.
+ * keep it. A rule is removed from the old engine only if it was translated, and postern enforces just that
+ * (enforced.ts).
  */
 
 import type { Manifest } from '#compiler/manifest';
-import { groupBy, groupsOf, stringAt } from '#engine/values';
+import { type Group, groupBy, groupsOf, stringAt } from '#engine/values';
 import { categoryOf, type Entry, groupKind, type Inventory } from '../entry.ts';
+import { identityOf } from '../folder/source.ts';
+import { Input } from '../input.ts';
 import { type Reduction, reductionOf } from '../kyverno/remaining.ts';
 import { isMutatingPolicy } from '../native.ts';
 import { NO_POLICY } from '../translate.ts';
-import { isSupporting, type Original, originalKey, originalOf } from './original.ts';
+import { differenceOf } from './coverage.ts';
+import { type Enforcement, whyNotEnforced } from './enforced.ts';
+import { isSupporting, type Original, originalOf } from './original.ts';
 
 export interface Step {
   readonly original: Original;
@@ -24,18 +28,20 @@ export interface Step {
 }
 
 /** Says why postern does not enforce a translated rule as strictly as the old engine. `undefined` if it does. */
-export type Shortfall = (entry: Entry) => string | undefined;
+type Shortfall = (entry: Entry) => string | undefined;
 
 /**
  * Returns a step for each object of the two engines. Those with mutations come first, because these must not run twice.
  */
-export function stepsFor(entries: readonly Entry[], { documents }: Inventory, shortfallOf: Shortfall): readonly Step[] {
-  const originals = documents.flatMap((document) => {
-    const original = NO_POLICY.test(groupKind(document)) ? undefined : originalOf(document.manifest);
-    return original ? { original, source: document.manifest } : [];
-  });
+export function stepsFor(
+  entries: readonly Entry[],
+  inventory: Inventory,
+  enforcement: Enforcement | undefined,
+): readonly Step[] {
+  const shortfallOf: Shortfall = (entry) => whyNotEnforced(entry, inventory, enforcement, differenceOf);
+  const originals = originalsAmong(inventory.documents.map(({ manifest }) => manifest));
 
-  const steps = groupsOf(originals, ({ original }) => originalKey(original)).map(([first, second]): Step => {
+  const steps = originals.map(([first, second]): Step => {
     const subject = { ...first, entries: entries.filter(({ source }) => source.manifest === first.source) };
     const { engine } = first.original;
     if (isSupporting(first.source))
@@ -44,8 +50,20 @@ export function stepsFor(entries: readonly Entry[], { documents }: Inventory, sh
     return { ...subject, ...decide(subject, shortfallOf) };
   });
 
-  const mutates = (step: Step): boolean => step.entries.some(({ policies }) => policies.some(isMutatingPolicy));
   return [...steps.filter(mutates), ...steps.filter((step) => !mutates(step))];
+}
+
+/** Finds the objects of the two engines. Each has a group with its copies, because files can have one twice. */
+export function originalsAmong(manifests: readonly Manifest[]): readonly Group<Pick<Step, 'original' | 'source'>>[] {
+  const originals = manifests.flatMap((source) => {
+    const original = NO_POLICY.test(groupKind(new Input(source))) ? undefined : originalOf(source);
+    return original ? { original, source } : [];
+  });
+  return groupsOf(originals, ({ source }) => identityOf(source));
+}
+
+export function mutates({ entries }: Step): boolean {
+  return entries.some(({ policies }) => policies.some(isMutatingPolicy));
 }
 
 /**

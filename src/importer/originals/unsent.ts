@@ -7,10 +7,10 @@ import { exemptNamespaces } from '../gatekeeper/match.ts';
 import { globMatches, hasWildcard } from '../ir/strings.ts';
 import { filtersOf } from '../kyverno/match.ts';
 import { isMutatingPolicy, type NativePolicy } from '../native.ts';
-import { engineOf, isConstraint } from './original.ts';
+import { engineOf, hasGeneratedPolicy, isConstraint } from './original.ts';
 
 /** What the settings of a cluster leave out. */
-export interface WebhookLimits {
+interface WebhookLimits {
   /** Its `excludedNamespaces`: names and patterns. */
   readonly excluded: readonly string[];
   /** Whether the API server admits the violators of a policy while the function is down. */
@@ -24,6 +24,9 @@ export function unsentRequests(entry: Entry, inventory: Inventory, limits: Webho
     return 'the API server does not call postern for policies and webhook configurations';
   if (rules.some(coversControlPlane))
     return 'under its wildcard postern does not get Leases, Events and Nodes: name the kinds in the original, and import again';
+
+  if (hasGeneratedPolicy(entry.source.manifest.object))
+    return 'the native policy that Kyverno generates would go with it, and also holds where both engines skip requests, as in kube-system: if you do not need that, turn its generation off';
 
   const missed = limits.excluded.filter(
     (namespace) => entry.policies.some((policy) => selects(policy, namespace)) && !skips(entry, inventory, namespace),

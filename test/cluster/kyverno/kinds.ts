@@ -18,14 +18,18 @@ export async function installKyvernoKinds(cluster) {
   await soon(() => cluster.kubectl(['get', definitions.map(({ metadata }) => metadata.name).join()]));
 }
 
+const GATEKEEPER_GROUPS = ['config', 'constraints', 'expansion', 'externaldata', 'mutations', 'templates'].map(
+  (name) => `${name}.gatekeeper.sh`,
+);
+
 /** Gives `sync` and `doctor` what they need to look at the originals. postern's own roles do not have that. */
 export async function allowReadingOriginals(cluster) {
   const [apiVersion, metadata] = ['rbac.authorization.k8s.io/v1', { name: 'read-originals' }];
   const rules = [
-    { apiGroups: ['kyverno.io', 'policies.kyverno.io'], resources: ['*'], verbs: ['list'] },
+    { apiGroups: ['kyverno.io', 'policies.kyverno.io', ...GATEKEEPER_GROUPS], resources: ['*'], verbs: ['list'] },
     {
       apiGroups: ['apiextensions.k8s.io', ''],
-      resources: ['customresourcedefinitions', 'configmaps'],
+      resources: ['customresourcedefinitions', 'configmaps', 'namespaces'],
       verbs: ['list'],
     },
   ];

@@ -15,6 +15,7 @@ import { listOf, openProject, openShell } from '../harness/project.ts';
 import { startVersion } from '../harness/releases.ts';
 import { allowReadingOriginals } from './kinds.ts';
 import { answersTo, DEFINITIONS, GATEKEEPER_RULE, ROUNDS } from './odd-requests.ts';
+import { printedCommands } from './printed-commands.ts';
 import { GATEKEEPER_POLICIES, GATEKEEPER_TEMPLATES, KYVERNO_POLICIES, NAMESPACES, OBJECTS } from './scanned.ts';
 import { senderFor } from './sender.ts';
 import { startKyverno } from './start.ts';
@@ -155,12 +156,12 @@ withEngines(
     const { run, declare } = await openProject({ prod: cluster });
     await declare({ prod: { failClosed: true, timeoutSeconds: 30 } });
     await run('rm -r policies; postern import --context prod --warn --out policies/imported', 1);
-    expect(await run('postern sync')).not.toContain('Run `');
-    await run('rm -r policies; postern import --context prod --out policies/imported', 1);
+    expect(await run('postern sync')).not.toContain('cut-over');
+    await run('postern import --context prod --update --out policies/imported', 1);
     const synced = await run('postern sync');
     await expect(containers()).rejects.toThrow('Duplicate value');
 
-    await run([...synced.matchAll(/Run `(.*)`$/gm)].map(([, command]) => command).join('\n'));
+    await run(printedCommands(synced).cutOver);
     await vi.waitFor(async () => expect(await containers()).toBe('p0 shipper'), PATIENT);
     // Once Kyverno has generated for the reduced policy, it has also had the time to delete.
     await generatedIn('blog');

@@ -7,6 +7,7 @@ import { clusterPolicy, NEEDS_TEAM } from '../../importer/documents.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { listOf, openProject } from '../harness/project.ts';
 import { allowReadingOriginals, installKyvernoKinds } from './kinds.ts';
+import { printedCommands } from './printed-commands.ts';
 
 const clusters = {};
 beforeAll(async () => {
@@ -50,7 +51,7 @@ it('two clusters move by the printed steps, and get their originals back', { tim
 
   await declare({ dev: { failClosed: true }, prod: { failClosed: true } });
   const report = await run('postern import --all --out policies/imported', 1);
-  expect(report).toMatch(/shipper-sidecar +mutates +prod\n +shipper-sidecar +absent +dev\n/);
+  expect(report).toMatch(/shipper-sidecar +mutates +prod\n +shipper-sidecar +absent +dev; a later cluster\n/);
   expect(await run('cat policies/imported/steps/prod.txt')).toContain(
     'kubectl --context prod apply -f policies/imported/stays-in-kyverno/prod/clusterpolicy_platform.yaml',
   );
@@ -73,7 +74,7 @@ it('two clusters move by the printed steps, and get their originals back', { tim
   await run('postern suspend prod --policy platform-team--2 --for 1h');
   expect(await run('postern doctor prod')).toContain("the rule team must stay: postern's policy is suspended");
 
-  await run([...synced.matchAll(/Run `(.*)`$/gm)].map(([, command]) => command).join('\n'));
+  await run(printedCommands(synced).cutOver);
   expect((await originals()).map(({ spec }) => spec.rules)).toEqual([[QUOTA]]);
 
   const { findings } = JSON.parse(await run('postern doctor prod -o json')).clusters[0];

@@ -46,11 +46,14 @@ export const doctor: Verb = defineVerb({
       subject = project.url ?? subject;
 
       const [fleet, context] = [await openFleet(project, io), args.text('context')];
-      const diagnosis = await withMoveFindings(await diagnose(fleet, name, context), fleet, context, io);
+      const isText = args.text('output') !== 'json';
+      const diagnosed = await diagnose(fleet, name, context);
+      const { report: diagnosis, cutOver } = await withMoveFindings(diagnosed, fleet, { context, isText }, io);
       const findings = allFindings(diagnosis, isAll);
       const updates = await policyUpdates(project, io);
       if (args.text('output') === 'json') io.out(`${JSON.stringify({ ...diagnosis, updates }, null, 2)}\n`);
       else printFindings([...findings, ...updates], io);
+      io.out(cutOver);
 
       const isNotified = !args.given('notify') || (await notify(subject, findings, io));
       return isNotified && findings.every(({ result }) => result !== 'failed') ? 0 : 1;

@@ -15,6 +15,7 @@ import {
 import { StoreError } from '#runtime/bundle';
 import type { Arguments, Flag } from '../arguments.ts';
 import { FLEET_FLAGS } from '../fleet-flags.ts';
+import { warnOfRollback } from '../migrate/move-warnings.ts';
 
 export const MOVE_FLAGS = {
   ...FLEET_FLAGS,
@@ -53,6 +54,7 @@ export async function runMove(
   ];
   const isJson = args.text('output') === 'json';
   (isJson ? io.err : io.out)(`${lines.join('\n')}\n`);
+  if (intent.kind === 'rollback') await warnOfRollback(fleet, plan, io);
   if (!isJson) return 0;
   const { channel, content, changes, pending, unconfirmed, nativeCopiesDue } = plan;
   const { digest, clusters: canary }: { readonly digest: string; readonly clusters?: readonly string[] } =

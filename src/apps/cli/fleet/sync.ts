@@ -100,8 +100,10 @@ async function syncAndReport(fleet: Fleet, request: SyncRequest, args: SyncArgum
   const impact = args.given('impact')
     ? impactOf(await fleetImpact(fleet, result.transitions, isDryRun ? 0 : SHADOW_WAIT_MS))
     : undefined;
-  const reported = await withMoveWarnings(result, fleet, isDryRun ? request.compiled : undefined, io);
-  io.out(syncReport(reported, args.text('output') ?? 'text', isDryRun, io, impact));
+  const format = args.text('output') ?? 'text';
+  const planned = isDryRun ? request.compiled : undefined;
+  const { report, cutOver } = await withMoveWarnings(result, fleet, { planned, isText: format === 'text' }, io);
+  io.out(syncReport(report, format, isDryRun, io, impact) + cutOver);
 
   if (result.withheld !== undefined || result.clusters.some(({ failure }) => failure !== undefined)) return 1;
   return impact?.complete === false ? 3 : 0;

@@ -1,7 +1,7 @@
 /** `postern import`: native policies out of those of Kyverno and Gatekeeper. */
 
 import type { ExitCode, Io } from '#authoring/output';
-import { excludedNamespacesOf } from '#compiler/webhook';
+import { loadManifests, type Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { selectorMatches } from '#engine/kubernetes';
 import {
@@ -12,10 +12,18 @@ import {
   type Project,
   refuseBroken,
 } from '#fleet/project';
-import { runFleetImport, runImport, type WebhookLimits } from '#importer';
+import {
+  type ImportFolder,
+  openFolder,
+  readWholeCluster,
+  runFleetImport,
+  runImport,
+  type TargetCluster,
+} from '#importer';
 import type { Arguments } from '../arguments.ts';
 import { selectorOf } from '../selector-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
+import { readProjectFiles } from './import-files.ts';
 
 const TIMEOUT_COMMENT = 'As long as Kyverno waited for registries. `postern import` has set this.';
 
@@ -33,6 +41,7 @@ export const importPolicies: Verb = defineVerb({
     all: { help: 'read all clusters of postern.yaml, and bind each policy to the clusters that have it' },
     selector: { short: 'l', value: 'labels', help: 'the same for the clusters with these labels, like `env=prod`' },
     warn: { help: 'for a trial beside the old engine: warn instead of denying, and write no mutations' },
+    update: { help: 'bring the import in --out up to date, except for edited files; alone, it reads no cluster' },
   },
   examples: [
     ['postern import --context prod --out policies', 'can the old engine go?'],
@@ -40,18 +49,25 @@ export const importPolicies: Verb = defineVerb({
     ['postern import kyverno/ crds/ --out policies', 'a repository, with its tests'],
   ],
   async run(args, io): Promise<ExitCode> {
-    const isFleet = args.given('all') || args.given('selector');
-    return (await (isFleet ? importFleet(args, io) : importOne(args, io))) ? 0 : 1;
+    const out = args.text('out');
+    if (out === undefined && args.given('update'))
+      throw new InputError('--update needs the folder: give it with --out');
+    const folder = out === undefined ? undefined : await openFolder(out, args.given('update'));
+
+    const readsOnlyFolder = args.given('update') && args.paths.length === 0 && !args.given('context');
+    const hasClusters = readsOnlyFolder && folder?.record.sources.some(({ cluster }) => cluster !== '');
+    const isFleet = args.given('all') || args.given('selector') || hasClusters;
+    return (await (isFleet ? importFleet(args, folder, io) : importOne(args, folder, io))) ? 0 : 1;
   },
 });
 
-type ImportArguments = Arguments<'all' | 'context' | 'out' | 'selector' | 'warn'>;
+type ImportArguments = Arguments<'all' | 'context' | 'out' | 'selector' | 'update' | 'warn'>;
 
 function keepTimeout(out: string, seconds: number): Promise<unknown> {
   return declareTimeout(out, seconds, TIMEOUT_COMMENT);
 }
 
-async function importOne(args: ImportArguments, io: Io): Promise<boolean> {
+async function importOne(args: ImportArguments, folder: ImportFolder | undefined, io: Io): Promise<boolean> {
   const context = args.text('context');
 
   // An import needs no project, and must work beside one that has errors.
@@ -59,24 +75,21 @@ async function importOne(args: ImportArguments, io: Io): Promise<boolean> {
     if (error instanceof InputError) return undefined;
     throw error;
   });
-  const clusters = Object.entries(project?.clusters ?? {})
-    .filter(([name, settings]) => context === undefined || (settings.context ?? name) === context)
-    .map(([, settings]) => settings);
+  const target = context ?? (folder?.isUpdate ? folder.record.sources[0]?.context : undefined);
+  const targets = Object.entries(project?.clusters ?? {})
+    .filter(([name, settings]) => target === undefined || (settings.context ?? name) === target)
+    .map(([, settings]) => targetOf(settings, project));
 
-  const limits = limitsOf(clusters, project);
-  return runImport(
-    { paths: args.paths, context, out: args.text('out'), warn: args.given('warn'), limits, keepTimeout },
-    io,
-  );
+  const params = project ? await readConfigMaps(project, io) : [];
+  return runImport({ paths: args.paths, context, folder, warn: args.given('warn'), targets, params, keepTimeout }, io);
 }
 
-async function importFleet(args: ImportArguments, io: Io): Promise<boolean> {
+async function importFleet(args: ImportArguments, folder: ImportFolder | undefined, io: Io): Promise<boolean> {
   const flag = args.given('all') ? '--all' : '--selector';
-  const out = args.text('out');
   if (args.given('all') && args.given('selector')) throw new InputError('give either --all or --selector');
   if (args.paths.length > 0 || args.given('context'))
     throw new InputError(`${flag} reads the clusters of postern.yaml: leave out files and --context`);
-  if (out === undefined) throw new InputError(`${flag} saves the originals of each cluster: give a folder with --out`);
+  if (!folder) throw new InputError(`${flag} saves the originals of each cluster: give a folder with --out`);
 
   const selector = selectorOf(args);
   const project = await loadProject(undefined);
@@ -92,15 +105,17 @@ async function importFleet(args: ImportArguments, io: Io): Promise<boolean> {
         : 'postern.yaml declares no cluster: add `clusters: {prod: {context: prod}}`',
     );
 
-  const clusters = chosen.map(([name, settings]) => {
-    return [name, { context: settings.context ?? name, limits: limitsOf([settings], project) }] as const;
+  const clusters = declared.map(([name, settings]) => {
+    return [name, { context: settings.context ?? name, target: targetOf(settings, project) }] as const;
   });
   return runFleetImport(
     {
-      out,
+      folder,
       warn: args.given('warn'),
-      clusters: new Map(clusters),
-      declared: new Map(declared.map(([name, { labels = {} }]) => [name, labels])),
+      declared: new Map(clusters),
+      selector: args.given('all') ? '' : args.text('selector'),
+      params: await readConfigMaps(project, io),
+      readCluster: readWholeCluster,
       addLabel: (name, key) => declareLabel(project, name, key, name),
       keepTimeout,
     },
@@ -108,11 +123,12 @@ async function importFleet(args: ImportArguments, io: Io): Promise<boolean> {
   );
 }
 
-/** What at least one of the clusters leaves out. Without a cluster, the default namespaces. */
-function limitsOf(clusters: readonly DeclaredCluster[], project: Project | undefined): WebhookLimits {
-  const excluded = (clusters.length > 0 ? clusters : [{}]).flatMap(({ excludedNamespaces }: DeclaredCluster) =>
-    excludedNamespacesOf({ excludedNamespaces }),
-  );
-  const failsOpen = clusters.some(({ failClosed, prefilter = project?.prefilter }) => !failClosed && !prefilter);
-  return { excluded: [...new Set(excluded)], failsOpen: () => failsOpen };
+function targetOf(settings: DeclaredCluster, project: Project | undefined): TargetCluster {
+  const { excludedNamespaces, failClosed, prefilter = project?.prefilter, labels } = settings;
+  return { excludedNamespaces, failClosed, prefilter, labels };
+}
+
+async function readConfigMaps(project: Project, io: Io): Promise<readonly Manifest[]> {
+  const files = (await readProjectFiles(project, io)).filter(({ text }) => text.includes('ConfigMap'));
+  return loadManifests(files).documents.filter(({ kind }) => kind === 'ConfigMap');
 }

@@ -1,28 +1,29 @@
 /** Reads the old engines of some clusters, and what postern enforces there, for `leftToDo`. */
 
-import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { inClusters } from '#authoring/check';
-import type { ManifestFile } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { hasCode } from '#cluster-client';
 import { loadManifests } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
+import { once } from '#engine/values';
 import { contextOf, type Fleet, labelsOf, readCluster } from '#fleet/operations';
 import {
   ENGINES,
   engineOf,
   engineResources,
   importedPolicies,
+  type LeftToDo,
   leftToDo,
-  type MoveWarning,
   ORIGINALS_FOLDER,
+  openFolder,
   readDefinitions,
   readEngines,
+  readSavedOriginals,
 } from '#importer';
 import { BundleError, StoreError } from '#runtime/bundle';
 import { readEnforcement } from './enforcement.ts';
+import type { ImportFiles } from './import-files.ts';
 
 interface CheckedCluster {
   readonly name: string;
@@ -38,47 +39,50 @@ interface CheckedCluster {
 export type MoveCheck = (
   clusters: readonly CheckedCluster[],
   planned: CompiledPolicies | undefined,
-) => Promise<ReadonlyMap<string, readonly MoveWarning[]>>;
+) => Promise<ReadonlyMap<string, LeftToDo>>;
 
-/** `files` are those of the project's policies that name an original. */
-export function moveCheck(fleet: Fleet, files: readonly ManifestFile[], io: Io): MoveCheck {
-  const imported = importedPolicies(loadManifests(files).documents.map(({ object }) => object));
-  const importedEngines = ENGINES.filter((engine) => imported.some(({ original }) => original.engine === engine));
-  const notLooked = (reason: string): readonly MoveWarning[] => [
-    {
-      code: 'old-engine',
-      isSettled: false,
-      message: `did not look for what is left in ${importedEngines.join(' and ')}: ${reason}`,
-    },
-  ];
+const NOTHING_LEFT: LeftToDo = { warnings: [], cutOver: '' };
+
+export function moveCheck(fleet: Fleet, files: ImportFiles, io: Io): MoveCheck {
+  const imported = importedPolicies(loadManifests(files.policies).documents.map(({ object }) => object));
+  const named = ENGINES.filter((engine) => imported.some(({ original }) => original.engine === engine));
+  const importedEngines = named.length > 0 ? named : ENGINES;
+  const notLooked = (reason: string): LeftToDo => {
+    const message = `did not look for what is left in ${importedEngines.join(' and ')}: ${reason}`;
+    return { warnings: [{ code: 'old-engine', message }], cutOver: '' };
+  };
 
   // Without access, nothing shows that a move has ended, except that the team has removed the saved originals.
-  const folders = files.map(({ name }) => join(dirname(dirname(name)), ORIGINALS_FOLDER));
-  const isUnderWay = [...new Set(folders)].some(existsSync);
-  const withoutAccess = isUnderWay ? notLooked(NO_ACCESS) : [];
+  const withoutAccess = files.folders.length > 0 ? notLooked(NO_ACCESS) : NOTHING_LEFT;
+  const folders = once(() => Promise.all(files.folders.map((path) => openFolder(path, false))));
 
-  const warningsOf = async (
-    checked: CheckedCluster,
-    planned: CompiledPolicies | undefined,
-  ): Promise<readonly MoveWarning[]> => {
+  const warningsOf = async (checked: CheckedCluster, planned: CompiledPolicies | undefined): Promise<LeftToDo> => {
     const { name, isProved, hasAccess } = checked;
     const cluster = await readCluster(fleet.store, name);
     const context = checked.context ?? contextOf(fleet.project, name, cluster);
     if (!hasAccess || (await fleet.lacksContext(context))) return withoutAccess;
 
-    // Discovery needs no right, so a cluster without an old engine gets no warning from any account.
+    // Discovery needs no right, so any account can check a cluster without an old engine.
     const client = fleet.cluster(context);
     const { served } = await client.resources();
     const groups = engineResources(served).map(({ group }) => group);
     const engines = importedEngines.filter((engine) => groups.some((group) => engineOf(group) === engine));
-    if (engines.length === 0) return [];
+    if (engines.length + files.folders.length === 0) return NOTHING_LEFT;
+
+    const manifests =
+      groups.length > 0
+        ? [...(await readDefinitions(io, context)), ...(await readEngines(client, context, served))]
+        : loadManifests(files.definitions).documents.filter(({ kind }) => kind === 'CustomResourceDefinition');
+    const saved = (await folders()).map((folder) => readSavedOriginals(folder, { name, context }, manifests));
 
     return leftToDo({
       context,
       engines,
       imported,
-      manifests: [...(await readDefinitions(io, context)), ...(await readEngines(client, context, served))],
-      enforcement: await readEnforcement(fleet, name, cluster, isProved),
+      manifests,
+      saved: (await Promise.all(saved)).flat(),
+      enforcement: await readEnforcement(fleet, name, cluster),
+      isProved,
       planned: planned && viewOf(planned, { labels: labelsOf(fleet.project, name, cluster) }),
       now: fleet.now(),
     });
@@ -86,7 +90,7 @@ export function moveCheck(fleet: Fleet, files: readonly ManifestFile[], io: Io):
 
   return async (clusters, planned) => {
     const byName = new Map(clusters.map((cluster) => [cluster.name, cluster]));
-    const warnings = new Map<string, readonly MoveWarning[]>();
+    const warnings = new Map<string, LeftToDo>();
     const checkOne = async (name: string): Promise<void> => {
       const found = await warningsOf(byName.get(name) as CheckedCluster, planned).catch((error: unknown) => {
         if (!(error instanceof InputError || error instanceof StoreError || error instanceof BundleError)) throw error;

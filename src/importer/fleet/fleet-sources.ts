@@ -1,0 +1,84 @@
+/** Reads the clusters of an import, and adds them to those that its folder has. */
+
+import { inClusters } from '#authoring/check';
+import type { Io } from '#authoring/output';
+import type { Manifest } from '#compiler/manifest';
+import { InputError } from '#engine/diagnostics';
+import { earlierImport, type ImportFolder, requireWholeRecord } from '../folder/import-folder.ts';
+import { mergeSources, type Source, sourceOf } from '../folder/source.ts';
+import type { TargetCluster } from '../plan-import.ts';
+import { isInScope, widenScope } from './cluster-selectors.ts';
+
+export interface FleetInput {
+  readonly folder: ImportFolder;
+  /** All clusters of the project, by name. */
+  readonly declared: ReadonlyMap<string, { readonly context: string; readonly target: TargetCluster }>;
+  /** Selects the clusters to read, and is empty for all. Without it, only the folder is read. */
+  readonly selector: string | undefined;
+  /** Throws `InputError`. */
+  readCluster(io: Io, context: string): Promise<readonly Manifest[]>;
+}
+
+interface FleetSources {
+  /** They include clusters that are no longer declared, whose originals stay saved. */
+  readonly sources: readonly Source[];
+  /** The selector within which the policies are bound. */
+  readonly scope: string;
+}
+
+/** Throws `InputError` if a cluster cannot be read, or does not fit the folder. */
+export async function readFleetSources(input: FleetInput, io: Io): Promise<FleetSources> {
+  const { folder, declared, selector } = input;
+  const labelsOf = (cluster: string) => declared.get(cluster)?.target.labels ?? {};
+  const earlier = earlierImport(folder);
+  const sources = new Map(
+    earlier.sources.map((source) => withClusterName(source, input)).map((source) => [source.cluster, source]),
+  );
+
+  const chosen = [...declared.keys()].filter((name) => selector !== undefined && isInScope(selector, labelsOf(name)));
+  const unread = [...sources.keys()].filter((name) => declared.has(name) && !chosen.includes(name));
+  if (unread.length > 0) requireWholeRecord(folder, `--all, or a selector for ${unread.join(', ')} too`);
+
+  const isFirst = sources.size === 0 || !earlier.isWhole;
+  const labels = [...unread, ...chosen].map(labelsOf);
+  const scope = isFirst ? (selector ?? '') : widenScope(earlier.selector, selector ?? earlier.selector, labels);
+
+  for (const read of await readEach(chosen, input, io)) {
+    const joinedLater = earlier.sources.length > 0 && isInScope(earlier.selector, labelsOf(read.cluster));
+    sources.set(read.cluster, mergeSources(sources.get(read.cluster), { ...read, joinedLater }));
+  }
+  return { sources: [...sources.values()], scope };
+}
+
+/** Lets the import of one cluster grow into that of a fleet. */
+function withClusterName(source: Source, { folder, declared }: FleetInput): Source {
+  if (source.cluster !== '') return source;
+
+  const [cluster] = [...declared].find(([, { context }]) => source.isCluster && context === source.context) ?? [];
+  if (cluster !== undefined) return { ...source, cluster };
+  throw new InputError(
+    `\`${folder.path}\` is not known to be the import of a cluster of postern.yaml: update it once with that cluster's --context, or give another --out`,
+  );
+}
+
+async function readEach(
+  clusters: readonly string[],
+  { declared, readCluster }: FleetInput,
+  io: Io,
+): Promise<readonly Source[]> {
+  const readOne = async (cluster: string, clusterIo: Io): Promise<Source> => {
+    const context = declared.get(cluster)?.context ?? cluster;
+    clusterIo.progress('reading the policies');
+    return sourceOf({ cluster, context, isCluster: true }, await readCluster(clusterIo, context));
+  };
+
+  const outcomes = await inClusters(clusters, readOne, io);
+  const failures = outcomes.flatMap((outcome) =>
+    'failure' in outcome ? `${outcome.cluster}: ${outcome.failure}` : [],
+  );
+  if (failures.length > 0)
+    throw new InputError(
+      `nothing was written, because a cluster that cannot be read would not get its own policies. Leave it out with --selector, or fix this: ${failures.join('; ')}`,
+    );
+  return outcomes.flatMap((outcome) => ('found' in outcome ? outcome.found : []));
+}

@@ -1,0 +1,55 @@
+/** Chooses what a cluster gets that joins after an import: each rule that all imported clusters had. */
+
+import type { Manifest } from '#compiler/manifest';
+import { groupsOf, stringifyJson } from '#engine/values';
+import { canonicalJson } from '#runtime/bundle';
+import type { Entry } from '../entry.ts';
+import { identityOf, isExemption } from '../folder/source.ts';
+import { documentsIn } from '../native.ts';
+import { entryKey, type Translation, translateSource } from '../plan-import.ts';
+
+/**
+ * Returns the most common version of each rule that all clusters have, with only the exceptions that all have too. Of
+ * equally common versions, one that denies wins. A cluster that has itself joined later has no say.
+ */
+export function entriesForLaterCluster(
+  translations: readonly Translation[],
+  warn: boolean,
+  now: number,
+): readonly Entry[] {
+  const founders = translations.filter(({ source }) => !source.joinedLater);
+  const exemptions = founders.map(({ source }) => new Set(source.saved.filter(isExemption).map(exemptionKey)));
+  const isShared = (manifest: Manifest): boolean =>
+    !isExemption(manifest) || exemptions.every((keys) => keys.has(exemptionKey(manifest)));
+
+  const entries = founders.flatMap(({ source, entries: own }) => {
+    if (source.saved.every(isShared)) return own;
+    return translateSource({ ...source, saved: source.saved.filter(isShared) }, warn, now).entries;
+  });
+
+  // A version that the import leaves out still shows that its cluster has the rule.
+  const isEverywhere = (key: string): boolean =>
+    founders.every(({ whole }) => whole.some((entry) => entryKey(entry) === key));
+  return groupsOf(
+    entries.filter(({ policies }) => policies.length > 0),
+    entryKey,
+  )
+    .filter(([first]) => isEverywhere(entryKey(first)))
+    .flatMap(mostCommonVersion);
+}
+
+function exemptionKey(manifest: Manifest): string {
+  return `${identityOf(manifest)} ${canonicalJson(manifest.object['spec'] ?? null)}`;
+}
+
+function mostCommonVersion(copies: readonly Entry[]): readonly Entry[] {
+  const contentOf = ({ policies }: Entry): string =>
+    canonicalJson(policies.flatMap(documentsIn).map(({ metadata: _, ...content }) => content));
+  const denies = ({ policies }: Entry): number =>
+    Number(policies.some(({ bindings }) => stringifyJson(bindings).includes('["Deny"')));
+
+  const [usual = []] = groupsOf(copies, contentOf).toSorted(
+    (first, second) => second.length - first.length || denies(second[0]) - denies(first[0]),
+  );
+  return usual.slice(0, 1);
+}

@@ -1,0 +1,148 @@
+/**
+ * Brings the files of an import up to date, for `--update`. It changes only those whose digest is in the record.
+ *
+ * A file that somebody has edited or removed stays so, and a new text for it goes into `<file>.new`. The files of a
+ * policy that another has superseded become `<file>.old`. No command reads either.
+ */
+
+import { existsSync } from 'node:fs';
+import { mkdir, rename, rm } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { decodeText, readBytes, writeWhole } from '#authoring/files';
+import type { Io } from '#authoring/output';
+import { loadManifests } from '#compiler/manifest';
+import { groupBy, type JsonObject, stringAt } from '#engine/values';
+import { REMAINING_FOLDER } from '../kyverno/remaining.ts';
+import { importedPolicies, originalKey } from '../originals/original.ts';
+import { ORIGINALS_FOLDER, STEPS_FOLDER } from '../originals/saved.ts';
+import { type Digests, digestOfText } from './record.ts';
+
+/** Texts by their paths below the folder. */
+export type Files = ReadonlyMap<string, string>;
+
+export interface Folder {
+  readonly path: string;
+  readonly digests: Digests;
+}
+
+interface FileState {
+  /** Absent if there is no such file. */
+  readonly text: string | undefined;
+  readonly isEdited: boolean;
+}
+
+async function readState({ path: root, digests }: Folder, path: string): Promise<FileState> {
+  if (!existsSync(join(root, path))) return { text: undefined, isEdited: digests.has(path) };
+  const text = decodeText(await readBytes(join(root, path)), path);
+  return { text, isEdited: !digests.get(path)?.includes(digestOfText(text)) };
+}
+
+/** Returns the files as they will be after `updateFiles`, which leaves the edited ones. Throws `InputError`. */
+export async function withEdits(folder: Folder, files: Files): Promise<Files> {
+  const result = new Map<string, string>();
+  for (const [path, wanted] of files) {
+    const { text = '', isEdited } = await readState(folder, path);
+    result.set(path, isEdited ? text : wanted);
+  }
+  return result;
+}
+
+/**
+ * Writes the files, clears away those that they supersede, and prints what it has done. `translated` has all policies
+ * that the originals give now, also those that `--warn` does not write. Resolves to the new digests. Throws
+ * `InputError`.
+ */
+export async function updateFiles(
+  folder: Folder,
+  files: Files,
+  translated: readonly JsonObject[],
+  io: Io,
+): Promise<Digests> {
+  const digests = new Map(folder.digests);
+  for (const [path, text] of files) digests.set(path, await updateFile(folder, path, text, io));
+
+  const origins = new Set(translated.map(originOf));
+  const stale = [...folder.digests.keys()].filter((path) => !files.has(path));
+  for (const [top, paths] of groupBy(stale, (path) => path.split('/')[0] ?? '')) {
+    const isInUse = files.has(`${top}/policy.yaml`) || [ORIGINALS_FOLDER, REMAINING_FOLDER, STEPS_FOLDER].includes(top);
+    const cleared = isInUse
+      ? await removeUnedited(folder, paths, io)
+      : await retirePolicy(folder, top, paths, origins, io);
+    for (const path of cleared) digests.delete(path);
+  }
+  return digests;
+}
+
+/** Resolves to the digests for the file: that of the last text that was written, and that of the one on offer. */
+async function updateFile(folder: Folder, path: string, wanted: string, io: Io): Promise<readonly string[]> {
+  const { text, isEdited } = await readState(folder, path);
+  const [file, digest] = [join(folder.path, path), digestOfText(wanted)];
+  if (text !== undefined && digestOfText(text) === digest) return [digest];
+
+  if (!isEdited) {
+    await mkdir(dirname(file), { recursive: true });
+    await writeWhole(file, wanted);
+    io.out(`wrote ${file}\n`);
+    return [digest];
+  }
+
+  const [written] = folder.digests.get(path) ?? [];
+  const hasOffer = written !== digest && existsSync(dirname(file));
+  if (hasOffer) await writeWhole(`${file}.new`, wanted);
+  const offer = hasOffer ? `: the new version is beside it, in ${basename(file)}.new` : '';
+  io.out(`${file} was ${text === undefined ? 'removed' : 'edited'}, and stays so${offer}\n`);
+  return [written ?? '', digest];
+}
+
+/** Resolves to the paths that are gone. Tests stay, because only a run with their source files writes them. */
+async function removeUnedited(folder: Folder, paths: readonly string[], io: Io): Promise<readonly string[]> {
+  const gone: string[] = [];
+  for (const path of paths.filter((file) => !basename(file).startsWith('tests.'))) {
+    const { text, isEdited } = await readState(folder, path);
+    const file = join(folder.path, path);
+    if (text !== undefined && isEdited) {
+      io.out(`${file} was edited, and stays, although the originals no longer give it\n`);
+      continue;
+    }
+
+    await rm(file, { force: true });
+    if (text !== undefined) io.out(`removed ${file}\n`);
+    gone.push(path);
+  }
+  return gone;
+}
+
+/**
+ * Puts the folder `name` out of use if its original now gives other policies, such as when two versions have become
+ * one. Any other policy stays in force. Resolves to the paths that are gone.
+ */
+async function retirePolicy(
+  folder: Folder,
+  name: string,
+  paths: readonly string[],
+  origins: ReadonlySet<string>,
+  io: Io,
+): Promise<readonly string[]> {
+  const { text = '' } = await readState(folder, `${name}/policy.yaml`);
+  const [policy] = loadManifests([{ name, text }]).documents;
+  if (!policy || !origins.has(originOf(policy.object))) return [];
+
+  const states = await Promise.all(paths.map((path) => readState(folder, path)));
+  if (states.some(({ isEdited }) => isEdited)) {
+    io.out(
+      `${join(folder.path, name)} was edited, and stays in force, although this import has no use for it: remove it\n`,
+    );
+    return [];
+  }
+
+  for (const path of paths) await rename(join(folder.path, path), join(folder.path, `${path}.old`));
+  io.out(`this import has no use for ${join(folder.path, name)}, so its files now end in .old\n`);
+  return paths;
+}
+
+/** Identifies what a policy was made of. A native one names no original, but its versions share a name. */
+function originOf(policy: JsonObject): string {
+  const [imported] = importedPolicies([policy]);
+  if (imported) return originalKey(imported.original);
+  return `${stringAt(policy, 'kind')} ${stringAt(policy, 'metadata', 'name').replace(/--\d+$/, '')}`;
+}

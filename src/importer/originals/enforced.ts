@@ -1,0 +1,108 @@
+/**
+ * Decides whether a cluster can do without a rule of the old engine. `import`, `sync` and `doctor` all ask this. They
+ * differ only in the `Enforcement` that they pass: that of the import's files, or that of the store.
+ */
+
+import { type CompiledPolicies, isAlwaysBundled } from '#engine/policy';
+import { stringAt } from '#engine/values';
+import type { Entry, Inventory } from '../entry.ts';
+import { isMutatingPolicy, type NativePolicy } from '../native.ts';
+import type { PolicyInSet } from './coverage.ts';
+import { type ImportedPolicy, type Original, originalKey, originalOf } from './original.ts';
+import { unsentRequests } from './unsent.ts';
+
+/** What postern enforces in a cluster. */
+export interface Enforcement {
+  /** The cluster's view of the policies, with the exceptions that hold now. */
+  readonly view: CompiledPolicies;
+  /** The policies of the project that name an original. */
+  readonly imported: readonly ImportedPolicy[];
+  /** The namespaces that its settings exclude. */
+  readonly excluded: readonly string[];
+  /** Why a policy of the view does not hold now, such as that it is suspended. */
+  obstacleTo(policy: ImportedPolicy): string | undefined;
+  /** Whether the API server admits the violators of a policy while the function is down. */
+  failsOpen(policy: ImportedPolicy): boolean;
+}
+
+/** One of the comparisons of coverage.ts. */
+type Comparison = (served: PolicyInSet, wanted: PolicyInSet) => string | undefined;
+
+type Copy = ImportedPolicy & Pick<PolicyInSet, 'policy'>;
+
+const NOT_ENFORCED = 'postern does not enforce it in this cluster';
+
+/** Finds the policies that name an original, and that have a binding in the view. */
+export function copiesOf(
+  original: Original | undefined,
+  { view, imported }: Pick<Enforcement, 'view' | 'imported'>,
+): readonly Copy[] {
+  return imported.flatMap((copy) => {
+    if (!original || originalKey(copy.original) !== originalKey(original)) return [];
+    const policy = (copy.isMutating ? view.mutating : view.validating).find(({ name }) => name === copy.name);
+    return policy && policy.bindings.length > 0 ? { ...copy, policy } : [];
+  });
+}
+
+/**
+ * Says why postern does not stand in for an entry's original, or returns `undefined` if it does. Each policy of the
+ * entry needs a served one that passes `compare`, the translation must be exact, and postern must get the same requests
+ * (unsent.ts).
+ */
+export function whyNotEnforced(
+  entry: Entry,
+  inventory: Inventory,
+  enforcement: Enforcement | undefined,
+  compare: Comparison,
+): string | undefined {
+  const { compiled } = entry;
+  if (!enforcement || !compiled) return NOT_ENFORCED;
+  const { view, excluded } = enforcement;
+  const copies = copiesOf(originalOf(entry.source.manifest, entry.rule), enforcement);
+
+  const covering = new Map<NativePolicy, Copy>();
+  for (const native of entry.policies) {
+    const isMutating = isMutatingPolicy(native);
+    const wanted = (isMutating ? compiled.mutating : compiled.validating).find(({ name }) => name === native.name);
+    // The policy with the same name comes first, because the first one gives the reason.
+    const candidates = copies
+      .filter((copy) => copy.isMutating === isMutating)
+      .sort((first, second) => Number(second.name === native.name) - Number(first.name === native.name));
+    if (!wanted || candidates.length === 0) return NOT_ENFORCED;
+
+    const reasons = candidates.map(
+      (copy) =>
+        enforcement.obstacleTo(copy) ?? compare({ policy: copy.policy, set: view }, { policy: wanted, set: compiled }),
+    );
+    const copy = candidates[reasons.indexOf(undefined)];
+    if (!copy) return `postern's policy ${reasons[0]}`;
+    covering.set(native, copy);
+  }
+
+  const hasParams = [...covering.values()].every(({ policy }) => unbundledParams({ policy, set: view }).length === 0);
+  const difference = entry.differences?.find(({ isAboutParams }) => !(isAboutParams && hasParams));
+  if (difference) return difference.text;
+
+  const failsOpen = (native: NativePolicy): boolean => {
+    const copy = covering.get(native);
+    return !copy || enforcement.failsOpen(copy);
+  };
+  return unsentRequests(entry, inventory, { excluded, failsOpen });
+}
+
+/** An object that a policy reads in the cluster. A part that depends on the request is absent. */
+export interface ReadObject {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly namespace?: string | undefined;
+  readonly name?: string | undefined;
+}
+
+/** Returns the params of a policy that are not published with it. */
+export function unbundledParams({ policy: { paramKind, bindings }, set }: PolicyInSet): readonly ReadObject[] {
+  if (!paramKind) return [];
+  const bundled = set.params.filter((param) => stringAt(param, 'kind') === paramKind.kind);
+  return bindings.flatMap(({ paramRef }) =>
+    paramRef && !isAlwaysBundled(paramKind, paramRef, bundled) ? { ...paramKind, ...paramRef } : [],
+  );
+}
