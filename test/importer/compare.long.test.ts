@@ -9,6 +9,7 @@ import { manifestOf } from '#compiler/manifest';
 import { groupResourceText } from '#engine/kubernetes';
 import { parseJson } from '#engine/values';
 import { compareEngines, printComparisons, readEngines } from '#importer';
+import { Tally } from '#importer/compare/tally.ts';
 import { documentsIn } from '#importer/native.ts';
 import { translate } from '#importer/translate.ts';
 import { testIo } from '../support/fake-io.ts';
@@ -200,6 +201,22 @@ describe('a flawed report never counts as equal', () => {
   });
 });
 
+it('a policy that judges no object is not equal, and the text counts the rules without a violator', () => {
+  const original = { engine: 'Kyverno', kind: 'ClusterPolicy', name: 'p' };
+  const resultFor = (own, theirs) => {
+    const tally = new Tally(original);
+    tally.addValidation({ group: '', kind: 'Pod', namespace: 'shop', name: 'a' }, own, theirs);
+    return { ...original, ...tally.result('no object') };
+  };
+  const pass = { verdict: 'pass' };
+  const io = testIo();
+
+  expect(resultFor(undefined, pass)).toMatchObject({ result: 'not compared', equal: 0 });
+  expect(resultFor(pass, { verdict: 'none', isUnjudged: true })).toMatchObject({ result: 'not compared', equal: 0 });
+  expect(printComparisons([{ cluster: 'prod', found: [resultFor(pass, pass)] }], {}, io)).toBe(0);
+  expect(io.output()).toContain('1 of the equal rules met no violator');
+});
+
 it('the text names the objects, and the exit code is that of the worst rule', async () => {
   const rules = await compare(replay('wgpolicyk8s.io'), ['replicas-r', '3', '1']);
   const print = (...clusters) => {
@@ -229,6 +246,7 @@ it.each([
   ['check --compare --context a -n shop', 'leave out --namespace'],
   ['check --compare --context a -o sarif', 'text or json'],
   ['import --all', '--out'],
+  ['import --update', '--out'],
   ['import --all --context a --out b', 'leave out files and --context'],
   ['import --all -l a=b --out b', 'either'],
 ])('`%s` is refused', async (line, message) => {

@@ -49,7 +49,16 @@ function clusterText(cluster: string, rules: readonly RuleComparison[], isVerbos
     ...detailsOf(rule, isVerbose).map((line) => `  ${oneLine(line)}`),
   ]);
   const sum = `${plural(rules.length, 'rule')}: ${equal.length} equal, ${differing.length} different, ${notCompared.length} not compared`;
-  return `${[...lines, `${oneLine(cluster)}: ${sum}`].join('\n')}\n`;
+  return `${[...lines, ...untestedLines(equal), `${oneLine(cluster)}: ${sum}`].join('\n')}\n`;
+}
+
+/** An engine that enforces a rule keeps its violators out of the cluster, so this is the usual case. */
+function untestedLines(equal: readonly RuleComparison[]): readonly string[] {
+  const { length } = equal.filter(({ isMutating, violators }) => !isMutating && violators === 0);
+  if (length === 0) return [];
+  return [
+    `${length} of the equal rules met no violator, so whether postern denies what they deny is not checked: test them with one`,
+  ];
 }
 
 function agreement({ equal, violators, isMutating }: RuleComparison): string {

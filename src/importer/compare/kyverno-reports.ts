@@ -4,6 +4,7 @@ import type { ClusterClient, ClusterLister, ServedResource } from '#cluster-clie
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectsAt, stringAt, stringifyJson, valueAt } from '#engine/values';
 import type { Inventory } from '../entry.ts';
+import { hasGeneratedPolicy } from '../originals/original.ts';
 import { kyvernoExemptions } from './kyverno-exemptions.ts';
 import { type KyvernoResults, readKyvernoResults } from './kyverno-results.ts';
 import { lastChange, type OriginalRule } from './original-rules.ts';
@@ -41,7 +42,7 @@ export async function kyvernoReports(
   return rules.map(({ source: { object, name } }, index): RuleReport => {
     const kinds = results.violatorKinds.get(index);
     if (!isScanned(object)) return noReport('Kyverno does not scan for it, because `background` is off');
-    if (!kinds) return noReport("Kyverno's reports have no result for it");
+    if (!kinds) return noReport(whyUnreported(object));
 
     const changedAt = lastChange([object, ...exceptionsFor(name, inventory)]);
     const readsUser = stringifyJson(object['spec'] ?? null).includes('userInfo');
@@ -52,6 +53,16 @@ export async function kyvernoReports(
         isExempt(stored) ? { verdict: 'exempt' } : resultOf(results, index, stored, { changedAt, now: inventory.now }),
     };
   });
+}
+
+const REPORTS_DISABLED = 'reports.kyverno.io/disabled';
+
+/** Names the cause if the policy itself shows it. Waiting for the next scan does not help then. */
+function whyUnreported(policy: JsonObject): string {
+  if (hasGeneratedPolicy(policy)) return 'Kyverno does not report it, because it has generated a native policy for it';
+  if (valueAt(policy, 'metadata', 'labels', REPORTS_DISABLED) !== undefined)
+    return `Kyverno does not report it, because of its label ${REPORTS_DISABLED}`;
+  return "Kyverno's reports have no result for it";
 }
 
 function isScanned(policy: JsonObject): boolean {
@@ -97,5 +108,5 @@ function resultOf(
   if (time < changedAt) return doubted('Kyverno has not scanned them since the policy or an exception changed');
   if (time < stored.changedAt) return doubted("they have changed since Kyverno's last scan");
   if (now - time > MAX_AGE_MS) return doubted(`Kyverno's results for them are ${TOO_OLD}`);
-  return result ?? { verdict: 'none' };
+  return result ?? { verdict: 'none', isUnjudged: true };
 }

@@ -26,6 +26,8 @@ export interface ReportedResult {
    */
   readonly verdict: 'violation' | 'error' | 'pass' | 'none' | 'exempt';
   readonly message?: string;
+  /** The engine reports each object that a rule judges, and has no result for this one. */
+  readonly isUnjudged?: boolean;
   /** Why the verdict proves nothing, such as that it is older than the object. */
   readonly doubt?: string;
 }

@@ -11,7 +11,7 @@ export interface RuleComparison extends Original {
   /** The policies of postern that name the rule as their original. */
   readonly policies: readonly string[];
   readonly result: 'equal' | 'differs' | 'not compared';
-  /** How many objects get the same verdict from both. */
+  /** How many objects both have judged, with the same verdict. */
   readonly equal: number;
   /** How many of those violate the rule. */
   readonly violators: number;
@@ -84,8 +84,11 @@ export class Tally {
       // A scan can fail where admission does not, for example because it lacks a right.
       if (isViolation || own?.verdict === 'ignored') this.#agree(isViolation);
       else this.doubt(`${engine} reports an error for them, and postern no violation`, stored);
-    } else if (isViolation === (theirs.verdict === 'violation')) this.#agree(isViolation);
-    else if (excuse !== undefined) this.doubt(excuse, stored);
+    } else if (!own && theirs.verdict === 'pass')
+      this.doubt(`${engine} has judged them, and postern's policy does not match them`, stored);
+    else if (isViolation === (theirs.verdict === 'violation')) {
+      if (!theirs.isUnjudged) this.#agree(isViolation);
+    } else if (excuse !== undefined) this.doubt(excuse, stored);
     else if (isViolation) this.#differ(stored, 'postern', own.message);
     else this.#differ(stored, engine, own ? theirs.message : `postern does not match it: ${theirs.message}`);
   }
