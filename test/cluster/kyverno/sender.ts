@@ -16,7 +16,7 @@ export function senderFor({ url, certificate }) {
         'impersonate-group': ['system:masters', ...(user === 'node' ? ['system:nodes'] : [])],
       };
       request(`${url}/${path}`, { method, agent, headers }, async (response) =>
-        resolve({ status: response.statusCode, text: await readText(response) }),
+        resolve({ status: response.statusCode, text: await readText(response), warning: response.headers.warning }),
       )
         .on('error', reject)
         .end(JSON.stringify(body));
