@@ -100,6 +100,16 @@ it('the sources and the manual name earlier releases by version or store format,
   expect(matchesIn(pattern, 'src', 'docs', 'README.md', 'CHANGELOG.md')).toEqual(['store format']);
 });
 
+it('only the table of mixed versions names a release of postern', () => {
+  const releases = textOf('CHANGELOG.md').match(/(?<=^## )[\d.]+/gm);
+  const namesRelease = (page) => {
+    const text = textOf(page).replace(/^## Mixed versions\n.*?^## /ms, '');
+    return text.match(/\d+(?:\.\d+)+/g)?.some((version) => releases.includes(version));
+  };
+
+  expect(PAGES.filter(namesRelease)).toEqual(['CHANGELOG.md']);
+});
+
 // The site's sidebar is made from this table.
 it('the index leads to every page', () => {
   const table = textOf('docs/README.md');

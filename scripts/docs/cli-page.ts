@@ -1,10 +1,17 @@
 /** docs/reference/cli.md, from the tables that give `--help`. */
 import { HIDDEN, loadVerbs, TASKS } from '#apps/cli/commands.ts';
 import { EXIT_CODES, helpOf } from '#apps/cli/help.ts';
+import { PROJECT_FLAG } from '#apps/cli/project-flag.ts';
 import type { ListedVerb } from '#apps/cli/verb.ts';
+
+/** The rows of `--help` and `--project` with their wrapped lines. The page explains both once, at its top. */
+const COMMON_FLAGS = /^ {2}(?:-h, --help|-C, --project) .*\n(?: {7,}.*\n)*/gm;
 
 export async function cliPage(): Promise<string> {
   const [listed, hidden] = [await loadVerbs(TASKS), await loadVerbs(HIDDEN)];
+  const verbs = [...listed, ...hidden];
+  const withoutProject = verbs.filter(({ flags }) => !('project' in flags)).map(({ name }) => `\`${name}\``);
+
   return [
     '# Commands',
     '',
@@ -12,12 +19,19 @@ export async function cliPage(): Promise<string> {
     '',
     EXIT_CODES,
     '',
+    `Each command has \`-h, --help\`. All except ${withoutProject.join(', ')} have \`-C, --project <folder>\`: ${PROJECT_FLAG.help}.`,
+    '',
     ...tableOf(listed),
     'Only `postern help --all` lists the others. Daily work needs none of them.',
     '',
     ...tableOf(hidden),
-    ...[...listed, ...hidden].map((verb) => `## ${verb.name}\n\n\`\`\`text\n${helpOf(verb, true)}\`\`\`\n`),
+    ...verbs.map(formatSection),
   ].join('\n');
+}
+
+function formatSection(verb: ListedVerb): string {
+  const help = helpOf(verb, true).replace(COMMON_FLAGS, '').replaceAll('\n\n\n', '\n\n');
+  return `## ${verb.name}\n\n\`\`\`text\n${help}\`\`\`\n`;
 }
 
 function tableOf(verbs: readonly ListedVerb[]): readonly string[] {

@@ -119,4 +119,5 @@ it('the pages that follow one change, through an outage, print what they show', 
   expect(await runExamples('docs/guides/fail-modes.md', shell)).toBeGreaterThan(0);
   await shell.start('postern serve');
   expect(await runExamples('docs/operate/troubleshooting.md', shell)).toBeGreaterThan(0);
+  expect(await runExamples('docs/operate/teardown.md', shell)).toBeGreaterThan(0);
 });

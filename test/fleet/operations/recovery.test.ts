@@ -28,7 +28,7 @@ const WIDER = [...POLICIES, policy('secrets', NOT_BAD, { resources: ['secrets'] 
 const VALIDATING = 'ValidatingWebhookConfiguration postern';
 const SECRETS_FILE = '.postern/clusters/prod.yaml';
 /** These only help to find a cause. Certificates have their own tests. */
-const OTHERS = /what is wrong|was denied|are slow|does not fire|is pending|is failing|is refused|certificate/;
+const OTHERS = /what is wrong|was denied|are slow|does not match|is pending|is failing|is refused|certificate/;
 const headings = [
   ...readFileSync(new URL('../../../docs/operate/troubleshooting.md', import.meta.url), 'utf8').matchAll(/^## (.*)/gm),
 ]
@@ -239,7 +239,7 @@ describe.each([
       expect(await readCluster(world.store, 'prod')).toBeUndefined();
     },
   };
-  it.each(headings)('%s', (heading) => SECTIONS[heading]());
+  it.each([...headings, 'Remove postern from a cluster'])('%s', (heading) => SECTIONS[heading]());
 
   it('the sender can start while facts are stale, and nothing else', async () => {
     world.tick(600);
