@@ -176,7 +176,14 @@ describe('a rollback', () => {
     await world.sync(POLICIES, { forgets: true });
 
     const io = testIo();
-    await runMove(world.fleet(), { ...ROLLBACK, channel: 'stable' }, { given: () => false, text: () => undefined }, io);
+    const fleet = world.fleet();
+    const project = { ...fleet.project, policies: [] };
+    await runMove(
+      { ...fleet, project },
+      { ...ROLLBACK, channel: 'stable' },
+      { given: () => false, text: () => undefined },
+      io,
+    );
     world.tick();
 
     const fix = 'run `postern sync --no-publish`';
