@@ -6,6 +6,7 @@
  * `podTemplate`: a rule's `spec.hostNetwork` becomes `variables.pod.spec.hostNetwork`.
  */
 
+import { findTemplateKind, guessTemplatePath, parseApiVersion, WORKLOAD_KINDS } from '#engine/kubernetes';
 import {
   authoredAnnotations,
   authoredChecks,
@@ -27,18 +28,18 @@ import { kindIsOneOf, type MatchedRequest } from '../request.ts';
 import { builtinType } from '../schemas.ts';
 import { type Filter, filtersOf } from './match.ts';
 
-/** The API group of each kind of workload. */
-const WORKLOAD_GROUPS: Readonly<Record<string, string>> = {
-  ReplicationController: '',
-  DaemonSet: 'apps',
-  Deployment: 'apps',
-  ReplicaSet: 'apps',
-  StatefulSet: 'apps',
-  Job: 'batch',
-  CronJob: 'batch',
-};
+function groupOf(kind: string): string {
+  return parseApiVersion(findTemplateKind(kind)?.apiVersion ?? '')?.group ?? '';
+}
 
-export const WORKLOADS: readonly string[] = Object.keys(WORKLOAD_GROUPS);
+/** The order shows in imported policies, which `sync` compares as text: by group, with CronJob after Job. */
+function sortKey(kind: string): string {
+  return `${groupOf(kind)} ${guessTemplatePath(kind).length} ${kind}`;
+}
+
+export const WORKLOADS: readonly string[] = WORKLOAD_KINDS.map(({ kind }) => kind).sort((first, second) =>
+  sortKey(first) < sortKey(second) ? -1 : 1,
+);
 
 export const AUTOGEN_ANNOTATION = 'pod-policies.kyverno.io/autogen-controllers';
 
@@ -95,7 +96,7 @@ export function preventsAutogen(rule: Input): boolean {
 
 export function workloadResources(kinds: readonly string[], operations: readonly string[]): readonly Matched[] {
   return kinds
-    .flatMap((kind) => resourcesFor({ group: WORKLOAD_GROUPS[kind] ?? '', version: '*', kind, subresource: '' }, []))
+    .flatMap((kind) => resourcesFor({ group: groupOf(kind), version: '*', kind, subresource: '' }, []))
     .map((resource) => ({ ...resource, operations }));
 }
 
@@ -124,13 +125,9 @@ export function newAndOld(asPods: boolean): Expr {
   return asPods ? named('pods', mapped(objects, podTemplate)) : objects;
 }
 
-export function templatePath(kind: string): readonly string[] {
-  return kind === 'CronJob' ? ['spec', 'jobTemplate', 'spec', 'template'] : ['spec', 'template'];
-}
-
 /** Builds the JSON pointer of the Pod template in the request's object, which is empty for a Pod. */
 export function podPointer(subject: MatchedRequest): Expr {
-  const pointer = (kind: string): Expr => literal(`/${templatePath(kind).join('/')}`);
+  const pointer = (kind: string): Expr => literal(`/${guessTemplatePath(kind).join('/')}`);
   const ofWorkload = choose(kindIsOneOf(subject, ['CronJob']), pointer('CronJob'), pointer('Job'));
   return named('podPath', choose(kindIsOneOf(subject, ['Pod']), literal(''), ofWorkload));
 }

@@ -4,6 +4,7 @@
  * binding. libraries.ts has rewritten the calls of Kyverno's own functions before.
  */
 
+import { guessTemplatePath, WORKLOAD_KINDS } from '#engine/kubernetes';
 import { type Json, objectsAt } from '#engine/values';
 import { authoredConditions, authoredList } from '../../authored.ts';
 import { type Inventory, specOf } from '../../entry.ts';
@@ -11,7 +12,7 @@ import { withMutatingErrors, withValidatingErrors } from '../../errors/kyverno-e
 import type { Input, Note } from '../../input.ts';
 import { type Matched, resourceRules } from '../../kinds.ts';
 import { compact, type Difference, type Draft } from '../../native.ts';
-import { celLogic, templatePath, WORKLOADS, workloadResources } from '../autogen.ts';
+import { celLogic, WORKLOADS, workloadResources } from '../autogen.ts';
 import { celExceptionConditions, exceptionLists } from '../exceptions/exceptions.ts';
 import { celReinvocation } from '../mutate/reinvocation.ts';
 import { annotationsOf, bindingMatch, namespacesOf, STAYS } from '../policy-metadata.ts';
@@ -101,7 +102,7 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
   if (workloads.length > 0) noteTemplateGaps(specOf(policy), note);
   const forWorkloads = (suffix: string, kind: string): readonly Draft[] => {
     const resources = workloads.filter(
-      (workload) => String(templatePath(workload.kind)) === String(templatePath(kind)),
+      (workload) => String(guessTemplatePath(workload.kind)) === String(guessTemplatePath(kind)),
     );
     const namespaceSelector = spec.matchConstraints.at('namespaceSelector').value;
     return resources.length === 0
@@ -110,7 +111,7 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
           draft(
             suffix,
             compact({ resourceRules: resourceRules(resources, false), namespaceSelector }),
-            templatePath(kind),
+            guessTemplatePath(kind),
           ),
         ];
   };
@@ -141,7 +142,7 @@ export function baseDraft(policy: Input, spec: Shared): Draft {
 
 /** Since 1.19, autogen also finds the Pod templates in custom resources that a policy names. */
 function customControllers({ autogen }: Shared): readonly Difference[] {
-  const known = ['none', ...WORKLOADS.map((kind) => `${kind.toLowerCase()}s`)];
+  const known = ['none', ...WORKLOAD_KINDS.map(({ resource }) => resource)];
   const controllers = autogen.at('podControllers', 'controllers').strings();
   return controllers
     .filter((name) => !known.includes(name))
