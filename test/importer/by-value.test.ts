@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { withLookUpsByValue } from '#importer/ir/by-value.ts';
 import { call, identifier, literal, method, node, select, TRUE } from '#importer/ir/expr.ts';
 import { and, compare } from '#importer/ir/logic.ts';
-import { some } from '#importer/ir/loops.ts';
+import { every, some } from '#importer/ir/loops.ts';
 import { printCel } from '#importer/ir/print.ts';
 import { BOOL, DYN, type Expr, listType, STRING } from '#importer/ir/types.ts';
 
@@ -28,4 +28,13 @@ it.each<[string, Expr, (item: Expr) => Expr, string]>([
 ])('a computed value that is looked up %s', (_, guard, value, expected) => {
   const search = some(ITEMS, (item) => and(guard, compare(select(item, 'b', STRING), '==', value(item))));
   expect(printCel(withLookUpsByValue(search)).slice(0, expected.length)).toBe(expected);
+});
+
+it('`all` over a list of the stored object needs a whole listing, because it holds for an empty list', () => {
+  const hasHost = (rule) => compare(select(rule, 'host', STRING), '==', trimmed(select(OBJECT, 'host')));
+  const lookUp = (loop) =>
+    printCel(withLookUpsByValue(some(ITEMS, (item) => loop(select(item, 'rules', listType(DYN)), hasHost))));
+
+  expect(lookUp(some)).toContain('resource.ListBy(');
+  expect(lookUp(every)).toContain('resource.List(');
 });

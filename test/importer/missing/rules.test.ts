@@ -54,6 +54,12 @@ it.each([
   expect(engine('mutate', situation).patch.length > 0).toBe(isSelected);
 });
 
+it('a mutation that is not CEL is left out', () => {
+  const fields = `mutations: [{patchType: JSONPatch, jsonPatch: {expression: "[JSONPatch{op: 'add', "}}]`;
+
+  expect(entriesOf([celPolicy('MutatingPolicy', fields)])[0].refusal.message).toContain('spec.mutations[0]');
+});
+
 it('autogen for a custom resource is a difference', () => {
   const fields = 'autogen: {podControllers: {controllers: [jobs, rollouts]}}, validations: [{expression: "false"}]';
 
