@@ -92,26 +92,29 @@ describe.each([false, true])('with failClosed: %s', (failClosed) => {
   it.each([
     ['each source', undefined],
     ['the whole snapshot', withOlderFunction],
-  ])('a sender that is cut off, and reports that for %s, opens no new namespace early', async (_, changes) => {
-    const guard = policy('guard', 'namespaceObject == null || has(namespaceObject.metadata.name)', onRoles({}));
-    const policies = [POLICIES[0], guard, policy('other', 'true', only('other', IN_SHOP))];
-    const cluster = await joinedCluster([namespace('default')], { failClosed }, policies);
-    const send = await cluster.startSender({ changes });
-    await send();
+  ])(
+    'a sender that cannot list namespaces, and reports that for %s, opens no new namespace early',
+    async (_, changes) => {
+      const guard = policy('guard', 'true', onRoles(PARAM));
+      const policies = [POLICIES[0], guard, policy('other', 'true', only('other', IN_SHOP))];
+      const cluster = await joinedCluster([namespace('default')], { failClosed }, policies);
+      const send = await cluster.startSender({ changes });
+      await send();
 
-    for (const resource of ['namespaces', 'configmaps']) cluster.failing.set(resource, DOWN);
-    cluster.prod.put(namespace('shop', { frozen: 'yes' }));
-    await send();
-    expect((await cluster.ask('label', 'default')).allowed).toBe(!failClosed);
-    expect((await cluster.ask('label', 'shop')).message).toContain("not in the cluster's facts yet");
+      cluster.failing.set('namespaces', DOWN);
+      cluster.prod.put(namespace('shop', { frozen: 'yes' }));
+      await send();
+      expect((await cluster.ask('label', 'default')).allowed).toBe(!failClosed);
+      expect((await cluster.ask('label', 'shop')).message).toContain("not in the cluster's facts yet");
 
-    const subjects = [{ kind: 'ServiceAccount', namespace: 'postern', name: 'postern-sender' }];
-    expect((await cluster.prod.create({ ...roleBinding('postern-facts', 'shop'), subjects })).allowed).toBe(true);
+      const subjects = [{ kind: 'ServiceAccount', namespace: 'postern', name: 'postern-sender' }];
+      expect((await cluster.prod.create({ ...roleBinding('postern-facts', 'shop'), subjects })).allowed).toBe(true);
 
-    cluster.world.tick(300);
-    await send();
-    expect((await cluster.ask('label', 'shop')).allowed).toBe(!failClosed);
-  });
+      cluster.world.tick(300);
+      await send();
+      expect((await cluster.ask('label', 'shop')).allowed).toBe(!failClosed);
+    },
+  );
 });
 
 describe.each([

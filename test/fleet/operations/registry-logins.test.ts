@@ -85,8 +85,11 @@ it('the sender pulls nothing, and waits an hour after a refused password', async
   expect(new Set(methods)).toEqual(new Set(['HEAD']));
 });
 
-it('a login that may read nothing neither passes nor fails', async () => {
-  const closed = await startRegistry({ login: 'robot:right', fault: (path) => path.includes('/manifests/') && [403] });
+it.each([403, 503])('a login whose read gets %i neither passes nor fails', async (status) => {
+  const closed = await startRegistry({
+    login: 'robot:right',
+    fault: (path) => path.includes('/manifests/') && [status, '', { 'retry-after': '600' }],
+  });
   onTestFinished(closed.close);
   logins.central = 'robot:right';
   await fleet.join();
