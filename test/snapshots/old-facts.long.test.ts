@@ -96,7 +96,11 @@ describe.each([false, true])('with failClosed: %s', (failClosed) => {
     'a sender that cannot list namespaces, and reports that for %s, opens no new namespace early',
     async (_, changes) => {
       const guard = policy('guard', 'true', onRoles(PARAM));
-      const policies = [POLICIES[0], guard, policy('other', 'true', only('other', IN_SHOP))];
+      const policies = [
+        POLICIES[0],
+        guard,
+        policy('other', 'true', only('other', withParam({ name: 'other', namespace: 'shop' }))),
+      ];
       const cluster = await joinedCluster([namespace('default')], { failClosed }, policies);
       const send = await cluster.startSender({ changes });
       await send();

@@ -1,7 +1,7 @@
 /** Whatever postern's commands do to a cluster, Flux and Argo CD go on delivering its folder. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { condaPrograms } from '../../support/conda.ts';
-import { NATIVE, patching, policy } from '../../support/fixtures/manifests.ts';
+import { NATIVE, patching, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { commitOf } from '../../support/releases.ts';
 import { RUNS_ALL } from '../../support/runs-all.ts';
 import { borrowCluster } from '../harness/borrow.ts';
@@ -155,6 +155,27 @@ describe.skipIf(!helm)('a changed role that a policy denies', () => {
     await stage.reconcile();
     await stage.expectEnforcing();
     expect(await hasNewRight(stage)).toBe(true);
+  });
+
+  it('is applied before the live facts that need it, and leaves no condition behind', async () => {
+    const stage = await stageFor('Flux');
+    await stage.run('kubectl create configmap limits --from-literal=name=large');
+    const matchConstraints = { resourceRules: [{ ...resourceRules[0], resources: ['*'] }] };
+    const owners = policy('owners', "object.metadata.name != 'postern-facts'", {
+      ...NATIVE,
+      spec: { matchConstraints },
+    });
+    Object.assign(stage.state, { lacksSender: true, failMode: 'prefilter', facts: 'live', more: [owners] });
+    await stage.syncDirectly();
+
+    stage.state.more.push(
+      policy('limits', 'object.metadata.name != params.data.name', withParam({ name: 'limits', namespace: 'default' })),
+    );
+    stage.state.more.push(...(await stage.syncDirectly('postern', 1)).match(/and sync: .*/g).map(exceptionIn));
+    await stage.syncDirectly();
+
+    expect(await stage.run('kubectl create configmap large --dry-run=server', 1)).toContain("Policy 'limits'");
+    expect(JSON.stringify(await installedObjects(stage.cluster))).not.toContain('postern/excepted-');
   });
 
   it('is applied by the direct sync that brings its exception', async () => {

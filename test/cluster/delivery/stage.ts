@@ -59,7 +59,7 @@ export async function openStage(cluster, applierOf, ...programs) {
 
   async function declare() {
     const pod = { env: state.variables.map((name) => ({ name, value: '1' })) };
-    const prod = { ...joined, ...FAIL_MODES[state.failMode], sender: !state.lacksSender, pod };
+    const prod = { ...joined, ...FAIL_MODES[state.failMode], sender: !state.lacksSender, facts: state.facts, pod };
     await project.write('postern.yaml', stringify({ ...common, clusters: { prod } }));
     await project.setPolicies(...policiesOf(state));
   }

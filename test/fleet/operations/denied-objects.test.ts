@@ -1,5 +1,7 @@
 /** An export keeps a change of postern's own objects out of its files while the cluster would refuse it. */
 import { expect, it } from 'vitest';
+import { objectsIn } from '#fleet/operations/objects/manifest-text.ts';
+import { sendProbe } from '#sender';
 import { NATIVE, policy } from '../../support/fixtures/manifests.ts';
 import { exportedFleet } from './exported-fleet.ts';
 
@@ -81,4 +83,33 @@ it('in an outage, a role that needs the function does not hold back the webhooks
 
   await fleet.sync([roles, ENDPOINTS]);
   expect(await fleet.hasNewRight()).toBe(true);
+});
+
+it('webhooks that wait for facts get the exception for the role that those facts need', async () => {
+  const roles = forRoles(HAS_OWNER);
+  const fleet = await enforcing(roles);
+  const policies = [roles, policy('frozen', 'namespaceObject != null')];
+  policies.push(...warningsIn(await fleet.sync(policies)).map(({ help }) => JSON.parse(/\{.*/.exec(help)[0])));
+  const exportedRole = async () =>
+    objectsIn(await fleet.textOf('facts.yaml')).find(
+      ({ kind, metadata }) => kind === 'ClusterRole' && metadata.name === 'postern-facts',
+    );
+
+  for (let run = 0; run < 2; run++) await fleet.sync(policies);
+  expect(await exportedRole()).toBeUndefined();
+
+  // The sender can probe, but it has no right to the facts yet.
+  await fleet.apply();
+  await sendProbe(await fleet.senderFleet(), 'prod');
+  expect(JSON.stringify(await fleet.status())).not.toContain('kubectl patch');
+  await fleet.sync(policies);
+
+  const role = await exportedRole();
+  const variants = [role, { ...role, rules: [] }, { ...role, metadata: { name: 'other' } }];
+  const answers = await Promise.all(variants.map((variant) => fleet.prod.create(variant)));
+  expect(answers.map(({ allowed }) => allowed)).toEqual([true, false, false]);
+
+  await fleet.deliver();
+  expect((await fleet.sync(policies)).waiting).toBeUndefined();
+  expect(await fleet.textOf('webhooks.yaml')).not.toContain('postern/excepted-');
 });

@@ -30,6 +30,7 @@ import type { Plan } from '../plan/plan.ts';
 import { preflightConfiguration } from '../render/configurations.ts';
 import { snapshotProblem } from '../state/facts-condition.ts';
 import { withFreshReserve } from './copy-reserve.ts';
+import { applyEarlyExceptions } from './excepted-objects.ts';
 import { withRenewal } from './live-facts.ts';
 import { DELIVERED_IN_OUTAGE, loosen, outageDelivery, showsOutage, unneededNative } from './loosen.ts';
 import { applyNative, applyNativeAndWait, pruneNative } from './native-order.ts';
@@ -46,7 +47,7 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
   const { name } = planned.request;
   const client = fleet.cluster(planned.connection.context);
   const actions = changeLines(planned.request, planned.changes);
-  const prepared = await prepare(fleet, planned, actions.length > 0);
+  const prepared = await prepare(fleet, await applyEarlyExceptions(fleet, planned), actions.length > 0);
   if (prepared.failure) return applyWithoutProbe(fleet, prepared, prepared.failure, actions);
 
   // Go on with the prepared plan, because a fallback to snapshots can bring other webhooks. A new reserve changes the

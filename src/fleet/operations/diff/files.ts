@@ -22,6 +22,7 @@ import {
 } from '../gitops/folder.ts';
 import { chartAnnotations } from '../gitops/recover.ts';
 import { webhooksText } from '../gitops/webhooks-file.ts';
+import { addEarlyExceptions } from '../installation/early-exceptions.ts';
 import { asObject, isMutating, isVacated } from '../objects/installed.ts';
 import { marked } from '../objects/objects.ts';
 import { failingOpen } from '../objects/suspend.ts';
@@ -45,11 +46,11 @@ export interface FileChange {
  */
 export function fileChanges(
   target: ClusterTarget,
-  { exported, routing }: Pick<PresentState, 'routing'> & { readonly exported: Exported },
+  { exported, routing, excepted }: Pick<PresentState, 'routing' | 'excepted'> & { readonly exported: Exported },
   keptNative: readonly JsonObject[] = [],
 ): readonly FileChange[] {
   const { request, facts, nativeCopies, document, waitsFor } = target;
-  const webhooks = target.keepsWebhooks ? keptWebhooks(target, exported, routing) : newWebhooks(target);
+  const webhooks = target.keepsWebhooks ? keptWebhooks(target, exported, routing, excepted) : newWebhooks(target);
   const resources = {
     [FACTS]: withHeader(facts.areDelivered ? yamlOf(facts.objects.map(withoutSubstitution)) : ''),
     [WEBHOOKS]: webhooks,
@@ -71,15 +72,23 @@ export function fileChanges(
 
 /**
  * Returns the text of webhooks.yaml when the last export's webhooks must stay. If the cluster should now fail open,
- * they are switched to that, because failing open needs neither facts nor a probe.
+ * they are switched to that, because failing open needs neither facts nor a probe. They also let the `excepted`
+ * objects pass, without which those facts would never arrive.
  */
 export function keptWebhooks(
   { connection }: WantedState,
   exported: Exported,
   routing: FleetRouting | undefined,
+  excepted: PresentState['excepted'] = [],
 ): string {
-  const opened = failingOpen(connection, exported.webhooks, routing);
-  return opened.length > 0 ? withHeader(yamlOf(opened)) : (exported.files[WEBHOOKS] ?? '');
+  const addsConditions = excepted.length > 0 && routing?.lacks !== 'conditions';
+  const kept = addsConditions
+    ? exported.webhooks.map((configuration) => addEarlyExceptions(configuration, excepted))
+    : exported.webhooks;
+
+  const opened = failingOpen(connection, kept, routing);
+  if (opened.length > 0) return withHeader(yamlOf(opened));
+  return addsConditions ? withHeader(yamlOf(kept.map(asObject))) : (exported.files[WEBHOOKS] ?? '');
 }
 
 /** The path of a `FileChange`. Only an export has any. */

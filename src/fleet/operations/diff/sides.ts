@@ -4,6 +4,7 @@ import type { ObjectReference } from '#cluster-client';
 import type { Cluster } from '#runtime/bundle';
 import type { FleetRouting } from '../bundles/routings.ts';
 import type { Exported } from '../gitops/folder.ts';
+import type { EarlyException } from '../installation/early-exceptions.ts';
 import type { Installed } from '../objects/installed.ts';
 import type { ExistingObjects } from '../objects/objects.ts';
 import type { RenderInput } from '../render/input.ts';
@@ -21,6 +22,8 @@ export interface PresentState {
   readonly installed?: Installed | undefined;
   /** The routing of the installed webhooks. After a sync that failed, the document names a newer one. */
   readonly routing?: FleetRouting | undefined;
+  /** Changes of postern's own objects that the installed policies deny, and the wanted ones admit. */
+  readonly excepted?: readonly EarlyException[];
   /** Absent when the objects were not read. */
   readonly objects?: ExistingObjects | undefined;
   /** Native copies that were found by their mark. A backup or a lost store leaves some that the record lacks. */

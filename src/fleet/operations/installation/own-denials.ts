@@ -128,7 +128,7 @@ export function draftOwnException({ policies, validated }: OwnDenial, now: numbe
 }
 
 /** Writes the CEL that is true for an object with the same content, and no other labels than those of a deployer. */
-function writeContentCondition(object: JsonObject): string {
+export function writeContentCondition(object: JsonObject): string {
   const { apiVersion: _apiVersion, kind: _kind, metadata: _metadata, status: _status, ...content } = object;
   const labels = [...Object.keys(objectAt(object, 'metadata', 'labels') ?? {}), ...DEPLOYER_LABELS];
 

@@ -12,6 +12,7 @@ import { excludedNamespacesOf } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import { viewOf } from '#engine/policy';
 import { type JsonObject, memo, stringAt, stringifyJson } from '#engine/values';
+import { isExcluded } from '#engine/webhook';
 import { urlRoutingOf } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { rightsChanges } from '../diff/diff.ts';
@@ -19,6 +20,7 @@ import type { ClusterTarget, PresentState } from '../diff/sides.ts';
 import { connectionOf, routingOptionsOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { listChangedObjects } from '../gitops/changed-objects.ts';
+import { buildEarlyException, type EarlyException, hasEarlyException } from '../installation/early-exceptions.ts';
 import {
   draftOwnException,
   type EnforcedPolicies,
@@ -26,16 +28,20 @@ import {
   type OwnDenial,
   predictVerdict,
 } from '../installation/own-denials.ts';
+import type { Installed } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import type { RenderInput } from '../render/input.ts';
 
 export interface DeniedObjects {
   /** The writes that the cluster would refuse now. */
   readonly denied: readonly ObjectWrite[];
-  /** Whether the new policies admit one of them, so that a later sync can deliver it. */
-  readonly isTemporary: boolean;
+  /** Those of them that the new policies admit. */
+  readonly excepted: readonly EarlyException[];
   readonly warnings: readonly Diagnostic[];
 }
+
+/** Policies that a cluster runs. For those of the function, `configurations` are the webhooks that call it. */
+type PresentPolicies = EnforcedPolicies & Partial<Pick<Installed, 'configurations'>>;
 
 const GUIDE = 'docs/guides/gitops.md#policies-and-posterns-own-objects';
 
@@ -49,26 +55,35 @@ export async function findDeniedObjects(
   const writes = listWrites(target, present);
   const enforced = writes.length > 0 ? await readEnforcedPolicies(fleet, input, present) : [];
 
-  const denied: ObjectWrite[] = [];
+  const denied = new Map<ObjectWrite, OwnDenial>();
   const unchecked: ObjectWrite[] = [];
   for (const write of writes) {
-    const verdicts = await Promise.all(enforced.map((policies) => predictVerdict(write, policies)));
-    if (verdicts.some(({ kind }) => kind === 'denied')) denied.push(write);
+    const judging = enforced.filter(({ configurations = [] }) => !hasEarlyException(configurations, write.object));
+    const verdicts = await Promise.all(judging.map((policies) => predictVerdict(write, policies)));
+
+    const denial = verdicts.find((verdict) => verdict.kind === 'denied');
+    if (denial) denied.set(write, denial);
     else if (verdicts.some(({ kind }) => kind === 'unknown')) unchecked.push(write);
   }
 
   const warnings: Diagnostic[] = [];
-  const admittedLater: ObjectWrite[] = [];
-  for (const write of denied) {
-    const verdict = await predictVerdict(write, getWantedPolicies(input, target));
+  const excepted: EarlyException[] = [];
+  const delayed: ObjectWrite[] = [];
+  for (const [write, { validated }] of denied) {
+    const wanted = getWantedPolicies(input, target);
+    const verdict = await predictVerdict(write, wanted);
     if (verdict.kind === 'denied') warnings.push(warnOfDenial(verdict, input));
-    else admittedLater.push(write);
+    else delayed.push(write);
+
+    const { namespace } = referenceOf(write.object);
+    const isInExcluded = namespace !== undefined && isExcluded(wanted.excluded, namespace);
+    if (verdict.kind === 'admitted') excepted.push(buildEarlyException(write, isInExcluded ? undefined : validated));
   }
 
   // A direct sync tries the objects again after the new policies, and reports the API server's own verdict.
-  if (present.exported && admittedLater.length > 0) warnings.push(warnOfDelay(admittedLater, target));
+  if (present.exported && delayed.length > 0) warnings.push(warnOfDelay(delayed));
   if (present.exported && unchecked.length > 0) warnings.push(warnOfUnchecked(unchecked));
-  return { denied, isTemporary: admittedLater.length > 0, warnings };
+  return { denied: [...denied.keys()], excepted, warnings };
 }
 
 /** Lists what the delivery would create or change. It leaves out the sender's key, which must not be printed. */
@@ -92,20 +107,25 @@ async function readEnforcedPolicies(
   { archive }: Fleet,
   { request, published, observed, now }: RenderInput,
   present: PresentState,
-): Promise<readonly EnforcedPolicies[]> {
+): Promise<readonly PresentPolicies[]> {
   if (present.installed && isSuspended(present.installed)) return [];
 
   const { applied } = connectionOf(request.name, published.before).record;
-  const seen = [observed.installed, present.installed].flatMap((installed) => installed?.routings ?? []);
+  const seen = [observed.installed, present.installed].flatMap((installed) =>
+    (installed?.routings ?? []).map((id) => ({ id, configurations: installed?.configurations ?? [] })),
+  );
   // Before its first export, a cluster has what a direct sync has applied.
-  const inUse = seen.length === 0 && present.exported && applied ? [applied] : seen;
+  const inUse = seen.length === 0 && present.exported && applied ? [{ id: applied, configurations: [] }] : seen;
 
-  const enforced: EnforcedPolicies[] = [];
-  for (const pin of [...published.restored, ...published.pins].filter((pin) => inUse.includes(urlRoutingOf(pin)))) {
-    const compiled = await unlessLost(archive.policies(pin.digest));
-    const routing = await unlessLost(archive.routing(pin.routing));
-    if (compiled && routing)
-      enforced.push({ view: viewOf(compiled, { ...pin, cluster: request.name, now }), excluded: routing.excluded });
+  const enforced: PresentPolicies[] = [];
+  for (const { id, configurations } of inUse) {
+    const pin = [...published.restored, ...published.pins].find((candidate) => urlRoutingOf(candidate) === id);
+    const compiled = pin && (await unlessLost(archive.policies(pin.digest)));
+    const routing = pin && (await unlessLost(archive.routing(pin.routing)));
+    if (!compiled || !routing) continue;
+
+    const view = viewOf(compiled, { ...pin, cluster: request.name, now });
+    enforced.push({ view, excluded: routing.excluded, configurations });
   }
 
   return [...enforced, ...compileNativeCopies(observed.natives), ...compileNativeCopies(present.exported?.native)];
@@ -147,14 +167,12 @@ function warnOfDenial(denial: OwnDenial, { now }: RenderInput): Diagnostic {
   };
 }
 
-function warnOfDelay(writes: readonly ObjectWrite[], { keepsWebhooks }: ClusterTarget): Diagnostic {
+function warnOfDelay(writes: readonly ObjectWrite[]): Diagnostic {
   return {
     severity: 'warning',
     code: 'own-object-waits',
     message: `the files do not have postern's new ${nameWrites(writes)} yet, which the cluster's present policies deny`,
-    help: keepsWebhooks
-      ? `the new policies wait for facts, and so may wait for these objects: see ${GUIDE}`
-      : 'sync again after the cluster has applied the files',
+    help: 'sync again after the cluster has applied the files',
   };
 }
 

@@ -176,8 +176,11 @@ async function planWithAccess(
 
   // Compare with what the cluster has.
   const present = await readPresent(fleet, target, before, isDryRun);
-  const { warnings } = await findDeniedObjects(fleet, input, target, present);
-  const plan = planOf(input, target, present, [...(await adviceFor(fleet, target, isDryRun)), ...warnings]);
+  const { excepted, warnings } = await findDeniedObjects(fleet, input, target, present);
+  const plan = planOf(input, target, { ...present, excepted }, [
+    ...(await adviceFor(fleet, target, isDryRun)),
+    ...warnings,
+  ]);
 
   const { rights, webhooks, native } = plan.changes;
   refuseForeign([...rights.foreign, ...webhooks.foreign, ...native.foreign]);
@@ -215,8 +218,8 @@ async function planExport(
   const originals = [...found.map((text) => `once its files are applied, ${text}`), ...needed];
 
   const present = { document: before, ...known.given.lastRendered, exported };
-  const { denied, isTemporary, warnings } = await findDeniedObjects(fleet, input, target, present);
-  const plan = planOf(input, target, present, [
+  const { denied, excepted, warnings } = await findDeniedObjects(fleet, input, target, present);
+  const plan = planOf(input, target, { ...present, excepted }, [
     ...advice,
     ...warnings,
     ...unmet,
@@ -225,7 +228,7 @@ async function planExport(
   ]);
 
   // Only a report shows that the files were applied. Without one, an automatic second sync could come too early.
-  const canWait = isTemporary && known.observed.installed !== undefined;
+  const canWait = excepted.length > 0 && known.observed.installed !== undefined;
   return holdBackObjects(
     plan,
     denied,

@@ -7,6 +7,7 @@ import { isInEffect, pinFor } from '#runtime/bundle';
 import type { ProbeReport } from '#runtime/review';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
 import { CHECK_FILES } from '../hints.ts';
+import { hasEarlyException } from '../installation/early-exceptions.ts';
 import { hasAksExemptions } from '../objects/aks.ts';
 import { FIRST, hasBothNames, type Installed } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
@@ -82,7 +83,9 @@ function problemInWebhooks(state: ClusterState, installed: Installed, report?: P
   // The revision that the webhooks get.
   const pin = pinFor(channel, name, cluster, report?.routing ?? installed.routings[0] ?? '');
   if (!pin) return pending(`its webhooks are old ones, which no longer follow the channel: ${fix}`);
-  if (drift?.edited) return failing(editText(state, drift.edited));
+  // An export adds such exceptions to webhooks that wait for their successors. The cluster is pending either way.
+  const isEditedByExport = !isSameView(pin, wanted) && hasEarlyException(installed.configurations);
+  if (drift?.edited && !isEditedByExport) return failing(editText(state, drift.edited));
   if (!isSameView(pin, wanted)) return pending(`revision ${channel.revision} needs ${missingWebhooks(state)}`);
 
   // The function still answers with an earlier revision. In a channel with `labels`, the digest alone does not show
