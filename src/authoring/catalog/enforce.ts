@@ -2,19 +2,22 @@
  * Switches copies of shipped policies from Warn to Deny. Users edit `binding.yaml`, for example to select namespaces.
  * So it is not replaced: it gets the differences between the shipped binding and each binding of `deny.yaml.off`.
  */
+
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type Document, parse, parseAllDocuments } from 'yaml';
+import { type Document, parseAllDocuments } from 'yaml';
 import { type MergeVersions, withLineEndsOf, writeWhole } from '#authoring/files';
+import { verifyEdit } from '#authoring/files/edit-yaml.ts';
 import type { Io } from '#authoring/output';
+import { readYamlValues } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { isList, isObject, type Json, valueAt } from '#engine/values';
+import { isList, isObject, type Json, valueAt, withMember } from '#engine/values';
 import { type AddOptions, requireShipped } from './add.ts';
 import { BINDING, DENY_OFF, type Files, filesOf, OLD_DENY, POLICY } from './copy-files.ts';
 import { checkedCopies, type PlannedCopy } from './planned-copies.ts';
 import { shippedFolder } from './shipped.ts';
-import { denies, documentText, nameOf, workloadNote } from './workload-bindings.ts';
+import { denies, documentText, hasBinding, nameOf, readBinding, workloadNote } from './workload-bindings.ts';
 
 interface Switch {
   /** The new `binding.yaml`. Absent if it stays. */
@@ -68,7 +71,8 @@ function planSwitch(name: string, folder: string, copy: Files, shippedFiles: Fil
   const isUnedited = current === withLineEndsOf(current, shippedFiles.get(BINDING) ?? '');
   if (isUnedited) return { text: withLineEndsOf(current, denying), outcome: 'denies now' };
 
-  const text = withTargets(documents, [own], { base: parse(shippedFiles.get(BINDING) ?? ''), file: path }, targets);
+  const [base = null] = readYamlValues(shippedFiles.get(BINDING) ?? '');
+  const text = withTargets(documents, [own], { base, file: path }, targets);
   const warning = documents.filter((document) => document !== own && !denies(document)).map(nameOf);
   const rest = warning.length > 0 ? `; your own bindings still only warn: ${warning.join(', ')}` : '';
   return { text: withLineEndsOf(current, text), outcome: `denies now, with your edits${rest}` };
@@ -76,7 +80,7 @@ function planSwitch(name: string, folder: string, copy: Files, shippedFiles: Fil
 
 /** Whether the binding of the shipped policy in a `binding.yaml` denies, as opposed to the team's further ones. */
 export function isDenying(name: string, text: string): boolean {
-  const documents = parseAllDocuments(text).filter((document) => !document.errors.length && isObject(document.toJS()));
+  const documents = parseAllDocuments(text).filter(hasBinding);
   const own = ownBinding(name, documents);
   return own ? denies(own) : documents.some(denies);
 }
@@ -99,7 +103,7 @@ export function withNewBindings(name: string, versions: MergeVersions): string |
       targets.length > 1 && suffixes.every((suffix) => documents.map(nameOf).includes(nameOf(binding) + suffix));
     if (denying.some(isSplit)) return versions[0];
 
-    return withTargets(documents, denying, { base: base.toJS(), file: BINDING }, targets);
+    return withTargets(documents, denying, { base: readBinding(base), file: BINDING }, targets);
   } catch (error) {
     if (error instanceof InputError) return undefined;
     throw error;
@@ -117,17 +121,23 @@ function withTargets(
   origin: Pick<Merge, 'base' | 'file'>,
   targets: readonly Document[],
 ): string {
-  const switched = (document: Document): readonly Document[] =>
-    targets.map((target) => {
-      const binding = document.clone();
-      applyDifferences({ ...origin, binding, target }, []);
-      return binding;
-    });
+  const results = documents.flatMap((document): readonly { readonly binding: Document; readonly value: Json }[] => {
+    const value = readBinding(document);
+    if (!own.includes(document)) return [{ binding: document, value }];
 
-  return documents
-    .flatMap((document) => (own.includes(document) ? switched(document) : document))
-    .map(documentText)
-    .join('---\n');
+    return targets.map((target) => {
+      const binding = document.clone();
+      return { binding, value: applyDifferences({ ...origin, binding, target }, [], value) ?? null };
+    });
+  });
+
+  const text = results.map(({ binding }) => documentText(binding)).join('---\n');
+  return verifyEdit(
+    origin.file,
+    text,
+    results.map(({ value }) => value),
+    'its actions and rules',
+  );
 }
 
 interface Merge {
@@ -139,25 +149,35 @@ interface Merge {
   readonly file: string;
 }
 
-function applyDifferences(merge: Merge, path: readonly string[]): void {
+/** Edits the binding at `path`, where it has the value `mine`. Returns the value that it should then have there. */
+function applyDifferences(merge: Merge, path: readonly string[], mine: Json | undefined): Json | undefined {
   const { binding, base, target, file } = merge;
-  const [mine, before, after] = [binding.toJS(), base, target.toJS()].map((value) => valueAt(value, ...path));
-  if (isDeepStrictEqual(before, after) || isDeepStrictEqual(mine, after)) return;
+  const [before, after] = [base, readBinding(target)].map((value) => valueAt(value, ...path));
+  if (isDeepStrictEqual(before, after) || isDeepStrictEqual(mine, after)) return mine;
 
   const field = path.join('.');
   if (isObject(mine) && isObject(after)) {
-    for (const key of Object.keys({ ...(isObject(before) && before), ...after }))
-      applyDifferences(merge, [...path, key]);
-  } else if (isDeepStrictEqual(mine, before) || field === 'spec.validationActions') {
+    const keys = Object.keys({ ...(isObject(before) && before), ...after });
+    return keys.reduce(
+      (result, key) => withMember(result, key, applyDifferences(merge, [...path, key], valueAt(mine, key))),
+      mine,
+    );
+  }
+  if (isDeepStrictEqual(mine, before) || field === 'spec.validationActions') {
     if (after === undefined) binding.deleteIn(path);
     else binding.setIn(path, target.getIn(path, true));
-  } else if (field === 'metadata.name') {
-    binding.setIn(path, String(after).replace(String(before), String(mine)));
-  } else if (field === 'spec.matchResources.excludeResourceRules' && isList(mine) && isList(after)) {
-    for (const index of after.keys()) binding.addIn(path, target.getIn([...path, index], true));
-  } else {
-    throw byHand(file, `both it and ${DENY_OFF} change \`${field}\``);
+    return after;
   }
+  if (field === 'metadata.name') {
+    const name = String(after).replace(String(before), String(mine));
+    binding.setIn(path, name);
+    return name;
+  }
+  if (field === 'spec.matchResources.excludeResourceRules' && isList(mine) && isList(after)) {
+    for (const index of after.keys()) binding.addIn(path, target.getIn([...path, index], true));
+    return [...mine, ...after];
+  }
+  throw byHand(file, `both it and ${DENY_OFF} change \`${field}\``);
 }
 
 function documentsIn(path: string, text: string): readonly Document[] {
@@ -165,7 +185,7 @@ function documentsIn(path: string, text: string): readonly Document[] {
   const [error] = documents.flatMap(({ errors }) => errors);
   if (error) throw new InputError(`${path}: ${error.message}`);
 
-  const bindings = documents.filter((document) => isObject(document.toJS()));
+  const bindings = documents.filter(hasBinding);
   if (bindings.length === 0) throw byHand(path, 'it has no binding');
   return bindings;
 }

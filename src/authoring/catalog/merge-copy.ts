@@ -1,7 +1,8 @@
 /** Merges the changes of a release into the files of one copy, in memory. */
-import { parseAllDocuments } from 'yaml';
+
 import { compileSources, type Merged, mergeText } from '#authoring/files';
 import type { Io } from '#authoring/output';
+import { readYaml, readYamlValues } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { markDifferences } from './conflict-markers.ts';
 import { BINDING, DENY_OFF, type Files, POLICY, SETTINGS } from './copy-files.ts';
@@ -54,7 +55,7 @@ export async function mergeFile(
   const conflict = byLine.hasConflict ? byLine : { text: marked, hasConflict: true };
 
   // By lines, a new binding would lack the team's selectors, and could deny in every cluster.
-  const addsBinding = name !== source && parseAllDocuments(next).length > parseAllDocuments(old).length;
+  const addsBinding = name !== source && readYamlValues(next).length > readYamlValues(old).length;
   if (addsBinding && yours !== old) return conflict;
 
   const merged = byLine.hasConflict ? withTouchingEdits(byLine.text) : byLine.text;
@@ -68,5 +69,8 @@ export async function mergeFile(
 
 async function isSound(name: string, text: string): Promise<boolean> {
   if (name === POLICY) return (await compileSources([{ name, text }])).compiled !== undefined;
-  return !name.includes('.yaml') || parseAllDocuments(text).every(({ errors }) => errors.length === 0);
+  if (!name.includes('.yaml')) return true;
+
+  const { documents, diagnostics } = readYaml({ name, text });
+  return [...diagnostics, ...documents.flatMap(({ remarks }) => remarks)].every(({ severity }) => severity !== 'error');
 }

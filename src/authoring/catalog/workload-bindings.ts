@@ -3,20 +3,32 @@
  * `Recreate` then loses its old Pods and gets no new ones. `--workloads` makes that binding deny too, or adds one.
  * It never changes a binding for Pods. Whether the result is right is decided in `edit-check/`.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { Document, isSeq, parseAllDocuments } from 'yaml';
 import { withLineEndsOf } from '#authoring/files';
+import { verifyEdit, withValueAt } from '#authoring/files/edit-yaml.ts';
 import { coverAllWorkloads, partnersOf, type SplitBinding, splitBindingOf } from '#authoring/lint/split-bindings.ts';
+import { readYamlValues, SAFE_STRINGS } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { isObject, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
+import { isObject, type Json, type JsonObject, listAt, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
+import { BINDING, POLICY } from './copy-files.ts';
 
 /** The shipped comment that says why the binding only warns. */
 const WARNING_COMMENT = /^ *# (?:Workloads are|An? .* is) only warned about[,:].*\r?\n/gm;
 
-export const nameOf = (binding: Document): string => stringAt(binding.toJS(), 'metadata', 'name');
+/** Gives what kubectl would read. It is empty for a document that has errors, or is no map. */
+export function readBinding(document: Document): JsonObject {
+  const [value] = document.errors.length > 0 ? [] : readYamlValues(documentText(document));
+  return isObject(value) ? value : {};
+}
+
+export const hasBinding = (document: Document): boolean => Object.keys(readBinding(document)).length > 0;
+
+export const nameOf = (binding: Document): string => stringAt(readBinding(binding), 'metadata', 'name');
 
 export const denies = (binding: Document): boolean =>
-  [valueAt(binding.toJS(), 'spec', 'validationActions')].flat().includes('Deny');
+  [valueAt(readBinding(binding), 'spec', 'validationActions')].flat().includes('Deny');
 
 export const documentText = (document: Document): string =>
   document.toString({ directives: false, lineWidth: 0, indentSeq: false, flowCollectionPadding: false });
@@ -26,9 +38,7 @@ interface WrittenBinding extends SplitBinding {
 }
 
 function bindingsIn(documents: readonly Document[]): readonly WrittenBinding[] {
-  return documents
-    .filter((document) => isObject(document.toJS()))
-    .map((document) => ({ ...splitBindingOf(document.toJS()), document }));
+  return documents.filter(hasBinding).map((document) => ({ ...splitBindingOf(readBinding(document)), document }));
 }
 
 /** Those that deny Pods, while some of their workloads pass. */
@@ -46,7 +56,7 @@ export function denyingWorkloads(text: string, shipped: string, others: readonly
   const [model] = bindingsIn(parseAllDocuments(shipped)).filter((binding) => !binding.denies);
   if (!model) return text;
 
-  const rules = rulesOf(model.document.toJS());
+  const rules = rulesOf(readBinding(model.document));
   const elsewhere = others.map(splitBindingOf);
   const lackingIn = (own: readonly WrittenBinding[]): readonly SplitBinding[] =>
     lackingWorkloads([...own, ...elsewhere]);
@@ -55,7 +65,7 @@ export function denyingWorkloads(text: string, shipped: string, others: readonly
   const partners = lackingIn(written).flatMap((forPods) => partnersOf(forPods, written));
   const warning = written
     .filter((binding) => !binding.denies && partners.includes(binding))
-    .filter(({ document }) => isDeepStrictEqual(rulesOf(document.toJS()), rules));
+    .filter(({ document }) => isDeepStrictEqual(rulesOf(readBinding(document)), rules));
   const switched = withDeny(text, warning);
 
   const own = bindingsIn(parseAllDocuments(switched));
@@ -63,10 +73,31 @@ export function denyingWorkloads(text: string, shipped: string, others: readonly
   const taken = [...own, ...elsewhere].map(({ name }) => name);
   const added = own
     .filter((binding) => lacking.includes(binding))
-    .map(({ name, document }) => partnerFor(document.toJS(), freeName(name, taken), rules));
+    .map(({ name, document }) => partnerFor(readBinding(document), freeName(name, taken), rules));
 
   const edited = withDocuments(switched, added);
-  return edited === text ? text : edited.replace(WARNING_COMMENT, '');
+  if (edited === text) return text;
+
+  const isSwitched = (binding: Json): boolean =>
+    warning.some(({ name }) => name === stringAt(binding, 'metadata', 'name'));
+  const kept = readYamlValues(text).map((binding) => (isSwitched(binding) ? withDenyAction(binding) : binding));
+  return verifyEdit(
+    BINDING,
+    edited.replace(WARNING_COMMENT, ''),
+    [...kept, ...added.map(readBinding)],
+    'its bindings for workloads',
+  );
+}
+
+/** What `withDeny` should do to a binding. */
+function withDenyAction(binding: Json): Json {
+  const actions = listAt(binding, 'spec', 'validationActions');
+  const replaced = actions.includes('Warn') ? 'Warn' : 'Audit';
+  return withValueAt(
+    binding,
+    ['spec', 'validationActions'],
+    actions.map((action) => (action === replaced ? 'Deny' : action)),
+  );
 }
 
 /** The `resourceRules` and `excludeResourceRules` of a binding, where it has them. */
@@ -82,11 +113,14 @@ function partnerFor(forPods: JsonObject, name: string, rules: JsonObject): Docum
   const fields = Object.entries(objectAt(forPods, 'spec', 'matchResources') ?? {});
   const selectors = Object.fromEntries(fields.filter(([field]) => !RULE_FIELDS.includes(field)));
 
-  const partner = new Document({
-    ...forPods,
-    metadata: { ...objectAt(forPods, 'metadata'), name },
-    spec: { ...objectAt(forPods, 'spec'), matchResources: { ...selectors, ...rules } },
-  });
+  const partner = new Document(
+    {
+      ...forPods,
+      metadata: { ...objectAt(forPods, 'metadata'), name },
+      spec: { ...objectAt(forPods, 'spec'), matchResources: { ...selectors, ...rules } },
+    },
+    SAFE_STRINGS,
+  );
   partner.commentBefore = ` Denies workloads where ${stringAt(forPods, 'metadata', 'name')} denies Pods. Edit both alike.`;
   return partner;
 }
@@ -138,7 +172,17 @@ export function allowingScaling(policy: string, text: string): string {
       `nothing was written: add this to the matchConditions of ${policy}, and run this again\n${SCALING_CONDITION}`,
     );
 
-  return text.replace(head, () => head + withLineEndsOf(text, SCALING_CONDITION.replace(/^(?=.)/gm, indent ?? '')));
+  const edited = text.replace(
+    head,
+    () => head + withLineEndsOf(text, SCALING_CONDITION.replace(/^(?=.)/gm, indent ?? '')),
+  );
+  const path = ['spec', 'matchConditions'];
+  const expected = readYamlValues(text).map((value) =>
+    stringAt(value, 'kind') === 'ValidatingAdmissionPolicy' && stringAt(value, 'metadata', 'name') === policy
+      ? withValueAt(value, path, [...listAt(readYamlValues(SCALING_CONDITION)[0]), ...listAt(value, ...path)])
+      : value,
+  );
+  return verifyEdit(POLICY, edited, expected, `the match conditions of ${policy}`);
 }
 
 /** What to add to "denies now" for the text of a `binding.yaml`. Empty if it denies workloads too. */
@@ -150,7 +194,7 @@ export function workloadNote(text: string): string {
   const { document: binding } = all.find(({ side, denies }) => side === 'workloads' && !denies) ?? {};
   if (!binding) return '; workloads are not checked, unless you use --enforce --workloads';
 
-  const rules = objectsAt(binding.toJS(), 'spec', 'matchResources', 'resourceRules');
+  const rules = objectsAt(readBinding(binding), 'spec', 'matchResources', 'resourceRules');
   const isForUpdates = rules.length > 0 && rules.every(({ operations }) => String(operations) === 'UPDATE');
   const updates = nameOf(binding).endsWith('-helm') ? 'updates by Helm' : 'updates of workloads';
   return `; it denies, but ${isForUpdates ? updates : 'workloads'} only get a warning, unless you use --enforce --workloads`;

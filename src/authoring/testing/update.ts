@@ -1,9 +1,11 @@
 /** `postern test --update`: writes what happened into the tests that fail, and into those without an expectation. */
 
 import { applyChanges, type Change, writeWhole } from '#authoring/files';
+import { verifyEdit, withValueAt } from '#authoring/files/edit-yaml.ts';
 import type { Io } from '#authoring/output';
 import { RequestError } from '#authoring/simulate';
-import { isObject, type Json, type JsonObject, own } from '#engine/values';
+import { readYamlValues } from '#compiler/manifest';
+import { isList, isObject, type Json, type JsonObject, listAt, own } from '#engine/values';
 import type { Engine } from '#runtime/review';
 import { editExpectation } from './edit-expectation.ts';
 import { observed, observedMembers } from './observed.ts';
@@ -18,20 +20,40 @@ export async function updateTests(files: readonly string[], io: Io, options: Sui
   for (const path of files) {
     const loaded = await loadTests(path, io, options);
     if (!loaded) continue;
-    const changes = await changesOf(loaded, options.filter);
-    if (changes.length > 0) await writeWhole(path, applyChanges(loaded.text, changes.flat()));
-    count += changes.length;
+    const updates = await findUpdates(loaded, options.filter);
+    if (updates.length > 0) await writeWhole(path, applyUpdates(path, loaded.text, updates));
+    count += updates.length;
   }
   return count;
 }
 
-/** The changes of each test that needs some. */
-async function changesOf(
+/** The new expectation of a test, and the changes of the text that write it. */
+interface Update {
+  readonly index: number;
+  readonly expect: JsonObject;
+  readonly changes: readonly Change[];
+}
+
+/** Throws `InputError` if another test would change too, as one does that shares an expectation by an alias. */
+function applyUpdates(path: string, text: string, updates: readonly Update[]): string {
+  const [file] = readYamlValues(text);
+  const place = isList(file) ? [] : ['tests'];
+  const tests = [...listAt(file, ...place)];
+  for (const { index, expect } of updates) tests[index] = withValueAt(tests[index], ['expect'], expect);
+
+  const edited = applyChanges(
+    text,
+    updates.flatMap(({ changes }) => changes),
+  );
+  return verifyEdit(path, edited, [withValueAt(file, place, tests)], 'its expectations');
+}
+
+async function findUpdates(
   { file, text, engine, simulation }: LoadedTests,
   filter?: RegExp,
-): Promise<readonly (readonly Change[])[]> {
+): Promise<readonly Update[]> {
   const nodes = testNodes(text);
-  const all: (readonly Change[])[] = [];
+  const all: Update[] = [];
   for (const [index] of chosenTests(file, filter)) {
     const node = nodes[index]?.node;
     const before = own(file.tests[index] ?? {}, 'expect');
@@ -40,7 +62,7 @@ async function changesOf(
     if (!node || !test) continue;
     const expect = given ? await corrected(given, test, engine) : observed(await admissionOf(engine, test));
     const changes = editExpectation(text, node, given, expect);
-    if (changes.length > 0) all.push(changes);
+    if (changes.length > 0) all.push({ index, expect, changes });
   }
   return all;
 }

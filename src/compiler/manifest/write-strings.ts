@@ -55,7 +55,10 @@ function withSafeStrings(tag: ScalarTag): ScalarTag {
     ...tag,
     stringify(item, context, ...callbacks) {
       const text = String(item.value);
-      // Only a parsed scalar has the type `PLAIN`, and its author's spelling stays.
+      // Only a parsed scalar has the type `PLAIN`, and its author's spelling stays. In quotes, `<<` and `yes` mean
+      // something else.
+      if (item.type === 'PLAIN' && item.source === text && !text.includes('\n')) return text;
+
       const isSafe = item.type === 'PLAIN' || isClearlySafe(text, context.inFlow === true);
       return (isSafe && tag.stringify?.(item, context, ...callbacks)) || doubleQuoted(text);
     },

@@ -43,6 +43,14 @@ export function readYaml(source: Source): YamlFile {
   }
 }
 
+/** Only the values, for a caller that reports no errors. A document with an error is left out. */
+export function readYamlValues(text: string): readonly Json[] {
+  const { documents } = readYaml({ name: '', text });
+  return documents
+    .filter(({ remarks }) => remarks.every(({ severity }) => severity !== 'error'))
+    .map(({ value }) => value);
+}
+
 function readOne({ text, offset, json }: DocumentText, source: Source): YamlFile {
   const parsed = parseDocument(text);
   if (parsed instanceof SyntaxFault) {

@@ -1,9 +1,11 @@
 /** The files with which an application's repository runs `postern check` by this project's policies: in its CI, and before a commit. */
+
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { isMap, isSeq, parseDocument } from 'yaml';
 import { withLineEndsOf } from '#authoring/files';
 import { shellCommand } from '#authoring/output';
+import { readYamlValues } from '#compiler/manifest';
+import { listAt, valueAt } from '#engine/values';
 import { namesOf } from '#fleet/project';
 import { readPackaged, readText, replaceText } from './disk.ts';
 import { filled, fromRoot, type ProjectValues, subfolderOf } from './values.ts';
@@ -63,6 +65,5 @@ async function addHook(path: string, id: string, entry: string): Promise<void> {
 
 /** None for a text that is not a list in YAML. */
 function hookIds(text: string): readonly unknown[] {
-  const { contents, errors } = parseDocument(text);
-  return errors.length === 0 && isSeq(contents) ? contents.items.map((hook) => isMap(hook) && hook.get('id')) : [];
+  return listAt(readYamlValues(text)[0]).map((hook) => valueAt(hook, 'id'));
 }

@@ -1,10 +1,12 @@
 /**
  * Keeps a new project out of the store of another one in its repository. Each would refuse what the other has signed.
  */
+
 import { readdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { parseDocument } from 'yaml';
+import { readYamlValues } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
+import { stringAt } from '#engine/values';
 import { PROJECT_FILE, repositoryOf } from '#fleet/project';
 import { CI_SYSTEMS } from './ci/systems.ts';
 import { readText } from './disk.ts';
@@ -43,5 +45,5 @@ async function pathsIn(folder: string): Promise<readonly string[]> {
 /** Empty if the folder has no project. */
 async function storeOf(folder: string): Promise<string> {
   const text = await readText(join(folder, PROJECT_FILE));
-  return String(parseDocument(text ?? '').get('store') ?? '');
+  return stringAt(readYamlValues(text ?? '')[0], 'store');
 }

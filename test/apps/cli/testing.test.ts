@@ -138,6 +138,14 @@ describe('--update', () => {
     expect(code).toBe(1);
     expect(text).toContain('expect: {allowed: true, warnings: [], patched: {spec: {replicas: 2}}}');
   });
+
+  it('writes nothing if a test that passes shares the expectation', async () => {
+    const text = `tests:
+- {name: a, object: ${deployment(9)}, expect: &same {allowed: true}}
+- {name: b, object: ${deployment(1)}, expect: *same}
+`;
+    expect(await updated(text)).toMatchObject({ text, err: expect.stringContaining('would change other values') });
+  });
 });
 
 describe('--from', () => {

@@ -4,7 +4,7 @@ import { createPublicKey } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { expect, it } from 'vitest';
-import { declareFields, loadProject, manifestSourceOf, refuseBroken } from '#fleet/project';
+import { declareFields, declareLabel, loadProject, manifestSourceOf, refuseBroken } from '#fleet/project';
 import { createSigningKey, readSigningKey } from '#runtime/bundle';
 import { testIo } from '../../support/fake-io.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -82,4 +82,40 @@ it.each([
   }
   execFileSync('git', ['-C', root, 'config', 'remote.origin.url', 'git@git.example.com:org/fleet.git']);
   expect(await source()).toEqual({ remote: 'git@git.example.com:org/fleet.git', ...expected });
+});
+
+const SHARED = `store: s
+prefilter: yes
+clusters:
+  eu: &prod
+    labels: &labels {env: &env prod}
+  us:
+    <<: *prod
+    context: us
+  asia: *prod
+  edge: {labels: {<<: *labels, tier: *env}}
+`;
+
+it.each(['eu', 'us', 'asia', 'edge'])('an edit of %s changes no other value, whatever it shares', async (name) => {
+  const folder = await folderWith({ 'postern.yaml': SHARED });
+  const before = await loadProject(folder);
+
+  await declareLabel(before, name, 'new', 'on');
+  await declareFields(before, name, { kubernetes: '1.30' });
+
+  const edited = {
+    ...before.clusters[name],
+    kubernetes: '1.30',
+    labels: { ...before.clusters[name].labels, new: 'on' },
+  };
+  expect(await loadProject(folder)).toEqual({ ...before, clusters: { ...before.clusters, [name]: edited } });
+});
+
+it('writes nothing if the file would then be read otherwise', async () => {
+  // For kubectl this number is octal, and the editor would write it as 10.
+  const text = 'store: s\ntimeoutSeconds: 010\nclusters: {eu: {}}\n';
+  const folder = await folderWith({ 'postern.yaml': text });
+
+  await expect(declareLabel(await loadProject(folder), 'eu', 'a', 'b')).rejects.toThrow('was not written');
+  expect(await readFile(join(folder, 'postern.yaml'), 'utf8')).toBe(text);
 });

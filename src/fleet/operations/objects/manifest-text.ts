@@ -2,8 +2,7 @@
  * Writes and reads the YAML files that somebody else applies: kubectl, Flux, Helm or Argo CD. gitops/webhooks-file.ts
  * relies on the indentation of `expression` in them.
  */
-import { parseAllDocuments } from 'yaml';
-import { type Commented, writeYaml } from '#compiler/manifest';
+import { type Commented, readYamlValues, writeYaml } from '#compiler/manifest';
 import { isList, isObject, type Json, type JsonObject, stringAt } from '#engine/values';
 
 /**
@@ -22,9 +21,7 @@ export function manifestText(documents: readonly Commented[]): string {
 
 /** The objects of a file; none if it is missing or damaged. */
 export function objectsIn(text = ''): readonly JsonObject[] {
-  return parseAllDocuments(text)
-    .flatMap((document) => (document.errors.length > 0 ? [] : [document.toJS()]))
-    .filter(isObject);
+  return readYamlValues(text).filter(isObject);
 }
 
 const RULE_LISTS = ['rules', 'resourceRules', 'excludeResourceRules'];

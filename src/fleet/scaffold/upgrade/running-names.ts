@@ -2,8 +2,10 @@
  * The names and Secrets with which a project's function was installed. `init` derives them from postern.yaml. An upgrade
  * must not do that again, because a Deployment's selector cannot change, and a Secret of another name does not exist.
  */
+
 import { join } from 'node:path';
-import { parseDocument } from 'yaml';
+import { readYamlValues } from '#compiler/manifest';
+import { valueAt } from '#engine/values';
 import { readText } from '../disk.ts';
 import { REACH_ANNOTATIONS } from '../platforms/node.ts';
 import type { TemplateRecord } from '../record.ts';
@@ -22,17 +24,19 @@ export async function runningCentralChart(
   folder: string,
   record: TemplateRecord | undefined,
 ): Promise<CentralChart | undefined> {
-  const values = parseDocument(await installedText(folder, record, 'values.yaml'));
-  const valueAt = (...path: readonly string[]): string => String(values.getIn(path) ?? '');
-  if (!valueAt('nameOverride').endsWith('postern-central')) return undefined;
+  const [values] = readYamlValues(await installedText(folder, record, 'values.yaml'));
+  const textAt = (...path: readonly string[]): string => String(valueAt(values, ...path) ?? '');
+  if (!textAt('nameOverride').endsWith('postern-central')) return undefined;
 
   return {
-    name: valueAt('nameOverride'),
-    tlsSecret: valueAt('tls', 'secret'),
-    envSecret: valueAt('envSecret'),
-    port: valueAt('service', 'port'),
-    serverName: valueAt('serviceMonitor', 'serverName'),
-    hasFullReach: Object.keys(REACH_ANNOTATIONS).every((name) => values.hasIn(['service', 'annotations', name])),
+    name: textAt('nameOverride'),
+    tlsSecret: textAt('tls', 'secret'),
+    envSecret: textAt('envSecret'),
+    port: textAt('service', 'port'),
+    serverName: textAt('serviceMonitor', 'serverName'),
+    hasFullReach: Object.keys(REACH_ANNOTATIONS).every(
+      (name) => valueAt(values, 'service', 'annotations', name) !== undefined,
+    ),
   };
 }
 

@@ -1,6 +1,8 @@
 /** What an upgrade leaves to a person, because it could break what runs. Each function gives `undefined` if all is well. */
+
 import { join } from 'node:path';
-import { parseDocument } from 'yaml';
+import { readYamlValues } from '#compiler/manifest';
+import { valueAt } from '#engine/values';
 import { loadProject, NO_IMAGE, PROJECT_FILE, releasedImage } from '#fleet/project';
 import { readText } from '../disk.ts';
 import { REACH_ANNOTATIONS } from '../platforms/node.ts';
@@ -28,12 +30,12 @@ export async function imageWarning(folder: string, before: string | undefined): 
 
 /** An upgrade does not change a running load balancer. */
 export async function reachWarning(folder: string, { centralChart }: ProjectValues): Promise<string | undefined> {
-  const values = parseDocument((await readText(join(folder, 'values.yaml'))) ?? '');
-  if (centralChart?.hasFullReach !== false || values.getIn(['service', 'type']) !== 'LoadBalancer') return undefined;
+  const [values] = readYamlValues((await readText(join(folder, 'values.yaml'))) ?? '');
+  if (centralChart?.hasFullReach !== false || valueAt(values, 'service', 'type') !== 'LoadBalancer') return undefined;
 
   // A cluster is in one cloud, so a team that has added one of them has decided.
   const annotations = Object.entries(REACH_ANNOTATIONS);
-  if (annotations.some(([name]) => values.hasIn(['service', 'annotations', name]))) return undefined;
+  if (annotations.some(([name]) => valueAt(values, 'service', 'annotations', name) !== undefined)) return undefined;
 
   const lines = annotations.map(([name, { value, without }]) => `\n  ${name}: ${value} # or else, ${without}`);
   return `the load balancer stays as it is: if one of these concerns you, add it to \`service.annotations\` in values.yaml${lines.join('')}`;
