@@ -14,6 +14,7 @@ const SMALL_HEAP = ['--heap-growing-percent=20', '--semi-space-growth-factor=1']
 const SHORT_RUN = [
   '--no-turbo-inlining',
   '--no-parallel-scavenge',
+  '--no-flush-bytecode',
   '--semi-space-growth-factor=16',
   // By default the heap may grow to four times what is in use, which is much where each cluster has its own filter.
   '--heap-growing-percent=100',

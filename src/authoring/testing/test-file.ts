@@ -1,4 +1,5 @@
 /** Reads test files (docs/guides/testing.md): the request, the facts of the cluster, the expectations. */
+
 import type { GenericSchema, InferOutput } from 'valibot';
 import {
   type AssumedCluster,
@@ -15,7 +16,7 @@ import {
 import { InputError } from '#engine/diagnostics';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { readBy } from '#engine/schema';
-import { groupBy, isObject, type Json, type JsonObject, own, stringAt } from '#engine/values';
+import { groupBy, isObject, type Json, type JsonObject, memoFor, own, stringAt, stringifyJson } from '#engine/values';
 import { readSnapshot, type Snapshot } from '#runtime/facts';
 import { type Expectation, TEST, TEST_FILE } from './schema.ts';
 
@@ -104,6 +105,9 @@ function withOwnNamespace(cluster: Snapshot, { kind, oldObject }: AdmissionReque
   };
 }
 
+/** Most tests of a file have the same. */
+const storedParams = memoFor<JsonObject>();
+
 /** Params may be a list of objects. The namespaces, params and access rules of a test replace those of the file. */
 function clusterOf(shared: JsonObject, test: JsonObject, kinds: Kinds): Snapshot {
   const section = (key: string): Json | undefined => own(test, key) ?? own(shared, key);
@@ -112,7 +116,9 @@ function clusterOf(shared: JsonObject, test: JsonObject, kinds: Kinds): Snapshot
   return readSnapshot({
     facts: 1,
     namespaces: section('namespaces') ?? [],
-    params: Array.isArray(params) ? byKind(params, kinds) : (params ?? {}),
+    params: Array.isArray(params)
+      ? storedParams(kinds, stringifyJson(params), () => byKind(params, kinds))
+      : (params ?? {}),
     ...(access === undefined ? {} : { access }),
   });
 }

@@ -4,7 +4,7 @@ import { findComparison, readPath } from '#compiler/compile';
 import type { Expr } from '#engine/cel';
 import { groupResourceText } from '#engine/kubernetes';
 import { covering, fieldsRead } from './coverage.ts';
-import { isEitherObject, listNodesOutside } from './operation-tests.ts';
+import { hasNodeOutside, isEitherObject } from './operation-tests.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 
 export const blockedDeletion: Trap = {
@@ -34,7 +34,7 @@ export const blockedDeletion: Trap = {
 /** A policy that reads only `object` fails on DELETE, which `null-object` reports. */
 function judgesDeletionsAlike(policy: TrapPolicy): boolean {
   const isSkipped = (node: Expr): boolean => isEitherObject(node) || isUpdateTest(node);
-  if (policy.expressions.flatMap(({ expr }) => listNodesOutside(expr, isSkipped)).some(asksForOperation)) return false;
+  if (policy.expressions.some(({ expr }) => hasNodeOutside(expr, isSkipped, asksForOperation))) return false;
   if (policy.query.nodes.some(isEitherObject)) return true;
 
   // It forbids a whole kind, whatever the object and whoever the user.

@@ -29,7 +29,13 @@ export function isAboutDeletion(node: Expr): boolean {
   );
 }
 
-/** Lists the nodes of a tree, without the parts that `isSkipped` accepts. */
-export function listNodesOutside(node: Expr, isSkipped: (part: Expr) => boolean): readonly Expr[] {
-  return isSkipped(node) ? [] : [node, ...children(node).flatMap((child) => listNodesOutside(child, isSkipped))];
+/** Whether a tree has a wanted node outside the parts that `isSkipped` accepts. */
+export function hasNodeOutside(
+  node: Expr,
+  isSkipped: (part: Expr) => boolean,
+  isWanted: (part: Expr) => boolean,
+): boolean {
+  return (
+    !isSkipped(node) && (isWanted(node) || children(node).some((child) => hasNodeOutside(child, isSkipped, isWanted)))
+  );
 }

@@ -1,10 +1,11 @@
 /** Policies that make objects from before them impossible to update, and so impossible to delete while they have a finalizer. */
 
 import { BUILTIN_GROUPS, queryExpressions, readPath } from '#compiler/compile';
+import type { Expr } from '#engine/cel';
 import { apiVersionOf, BUILTIN_RESOURCES, groupResourceText } from '#engine/kubernetes';
 import { covering, fieldsRead } from './coverage.ts';
 import { isTested } from './field-presence.ts';
-import { isAboutDeletion, listNodesOutside } from './operation-tests.ts';
+import { hasNodeOutside, isAboutDeletion } from './operation-tests.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 import { type WrittenField, writtenFields } from './written-fields.ts';
 
@@ -52,9 +53,8 @@ export const immutableUpdate: Trap = {
 
 /** Whether a policy can treat the update of an older object differently from a creation. */
 function tellsUpdatesApart({ expressions }: TrapPolicy): boolean {
-  return expressions
-    .flatMap(({ expr }) => listNodesOutside(expr, isAboutDeletion))
-    .some((node) => ['oldObject', 'request.operation'].includes(readPath(node) ?? ''));
+  const tells = (node: Expr): boolean => ['oldObject', 'request.operation'].includes(readPath(node) ?? '');
+  return expressions.some(({ expr }) => hasNodeOutside(expr, isAboutDeletion, tells));
 }
 
 /** A Pod's AppArmor annotations are immutable. Each key ends with the name of a container, so it is mostly computed. */

@@ -2,7 +2,9 @@
  * Whether a write can end an error by creating the map or list around it. `!('debug' in object.metadata.labels)` fails for
  * an object without labels, so any new label repairs that object.
  */
+
 import { children, constantString, type Expr, selectionOf } from '#engine/cel';
+import { memoFor } from '#engine/values';
 import { isAlong, isSameField, type Path } from './paths.ts';
 import type { Reads } from './reads.ts';
 
@@ -15,6 +17,13 @@ const ALWAYS_PRESENT =
  * `mustHold` for that, but a match condition can also be false.
  */
 export function canPassWithParents(reads: Reads, written: Path, mustHold: boolean): boolean {
+  return answers(reads, `${mustHold} ${written.slice(0, -1)}`, () => needsNewParent(reads, written, mustHold));
+}
+
+/** Writes into one map share their answer. */
+const answers = memoFor<boolean>();
+
+function needsNewParent(reads: Reads, written: Path, mustHold: boolean): boolean {
   const isNewParent = (path: Path): boolean =>
     path.length < written.length &&
     isAlong(path, written) &&

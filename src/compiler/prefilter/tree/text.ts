@@ -68,10 +68,28 @@ function precedenceOf(written: WritableNode): number {
 
 /** The text of a node, from the texts of its arguments. */
 export function formatNode(written: WritableNode): string {
-  return written.kind === 'const' || written.kind === 'ident' ? written.name : flatText(docOf(written));
+  const { kind, name, args } = written;
+  if (kind === 'const' || kind === 'ident') return name;
+
+  const symbol = args.length > 1 ? symbolOf(written) : undefined;
+  return symbol === undefined || symbol === '?' ? flatText(docOf(written)) : formatInfix(symbol, args);
 }
 
-/** Lays out one node as CEL. For `_&&_` with the arguments `a || b` and `c`, that is `(a || b) && c`. */
+/** Most nodes are such, so they do without a `Doc`. For `&&` with `a || b` and `c`, it gives `(a || b) && c`. */
+function formatInfix(symbol: string, operands: WritableNode['args']): string {
+  const level = operatorLevel(symbol, operands.length);
+  const separator = ` ${symbol} `;
+
+  let text = '';
+  for (const operand of operands) {
+    // Operators group to the left, so a later operand of the same precedence needs parentheses: `a - (b - c)`.
+    const part = precedenceOf(operand) < (text === '' ? level : level + 1) ? `(${operand.text})` : operand.text;
+    text = text === '' ? part : text + separator + part;
+  }
+  return text;
+}
+
+/** Lays out any other node as CEL. */
 function docOf({ kind, name, args, variables = [] }: WritableNode): Doc {
   // An argument, in parentheses if its precedence is below `level`.
   const operand = (index: number, level = 0): Doc => {
@@ -103,12 +121,7 @@ function docOf({ kind, name, args, variables = [] }: WritableNode): Doc {
   const symbol = OPERATORS.get(name);
   if (symbol === undefined) return callDoc(name, textsFrom(0));
   if (symbol === '?') return operatorDoc(symbol, [operand(0, LEVELS.or), operand(1, LEVELS.or), operand(2)]);
-  if (args.length === 1) return operatorDoc(symbol, [target()]);
-
-  // Operators group to the left, so a later operand of the same precedence needs parentheses: `a - (b - c)`.
-  const level = operatorLevel(symbol, args.length);
-  const operands = args.map((_, index) => operand(index, index === 0 ? level : level + 1));
-  return operatorDoc(symbol, operands);
+  return operatorDoc(symbol, [target()]);
 }
 
 /**

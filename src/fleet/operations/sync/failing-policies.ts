@@ -26,11 +26,9 @@ export async function refuseNewFailures(
     for (const policy of findCertainFailures(published).keys()) failures.delete(policy);
   }
 
-  const [first] = failures;
-  if (!first) return;
-
-  const [policy, { message, help }] = first;
-  throw new InputError(
-    `nothing was published: ${policy} would refuse every request that it applies to, because ${message}${help ? `; ${help}` : ''}`,
+  const reasons = [...failures].map(
+    ([policy, { message, help }]) =>
+      `${policy} would refuse every request that it applies to, because ${message}${help ? `; ${help}` : ''}`,
   );
+  if (reasons.length > 0) throw new InputError(`nothing was published: ${reasons.join('\n')}`);
 }
