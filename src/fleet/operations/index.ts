@@ -39,7 +39,7 @@ export { type FleetStatus, fleetStatus } from './health/status.ts';
 export { verifyStore } from './health/verify.ts';
 export { ADOPT_FIX, leavingFix, syncCommand } from './hints.ts';
 export { type Joined, joinCluster } from './join/join.ts';
-export { allWebhooks, posternWebhooks } from './objects/installed.ts';
+export { allWebhooks } from './objects/installed.ts';
 export { manifestText } from './objects/manifest-text.ts';
 export { namespaceObjectsFor } from './objects/objects.ts';
 export { type Suspension, suspendCluster, suspendClusters } from './objects/suspend.ts';

@@ -1,8 +1,21 @@
 /** The first message about a newcomer's mistake has its fix. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { add, mutation, object, patching, policy, withParam } from '../../support/fixtures/manifests.ts';
+import { publishLive } from '#apps/cli/serve/live-policies.ts';
+import { memoryStore } from '#runtime/store/memory.ts';
+import { testIo } from '../../support/fake-io.ts';
+import {
+  add,
+  compile,
+  exception,
+  mutation,
+  object,
+  patching,
+  policy,
+  withParam,
+} from '../../support/fixtures/manifests.ts';
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -119,4 +132,32 @@ it('only `lint` repeats a warning that many policies share', async () => {
   expect(err.match(/has no binding/g)).toHaveLength(1);
   expect(err).toContain('5 places have such a warning');
   expect((await runPostern(['lint', save(unbound)])).err.match(/has no binding/g)).toHaveLength(5);
+});
+
+it('a served access check says where its answers come from, until the files have a role', async () => {
+  const asking = policy('p', "authorizer.path('/healthz').check('get').allowed()");
+  const role = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name: 'reader' } };
+  const serve = async (manifests) => {
+    const io = testIo();
+    await publishLive(
+      { paths: [save(manifests)], store: memoryStore(), cluster: 'dev', token: 't', isForCluster: false },
+      io,
+    );
+    return io.errors();
+  };
+
+  expect(await serve([asking])).toContain('add the roles');
+  expect(await serve([asking, role])).not.toContain('add the roles');
+});
+
+it('an exception for a container fits a check that calls a function of the newest Kubernetes', () => {
+  const masks = policy('masks', 'object.spec.containers.all(c, cidr(c.args[0]).isMask())', PODS);
+  const agent = exception('agent', {
+    policies: ['masks'],
+    namespaces: ['shop'],
+    containers: ['agent'],
+    expires: '2099-01-01',
+  });
+
+  expect(compile([masks, agent], { kubernetes: '1.38' }).exceptions).toHaveLength(1);
 });

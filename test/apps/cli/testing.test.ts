@@ -142,7 +142,7 @@ describe('--update', () => {
   it('writes nothing if a test that passes shares the expectation', async () => {
     const text = `tests:
 - {name: a, object: ${deployment(9)}, expect: &same {allowed: true}}
-- {name: b, object: ${deployment(1)}, expect: *same}
+- {name: b, object: ${deployment(1)}, expect: {<<: *same}}
 `;
     expect(await updated(text)).toMatchObject({ text, err: expect.stringContaining('would change other values') });
   });

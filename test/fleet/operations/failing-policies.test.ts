@@ -62,6 +62,12 @@ it('a plan and a sync stop with the fix, also after a shadow', async () => {
   expect(await world.verdict('prod', 'ConfigMap', 'good')).toBe('admitted');
 });
 
+it('names all such policies at once', async () => {
+  const world = await createWorld({ prod: {} });
+
+  await expect(world.sync([FAILING, policy('maps', NOT_BAD, CUSTOM)])).rejects.toThrow(/limit would.*\n.* maps would/);
+});
+
 it('a project that has published one can still sync, but not add another', async () => {
   const world = await createWorld({ prod: {} });
   await makeMove(

@@ -77,6 +77,8 @@ async function publishFiles({ paths, store, cluster, isForCluster }: LiveOptions
   );
   if (isForCluster && scopeOf(compiled).namespaces)
     io.err('a policy reads namespaces: a request can be decided only if its Namespace is among the files\n');
+  if (scopeOf(compiled).access && !('rbac' in facts))
+    io.err('a policy asks `authorizer`: add the roles and role bindings that should answer to the files\n');
   if (hasGroups(compiled)) io.err('bindings and params for groups of clusters apply as to a cluster without labels\n');
   return compiled;
 }
