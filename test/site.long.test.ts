@@ -138,7 +138,7 @@ describe.skipIf(!browserPath)('the site', () => {
       ['deploy lambda', 'deploy/aws.html#deploy-to-aws-lambda'],
       ['policy not matching', 'operate/troubleshooting.html#1-is-the-policy-not-matching-the-object'],
       ['function is down', 'operate/troubleshooting.html#the-function-is-down'],
-      ['different rules', 'guides/fleet.html#different-rules-for-different-clusters'],
+      ['different rules', 'guides/fleet.html#different-rules-per-cluster'],
       ['break glass', 'operate/troubleshooting.html#open-a-cluster-in-an-outage'],
       ['disable a policy', 'operate/troubleshooting.html#a-policy-blocks-production'],
       ['exclude a namespace', 'guides/fleet.html#exclude-a-namespace'],

@@ -105,7 +105,7 @@ function encodingOf(bytes: Uint8Array, name: string): string {
   const [mark] = MARKS.find(([, first]) => first.every((byte, index) => bytes[index] === byte)) ?? ['utf-8'];
   if (mark === 'gzip')
     throw new InputError(
-      `\`${name}\` is a compiled bundle: give the YAML files that it was made from. \`postern publish <folder>\` compiles and uploads those; only \`postern inspect\` and --bundle read this file`,
+      `\`${name}\` is a compiled bundle: give the YAML files that it was made from. Publishing compiles those into the same bundle`,
     );
   return mark;
 }

@@ -164,7 +164,7 @@ describe('files', () => {
     const { code, err } = await run('compile', bundle);
     expect([code, err]).toEqual([
       2,
-      `postern: \`${bundle}\` is a compiled bundle: give the YAML files that it was made from. \`postern publish <folder>\` compiles and uploads those; only \`postern inspect\` and --bundle read this file\n`,
+      `postern: \`${bundle}\` is a compiled bundle: give the YAML files that it was made from. Publishing compiles those into the same bundle\n`,
     ]);
   });
 
