@@ -1,6 +1,7 @@
 /**
  * Modules that the page loads when it first needs them, though the engine imports them at its start: regular expressions, the
- * data of other versions of Kubernetes, attestors, look-ups, exceptions, RBAC, custom resources, updates of Services, JSON Patch, URLs, semantic versions, diffs, the warnings about mutations, and the explanations of compile errors. The build puts a
+ * data of other versions of Kubernetes, attestors, look-ups, exceptions, RBAC, custom resources, updates of Services,
+ * JSON Patch, URLs, semantic versions, sorting, diffs, some warnings, and the explanations of compile errors. The build puts a
  * stand-in in their place. Reading or calling one that is not there yet throws `NotLoaded`; whoever called the engine loads it and calls again.
  */
 

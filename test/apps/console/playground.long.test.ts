@@ -121,7 +121,9 @@ describe.skipIf(!browserPath)('the playground', () => {
   it.each([
     ['URLs', "url('https://' + object.metadata.name).getHost() == 'a'"],
     ['versions', "semver('1.2.3-' + object.metadata.name).isLessThan(semver('v1.3', true))"],
-  ])('loads the parser of %s when an expression needs it', async (_, expression) => {
+    ['sorting', "['b', string(object.metadata.name)].sort()[0] == 'a'"],
+    ['a warning', "object.metadata.name != 'includes'"],
+  ])('loads the code for %s when an expression needs it', async (_, expression) => {
     const items = policy('p', expression);
     const cluster = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
     const fragment = await encodeFragment({ cluster, object: JSON.stringify(object('ConfigMap', 'a')) });
