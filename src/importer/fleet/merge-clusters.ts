@@ -48,7 +48,7 @@ interface InCluster<Value> {
 }
 
 interface Merged {
-  /** The versions of each policy, the most common one first. */
+  /** The versions of each policy, the usual one first. */
   readonly versions: readonly (readonly PolicyVersion[])[];
   readonly names: VersionNames;
 }
@@ -109,8 +109,13 @@ export function mergeClusters(
     return { value, clusters: clustersOf(copies), bindings };
   };
 
+  // If a version splits in a later run, the part that new clusters get is named first, and so keeps the name.
+  const keepsName = (copies: readonly InCluster<unknown>[]): number =>
+    Number(earlier.size > 0 && copies.length > 1 && clustersOf(copies).includes(LATER_CLUSTER));
   const versions = groupsOf(policies, ({ value }) => kindAndName(value.policy)).map((namesakes) =>
-    mostCommonFirst(groupsOf(namesakes, ({ value }) => contentOf(value))).map(versionOf),
+    mostCommonFirst(groupsOf(namesakes, ({ value }) => contentOf(value)))
+      .toSorted((first, second) => keepsName(second) - keepsName(first))
+      .map(versionOf),
   );
   return { versions, names };
 }

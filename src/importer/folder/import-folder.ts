@@ -3,13 +3,13 @@
 import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { writeWhole } from '#authoring/files';
-import type { Io } from '#authoring/output';
+import { type Io, oneLine } from '#authoring/output';
 import { loadManifests, type Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { type Translation, translateSource } from '../plan-import.ts';
 import { besideEarlierOriginals, writeFiles } from '../write.ts';
 import { digestOfText, formatRecord, type ImportRecord, NO_RECORD, RECORD_FILE, readRecord } from './record.ts';
-import { identityOf, type Source } from './source.ts';
+import { identityOf, isExemption, type Source } from './source.ts';
 import { type Files, updateFiles, withEdits } from './update-files.ts';
 
 export interface ImportFolder {
@@ -77,6 +77,7 @@ export async function saveImport(
 
   // The record comes last. After a kill, the next run finds the files equal to what it wants to write.
   if (isUpdate) {
+    printEndedExemptions(record, translations, io);
     const translated = translations.flatMap(({ whole }) => whole.flatMap(({ policies }) => policies));
     const policies = translated.map(({ policy }) => policy);
     return writeRecord(await updateFiles({ path, digests: record.digests }, files, policies, io), translations);
@@ -90,4 +91,20 @@ export async function saveImport(
   const added = [...placed].map(([file, text]) => [file, [digestOfText(text)]] as const);
   const earlier = record.sources.map((source) => translateSource(source, false, io.now()));
   return writeRecord(new Map([...added, ...record.digests]), [...earlier, ...translations]);
+}
+
+/** Names each saved exception that goes. The user may just have left its file out. */
+function printEndedExemptions({ sources }: ImportRecord, translations: readonly Translation[], io: Io): void {
+  for (const { source } of translations) {
+    const remaining = new Set(source.saved.map(identityOf));
+    const earlier = sources.filter(({ cluster }) => cluster === source.cluster).flatMap(({ saved }) => saved);
+    const ended = earlier.filter((manifest) => isExemption(manifest) && !remaining.has(identityOf(manifest)));
+
+    for (const { kind, namespace, name } of ended) {
+      const title = oneLine(`${kind} ${namespace ? `${namespace}/` : ''}${name}`);
+      io.err(
+        `warning: ${title} no longer exempts anything: ${source.cluster || 'the source'} has its policy without it\n`,
+      );
+    }
+  }
 }

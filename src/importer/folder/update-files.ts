@@ -11,7 +11,7 @@ import { basename, dirname, join } from 'node:path';
 import { decodeText, readBytes, writeWhole } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { loadManifests } from '#compiler/manifest';
-import { groupBy, type JsonObject, stringAt } from '#engine/values';
+import { groupBy, type JsonObject, stringAt, stringsAt } from '#engine/values';
 import { REMAINING_FOLDER } from '../kyverno/remaining.ts';
 import { importedPolicies, originalKey } from '../originals/original.ts';
 import { ORIGINALS_FOLDER, STEPS_FOLDER } from '../originals/saved.ts';
@@ -40,9 +40,11 @@ async function readState({ path: root, digests }: Folder, path: string): Promise
 /** Returns the files as they will be after `updateFiles`, which leaves the edited ones. Throws `InputError`. */
 export async function withEdits(folder: Folder, files: Files): Promise<Files> {
   const result = new Map<string, string>();
-  for (const [path, wanted] of files) {
+  // An edited file of exceptions stays in force even if the originals no longer give it.
+  const besidePolicies = [...folder.digests.keys()].filter((path) => files.has(`${dirname(path)}/policy.yaml`));
+  for (const path of new Set([...files.keys(), ...besidePolicies])) {
     const { text = '', isEdited } = await readState(folder, path);
-    result.set(path, isEdited ? text : wanted);
+    result.set(path, isEdited ? text : (files.get(path) ?? ''));
   }
   return result;
 }
@@ -83,6 +85,7 @@ async function updateFile(folder: Folder, path: string, wanted: string, io: Io):
     await mkdir(dirname(file), { recursive: true });
     await writeWhole(file, wanted);
     io.out(`wrote ${file}\n`);
+    if (text !== undefined && basename(path) === 'binding.yaml') io.err(describeActionChange(file, text, wanted));
     return [digest];
   }
 
@@ -92,6 +95,18 @@ async function updateFile(folder: Folder, path: string, wanted: string, io: Io):
   const offer = hasOffer ? `: the new version is beside it, in ${basename(file)}.new` : '';
   io.out(`${file} was ${text === undefined ? 'removed' : 'edited'}, and stays so${offer}\n`);
   return [written ?? '', digest];
+}
+
+/** Returns a line if a file of bindings begins or ends to deny. `--warn` holds for the whole folder, and so does its lack. */
+function describeActionChange(file: string, before: string, after: string): string {
+  const denies = (text: string): boolean =>
+    loadManifests([{ name: file, text }]).documents.some(({ object }) =>
+      stringsAt(object, 'spec', 'validationActions').includes('Deny'),
+    );
+  if (denies(before) === denies(after)) return '';
+  return denies(after)
+    ? `${file} now denies. To go on with a trial, run this again with --warn\n`
+    : `warning: ${file} no longer denies. If --warn has done that, sync only while the old engine has the original\n`;
 }
 
 /** Resolves to the paths that are gone. Tests stay, because only a run with their source files writes them. */

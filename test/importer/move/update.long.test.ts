@@ -70,6 +70,28 @@ it('an edited or removed file stays so, and its original is kept', async () => {
   expect(textOf(move, 'steps/eu.txt')).not.toContain('delete');
 });
 
+it('a rerun says which bindings begin or end to deny, and which exception goes', async () => {
+  const clusters = { eu: [policyOf('team'), exceptionFrom('team')] };
+  const move = createMove(clusters);
+  await move.runImport();
+
+  expect(await move.runImport({ warn: true })).toContain('binding.yaml no longer denies');
+  clusters.eu = [policyOf('team')];
+  expect(await move.runImport()).toMatch(/shop\/from-team no longer exempts.*binding.yaml now denies/s);
+});
+
+it('an edited Exception that the original has lost keeps the original', async () => {
+  const clusters = { eu: [policyOf('team'), exceptionFrom('team', { 'cleanup.kyverno.io/ttl': '2099-01-01' })] };
+  const move = createMove(clusters);
+  await move.runImport();
+  appendFileSync(join(move.out, 'team-team/exceptions.yaml'), '# ours\n');
+  clusters.eu = [policyOf('team')];
+
+  await move.runImport();
+
+  expect(textOf(move, 'steps/eu.txt')).toContain('keep ClusterPolicy team');
+});
+
 it('a version keeps its name when it becomes the most common one', async () => {
   const strict = () => [policyOf('team', forbidding('team', ['worse']))];
   const clusters = { a: [policyOf('team')], b: [policyOf('team')], c: strict() };
