@@ -8,6 +8,7 @@ import { loadManifests, type Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { type Translation, translateSource } from '../plan-import.ts';
 import { besideEarlierOriginals, writeFiles } from '../write.ts';
+import { saveFurtherOriginals } from './further-originals.ts';
 import { digestOfText, formatRecord, type ImportRecord, NO_RECORD, RECORD_FILE, readRecord } from './record.ts';
 import { identityOf, isExemption, type Source } from './source.ts';
 import { type Files, updateFiles, withEdits } from './update-files.ts';
@@ -80,7 +81,9 @@ export async function saveImport(
     printEndedExemptions(record, translations, io);
     const translated = translations.flatMap(({ whole }) => whole.flatMap(({ policies }) => policies));
     const policies = translated.map(({ policy }) => policy);
-    return writeRecord(await updateFiles({ path, digests: record.digests }, files, policies, io), translations);
+    const digests = await updateFiles({ path, digests: record.digests }, files, policies, io);
+    for (const { source } of translations) await saveFurtherOriginals(path, record, source, io);
+    return writeRecord(digests, translations);
   }
 
   const placed = new Map([...files].map(([file, text]) => [besideEarlierOriginals(path, file), text]));

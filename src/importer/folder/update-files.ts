@@ -90,7 +90,8 @@ async function updateFile(folder: Folder, path: string, wanted: string, io: Io):
   }
 
   const [written] = folder.digests.get(path) ?? [];
-  const hasOffer = written !== digest && existsSync(dirname(file));
+  // New originals get a file of their own (further-originals.ts).
+  const hasOffer = written !== digest && !path.startsWith(`${ORIGINALS_FOLDER}/`) && existsSync(dirname(file));
   if (hasOffer) await writeWhole(`${file}.new`, wanted);
   const offer = hasOffer ? `: the new version is beside it, in ${basename(file)}.new` : '';
   io.out(`${file} was ${text === undefined ? 'removed' : 'edited'}, and stays so${offer}\n`);

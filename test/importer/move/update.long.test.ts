@@ -92,6 +92,22 @@ it('an edited Exception that the original has lost keeps the original', async ()
   expect(textOf(move, 'steps/eu.txt')).toContain('keep ClusterPolicy team');
 });
 
+it('after one original was ended by hand, a new one still has its way back', async () => {
+  const clusters = { eu: [policyOf('team'), policyOf('ended')] };
+  const move = createMove(clusters);
+  await move.runImport();
+  const file = 'originals/eu/policies.yaml';
+  writeFileSync(join(move.out, file), textOf(move, file).replace(/^---\n(?!.*^---).*/ms, ''));
+  clusters.eu = [policyOf('cost')];
+
+  await move.runImport();
+  expect(await move.runImport()).not.toContain('wrote');
+
+  clusters.eu = [];
+  move.kubectl(`kubectl --context eu apply -f ${join(move.out, 'originals/eu')}`);
+  expect(clusters.eu).toEqual([policyOf('team'), policyOf('cost')]);
+});
+
 it('a version keeps its name when it becomes the most common one', async () => {
   const strict = () => [policyOf('team', forbidding('team', ['worse']))];
   const clusters = { a: [policyOf('team')], b: [policyOf('team')], c: strict() };
