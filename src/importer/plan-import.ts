@@ -38,10 +38,16 @@ export function translateSource(source: Source, warn: boolean, now: number): Tra
   const whole = translate(source.saved, source.isCluster, now).map(withPlaceholderNote);
   const present = source.present === source.saved ? whole : translate(source.present, source.isCluster, now);
 
-  // A rule that has left the old engine is past its trial: nothing else would enforce it.
+  // A trial never comes back: the old engine may have lost the rule since it was last read, and nothing would deny.
   const inOldEngine = new Set(present.filter(({ refusal }) => !refusal).map(entryKey));
-  const entries = whole.map((entry) => (warn && inOldEngine.has(entryKey(entry)) ? forTrial(entry) : entry));
+  const isOnTrial = (key: string): boolean => warn && inOldEngine.has(key) && !source.enforced.includes(key);
+  const entries = whole.map((entry) => (isOnTrial(entryKey(entry)) ? forTrial(entry) : entry));
   return { source, whole, entries, present };
+}
+
+/** Returns the entries that are written as they are, and not for a trial. */
+export function entriesPastTrial({ whole, entries }: Translation): readonly Entry[] {
+  return entries.filter((entry, index) => entry === whole[index] && entry.policies.length > 0);
 }
 
 /** The settings of a cluster that will run the imported policies. */

@@ -15,7 +15,7 @@ import { unique } from './kinds.ts';
 import type { Settings } from './kyverno/settings.ts';
 import { ENGINES, isSupporting } from './originals/original.ts';
 import type { Step } from './originals/steps.ts';
-import { entryKey, type Translation } from './plan-import.ts';
+import { entriesPastTrial, entryKey, type Translation } from './plan-import.ts';
 
 /**
  * Prints what differs or is left out, for each entry. A note that many entries share is printed once, at the end. With
@@ -62,6 +62,15 @@ export function printRemoved(translations: readonly Translation[], io: Io): void
 
   io.err('Translated from the saved originals, because the source no longer has them\n');
   printIndented([`${someOf(unique(titles), 'rules')}. To end one, remove the folder of its policy`], io);
+}
+
+/** Names the rules on which `--warn` has had no effect. */
+export function printPastTrial(translations: readonly Translation[], io: Io): void {
+  const titles = unique(translations.flatMap(entriesPastTrial).map(entryTitle));
+  if (titles.length === 0) return;
+
+  io.err('Not lowered by --warn where an earlier import enforces them\n');
+  printIndented([someOf(titles, 'rules')], io);
 }
 
 export function printCounts(takenOver: number, leftOut: number, io: Io): void {

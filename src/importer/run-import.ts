@@ -27,6 +27,7 @@ import { stepPlanner, type TargetCluster, translateSource } from './plan-import.
 import {
   printGaps,
   printNotes,
+  printPastTrial,
   printRemoved,
   printSettings,
   printSummary,
@@ -109,6 +110,7 @@ export async function runImport(options: ImportOptions, io: Io): Promise<boolean
   printGaps(coverageGaps(entries), io);
   printNotes([...entries, ...remarks], isCluster, io);
   printRemoved([translation], io);
+  if (warn) printPastTrial([translation], io);
   io.err(handOverText({ steps, source }, out));
   printSummary([...entries, ...remarks], unread, isCluster ? steps : [], io);
   return unread === 0 && entries.every(({ refusal }) => !refusal);

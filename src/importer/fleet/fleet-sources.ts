@@ -44,8 +44,9 @@ export async function readFleetSources(input: FleetInput, io: Io): Promise<Fleet
   const scope = isFirst ? (selector ?? '') : widenScope(earlier.selector, selector ?? earlier.selector, labels);
 
   for (const read of await readEach(chosen, input, io)) {
-    const joinedLater = earlier.sources.length > 0 && isInScope(earlier.selector, labelsOf(read.cluster));
-    sources.set(read.cluster, mergeSources(sources.get(read.cluster), { ...read, joinedLater }));
+    const isFounder = earlier.sources.length === 0;
+    const joinedLater = !isFounder && isInScope(earlier.selector, labelsOf(read.cluster));
+    sources.set(read.cluster, mergeSources(sources.get(read.cluster), { ...read, joinedLater, isFounder }));
   }
   return { sources: [...sources.values()], scope };
 }

@@ -10,14 +10,14 @@ import { entryKey, type Translation, translateSource } from '../plan-import.ts';
 
 /**
  * Returns the most common version of each rule that all clusters have, with only the exceptions that all have too. Of
- * equally common versions, one that denies wins. A cluster that has itself joined later has no say.
+ * equally common versions, one that denies wins. A cluster that a later run has added has no say.
  */
 export function entriesForLaterCluster(
   translations: readonly Translation[],
   warn: boolean,
   now: number,
 ): readonly Entry[] {
-  const founders = translations.filter(({ source }) => !source.joinedLater);
+  const founders = translations.filter(({ source }) => source.isFounder);
   const exemptions = founders.map(({ source }) => new Set(source.saved.filter(isExemption).map(exemptionKey)));
   const isShared = (manifest: Manifest): boolean =>
     !isExemption(manifest) || exemptions.every((keys) => keys.has(exemptionKey(manifest)));

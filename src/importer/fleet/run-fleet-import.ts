@@ -26,6 +26,7 @@ import {
   printGaps,
   printNativeAdvice,
   printNotes,
+  printPastTrial,
   printRemoved,
   printSettings,
   printTimeout,
@@ -121,7 +122,7 @@ async function printReport(
   imports: readonly ClusterImport[],
   versions: readonly (readonly PolicyVersion[])[],
   definitionNotes: readonly string[],
-  { folder: { path: out }, keepTimeout }: FleetImportOptions,
+  { folder: { path: out }, warn, keepTimeout }: FleetImportOptions,
   io: Io,
 ): Promise<boolean> {
   const settings = imports
@@ -137,6 +138,7 @@ async function printReport(
   printGaps(coverageGaps(allEntries), io);
   printNotes(entries, false, io);
   printRemoved(imports, io);
+  if (warn) printPastTrial(imports, io);
   io.err(
     differencesText(
       versions,

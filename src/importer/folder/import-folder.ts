@@ -33,9 +33,10 @@ export function earlierImport(folder: ImportFolder | undefined): ImportRecord {
   ];
   const sources = new Map<string, Source>();
   for (const source of folder.record.sources) {
-    const { saved = [], present = [] } = sources.get(source.cluster) ?? {};
+    const { saved = [], present = [], enforced = [] } = sources.get(source.cluster) ?? {};
     sources.set(source.cluster, {
       ...source,
+      enforced: [...enforced, ...source.enforced],
       saved: distinct([...saved, ...source.saved]),
       present: distinct([...present, ...source.present]),
     });
@@ -92,7 +93,7 @@ export async function saveImport(
   if (!record.isWhole) return;
 
   const added = [...placed].map(([file, text]) => [file, [digestOfText(text)]] as const);
-  const earlier = record.sources.map((source) => translateSource(source, false, io.now()));
+  const earlier = record.sources.map((source) => translateSource(source, true, io.now()));
   return writeRecord(new Map([...added, ...record.digests]), [...earlier, ...translations]);
 }
 

@@ -24,7 +24,7 @@ import {
   valueAt,
 } from '#engine/values';
 import { ORIGINALS_FOLDER } from '../originals/saved.ts';
-import type { Translation } from '../plan-import.ts';
+import { entriesPastTrial, entryKey, type Translation } from '../plan-import.ts';
 import { mergeSources, type Source, sourceOf } from './source.ts';
 import { objectsToSave } from './worth-saving.ts';
 
@@ -74,9 +74,19 @@ export function formatRecord(
   };
 
   const sources = translations.map((translation) => {
-    const { cluster, context = '', isCluster, joinedLater } = translation.source;
+    const { cluster, context = '', isCluster, joinedLater, isFounder } = translation.source;
+    const enforced = entriesPastTrial(translation).map(entryKey);
     const { saved, present } = objectsToSave(translation, now);
-    return { cluster, context, isCluster, joinedLater, saved: saved.map(store), present: present.map(store) };
+    return {
+      cluster,
+      context,
+      isCluster,
+      joinedLater,
+      isFounder,
+      enforced,
+      saved: saved.map(store),
+      present: present.map(store),
+    };
   });
   const files = Object.fromEntries([...digests].sort());
   const header = { format: FORMAT, selector, names: Object.fromEntries(names), files, sources };
@@ -115,6 +125,8 @@ function parseRecord(text: string, path: string): ImportRecord {
     context: stringAt(source, 'context') || undefined,
     isCluster: source['isCluster'] === true,
     joinedLater: source['joinedLater'] === true,
+    isFounder: source['isFounder'] === true,
+    enforced: stringsAt(source, 'enforced'),
     saved: stringsAt(source, 'saved').map(load),
     present: stringsAt(source, 'present').map(load),
   }));

@@ -18,6 +18,10 @@ export interface Source {
   readonly isCluster: boolean;
   /** An earlier import bound its policies to this cluster without having read it. */
   readonly joinedLater: boolean;
+  /** The first import into its folder has read it. Only such clusters decide what a later one gets. */
+  readonly isFounder: boolean;
+  /** The `entryKey` of each rule that an earlier run has written without `--warn`. */
+  readonly enforced: readonly string[];
   /** All that is to be translated, also the originals that have been removed since. */
   readonly saved: readonly Manifest[];
   /** What the last reading has found. */
@@ -38,7 +42,7 @@ export function isExemption({ kind }: Manifest): boolean {
 
 /** Returns the source of a first reading. */
 export function sourceOf(place: Pick<Source, 'cluster' | 'context' | 'isCluster'>, read: readonly Manifest[]): Source {
-  return { ...place, joinedLater: false, saved: read, present: read };
+  return { ...place, joinedLater: false, isFounder: true, enforced: [], saved: read, present: read };
 }
 
 /** Adds a new reading to an earlier source. No policy and no rule is lost by that. */
@@ -57,7 +61,8 @@ export function mergeSources(earlier: Source | undefined, read: Source): Source 
   const order = added.some(isExemption) ? read.present.filter(isExemption).map(identityOf) : [];
   const rank = (manifest: Manifest): number => order.indexOf(identityOf(manifest));
   const saved = [...updated, ...added].sort((first, second) => rank(first) - rank(second));
-  return { ...read, joinedLater: earlier.joinedLater, saved };
+  const { joinedLater, isFounder, enforced } = earlier;
+  return { ...read, joinedLater, isFounder, enforced, saved };
 }
 
 /** Whether a document that is gone was removed for its own sake, and not along with its policy or its engine. */

@@ -91,14 +91,15 @@ async function updateFile(folder: Folder, path: string, wanted: string, io: Io):
 
   const [written] = folder.digests.get(path) ?? [];
   // New originals get a file of their own (further-originals.ts).
-  const hasOffer = written !== digest && !path.startsWith(`${ORIGINALS_FOLDER}/`) && existsSync(dirname(file));
+  const hasOffer =
+    (written !== digest || text === undefined) && !path.startsWith(`${ORIGINALS_FOLDER}/`) && existsSync(dirname(file));
   if (hasOffer) await writeWhole(`${file}.new`, wanted);
   const offer = hasOffer ? `: the new version is beside it, in ${basename(file)}.new` : '';
   io.out(`${file} was ${text === undefined ? 'removed' : 'edited'}, and stays so${offer}\n`);
   return [written ?? '', digest];
 }
 
-/** Returns a line if a file of bindings begins or ends to deny. `--warn` holds for the whole folder, and so does its lack. */
+/** Returns a line if a file of bindings begins or ends to deny. A run without `--warn` ends each trial. */
 function describeActionChange(file: string, before: string, after: string): string {
   const denies = (text: string): boolean =>
     loadManifests([{ name: file, text }]).documents.some(({ object }) =>
@@ -106,8 +107,8 @@ function describeActionChange(file: string, before: string, after: string): stri
     );
   if (denies(before) === denies(after)) return '';
   return denies(after)
-    ? `${file} now denies. To go on with a trial, run this again with --warn\n`
-    : `warning: ${file} no longer denies. If --warn has done that, sync only while the old engine has the original\n`;
+    ? `${file} now denies. If its trial was to go on, restore the folder from Git, and add --warn\n`
+    : `warning: ${file} no longer denies\n`;
 }
 
 /** Resolves to the paths that are gone. Tests stay, because only a run with their source files writes them. */

@@ -70,12 +70,11 @@ it('an edited or removed file stays so, and its original is kept', async () => {
   expect(textOf(move, 'steps/eu.txt')).not.toContain('delete');
 });
 
-it('a rerun says which bindings begin or end to deny, and which exception goes', async () => {
+it('a rerun says which bindings begin to deny, and which exception goes', async () => {
   const clusters = { eu: [policyOf('team'), exceptionFrom('team')] };
   const move = createMove(clusters);
-  await move.runImport();
+  await move.runImport({ warn: true });
 
-  expect(await move.runImport({ warn: true })).toContain('binding.yaml no longer denies');
   clusters.eu = [policyOf('team')];
   expect(await move.runImport()).toMatch(/shop\/from-team no longer exempts.*binding.yaml now denies/s);
 });
@@ -106,6 +105,22 @@ it('after one original was ended by hand, a new one still has its way back', asy
   clusters.eu = [];
   move.kubectl(`kubectl --context eu apply -f ${join(move.out, 'originals/eu')}`);
   expect(clusters.eu).toEqual([policyOf('team'), policyOf('cost')]);
+});
+
+it('the trial of a second group of clusters takes nothing from the first, or from one that has joined it', async () => {
+  const clusters = { eu: [policyOf('team'), policyOf('cost')], dev: [policyOf('team')] };
+  const move = createMove(clusters, { eu: { env: 'prod' }, late: { env: 'prod' }, dev: { env: 'dev' } });
+  await move.runImport({ selector: 'env=prod' });
+
+  expect(await move.runImport({ selector: 'env=dev', warn: true })).toContain('Not lowered by --warn');
+  await move.sync();
+
+  for (const rule of ['team', 'cost'])
+    expect(await Promise.all(['eu', 'late', 'dev'].map((name) => move.denies(name, { rule })))).toEqual([
+      true,
+      true,
+      false,
+    ]);
 });
 
 it('a version keeps its name when it becomes the most common one', async () => {
