@@ -10,6 +10,7 @@
  */
 import type { CompiledExpression, CompiledPolicies } from '#engine/policy';
 import { compileExpression } from '../expressions/compile-expression.ts';
+import { queryExpressions } from '../expressions/queries.ts';
 
 type Policy = CompiledPolicies['validating' | 'mutating'][number];
 
@@ -106,7 +107,7 @@ function isOfEarlierImport({ form, marker }: ImportedException, policy: Policy):
 /** Returns the names of the variables that read the variable `marker`. */
 export function variablesReading(marker: string, { variables }: Policy): readonly string[] {
   return variables
-    .filter(({ expression }) => expression.source.match(/variables\.\w+/g)?.includes(`variables.${marker}`))
+    .filter(({ expression }) => queryExpressions([expression]).reads(`variables.${marker}`))
     .map(({ name }) => name);
 }
 
