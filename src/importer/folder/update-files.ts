@@ -31,8 +31,11 @@ interface FileState {
   readonly isEdited: boolean;
 }
 
+const isAmongOriginals = (path: string): boolean => path.startsWith(`${ORIGINALS_FOLDER}/`);
+
+/** A lost file of originals does not count as edited: the printed way back needs it. */
 async function readState({ path: root, digests }: Folder, path: string): Promise<FileState> {
-  if (!existsSync(join(root, path))) return { text: undefined, isEdited: digests.has(path) };
+  if (!existsSync(join(root, path))) return { text: undefined, isEdited: digests.has(path) && !isAmongOriginals(path) };
   const text = decodeText(await readBytes(join(root, path)), path);
   return { text, isEdited: !digests.get(path)?.includes(digestOfText(text)) };
 }
@@ -89,10 +92,11 @@ async function updateFile(folder: Folder, path: string, wanted: string, io: Io):
     return [digest];
   }
 
-  const [written] = folder.digests.get(path) ?? [];
+  const [written, offered] = folder.digests.get(path) ?? [];
+  const isMerged = offered === digest && !existsSync(`${file}.new`);
+  const lacksText = text === undefined || (written !== digest && !isMerged);
   // New originals get a file of their own (further-originals.ts).
-  const hasOffer =
-    (written !== digest || text === undefined) && !path.startsWith(`${ORIGINALS_FOLDER}/`) && existsSync(dirname(file));
+  const hasOffer = lacksText && !isAmongOriginals(path) && existsSync(dirname(file));
   if (hasOffer) await writeWhole(`${file}.new`, wanted);
   const offer = hasOffer ? `: the new version is beside it, in ${basename(file)}.new` : '';
   io.out(`${file} was ${text === undefined ? 'removed' : 'edited'}, and stays so${offer}\n`);

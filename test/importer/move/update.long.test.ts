@@ -70,6 +70,21 @@ it('an edited or removed file stays so, and its original is kept', async () => {
   expect(textOf(move, 'steps/eu.txt')).not.toContain('delete');
 });
 
+it('a new version that was merged is not offered again, and lost originals come back', async () => {
+  const move = createMove({ eu: [policyOf('team')] });
+  await move.runImport({ warn: true });
+  const saved = textOf(move, 'originals/eu/policies.yaml');
+  appendFileSync(join(move.out, 'team-team/binding.yaml'), '# ours\n');
+  await move.runImport();
+  expect(await move.runImport()).toContain('binding.yaml.new');
+
+  rmSync(join(move.out, 'team-team/binding.yaml.new'));
+  rmSync(join(move.out, 'originals/eu/policies.yaml'));
+
+  expect(await move.runImport()).not.toContain('.new');
+  expect(textOf(move, 'originals/eu/policies.yaml')).toBe(saved);
+});
+
 it('a rerun says which bindings begin to deny, and which exception goes', async () => {
   const clusters = { eu: [policyOf('team'), exceptionFrom('team')] };
   const move = createMove(clusters);

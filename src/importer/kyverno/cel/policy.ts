@@ -144,9 +144,8 @@ export function baseDraft(policy: Input, spec: Shared): Draft {
 function customControllers({ autogen }: Shared): readonly Difference[] {
   const known = ['none', ...WORKLOAD_KINDS.map(({ resource }) => resource)];
   const controllers = autogen.at('podControllers', 'controllers').strings();
-  return controllers
-    .filter((name) => !known.includes(name))
-    .map((name) => ({ text: `Kyverno's autogen also applies it to ${name}, and postern only to their Pods` }));
+  const unknown = controllers.filter((name) => !known.includes(name)).join(', ');
+  return unknown ? [{ text: `Kyverno's autogen may also apply it to ${unknown}, and postern only to their Pods` }] : [];
 }
 
 /**
