@@ -163,11 +163,16 @@ describe('in a namespace that no snapshot brings', () => {
       {},
     ],
     ['the sender has stopped', TIER, { ageMs: 301_000 }],
-    ['the sender has withdrawn its snapshot', TIER, { note: { failure: 'Unauthorized' } }],
+    ['the sender has failed for five minutes', TIER, { ageMs: 301_000, note: { failure: 'Unauthorized' } }],
   ])('the fail mode decides when %s', async (_, reading, snapshot) => {
     const cluster = await changingCluster([reading], snapshot);
     const warnings = [expect.stringContaining('was not decided')];
     expect(await cluster.ask(IN_NEW_NAMESPACE)).toMatchObject({ allowed: true, warnings });
+  });
+
+  it('denies while the sender has only just withdrawn its snapshot', async () => {
+    const cluster = await changingCluster([TIER], { note: { failure: 'Unauthorized' } });
+    expect(await cluster.ask(IN_NEW_NAMESPACE)).toMatchObject({ allowed: false });
   });
 
   it('denies also in an instance whose first review was a mutation', async () => {
