@@ -207,7 +207,10 @@ export function recordAbsences(assumed: FactSource, { validating, mutating }: Co
           .filter(({ key }) => hasNoObjects(facts.objects?.get(key)))
           .flatMap((need) => hintsFor(need, policiesWithFindings(need, findings))),
       ]);
-      if (hasOpenAccessCheck) lines.push(`a policy asks the authorizer: add the output of ${commandOf(ACCESS_GAP)} to the files, and give --as`);
+      if (hasOpenAccessCheck)
+        lines.push(
+          `a policy asks the authorizer: add the output of ${commandOf(ACCESS_GAP)} to the files, and give --as`,
+        );
       return [...new Set(lines)];
     },
   };

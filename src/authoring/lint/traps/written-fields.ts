@@ -1,8 +1,9 @@
 /** The writes of a policy's mutations, in the form in which traps compare them with its readings. */
-import { memoFor } from '#engine/values';
+
 import { ANY_STEPS } from '#compiler/compile/fields/paths.ts';
 import { type FieldWrite, ITEM, writesIn } from '#compiler/compile/fields/writes.ts';
 import { partsOf } from '#engine/cel';
+import { memoFor } from '#engine/values';
 import type { ParsedExpression } from './readings.ts';
 
 export interface WrittenField extends Pick<FieldWrite, 'node' | 'value' | 'patch' | 'missing'> {
