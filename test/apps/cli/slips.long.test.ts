@@ -29,7 +29,9 @@ const selecting = (document, selector) => ({
 });
 const [POLICY, BINDING] = policy(
   'no-host',
-  "object.spec.containers.all(c, c.image == 'capabilities.add hostPath hostPort sysctls') // check: one-image",
+  `object.spec.containers.all(c, c.image == 'one' && !c.?securityContext.?capabilities.?add.hasValue() &&
+    c.?ports.orValue([]).all(port, !has(port.hostPort))) && !object.spec.?securityContext.?sysctls.hasValue() &&
+    object.spec.?volumes.orValue([]).all(v, !has(v.hostPath)) // check: one-image`,
   {
     resources: ['pods'],
     ...NATIVE,
