@@ -21,7 +21,7 @@ it('a cluster whose sync has failed gets no advice about its old engine', async 
     { name: 'broken', diagnostics: [], failure: 'no connection' },
   ];
 
-  const result = await withMoveWarnings({ clusters, out: 'clusters' }, world.fleet(), undefined, testIo());
+  const { report } = await withMoveWarnings({ clusters, out: 'clusters' }, world.fleet(), {}, testIo());
 
-  expect(result.clusters.map(({ diagnostics }) => diagnostics.map(({ code }) => code))).toEqual([['old-engine'], []]);
+  expect(report.clusters.map(({ diagnostics }) => diagnostics.map(({ code }) => code))).toEqual([['old-engine'], []]);
 });
