@@ -29,11 +29,14 @@ const IS_INSTALLED = "oldObject != null && oldObject.?metadata.?annotations[?'po
 
 /**
  * CEL that is true if an update changes nothing. It leaves out `managedFields`, which change when another manager
- * applies the same content.
+ * applies the same content. It also leaves out the annotation that an exported suspension adds: Flux skips an object
+ * that has it, but Argo CD and kubectl write it.
  */
 const IS_UNCHANGED =
   "[object, oldObject].all(o, o.all(k, k == 'metadata' ? " +
-  "o[k].all(m, m == 'managedFields' || object[k][?m] == oldObject[k][?m]) : object[?k] == oldObject[?k]))";
+  "o[k].all(m, m == 'managedFields' || object[k][?m] == oldObject[k][?m] || m == 'annotations' && " +
+  "o[k][m].all(a, a == 'kustomize.toolkit.fluxcd.io/reconcile' || object[k][?m][?a] == oldObject[k][?m][?a])) : " +
+  'object[?k] == oldObject[?k]))';
 
 /**
  * Writes the match condition that is false if a request deletes one of the objects or leaves it unchanged, and its user
