@@ -134,6 +134,14 @@ it(`seed ${SEED}: with the function up and down, under a native copy, and in che
       ).toEqual([true, true]);
     for (const target of ['clusterrole postern-audit --as jane', 'rolebinding postern-probe -n kube-public'])
       expect(await stage.run(`kubectl delete --dry-run=server ${target}`, 1)).toMatch(/'approval'|failed calling/);
+
+    // An exported suspension adds one annotation. Any other is a change.
+    const path = pathOf(RENDERED.find(({ kind }) => kind === 'ClusterRole'));
+    for (const [key, expected] of Object.entries({ 'kustomize.toolkit.fluxcd.io/reconcile': true, other: false })) {
+      const role = await callApi(cluster, path);
+      role.metadata.annotations[key] = 'disabled';
+      expect(await passes(path, role, 'PUT'), key).toBe(expected);
+    }
   }
 
   Object.assign(stage.state, { lacksSender: true, failMode: 'prefilter', more: [approval()] });
