@@ -17,7 +17,7 @@ import { BINDING, POLICY } from './copy-files.ts';
 /** The shipped comment that says why the binding only warns. */
 const WARNING_COMMENT = /^ *# (?:Workloads are|An? .* is) only warned about[,:].*\r?\n/gm;
 
-/** Gives what kubectl would read. It is empty for a document that has errors, or is no map. */
+/** Gives what kubectl would read. It is empty for a document that has errors, or is not a map. */
 export function readBinding(document: Document): JsonObject {
   const [value] = document.errors.length > 0 ? [] : readYamlValues(documentText(document));
   return isObject(value) ? value : {};

@@ -56,7 +56,7 @@ export const NO_RECORD: ImportRecord = {
   isWhole: true,
 };
 
-/** Git may check a file out with other line ends, which is no edit. */
+/** Git may check a file out with other line ends, which does not count as an edit. */
 export function digestOfText(text: string): string {
   return createHash('sha256').update(text.replaceAll('\r\n', '\n')).digest('hex').slice(0, 16);
 }

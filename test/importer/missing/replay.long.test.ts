@@ -49,7 +49,7 @@ describe.each(['Kyverno', 'Gatekeeper'])('%s', (engineName) => {
       }
 
       const engine = engineOf(entries);
-      // A warning of an ignored error is no verdict, so a note is enough.
+      // A warning of an ignored error is not a verdict, so a note is enough.
       const isNoted = entries.some(({ notes }) => notes.join().includes('only Kyverno warns'));
       const theirs = [...present, ...absent.map((answer) => (isNoted ? answer.replace(' warned', '') : answer))];
       const ours = [...answersOf(engine, name, true), ...answersOf(engine, name, false)];

@@ -55,7 +55,7 @@ export function queryExpressions(
   };
 }
 
-/** Returns `a.b` for `a.b`, `has(a.b)`, `a.?b` and `a['b']`, and `undefined` for a node that is no such path. */
+/** Returns `a.b` for `a.b`, `has(a.b)`, `a.?b` and `a['b']`, and `undefined` for any other node. */
 export function readPath(node: Expr | undefined): string | undefined {
   // A leading dot only says that a name is not that of a loop's variable.
   if (node?.kind === 'ident') return node.name.startsWith('.') ? node.name.slice(1) : node.name;
