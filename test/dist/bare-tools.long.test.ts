@@ -3,10 +3,12 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { selfSigned } from '#fleet/project/self-signed.ts';
+import { createSigningKey, readSigningKey } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
 import ClonePlugin from '../../deploy/clone/serverless-plugin.cjs';
 import { startCloudflare } from '../cluster/platforms/cloudflare-account.ts';
 import { runIn } from '../fleet/scaffold/packaged.ts';
+import { startS3Double } from '../support/s3-double.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const OFFLINE = {
@@ -61,6 +63,36 @@ it('serverless invoke local builds, and a bare review is told which event it nee
   await expect(run(`serverless invoke local -f admission -p ${resolve('examples/reviews/pod.json')}`)).rejects.toThrow(
     'needs the event of a Lambda function URL',
   );
+});
+
+it("serverless invoke local does not count the tool's start and the build against the review's deadline", async () => {
+  const s3 = await startS3Double('eu-west-1');
+  onTestFinished(s3.close);
+  s3.always = 'slow';
+
+  const slowStart = join(temporaryFolder('start'), 'slow-start.cjs');
+  writeFileSync(slowStart, 'process.uptime = () => 60;');
+  const run = openClone('lambda', {
+    NODE_OPTIONS: `${OFFLINE.NODE_OPTIONS} --require ${slowStart}`,
+    POSTERN_PUBLIC_KEYS: (await readSigningKey(await createSigningKey())).publicKey,
+    POSTERN_BUCKET: s3.bucket,
+    AWS_ENDPOINT_URL: s3.endpoint,
+    AWS_REGION: s3.region,
+    AWS_ACCESS_KEY_ID: s3.credentials.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: s3.credentials.secretAccessKey,
+  });
+  const event = {
+    rawPath: `/v1/clusters/prod/${'a'.repeat(43)}/validate`,
+    requestContext: { http: { method: 'POST' } },
+    headers: { 'content-type': 'application/json' },
+    body: '{}',
+  };
+
+  // The function has waited for the bucket, which has no such cluster.
+  expect(await run(`serverless invoke local -f admission -d '${JSON.stringify(event)}'`)).toContain(
+    '"statusCode": 404',
+  );
+  expect(s3.log).not.toEqual([]);
 });
 
 const serviceWith = (POSTERN_PUBLIC_KEYS, POSTERN_BUCKET) => ({

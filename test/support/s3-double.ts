@@ -59,9 +59,8 @@ interface Stored {
 }
 
 /** Starts the double on a free port of the loopback interface. */
-export async function startS3Double(): Promise<S3Double> {
+export async function startS3Double(region = 'eu-test-1'): Promise<S3Double> {
   const bucket = 'policies';
-  const region = 'eu-test-1';
   const credentials = { accessKeyId: 'AKIDTEST', secretAccessKey: 'test/secret+key' };
   const objects = new Map<string, Stored>();
   const faults: Fault[] = [];
