@@ -1,7 +1,7 @@
 /** `postern lint`: finds mistakes in policies and in webhook configurations, also in those of other tools. */
 
 import { readManifests } from '#authoring/files';
-import { correct, type FilteringCluster, type Linted, lintAll } from '#authoring/lint';
+import { correct, dropRefusedFixes, type FilteringCluster, type Linted, lintAll } from '#authoring/lint';
 import {
   annotation,
   type ExitCode,
@@ -65,7 +65,7 @@ export const lint: Verb = defineVerb({
       lintAll(sources, args.text('kubernetes'), { declared, filtering, now: io.now() });
     const { sources, corrected } = args.given('fix') ? await correct(read, check) : { sources: read, corrected: 0 };
     const { found: undated, objects } = check(sources);
-    const found = undated.map((diagnostic) => withExpiryDate(diagnostic, io.now()));
+    const found = dropRefusedFixes(undated).map((diagnostic) => withExpiryDate(diagnostic, io.now()));
 
     const output = args.text('output');
     if (output === 'github') for (const one of found) io.out(annotationOf(one));

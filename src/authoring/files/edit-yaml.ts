@@ -5,9 +5,14 @@ import { InputError } from '#engine/diagnostics';
 import { goJson, isObject, type Json, objectAt, valueAt } from '#engine/values';
 import { withLineEndsOf } from './line-ends.ts';
 
-/** Returns the `edited` text if its documents have exactly the `expected` values. Otherwise it throws `InputError`. */
+/** Reads an edited text back, and says whether its documents have exactly the `expected` values. */
+export function readsBackAs(edited: string, expected: readonly Json[]): boolean {
+  return goJson(readYamlValues(edited)) === goJson(expected);
+}
+
+/** Returns the `edited` text if it `readsBackAs` expected. Otherwise it throws `InputError`. */
 export function verifyEdit(file: string, edited: string, expected: readonly Json[], what: string): string {
-  if (goJson(readYamlValues(edited)) === goJson(expected)) return edited;
+  if (readsBackAs(edited, expected)) return edited;
 
   throw new InputError(
     `\`${file}\` was not written: an edit of ${what} would change other values too. Write its anchors and merge keys out, or edit it by hand`,

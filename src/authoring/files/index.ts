@@ -1,5 +1,5 @@
 export { compileSources } from './compile-sources.ts';
-export { applyChanges, type Change, fixed } from './edits.ts';
+export { applyChanges, type Change, overlap } from './edits.ts';
 export { readFactsFile, sourceOf } from './facts-file.ts';
 export { reasonOf } from './file-fault.ts';
 export { excluding, type FoundFile, filesAt, findManifests, MANIFESTS, NoManifests } from './find-files.ts';

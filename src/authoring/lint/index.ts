@@ -1,7 +1,7 @@
 export { deadRules } from './dead-rules.ts';
 export { ERROR_TRAPS, type EvaluationError, findErrorHints, listErrors } from './error-hints.ts';
 export { fleetSlips } from './fleet-slips.ts';
-export { correct, type Linted, lintAll } from './lint-sources.ts';
+export { correct, dropRefusedFixes, type Linted, lintAll } from './lint-sources.ts';
 export { type RepairedObject, repairedObject } from './patch-evidence.ts';
 export { findTraps } from './traps/index.ts';
 export { unnamedVersions } from './traps/other-versions.ts';

@@ -1,9 +1,10 @@
 /** Finds the mistakes in manifests, and corrects those that have one right form. */
 
-import { fixed, loadPolicyFiles, type ManifestFile, writeWhole } from '#authoring/files';
+import { loadPolicyFiles, type ManifestFile, writeWhole } from '#authoring/files';
 import type { ViewRequest } from '#authoring/simulate';
 import { compilePolicies } from '#compiler/compile';
 import type { Diagnostic, Source } from '#engine/diagnostics';
+import { planFixes } from './fixes/plan-fixes.ts';
 import { RULES } from './rules.ts';
 import type { FilteringCluster } from './unfiltered.ts';
 
@@ -18,13 +19,20 @@ export async function correct(
   let sources = read;
   let corrected = 0;
   for (let round = 0; round < MOST_ROUNDS; round++) {
-    const { files, count } = fixed(check(sources).found);
+    const { files, count } = planFixes(check(sources).found);
     if (count === 0) break;
     corrected += count;
     for (const [name, text] of files) await writeWhole(name, text);
     sources = sources.map((source) => ({ ...source, text: files.get(source.name) ?? source.text }));
   }
   return { sources, corrected };
+}
+
+/** Takes the fix from each diagnostic that `correct` would leave as it is. */
+export function dropRefusedFixes(found: readonly Diagnostic[]): readonly Diagnostic[] {
+  const { refused } = planFixes(found);
+  const dropFix = ({ fix: _, ...rest }: Diagnostic): Diagnostic => rest;
+  return found.map((diagnostic) => (refused.has(diagnostic) ? dropFix(diagnostic) : diagnostic));
 }
 
 export interface Linted {

@@ -3,6 +3,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { partMatcher, pathMatcher } from '#authoring/files/glob.ts';
+import { readYamlValues } from '#compiler/manifest';
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -66,6 +67,16 @@ describe('--fix changes', () => {
       { validation: 'expression: "\\"a\\" in object.metadata.labels && true"' },
     ],
     [
+      'has() on a key, in a plain string that then needs quotes',
+      { validation: 'expression: has(object.metadata.labels["a"]) # why' },
+      { validation: 'expression: "\\"a\\" in object.metadata.labels" # why' },
+    ],
+    [
+      'a value that two rules share by an anchor',
+      { rule: `${RULE.replace('pods', '&kind Pod')}}, {${RULE.replace('pods', '*kind')}` },
+      { rule: `${RULE.replace('pods', '&kind pods')}}, {${RULE.replace('pods', '*kind')}` },
+    ],
+    [
       'a check into its answer, over two lines',
       { validation: `expression: >-\n      authorizer.group("")\n      .resource("pods").check("get")` },
       { validation: `expression: >-\n      authorizer.group("")\n      .resource("pods").check("get").allowed()` },
@@ -94,6 +105,30 @@ describe('--fix changes', () => {
     expect(code).toBe(0);
     expect(await readFile(path, 'utf8')).toBe(policy());
     expect(out).toBe(`corrected 3 mistakes\n2 objects in 1 file: nothing to report\n`);
+  });
+
+  it('no value that another field shares by an anchor, and does not offer that', async () => {
+    const shared = { rule: RULE.replace('pods', '&kind Pod'), validation: '{expression: "true", message: *kind}' };
+    const path = await write('fix.yaml', policy({ ...shared, condition: 'namespaceObject.metadata.name != "a"' }));
+    const { out, err } = await runPostern(['lint', path, '--fix']);
+    expect(await readFile(path, 'utf8')).toBe(policy({ ...shared, condition: 'request.namespace != "a"' }));
+    expect(out).toBe('corrected 1 mistake\n');
+    expect(err).toContain('warning[unknown-resource]: ');
+  });
+
+  it('a list in JSON, which stays JSON', async () => {
+    const listOf = (parts) => JSON.stringify({ apiVersion: 'v1', kind: 'List', items: readYamlValues(policy(parts)) });
+    const validation = `{expression: "false", message: "'no ' + object.metadata.name"}`;
+    const path = await write('fix.json', listOf({ rule: RULE.replace('pods', 'Pod'), validation }));
+    await runPostern(['lint', path, '--fix']);
+    expect(await readFile(path, 'utf8')).toBe(listOf({ validation: validation.replace('message', '$&Expression') }));
+  });
+
+  it('a file with a repeated key in another document', async () => {
+    const other = '---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: a, name: b}}\n';
+    const path = await write('fix.yaml', policy({ rule: RULE.replace('pods', 'Pod') }) + other);
+    await runPostern(['lint', path, '--fix']);
+    expect(await readFile(path, 'utf8')).toBe(policy() + other);
   });
 
   it('nothing without the flag, and says what it would correct', async () => {

@@ -1,0 +1,91 @@
+/** Applies the fixes of diagnostics to the texts of their files. A fix that would change another value is left out. */
+import { applyChanges, type Change, overlap } from '#authoring/files';
+import { readsBackAs } from '#authoring/files/edit-yaml.ts';
+import { type DocumentText, readYaml, splitDocuments } from '#compiler/manifest';
+import type { Diagnostic, Edit, Source } from '#engine/diagnostics';
+import { groupsOf } from '#engine/values';
+import { computeFixedValue, type Fix } from './fixed-values.ts';
+
+export interface PlannedFixes {
+  /** The new texts of the files that change, by name. */
+  readonly files: ReadonlyMap<string, string>;
+  /** The number of corrected places. Of fixes that overlap, only the first is applied. */
+  readonly count: number;
+  /** The diagnostics whose fix is left out. */
+  readonly refused: ReadonlySet<Diagnostic>;
+}
+
+export function planFixes(diagnostics: readonly Diagnostic[]): PlannedFixes {
+  const edits = diagnostics.flatMap((diagnostic) => (diagnostic.fix ?? []).map((edit) => ({ diagnostic, edit })));
+  const files = new Map<string, string>();
+  const refused = new Set<Diagnostic>();
+  let count = 0;
+
+  for (const editsOfFile of groupsOf(edits, ({ edit }) => findFile(edit).name)) {
+    const file = findFile(editsOfFile[0].edit);
+    const changes = [...splitDocuments([file.text])].flatMap((document) => {
+      const fixes = editsOfFile
+        .map((fix) => ({ ...fix, change: shift(writeInPlace(fix.edit, document), -document.offset) }))
+        .filter(({ change }) => change.start >= 0 && change.start < document.text.length);
+      return fixes.length > 0 ? chooseChanges(document, fixes, refused) : [];
+    });
+
+    if (changes.length > 0) files.set(file.name, applyChanges(file.text, changes));
+    count += changes.length;
+  }
+  return { files, count, refused };
+}
+
+/** Returns the changes of one document, with offsets in its file. Adds the fixes that it leaves out to `refused`. */
+function chooseChanges(
+  { text, offset }: DocumentText,
+  fixes: readonly Fix[],
+  refused: Set<Diagnostic>,
+): readonly Change[] {
+  const { documents } = readYaml({ name: '', text });
+  const applied: Fix[] = [];
+  const changes: Change[] = [];
+
+  // Fields that share an anchor have a diagnostic each, and one place in the text.
+  for (const ofPlace of groupsOf(fixes, ({ change }) => JSON.stringify(change))) {
+    const [{ edit, change }] = ofPlace;
+    if (changes.some((earlier) => overlap(earlier, change))) continue;
+
+    const expected = documents.map((document) => computeFixedValue(document, [...applied, ...ofPlace]));
+    const candidates = [change, ...writeInQuotes(edit).map((quoted) => shift(quoted, -offset))];
+    const chosen = candidates.find((candidate) => readsBackAs(applyChanges(text, [...changes, candidate]), expected));
+
+    if (chosen) {
+      changes.push(chosen);
+      applied.push(...ofPlace);
+    } else for (const { diagnostic } of ofPlace) refused.add(diagnostic);
+  }
+  return changes.map((change) => shift(change, offset));
+}
+
+function findFile({ span: { source } }: Edit): Source {
+  return source.parent?.source ?? source;
+}
+
+/** Returns the smallest change of the file. Inside a string, it has the escapes of that string's quotes. */
+function writeInPlace({ span: { source, start, end }, text }: Edit, { json }: DocumentText): Change {
+  if (!source.parent) return { start, end, text: json && /^\w/.test(text) ? JSON.stringify(text) : text };
+
+  const { source: file, offset } = source.parent;
+  const quote = file.text.charAt(offset(0) - 1);
+  const written = quote === "'" ? text.replaceAll("'", "''") : quote === '"' ? JSON.stringify(text).slice(1, -1) : text;
+  return { start: offset(start), end: offset(end), text: written };
+}
+
+/** Rewrites a plain string in quotes. It needs them if it now begins with one, as `"a" in object.data` does. */
+function writeInQuotes({ span, text }: Edit): readonly Change[] {
+  const { parent, text: before } = span.source;
+  if (!parent) return [];
+
+  const after = applyChanges(before, [{ ...span, text }]);
+  return [{ start: parent.offset(0), end: parent.offset(before.length), text: JSON.stringify(after) }];
+}
+
+function shift({ start, end, text }: Change, distance: number): Change {
+  return { start: start + distance, end: end + distance, text };
+}
