@@ -1,6 +1,7 @@
 /** Merges the changes of a release into the files of one copy, in memory. */
 
 import { compileSources, type Merged, mergeText } from '#authoring/files';
+import { keepsMergedValues } from '#authoring/files/merged-values.ts';
 import type { Io } from '#authoring/output';
 import { readYaml, readYamlValues } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
@@ -63,7 +64,8 @@ export async function mergeFile(
   const text = name.includes('.yaml') ? withoutRepeatedKeys(merged) : merged;
 
   // Lines can merge into nonsense, as when the team uses a variable that the release has renamed.
-  const isBroken = !(await isSound(name, text)) && (await isSound(name, yours));
+  const keepsValues = !name.includes('.yaml') || keepsMergedValues([yours, old, next], text);
+  const isBroken = !(keepsValues && (await isSound(name, text))) && (await isSound(name, yours));
   return isBroken ? conflict : { text, hasConflict: false };
 }
 

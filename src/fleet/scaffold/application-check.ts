@@ -3,9 +3,10 @@
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { withLineEndsOf } from '#authoring/files';
+import { readsBackAs } from '#authoring/files/edit-yaml.ts';
 import { shellCommand } from '#authoring/output';
 import { readYamlValues } from '#compiler/manifest';
-import { listAt, valueAt } from '#engine/values';
+import { type Json, listAt, valueAt } from '#engine/values';
 import { namesOf } from '#fleet/project';
 import { readPackaged, readText, replaceText } from './disk.ts';
 import { filled, fromRoot, type ProjectValues, subfolderOf } from './values.ts';
@@ -57,13 +58,16 @@ async function addHook(path: string, id: string, entry: string): Promise<void> {
   # Shows warnings too.
   verbose: true
 `;
+  const hooks = readHooks(before);
+  if (hooks.some((other) => valueAt(other, 'id') === id)) return;
+
   const after = `${before.trimEnd()}\n${hook}`.trimStart();
-  if (hookIds(before).includes(id) || !hookIds(after).includes(id)) return;
+  if (!readsBackAs(after, [[...hooks, ...readHooks(hook)]])) return;
 
   await replaceText(path, before === '' ? after : withLineEndsOf(await readFile(path, 'utf8'), after));
 }
 
 /** None for a text that is not a list in YAML. */
-function hookIds(text: string): readonly unknown[] {
-  return listAt(readYamlValues(text)[0]).map((hook) => valueAt(hook, 'id'));
+function readHooks(text: string): readonly Json[] {
+  return listAt(readYamlValues(text)[0]);
 }

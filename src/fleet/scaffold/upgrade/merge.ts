@@ -1,18 +1,21 @@
 /** Merges three versions of a YAML file. */
 import { parseDocument } from 'yaml';
 import { type Merged, mergeText, type MergeVersions as Versions } from '#authoring/files';
+import { readsBackAs } from '#authoring/files/edit-yaml.ts';
+import { keepsMergedValues } from '#authoring/files/merged-values.ts';
 import type { Io } from '#authoring/output';
+import { readYamlValues } from '#compiler/manifest';
 import { compact, expand, textOf } from '../ci/layout.ts';
 import { takeOutAdditions } from './additions.ts';
 import { withoutStepMarks, withStepMarks } from './step-marks.ts';
 
 /**
- * Lines can merge into invalid YAML, as when both sides add the same key in different places. That is a conflict
- * too.
+ * Lines can merge into invalid YAML, as when both sides add the same key in different places, or into values that
+ * neither side has. That is a conflict too.
  */
 export async function mergeYaml(versions: Versions, io: Io): Promise<Merged | undefined> {
   const merged = await mergeText(versions, io);
-  return merged && { ...merged, hasConflict: merged.hasConflict || !isYaml(merged.text) };
+  return merged && { ...merged, hasConflict: merged.hasConflict || !isValidMerge(versions, merged.text) };
 }
 
 export interface MergedWorkflow extends Merged {
@@ -36,11 +39,14 @@ export async function mergeWorkflow(versions: Versions, io: Io): Promise<MergedW
  * below it. So this gives all three versions the same layout, and merges each step by itself.
  */
 async function mergeByStep([yours, oldTemplate, newTemplate]: Versions, io: Io): Promise<Merged | undefined> {
-  const merged = await mergeYaml(withStepMarks([expand(yours), expand(oldTemplate), expand(newTemplate)]), io);
+  const merged = await mergeText(withStepMarks([expand(yours), expand(oldTemplate), expand(newTemplate)]), io);
   if (merged === undefined) return undefined;
 
   const text = withoutStepMarks(merged.text);
-  return { ...merged, text: merged.hasConflict ? text : compact(text) };
+  if (merged.hasConflict || !isYaml(text)) return { text, hasConflict: true };
+
+  const compacted = compact(text);
+  return { text: compacted, hasConflict: !isValidMerge([yours, oldTemplate, newTemplate], compacted) };
 }
 
 /** `undefined` if the user's other edits conflict too, or if an addition has no place in the new template. */
@@ -56,7 +62,14 @@ async function mergeAroundAdditions(versions: Versions, io: Io): Promise<MergedW
   const notes: string[] = [];
   if (!putBacks.every((putBack) => putBack(workflow, notes))) return undefined;
 
-  return { text: compact(textOf(workflow)), hasConflict: false, notes };
+  // An added variable can have moved to another step on purpose, so the three versions no longer tell what to expect.
+  const expanded = textOf(workflow);
+  const text = compact(expanded);
+  return readsBackAs(text, readYamlValues(expanded)) ? { text, hasConflict: false, notes } : undefined;
+}
+
+function isValidMerge(versions: Versions, text: string): boolean {
+  return isYaml(text) && keepsMergedValues(versions, text);
 }
 
 function isYaml(text: string): boolean {
