@@ -1,7 +1,8 @@
 /** The `.gitlab-ci.yml` of the repository. It is the team's, so `init` never changes one that is there. */
 import { join } from 'node:path';
-import { isSeq, parseDocument } from 'yaml';
+import { listAt } from '#engine/values';
 import { readText, writeNew } from '../disk.ts';
+import { readConfiguration } from '../read-configuration.ts';
 import { fromRoot, type ProjectValues, type Step } from '../values.ts';
 import { pipelinePath } from './gitlab.ts';
 
@@ -10,8 +11,9 @@ export const ROOT_PIPELINE = '.gitlab-ci.yml';
 /** The first stage of a pipeline that lacks `test`. A job in an unknown stage would make the whole pipeline invalid. */
 export async function stageFor(folder: string, subfolder: string | undefined): Promise<string | undefined> {
   const text = await readText(join(folder, fromRoot(subfolder, ROOT_PIPELINE)));
-  const stages = parseDocument(text ?? '').get('stages');
-  const names = isSeq(stages) ? stages.items.map(String) : [];
+  const names = listAt(readConfiguration(text ?? ''), 'stages')
+    .flat()
+    .map(String);
 
   // GitLab starts no pipeline that has only the stages `.pre` and `.post`.
   return names.includes('test') ? undefined : names.find((name) => !name.startsWith('.'));

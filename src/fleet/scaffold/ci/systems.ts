@@ -1,9 +1,10 @@
 /** The CI systems for which `init` writes a workflow. A new one is a row here, and a file `deploy/ci/on-<name>.sh`. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { isMap, parseDocument } from 'yaml';
+import { objectAt, valueAt } from '#engine/values';
 import { namesOf, repositoryOf } from '#fleet/project';
 import type { Deployment } from '../platforms/platform.ts';
+import { readConfiguration } from '../read-configuration.ts';
 import { CI_NAMES, type CiName, fromRoot, type ProjectValues } from '../values.ts';
 import { workflowText } from './github.ts';
 import { pipelineText } from './gitlab.ts';
@@ -24,16 +25,16 @@ export const CI_SYSTEMS: Readonly<Record<CiName, CiSystem>> = {
     folder: '.github/workflows',
     proposal: 'pull request',
     text: workflowText,
-    projectOf: (workflow) => String(parseDocument(workflow).getIn(['defaults', 'run', 'working-directory']) ?? '.'),
+    projectOf: (workflow) =>
+      String(valueAt(readConfiguration(workflow), 'defaults', 'run', 'working-directory') ?? '.'),
   },
   gitlab: {
     folder: '.gitlab',
     proposal: 'merge request',
     text: pipelineText,
     projectOf(workflow) {
-      const { contents } = parseDocument(workflow);
-      const jobs = isMap(contents) ? contents.items.map(({ value }) => value) : [];
-      const folders = jobs.map((job) => isMap(job) && job.getIn(['variables', 'PROJECT_FOLDER']));
+      const jobs = Object.values(objectAt(readConfiguration(workflow)) ?? {});
+      const folders = jobs.map((job) => valueAt(job, 'variables', 'PROJECT_FOLDER'));
       return String(folders.find(Boolean) ?? '.');
     },
   },

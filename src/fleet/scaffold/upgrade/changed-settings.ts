@@ -1,6 +1,6 @@
 /** Says which settings of a file an upgrade changes, so that nobody has to find them in a diff. */
-import { parseDocument } from 'yaml';
-import { isList, isObject, type Json } from '#engine/values';
+import { isList, isObject, type Json, stringifyJson } from '#engine/values';
+import { readConfiguration } from '../read-configuration.ts';
 
 /** By the path of a setting, like `provider.memorySize`: its value as text. */
 type Settings = ReadonlyMap<string, string>;
@@ -34,15 +34,15 @@ function settingsOf(name: string, text: string): Settings {
   if (name.endsWith('.toml')) return new Map(tomlEntries(text));
   if (!/\.(?:ya?ml|json)$/.test(name)) return new Map();
 
-  const document = parseDocument(text);
-  return new Map(document.errors.length > 0 ? [] : entriesOf(document.toJSON() as Json, ''));
+  const values = readConfiguration(text);
+  return new Map(values === undefined ? [] : entriesOf(values, ''));
 }
 
 function entriesOf(value: Json, path: string): readonly Entry[] {
   if (isObject(value))
     return Object.entries(value).flatMap(([key, inner]) => entriesOf(inner, path === '' ? key : `${path}.${key}`));
 
-  if (!isList(value) || !value.some(isObject)) return [[path, JSON.stringify(value)]];
+  if (!isList(value) || !value.some(isObject)) return [[path, stringifyJson(value)]];
 
   return value.flatMap((item, index) => {
     const itemPath = `${path}[${labelOf(item) ?? index}]`;
