@@ -79,6 +79,19 @@ it.each([
   ]);
 });
 
+it('uninstall deletes the token that a failed sync has left', async () => {
+  const leftovers = () => [...prod.objects.keys()].filter((key) => key.includes('postern-facts'));
+  await sync([MAPS]);
+  prod.beforeWrite = (write) => {
+    if (write.startsWith('apply FlowSchema')) throw new ClusterError('other', 'the connection was lost');
+  };
+  expect((await sync([MAPS, WITH_FACTS])).failure).toContain('the connection was lost');
+  expect(leftovers()).toContain('Secret postern/postern-facts');
+
+  await uninstallCluster(world.fleet(), 'prod');
+  expect(leftovers()).toEqual([]);
+});
+
 const LEAVING = [
   ['disconnect', (context) => disconnectCluster(world.fleet(), 'prod', context, false)],
   ['uninstall', (context) => uninstallCluster(world.fleet(), 'prod', context)],

@@ -12,6 +12,8 @@ import { updateRecord } from '../deliver/record.ts';
 import { changeCluster, existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, lastDeliveryOf, senderKeyOf } from '../documents/connection.ts';
 import { withLease } from '../documents/lease.ts';
+import { priorityObjects } from '../facts/priority.ts';
+import { FACTS_ACCOUNT, liveRights } from '../facts/rights.ts';
 import type { Fleet } from '../fleet.ts';
 import { removeExport } from '../gitops/folder.ts';
 import { deliveryFor, leavingFix } from '../hints.ts';
@@ -24,7 +26,7 @@ import {
   nativeIn,
   PREFLIGHT_REFERENCE,
 } from '../objects/installed.ts';
-import { changesFor, isOwn } from '../objects/objects.ts';
+import { changesFor, isOwn, joinReferences } from '../objects/objects.ts';
 import { assumedRights, hasUnmarkedRights } from '../objects/older-rights.ts';
 import { retryWhileDenied } from '../objects/suspend.ts';
 import { type DirectObservation, observe, refuseOtherCluster } from '../observe/directly.ts';
@@ -117,9 +119,10 @@ export function uninstallCluster(
     const { prune: params } = await changesFor(client, [], connection.record.native);
     const hasSenderKey = cluster.facts?.source === 'snapshot' || senderKeyOf(name, cluster);
     const key = hasSenderKey ? [referenceOf(senderKey(''))] : [];
-    const rest = (await client.get([PREFLIGHT_REFERENCE, ...rightsOf(name, cluster).toReversed(), ...key]))
+    const recorded = (await client.get([PREFLIGHT_REFERENCE, ...rightsOf(name, cluster).toReversed(), ...key]))
       .filter((object) => isOwn(object) || hasUnmarkedRights(name, cluster))
       .map(referenceOf);
+    const rest = joinReferences(recorded, await findLiveFactsObjects(client));
     await retryWhileDenied(fleet.sleep, () => client.delete([...webhooks, ...params, ...rest]));
 
     await changeCluster(fleet.store, name, noted, { removed: true });
@@ -199,6 +202,18 @@ async function emptyConfigurations(client: ClusterReader): Promise<readonly Obje
     .map(asObject)
     .filter(isOwn)
     .map(referenceOf);
+}
+
+/**
+ * Finds postern's objects for live facts by their names. A sync applies them before it can record them, so a failed one
+ * can leave a token behind. Kinds that the account may not read, or that the cluster lacks, are skipped.
+ */
+async function findLiveFactsObjects(client: ClusterReader): Promise<readonly ObjectReference[]> {
+  const groups = [liveRights({ namespaces: true, access: false, params: [] }), priorityObjects(FACTS_ACCOUNT.name)];
+  const skip = (error: unknown) => (hasCode(error, 'forbidden', 'not-served') ? [] : Promise.reject(error));
+
+  const found = await Promise.all(groups.map((objects) => client.get(objects.map(referenceOf)).catch(skip)));
+  return found.flat().filter(isOwn).map(referenceOf).toReversed();
 }
 
 /** Returns what postern has installed besides webhooks and native copies: accounts, roles and Deployments. */
