@@ -1,5 +1,5 @@
 /** An import that runs again into its folder, and what a later cluster gets. */
-import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { unselectedClusters } from '#authoring/lint/unselected-clusters.ts';
@@ -227,4 +227,15 @@ it('the command translates anew from the folder alone, which has the settings an
     writeFileSync(join(out, 'originals/import.lock'), damaged);
     expect(await update()).toMatchObject({ code: 2, out: '', err: expect.stringContaining('import.lock') });
   }
+});
+
+it('a frozen record of format 1 gives back the policy, its exception and the settings', async () => {
+  const out = temporaryFolder('frozen');
+  cpSync('test/importer/move/record-format-1', out, { recursive: true });
+
+  expect(await runPostern(['import', '--update', '--out', out])).toMatchObject({ code: 0 });
+
+  expect(textOf({ out }, 'team-team/binding.yaml')).toContain('[Deny]');
+  for (const text of ['"ops"', '"agent"']) expect(textOf({ out }, 'team-team/policy.yaml')).toContain(text);
+  expect(existsSync(join(out, 'team-team/policy.yaml.new'))).toBe(false);
 });
