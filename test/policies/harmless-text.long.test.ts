@@ -3,14 +3,17 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { lintAll } from '#authoring/lint';
+import { renamedKinds } from '#compiler/compile/kinds/mutated-kinds.ts';
 import { requirements } from '#engine/policy';
 import { auditRights } from '#fleet/operations/audit/rights.ts';
+import { bundleFormatOf } from '#runtime/bundle';
 import { scopeOf } from '#runtime/facts';
 import { compile, policy } from '../support/fixtures/manifests.ts';
 
 const WORDS = [
   'authorizer namespaceObject oldObject request.operation request.userInfo DELETE initContainers ownerReferences',
   'deletionTimestamp labels hostPath containsCIDR kind has( .? ! params.data params != null',
+  'images.newestAttestations( resource.ListBy( inScope "/kind" "CronJob" variables.isExistingViolation',
 ].join(' ');
 
 const ADDITIONS = {
@@ -18,6 +21,9 @@ const ADDITIONS = {
   // In a check, because the form of a match condition or a patch decides how it is planned.
   string: (source, list) => (list === 'validations' ? `(${source}\n) && '${WORDS}' != ''` : source),
 };
+
+/** Gives each expression a string, whatever its type. That changes its form, so compare it with another string. */
+const addString = (text) => (source) => `[(${source}\n)].filter(result, '${text}' != '')[0]`;
 
 // These two need a key first.
 const names = readdirSync('policies').filter((name) => !['image-provenance', 'image-signatures'].includes(name));
@@ -60,6 +66,8 @@ function analyse(manifests) {
   ];
   return {
     warnings: lintAll(files, undefined).found.map(({ code, message }) => `${code}: ${message}`),
+    formats: alone.map((one) => bundleFormatOf({ ...one, attestors: [] })),
+    kinds: renamedKinds(compiled.mutating),
     facts: alone.map((one) => requirements({ compiled: one, params: new Map() })),
   };
 }
@@ -67,6 +75,10 @@ function analyse(manifests) {
 it('the shipped policies keep their warnings and their facts', () => {
   const plain = analyse(shipped);
   for (const [name, add] of Object.entries(ADDITIONS)) expect(analyse(addTo(shipped, add)), name).toEqual(plain);
+});
+
+it('the words of a string change nothing, in any expression of a shipped policy', () => {
+  expect(analyse(addTo(shipped, addString(WORDS)))).toEqual(analyse(addTo(shipped, addString('a'))));
 });
 
 it.each(FAULTY)('a policy with the warning %s keeps it', (code, manifests) => {

@@ -13,6 +13,7 @@
  */
 import { literalText } from '#compiler/cel-text';
 import { valueTests } from '#compiler/compile/exceptions/allowed-values.ts';
+import { queryExpressions } from '#compiler/compile/expressions/queries.ts';
 import {
   type CompiledException,
   type CompiledMutatingPolicy,
@@ -153,8 +154,9 @@ function variantsOf(exceptions: readonly CompiledException[]): readonly Variant[
  */
 function withoutOtherChecks(policy: CompiledValidatingPolicy, validation: Validation): Validation {
   const { messageExpression } = validation;
-  if (!messageExpression || !expressionsOf(policy).some(({ source }) => source.includes(OTHER_CHECKS)))
-    return validation;
+  const strings = messageExpression ? queryExpressions(expressionsOf(policy)).listStrings() : [];
+  if (!messageExpression || !strings.some((text) => text.includes(OTHER_CHECKS))) return validation;
+
   const cut = `size(variables.${EXCEPTIONS_VARIABLE}) > 0 ? m.split(${literalText(OTHER_CHECKS)})[0] : m`;
   return { ...validation, messageExpression: sourceOnly(`[\n${messageExpression.source}\n].map(m, ${cut})[0]`) };
 }

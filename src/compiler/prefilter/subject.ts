@@ -9,7 +9,13 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import type { ExactVersion } from '#engine/kubernetes';
-import { type CompiledBinding, type CompiledPolicies, expressionsOf, scopePattern } from '#engine/policy';
+import {
+  type CompiledBinding,
+  type CompiledPolicies,
+  callsFunction,
+  expressionsOf,
+  scopePattern,
+} from '#engine/policy';
 import { bundledParams, exposedParam } from '#engine/policy/matching/params.ts';
 import { encodeUtf8, type Json, type JsonObject, memo, memoFor, stringifyJson } from '#engine/values';
 import { type BoundPolicy, checksOf, type Rule } from '#engine/webhook';
@@ -94,7 +100,7 @@ const readsScopes = memoFor<boolean>();
  * does not depend on the attestors.
  */
 function scopesOf(compiled: CompiledPolicies, policy: BoundPolicy): BindingSubject['scopes'] {
-  if (!readsScopes(policy, '', () => expressionsOf(policy).some(({ source }) => source.includes('inScope')))) return {};
+  if (!readsScopes(policy, '', () => callsFunction(expressionsOf(policy), 'inScope'))) return {};
 
   const attestors = ['', ...(compiled.attestors ?? []).map(({ name }) => name)];
   return Object.fromEntries(attestors.map((name) => [name, scopePattern(compiled, name || undefined)]));

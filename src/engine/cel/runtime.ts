@@ -10,7 +10,7 @@ export { cachingRegexpCompiler, compileRegexp, type Regexp } from './library/reg
 
 export { add as addValues } from './plan/arithmetic.ts';
 export { type FunctionTable, functionTable } from './plan/calls.ts';
-export { type EncodedExpression, hasIdentifier } from './plan/code.ts';
+export { type EncodedExpression, hasCall, hasIdentifier } from './plan/code.ts';
 export type { ProgramOptions } from './plan/planner.ts';
 export { type Evaluation, type Program, planProgram } from './plan/program.ts';
 export { equal, type HostEquality } from './values/equality.ts';

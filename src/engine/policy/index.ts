@@ -1,6 +1,6 @@
 export { admit } from './admit.ts';
 export { decidingLike, decidingVersion, statedVersion } from './compiled/deciding-version.ts';
-export { expressionsOf, readsName } from './compiled/expressions.ts';
+export { callsFunction, expressionsOf, readsName } from './compiled/expressions.ts';
 export type {
   CompiledAttestor,
   CompiledBinding,

@@ -1,4 +1,4 @@
-export type { AccessArgument, AccessCheck } from './access-checks.ts';
+export { type AccessArgument, type AccessCheck, accessChecksIn } from './access-checks.ts';
 export { type Caller, callerText, PROBE, parseCaller } from './caller.ts';
 export { accessWord, carriedAccess } from './carried-access.ts';
 export type {
@@ -26,7 +26,7 @@ export { isExcluded, NOT_EXCLUDED, outsideOfNames, outsideOfPatterns } from './e
 export { hashOf } from './hash.ts';
 export { hasRange } from './name-range.ts';
 export { API_SERVER, decisionsOfCall, fingerprintOf, type Pair } from './pair.ts';
-export { type BoundPolicy, carriedChecksOf, carriesAllChecks, type Lacking } from './policy-access.ts';
+export { type BoundPolicy, carriedChecksOf, type Lacking } from './policy-access.ts';
 export { requirementsOf } from './requirements.ts';
 export { commonRule, coversRule, EVENT_GROUPS, EVERYTHING, mergeRules, type Rule, restOfRule } from './rules.ts';
 export { systemTraffic } from './system-traffic.ts';

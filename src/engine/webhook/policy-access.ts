@@ -46,16 +46,4 @@ export function carriedChecksOf(policy: BoundPolicy, lacks: Lacking | undefined)
   return [...distinct.values()].slice(0, MOST_CARRIED);
 }
 
-/** Whether no check is left to RBAC, for a policy as `policiesOfEntry` gives it. Its entry carries `count`. */
-export function carriesAllChecks(policy: BoundPolicy, lacks: Lacking | undefined, count: number): boolean {
-  const carried = carriedChecksOf(policy, lacks)
-    .slice(0, count)
-    .map((check) => JSON.stringify(check));
-
-  return expressionsOf(policy).every(({ source }) => {
-    const found = accessChecksIn(source, phaseOf(policy)).filter((check) => carried.includes(JSON.stringify(check)));
-    return found.length === (source.match(/\.\s*check\(/g)?.length ?? 0);
-  });
-}
-
 const phaseOf = (policy: BoundPolicy): Phase => ('mutations' in policy ? 'mutate' : 'validate');

@@ -37,6 +37,18 @@ it.each([
   expect(codesIn(path, importedToday.get(path))).toEqual([]);
 });
 
+it('a comment is no alternative for updates', () => {
+  const rule = '{apiGroups: [apps], apiVersions: ["*"], operations: [UPDATE], resources: [deployments/scale]}';
+  const codesFor = (expression) => {
+    const text = validating({ rule, spec: validation(expression) });
+    const [{ object }] = loadManifests([{ name: 'a.yaml', text }]).documents;
+    return codesIn('a-b/policy.yaml', JSON.stringify({ ...object, metadata: { name: 'a-b' } }));
+  };
+
+  expect(codesFor('false || request.operation == "UPDATE"')).toContain(SUBRESOURCE);
+  expect(codesFor('false // || request.operation == "UPDATE"')).not.toContain(SUBRESOURCE);
+});
+
 it('a rule of Kyverno is recognised in another file too', () => {
   expect(codesIn('all.yaml', read('replicas-r/policy.yaml'))).toEqual([REASON, SUBRESOURCE]);
 });

@@ -111,3 +111,11 @@ it.each([
   expect(webhooks).toHaveLength(count);
   expect(warnings).toMatchObject([{ message: expect.stringContaining('`p`'), help: expect.stringContaining('RBAC') }]);
 });
+
+it('a check in a comment or a string brings no warning, and hides none', () => {
+  const warningsFor = (expression) => plan([policy('asks', expression)]).warnings.map(({ code }) => code);
+  const computed = 'authorizer.requestResource.check(object.data.class).allowed()';
+
+  expect(warningsFor(`${may('get')} && '.check(' != '' // .check(verb)`)).toEqual([]);
+  expect(warningsFor(`${computed} // ${may('get')}`)).toEqual(['unknown-right']);
+});

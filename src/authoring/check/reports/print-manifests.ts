@@ -2,8 +2,10 @@
 
 import type { ExitCode, Io } from '#authoring/output';
 import { type Admission, kindsOf } from '#authoring/simulate';
+import { queryExpressions } from '#compiler/compile/expressions/queries.ts';
 import { writeYaml } from '#compiler/manifest';
-import { editAt, type JsonObject, once, stringAt, stringifyJson, withBareNumbers } from '#engine/values';
+import { constantString, type Expr } from '#engine/cel';
+import { editAt, type JsonObject, once, stringAt, withBareNumbers } from '#engine/values';
 import { assumptionNote } from '../judge/assumed-namespace.ts';
 import { judgeFor, type PolicySet, type Setup, setupFor } from '../judge/judge.ts';
 import {
@@ -149,12 +151,21 @@ function inJudgedNamespace(manifest: JsonObject, { subject }: Judged): JsonObjec
 
 function defaultingOf({ compiled, objects }: Setup): Defaulting {
   const { intake } = kindsOf(compiled, objects);
-  const expressions = compiled.mutating.map(({ mutations, variables }) => ({ mutations, variables }));
+  const expressions = compiled.mutating
+    .flatMap(({ mutations, variables }) => [...mutations, ...variables])
+    .flatMap(({ expression }) => expression ?? []);
   return {
-    namedFields: new Set(stringifyJson(expressions).match(/\w+/g)),
+    namedFields: new Set(queryExpressions(expressions).nodes.flatMap(listNamedFields)),
     withDefaults(manifest) {
       const taken = intake.create(manifest, 'default');
       return 'error' in taken ? undefined : taken.object;
     },
   };
+}
+
+/** A string names fields as the key of a map, or as the path of a JSON Patch. */
+function listNamedFields(node: Expr): readonly string[] {
+  if (node.kind === 'struct') return node.fields.map(({ name }) => name);
+  if (node.kind === 'select') return [node.field];
+  return constantString(node)?.match(/\w+/g) ?? [];
 }

@@ -1,5 +1,8 @@
 /** Faults in the files that `postern import` wrote up to 0.8.0. Those have no version, so their shape must tell. */
 import { isPolicy, type PolicyDocument, specOf } from '#compiler/compile';
+import { syntaxOf } from '#compiler/compile/expressions/parse-expression.ts';
+import { findComparison, queryExpressions } from '#compiler/compile/expressions/queries.ts';
+import type { Expr } from '#engine/cel';
 import { objectAt, stringAt } from '#engine/values';
 import { canDenyApply, rulesOf, updatedResources, validationsOf } from './denied-updates.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
@@ -8,9 +11,6 @@ import type { Trap, TrapPolicy } from './trap.ts';
 const ANNOTATION = /^(?:policies\.kyverno\.io|metadata\.gatekeeper\.sh)\//;
 const CONDITION = /^(?:user-not-excluded|not-excluded|not-filtered|failure-action|was-selected)$/;
 const VARIABLE = /^(?:anyObject|newAndOld|isExistingViolation|wasCompliant|wasMatched)$/;
-
-/** The clause by which an update of an existing violator passes. */
-const EXCUSES_UPDATES = /(?:^|\|\|)\s*request\.operation == "UPDATE"\s*(?:$|&&|\|\|)|variables\.isExistingViolation\b/;
 
 export const deletedByForce: Trap = {
   code: 'imported-reason',
@@ -32,7 +32,7 @@ export const deletedByForce: Trap = {
 export const excusedSubresource: Trap = {
   code: 'imported-subresource',
   find: (policy) => {
-    const index = validationsOf(policy).findIndex(({ expression = '' }) => EXCUSES_UPDATES.test(expression));
+    const index = validationsOf(policy).findIndex(({ expression = '' }) => excusesUpdates(expression));
     const [entry] = wronglyExcused(policy);
     if (index < 0 || entry === undefined || !seemsImported(policy)) return [];
 
@@ -46,11 +46,27 @@ export const excusedSubresource: Trap = {
   },
 };
 
+/** Whether a check has the alternative by which an update of an existing violator passes. */
+function excusesUpdates(source: string): boolean {
+  return syntaxOf(source).some(
+    (tree) => passesUpdates(tree) || queryExpressions([{ source }]).reads('variables.isExistingViolation'),
+  );
+}
+
+/** Whether an alternative begins with `request.operation == "UPDATE"`. */
+function passesUpdates(node: Expr | undefined): boolean {
+  if (node?.kind !== 'call') return false;
+  if (node.name === '_||_') return node.args.some(passesUpdates);
+  if (node.name === '_&&_') return passesUpdates(node.args[0]);
+  return findComparison(node, 'request.operation', 'UPDATE') === '==';
+}
+
 /** Kyverno excuses the update of a subresource only if the rule matches its parent too, and never that of a scale. */
 function wronglyExcused(policy: TrapPolicy): readonly string[] {
   // A later import keeps the subresources out of the clause with this variable.
-  const wasMatched = policy.spec.variables?.find(({ name }) => name === 'wasMatched')?.expression ?? '';
-  if (/request\.\??(?:resource|subResource)\b/.test(wasMatched)) return [];
+  const wasMatched = policy.spec.variables?.find(({ name }) => name === 'wasMatched')?.expression;
+  if (wasMatched && queryExpressions([{ source: wasMatched }]).reads('request.resource', 'request.subResource'))
+    return [];
 
   const updated = updatedResources(policy);
   const hasParent = (resource: string): boolean =>

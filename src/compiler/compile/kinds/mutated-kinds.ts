@@ -11,6 +11,7 @@ import {
 import { builtinSubresources } from '#engine/kubernetes/types/author.ts';
 import { ANY_CUSTOM_RESOURCE } from '#engine/merge';
 import type { CompiledCustomResource, CompiledMutatingPolicy } from '#engine/policy';
+import { queryExpressions } from '../expressions/queries.ts';
 
 /** A resource with its kind, in one version. */
 export interface Served {
@@ -85,15 +86,16 @@ export function subresourceKinds(
 
 /** Built-in kinds that a JSON Patch can give an object: the API server then reads the object as this kind. */
 export function renamedKinds(policies: readonly CompiledMutatingPolicy[]): readonly ObjectKind[] {
-  const sources = policies.flatMap(({ mutations }) => mutations.flatMap(({ expression }) => expression?.source ?? []));
-  const renaming = sources.filter((source) => source.includes('/kind'));
-  const names = (source: string, text: string): boolean => source.includes(`'${text}'`) || source.includes(`"${text}"`);
+  const renaming = policies
+    .flatMap(({ mutations }) => mutations.flatMap(({ expression }) => expression ?? []))
+    .map((expression) => queryExpressions([expression]).listStrings())
+    .filter((strings) => strings.some((text) => text.includes('/kind')));
 
   // A patch that copies or computes the kind does not spell it, so it can be any.
   const canBeAny = renaming.some(
-    (source) => names(source, '/kind') && !BUILTIN_RESOURCES.some(({ kind }) => names(source, kind)),
+    (strings) => strings.includes('/kind') && !BUILTIN_RESOURCES.some(({ kind }) => strings.includes(kind)),
   );
-  return BUILTIN_RESOURCES.filter(({ kind }) => canBeAny || renaming.some((source) => names(source, kind))).map(
+  return BUILTIN_RESOURCES.filter(({ kind }) => canBeAny || renaming.some((strings) => strings.includes(kind))).map(
     (row) => ({ apiVersion: apiVersionOf(row), kind: row.kind }),
   );
 }

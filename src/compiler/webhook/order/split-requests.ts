@@ -16,6 +16,7 @@
  * join-entries.ts makes the joined entries, and layout.ts calls this after it has sorted them. Each resulting entry has
  * a `Share`, which tells covers.ts and calls.ts that it belongs to one call with the others.
  */
+import { queryExpressions } from '#compiler/compile/expressions/queries.ts';
 import { type Checks, digestOf, requirementsOf } from '#engine/webhook';
 import { type Bound, type EntryPlan, UNCHECKED } from '../entries.ts';
 import { isSatisfiable, type Requirements, subtractSelector } from '../label-sets.ts';
@@ -123,5 +124,8 @@ function inScope(term: Term, scope: Share['scope']): readonly Term[] {
  * API server would skip the webhook, and then not reinvoke it for a sidecar that another webhook adds.
  */
 function withoutTestsOfObject(term: Term): Term {
-  return { ...term, conditions: term.conditions.filter(({ expression }) => !/\bobject\b/.test(expression)) };
+  const conditions = term.conditions.filter(
+    ({ expression }) => !queryExpressions([{ source: expression }]).reads('object'),
+  );
+  return { ...term, conditions };
 }

@@ -45,6 +45,14 @@ export function hasIdentifier(code: unknown, name: string): boolean {
   return code.some((part) => hasIdentifier(part, name));
 }
 
+/** Whether code calls the function `name`: as a method, alone, or in a namespace such as `images.inScope`. */
+export function hasCall(code: unknown, name: string): boolean {
+  if (!Array.isArray(code)) return false;
+
+  const isCall = (code[0] === OP.call || code[0] === OP.method) && typeof code[1] === 'string';
+  return (isCall && code[1].split('.').at(-1) === name) || code.some((part) => hasCall(part, name));
+}
+
 /** The code does not have the stored form, or cannot become a program. `message` says why. */
 export class PlanError extends Error {}
 

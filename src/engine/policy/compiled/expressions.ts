@@ -1,4 +1,4 @@
-import { hasIdentifier } from '#engine/cel/runtime.ts';
+import { hasCall, hasIdentifier } from '#engine/cel/runtime.ts';
 import type { CompiledExpression, CompiledMutatingPolicy, CompiledValidatingPolicy } from './format.ts';
 
 /** All expressions of a policy. */
@@ -22,9 +22,15 @@ export function expressionsOf(
  * count, except in an expression that does not compile.
  */
 export function readsName(expressions: readonly CompiledExpression[], name: string): boolean {
-  return expressions.some(
-    (expression) =>
-      expression.source.includes(name) &&
-      (!('code' in expression && Array.isArray(expression.code)) || hasIdentifier(expression.code, name)),
-  );
+  return expressions.some((expression) => isInCode(expression, name, hasIdentifier));
+}
+
+/** Whether one of the expressions calls a function, such as `inScope`. It treats other text as `readsName` does. */
+export function callsFunction(expressions: readonly CompiledExpression[], name: string): boolean {
+  return expressions.some((expression) => isInCode(expression, name, hasCall));
+}
+
+function isInCode(expression: CompiledExpression, name: string, find: typeof hasIdentifier): boolean {
+  if (!expression.source.includes(name)) return false;
+  return !('code' in expression && Array.isArray(expression.code)) || find(expression.code, name);
 }

@@ -1,10 +1,10 @@
 /** Finds the policies that a function before store format 10 cannot run. */
 
-import { expressionsOf } from '../compiled/expressions.ts';
+import { callsFunction, expressionsOf } from '../compiled/expressions.ts';
 import type { CompiledPolicies } from '../compiled/format.ts';
 
 /** Whether a policy calls `images.newestAttestations`. Exceptions can call no function of `images`. */
 export function readsNewestAttestations({ attestors, validating, mutating }: CompiledPolicies): boolean {
   const expressions = attestors ? [...validating, ...mutating].flatMap(expressionsOf) : [];
-  return expressions.some(({ source }) => /\bnewestAttestations\b/.test(source));
+  return callsFunction(expressions, 'newestAttestations');
 }

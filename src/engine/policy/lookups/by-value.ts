@@ -1,6 +1,6 @@
 /** What the compiler, the engine and the sources of facts share about `resource.ListBy` and `resource.ListByHost`. */
 
-import { expressionsOf } from '../compiled/expressions.ts';
+import { callsFunction, expressionsOf } from '../compiled/expressions.ts';
 import type { CompiledPolicies } from '../compiled/format.ts';
 
 const STEP = /\.([\w-]+)|\[(\*)\]|\["([^"*]+)"\]|\['([^'*]+)'\]/gy;
@@ -25,6 +25,6 @@ export function valueText(value: unknown): string | undefined {
 /** Whether some policy may look up by value. A function that reads only bundles up to format 3 cannot run it. */
 export function looksUpByValue({ validating, mutating }: CompiledPolicies): boolean {
   return [...validating, ...mutating].some(
-    (policy) => policy.lookups && expressionsOf(policy).some(({ source }) => /\bListBy(?:Host)?\b/.test(source)),
+    (policy) => policy.lookups && ['ListBy', 'ListByHost'].some((name) => callsFunction(expressionsOf(policy), name)),
   );
 }

@@ -3,6 +3,7 @@
  * `#compiler/prefilter` say the same in CEL.
  */
 import { type JsonObject, memo } from '#engine/values';
+import { readsName } from '../compiled/expressions.ts';
 import type { CompiledException, CompiledValidatingBinding } from '../compiled/format.ts';
 import type { LoadedValidatingPolicy } from '../compiled/policy-set.ts';
 import type { Dispatch } from '../evaluation/dispatch.ts';
@@ -87,10 +88,12 @@ export function applyExceptions(evaluation: Evaluation, results: readonly Valida
  * parts.
  */
 function mayTolerateOldViolations({ dispatch, loaded, binding }: Evaluation): boolean {
+  const { validations, variables } = loaded.policy;
+  const expressions = [...validations, ...variables].map(({ expression }) => expression);
   return (
     dispatch.attributes.operation === 'UPDATE' &&
     binding.validationActions.includes('Deny') &&
-    [...loaded.validations, ...loaded.variables.values()].some(({ source }) => source.includes('oldObject'))
+    readsName(expressions, 'oldObject')
   );
 }
 
