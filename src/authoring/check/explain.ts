@@ -19,6 +19,7 @@ import {
   reportCopy,
   resultStatus,
   type Status,
+  separateExcepted,
 } from './results.ts';
 import { believingRealPods } from './stored/real-pods.ts';
 import type { Targets } from './targets.ts';
@@ -118,7 +119,7 @@ function explanationLines(
     : result.findings
         .filter(isOutsideOfStories)
         .map(({ policy, message }) => (policy ? `${policy}: ${message}` : message));
-  const lines = [formatTitle(result, io), ...notes.map((note) => `  ${oneLine(note)}`)];
+  const lines = [formatTitle(separateExcepted(result), io), ...notes.map((note) => `  ${oneLine(note)}`)];
 
   const sections = stories.flatMap(({ dependent, isRestart, applications, admission }) => {
     const headings: string[] = [];

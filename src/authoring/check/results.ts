@@ -9,7 +9,7 @@
 import type { EvaluationError } from '#authoring/lint';
 import type { ExitCode } from '#authoring/output';
 import type { DiffOperation } from '#engine/jsonpatch';
-import type { Decision } from '#engine/policy';
+import { type Decision, notedExceptions } from '#engine/policy';
 import { type JsonObject, stringAt, withBareNumbers } from '#engine/values';
 import type { DraftName } from './drafts/names.ts';
 import type { Values } from './drafts/values.ts';
@@ -208,6 +208,21 @@ export function verdictOfFindings(findings: readonly ObjectFinding[]): Judged['r
   if (has('Warn')) return 'warned';
   if (has('Audit')) return 'audited';
   return has('DependsOnWriter') ? 'depends on the writer' : 'allowed';
+}
+
+/**
+ * Moves the findings that an exception allows to `excepted`, so that people do not take the object for a violator.
+ * Output for machines keeps them as the warnings that the cluster sends.
+ */
+export function separateExcepted(result: ObjectResult): ObjectResult {
+  const isExcepted = ({ action, message }: ObjectFinding): boolean =>
+    (action === 'Warn' || action === 'Audit') && notedExceptions(message).length > 0;
+  if (isSkipped(result) || !result.findings.some(isExcepted)) return result;
+
+  const findings = result.findings.filter((finding) => !isExcepted(finding));
+  const excepted = [...result.findings.filter(isExcepted), ...(result.excepted ?? [])];
+  const isOnlyReported = result.result === 'warned' || result.result === 'audited';
+  return { ...result, findings, excepted, ...(isOnlyReported && { result: verdictOfFindings(findings) }) };
 }
 
 /** Returns all that a report says about an object: its findings, and then what an imported exception exempts. */

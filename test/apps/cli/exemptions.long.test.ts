@@ -10,7 +10,7 @@ import { createAuditor } from '#sender';
 import { deployment, noLatest } from '../../authoring/check/stored.ts';
 import { createWorld } from '../../fleet/operations/world.ts';
 import { testIo } from '../../support/fake-io.ts';
-import { exception, namespace, policy } from '../../support/fixtures/manifests.ts';
+import { exception, namespace, object, policy } from '../../support/fixtures/manifests.ts';
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -260,6 +260,22 @@ it('people see an excepted request apart from the warned ones, and JSON keeps it
   expect((await report()).out).toMatch(/WARNED +AUDITED +FAILED +EXCEPTED +OBJECTS\nmaps +2 +0 +0 +0 +2 +1\n/);
   expect((await report('-o', 'html')).out).toContain('<td><i class="excepted"></i>excepted</td>');
   expect(JSON.parse((await report('-o', 'json')).out).policies[0].actions).toMatchObject({ Deny: 2, Warn: 2 });
+});
+
+it('check calls an excepted object allowed, and JSON keeps its warning', async () => {
+  const folder = temporaryFolder('excepted');
+  const [policies, manifest] = ['policies.json', 'map.json'].map((name) => join(folder, name));
+  const items = [
+    policy('maps', 'false'),
+    exception('old', { policies: ['maps'], namespaces: ['shop'], expires: inDays(9) }),
+  ].flat();
+  await writeFile(policies, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  await writeFile(manifest, JSON.stringify(object('ConfigMap', 'web', 'shop')));
+  const check = async (...flags) => (await runPostern(['check', manifest, '--policies', policies, ...flags])).out;
+
+  expect(await check()).toMatch(/^allowed .*exception 'old'.*1 object: 1 allowed; 1 excepted\n$/s);
+  expect(await check('--explain')).toMatch(/^allowed /);
+  expect(JSON.parse(await check('-o', 'json'))).toMatchObject([{ result: 'warned' }]);
 });
 
 it('only a CSV for Excel has a byte order mark, and no formula after a semicolon', async () => {

@@ -7,7 +7,15 @@ import { groupsOf } from '#engine/values';
 import { failuresText, type InCluster } from '../fleet-check.ts';
 import type { PolicySet } from '../judge/judge.ts';
 import { judgeAll } from '../judge/judge-all.ts';
-import { isSkipped, type ObjectResult, reportCopy, resultStatus, type Status, skipped } from '../results.ts';
+import {
+  isSkipped,
+  type ObjectResult,
+  reportCopy,
+  resultStatus,
+  type Status,
+  separateExcepted,
+  skipped,
+} from '../results.ts';
 import type { Targets } from '../targets.ts';
 import { isFormat, json, jsonRow, printSeriousSkips, REPORTS } from './reports.ts';
 import { findingsText, skippedText } from './text-report.ts';
@@ -70,7 +78,9 @@ export function printFleetCheck(all: readonly InCluster<ClusterResults>[], forma
  */
 function fleetText(all: readonly InCluster<ClusterResults>[], io: Io): string {
   const found = all.flatMap((outcome) =>
-    'failure' in outcome ? [] : outcome.found.results.map((result) => ({ cluster: outcome.cluster, result })),
+    'failure' in outcome
+      ? []
+      : outcome.found.results.map((result) => ({ cluster: outcome.cluster, result: separateExcepted(result) })),
   );
   const formatResult = (result: ObjectResult): string =>
     isSkipped(result) ? skippedText([result], io) : findingsText(result, io);
@@ -98,6 +108,7 @@ function fleetSummary(all: readonly InCluster<ClusterResults>[]): string {
 function countsOf(outcome: InCluster<ClusterResults>): readonly string[] {
   if ('failure' in outcome) return [outcome.cluster, '-', ...COUNTED.map(() => '-')];
   const { results, count } = outcome.found;
-  const counts = COUNTED.map((status) => results.filter((result) => resultStatus(result) === status).length);
+  const statuses = results.map(separateExcepted).map(resultStatus);
+  const counts = COUNTED.map((status) => statuses.filter((other) => other === status).length);
   return [outcome.cluster, ...[count, ...counts].map(String)];
 }

@@ -15,6 +15,7 @@ import {
   type ObjectFinding,
   type ObjectResult,
   type Skipped,
+  separateExcepted,
 } from '../results.ts';
 
 export interface Reporter {
@@ -54,7 +55,7 @@ export function textReporter(io: Io, { showsChanges = false } = {}): Reporter {
       // Clone them: V8 may hold a string as a slice of its file's text, which would keep that text in memory.
       skips.push(...structuredClone(batch.filter(isSkipped)));
 
-      const judged = batch.filter((result) => result.result !== 'skipped');
+      const judged = batch.map(separateExcepted).filter((result) => result.result !== 'skipped');
       count += judged.length;
       for (const result of judged) {
         verdictCounts.set(result.result, (verdictCounts.get(result.result) ?? 0) + 1);
