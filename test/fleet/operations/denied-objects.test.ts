@@ -105,7 +105,7 @@ it('webhooks that wait for facts get the exception for the role that those facts
   await fleet.sync(policies);
 
   const role = await exportedRole();
-  const variants = [role, { ...role, rules: [] }, { ...role, metadata: { name: 'other' } }];
+  const variants = [role, { ...role, rules: [] }, { ...role, metadata: { ...role.metadata, name: 'other' } }];
   const answers = await Promise.all(variants.map((variant) => fleet.prod.create(variant)));
   expect(answers.map(({ allowed }) => allowed)).toEqual([true, false, false]);
 

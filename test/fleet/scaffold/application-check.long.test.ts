@@ -345,3 +345,12 @@ it("an upgrade adds the files once, and keeps the user's own hooks", { timeout: 
   expect(parse(hooks).map(({ id }) => id)).toEqual(['lint', 'postern-check']);
   expect(existsSync(at('github/older/postern/check/action.yml'))).toBe(true);
 });
+
+it('an upgrade leaves a list of hooks that no item can follow', { timeout: 60_000 }, async () => {
+  const own = '[{id: lint, name: lint, entry: lint.sh, language: script}]\n';
+  await succeed('git clone -q policies flow', 'github');
+  await write('github/flow', { '.pre-commit-hooks.yaml': own });
+  await succeed('node "$POSTERN" init --upgrade .', 'github/flow');
+
+  expect(await readFile(at('github/flow/.pre-commit-hooks.yaml'), 'utf8')).toBe(own);
+});
