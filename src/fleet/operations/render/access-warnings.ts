@@ -2,7 +2,6 @@
  * Warns of `authorizer` checks that can miss a user's rights. It is for a managed cluster with snapshots: a snapshot
  * has the RBAC objects, but not the rights that the provider's IAM grants.
  */
-import { isDeepStrictEqual } from 'node:util';
 import { queryExpressions } from '#compiler/compile/expressions/queries.ts';
 import type { Routing } from '#compiler/webhook';
 import { constantString, type Expr } from '#engine/cel';
@@ -38,7 +37,8 @@ export function accessWarnings({ entries, lacks }: Routing, view: CompiledPolici
 
 /** Whether each call of `check` in a policy is among the `carried` ones, so that none is left to RBAC. */
 function carriesAllChecks(policy: BoundPolicy, phase: Phase, carried: readonly AccessCheck[]): boolean {
-  const isCarried = (check: AccessCheck): boolean => carried.some((other) => isDeepStrictEqual(check, other));
+  const isCarried = (check: AccessCheck): boolean =>
+    carried.some((other) => JSON.stringify(check) === JSON.stringify(other));
 
   const calls = queryExpressions(expressionsOf(policy)).nodes.filter(
     (node) => node.kind === 'call' && node.name === 'check',
