@@ -2,6 +2,7 @@
 
 import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { writeWhole } from '#authoring/files';
 import { type Io, oneLine } from '#authoring/output';
 import { loadManifests, type Manifest } from '#compiler/manifest';
@@ -76,6 +77,10 @@ export async function saveImport(
     await mkdir(dirname(join(path, RECORD_FILE)), { recursive: true });
     await writeWhole(join(path, RECORD_FILE), formatRecord({ ...binding, digests }, all, io.now()));
   };
+
+  // Reading clusters can take minutes. This run's record would lack what another run has added in that time.
+  if (!isDeepStrictEqual((await readRecord(path)).digests, record.digests))
+    throw new InputError(`nothing was written, because another import has changed \`${path}\`: run this one again`);
 
   // The record comes last. After a kill, the next run finds the files equal to what it wants to write.
   if (isUpdate) {

@@ -3,6 +3,8 @@ import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { unselectedClusters } from '#authoring/lint/unselected-clusters.ts';
+import { openFolder, saveImport } from '#importer/folder/import-folder.ts';
+import { testIo } from '../../support/fake-io.ts';
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { settings } from '../documents.ts';
@@ -238,4 +240,15 @@ it('a frozen record of format 1 gives back the policy, its exception and the set
   expect(textOf({ out }, 'team-team/binding.yaml')).toContain('[Deny]');
   for (const text of ['"ops"', '"agent"']) expect(textOf({ out }, 'team-team/policy.yaml')).toContain(text);
   expect(existsSync(join(out, 'team-team/policy.yaml.new'))).toBe(false);
+});
+
+it('an update writes nothing if another one has ended since it began', async () => {
+  const move = createMove({ eu: [policyOf('team')] });
+  await move.runImport({ warn: true });
+  const opened = await openFolder(move.out, true);
+  await move.runImport();
+  const record = textOf(move, 'originals/import.lock');
+
+  await expect(saveImport(opened, new Map(), [], opened.record, testIo())).rejects.toThrow('another import');
+  expect(textOf(move, 'originals/import.lock')).toBe(record);
 });
