@@ -1,13 +1,19 @@
 /** Edits YAML files of users, and keeps their comments. docs/adr/0009-yaml.md says why that takes two libraries. */
 import { type Document, isMap, isNode, type Node, parseDocument, visit } from 'yaml';
-import { readYamlValues, SAFE_STRINGS } from '#compiler/manifest';
+import { readYaml, readYamlValues, SAFE_STRINGS } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { goJson, isObject, type Json, objectAt, valueAt } from '#engine/values';
 import { withLineEndsOf } from './line-ends.ts';
 
-/** Reads an edited text back, and says whether its documents have exactly the `expected` values. */
-export function readsBackAs(edited: string, expected: readonly Json[]): boolean {
-  return goJson(readYamlValues(edited)) === goJson(expected);
+/**
+ * Reads an edited text back, and says whether its documents have exactly the `expected` values. A repeated key fails
+ * that, unless the text `hadRepeatedKey` before.
+ */
+export function readsBackAs(edited: string, expected: readonly Json[], { hadRepeatedKey = false } = {}): boolean {
+  const values = hadRepeatedKey
+    ? readYaml({ name: '', text: edited }).documents.map(({ value }) => value)
+    : readYamlValues(edited);
+  return goJson(values) === goJson(expected);
 }
 
 /** Returns the `edited` text if it `readsBackAs` expected. Otherwise it throws `InputError`. */
@@ -54,10 +60,9 @@ export function withValueAt(root: Json | undefined, [key, ...rest]: readonly str
 }
 
 function assign(document: Document, before: Json, { path, value, isOnOneLine = false, comment }: Assignment): void {
-  const parents = path.map((_, depth) => path.slice(0, depth));
-  expandAliases(document, parents, path);
+  expandAliases(document, path);
 
-  for (const parent of parents) {
+  for (const parent of listParents(path)) {
     const node = document.getIn(parent);
     // A map that is not written here can still come from a merge key.
     if (isMap(node)) node.flow = false;
@@ -73,8 +78,9 @@ function assign(document: Document, before: Json, { path, value, isOnOneLine = f
     );
 }
 
-/** Replaces each alias by a copy if the edit goes through it, or changes what it names. */
-function expandAliases(document: Document, parents: readonly (readonly string[])[], path: readonly string[]): void {
+/** Replaces each alias by a copy if an edit at `path` goes through it, or changes what it names. */
+export function expandAliases(document: Document, path: readonly string[]): void {
+  const parents = listParents(path);
   const replaced = listNodes(document.getIn(path, true));
 
   visit(document, {
@@ -88,6 +94,10 @@ function expandAliases(document: Document, parents: readonly (readonly string[])
       return copy;
     },
   });
+}
+
+function listParents(path: readonly string[]): readonly (readonly string[])[] {
+  return path.map((_, depth) => path.slice(0, depth));
 }
 
 function listNodes(root: unknown): readonly Node[] {

@@ -49,6 +49,11 @@ spec: {policyName: a, validationActions: [Deny]}
 describe('--fix changes', () => {
   it.each<readonly [string, Parts, Parts]>([
     ['a value into a list', { rule: RULE.replace('[CREATE]', 'CREATE') }, { rule: RULE }],
+    [
+      'a policy with a repeated key',
+      { rule: `${RULE.replace('pods', 'Pod')}, scope: Namespaced, scope: Namespaced` },
+      { rule: `${RULE}, scope: Namespaced, scope: Namespaced` },
+    ],
     ['a kind into its resource', { rule: RULE.replace('pods', 'Pod') }, { rule: RULE }],
     ['the name of the core group', { rule: RULE.replace('""', 'core') }, { rule: RULE }],
     [
@@ -122,13 +127,6 @@ describe('--fix changes', () => {
     const path = await write('fix.json', listOf({ rule: RULE.replace('pods', 'Pod'), validation }));
     await runPostern(['lint', path, '--fix']);
     expect(await readFile(path, 'utf8')).toBe(listOf({ validation: validation.replace('message', '$&Expression') }));
-  });
-
-  it('a file with a repeated key in another document', async () => {
-    const other = '---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: a, name: b}}\n';
-    const path = await write('fix.yaml', policy({ rule: RULE.replace('pods', 'Pod') }) + other);
-    await runPostern(['lint', path, '--fix']);
-    expect(await readFile(path, 'utf8')).toBe(policy() + other);
   });
 
   it('nothing without the flag, and says what it would correct', async () => {

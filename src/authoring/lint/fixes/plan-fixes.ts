@@ -43,24 +43,44 @@ function chooseChanges(
   refused: Set<Diagnostic>,
 ): readonly Change[] {
   const { documents } = readYaml({ name: '', text });
+  const hadRepeatedKey = documents.some(({ remarks }) => remarks.some(({ code }) => code === 'duplicate-key'));
   const applied: Fix[] = [];
   const changes: Change[] = [];
 
-  // Fields that share an anchor have a diagnostic each, and one place in the text.
-  for (const ofPlace of groupsOf(fixes, ({ change }) => JSON.stringify(change))) {
-    const [{ edit, change }] = ofPlace;
-    if (changes.some((earlier) => overlap(earlier, change))) continue;
-
-    const expected = documents.map((document) => computeFixedValue(document, [...applied, ...ofPlace]));
-    const candidates = [change, ...writeInQuotes(edit).map((quoted) => shift(quoted, -offset))];
-    const chosen = candidates.find((candidate) => readsBackAs(applyChanges(text, [...changes, candidate]), expected));
+  // A List can have hundreds of fixes. So they are read back together, and halved only if one of them is wrong.
+  const tryPlaces = (places: readonly Place[]): void => {
+    const expected = documents.map((document) => computeFixedValue(document, [...applied, ...places.flat()]));
+    const inPlace = places.map(([{ change }]) => change);
+    const inQuotes = places.map(([{ edit, change }]) => writeInQuotes(edit, offset) ?? change);
+    const chosen = [inPlace, inQuotes].find((candidate) =>
+      readsBackAs(applyChanges(text, [...changes, ...candidate]), expected, { hadRepeatedKey }),
+    );
 
     if (chosen) {
-      changes.push(chosen);
-      applied.push(...ofPlace);
-    } else for (const { diagnostic } of ofPlace) refused.add(diagnostic);
-  }
+      changes.push(...chosen);
+      applied.push(...places.flat());
+    } else if (places.length > 1) {
+      const middle = Math.floor(places.length / 2);
+      tryPlaces(places.slice(0, middle));
+      tryPlaces(places.slice(middle));
+    } else {
+      for (const { diagnostic } of places.flat()) refused.add(diagnostic);
+    }
+  };
+
+  tryPlaces(listPlaces(fixes));
   return changes.map((change) => shift(change, offset));
+}
+
+/** The fixes with the same change. There are several if fields share an anchor, because each has a diagnostic. */
+type Place = readonly [Fix, ...Fix[]];
+
+/** Groups fixes by their place, and drops each place that overlaps an earlier one. */
+function listPlaces(fixes: readonly Fix[]): readonly Place[] {
+  const places: Place[] = [];
+  for (const place of groupsOf(fixes, ({ change }) => JSON.stringify(change)))
+    if (!places.some(([earlier]) => overlap(earlier.change, place[0].change))) places.push(place);
+  return places;
 }
 
 function findFile({ span: { source } }: Edit): Source {
@@ -77,13 +97,16 @@ function writeInPlace({ span: { source, start, end }, text }: Edit, { json }: Do
   return { start: offset(start), end: offset(end), text: written };
 }
 
-/** Rewrites a plain string in quotes. It needs them if it now begins with one, as `"a" in object.data` does. */
-function writeInQuotes({ span, text }: Edit): readonly Change[] {
+/**
+ * Rewrites a plain string in quotes if it now begins with one, as `"a" in object.data` does. The change is for the
+ * document that begins at `offset`.
+ */
+function writeInQuotes({ span, text }: Edit, offset: number): Change | undefined {
   const { parent, text: before } = span.source;
-  if (!parent) return [];
+  if (!parent || span.start > 0 || !/^["']/.test(text)) return undefined;
 
   const after = applyChanges(before, [{ ...span, text }]);
-  return [{ start: parent.offset(0), end: parent.offset(before.length), text: JSON.stringify(after) }];
+  return shift({ start: parent.offset(0), end: parent.offset(before.length), text: JSON.stringify(after) }, -offset);
 }
 
 function shift({ start, end, text }: Change, distance: number): Change {
