@@ -123,6 +123,17 @@ describe('postern add --enforce', () => {
     expect((await run('lint', folder)).code).toBe(0);
   });
 
+  it('a binding whose name is an anchor keeps its policy', async () => {
+    await add('latest-tag');
+    const before = (await bindingOf('latest-tag'))
+      .replace(' name: ', '$&&own ')
+      .replace(/policyName: .*/, 'policyName: *own');
+    await writeFile(join(folder, 'latest-tag/binding.yaml'), before);
+
+    expect(await add('latest-tag', '--enforce')).toMatchObject({ code: 0 });
+    expect(await bindingOf('latest-tag')).toMatch(/&own .*Deny.*name: latest-tag-workloads.*policyName: latest-tag\n/s);
+  });
+
   it.each(['', '  # Ours.\n'])('a binding with CRLF and the edit %j keeps its line ends', async (edit) => {
     await add('latest-tag');
     const before = (await bindingOf('latest-tag')) + edit;

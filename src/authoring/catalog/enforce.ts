@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, parseAllDocuments } from 'yaml';
 import { type MergeVersions, withLineEndsOf, writeWhole } from '#authoring/files';
-import { verifyEdit } from '#authoring/files/edit-yaml.ts';
+import { expandAliases, verifyEdit } from '#authoring/files/edit-yaml.ts';
 import type { Io } from '#authoring/output';
 import { readYamlValues } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
@@ -163,6 +163,8 @@ function applyDifferences(merge: Merge, path: readonly string[], mine: Json | un
       mine,
     );
   }
+
+  expandAliases(binding, path);
   if (isDeepStrictEqual(mine, before) || field === 'spec.validationActions') {
     if (after === undefined) binding.deleteIn(path);
     else binding.setIn(path, target.getIn(path, true));

@@ -21,16 +21,21 @@ export function editExpectation(
   const keys = Object.keys(after);
   const isSame =
     before && keys.length === Object.keys(before).length && keys.every((key) => Object.hasOwn(before, key));
-  if (!isSame || !isMap(node)) {
+  const changed = keys.filter(
+    (key) => stringifyJson(own(before ?? {}, key) ?? null) !== stringifyJson(own(after, key) ?? null),
+  );
+
+  // A member that comes from a merge key has no text here.
+  if (!isSame || !isMap(node) || changed.some((key) => !pairOf(node, key))) {
     const [start, end] = node.range;
     const isBlock = isMap(node) && !node.flow;
     const written = isBlock ? block(after, columnOf(text, start)) : inline(after);
     return [{ start, end, text: text.charAt(start - 1) === ':' ? ` ${written}` : written }];
   }
-  return keys.flatMap((key) => {
+  return changed.flatMap((key) => {
     const value = own(after, key) ?? null;
     const old = pairOf(node, key)?.value;
-    if (!isNode(old) || !old.range || stringifyJson(own(before, key) ?? null) === stringifyJson(value)) return [];
+    if (!isNode(old) || !old.range) return [];
     const [start, end] = old.range;
     const isBlock = isCollection(old) && !old.flow;
     return [{ start, end, text: isBlock ? block(value, columnOf(text, start)) : inline(value) }];

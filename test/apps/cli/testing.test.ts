@@ -98,6 +98,11 @@ describe('--update', () => {
       `- name: a\n  object: ${deployment(6)}\n  expect:\n    # why\n    allowed: false # yes\n    message: at most five replicas # no\n`,
     ],
     [
+      'replaces what comes from a merge key',
+      `- name: a\n  object: ${deployment(1)}\n  expect: {<<: {allowed: false}}\n`,
+      `- name: a\n  object: ${deployment(1)}\n  expect: {allowed: true}\n`,
+    ],
+    [
       'removes what makes no sense any more',
       `- name: a\n  expect: {allowed: false, message: none} # x\n  object: ${deployment(1)}\n`,
       `- name: a\n  expect: {allowed: true} # x\n  object: ${deployment(1)}\n`,
