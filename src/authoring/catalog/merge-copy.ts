@@ -1,11 +1,11 @@
 /** Merges the changes of a release into the files of one copy, in memory. */
 
 import { compileSources, type Merged, mergeText } from '#authoring/files';
+import { markDifferences } from '#authoring/files/conflict-markers.ts';
 import { keepsMergedValues } from '#authoring/files/merged-values.ts';
 import type { Io } from '#authoring/output';
 import { readYaml, readYamlValues } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { markDifferences } from './conflict-markers.ts';
 import { BINDING, DENY_OFF, type Files, POLICY, SETTINGS } from './copy-files.ts';
 import { isDenying, withNewBindings } from './enforce.ts';
 import { withoutRepeatedKeys } from './repeated-keys.ts';

@@ -20,7 +20,7 @@ export function keepsMergedValues(versions: MergeVersions, merged: string): bool
 /** Returns what the merge should have in one place. Where the versions do not tell, that is what it has. */
 function expectValue(versions: readonly Value[], merged: Value): Value {
   const [yours, old, next] = versions;
-  if (old === undefined) return merged ?? yours ?? next ?? null;
+  if (old === undefined) return expectNewField(yours, next, merged);
 
   if (versions.every(isObject)) {
     const keys = new Set(versions.flatMap((version) => Object.keys(version ?? {})));
@@ -35,6 +35,12 @@ function expectValue(versions: readonly Value[], merged: Value): Value {
   if (isDeepStrictEqual(next, old)) return yours;
 
   return isList(merged) ? merged.map((item) => expectItem(versions, item)) : merged;
+}
+
+/** The release's new line must not override a value that the team already has from a merge key. */
+function expectNewField(yours: Value, next: Value, merged: Value): Json {
+  const isInBoth = yours !== undefined && next !== undefined;
+  return isInBoth && typeof yours !== 'object' ? yours : (merged ?? yours ?? next ?? null);
 }
 
 /** In a list that both sides have changed, an item is checked if each version has exactly one of its name. */

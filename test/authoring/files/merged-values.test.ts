@@ -25,13 +25,17 @@ it.each(Object.entries(MERGES))(
       text: anchored.replace('b: 1', 'b: 2'),
       hasConflict: false,
     });
-    expect(await merge([aliased, old, next], process)).toMatchObject({ hasConflict: true });
+    expect(await merge([aliased, old, next], process)).toEqual({
+      hasConflict: true,
+      text: expect.stringContaining('<<<<<<< yours'),
+    });
   },
 );
 
 it.each([
   // What, yours, old, new, a right merge, a wrong one.
   ['a change of each side', '{a: 2, b: 1}', '{a: 1, b: 1}', '{a: 1, b: 2}', '{a: 2, b: 2}', '{a: 1, b: 2}'],
+  ['an inherited value', '{<<: {a: 1}}', '{}', '{a: 2}', '{<<: {a: 1}}', '{<<: {a: 1}, a: 2}'],
   ['a deletion', '{a: 2, b: 1}', '{a: 1, b: 1}', '{a: 1}', '{a: 2}', '{a: 2, b: 1}'],
   ['the parent of a new field', '{a: {c: 1}}', '{a: {}}', '{a: {}, b: {}}', '{a: {c: 1}, b: {}}', '{a: {}, b: {c: 1}}'],
   ['a renamed field', '{b: {c: 1}}', '{a: {c: 1}}', '{a: {c: 2}}', '{b: {c: 2}}', '{d: {c: 2}}'],

@@ -1,6 +1,7 @@
 /** Merges three versions of a YAML file. */
 import { parseDocument } from 'yaml';
 import { type Merged, mergeText, type MergeVersions as Versions } from '#authoring/files';
+import { markDifferences } from '#authoring/files/conflict-markers.ts';
 import { readsBackAs } from '#authoring/files/edit-yaml.ts';
 import { keepsMergedValues } from '#authoring/files/merged-values.ts';
 import type { Io } from '#authoring/output';
@@ -15,7 +16,7 @@ import { withoutStepMarks, withStepMarks } from './step-marks.ts';
  */
 export async function mergeYaml(versions: Versions, io: Io): Promise<Merged | undefined> {
   const merged = await mergeText(versions, io);
-  return merged && { ...merged, hasConflict: merged.hasConflict || !isValidMerge(versions, merged.text) };
+  return !merged || merged.hasConflict ? merged : checkMerge(versions, merged.text);
 }
 
 export interface MergedWorkflow extends Merged {
@@ -43,10 +44,9 @@ async function mergeByStep([yours, oldTemplate, newTemplate]: Versions, io: Io):
   if (merged === undefined) return undefined;
 
   const text = withoutStepMarks(merged.text);
-  if (merged.hasConflict || !isYaml(text)) return { text, hasConflict: true };
+  if (merged.hasConflict) return { text, hasConflict: true };
 
-  const compacted = compact(text);
-  return { text: compacted, hasConflict: !isValidMerge([yours, oldTemplate, newTemplate], compacted) };
+  return checkMerge([yours, oldTemplate, newTemplate], isYaml(text) ? compact(text) : text);
 }
 
 /** `undefined` if the user's other edits conflict too, or if an addition has no place in the new template. */
@@ -68,8 +68,11 @@ async function mergeAroundAdditions(versions: Versions, io: Io): Promise<MergedW
   return readsBackAs(text, readYamlValues(expanded)) ? { text, hasConflict: false, notes } : undefined;
 }
 
-function isValidMerge(versions: Versions, text: string): boolean {
-  return isYaml(text) && keepsMergedValues(versions, text);
+/** Checks a text in which Git has found no conflict. If it is wrong, it gets markers where it differs from the user's. */
+function checkMerge(versions: Versions, text: string): Merged {
+  const [yours] = versions;
+  const isValid = isYaml(text) && keepsMergedValues(versions, text);
+  return isValid ? { text, hasConflict: false } : { text: markDifferences(yours, text), hasConflict: true };
 }
 
 function isYaml(text: string): boolean {
