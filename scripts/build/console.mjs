@@ -29,7 +29,11 @@ const LATE = [
   [/^\.\/apply-patch\.ts$/, ['applyPatch']],
   [/^\.\/value-index\.ts$/, ['objectsWhere'], /facts\/snapshot/],
   [/\/string-includes\.ts$/, ['findStringIncludes']],
-  [/\/queries\.ts$/, ['findComparison', 'queryExpressions', 'readPath'], /compile\/index|cross-document|type-warn/],
+  [
+    /\/queries\.ts$/,
+    ['findComparison', 'queryExpressions', 'readPath'],
+    /compile\/index|cross-document|type-warn|mutated-kinds/,
+  ],
   [/\/rbac\.ts$/, ['decideByRbac', 'readRbac', 'rbacWithChanges', 'RBAC_RESOURCES']],
   [/^\.\/custom-resource\.ts$/, ['definedVersion', 'preparedCustom', 'takeInCustom', 'takeInUndefined']],
   [/^\.\/service-updates\.ts$/, ['withAllocatedValues', 'withoutStaleServiceFields']],

@@ -37,7 +37,7 @@ it.each([
   expect(codesIn(path, importedToday.get(path))).toEqual([]);
 });
 
-it('a comment is no alternative for updates', () => {
+it('a comment does not excuse updates', () => {
   const rule = '{apiGroups: [apps], apiVersions: ["*"], operations: [UPDATE], resources: [deployments/scale]}';
   const codesFor = (expression) => {
     const text = validating({ rule, spec: validation(expression) });

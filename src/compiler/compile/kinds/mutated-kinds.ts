@@ -88,6 +88,8 @@ export function subresourceKinds(
 export function renamedKinds(policies: readonly CompiledMutatingPolicy[]): readonly ObjectKind[] {
   const renaming = policies
     .flatMap(({ mutations }) => mutations.flatMap(({ expression }) => expression ?? []))
+    // This only saves parsing.
+    .filter(({ source }) => source.includes('/kind'))
     .map((expression) => queryExpressions([expression]).listStrings())
     .filter((strings) => strings.some((text) => text.includes('/kind')));
 
