@@ -81,8 +81,8 @@ it("the exceptions of the line's cluster and time hold", async () => {
   const { run, send, write, tick } = await recordingProject([policy('never', 'false'), spared]);
   const { line } = await send(settings('safe'));
   tick(86_400);
-  expect((await run('check', '--decision', line, await write('new.json', settings('safe')))).out).toContain(
-    'with the same result:\nwarned ',
+  expect((await run('check', '--decision', line, await write('new.json', settings('safe')))).out).toMatch(
+    /with the same result:\nallowed .*allowed by exception/s,
   );
 });
 

@@ -63,14 +63,14 @@ it('judges each cluster by its own bindings and exceptions, and names the one th
                its Pods: no-latest: write a version
     denied     ConfigMap default/bad  in eu, us
                names: failed expression: object.metadata.name != 'bad'
-    warned     Deployment shop/web  in us
+    allowed    Deployment shop/web  in us
                its Pods: no-latest: write a version (allowed by exception 'web' until
                2027-04-01T00:00:00Z)
 
     CLUSTER  OBJECTS  DENIED  UNDECIDED  WARNED  AUDITED  UNCHECKED
     dev      2        1       0          0       0        0
     eu       4        2       0          0       0        0
-    us       3        1       0          1       0        0
+    us       3        1       0          0       0        0
     down     -        -       -          -       -        -
 
     down was not checked: kubectl cannot use the context \`down\`: The connection to the server was refused

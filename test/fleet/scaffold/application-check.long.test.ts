@@ -166,7 +166,7 @@ describe.skipIf(!helm)('the Action', { timeout: 60_000 }, () => {
       "has the cluster's exceptions and objects",
       { cluster: 'edge', release: 'web', 'fail-if-not-checked': true },
       0,
-      '1 warned',
+      '1 excepted',
     ],
     ["lacks another cluster's exception", { release: 'web' }, 1, '1 denied'],
     [
