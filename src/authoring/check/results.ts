@@ -66,6 +66,7 @@ export interface Judged {
   /**
    * The checks that it passes only because of an imported PolicyException, with the action `Excepted`. They are not in
    * `findings`, because the cluster neither warns of them nor audits them.
+   * For text output, `separateExcepted` adds the warnings and audits that an Exception allows.
    */
   readonly excepted?: readonly ObjectFinding[];
   /** What exceptions would have to name, for the findings that none covers yet. Only for drafts. */
