@@ -19,7 +19,7 @@ const ISOLATED = 'test/{chaos,compat,dist,e2e,hosts,stress,runtime/store,runtime
 const LONG = '**/*.long.test.ts';
 const ISOLATED_MEDIUM_FILES = MEDIUM_FILES.filter((pattern) => picomatch.isMatch(pattern, `${ISOLATED}/**`));
 /** These long tests of the runtime read files or start a server, which workerd cannot. */
-const NEEDS_NODE = ['test/runtime/serve/head-start.long.test.ts'];
+const NEEDS_NODE = ['test/runtime/serve/review/head-start.long.test.ts'];
 
 /** By default `expect.poll` gives up after a second. That would make a test depend on the speed of its machine. */
 const PATIENT_POLL = { poll: { timeout: 60_000 } };
@@ -92,7 +92,7 @@ export default defineConfig({
           // Starting workerd and loading the sources takes longer than most files' tests.
           isolate: false,
           setupFiles: ['test/support/restore.ts'],
-          include: ['test/runtime/bundle/*.test.ts', 'test/runtime/facts/*.test.ts', 'test/runtime/serve/*.test.ts'],
+          include: ['test/runtime/{bundle,facts,review,serve}/**/*.test.ts'],
           // Each of these files runs in Node too, so the slower ones are repeated only on request.
           exclude: RUNS_ALL ? NEEDS_NODE : [LONG, ...MEDIUM_FILES],
         },

@@ -1,7 +1,7 @@
 /** Rights that RBAC does not grant, in a cluster with other authorizers, when no webhook carries the answer. */
 import { expect, it } from 'vitest';
-import { exception, mutation, policy } from '../../support/fixtures/manifests.ts';
-import { changingCluster } from './changing-cluster.ts';
+import { exception, mutation, policy } from '../../../support/fixtures/manifests.ts';
+import { changingCluster } from '../changing-cluster.ts';
 
 const may = (verb) => `authorizer.requestResource.check('${verb}').allowed()`;
 const IGNORE = { spec: { failurePolicy: 'Ignore' } };

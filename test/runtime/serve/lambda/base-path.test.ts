@@ -1,7 +1,7 @@
 /** The Lambda handler behind API Gateway. The events follow AWS's reference of the payload formats 2.0 and 1.0. */
 import { describe, expect, it } from 'vitest';
 import { respondToEvent } from '#runtime/serve/lambda/events.ts';
-import { httpApiEvent, restApiEvent } from '../../hosts/lambda-events.ts';
+import { httpApiEvent, restApiEvent } from '../../../hosts/lambda-events.ts';
 
 /** Returns the path that the app gets. `proxy` is what the route's greedy parameter has matched. */
 async function pathInApp(eventOf, method, { path, stage = '$default', route = '$default', proxy }) {

@@ -7,9 +7,16 @@ import { answerReview } from '#runtime/serve/decide/answer-review.ts';
 import { withDeferredFacts } from '#runtime/serve/decide/deferred-facts.ts';
 import { withTimedSources } from '#runtime/serve/decide/timed-sources.ts';
 import { Waits } from '#runtime/serve/telemetry/waits.ts';
-import { policy } from '../../support/fixtures/manifests.ts';
-import { outcome, review, STATUS_TOKEN, storeWithCluster, testApp, VALIDATE } from '../../support/fixtures/served.ts';
-import { changingCluster } from './changing-cluster.ts';
+import { policy } from '../../../support/fixtures/manifests.ts';
+import {
+  outcome,
+  review,
+  STATUS_TOKEN,
+  storeWithCluster,
+  testApp,
+  VALIDATE,
+} from '../../../support/fixtures/served.ts';
+import { changingCluster } from '../changing-cluster.ts';
 
 const TIER = policy('tier', "'tier' in namespaceObject.metadata.labels");
 const LABELLED = { labels: { shop: { tier: 'gold' } } };

@@ -2,7 +2,14 @@ import { expect, it } from 'vitest';
 import { analyticsSink, cloudWatchSink, withMetrics } from '#runtime/serve';
 import { withFailureLog } from '#runtime/serve/telemetry/store-failures.ts';
 import { r2Store } from '#runtime/store/r2.ts';
-import { outcome, review, STATUS_TOKEN, storeWithCluster, testApp, VALIDATE } from '../../support/fixtures/served.ts';
+import {
+  outcome,
+  review,
+  STATUS_TOKEN,
+  storeWithCluster,
+  testApp,
+  VALIDATE,
+} from '../../../support/fixtures/served.ts';
 
 async function measured(options) {
   const [points, logs] = [[], []];

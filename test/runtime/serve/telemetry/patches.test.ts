@@ -7,8 +7,8 @@ import { compareShadow } from '#runtime/serve/review/shadow.ts';
 import { createViolationLog } from '#runtime/serve/telemetry/violation-log.ts';
 import { withoutUsername } from '#runtime/serve/telemetry/without-username.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
-import { compile, mutation, object, policy, requestOf } from '../../support/fixtures/manifests.ts';
-import { MUTATE, putCluster, review, TOKEN, testApp, VALIDATE } from '../../support/fixtures/served.ts';
+import { compile, mutation, object, policy, requestOf } from '../../../support/fixtures/manifests.ts';
+import { MUTATE, putCluster, review, TOKEN, testApp, VALIDATE } from '../../../support/fixtures/served.ts';
 
 const WEB = object('ConfigMap', 'web', 'shop', { annotations: { idle: 'x' } });
 const { kind, resource, ...REQUEST } = requestOf(WEB);

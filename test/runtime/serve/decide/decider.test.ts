@@ -4,8 +4,8 @@ import { encodeBundle } from '#runtime/bundle';
 import { loadEngine } from '#runtime/review';
 import { createDecider } from '#runtime/serve';
 import { snapshotSource } from '#runtime/serve/decide/snapshot-source.ts';
-import { policies, validating } from '../../support/fixtures/policies.ts';
-import { outcome, review } from '../../support/fixtures/served.ts';
+import { policies, validating } from '../../../support/fixtures/policies.ts';
+import { outcome, review } from '../../../support/fixtures/served.ts';
 
 it('an entry of a webhook configuration only runs its own policies', async () => {
   const denyAll = (name: string, failurePolicy: string): string =>

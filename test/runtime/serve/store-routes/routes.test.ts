@@ -33,8 +33,8 @@ import {
   TOKEN,
   testApp,
   VALIDATE,
-} from '../../support/fixtures/served.ts';
-import { documentFor, newSigner, signedBy } from './joined.ts';
+} from '../../../support/fixtures/served.ts';
+import { documentFor, newSigner, signedBy } from '../joined.ts';
 
 const START = Date.parse('2026-01-01T00:00:00Z');
 const [ci, prod, dev, gone, stranger] = await Promise.all(Array.from({ length: 5 }, newSigner));

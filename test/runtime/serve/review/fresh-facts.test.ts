@@ -10,9 +10,9 @@ import {
   storeBundle,
   toBytes,
 } from '#runtime/bundle';
-import { build, mutation, object, policy, withParam } from '../../support/fixtures/manifests.ts';
-import { putCluster, putDocument, TOKEN } from '../../support/fixtures/served.ts';
-import { changingCluster } from './changing-cluster.ts';
+import { build, mutation, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { putCluster, putDocument, TOKEN } from '../../../support/fixtures/served.ts';
+import { changingCluster } from '../changing-cluster.ts';
 
 const HAS_TIER = "'tier' in namespaceObject.metadata.labels";
 const TIER = policy('tier', HAS_TIER);

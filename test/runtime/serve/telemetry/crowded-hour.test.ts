@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { decodeViolations, encodeViolations, VIOLATION_SLOTS, violationsKey } from '#runtime/bundle';
 import { createViolationLog } from '#runtime/serve/telemetry/violation-log.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
-import { random } from '../../support/random.ts';
+import { random } from '../../../support/random.ts';
 
 const named = (prefix, length) => Array.from({ length }, (_, index) => `${prefix}-${index}`);
 const sum = (items, field) => items.reduce((total, item) => total + (item[field] ?? 0), 0);

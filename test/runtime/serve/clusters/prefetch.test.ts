@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import { channelKey, encodeChannel, factsKey, HEAD_KEY, StoreError, storeBundle, withHead } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
-import { namespace } from '../../support/fixtures/manifests.ts';
-import { bundleOf, outcome, putCluster, putFacts, review, TOKEN, testApp } from '../../support/fixtures/served.ts';
+import { namespace } from '../../../support/fixtures/manifests.ts';
+import { bundleOf, outcome, putCluster, putFacts, review, TOKEN, testApp } from '../../../support/fixtures/served.ts';
 
 const refuse = () => Promise.reject(new StoreError('denied', 'no'));
 const hang = () => new Promise(() => undefined);

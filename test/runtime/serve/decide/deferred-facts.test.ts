@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { unbounded } from '#engine/values';
 import { deferringAnswerer, withDeferredFacts } from '#runtime/serve/decide/deferred-facts.ts';
-import { review } from '../../support/fixtures/served.ts';
+import { review } from '../../../support/fixtures/served.ts';
 
 const NONE = { kind: 'needs', namespaces: [], params: [], access: [] };
 const allowing = (warning) => ({
