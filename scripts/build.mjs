@@ -1,6 +1,6 @@
 /**
  * Builds everything that is shipped into `dist/`: each product as one file, and the pages. `meta/` has esbuild's account
- * of what is inside. `--only-worker` builds just the two Workers, for `npm test`.
+ * of what is inside. `--only-worker` builds just the two Workers, for the tests that need no more.
  */
 import { chmod, copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -87,16 +87,18 @@ const products = [
   { entry: 'src/apps/cli/main.ts', file: 'postern.mjs', ...node, banner: {}, make: makeCommand },
 ];
 
-const { STAMP, sourceDigest } = await importSource('scripts/build/freshness.ts');
+const { removeStaleBuild, STAMP, START_STAMP, sourceDigest } = await importSource('scripts/build/freshness.ts');
 const digest = sourceDigest(root);
 const release = (await importSource('scripts/build/release.ts')).releaseOf(root);
 const dist = join(root, 'dist');
 const onlyWorker = process.argv.includes('--only-worker');
 const chosen = products.filter(({ file }) => !onlyWorker || file.startsWith('worker'));
 
-// A partial build leaves the other files in place, and no stamp, so the next start builds everything.
-await rm(onlyWorker ? join(root, STAMP) : dist, { recursive: true, force: true });
+if (onlyWorker) removeStaleBuild(root);
+else await rm(dist, { recursive: true, force: true });
 await mkdir(join(dist, 'meta'), { recursive: true });
+await writeFile(join(root, START_STAMP), digest);
+
 for (const { entry, file, make = build, ...options } of chosen) {
   const outfile = join(dist, file);
   const { metafile } = await make({

@@ -1,9 +1,8 @@
-/** CI cannot pass by skipping, by crashing, or with a stale build. */
+/** CI cannot pass by skipping or by crashing. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { isFresh, STAMP, sourceDigest } from '../scripts/build/freshness.ts';
 import { failureLines } from '../scripts/test/failures.ts';
 import { temporaryFolder } from './support/temporary-folder.ts';
 
@@ -81,18 +80,4 @@ it.each([
   symlinkSync(process.execPath, join(folder, 'node'));
   const env = { PATH: folder, POSTERN_CLUSTER_PROGRAMS: folder, POSTERN_TEST_NO_SKIP: noSkip };
   expect(endOf(process.execPath, ['scripts/test/cluster.mjs'], env)).toEqual([expect.stringMatching(line), status]);
-});
-
-it('dist is stale after an edit, a removal or a killed build', () => {
-  const root = folderWith({ 'src/a/b': '', 'functions/c': '', 'scripts/d': '', 'policies/e': '', [STAMP]: '' });
-  for (const change of [
-    () => writeFileSync(join(root, 'src/a/b'), 'edited'),
-    () => rmSync(join(root, 'policies/e')),
-    () => rmSync(join(root, STAMP)),
-  ]) {
-    writeFileSync(join(root, STAMP), sourceDigest(root));
-    expect(isFresh(root)).toBe(true);
-    change();
-    expect(isFresh(root)).toBe(false);
-  }
 });

@@ -3,7 +3,7 @@
  * layer keeps some of its tests in `npm test`.
  */
 export const MEDIUM_FILES = [
-  // They need more of `dist/` than the Worker.
+  // They need the whole of `dist/`: see `support/needed-build.ts`.
   'apps/console/play',
   'authoring/check/threads',
   'dist/*',

@@ -8,7 +8,7 @@ import { bundledSources } from './support/bundled-sources.ts';
 import { GO_SETTINGS } from './support/go-settings.ts';
 import { NO_METADATA_SERVICE } from './support/no-metadata-service.ts';
 import { RUNS_ALL } from './support/runs-all.ts';
-import { SHORT_LIVED } from './support/short-lived-node.ts';
+import { TEST_PROCESS_FLAGS } from './support/short-lived-node.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const plugins = await bundledSources(root);
@@ -32,8 +32,7 @@ const NODE = {
   setupFiles: ['test/support/time-each-file.ts', 'test/support/remove-folders.ts'],
   // With `CI`, a command that is slow on a busy machine would print lines of progress.
   env: { ...GO_SETTINGS, ...NO_METADATA_SERVICE, CI: '' },
-  // Fewer garbage collections, and none that waits for a core of another worker.
-  execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
+  execArgv: TEST_PROCESS_FLAGS,
 };
 /** Importing the sources takes longer than most files' tests, so they share a process. */
 const SHARED = { ...NODE, isolate: false, setupFiles: [...NODE.setupFiles, 'test/support/restore.ts'] };

@@ -1,6 +1,7 @@
 /**
  * `npm test`, `npm run test:long` and `npm run test:all`. The first argument is `fast`, `long` or `all`, and the others go to vitest.
  * The static checks run side by side, and then the tests, also after a check has failed. The counts come last.
+ * With a filter, `npm test` runs no static check, because those take longer than a test file.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -38,12 +39,10 @@ const longChecks = [
   ['dead code', bin('knip'), []],
 ];
 
-// A filter also finds the files of test/medium-files.ts, and some of those need the whole build.
 const hasFilter = parseCLI(['vitest', 'run', ...vitestArgs], { allowUnknownOptions: true }).filter.length > 0;
-if (part === 'fast' && !hasFilter) process.env.POSTERN_TEST_ONLY_WORKER = '1';
 
 const stages = {
-  fast: [fastChecks, [hasFilter ? vitest('fast*', 'medium*') : vitest('fast*')]],
+  fast: hasFilter ? [[vitest('fast*', 'medium*')]] : [fastChecks, [vitest('fast*')]],
   long: [longChecks, [vitest('medium*', 'long*')]],
   all: [[...fastChecks, ...longChecks], [vitest('fast*', 'medium*', 'long*')]],
 }[part];
@@ -63,7 +62,7 @@ async function runStep([name, command, args]) {
 async function printWhatIsLeft(ran) {
   const files = await readdir(join(root, 'test'), { recursive: true });
   const countOf = (ending) => files.filter((name) => name.endsWith(ending)).length;
-  const checks = longChecks.map(([name]) => `"${name}"`).join(', ');
+  const checks = [...(hasFilter ? fastChecks : []), ...longChecks].map(([name]) => `"${name}"`).join(', ');
 
   console.log(`left to \`npm run test:all\`: ${countOf('.test.ts') - ran} test files, and the checks ${checks}`);
   console.log(`left to \`npm run test:cluster\`: ${countOf('.cluster.ts')} test files with a real API server`);

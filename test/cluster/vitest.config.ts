@@ -6,7 +6,7 @@ import { bundledSources } from '../support/bundled-sources.ts';
 import { GO_SETTINGS } from '../support/go-settings.ts';
 import { NO_METADATA_SERVICE } from '../support/no-metadata-service.ts';
 import { RUNS_ALL } from '../support/runs-all.ts';
-import { SHORT_LIVED } from '../support/short-lived-node.ts';
+import { TEST_PROCESS_FLAGS } from '../support/short-lived-node.ts';
 import { REPEATS } from './repeats.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -71,7 +71,7 @@ export default defineConfig({
       'test/support/remove-folders.ts',
       'test/cluster/harness/priority.ts',
     ],
-    execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
+    execArgv: TEST_PROCESS_FLAGS,
     env: { ...GO_SETTINGS, ...NO_METADATA_SERVICE, CI: '' },
     // Each file needs its own process: some change the environment. Four keep two cores busy. More would only last longer,
     // and a file's servers and background traffic cost CPU time for as long as it lasts.

@@ -1,4 +1,4 @@
-/** `npm test` builds only the Worker, so this is its one test of a built function. */
+/** Without a filter `npm test` builds only the Worker, so this is its one test of a built function. */
 import { expect, it, onTestFinished } from 'vitest';
 import { publish } from '#runtime/bundle';
 import { build, mutation, object, policy, requestOf } from '../support/fixtures/manifests.ts';

@@ -15,12 +15,18 @@ const IMPORTERS = ['test', 'functions', 'scripts'];
 const sourceOf = (specifier: string): string =>
   `src/${specifier.slice(1)}${specifier.endsWith('.ts') ? '' : '/index.ts'}`;
 
-/** Coverage needs the sources themselves, and so does a stack trace with their lines: `POSTERN_TEST_SOURCES=1`. */
-export async function bundledSources(root: string): Promise<Plugin[]> {
-  if (process.argv.includes('--coverage') || process.env['POSTERN_TEST_SOURCES']) return [];
+/** With these arguments vitest needs the sources themselves: to measure them, or to see which tests an edit concerns. */
+const NEEDS_SOURCES = ['--coverage', 'watch', '--watch', '-w'];
+
+/**
+ * Returns the plugin that resolves imports to the bundle, which it writes to `folder`. That must be below a
+ * `node_modules`, because vitest leaves such files to Node. `POSTERN_TEST_SOURCES=1` gives stack traces with the lines of `src/`.
+ */
+export async function bundledSources(root: string, folder = 'node_modules/.cache/postern-sources'): Promise<Plugin[]> {
+  if (NEEDS_SOURCES.some((argument) => process.argv.includes(argument)) || process.env['POSTERN_TEST_SOURCES'])
+    return [];
   const entryPoints = importedSources(root);
-  // Vitest leaves what is in node_modules to Node.
-  const outdir = join(root, 'node_modules/.cache/postern-sources');
+  const outdir = join(root, folder);
   // The stamp is written last, so a killed build is made again.
   const stamp = join(
     outdir,

@@ -9,10 +9,13 @@ import { rootCertificates } from 'node:tls';
  * Most commands end within seconds, and spend a third of their CPU time on optimizing code that hardly runs again. With about twenty times
  * V8's default budget, only hot code is optimized. Later versions of Node lack that option. Without inlining, optimizing is cheaper.
  */
-export const SHORT_LIVED = [
+const SHORT_LIVED = [
   '--no-turbo-inlining',
   ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=1500000'] : []),
 ];
+
+/** Node's flags for a process that runs tests: also fewer garbage collections, and none that waits for a core of another worker. */
+export const TEST_PROCESS_FLAGS = ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED];
 
 /** Fewer garbage collections, and none that waits for another core. V8 accepts these after its start. */
 const FEWER_COLLECTIONS = ['--semi-space-growth-factor=16', '--no-parallel-scavenge'];
