@@ -73,6 +73,23 @@ jobs:
       # With a filter, `npm test` also runs the files of test/medium-files.ts, among them the built handler and server.
       - run: npm ci && npm test -- .test.ts
 
+  # A report, with another sample each week. Not in .ci/run, because some mutants change nothing and always survive.
+  mutants:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: "20.19"
+      - run: npm ci
+      - run: >-
+          npm run mutate -- --sample 400 --seed "$GITHUB_RUN_NUMBER"
+          src/runtime/{serve,review,bundle} src/compiler/webhook src/fleet/operations/publish
+
   # Not in .ci/run, because its result changes with the day and not with the commit. It needs only the lockfile.
   audit:
     runs-on: ubuntu-24.04

@@ -1,0 +1,35 @@
+/** Chooses the test files that have to notice the mutants. */
+import { existsSync, statSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { neededBuild } from '../../test/support/needed-build.ts';
+import { filesBelow, UsageError } from './targets.ts';
+
+/** The tests of the whole function are in `test/runtime/serve`, and they run the sources of all these folders. */
+const FUNCTION_FOLDERS = ['bundle', 'facts', 'review', 'serve'].map((name) => `test/runtime/${name}`);
+
+/**
+ * Returns the test files at `paths`, or by default those of the folders that mirror the sources. It leaves out long
+ * tests, and those that run `dist/`, which has no mutants.
+ *
+ * A mutant's run ends at the first failure, so the cheap files come first: those with a source's name, then the small ones.
+ */
+export function chooseTests(root: string, sources: readonly string[], paths?: readonly string[]): string[] {
+  const folders = new Set(paths ?? sources.flatMap((source) => mirrorFolders(root, source)));
+  const files = [...new Set([...folders].flatMap((path) => filesBelow(root, path)))].filter(
+    (file) => /(?<!\.long)\.test\.ts$/.test(file) && neededBuild([file]) === 'nothing',
+  );
+  if (files.length === 0) throw new UsageError(`There is no fast test in ${[...folders].join(', ')}. Pass --tests.`);
+
+  const direct = new Set(sources.map((source) => source.replace(/^src\/(.*)\.ts$/, 'test/$1.test.ts')));
+  const sizeOf = (file: string): number => statSync(join(root, file)).size;
+  return files.sort((a, b) => Number(direct.has(b)) - Number(direct.has(a)) || sizeOf(a) - sizeOf(b));
+}
+
+/** The folder of `test/` that is nearest to a source: `test/engine/cel` for `src/engine/cel/plan/calls.ts`, if it has no `plan`. */
+function mirrorFolders(root: string, source: string): readonly string[] {
+  let folder = posix.dirname(source).replace(/^src/, 'test');
+  if (FUNCTION_FOLDERS.some((name) => `${folder}/`.startsWith(`${name}/`))) return FUNCTION_FOLDERS;
+
+  while (!existsSync(join(root, folder))) folder = posix.dirname(folder);
+  return [folder];
+}
