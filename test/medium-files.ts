@@ -11,7 +11,8 @@ export const MEDIUM_FILES = [
   // Most of these run whole commands against a simulated fleet.
   'apps/cli/!(check|commands|report|testing|why)',
   'apps/cli/{check,why}-*',
-  'fleet/operations/!(denials|facts|move|render|sync-guards)',
+  'fleet/operations/!(denials|facts|render|sync-guards)',
+  'fleet/operations/publish/{failing-policies,guards,older-readers,suspend-policy,trial}',
 
   // Each takes a process of its own.
   'compat/format-8-*',

@@ -10,9 +10,18 @@
  */
 
 import { timeSince } from '#engine/values';
-import { type Fleet, GRACE_MS, type Sent, sendFacts, sendFactsOnce } from '#fleet/operations/for-sender.ts';
+import {
+  existingCluster,
+  type Fleet,
+  GRACE_MS,
+  type SendOptions,
+  type Sent,
+  sendFacts,
+  sendFactsOnce,
+} from '#fleet/operations/for-sender.ts';
 import { StoreError } from '#runtime/bundle';
 import { createSendSnapshot, type Mirrors } from '#snapshots';
+import { guardSnapshotKey, warnOfUnusableSnapshot } from './guard-snapshot.ts';
 import { requireOwnCluster } from './identity.ts';
 import { LEAST_PAUSE_MS } from './pauses.ts';
 import { type ReaderWatch, watchReaders } from './readers.ts';
@@ -44,7 +53,7 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
 
     try {
       const sent = await sendFacts(fleet, name, context, {
-        check: (cluster, client) => requireOwnCluster(fleet, name, cluster, client),
+        check: checkBeforeSend(fleet, name),
         mirrors,
         // A mirror waits out the grace period by itself before it reports an error.
         isPastGrace: mirrors !== undefined || isPastGrace,
@@ -71,8 +80,15 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
 }
 
 /** Sends one snapshot, for `facts push`. It rejects like the sends of `snapshotSender`. */
-export function pushSnapshot(fleet: Fleet, name: string, context?: string): Promise<Sent> {
-  return sendFactsOnce(fleet, name, context, {
-    check: (cluster, client) => requireOwnCluster(fleet, name, cluster, client),
-  });
+export async function pushSnapshot(fleet: Fleet, name: string, context?: string): Promise<Sent> {
+  const sent = await sendFactsOnce(fleet, name, context, { check: checkBeforeSend(fleet, name) });
+  await warnOfUnusableSnapshot(fleet, name, await existingCluster(fleet.store, name), sent);
+  return sent;
+}
+
+function checkBeforeSend(fleet: Fleet, name: string): NonNullable<SendOptions['check']> {
+  return async (cluster, client) => {
+    await requireOwnCluster(fleet, name, cluster, client);
+    await guardSnapshotKey(fleet, name, cluster);
+  };
 }

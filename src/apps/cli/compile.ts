@@ -120,8 +120,8 @@ async function publishTo(
   const fleet = await openFleet(await projectOfStore(store, args.text('project'), io), io);
   const plan = await makeMove(
     fleet,
-    { kind: 'publish', channel: name, bundle, allowRemoval: true },
-    { allowStale: true, warn: (text) => io.err(`warning: ${text}\n`) },
+    { kind: 'publish', command: 'compile', channel: name, bundle },
+    { warn: (text) => io.err(`warning: ${text}\n`) },
   );
   const { revision } = plan.channel;
   for (const line of clusterLines(fleet, plan)) io.err(`${line}\n`);

@@ -53,7 +53,10 @@ export interface Fleet {
    * Calls a path of the function from this machine, and resolves to the reply whatever its status. Rejects when the
    * function does not answer, and with `InputError` if it cannot be asked, as in a project without `url`.
    */
-  call(path: string, options?: Pick<RequestOptions, 'headers' | 'body'>): Promise<Reply>;
+  call(
+    path: string,
+    options?: Pick<RequestOptions, 'headers' | 'body'> & { readonly timeoutMs?: number },
+  ): Promise<Reply>;
   /** The certificate that clusters trust, in PEM; `undefined` for one of a public authority. */
   certificate(): Promise<string | undefined>;
   /**
@@ -161,7 +164,7 @@ export async function openFleet(
     lacksContext: async (context) => context !== '' && (await contexts())?.has(context) === false,
     call: async (path, options) =>
       callFromHere(project, `${urlOf(project)}${path}`, async (url) =>
-        callFunction(url, { ...options, ...(await trust()), timeoutMs: CALL_TIMEOUT_MS }),
+        callFunction(url, { timeoutMs: CALL_TIMEOUT_MS, ...options, ...(await trust()) }),
       ),
     certificate: async () => (await trust()).certificate,
     hasPresentSignature: (key) => hasPresentSignature(project, io, signer, key),

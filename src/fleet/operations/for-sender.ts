@@ -20,10 +20,10 @@ export { auditScope, readSurroundings, withShadowGaps } from './audit/surroundin
 export { createArchive } from './bundles/archive.ts';
 export { existingChannel, iso } from './documents/channels.ts';
 export { existingCluster } from './documents/clusters.ts';
-export { connectionOf, contextOf, DEFAULT_OWNER_LABEL, isAudited } from './documents/connection.ts';
+export { connectionOf, contextOf, DEFAULT_OWNER_LABEL, isAudited, senderKeyOf } from './documents/connection.ts';
 export { readCopyNotice, readReport } from './documents/reports.ts';
 export { formatsOf } from './facts/readers.ts';
-export { GRACE_MS, type Sent, sendFacts, sendFactsOnce } from './facts/send.ts';
+export { GRACE_MS, type SendOptions, type Sent, sendFacts, sendFactsOnce } from './facts/send.ts';
 export { type Fleet, openFleet, urlOf } from './fleet.ts';
 export { rebuiltFix } from './hints.ts';
 export { foreignPolicies } from './objects/foreign-policies.ts';
@@ -32,4 +32,6 @@ export { defaultingLimitRanges, seesFreshSidecars } from './objects/neighbours.t
 export { isRecent, olderCopyIn } from './observe/by-sender.ts';
 export { observe, uidOf } from './observe/directly.ts';
 export { probeCluster, probeRegistries } from './observe/probe.ts';
+export { checkAfterWrite, checkKey } from './publish/gate.ts';
+export { guardSealedSecrets } from './publish/sealed-secrets.ts';
 export { tokenDigest } from './tokens.ts';

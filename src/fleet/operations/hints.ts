@@ -5,8 +5,9 @@
  */
 import { shellCommand } from '#authoring/output';
 import { deliveryTo, type Project, type SyncDelivery } from '#fleet/project';
-import { type Channel, type Cluster, readChannel } from '#runtime/bundle';
+import { type BundleStore, type Channel, type Cluster, readChannel } from '#runtime/bundle';
 import { declaredIn, lastDeliveryOf } from './documents/connection.ts';
+import { wasPublishedAsFile } from './documents/published-files.ts';
 import type { Fleet } from './fleet.ts';
 
 type ClusterEntries = Iterable<readonly [name: string, cluster: Cluster]>;
@@ -65,6 +66,18 @@ export function syncCommand(project: Project, delivery: SyncDelivery, ...flags: 
   return `\`${shellCommand(['postern', 'sync', ...folder, ...flags])}\``;
 }
 
+/**
+ * Whether a plain sync would replace something in the project's channel that is not from the checkout: a canary, a
+ * shadow, or a bundle that was published as a file. Never rejects.
+ */
+export async function syncWouldReplace(
+  store: BundleStore,
+  channel: Pick<Channel, 'digest' | 'candidate'> | undefined,
+): Promise<boolean> {
+  if (!channel) return false;
+  return channel.candidate !== undefined || wasPublishedAsFile(store, channel.digest).catch(() => false);
+}
+
 /** What the user does after a sync, to complete "run `postern sync`". */
 const AFTER_SYNC: Readonly<Record<SyncDelivery['kind'], string>> = { apply: '', export: ', and commit its files' };
 
@@ -76,8 +89,8 @@ interface FixOptions {
 }
 
 /**
- * Returns the fix that gives these clusters what is published, such as "run `postern sync`". During a canary or a
- * shadow, or with `isRolledBack`, the command has `--no-publish`. Never rejects.
+ * Returns the fix that gives these clusters what is published, such as "run `postern sync`". If `syncWouldReplace`
+ * says so, or with `isRolledBack`, the command has `--no-publish`. Never rejects.
  */
 export async function syncFix(
   { project, store }: Fleet,
@@ -90,7 +103,7 @@ export async function syncFix(
     ? followed
     : (await readChannel(store, project.channel).catch(() => undefined))?.channel;
   const delivery = deliveryFor(project, clusters);
-  const keepsChannel = channel?.candidate !== undefined || isRolledBack;
+  const keepsChannel = isRolledBack || (await syncWouldReplace(store, channel));
 
   // With `branch` in postern.yaml, only the CI workflow has the signing key and may write that branch.
   if (project.branch !== undefined && !keepsChannel) return 'start the workflow with the action `sync`';

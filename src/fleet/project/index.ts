@@ -27,6 +27,7 @@ export {
   findSigner,
   hasPresentSignature,
   isAddress,
+  KEY_STEPS,
   loadProject,
   openProjectStore,
   openRawStore,

@@ -25,6 +25,8 @@ export interface Project extends Read<typeof PROJECT_SCHEMA> {
 }
 
 export const PROJECT_FILE = 'postern.yaml';
+/** Where the manual has the steps that change the signing key. */
+export const KEY_STEPS = 'docs/operate/security.md#keys';
 /** The folder of the project for keys and tokens. Git ignores it. */
 export const SECRETS = '.postern';
 
@@ -183,5 +185,11 @@ export async function findSigner(
     throw new InputError('the signing key is not an Ed25519 key in PEM form');
   });
   if (anyKey || publicKeys.includes(signer.publicKey)) return signer;
-  throw new InputError(`the signing key is not one of \`publicKeys\` in ${PROJECT_FILE}: add ${signer.publicKey}`);
+  throw new InputError(
+    `the signing key is not one of \`publicKeys\` in ${PROJECT_FILE}. If you are changing the key, keep this order (${KEY_STEPS}):
+  1. add ${signer.publicKey} to \`publicKeys\`, and to POSTERN_PUBLIC_KEYS in the function's settings
+  2. deploy the function; if clusters have postern's Pods, also sync with the old key
+  3. publish or sync with the new key, until \`postern doctor\` names nothing that has only the old signature
+  4. remove the old key from both places, and deploy again`,
+  );
 }

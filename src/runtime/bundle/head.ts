@@ -16,6 +16,8 @@ import type { BundleStore, PutResult } from './store.ts';
 export const HEAD_SETTLE_MS = 60_000;
 /** One change of the head announces the writes that begin within this time. */
 const REUSE_MS = 10_000;
+/** A head has about 60 bytes. */
+const MAX_HEAD_BYTES = 1_024;
 /** R2 takes one write a second to a key. */
 const HEAD_RETRIES = { retries: 2, firstMs: 1_000, longestMs: 1_000 };
 
@@ -50,6 +52,13 @@ export function withHead(store: BundleStore, now: () => number): BundleStore {
     putIfAbsent: (key, bytes) => write(key, () => store.putIfAbsent(key, bytes)),
     putIfMatch: (key, bytes, etag) => write(key, () => store.putIfMatch(key, bytes, etag)),
   };
+}
+
+/** Reads the id that the last writer gave the head. Empty if the store has no head, or a damaged one. Rejects with `StoreError`. */
+export async function readHeadId(store: Pick<BundleStore, 'get'>, signal?: AbortSignal): Promise<string> {
+  const got = await store.get(HEAD_KEY, { maxBytes: MAX_HEAD_BYTES, ...(signal && { signal }) });
+  const text = got.kind === 'object' ? new TextDecoder().decode(got.bytes) : '';
+  return /"id":"([\da-f-]{36})"/.exec(text)?.[1] ?? '';
 }
 
 /** A change by another writer is as good as our own. Rejects with `StoreError`. */

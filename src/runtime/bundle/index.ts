@@ -47,7 +47,7 @@ export { BundleError, type BundleErrorCode, StoreError, type StoreErrorCode } fr
 export { isName, MINOR_VERSION, NAME } from './fields.ts';
 export { hasGeneratedName, renamed, withoutGeneratedName } from './generated-records.ts';
 export { gunzip, gunzipText, gunzipTextInChunks, gzip, unpackedSize } from './gzip.ts';
-export { HEAD_SETTLE_MS, withHead } from './head.ts';
+export { HEAD_SETTLE_MS, readHeadId, withHead } from './head.ts';
 export {
   auditKey,
   bundleKey,

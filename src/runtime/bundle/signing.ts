@@ -55,6 +55,7 @@ export function signedStore(store: BundleStore, { trusted, signer }: SignedStore
   return {
     ...store,
     unverified: store,
+    trusted,
     get: async (key, options = {}) => {
       if (isUnsigned(key) || options.isUnverified) return store.get(key, options);
       const { maxBytes, trusted: others = [] } = options;

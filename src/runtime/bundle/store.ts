@@ -46,6 +46,8 @@ export interface BundleStore {
   readonly listEtags?: (prefix: string) => Promise<ReadonlyMap<string, string | undefined>>;
   /** Only a store that checks signatures has this: the store beneath it, which returns documents with their signatures. */
   readonly unverified?: BundleStore;
+  /** Only a store that checks signatures has this: the public keys that it accepts for every document. */
+  readonly trusted?: readonly string[];
   /** The name of a cluster, if this store has only what that cluster may read. */
   readonly cluster?: string;
 }

@@ -94,18 +94,24 @@ async function chosenClusters({ project, store }: Fleet, args: SuspendArguments)
 }
 
 function resultLines(
-  { policy, until, clusters, warnings }: SuspensionResult,
+  { policy, until, clusters, warnings, isUnseen }: SuspensionResult,
   args: SuspendArguments,
   now: number,
 ): string[] {
-  if (clusters.length === 0) return [oneLine(`${policy} is not suspended in these clusters; nothing to do`)];
+  const warningLines = warnings.map((warning) => `warning: ${warning}`);
+  if (clusters.length === 0)
+    return [`${policy} is not suspended in these clusters; nothing to do`, ...warningLines].map(oneLine);
 
-  const done = until === undefined ? `the suspension of ${policy} has ended` : `${policy} is suspended until ${until}`;
+  const change =
+    until === undefined ? `the suspension of ${policy} has ended` : `${policy} is suspended until ${until}`;
+  const done = isUnseen
+    ? `nothing has changed for ${policy}, because the function does not see what was stored`
+    : change;
   const lines = clusters.map(({ name, failure }) => `${name}: ${failure === undefined ? done : `failed: ${failure}`}`);
   if (clusters.every(({ failure }) => failure !== undefined)) return lines.map(oneLine);
 
-  lines.push(...warnings.map((warning) => `warning: ${warning}`));
-  if (until === undefined) return lines.map(oneLine);
+  lines.push(...warningLines);
+  if (until === undefined || isUnseen) return lines.map(oneLine);
 
   const selector = args.text('selector');
   const byFlag = selector === undefined ? ['--all'] : ['--selector', selector];

@@ -1,6 +1,6 @@
 /** What `postern sync` does to the certificate of a project: it adds a new host, or goes through the steps of a renewal. */
 import type { ExitCode, Io } from '#authoring/output';
-import { beginRenewal, continueRenewal, type Fleet, neededReissue, withLease } from '#fleet/operations';
+import { beginRenewal, continueRenewal, type Fleet, neededReissue, throughGate } from '#fleet/operations';
 import { PROJECT_CERTIFICATE_DAYS, selfSigned } from '#fleet/project/self-signed.ts';
 import type { Flag } from '../arguments.ts';
 
@@ -27,7 +27,7 @@ export async function renewCertificate({ open, sync, isApplied }: Renewal, io: I
     return 1;
   };
   const step = async (run: (fleet: Fleet) => Promise<string | undefined>): Promise<string | undefined> =>
-    withLease(await open(), 'renewal', run);
+    throughGate(await open(), { way: 'sync', command: 'renewal', replaces: [] }, run);
   const stopped = await step((fleet) =>
     beginRenewal(fleet, (hosts) => selfSigned(hosts, io.now(), PROJECT_CERTIFICATE_DAYS)),
   );

@@ -4,9 +4,10 @@
  */
 
 import { InputError } from '#engine/diagnostics';
-import { parseJson, stringAt, valueAt } from '#engine/values';
+import { isList, parseJson, stringAt, stringsAt, valueAt } from '#engine/values';
 import type { DeclaredCluster, Project } from '#fleet/project';
 import { channelFormatOf, clusterFormatOf, FIRST_FORMAT, readChannel } from '#runtime/bundle';
+import type { StoreReport } from '#runtime/serve/http/store-report.ts';
 import type { Fleet } from '../fleet.ts';
 import { readClusters } from './clusters.ts';
 
@@ -59,14 +60,40 @@ export function olderFunctionText({ url }: Project, format?: number | string): s
 
 /** Asks the function for the newest store format that it reads. A string is the reason why it did not say. */
 export async function formatOfFunction(fleet: Fleet): Promise<number | string> {
+  const answer = await askFunction(fleet);
+  return answer.failure ?? answer.format;
+}
+
+/** What the function says at `/formats`, or why it does not say. An older function lacks `keys` and `head`. */
+export type FunctionAnswer = Pick<StoreReport, 'keys' | 'head'> &
+  (
+    | { readonly format: number; readonly failure?: undefined }
+    | { readonly format?: undefined; readonly failure: string }
+  );
+
+interface AskOptions {
+  /** Also asks for `head`, which costs the function a read of its store. */
+  readonly withHead?: boolean;
+  readonly timeoutMs?: number;
+}
+
+/** Calls `/formats`. Never rejects. */
+export async function askFunction(fleet: Fleet, { withHead, ...options }: AskOptions = {}): Promise<FunctionAnswer> {
   try {
-    const { status, text } = await fleet.call('/formats');
+    const { status, text } = await fleet.call(withHead ? '/formats?head' : '/formats', options);
     const body = text.startsWith('{') ? parseJson(text) : null;
     const format = valueAt(body, 'documents');
-    if (typeof format === 'number') return format;
+
+    if (typeof format === 'number') {
+      const keys = isList(valueAt(body, 'keys')) ? stringsAt(body, 'keys') : undefined;
+      const head = valueAt(body, 'head');
+      return { format, keys, head: typeof head === 'string' ? head : undefined };
+    }
+
     // A function of store format 1 has no `/formats`. Its own message tells its 404 from that of a platform or a proxy.
-    return status === 404 && stringAt(body, 'message') === 'postern: not found' ? 1 : `it answers ${status}`;
+    if (status === 404 && stringAt(body, 'message') === 'postern: not found') return { format: 1 };
+    return { failure: `it answers ${status}` };
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return { failure: error instanceof Error ? error.message : String(error) };
   }
 }

@@ -11,7 +11,7 @@ import { InputError } from '#engine/diagnostics';
 import type { Read } from '#engine/schema';
 import { timeSince } from '#engine/values';
 import { StoreError } from '#runtime/bundle';
-import { type Fleet, requireSigner } from '../fleet.ts';
+import type { Fleet } from '../fleet.ts';
 import { iso } from './channels.ts';
 import { type Note, readNote } from './notes.ts';
 
@@ -42,14 +42,13 @@ export class Overtaken extends InputError {}
 /**
  * Takes the lease, runs `work`, and releases the lease, also after an error or a signal. `work` gets a fleet whose
  * writes throw `Overtaken` once the lease is lost. The command `rollback` takes the lease without waiting for its
- * holder.
+ * holder. Commands come here through `publish/gate.ts`.
  */
 export async function withLease<Result>(
   fleet: Fleet,
   command: string,
   work: (fleet: Fleet) => Promise<Result>,
 ): Promise<Result> {
-  requireSigner(fleet);
   const { author: holder = 'somebody' } = await fleet.origin();
   const lease = createLease(fleet, holder, command);
   const stopListening = fleet.onSignal(lease.release);

@@ -17,17 +17,18 @@ import type { Fleet } from '../fleet.ts';
 import { without } from '../without.ts';
 
 /**
- * Chooses the store format in which to write a channel: at least `needed`. Throws `InputError` if the function does not
- * read that. `oldestFormat` can lower the result once the pins are known.
+ * Chooses the store format in which to write a channel: at least `needed`. `oldestFormat` can lower the result once the
+ * pins are known. `found` is the stored channel.
  *
- * `found` is the stored channel, and `restored` is set in a rollback. A rollback asks the function for its format in
- * fewer cases, because the function may hang.
+ * With `asksFunction`, it throws `InputError` if the function does not read that format. Without it, as in a rollback,
+ * only the store decides.
  */
 export async function formatFor(
   fleet: Fleet,
-  { found, restored }: { readonly found: StoredChannel | undefined; readonly restored?: Channel },
+  found: StoredChannel | undefined,
   { clusters }: StoredClusters,
   needed: number,
+  asksFunction: boolean,
 ): Promise<number> {
   // Only a channel of format 4 or later has `bundleFormat`.
   const written = found?.channel.bundleFormat;
@@ -36,23 +37,22 @@ export async function formatFor(
   // From 4 on, a format only says that a bundle needs it. Writing it before that would needlessly lock out older
   // commands.
   if (needed >= FIRST_FORMAT.bundleFormatInChannel) {
-    // A rollback of a channel that has format 4 or later asks the function only after its write (publish/make-move.ts).
-    const isCheckedLater = written && restored;
-    if (!isCheckedLater) await requireDeployed(fleet, needed);
+    if (asksFunction) await requireDeployed(fleet, needed);
     return needed;
   }
 
   // Format 3 or less will do. Take the newest that the function reads: a stored channel with labels shows that it is 3.
   if (found?.channel.labels) return FIRST_FORMAT.labels;
-  // `--deployed` may be left over from an earlier upgrade, so it counts only for a format that is needed.
-  const readsLabels =
-    !restored && (await reasonToDeploy({ ...fleet, isDeployed: false }, FIRST_FORMAT.labels)) === undefined;
-  if (readsLabels) return FIRST_FORMAT.labels;
 
   // A cluster's document with routings shows that the function reads format 2, which also brought pins.
-  const readsPins =
-    [...clusters.values()].some(({ routings }) => routings) ||
-    (await reasonToDeploy(fleet, FIRST_FORMAT.routings)) === undefined;
+  const hasRoutings = [...clusters.values()].some(({ routings }) => routings);
+  if (!asksFunction) return Math.max(hasRoutings || found?.channel.pins ? FIRST_FORMAT.routings : 1, needed);
+
+  // `--deployed` may be left over from an earlier upgrade, so it counts only for a format that is needed.
+  const readsLabels = (await reasonToDeploy({ ...fleet, isDeployed: false }, FIRST_FORMAT.labels)) === undefined;
+  if (readsLabels) return FIRST_FORMAT.labels;
+
+  const readsPins = hasRoutings || (await reasonToDeploy(fleet, FIRST_FORMAT.routings)) === undefined;
   const known = readsPins ? FIRST_FORMAT.routings : 1;
   if (needed > known) await requireDeployed(fleet, needed);
   return Math.max(known, needed);

@@ -11,7 +11,6 @@ import type { Fleet } from '../fleet.ts';
 import { areNativeCopiesDue } from '../installation/native-copies.ts';
 import { placeholderWarnings } from '../objects/neighbours.ts';
 import { assumedRouting } from '../older-formats/routing.ts';
-import { lostDenials, refuseLostDenials } from '../rollout/gains.ts';
 import { MOST_ROUTINGS, nextPin, presentPins } from '../rollout/pins.ts';
 import { firstLabels, isSameView, refuseConflicts, wantedView } from '../rollout/views.ts';
 import type { Intent, MoveTarget } from './intent.ts';
@@ -36,11 +35,11 @@ export interface Effects {
 
 /**
  * Computes the pins of a new revision, and which clusters need a sync to get it. Throws `InputError` when two params
- * apply to one cluster, or one would lose a Deny binding by accident.
+ * apply to one cluster.
  */
 export async function effectsOf(
   fleet: Fleet,
-  { channel: channelName, allowRemoval }: Intent,
+  { channel: channelName }: Intent,
   channel: Channel,
   { found, restored }: MoveTarget,
   { clusters, unreadable }: StoredClusters,
@@ -61,9 +60,7 @@ export async function effectsOf(
     const view = wantedView(channel, name, first);
     const { digest: wanted, labels } = view;
 
-    // The guards and warnings for this cluster.
-    if (current && !restored && !allowRemoval)
-      refuseLostDenials(name, view, await lostDenials(fleet, wantedView(current, name, first), view));
+    // Check its view.
     const compiled = await unlessLost(archive.policies(shadow ?? wanted));
     // A rollback is never refused. A routing never covers a view whose params conflict.
     if (compiled && !restored) refuseConflicts(compiled, name, labels);

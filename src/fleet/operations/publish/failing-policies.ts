@@ -1,43 +1,43 @@
-/** Keeps a publication from enforcing a policy that is known to refuse compliant requests too. */
+/** Finds the policies that are known to refuse compliant requests too. */
 import { findCertainFailures } from '#compiler/compile/warnings/certain-failures.ts';
 import { InputError } from '#engine/diagnostics';
 import type { Labels } from '#engine/kubernetes';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
-import type { Channel } from '#runtime/bundle';
-import { unlessLost } from '../bundles/archive.ts';
-import type { Fleet } from '../fleet.ts';
+import type { Objection } from './guards.ts';
+
+export interface FailingPolicy {
+  readonly policy: string;
+  /** The cause, and the fix if one is known. */
+  readonly reason: string;
+}
 
 /**
- * Throws `InputError` if a policy always fails, unless it already does so in the channel or its canary. Such a project
- * must still be able to sync its other changes. Only the bindings for `clusters` count.
+ * Returns the policies that always fail in a cluster with one of these sets of labels. Without any set, it assumes a
+ * cluster without labels.
  */
-export async function refuseNewFailures(
-  { archive }: Fleet,
-  compiled: CompiledPolicies,
-  active: Channel | undefined,
-  clusters: readonly { readonly labels?: Labels | undefined }[],
-): Promise<void> {
+export function findFailures(compiled: CompiledPolicies, labelSets: readonly Labels[]): readonly FailingPolicy[] {
   // Most bundles have no such policy, and then need no views.
-  if (findCertainFailures(compiled).size === 0) return;
+  if (findCertainFailures(compiled).size === 0) return [];
 
-  const labelSets = clusters.length > 0 ? clusters.map(({ labels = {} }) => labels) : [{}];
-  const failures = new Map(findCertainFailures(keepBindingsFor(labelSets, compiled)));
-  if (failures.size === 0) return;
+  const failures = findCertainFailures(keepBindingsFor(labelSets.length > 0 ? labelSets : [{}], compiled));
+  return [...failures].map(([policy, { message, help }]) => ({
+    policy,
+    reason: help ? `${message}; ${help}` : message,
+  }));
+}
 
-  const canary = active?.candidate?.shadow ? undefined : active?.candidate;
-  for (const { digest } of [active, canary].filter((enforced) => enforced !== undefined)) {
-    const published = await unlessLost(archive.policies(digest));
-    // Nobody can tell what a lost bundle had, and this sync may be the one that restores it.
-    if (!published) return;
-    for (const policy of findCertainFailures(keepBindingsFor(labelSets, published)).keys()) failures.delete(policy);
-  }
+/** Objects to those of `failures` that are not `known`. */
+export function failureObjection(
+  failures: readonly FailingPolicy[],
+  known: readonly FailingPolicy[],
+): Objection | undefined {
+  const lines = failures
+    .filter(({ policy }) => !known.some((other) => other.policy === policy))
+    .map(({ policy, reason }) => `${policy} would refuse every request that it applies to, because ${reason}`);
+  if (lines.length === 0) return undefined;
 
-  const reasons = [...failures].map(
-    ([policy, { message, help }]) =>
-      `${policy} would refuse every request that it applies to, because ${message}${help ? `; ${help}` : ''}`,
-  );
-  if (reasons.length > 0)
-    throw new InputError(`nothing was published: ${reasons.join('\n')}\n\`--allow-failing\` publishes that`);
+  const warning = lines.join('\n');
+  return { warning, error: new InputError(`nothing was published: ${warning}\n\`--allow-failing\` publishes that`) };
 }
 
 /** Drops the bindings whose selector matches none of the sets of labels. */

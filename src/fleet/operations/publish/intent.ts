@@ -18,42 +18,66 @@ import { declaredIn } from '../documents/connection.ts';
 import { CANDIDATE_REASON, PUBLISH_REASON, promotionReason } from '../documents/revision-reasons.ts';
 import type { Fleet } from '../fleet.ts';
 import { without } from '../without.ts';
+import type { Way } from './guards.ts';
 import { type ChannelMember, labelsAfter } from './members.ts';
 
-/**
- * What to do to a channel. `allowDeletion` (`--allow-deletion`) lets policies and bindings be removed. `allowRemoval`
- * (`--allow-any-loss`) does so too, and also lets a cluster lose a Deny binding through a label or a selector.
- */
-export type Intent = { readonly channel: string; readonly allowRemoval?: boolean; readonly allowDeletion?: boolean } & (
-  | {
-      readonly kind: 'publish';
-      readonly bundle: EncodedBundle;
-      /** The bundle was given as a file, so the project's sources may have other policies. */
-      readonly isFromFile?: boolean;
-      /** `--allow-failing`. */
-      readonly allowFailing?: boolean;
-      /** Makes it a canary or a shadow. */
-      readonly candidate?: Omit<Candidate, 'digest'> | undefined;
-      /**
-       * When the revision expires: RFC 3339, or `never`. By default it gets the same lifetime as the current revision.
-       */
-      readonly expires?: string | undefined;
-      /** The clusters that get their declared labels; by default all. */
-      readonly relabelled?: readonly string[] | undefined;
-      /**
-       * Clears the channel's list of rollbacks. Set it once `rolledBackIn` has found that the bundle undoes none of
-       * them, or the user has allowed that.
-       */
-      readonly settlesRollbacks?: boolean;
-      /** The channel's present candidate stays. */
-      readonly keepsCandidate?: boolean;
-    }
-  /** `from` is another channel, or the same one for its candidate. `allowFailing` is `--allow-failing`. */
-  | { readonly kind: 'promote'; readonly from: string; readonly allowFailing?: boolean }
-  /** Gives these clusters their declared labels, and keeps the bundles. */
-  | { readonly kind: 'relabel'; readonly clusters: readonly string[] }
-  | { readonly kind: 'rollback'; readonly to?: number | undefined }
-);
+/** What all intents have: the channel, and the flags that overrule a guard. */
+interface IntentBase {
+  readonly channel: string;
+  /** The command that asks, unless it has the name of the intent's kind. `wayOf` chooses the guards by it. */
+  readonly command?: 'sync' | 'compile' | 'connect';
+  /** `--allow-deletion`: policies and bindings may be removed. */
+  readonly allowDeletion?: boolean;
+  /** `--allow-any-loss`: that too, and a cluster may lose a Deny binding through a label or a selector. */
+  readonly allowRemoval?: boolean;
+  /** `--allow-failing`: a policy may refuse every request. */
+  readonly allowFailing?: boolean;
+  /** `--republish`: the move may undo a rollback. */
+  readonly republishes?: boolean;
+}
+
+/** What to do to a channel. */
+export type Intent = IntentBase &
+  (
+    | {
+        readonly kind: 'publish';
+        readonly bundle: EncodedBundle;
+        /** The bundle was given as a file, so the project's sources may have other policies. */
+        readonly isFromFile?: boolean;
+        /** Makes it a canary or a shadow. */
+        readonly candidate?: Omit<Candidate, 'digest'> | undefined;
+        /**
+         * When the revision expires: RFC 3339, or `never`. By default it gets the same lifetime as the current revision.
+         */
+        readonly expires?: string | undefined;
+        /** The clusters that get their declared labels; by default all. */
+        readonly relabelled?: readonly string[] | undefined;
+        /** Clears the channel's list of rollbacks. That is only for a way that stops before it undoes one. */
+        readonly settlesRollbacks?: boolean;
+        /** The channel's present candidate stays. */
+        readonly keepsCandidate?: boolean;
+      }
+    /** `from` is another channel, or the same one for its candidate. */
+    | { readonly kind: 'promote'; readonly from: string }
+    /** Gives these clusters their declared labels, and keeps the bundles. */
+    | { readonly kind: 'relabel'; readonly clusters: readonly string[] }
+    | { readonly kind: 'rollback'; readonly to?: number | undefined }
+  );
+
+/** Returns the column of `GUARDS` that applies to an intent. */
+export function wayOf(intent: Intent): Way {
+  switch (intent.kind) {
+    case 'rollback':
+      return 'rollback';
+    case 'relabel':
+      return intent.command ?? 'sync';
+    case 'promote':
+      return intent.from === intent.channel ? 'promoteCandidate' : 'promoteChannel';
+    case 'publish':
+      if (intent.command === 'sync' && intent.candidate?.shadow) return 'syncShadow';
+      return intent.command ?? (intent.isFromFile ? 'publishFile' : 'publish');
+  }
+}
 
 /** What a move, that is a publish, promotion, rollback or change of labels, starts from and leads to. */
 export interface MoveTarget {

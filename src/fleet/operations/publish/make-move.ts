@@ -1,20 +1,19 @@
 /**
  * Runs a move as a whole command: takes the lease, checks the checkout, plans, and writes. A move is what gives a
  * channel a new revision: a publish, a promotion or a rollback. `sync` does not come through here, so a guard for all
- * moves belongs in `planMove`.
+ * moves belongs in `policy-guards.ts`.
  */
 
-import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { channelFormatOf, readChannel, StoreError } from '#runtime/bundle';
-import { formatOfFunction } from '../documents/deployed.ts';
+import { type Channel, channelFormatOf, channelKey, isName, readChannel, StoreError } from '#runtime/bundle';
 import { Overtaken, withLease } from '../documents/lease.ts';
 import { type Fleet, requireSigner } from '../fleet.ts';
 import { retry } from '../retry.ts';
 import { recordPromotion, requirePublishedCommit } from '../rollout/published-commit.ts';
-import type { Intent } from './intent.ts';
+import { checkAfterWrite, throughGate } from './gate.ts';
+import { GUARDS, type Guard, guardStops } from './guards.ts';
+import { type Intent, wayOf } from './intent.ts';
 import { applyMove, type MovePlan, planMove } from './move.ts';
-import { republishedBy } from './rolled-back.ts';
 import { refuseStaleCandidate } from './trial.ts';
 import { unusedChannelWarning } from './unused-channel.ts';
 
@@ -22,7 +21,7 @@ export interface MoveOptions {
   readonly isDryRun?: boolean;
   /** Goes on although the checkout lacks the published commit. */
   readonly allowStale?: boolean;
-  /** Gets what the user should know before the channel moves. */
+  /** Gets the warnings of the guards. */
   readonly warn?: (text: string) => void;
 }
 
@@ -37,14 +36,18 @@ const MOST_ATTEMPTS = 5;
  * written. Throws `InputError`.
  */
 export function makeMove(fleet: Fleet, intent: Intent, options: MoveOptions = {}): Promise<MovePlan> {
-  if (intent.kind === 'rollback') return options.isDryRun ? planMove(fleet, intent) : rollBack(fleet, intent);
+  const { isDryRun, warn } = options;
+  if (intent.kind === 'rollback') return isDryRun ? planMove(fleet, intent) : rollBack(fleet, intent, options);
 
-  if (options.isDryRun) return moveForward(fleet, intent, options);
-  return withLease(fleet, intent.kind, (leasedFleet) => moveForward(leasedFleet, intent, options));
+  // `planMove` explains an invalid name.
+  const replaces = isName(intent.channel) ? [channelKey(intent.channel)] : [];
+  const write = { way: wayOf(intent), command: intent.kind, replaces, isDryRun, warn };
+  return throughGate(fleet, write, (leasedFleet) => moveForward(leasedFleet, intent, options));
 }
 
 async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions): Promise<MovePlan> {
-  const { isDryRun, allowStale, warn } = options;
+  const { isDryRun, warn } = options;
+  const allowStale = options.allowStale || !guardStops('commitOrder', wayOf(intent));
   const { channel } = intent;
   const promotesCandidate = intent.kind === 'promote' && intent.from === channel;
   const promotesOtherChannel = intent.kind === 'promote' && intent.from !== channel;
@@ -57,11 +60,7 @@ async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions):
   if (promotesOtherChannel && plan.changesLabels)
     await requirePublishedCommit(fleet, fleet.project.channel, allowStale);
 
-  const rolledBack = intent.kind === 'publish' ? await republishedBy(fleet, channel, plan) : [];
-  if (rolledBack.length > 0)
-    warn?.(
-      `${channel} has rolled back ${someOf(rolledBack, 'objects')}, and these policies bring that change back: unless you mean to, revert it in your files, and publish again`,
-    );
+  for (const warning of plan.warnings) warn?.(warning);
 
   // This is only a hint, so a read that fails must not stop the move.
   const unusedChannel = await unusedChannelWarning(fleet, plan).catch((error: unknown) => {
@@ -84,7 +83,7 @@ async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions):
  * again if it lost the lease during its own write: a sync may then have given clusters routings that the rollback has
  * no pins for.
  */
-async function rollBack(fleet: Fleet, intent: Rollback): Promise<MovePlan> {
+async function rollBack(fleet: Fleet, intent: Rollback, { warn }: MoveOptions): Promise<MovePlan> {
   // Taking the lease stops a running sync. A rollback that cannot work, such as one with a mistyped channel, must fail
   // before that.
   requireSigner(fleet);
@@ -114,16 +113,19 @@ async function rollBack(fleet: Fleet, intent: Rollback): Promise<MovePlan> {
   });
 
   // After the write, because a rollback never waits for a function that hangs.
-  await requireReadableByFunction(fleet, intent.channel, plan);
+  const { unseen, guard } = await checkAfterWrite(fleet, 'rollback', channelFormatOf(plan.channel));
+  if (guard && GUARDS[guard].rollback === 'after')
+    throw new InputError(`${intent.channel} was rolled back in the store, but ${unseen}. ${wayBack(plan, guard)}`);
+  if (unseen) warn?.(unseen);
   return plan;
 }
 
-async function requireReadableByFunction(fleet: Fleet, name: string, { channel }: MovePlan): Promise<void> {
-  if (!channel.bundleFormat) return;
+/** Says how to recover, without a deployment, from a rollback that the function cannot use. */
+function wayBack({ intent, restored, found }: MovePlan, guard: Guard): string {
+  const rollBackTo = (revision: Channel | undefined): string =>
+    `\`postern rollback ${intent.channel} --to ${revision?.revision}\``;
 
-  const newestReadable = await formatOfFunction(fleet);
-  if (typeof newestReadable === 'number' && newestReadable < channelFormatOf(channel))
-    throw new InputError(
-      `${name} was rolled back, but the function is older than its policies, and cannot read them: deploy the newer function, or roll back further`,
-    );
+  return guard === 'trustedKey'
+    ? `Or run ${rollBackTo(restored)} with a key that it trusts`
+    : `Or undo this rollback with ${rollBackTo(found?.channel)}`;
 }

@@ -1,12 +1,8 @@
 /**
  * Plans and writes a move: a publish, promotion, rollback or change of labels, which gives a channel a new revision.
- * `planMove` has the guards, most of which a rollback skips. One write then changes what all clusters of the channel
- * run.
+ * `planMove` runs the guards for its policies. One write then changes what all clusters of the channel run.
  */
 
-import { InputError } from '#engine/diagnostics';
-import type { CompiledPolicies } from '#engine/policy';
-import { stringAt } from '#engine/values';
 import type { Origin } from '#fleet/project';
 import {
   bundleFormatOf,
@@ -20,27 +16,27 @@ import {
   readChannel,
   storeBundle,
 } from '#runtime/bundle';
-import { isSecret } from '#runtime/facts';
 import { unlessLost } from '../bundles/archive.ts';
 import { fetchBundle } from '../bundles/bundles.ts';
 import { iso } from '../documents/channels.ts';
 import { readClusters, type StoredClusters } from '../documents/clusters.ts';
 import { requireDeployed } from '../documents/deployed.ts';
 import { Overtaken } from '../documents/lease.ts';
+import { noteBundleOrigin, wasPublishedAsFile } from '../documents/published-files.ts';
 import type { Fleet } from '../fleet.ts';
-import { deliveryFor, syncCommand } from '../hints.ts';
+import { deliveryFor, syncCommand, syncWouldReplace } from '../hints.ts';
 import { refuseLargeNativeCopies } from '../installation/native-copies.ts';
 import { formatFor, inFormat, oldestFormat } from '../older-formats/channel.ts';
-import { type BundleChange, changesBetween, changeText, refuseLoss, shortened } from '../rollout/changes.ts';
+import { changesBetween, changeText, shortened } from '../rollout/changes.ts';
 import { formatChangesByPolicy } from '../rollout/changes-by-policy.ts';
 import { wantedView } from '../rollout/views.ts';
 import { without } from '../without.ts';
 import { type Effects, effectsOf } from './effects.ts';
-import { refuseNewFailures } from './failing-policies.ts';
-import { type Intent, type MoveTarget, targetOf } from './intent.ts';
+import { guardStops } from './guards.ts';
+import { type Intent, type MoveTarget, targetOf, wayOf } from './intent.ts';
 import { type ChannelMember, channelMembers, labelChanges } from './members.ts';
-import { requireCelFunctions } from './newer-functions.ts';
 import { holdClusters, type OlderReader, readersToHold } from './older-readers.ts';
+import { guardPolicies, guardSecrets } from './policy-guards.ts';
 import { commitOfBundle } from './restored-commit.ts';
 import { rollbackFields } from './rolled-back.ts';
 
@@ -68,6 +64,8 @@ export interface MovePlan extends MoveTarget, Effects {
   readonly held: readonly OlderReader[];
   /** The command that gives pending clusters their webhooks without undoing this move, in backticks. */
   readonly sync: string;
+  /** What the guards have found that does not stop this way of writing. */
+  readonly warnings: readonly string[];
 }
 
 /** The value of a publish's `expires` that removes the channel's expiry date. */
@@ -79,9 +77,12 @@ export const NEVER = 'never';
  */
 export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> {
   const { store, archive } = fleet;
+  const way = wayOf(intent);
   if (intent.kind === 'publish') {
     const { digest, bytes } = intent.bundle;
-    archive.addPolicies(digest, refuseSecrets((await decodeBundle(bytes, digest)).compiled));
+    const { compiled } = await decodeBundle(bytes, digest);
+    guardSecrets(way, compiled);
+    archive.addPolicies(digest, compiled);
   }
 
   // Find what the channel should hold.
@@ -124,12 +125,15 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
       changesLabels: false,
       held: [],
       sync,
+      warnings: [],
     };
   }
 
   // Run the guards. A bundle that is lost must not keep people from publishing a new one.
   const before = current && (await unlessLost(archive.policies(current.digest)));
-  const differences = await checkPolicies(fleet, intent, target, before, compiled);
+  const differences = changesBetween(before, compiled);
+  const guarded = { ...target, intent, stored, members, next: comparedSide, compiled, before, differences };
+  const warnings = await guardPolicies(fleet, guarded);
   const changesByPolicy = [...labelLines, ...formatChangesByPolicy(differences, before, compiled)];
   const changes = [...labelLines, ...differences.map(changeText)];
   if (!target.restored)
@@ -139,14 +143,15 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   // Make the revision.
   const changesLabels = relabels || labelLines.length > 0;
   const neededFormat = Math.max(changesLabels ? FIRST_FORMAT.labels : 1, bundleFormatOf(compiled));
-  const format = await formatFor(fleet, target, stored, neededFormat);
+  const asksFunction = guardStops('readableFormat', way);
+  const format = await formatFor(fleet, target.found, stored, neededFormat, asksFunction);
   const next: Channel = {
     revision: await nextRevision(store, intent.channel, current),
     createdAt: iso(fleet.now()),
     ...content,
     ...(expires === undefined ? {} : { expires }),
     changes: shortened(changes, 100),
-    ...(await revisionOrigin(fleet, intent, target)),
+    ...(await revisionOrigin(fleet, intent, target, comparedSide.digest)),
     // A rollback copies `relabels` from the revision that it restores, because a further rollback goes on from there.
     ...((target.restored ? target.restored.relabels : relabels) && { relabels: true }),
     ...(await rollbackFields(store, intent, target)),
@@ -154,7 +159,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
 
   // Add its pins, and choose the oldest format that holds it.
   const effects = await effectsOf(fleet, intent, inFormat(format, next), target, stored);
-  if (format === 1 && effects.needsPins) await requireDeployed(fleet, FIRST_FORMAT.routings);
+  if (asksFunction && format === 1 && effects.needsPins) await requireDeployed(fleet, FIRST_FORMAT.routings);
   const whole = { ...next, pins: effects.pins };
   const formatWithPins = effects.needsPins ? Math.max(format, FIRST_FORMAT.routings) : format;
   const channel = inFormat(await oldestFormat(archive, formatWithPins, whole), whole);
@@ -171,45 +176,8 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
     changesLabels,
     held,
     sync,
+    warnings,
   };
-}
-
-/**
- * Compares the new policies with the channel's present ones, and returns the differences. Throws `InputError` if the
- * function cannot run them, or if policies would be lost without permission. It never refuses a rollback.
- */
-async function checkPolicies(
-  fleet: Fleet,
-  intent: Intent,
-  { restored, found, content }: MoveTarget,
-  before: CompiledPolicies | undefined,
-  compiled: CompiledPolicies,
-): Promise<readonly BundleChange[]> {
-  const differences = changesBetween(before, compiled);
-
-  if (!restored) await requireCelFunctions(fleet, compiled, before);
-  const bringsBundle = intent.kind === 'publish' || intent.kind === 'promote';
-  if (bringsBundle && !intent.allowRemoval) refuseLoss(differences, compiled, intent.allowDeletion);
-
-  if (mustCheckFailures(intent, found?.channel))
-    await refuseNewFailures(fleet, compiled, found?.channel, content.labels ?? []);
-  return differences;
-}
-
-/**
- * Whether a move stops at a policy that refuses every request: the promotion of a shadow, and a bundle from a file
- * unless it becomes one. A sync has checked its bundle already. `publish` prints the compiler's warnings for sources,
- * and must not stop for them, because scripts rely on that.
- */
-function mustCheckFailures(intent: Intent, present: Channel | undefined): boolean {
-  switch (intent.kind) {
-    case 'promote':
-      return !intent.allowFailing && intent.from === intent.channel && Boolean(present?.candidate?.shadow);
-    case 'publish':
-      return !intent.allowFailing && intent.isFromFile === true && !intent.candidate?.shadow;
-    default:
-      return false;
-  }
 }
 
 /**
@@ -227,6 +195,7 @@ export async function applyMove(
     await storeBundle(store, intent.bundle);
     // Read it back, so that the channel never names a bundle that cannot be loaded.
     await fetchBundle(store, intent.bundle.digest);
+    await noteBundleOrigin(store, intent.bundle.digest, intent.isFromFile === true);
   }
   if (isUnchanged) return channel;
 
@@ -248,19 +217,24 @@ export async function applyMove(
   );
 }
 
-/** Returns a revision's author and commit. A rollback gets the commit of the restored bundle, not the checkout's. */
-async function revisionOrigin(fleet: Fleet, intent: Intent, { restored }: MoveTarget): Promise<Origin> {
+/**
+ * Returns a revision's author and commit. A rollback gets the commit of the restored bundle, not the checkout's. A
+ * bundle that was published as a file gets none, also when it is promoted: the checkout may have other policies.
+ */
+async function revisionOrigin(fleet: Fleet, intent: Intent, { restored }: MoveTarget, digest: string): Promise<Origin> {
   const origin = await fleet.origin();
-  if (!restored) return origin;
+  const withoutCommit = without(origin, 'commit');
 
-  const commit = await commitOfBundle(fleet.store, intent.channel, restored);
-  return { ...without(origin, 'commit'), ...(commit !== undefined && { commit }) };
+  if (restored) {
+    const commit = await commitOfBundle(fleet.store, intent.channel, restored);
+    return { ...withoutCommit, ...(commit !== undefined && { commit }) };
+  }
+
+  const isFromFile = intent.kind === 'publish' ? intent.isFromFile : await wasPublishedAsFile(fleet.store, digest);
+  return isFromFile ? withoutCommit : origin;
 }
 
-/**
- * Returns the sync command to suggest after a move. A plain sync publishes the checkout, which would end a trial in the
- * project's channel, replace a bundle from a file, and fail after a rollback. So in those cases it has `--no-publish`.
- */
+/** Returns the sync command to suggest after a move: one that does not undo it. */
 async function syncAfter(
   { project, store }: Fleet,
   intent: Intent,
@@ -270,16 +244,10 @@ async function syncAfter(
   const projectChannel =
     intent.channel === project.channel ? content : (await unlessLost(readChannel(store, project.channel)))?.channel;
   const isFromFile = intent.kind === 'publish' && intent.isFromFile;
-  const flags = projectChannel?.candidate || restored || isFromFile ? ['--no-publish'] : [];
-  return syncCommand(project, deliveryFor(project, clusters), ...flags);
-}
-
-function refuseSecrets(compiled: CompiledPolicies): CompiledPolicies {
-  const secret = compiled.params.find(isSecret);
-  if (!secret) return compiled;
-  throw new InputError(
-    `the Secret \`${stringAt(secret, 'metadata', 'name')}\` would be readable in the store: create it in the clusters instead, and give them \`secretParams: true\``,
-  );
+  // The note about this move's own bundle is not written yet.
+  const bringsSources = intent.kind === 'publish' && projectChannel === content && !content.candidate;
+  const mustKeep = restored || isFromFile || (!bringsSources && (await syncWouldReplace(store, projectChannel)));
+  return syncCommand(project, deliveryFor(project, clusters), ...(mustKeep ? ['--no-publish'] : []));
 }
 
 /** Returns when a new revision expires: as a publish asks, or else after the same period as the current revision. */

@@ -2,18 +2,19 @@
  * Plans a revision that changes only the labels of a channel's clusters, and keeps its bundle. A sync does that for
  * each existing channel but the project's, because those get new policies only by `postern promote`.
  */
-import { someOf } from '#authoring/output';
 import type { SyncDelivery } from '#fleet/project';
 import type { Channel } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
 import { lostDenials } from '../rollout/gains.ts';
 import { isSameLabels, wantedView } from '../rollout/views.ts';
-import { type ChannelMember, labelsAfter } from './members.ts';
+import type { Intent } from './intent.ts';
+import type { ChannelMember } from './members.ts';
 import { type MovePlan, planMove } from './move.ts';
-import { rolledBackIn } from './rolled-back.ts';
+import { UndoesRollback } from './rolled-back.ts';
 
 export interface RelabelOptions {
+  readonly command: 'sync' | 'connect';
   /** `--allow-any-loss`: a cluster may lose Deny bindings through its new labels. */
   readonly allowRemoval?: boolean;
   /** `--republish`: gives clusters their declared labels even if a rollback took those back. */
@@ -41,7 +42,7 @@ export async function planRelabel(
   name: string,
   channel: Channel,
   members: readonly ChannelMember[],
-  { allowRemoval = false, republishes, bundle, delivery }: RelabelOptions,
+  { command, allowRemoval = false, republishes = false, bundle, delivery }: RelabelOptions,
 ): Promise<ChannelPlan> {
   const clusters: string[] = [];
   const warnings: string[] = [];
@@ -63,14 +64,17 @@ export async function planRelabel(
   }
   if (clusters.length === 0) return { warnings };
 
-  const next = { digest: channel.digest, labels: labelsAfter(channel, members, clusters) };
-  const rolledBack = republishes ? [] : await rolledBackIn(fleet, name, channel, next, members);
-  if (rolledBack.length > 0)
-    return { warnings, withheld: withheldText(name, rolledBack, syncCommand(fleet.project, delivery, '--republish')) };
-  return { warnings, move: await planMove(fleet, { kind: 'relabel', channel: name, clusters, allowRemoval }) };
+  const intent = { kind: 'relabel', channel: name, command, clusters, allowRemoval, republishes } as const;
+  return { warnings, ...(await planOrWithhold(fleet, intent, delivery)) };
 }
 
-/** Says why a change was not published, and how to go on. `sync` is from `syncCommand`, with the flag `--republish`. */
-export function withheldText(channel: string, rolledBack: readonly string[], sync: string): string {
-  return `${channel} has rolled back ${someOf(rolledBack, 'objects')}: revert the change in Git, or publish it again with ${sync}`;
+/** Plans a move. If it would undo a rollback, the result has no move, and says how to go on. Throws `InputError`. */
+export async function planOrWithhold(fleet: Fleet, intent: Intent, delivery: SyncDelivery): Promise<ChannelPlan> {
+  try {
+    return { move: await planMove(fleet, intent) };
+  } catch (error) {
+    if (!(error instanceof UndoesRollback)) throw error;
+    const sync = syncCommand(fleet.project, delivery, '--republish');
+    return { withheld: `${error.message}: revert the change in Git, or publish it again with ${sync}` };
+  }
 }

@@ -2,16 +2,19 @@
  * Finds the changes with which a new revision would undo a rollback. A rollback changes the store and not Git. The next
  * sync must not undo it by accident, not even with an unrelated commit.
  */
+import { InputError } from '#engine/diagnostics';
 import type { BundleStore, Channel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { revisionIfKept } from '../documents/channels.ts';
-import { readClusters } from '../documents/clusters.ts';
 import type { Fleet } from '../fleet.ts';
 import { rollbacksOf } from '../older-formats/history.ts';
 import { canonicalObjects } from '../rollout/changes.ts';
 import { labelsText, type Side, sideView } from '../rollout/views.ts';
 import type { Intent, MoveTarget } from './intent.ts';
-import { type ChannelMember, channelMembers } from './members.ts';
+import type { ChannelMember } from './members.ts';
+
+/** A move would undo a rollback. A sync and `connect` go on after this error, with what the channel has. */
+export class UndoesRollback extends InputError {}
 
 /** How many rollbacks, and how many withdrawn bundles, a revision remembers. */
 const MOST_KEPT = 16;
@@ -68,21 +71,6 @@ export async function rolledBackIn(
     }
   }
   return [...found].sort();
-}
-
-/**
- * Returns the objects and labels that a move would bring back after a rollback. A shadow enforces nothing, so it brings
- * back nothing.
- */
-export async function republishedBy(
-  fleet: Fleet,
-  name: string,
-  { found, content }: MoveTarget,
-): Promise<readonly string[]> {
-  if (!found || content.candidate?.shadow) return [];
-
-  const members = channelMembers(fleet.project, name, (await readClusters(fleet.store)).clusters);
-  return rolledBackIn(fleet, name, found.channel, content.candidate ?? content, members);
 }
 
 /**

@@ -6,6 +6,7 @@ import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
 import {
   type Cluster,
+  clusterKey,
   FIRST_FORMAT,
   isInEffect,
   type PolicySuspension,
@@ -18,6 +19,8 @@ import { changeSuspensions } from '../documents/clusters.ts';
 import { formatOfFunction, olderFunctionText } from '../documents/deployed.ts';
 import { type Fleet, IN_PARALLEL, requireSigner } from '../fleet.ts';
 import { presentPins } from '../rollout/pins.ts';
+import { checkAfterWrite, checkKey } from './gate.ts';
+import { guardStops } from './guards.ts';
 import { type Bundles, checkPolicyName, extentWarnings, policyNamed } from './suspended-name.ts';
 import { localCopyWarnings, suspensionGaps } from './suspension-gaps.ts';
 
@@ -34,6 +37,8 @@ export interface SuspensionResult {
   readonly clusters: readonly { readonly name: string; readonly failure?: string }[];
   /** What else the suspension opens, and what can still block requests. */
   readonly warnings: readonly string[];
+  /** The function has shown that it does not see the change. The first warning says why. */
+  readonly isUnseen?: true;
 }
 
 /** How many ended suspensions a cluster's document keeps, for `history` and `why`. */
@@ -55,7 +60,7 @@ export async function suspendPolicy(
   const nameWarnings = checkPolicyName(bundles, policy);
   // A string is the reason why the function did not answer. That must not stop a suspension.
   const format = await formatOfFunction(fleet);
-  const functionWarnings = checkFunction(fleet, format);
+  const functionWarnings = [...checkFunction(fleet, format), ...(await checkKeyFor(fleet, clusters))];
 
   const { author } = await fleet.origin();
   const now = fleet.now();
@@ -77,7 +82,9 @@ export async function suspendPolicy(
     ...(typeof format === 'string' ? localCopyWarnings(clusters, 'suspension') : []),
     ...(await suspensionGaps(fleet, clusters, policy)),
   ];
-  return { policy, until: suspension.until, clusters: results, warnings };
+  const result = { policy, until: suspension.until, clusters: results, warnings };
+  // A function that has just failed to answer would only make the user wait again.
+  return typeof format === 'string' ? result : withWriteCheck(fleet, result);
 }
 
 /** Ends a suspension early, also that of a policy which was removed since. Throws `InputError` before any change. */
@@ -101,11 +108,23 @@ export async function resumePolicy(
   }
 
   const suspendedIn = withSuspension(policy);
+  const keyWarnings = await checkKeyFor(fleet, suspendedIn);
   const results = await changeClusters(fleet, [...suspendedIn.keys()], (stored) => endSuspensions(stored, policy, now));
 
   const outageWarnings = localCopyWarnings(suspendedIn, 'end');
   const isDown = outageWarnings.length > 0 && typeof (await formatOfFunction(fleet)) === 'string';
-  return { policy, clusters: results, warnings: isDown ? outageWarnings : [] };
+  const result = { policy, clusters: results, warnings: [...keyWarnings, ...(isDown ? outageWarnings : [])] };
+  return isDown ? result : withWriteCheck(fleet, result);
+}
+
+function checkKeyFor(fleet: Fleet, clusters: ClustersByName): Promise<readonly string[]> {
+  return checkKey(fleet, 'suspend', [...clusters.keys()].map(clusterKey));
+}
+
+/** Asks the function whether it sees the write, and marks the result if it does not. */
+async function withWriteCheck(fleet: Fleet, result: SuspensionResult): Promise<SuspensionResult> {
+  const { unseen } = await checkAfterWrite(fleet, 'suspend');
+  return unseen ? { ...result, warnings: [unseen, ...result.warnings], isUnseen: true } : result;
 }
 
 /** How far this machine's clock may be ahead of the function's. */
@@ -171,7 +190,7 @@ function checkFunction(fleet: Fleet, format: number | string): readonly string[]
   if (typeof format === 'string')
     return [`the function did not tell its version (${format}). Before 0.8.0 it ignores a suspension`];
 
-  if (format < FIRST_FORMAT.suspensions)
+  if (format < FIRST_FORMAT.suspensions && guardStops('readableFormat', 'suspend'))
     throw new InputError(`${olderFunctionText(fleet.project, format)}. Until then, use \`postern rollback\``);
   return [];
 }

@@ -2,22 +2,26 @@
 
 import { InputError } from '#engine/diagnostics';
 import { credentialsModeOf, type DeclaredCluster, modeOf } from '#fleet/project';
-import type { Cluster } from '#runtime/bundle';
+import { type Cluster, channelKey, clusterKey, readChannel } from '#runtime/bundle';
+import { type LoadedView, unlessLost } from '../bundles/archive.ts';
 import { type Preparation, prepareFunction } from '../deliver/prepare.ts';
 import { endRotation, keepNewestToken } from '../deliver/record.ts';
 import { existingChannel } from '../documents/channels.ts';
 import { existingCluster, readCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declarationOf, declaredIn } from '../documents/connection.ts';
 import { formatForSettings, requireDeployed } from '../documents/deployed.ts';
-import { withLease } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
 import { installedIn } from '../objects/installed.ts';
 import { planCluster } from '../plan/plan.ts';
+import { checkKey, throughGate } from '../publish/gate.ts';
+import { guardStops } from '../publish/guards.ts';
 import { channelMembers } from '../publish/members.ts';
 import { applyMove } from '../publish/move.ts';
+import { guardNewView } from '../publish/policy-guards.ts';
 import { planRelabel } from '../publish/relabel.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import { requirePublishedCommit } from '../rollout/published-commit.ts';
+import { firstLabels, wantedView } from '../rollout/views.ts';
 import { withReadableChannel } from './held-clusters.ts';
 import { requireSourceAddress } from './source-address.ts';
 
@@ -32,7 +36,8 @@ export function connectCluster(
   changes: DeclaredCluster,
   options: ConnectOptions = {},
 ): Promise<Preparation> {
-  return withLease(fleet, 'connect', (leasedFleet) => connect(leasedFleet, name, changes, options));
+  const write = { way: 'connect', command: 'connect', replaces: [clusterKey(name)] } as const;
+  return throughGate(fleet, write, (leasedFleet) => connect(leasedFleet, name, changes, options));
 }
 
 interface ConnectOptions extends Pick<ClusterRequest, 'rotates' | 'forgets'> {
@@ -59,12 +64,15 @@ async function connect(
 
   await requireSourceAddress(fleet, [[name, settings]]);
   const isNewContext = changes.context !== undefined;
+  const formerView = before && (await readWantedView(fleet, name, before));
   if (before && !options.rotates) await relabel(fleet, name, before, settings.channel ?? fleet.project.channel);
-  await requireDeployed(fleet, formatForSettings(fleet.project, settings));
+  if (guardStops('readableFormat', 'connect')) await requireDeployed(fleet, formatForSettings(fleet.project, settings));
 
   const { channel } = await existingChannel(fleet.store, settings.channel ?? fleet.project.channel);
   const mode = modeOf(fleet.project, settings, { kind: 'by-hand', withoutCluster });
   const plan = await planCluster(fleet, { name, settings, ...mode, ...options }, channel, { isNewContext });
+  printWarnings(fleet, await guardNewView(name, formerView, plan.published.wanted));
+
   const connected = await prepareFunction(fleet, plan);
   // If another command has taken the lease meanwhile, these webhooks may be out of date already.
   await fleet.requireLease();
@@ -77,11 +85,35 @@ async function relabel(fleet: Fleet, name: string, cluster: Cluster, channelName
   const members = channelMembers(fleet.project, channelName, new Map([[name, cluster]])).filter(
     (member) => member.name === name,
   );
-  const { move, withheld } = await planRelabel(fleet, channelName, channel, members, { delivery: { kind: 'apply' } });
+  const { move, withheld } = await planRelabel(fleet, channelName, channel, members, {
+    command: 'connect',
+    delivery: { kind: 'apply' },
+  });
   if (withheld !== undefined) fleet.notify(withheld);
   if (!move) return;
-  await requirePublishedCommit(fleet, fleet.project.channel);
+
+  // The gate has checked only the cluster's document, because most runs leave the channel alone.
+  printWarnings(fleet, [...(await checkKey(fleet, 'connect', [channelKey(channelName)])), ...move.warnings]);
+  await requirePublishedCommit(fleet, fleet.project.channel, !guardStops('commitOrder', 'connect'));
   await applyMove(fleet, move);
+}
+
+/** Reads the view that a cluster's present channel gives it. `undefined` if that channel or its bundle is lost. */
+async function readWantedView(
+  { store, archive }: Fleet,
+  name: string,
+  cluster: Cluster,
+): Promise<LoadedView | undefined> {
+  const found = await unlessLost(readChannel(store, cluster.channel));
+  if (!found) return undefined;
+
+  const view = wantedView(found.channel, name, firstLabels(name, cluster));
+  const compiled = await unlessLost(archive.policies(view.digest));
+  return compiled && { ...view, compiled };
+}
+
+function printWarnings({ notify }: Fleet, warnings: readonly string[]): void {
+  for (const warning of warnings) notify(`warning: ${warning}`);
 }
 
 /**
@@ -95,7 +127,8 @@ export function rotateToken(
   changes: Pick<DeclaredCluster, 'context'>,
   again = false,
 ): Promise<Preparation | 'waiting' | 'ended'> {
-  return withLease(unleasedFleet, 'rotate', async (fleet) => {
+  const write = { way: 'connect', command: 'rotate', replaces: [clusterKey(name)] } as const;
+  return throughGate(unleasedFleet, write, async (fleet) => {
     const cluster = await existingCluster(fleet.store, name);
     if (credentialsModeOf(declaredIn(fleet.project, name) ?? {}).kind === 'joined') throw ownTokenError(name);
 
@@ -118,7 +151,8 @@ export function rotateToken(
  * returns the same ones, unless `again` is set. Only `endOldToken` ends it. Throws `InputError`.
  */
 export function rotateWithoutCluster(unleasedFleet: Fleet, name: string, again = false): Promise<Preparation> {
-  return withLease(unleasedFleet, 'rotate', async (fleet) => {
+  const write = { way: 'connect', command: 'rotate', replaces: [clusterKey(name)] } as const;
+  return throughGate(unleasedFleet, write, async (fleet) => {
     const cluster = await existingCluster(fleet.store, name);
     if (hasJoined(fleet, name, cluster)) throw ownTokenError(name);
 
@@ -129,7 +163,8 @@ export function rotateWithoutCluster(unleasedFleet: Fleet, name: string, again =
 
 /** Ends all tokens of a cluster but the newest, without reading it. False if it has only one. Throws `InputError`. */
 export function endOldToken(unleasedFleet: Fleet, name: string): Promise<boolean> {
-  return withLease(unleasedFleet, 'rotate', async (fleet) => {
+  const write = { way: 'revoke', command: 'rotate', replaces: [clusterKey(name)] } as const;
+  return throughGate(unleasedFleet, write, async (fleet) => {
     const cluster = await existingCluster(fleet.store, name);
     if (hasJoined(fleet, name, cluster)) throw ownTokenError(name);
     if (cluster.tokens.length === 1) return false;

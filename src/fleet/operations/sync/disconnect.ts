@@ -7,11 +7,10 @@ import { join } from 'node:path';
 import { ClusterError, type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { hasAccess } from '#fleet/project';
-import type { Cluster } from '#runtime/bundle';
+import { type Cluster, clusterKey } from '#runtime/bundle';
 import { updateRecord } from '../deliver/record.ts';
 import { changeCluster, existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, lastDeliveryOf, senderKeyOf } from '../documents/connection.ts';
-import { withLease } from '../documents/lease.ts';
 import { priorityObjects } from '../facts/priority.ts';
 import { FACTS_ACCOUNT, liveRights } from '../facts/rights.ts';
 import type { Fleet } from '../fleet.ts';
@@ -32,6 +31,7 @@ import { retryWhileDenied } from '../objects/suspend.ts';
 import { type DirectObservation, observe, refuseOtherCluster } from '../observe/directly.ts';
 import { observeInStore } from '../observe/in-store.ts';
 import { senderKey } from '../pods/sender.ts';
+import { throughGate } from '../publish/gate.ts';
 import { otherOwnerError, otherOwnerOf } from '../state/owner.ts';
 
 export interface Disconnection {
@@ -54,7 +54,8 @@ export function disconnectCluster(
   givenContext: string | undefined,
   isGone: boolean,
 ): Promise<Disconnection> {
-  return withLease(unleasedFleet, 'disconnect', async (fleet) => {
+  const write = { way: 'revoke', command: 'disconnect', replaces: [clusterKey(name)] } as const;
+  return throughGate(unleasedFleet, write, async (fleet) => {
     const cluster = await existingCluster(fleet.store, name);
     const context = givenContext ?? contextOf(fleet.project, name, cluster);
 
@@ -95,7 +96,8 @@ export function uninstallCluster(
   givenContext?: string,
   takesOver = false,
 ): Promise<readonly ObjectReference[]> {
-  return withLease(unleasedFleet, 'disconnect', async (fleet) => {
+  const write = { way: 'revoke', command: 'disconnect', replaces: [clusterKey(name)] } as const;
+  return throughGate(unleasedFleet, write, async (fleet) => {
     const cluster = await existingCluster(fleet.store, name);
     const connection = {
       ...connectionOf(name, cluster),

@@ -10,12 +10,11 @@ import { type Transition, transitionOf } from '../audit/audit-views.ts';
 import { candidateText, isHoldingChannel } from '../documents/channels.ts';
 import { declaredIn } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { syncCommand } from '../hints.ts';
-import { type ChannelMember, channelMembers, labelsAfter } from '../publish/members.ts';
+import { guardStops, type Way } from '../publish/guards.ts';
+import { type ChannelMember, channelMembers } from '../publish/members.ts';
 import { planMove } from '../publish/move.ts';
 import { WaitsForReaders } from '../publish/older-readers.ts';
-import { type ChannelPlan, planRelabel, withheldText } from '../publish/relabel.ts';
-import { rolledBackIn } from '../publish/rolled-back.ts';
+import { type ChannelPlan, planOrWithhold, planRelabel } from '../publish/relabel.ts';
 import { type Gains, gainsOf, lostDenials, refuseLostDenials } from '../rollout/gains.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { firstLabels, sideView, wantedView } from '../rollout/views.ts';
@@ -60,6 +59,11 @@ export interface SyncRequest {
 /** A request in which `out` has been resolved to a `delivery`. */
 export interface SyncJob extends Omit<SyncRequest, 'out'> {
   readonly delivery: SyncDelivery;
+}
+
+/** Returns the column of `GUARDS` that applies to a sync. */
+export function syncWayOf({ isShadow }: SyncJob): Way {
+  return isShadow ? 'syncShadow' : 'sync';
 }
 
 export interface PlannedChannels {
@@ -112,7 +116,7 @@ export async function planChannels(
 
       // A cluster that changes its channel must not lose Deny bindings. Check two views: while a revision is pending,
       // the cluster runs one and is meant to run another.
-      if (changesChannel && !request.allowRemoval) {
+      if (changesChannel && guardStops('lostByChannel', syncWayOf(request)) && !request.allowRemoval) {
         const meantBefore = old && wantedView(old, member.name, firstLabels(member.name, cluster));
         // A cluster that returns from a holding channel may lose bindings that were deleted, since those have passed
         // their own guard. It must not lose any through its labels or their selectors.
@@ -153,7 +157,7 @@ async function planChannel(
   if (keepsChannels || (isShadow && !isProjectChannel)) return {};
   if (current && isShadow) return planShadow(fleet, name, current, request);
   return current && !isProjectChannel
-    ? planRelabel(fleet, name, current, members, request)
+    ? planRelabel(fleet, name, current, members, { ...request, command: 'sync' })
     : planPublish(fleet, name, current, members, request);
 }
 
@@ -169,10 +173,10 @@ async function planShadow(fleet: Fleet, name: string, current: Channel, { bundle
   return {
     move: await planMove(fleet, {
       kind: 'publish',
+      command: 'sync',
       channel: name,
       bundle,
       candidate: { shadow: true },
-      allowRemoval: true,
     }),
   };
 }
@@ -191,43 +195,29 @@ async function planPublish(
     selector,
     allowRemoval = false,
     allowDeletion = false,
+    allowFailing = false,
     republishes = false,
     keepsCandidate = false,
     delivery,
   }: SyncJob,
 ): Promise<ChannelPlan> {
   const names = members.map((member) => member.name);
-  const next = { digest: bundle.digest, labels: labelsAfter(current, members, names) };
-  const rolledBack = current && !republishes ? await rolledBackIn(fleet, name, current, next, members) : [];
-  if (rolledBack.length > 0)
-    return { withheld: withheldText(name, rolledBack, syncCommand(fleet.project, delivery, '--republish')) };
-
   const candidate = selector && current ? canaryFor(current, bundle.digest, names) : undefined;
   // Without a canary, the labels of the other clusters must stay as they are.
   const relabelled = selector && !candidate ? names : undefined;
-  // With a selector, `rolledBackIn` has not compared the other clusters' labels, so the rollbacks stay noted.
+  // With a selector, the guard does not compare the other clusters' labels, so the rollbacks stay noted.
   const settlesRollbacks = republishes || !selector;
   const kept = keepsCandidate ? current?.candidate : undefined;
   const lacking = kept && bundle.digest !== current?.digest ? ', without the changes of this sync' : '';
 
-  return {
-    ...(kept && {
-      warnings: [
-        `the candidate ${candidateText(kept)} stays${lacking}: merge its change, or end it with \`postern rollback\``,
-      ],
-    }),
-    move: await planMove(fleet, {
-      kind: 'publish',
-      channel: name,
-      bundle,
-      allowRemoval,
-      allowDeletion,
-      candidate,
-      relabelled,
-      settlesRollbacks,
-      keepsCandidate,
-    }),
-  };
+  const overrides = { allowRemoval, allowDeletion, allowFailing, republishes };
+  const content = { bundle, candidate, relabelled, settlesRollbacks, keepsCandidate };
+  const intent = { kind: 'publish', command: 'sync', channel: name, ...content, ...overrides } as const;
+  const plan = await planOrWithhold(fleet, intent, delivery);
+  if (!kept || !plan.move) return plan;
+
+  const stays = `the candidate ${candidateText(kept)} stays${lacking}: merge its change, or end it with \`postern rollback\``;
+  return { ...plan, warnings: [stays] };
 }
 
 /**

@@ -4,15 +4,12 @@
  */
 
 import { decodeBundle, readChannel } from '#runtime/bundle';
-import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
-import { refuseNewFailures } from '../publish/failing-policies.ts';
 import type { MovePlan } from '../publish/move.ts';
 import { isUnrelatedToCandidate } from '../publish/trial.ts';
 import type { CommitRecorder } from '../rollout/published-commit.ts';
 import { type PlannedChannels, planChannels, type SyncJob } from './plan-channels.ts';
 import type { ClusterSelection } from './select-clusters.ts';
-import { refuseIdleBindings } from './unmatched.ts';
 
 export interface Publication extends PlannedChannels {
   readonly moves: readonly MovePlan[];
@@ -29,17 +26,12 @@ export interface Publication extends PlannedChannels {
 export async function planPublication(
   fleet: Fleet,
   request: SyncJob,
-  { all, selected, stored }: ClusterSelection,
+  { selected, stored }: ClusterSelection,
   commit: CommitRecorder,
 ): Promise<Publication> {
   const { project, store, archive } = fleet;
   const active = (await readChannel(store, project.channel))?.channel;
-  const isEnforced = !request.isShadow && !request.keepsChannels;
-  const isTrial = !isEnforced || request.selector !== undefined;
-
-  const before = active && (await unlessLost(archive.policies(active.digest)));
-  if (before && isEnforced && !request.allowRemoval) refuseIdleBindings(before, request.compiled, all);
-  if (isEnforced && !request.allowFailing) await refuseNewFailures(fleet, request.compiled, active, Object.values(all));
+  const isTrial = request.isShadow || request.keepsChannels || request.selector !== undefined;
 
   // Plan with the decoded bundle, as later commands will, and not with `request.compiled`. The digest of a prefilter
   // depends on the order of a param's keys, and the bundle sorts them.

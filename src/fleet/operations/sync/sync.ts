@@ -1,13 +1,15 @@
 /** Makes the fleet match the repository: publishes the policies, then brings each declared cluster to its channel. */
 
 import { deliveryTo, hasAccess, modeOf } from '#fleet/project';
-import { type Channel, FIRST_FORMAT, readChannel } from '#runtime/bundle';
+import { type Channel, channelKey, clusterKey, FIRST_FORMAT, readChannel } from '#runtime/bundle';
 import type { Transition } from '../audit/audit-views.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { formatForSettings, formatOfFunction, requireDeployed } from '../documents/deployed.ts';
-import { Overtaken, withLease } from '../documents/lease.ts';
+import { Overtaken } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
+import { throughGate } from '../publish/gate.ts';
+import { guardStops } from '../publish/guards.ts';
 import { applyMove, type MovePlan } from '../publish/move.ts';
 import { holdClusters } from '../publish/older-readers.ts';
 import { suspensionWarnings } from '../publish/suspension-gaps.ts';
@@ -20,7 +22,7 @@ import { refuseConflicts } from '../rollout/views.ts';
 import { holdWarnings, revisionKeptBy, withHeldClusters } from './held-clusters.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { newChannelWarnings } from './new-channels.ts';
-import type { SyncJob, SyncRequest } from './plan-channels.ts';
+import { type SyncJob, type SyncRequest, syncWayOf } from './plan-channels.ts';
 import { type Publication, planPublication } from './plan-publication.ts';
 import { planRemovals, removeFolders } from './remove-folders.ts';
 import { type ClusterSelection, selectClusters } from './select-clusters.ts';
@@ -57,7 +59,15 @@ const LACKS_RIGHTS =
  */
 export function syncFleet(fleet: Fleet, { out, ...request }: SyncRequest): Promise<SyncResult> {
   const job = { ...request, delivery: deliveryTo(out) };
-  return job.isDryRun ? sync(fleet, job) : withLease(fleet, 'sync', (leasedFleet) => sync(leasedFleet, job));
+  const write = { way: syncWayOf(job), command: 'sync', replaces: syncedDocuments(fleet), isDryRun: job.isDryRun };
+  return throughGate(fleet, write, (leasedFleet) => sync(leasedFleet, job));
+}
+
+/** Returns the keys in the store of the documents that a sync may replace: the declared clusters and their channels. */
+function syncedDocuments({ project }: Fleet): readonly string[] {
+  const followed = Object.values(project.clusters).flatMap(({ channel }) => channel ?? []);
+  const channels = [...new Set([project.channel, ...followed])];
+  return [...channels.map(channelKey), ...Object.keys(project.clusters).map(clusterKey)];
 }
 
 /** Runs the steps of a sync. `hasHeldClusters` is set when it begins again, after it has written to the store. */
@@ -138,9 +148,12 @@ async function checkFleet(fleet: Fleet, request: SyncJob, { selected }: ClusterS
     refuseConflicts(request.compiled, name, labels);
   refuseSharedCredentials(project.clusters);
 
-  const commit = await requirePublishedCommit(fleet, project.channel, request.allowStale);
+  const way = syncWayOf(request);
+  const allowStale = request.allowStale || !guardStops('commitOrder', way);
+  const commit = await requirePublishedCommit(fleet, project.channel, allowStale);
 
-  await requireDeployed(fleet, Math.max(0, ...selected.map(([, settings]) => formatForSettings(project, settings))));
+  const format = Math.max(0, ...selected.map(([, settings]) => formatForSettings(project, settings)));
+  if (guardStops('readableFormat', way)) await requireDeployed(fleet, format);
   await requireSourceAddress(fleet, selected);
   return commit;
 }
@@ -158,6 +171,7 @@ async function fleetWarnings(
     ...misspeltFields(fleet.project.clusters),
     ...imageWarnings(compiled, all),
     ...plans.flatMap((plan) => plan.warnings ?? []),
+    ...new Set(moves.flatMap((move) => move.warnings)),
   ];
 }
 

@@ -6,9 +6,10 @@
 import { meantPath } from '#authoring/check';
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type CompiledBinding, type CompiledPolicies, paramsOfOthers, viewOf } from '#engine/policy';
+import { type CompiledPolicies, paramsOfOthers, viewOf } from '#engine/policy';
 import { groupBy, stringAt } from '#engine/values';
 import type { DeclaredCluster } from '#fleet/project';
+import { findIdleBindings, listBindings } from '../publish/idle-bindings.ts';
 import { labelsText } from '../rollout/views.ts';
 
 type DeclaredClusters = Readonly<Record<string, DeclaredCluster>>;
@@ -18,7 +19,8 @@ type DeclaredClusters = Readonly<Record<string, DeclaredCluster>>;
  * the param that others have.
  */
 export function unmatchedWarnings(compiled: CompiledPolicies, clusters: DeclaredClusters): readonly string[] {
-  const warnings = idleBindings(compiled, clusters).map(
+  const labelSets = Object.values(clusters).map(({ labels = {} }) => labels);
+  const warnings = findIdleBindings(compiled, labelSets).map(
     (binding) => `binding ${binding.name}: \`${binding.clusterSelector}\` selects no cluster`,
   );
 
@@ -33,7 +35,7 @@ export function unmatchedWarnings(compiled: CompiledPolicies, clusters: Declared
 
 /** Warns if a cluster's labels select no binding at all, or a binding without the param that other clusters get. */
 function labelWarnings(compiled: CompiledPolicies, name: string, { labels }: DeclaredCluster): readonly string[] {
-  const bindings = bindingsOf(viewOf(compiled, { labels }));
+  const bindings = listBindings(viewOf(compiled, { labels }));
   if (bindings.length === 0) return [`${name}: no binding applies to it, with the labels ${labelsText(labels)}`];
 
   const unselectedParams = paramsOfOthers(compiled, labels).map((param) => stringAt(param, 'metadata', 'name'));
@@ -57,37 +59,6 @@ export function misspeltFields(clusters: DeclaredClusters): readonly string[] {
     const names = group.map(({ name }) => name);
     return `${someOf(names, 'clusters')}: no built-in kind has the path \`${path}\` of \`inventoryFields\`; did you mean \`${meant}\`?`;
   });
-}
-
-/**
- * Throws `InputError` if a binding that applied to some cluster would apply to none, which is as good as removing it.
- */
-export function refuseIdleBindings(
-  before: CompiledPolicies,
-  after: CompiledPolicies,
-  clusters: DeclaredClusters,
-): void {
-  const used = usedBindings(before, clusters);
-  const lost = idleBindings(after, clusters).flatMap(({ name }) => (used.has(name) ? [name] : []));
-  if (lost.length > 0)
-    throw new InputError(
-      `${someOf(lost, 'bindings')} would apply to no cluster: fix \`postern/clusters\`, or add --allow-any-loss`,
-    );
-}
-
-/** Returns the bindings that apply to none of the clusters. */
-function idleBindings(compiled: CompiledPolicies, clusters: DeclaredClusters): readonly CompiledBinding[] {
-  const used = usedBindings(compiled, clusters);
-  return bindingsOf(compiled).filter(({ name }) => !used.has(name));
-}
-
-function usedBindings(compiled: CompiledPolicies, clusters: DeclaredClusters): ReadonlySet<string> {
-  const views = Object.values(clusters).map(({ labels }) => viewOf(compiled, { labels }));
-  return new Set(views.flatMap(bindingsOf).map(({ name }) => name));
-}
-
-function bindingsOf({ validating, mutating }: CompiledPolicies): readonly CompiledBinding[] {
-  return [...validating, ...mutating].flatMap(({ bindings }) => bindings);
 }
 
 /**

@@ -3,7 +3,8 @@
  *
  * - `/healthz` answers 200 while the process runs, and `/readyz` once each cluster of `POSTERN_CLUSTERS` has a bundle.
  * - `/status` (JSON) and `/metrics` (Prometheus) show this instance's state.
- * - `/formats` tells commands which store format and Kubernetes version this build knows.
+ * - `/formats` tells commands which store format and Kubernetes version this build knows, and which keys and
+ *   store it uses.
  */
 
 import type { Context, Hono } from 'hono';
@@ -13,6 +14,7 @@ import { jsonResponse, NOT_FOUND, rejectionResponse } from '#runtime/review';
 import { mainServing } from '../clusters/state.ts';
 import type { Instance } from '../instance.ts';
 import { gaugesOf, statusDocument } from '../telemetry/status-report.ts';
+import { createStoreReport } from './store-report.ts';
 import { createTokenCheck, NO_TOKENS } from './token.ts';
 
 /** Adds the routes to `hono`. `/status` and `/metrics` need a status token, and answer 404 without one. */
@@ -20,6 +22,7 @@ export function addOperatorRoutes(hono: Hono, instance: Instance): void {
   const { clusters, metrics, platform, now, statusTokens = [] } = instance;
   const startedAt = now();
   const isAccepted = createTokenCheck();
+  const storeReport = createStoreReport(instance.store, now);
 
   /** Wraps a handler, so that it answers 404 unless the request has a status token as its bearer token. */
   const withStatusToken = (respond: () => Response) => async (context: Context) => {
@@ -42,12 +45,13 @@ export function addOperatorRoutes(hono: Hono, instance: Instance): void {
 
   // Commands and senders of any release ask this before they write a newer format, so fields may only be added. It
   // needs no token. A function that reads only format 1 answers 404 here.
-  hono.get('/formats', (context) =>
+  hono.get('/formats', async (context) =>
     jsonResponse({
       documents: DOCUMENT_FORMAT,
       kubernetes: NEWEST_VERSION,
       maxFactsBytes: platform.limits?.maxFactsBytes,
       ...(!platform.sourceAddress?.(context) && { sourceAddress: false }),
+      ...(await storeReport(context.req.query('head') !== undefined)),
     }),
   );
 }

@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import { findCertainFailures } from '#compiler/compile/warnings/certain-failures.ts';
 import { makeMove } from '#fleet/operations';
-import { build, compile, mutation, NOT_BAD, policy, withParam } from '../../support/fixtures/manifests.ts';
-import { createWorld } from './world.ts';
+import { build, compile, mutation, NOT_BAD, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { createWorld } from '../world.ts';
 
 const CUSTOM = withParam({ name: 'usual', namespace: 'default' }, 'Allowance');
 const FAILING = policy('limit', NOT_BAD, CUSTOM);

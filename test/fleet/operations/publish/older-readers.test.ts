@@ -4,8 +4,8 @@ import { ClusterError } from '#cluster-client';
 import { connectCluster, fleetStatus, syncFleet, undeclaredClusters } from '#fleet/operations';
 import { inFormat } from '#fleet/operations/older-formats/channel.ts';
 import { bundleFormatOf, channelFormatOf, pinFor, readChannel } from '#runtime/bundle';
-import { build, exception, mutation, NATIVE, NOT_BAD, policy } from '../../support/fixtures/manifests.ts';
-import { exportedFleet } from './exported-fleet.ts';
+import { build, exception, mutation, NATIVE, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
+import { exportedFleet } from '../exported-fleet.ts';
 
 const PLAIN = [policy('maps'), mutation('mark')];
 /** An exception from a mutation needs format 8. */

@@ -4,9 +4,9 @@ import { syncReport } from '#apps/cli/fleet/sync-report.ts';
 import { InputError } from '#engine/diagnostics';
 import { parseSelectorText } from '#engine/kubernetes';
 import { makeMove, syncFleet } from '#fleet/operations';
-import { testIo } from '../../support/fake-io.ts';
-import { build, NOT_BAD, policy } from '../../support/fixtures/manifests.ts';
-import { createWorld } from './world.ts';
+import { testIo } from '../../../support/fake-io.ts';
+import { build, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
+import { createWorld } from '../world.ts';
 
 let world: Awaited<ReturnType<typeof createWorld>>;
 const MAPS = policy('maps');

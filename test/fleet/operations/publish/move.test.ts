@@ -2,8 +2,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { applyMove, connectCluster, planMove } from '#fleet/operations';
 import { bundleKey, readChannel, routingKey } from '#runtime/bundle';
-import { build, inEnv, NOT_BAD, namespace, object, policy, withParam } from '../../support/fixtures/manifests.ts';
-import { createWorld, fileOf } from './world.ts';
+import { build, inEnv, NOT_BAD, namespace, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { createWorld, fileOf } from '../world.ts';
 
 let world: Awaited<ReturnType<typeof createWorld>>;
 const [MAPS, SECRETS] = [policy('maps'), policy('secrets', NOT_BAD, { resources: ['secrets'] })];

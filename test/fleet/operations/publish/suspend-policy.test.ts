@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { diagnose, fleetStatus, policyMatrix, readCluster, resumePolicy, suspendPolicy } from '#fleet/operations';
 import { stateText } from '#fleet/report/status-words.ts';
 import { bundleKey, clusterKey, probeKey, StoreError } from '#runtime/bundle';
-import { mutation, NATIVE, object, policy, withParam } from '../../support/fixtures/manifests.ts';
-import { exportedFleet } from './exported-fleet.ts';
-import { createWorld } from './world.ts';
+import { mutation, NATIVE, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { exportedFleet } from '../exported-fleet.ts';
+import { createWorld } from '../world.ts';
 
 const HOUR_MS = 3_600_000;
 const denying = (name, more) => policy(name, `object.metadata.name != '${name}'`, more);

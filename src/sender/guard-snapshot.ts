@@ -1,0 +1,30 @@
+/** Keeps a snapshot that the function would refuse from replacing one that it accepts. */
+import {
+  checkAfterWrite,
+  checkKey,
+  type Fleet,
+  guardSealedSecrets,
+  type Sent,
+  senderKeyOf,
+} from '#fleet/operations/for-sender.ts';
+import { type Cluster, factsKey } from '#runtime/bundle';
+
+/** Throws `InputError` if the function distrusts the key that is about to sign a cluster's snapshot. */
+export async function guardSnapshotKey(fleet: Fleet, name: string, cluster: Cluster): Promise<void> {
+  if (signsWithOwnKey(fleet, name, cluster)) return;
+  for (const warning of await checkKey(fleet, 'pushFacts', [factsKey(name)])) fleet.notify(`warning: ${warning}`);
+}
+
+/** Warns if the function cannot use the snapshot that was just stored. */
+export async function warnOfUnusableSnapshot(fleet: Fleet, name: string, cluster: Cluster, sent: Sent): Promise<void> {
+  if (signsWithOwnKey(fleet, name, cluster)) return;
+
+  const { unseen } = await checkAfterWrite(fleet, 'pushFacts');
+  const warnings = unseen ? [unseen] : await guardSealedSecrets(fleet, cluster, sent);
+  for (const warning of warnings) fleet.notify(`warning: ${warning}`);
+}
+
+/** The function trusts a cluster's own keys through the cluster's document, and does not list them at `/formats`. */
+function signsWithOwnKey({ signer }: Fleet, name: string, cluster: Cluster): boolean {
+  return [senderKeyOf(name, cluster), ...(cluster.keys ?? [])].includes(signer?.publicKey);
+}

@@ -1,0 +1,253 @@
+/** Tries each way of writing with each fault that a guard looks for, and compares the outcome with the table. */
+import { describe, expect, it } from 'vitest';
+import { InputError } from '#engine/diagnostics';
+import {
+  connectCluster,
+  endOldToken,
+  makeMove,
+  readCluster,
+  rotateWithoutCluster,
+  signStore,
+  suspendPolicy,
+  syncFleet,
+} from '#fleet/operations';
+import { GUARDS } from '#fleet/operations/publish/guards.ts';
+import { createSealingKey, toBytes } from '#runtime/bundle';
+import { pushSnapshot } from '#sender';
+import { build, exception, mutation, NOT_BAD, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { createWorld } from '../world.ts';
+import {
+  answeringFormats,
+  atCommit,
+  bundleWithIsMask,
+  documentsIn,
+  readingOtherStore,
+  withNewKey,
+} from './machines.ts';
+
+const MAPS = policy('maps', `${NOT_BAD} && namespaceObject != null`);
+const EXTRA = policy('extra');
+const LOGIN = policy('login', 'true', withParam({ name: 's', namespace: 'a' }, 'Secret'));
+const FAILING = policy('typo', 'object.dta.owner != ""');
+const warningIn = (clusters) => policy('advice', NOT_BAD, { clusters, binding: { validationActions: ['Warn'] } });
+
+const OVERRULED = { allowFailing: true };
+const move =
+  (intent) =>
+  async (fleet, { bundle, warn }) =>
+    makeMove(fleet, { channel: 'stable', bundle, ...intent }, { warn });
+const sync =
+  (flags) =>
+  async (fleet, { bundle, compiled, warn }) => {
+    const { warnings, withheld } = await syncFleet(fleet, { bundle, compiled, ...flags });
+    for (const text of [...warnings, withheld ?? '']) warn(text);
+  };
+
+/** How each way brings the policies `next` to the cluster `prod`, or else does its own write. */
+const WAYS = {
+  publish: { run: move({ kind: 'publish' }) },
+  publishFile: { run: move({ kind: 'publish', isFromFile: true }) },
+  compile: { run: move({ kind: 'publish', command: 'compile' }) },
+  sync: { run: sync({}) },
+  syncShadow: { run: sync({ isShadow: true }) },
+  promoteChannel: {
+    prepare: (world, { next }) => world.publish(next, { channel: 'staging', ...OVERRULED }),
+    run: move({ kind: 'promote', from: 'staging' }),
+  },
+  promoteCandidate: {
+    prepare: (world, { next }) => world.publish(next, { candidate: { shadow: true } }),
+    run: move({ kind: 'promote', from: 'stable' }),
+  },
+  rollback: {
+    async prepare(world, { present, next }) {
+      for (const manifests of [next, [...present, policy('latest')]]) await world.publish(manifests, OVERRULED);
+    },
+    run: move({ kind: 'rollback' }),
+  },
+  connect: {
+    prepare: (world, { next }) => world.publish(next, { channel: 'lab', ...OVERRULED }),
+    run: (fleet, { relabels }) => connectCluster(fleet, 'prod', relabels ? {} : { channel: 'lab' }),
+  },
+  revoke: {
+    prepare: (world) => rotateWithoutCluster(world.fleet(), 'prod'),
+    run: (fleet) => endOldToken(fleet, 'prod'),
+  },
+  suspend: {
+    async run(fleet, { warn }) {
+      const clusters = new Map([['prod', await readCluster(fleet.store, 'prod')]]);
+      for (const text of (await suspendPolicy(fleet, clusters, 'maps', 60_000)).warnings) warn(text);
+    },
+  },
+  pushFacts: { run: (fleet) => pushSnapshot(fleet, 'prod') },
+  sign: { prepare: (world) => world.bucket.putIfAbsent('facts/old.json.gz', toBytes('{}')), run: signStore },
+};
+
+const relabel = (world) => {
+  world.project.clusters.prod.labels = { env: 'other' };
+};
+
+/**
+ * The fault of each guard, and the words by which its message is known. The channel has `present`, and the way brings
+ * `next`. `arrange` runs after the way's preparation, and returns how the command's machine differs. `relabels` makes
+ * `connect` change the cluster's labels instead of its channel. `for` has the changes for single ways.
+ */
+const FAULTS = {
+  trustedKey: { says: /does not trust the signing key.*POSTERN_PUBLIC_KEYS and deploy/, arrange: withNewKey },
+  readableFormat: {
+    says: /deploy first|cannot read them/,
+    next: [MAPS, mutation('mark'), exception('legacy', { mutations: ['mark'], expires: '2099-01-01' })],
+    arrange: (world) => answeringFormats(world, { documents: 1 }),
+    // A candidate has raised the channel's format already. What is left to check is a CEL function that is new.
+    for: {
+      promoteCandidate: {
+        async arrange(world) {
+          await world.move({ kind: 'publish', bundle: await bundleWithIsMask([MAPS]), candidate: { shadow: true } });
+          return answeringFormats(world, { documents: 10 });
+        },
+      },
+    },
+  },
+  sameStore: { says: /reads another store/, arrange: readingOtherStore },
+  readableSecrets: {
+    says: /cannot decide login with this snapshot.*`sealingKey`/,
+    present: [MAPS, LOGIN],
+    next: [MAPS, LOGIN, EXTRA],
+    async arrange(world) {
+      world.project.sealingKey = (await createSealingKey()).publicKey;
+    },
+  },
+  lease: {
+    says: /holds the lease/,
+    async arrange({ bucket }) {
+      const lease = { note: 3, id: 'other', holder: 'ann', command: 'sync', since: '', expires: '' };
+      const { etag } = await bucket.get('notes/lease.json');
+      await bucket.putIfMatch('notes/lease.json', toBytes(JSON.stringify(lease)), etag);
+      return { notify: (text) => /holds the lease/.test(text) && raise(new InputError(text)) };
+    },
+  },
+  commitOrder: {
+    says: /lacks the commit|would undo them/,
+    relabels: true,
+    async arrange(world) {
+      const intent = { kind: 'publish', channel: 'stable', keepsCandidate: true, allowRemoval: true };
+      await makeMove(world.fleet(atCommit('a', 'b')), { ...intent, ...(await build([MAPS, policy('merged')])) });
+      relabel(world);
+      return atCommit('a');
+    },
+    next: [MAPS, policy('merged'), EXTRA],
+  },
+  secretInBundle: {
+    says: /would be readable in the store/,
+    next: [MAPS, LOGIN, object('Secret', 's', 'a')],
+    // These ways take a bundle from the store, where none has a Secret.
+    for: Object.fromEntries(
+      ['promoteChannel', 'promoteCandidate', 'rollback', 'connect'].map((way) => [way, { next: [MAPS, EXTRA] }]),
+    ),
+  },
+  removal: { says: /Policy extra.* would be removed/, present: [MAPS, EXTRA], next: [MAPS] },
+  lostDenial: {
+    says: /prod would lose the Deny binding extra/,
+    present: [MAPS, policy('extra', NOT_BAD, { clusters: 'env' })],
+    next: [MAPS, policy('extra', NOT_BAD, { clusters: 'env=dev' })],
+    for: {
+      connect: {
+        relabels: true,
+        arrange(world) {
+          world.project.clusters.prod.labels = {};
+        },
+      },
+    },
+  },
+  lostByChannel: {
+    says: /prod (would lose|loses) the Deny binding maps/,
+    async arrange(world) {
+      await world.publish([EXTRA], { channel: 'lab' });
+      world.project.clusters.prod.channel = 'lab';
+    },
+  },
+  idleBinding: {
+    says: /advice would apply to no cluster/,
+    present: [MAPS, warningIn('env=prod')],
+    next: [MAPS, warningIn('env=nowhere')],
+    for: { connect: { relabels: true, arrange: relabel } },
+  },
+  newIdleBinding: {
+    says: /new binding advice \(`env=nowhere`\) selects no cluster/,
+    next: [MAPS, warningIn('env=nowhere')],
+  },
+  failingPolicy: { says: /typo would refuse every request/, next: [MAPS, FAILING] },
+  failingCanary: {
+    says: /typo would refuse every request/,
+    next: [MAPS, FAILING],
+    arrange: async (world) => void (await world.publish([MAPS, FAILING], { candidate: { clusters: ['dev'] } })),
+    // A shadow cannot replace a canary, and a cluster that changes its channel gets no canary.
+    for: { syncShadow: { arrange: () => ({}) }, connect: { next: [MAPS] } },
+  },
+  undoneRollback: {
+    says: /stable has rolled back/,
+    watches: ['channels/'],
+    async before(world) {
+      await world.publish([MAPS, EXTRA]);
+      await world.move({ kind: 'rollback' });
+    },
+    for: {
+      connect: {
+        relabels: true,
+        async before(world) {
+          relabel(world);
+          await world.publish([MAPS]);
+          await world.move({ kind: 'rollback' });
+        },
+      },
+    },
+  },
+  replacedFile: {
+    says: /published as a file, and these sources replace it/,
+    before: (world) => world.publish([MAPS], { isFromFile: true }),
+  },
+};
+
+function raise(error) {
+  throw error;
+}
+
+/** Runs a way with a fault, and names the outcome as the table does. */
+async function outcomeOf(way, fault) {
+  const { says, present = [MAPS], next = [MAPS, EXTRA], before, arrange, relabels, watches } = fault;
+  const world = await createWorld({
+    prod: { labels: { env: 'prod' }, facts: 'snapshot', secretParams: true },
+    dev: { labels: { env: 'dev' } },
+  });
+  await world.publish(present);
+  await world.connect('prod');
+  await before?.(world);
+  await WAYS[way].prepare?.(world, { present, next });
+  const machine = await arrange?.(world);
+  world.tick();
+
+  const messages = [];
+  const warn = (text) => messages.push(text);
+  const stored = await documentsIn(world, watches);
+  const error = await WAYS[way]
+    .run(world.fleet({ notify: warn, ...machine }), { ...(await build(next)), relabels, warn })
+    .then(
+      () => undefined,
+      (thrown) => (says.test(thrown.message) ? thrown : raise(thrown)),
+    );
+  const hasWritten = String(await documentsIn(world, watches)) !== String(stored);
+
+  if (error) return hasWritten ? 'after' : 'stop';
+  if (!messages.some((text) => says.test(text))) return 'off';
+  return hasWritten ? 'warn' : 'stop';
+}
+
+describe.each(Object.entries(GUARDS))('the guard %s', (guard, cells) => {
+  it.each(Object.entries(cells))('for %s: %s', async (way, action) => {
+    const fault = FAULTS[guard];
+    expect(await outcomeOf(way, { ...fault, ...fault.for?.[way] })).toBe(action);
+  });
+});
+
+it('no guard keeps a rollback from writing', () => {
+  expect(Object.values(GUARDS).map(({ rollback }) => rollback)).not.toContain('stop');
+});

@@ -1,0 +1,158 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { makeMove } from '#fleet/operations';
+import { readChannel } from '#runtime/bundle';
+import { build, exception, mutation, policy } from '../../../support/fixtures/manifests.ts';
+import { createWorld } from '../world.ts';
+import { answeringFormats, atCommit, documentsIn, withNewKey } from './machines.ts';
+
+const MAPS = policy('maps');
+const MORE = [MAPS, policy('extra')];
+/** An exception from a mutation needs store format 8. */
+const NEWER = [MAPS, mutation('mark'), exception('legacy', { mutations: ['mark'], expires: '2099-01-01' })];
+
+let world: Awaited<ReturnType<typeof createWorld>>;
+beforeEach(async () => {
+  world = await createWorld({ prod: {} });
+});
+
+const stable = async () => (await readChannel(world.store, 'stable')).channel;
+const move = (machine, intent, options) =>
+  makeMove(world.fleet(machine), { channel: 'stable', allowRemoval: true, ...intent }, options);
+const publish = async (machine, manifests, more, options) =>
+  move(machine, { kind: 'publish', ...(await build(manifests)), ...more }, options);
+
+describe('a rollback', () => {
+  it('has written before it asks the function, also if it raises the format again', async () => {
+    await world.publish(NEWER);
+    await world.publish([MAPS]);
+    const revisionsWhenAsked = [];
+    const call = async () => {
+      revisionsWhenAsked.push((await stable()).revision);
+      throw new Error('no answer in time');
+    };
+
+    await move({ call }, { kind: 'rollback' });
+
+    expect(revisionsWhenAsked).toEqual([3]);
+  });
+
+  it.each([
+    {
+      fault: 'a distrusted key',
+      machine: withNewKey,
+      fix: '`postern rollback stable --to 1` with a key that it trusts',
+    },
+    {
+      fault: 'an older function',
+      machine: () => answeringFormats(world, { documents: 7 }),
+      fix: 'undo this rollback with `postern rollback stable --to 2`',
+    },
+  ])('with $fault fails, and says how to recover', async ({ machine, fix }) => {
+    await world.publish(NEWER);
+    await world.publish([MAPS]);
+
+    await expect(move(await machine(world), { kind: 'rollback' })).rejects.toThrow(fix);
+  });
+
+  it('as a dry run changes nothing', async () => {
+    for (const manifests of [[MAPS], MORE]) await world.publish(manifests);
+    const before = await documentsIn(world);
+
+    expect((await move({}, { kind: 'rollback' }, { isDryRun: true })).restored.revision).toBe(1);
+    expect(await documentsIn(world)).toEqual(before);
+  });
+
+  it('keeps its target if another rollback comes in between', async () => {
+    const { channel: first } = await world.publish([MAPS]);
+    await world.publish(MORE);
+    world.beforeWrite = async (what) => {
+      if (what !== 'put channels/stable.json') return;
+      world.beforeWrite = () => undefined;
+      await move({}, { kind: 'rollback' });
+    };
+
+    await move({}, { kind: 'rollback' });
+
+    expect((await stable()).digest).toBe(first.digest);
+  });
+});
+
+it('a dry run of a publish changes nothing', async () => {
+  await publish(atCommit('a'), [MAPS], {}, { isDryRun: true });
+
+  expect(await world.bucket.list('')).toEqual([]);
+});
+
+describe('an older checkout', () => {
+  beforeEach(() => publish(atCommit('a', 'b'), [MAPS]).then(() => undefined));
+
+  it('may promote, as long as it changes no label', async () => {
+    await world.publish(MORE, { channel: 'staging' });
+
+    expect((await move(atCommit('a'), { kind: 'promote', from: 'staging' })).channel.revision).toBe(2);
+  });
+
+  it('may publish with --allow-stale', async () => {
+    expect((await publish(atCommit('a'), MORE, {}, { allowStale: true })).channel.revision).toBe(2);
+  });
+
+  it('is not stopped by a canary from a branch until that is promoted', async () => {
+    const onBranch = {
+      ...atCommit('a', 'b', 'c'),
+      checkout: async () => ({ ...(await atCommit('a', 'b', 'c').checkout()), branch: 'trial' }),
+    };
+    await publish(onBranch, MORE, { candidate: { clusters: ['prod'] } });
+    await publish(atCommit('a', 'b'), [MAPS], {}, { isDryRun: true });
+
+    await move(atCommit('a', 'b'), { kind: 'promote', from: 'stable' });
+
+    await expect(publish(atCommit('a', 'b'), [MAPS])).rejects.toThrow('lacks the commit cccc');
+  });
+});
+
+describe('a bundle that was published as a file', () => {
+  const FILE = { isFromFile: true };
+  const promoteFrom = (from) => move(atCommit('a'), { kind: 'promote', from });
+
+  it.each([
+    { step: 'its publish', run: () => publish(atCommit('a'), MORE, FILE) },
+    {
+      step: 'its promotion from another channel',
+      run: () => publish({}, MORE, { ...FILE, channel: 'lab' }).then(() => promoteFrom('lab')),
+    },
+    {
+      step: 'its promotion as a shadow',
+      run: () => publish({}, MORE, { ...FILE, candidate: { shadow: true } }).then(() => promoteFrom('stable')),
+    },
+    {
+      step: 'a rollback to it',
+      async run() {
+        await publish(atCommit('a'), MORE, FILE);
+        await publish(atCommit('a'), [MAPS]);
+        return move(atCommit('a'), { kind: 'rollback' });
+      },
+    },
+  ])('has no commit after $step, and the advised sync keeps it', async ({ run }) => {
+    await publish(atCommit('a'), [MAPS]);
+
+    const { channel, sync } = await run();
+
+    expect(channel).not.toHaveProperty('commit');
+    expect(sync).toBe('`postern sync --no-publish`');
+  });
+
+  it('is kept by the advice after a move of another channel', async () => {
+    await publish({}, MORE, FILE);
+
+    expect((await publish({}, [MAPS], { channel: 'lab' })).sync).toBe('`postern sync --no-publish`');
+  });
+
+  it('counts as sources once those give the same bytes', async () => {
+    await publish({}, MORE, FILE);
+    expect((await publish({}, MORE)).sync).toBe('`postern sync`');
+
+    const { channel, warnings } = await publish(atCommit('a'), [MAPS]);
+
+    expect({ commit: channel.commit, warnings }).toEqual({ commit: 'a'.repeat(40), warnings: [] });
+  });
+});
