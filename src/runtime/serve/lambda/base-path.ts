@@ -9,6 +9,8 @@ import type { LambdaEvent } from 'hono/aws-lambda';
 
 /** The fields by which an event says how it was routed. Those of a function URL or a load balancer declare no prefix. */
 interface Routing {
+  /** `1.0` or `2.0` from an HTTP API or a function URL. A REST API and a load balancer send none. */
+  readonly version?: string;
   /** Payload format 2.0: `ANY /{proxy+}`, or `$default`. */
   readonly routeKey?: string;
   /** Payload format 1.0: `/{proxy+}`. */
@@ -30,9 +32,8 @@ export function withoutBasePath(event: LambdaEvent): LambdaEvent {
 }
 
 /** Lists the ends of a path that remain without a declared prefix, the longest first. */
-function shorterPaths(path: string, { routeKey, resource, pathParameters, requestContext }: Routing): string[] {
-  const stage = `/${requestContext.stage}`;
-  const withoutStage = path.startsWith(`${stage}/`) ? [path.slice(stage.length)] : [];
+function shorterPaths(path: string, event: Routing): string[] {
+  const { routeKey, resource, pathParameters } = event;
 
   // The route has matched the last segments of the path. A greedy parameter, `{proxy+}`, can stand for several.
   const route = resource ?? routeKey ?? '';
@@ -43,5 +44,17 @@ function shorterPaths(path: string, { routeKey, resource, pathParameters, reques
   // Any part of the route before that parameter can be the prefix, as in `/admission/v1/{proxy+}`.
   const matched = path.split('/').slice(-(routeSegments - 1 + greedySegments));
   const withinRoute = Array.from({ length: routeSegments }, (_, start) => `/${matched.slice(start).join('/')}`);
-  return [...withoutStage, ...withinRoute];
+
+  // If the greedy parameter has the whole path, then a first segment like the stage's name is the caller's own.
+  const stage = stageInPath(event);
+  const hasStage = stage && path.startsWith(`/${stage}/`) && path !== `/${pathParameters?.[greedyName]}`;
+  return hasStage ? [path.slice(`/${stage}`.length), ...withinRoute] : withinRoute;
+}
+
+/**
+ * Returns the stage that AWS puts before the path. Only an HTTP API does that, and only for a named stage. A REST API
+ * has its stage in `requestContext.path` alone.
+ */
+function stageInPath({ version, requestContext: { stage } }: Routing): string | undefined {
+  return version === undefined || stage === '$default' ? undefined : stage;
 }
