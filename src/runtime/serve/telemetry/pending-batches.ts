@@ -37,6 +37,8 @@ export interface PendingBatch {
   hasNewViolation: boolean;
   /** When the last batch was taken, whether or not the store then accepted it. */
   writtenAt: number;
+  /** The same for the last batch with more than bare counts. At first, when the cluster's first review came. */
+  recordsWrittenAt: number;
   /** A request waits until then to write. Later it may be gone, so this is a time and not a flag. */
   awaitedUntil: number;
   /** Limits how often a write happens before the response. */
@@ -150,6 +152,7 @@ function emptyBatch(now: () => number): PendingBatch {
     hasNewRecord: false,
     hasNewViolation: false,
     writtenAt: Number.NEGATIVE_INFINITY,
+    recordsWrittenAt: now(),
     awaitedUntil: Number.NEGATIVE_INFINITY,
     allowance: createWriteAllowance(now),
   };

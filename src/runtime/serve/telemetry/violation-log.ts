@@ -15,8 +15,9 @@
  * is marked as `throttled`, because nothing may be left to say that later records were lost.
  *
  * **Patches** go along with any batch, and only the first of its kind in an hour is news. A frozen instance does not
- * hurry for them during a review: they wait for another batch, or for a call that no user waits for, such as a sender's
- * (`isUnhurried`). A batch that has no other news may take only some of the hour's keys.
+ * hurry for them during a review, except once in `QUIET_PAUSE_MS`: they wait for another batch, or for a call that no
+ * user waits for, such as a sender's (`isUnhurried`). A batch that has no other news may take only some of the hour's
+ * keys.
  *
  * Each write belongs to the request that begins it: on Workers, a request must not wait for a promise of another one.
  * Elsewhere, `flush` does.
@@ -141,7 +142,9 @@ async function writeWhenDue(parts: LogParts, cluster: string): Promise<void> {
 
   const hasNews = pending.hasNews || (!isFrozen && patches.hasNews(cluster));
   const pauseMs = untilDueMs(pending, hasNews, now);
-  if (pauseMs <= 0 || (isFrozen && isUrgent(pending))) return writeBatch(parts, cluster, pending);
+  // Bare counts are written at the start of a call. That must not make the patch of the same call wait.
+  const hasDuePatch = patches.has(cluster) && timeSince(pending.recordsWrittenAt, now()) >= QUIET_PAUSE_MS;
+  if (pauseMs <= 0 || (isFrozen && (isUrgent(pending) || hasDuePatch))) return writeBatch(parts, cluster, pending);
 
   const isAnotherRequestWaiting = pending.awaitedUntil >= now();
   if (isFrozen || !hasNews || isAnotherRequestWaiting) return;
@@ -197,6 +200,8 @@ async function storeBatch(parts: LogParts, cluster: string, pending: PendingBatc
   if (isFrozen && isUrgent(pending)) pending.allowance.spend();
 
   const time = now();
+  if (pending.hasNews || patches.has(cluster)) pending.recordsWrittenAt = time;
+
   const violations = [...pending.violations];
   const newViolations = violations.filter(([key]) => !stored.has(cluster, key, time)).map(([, violation]) => violation);
   const kind = patches.has(cluster) && !pending.hasNews ? 'only patches' : 'usual';

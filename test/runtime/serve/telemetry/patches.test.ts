@@ -177,6 +177,19 @@ describe('the records', () => {
     expect(await patches()).toHaveLength(2);
   });
 
+  it('on a quiet Lambda are stored before the response, also if the call has first written a bare count', async () => {
+    const { add, settle, clock, patches } = await startedLog();
+    add('prod', { matched: [] });
+    clock.time += 15 * 60_000;
+    await settle('prod');
+
+    for (const workload of ['Job/a', 'Job/b']) {
+      add('prod', patched(workload));
+      await settle('prod');
+    }
+    expect(await patches()).toMatchObject([{ workload: 'Job/a' }]);
+  });
+
   it('wait for the next write if the store fails', async () => {
     const { add, flush, store, patches } = await startedLog();
     vi.spyOn(store, 'putIfAbsent').mockRejectedValueOnce(new Error('down'));
