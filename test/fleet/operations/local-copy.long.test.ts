@@ -199,6 +199,15 @@ describe('the reserve', () => {
     expect((await fleet.status()).state).toBe('failing');
   });
 
+  it('also has the revision of the earlier webhooks, which call until the new ones are applied', async () => {
+    const bundles = () => Object.keys(JSON.parse(reserveText()).objects).filter((key) => key.startsWith('bundles/'));
+    await sync();
+    const [earlier] = bundles();
+
+    await sync(WIDER);
+    expect(bundles()).toEqual([expect.any(String), earlier]);
+  });
+
   it('is written once, restarts no Pod, and shows in a plan without the key', async () => {
     await sync();
     const [text, { spec }] = [reserveText(), prod.objects.get('Deployment postern/postern')];

@@ -16,7 +16,15 @@ import {
   verifyStore,
 } from '#fleet/operations';
 import { outageText } from '#fleet/report/status-words.ts';
-import { clusterKey, createSigningKey, readSigningKey, StoreError, signedStore, toBytes } from '#runtime/bundle';
+import {
+  bundleKey,
+  clusterKey,
+  createSigningKey,
+  readSigningKey,
+  StoreError,
+  signedStore,
+  toBytes,
+} from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { withReserve } from '#runtime/store/reserve.ts';
 import { build, NATIVE, NOT_BAD, namespace, policy } from '../../support/fixtures/manifests.ts';
@@ -220,6 +228,12 @@ describe.each([
       expect((await sync(WIDER)).warnings).toEqual([
         expect.stringContaining('does not know the newest webhooks; make a new one'),
       ]);
+
+      // Hand-written webhooks follow the channel, also while the generated ones are pending.
+      const widest = [...WIDER, policy('services', NOT_BAD, { resources: ['services'] })];
+      await world.publish(widest);
+      const pending = await readReserve(world.bucket, trusted, reserve.time);
+      expect(pending.reserve.objects).toHaveProperty([bundleKey((await build(widest)).bundle.digest)]);
     },
     async 'Somebody changed the bucket'() {
       await putDocument(world.bucket, clusterKey('prod'), toBytes('{}'));

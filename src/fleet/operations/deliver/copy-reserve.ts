@@ -1,10 +1,10 @@
 /**
- * Makes the reserve of a local copy: the objects of the store that answer the cluster's newest webhooks, with their
- * signatures.
+ * Makes the reserve of a local copy: the objects of the store that answer the cluster's webhooks, with their signatures.
  */
-import { bundleKey, type Channel, channelKey, clusterKey, StoreError } from '#runtime/bundle';
+import { bundleKey, type Channel, channelKey, clusterKey, StoreError, servedFor, urlRoutingOf } from '#runtime/bundle';
 import type { Reserve } from '#runtime/store/reserve.ts';
 import { iso } from '../documents/channels.ts';
+import { existingCluster } from '../documents/clusters.ts';
 import type { Fleet } from '../fleet.ts';
 import { type Plan, renderAgain } from '../plan/plan.ts';
 import { MAX_RESERVE_BYTES, stampOf } from '../pods/copy-reserve.ts';
@@ -21,27 +21,43 @@ export async function withFreshReserve({ store, now }: Fleet, plan: Plan): Promi
   const source = plan.reserve?.dueFor;
   if (source === undefined) return plan;
 
-  const read = async (key: string): Promise<string> => {
-    // An unverified read keeps the line of signatures, which the local copy checks itself.
-    const got = await store.get(key, { isUnverified: true });
-    if (got.kind !== 'object') throw new StoreError('unavailable', `the store has lost \`${key}\`: sync again`);
-    return Buffer.from(got.bytes).toString('base64');
-  };
-
-  // All clusters of a channel share its document and bundle, so those are read once.
+  // All clusters of a channel share its document and bundles, so those are read once.
   const shared = sharedObjects.get(published.channel) ?? new Map<string, string>();
   sharedObjects.set(published.channel, shared);
-  const objects = { [clusterKey(request.name)]: await read(clusterKey(request.name)) };
-  for (const key of [channelKey(published.channelName), bundleKey(served.digest)]) {
-    objects[key] = shared.get(key) ?? (await read(key));
-    shared.set(key, objects[key]);
+
+  const find = async (key: string): Promise<string | undefined> => {
+    if (shared.has(key)) return shared.get(key);
+
+    // An unverified read keeps the line of signatures, which the local copy checks itself.
+    const got = await store.get(key, { isUnverified: true });
+    const text = got.kind === 'object' ? Buffer.from(got.bytes).toString('base64') : undefined;
+    if (text !== undefined && key !== clusterKey(request.name)) shared.set(key, text);
+    return text;
+  };
+
+  const time = iso(now());
+  const format = (objects: Reserve['objects']): string => JSON.stringify({ time, objects } satisfies Reserve);
+  // The certificate shares the ConfigMap.
+  const fits = (objects: Reserve['objects']): boolean =>
+    format(objects).length + (plan.input.certificate?.length ?? 0) <= MAX_RESERVE_BYTES;
+
+  const objects: Record<string, string> = {};
+  for (const key of [clusterKey(request.name), channelKey(published.channelName), bundleKey(served.digest)]) {
+    const text = await find(key);
+    if (text === undefined) throw new StoreError('unavailable', `the store has lost \`${key}\`: sync again`);
+    objects[key] = text;
   }
 
-  const whole = JSON.stringify({ time: iso(now()), objects } satisfies Reserve);
-  // The certificate shares the ConfigMap.
-  const size = whole.length + (plan.input.certificate?.length ?? 0);
+  // Add the bundles of the cluster's other URLs, as far as they fit: hand-written ones, then earlier webhooks.
+  const cluster = await existingCluster(store, request.name);
+  for (const routing of [undefined, ...(cluster.routings ?? []).map(urlRoutingOf).reverse()]) {
+    const { digest = served.digest } = servedFor(published.channel, request.name, cluster, routing) ?? {};
+    const text = await find(bundleKey(digest));
+    if (text !== undefined && fits({ ...objects, [bundleKey(digest)]: text })) objects[bundleKey(digest)] = text;
+  }
+
   // A reserve that is too large becomes empty, and `render` warns of that. The older one must not stay in its place: it
   // would bring back policies that were replaced.
-  const text = size > MAX_RESERVE_BYTES ? '' : whole;
+  const text = fits(objects) ? format(objects) : '';
   return renderAgain(plan, { freshReserve: { text, stamp: stampOf(source, text) } });
 }

@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { encodeBase64 } from '#engine/values';
-import { type BundleStore, signedStore } from '#runtime/bundle';
+import { type BundleStore, digestFor, signedStore } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';
 import type { Reserve } from '#runtime/store/reserve.ts';
 import { createArchive } from '../bundles/archive.ts';
@@ -42,12 +42,13 @@ export async function readReserve(
   await app.warm();
   if (failures.length > 0) throw new InputError(`a cluster has no bundle that can run: ${failures.join('; ')}`);
 
-  // A cluster may still use older webhooks, and with them an older bundle.
+  // A cluster may still use older webhooks, and with them an older bundle. Hand-written ones follow the channel.
   const archive = createArchive(store);
   for (const name of clusters) {
     const cluster = await existingCluster(store, name);
     const { channel } = await existingChannel(store, cluster.channel);
     for (const { digest } of await presentPins(archive, channel, name, cluster)) await archive.policies(digest);
+    await archive.policies(digestFor(channel, name));
   }
 
   return { reserve: { time, objects: Object.fromEntries([...objects].sort()) }, clusters };
