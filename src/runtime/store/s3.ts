@@ -179,9 +179,9 @@ export function s3Store(options: S3Options): BundleStore {
 
 /**
  * Returns the checksum that a bucket with Object Lock demands. R2 and older servers know no other than MD5. A directory
- * bucket takes none of that kind, and Node in FIPS mode cannot compute one.
+ * bucket and its access points take none of that kind, and Node in FIPS mode cannot compute one.
  */
 function checksumOf(bucket: string, bytes: Uint8Array): Pick<PutObjectRequest, 'ContentMD5'> {
-  if (bucket.endsWith('--x-s3') || getFips()) return {};
+  if (/--xa?-s3$/.test(bucket) || getFips()) return {};
   return { ContentMD5: createHash('md5').update(bytes).digest('base64') };
 }
