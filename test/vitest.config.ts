@@ -20,6 +20,8 @@ const LONG = '**/*.long.test.ts';
 const ISOLATED_MEDIUM_FILES = MEDIUM_FILES.filter((pattern) => picomatch.isMatch(pattern, `${ISOLATED}/**`));
 /** These long tests of the runtime read files or start a server, which workerd cannot. */
 const NEEDS_NODE = ['test/runtime/serve/review/head-start.long.test.ts'];
+/** This simulates the platforms, so workerd would add nothing. */
+const SIMULATION = 'test/runtime/serve/simulation/**';
 
 /** By default `expect.poll` gives up after a second. That would make a test depend on the speed of its machine. */
 const PATIENT_POLL = { poll: { timeout: 60_000 } };
@@ -93,7 +95,7 @@ export default defineConfig({
           setupFiles: ['test/support/restore.ts'],
           include: ['test/runtime/{bundle,facts,review,serve}/**/*.test.ts'],
           // Each of these files runs in Node too, so the slower ones are repeated only on request.
-          exclude: RUNS_ALL ? NEEDS_NODE : [LONG, ...MEDIUM_FILES],
+          exclude: [SIMULATION, ...(RUNS_ALL ? NEEDS_NODE : [LONG, ...MEDIUM_FILES])],
         },
       },
     ],

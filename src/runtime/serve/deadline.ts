@@ -41,6 +41,11 @@ export function after(milliseconds: number): AbortSignal {
   return AbortSignal.timeout(Math.max(1, Math.floor(milliseconds)));
 }
 
+/** Resolves after this time. */
+export function pause(milliseconds: number): Promise<unknown> {
+  return new Promise((resolve) => setTimeout(resolve, milliseconds));
+}
+
 /** The deadline of a request has passed. */
 export class DeadlineError extends Error {
   override readonly name = 'DeadlineError';

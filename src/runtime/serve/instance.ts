@@ -3,6 +3,7 @@
  * all steps of a review share it.
  */
 import { type Clusters, createClusters } from './clusters/clusters.ts';
+import { pause } from './deadline.ts';
 import { type AppOptions, REFRESH_SECONDS } from './options.ts';
 import type { Platform } from './platform.ts';
 import { createMetrics, type Metrics } from './telemetry/metrics.ts';
@@ -25,11 +26,9 @@ export interface Instance extends Omit<AppOptions, 'clusters'> {
   readonly violations: ViolationLog | undefined;
 }
 
-const timer: Instance['sleep'] = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
-
 /** Fills in the defaults of the options, and creates the metrics, the clusters' states and the log of violations. */
 export function createInstance(options: AppOptions): Instance {
-  const { store, decider, log, platform = {}, now = Date.now, sleep = timer } = options;
+  const { store, decider, log, platform = {}, now = Date.now, sleep = pause } = options;
   const { clusters: expectedClusters = [], refreshSeconds = REFRESH_SECONDS } = options;
   const metrics = createMetrics();
 

@@ -15,8 +15,6 @@ import {
 } from '#runtime/bundle';
 import { createDecider, decodeSnapshot } from '#runtime/serve';
 import { createClusters } from '#runtime/serve/clusters/clusters.ts';
-import { createRefresh } from '#runtime/serve/clusters/refresh.ts';
-import { polledLoads, sharedLoads } from '#runtime/serve/clusters/shared-load.ts';
 import { answerProbe } from '#runtime/serve/decide/probe.ts';
 import { withMetrics } from '#runtime/serve/telemetry/platform-metrics.ts';
 import { withReserve } from '#runtime/store/reserve.ts';
@@ -133,7 +131,8 @@ it.each([
     const old = await store.get(key);
     await putCluster(store, 'prod', ['new']);
     time += 1_000;
-    later = await clusters.check('prod');
+    await clusters.check('prod');
+    later = clusters.peek('prod');
     return old;
   });
   await clusters.check('prod');
@@ -174,41 +173,4 @@ it('a probe reports missing facts, and passes neither a bad review nor a bug', a
   expect((await answerProbe(task, review(), undefined)).body).toContain('the cluster has no facts');
   expect(await answerProbe(task, '{}', undefined)).toMatchObject({ rejection: { code: 400 } });
   await expect(answerProbe(task, review(), { answer: bug })).rejects.toThrow('a bug');
-});
-
-describe('while a snapshot does not arrive', () => {
-  const stateOf = (value) => ({ document: { value }, facts: { id: 'old', etag: 'e' }, checkedAt: 0, factsReadAt: 0 });
-  const SERVED = stateOf({ channel: 'stable', tokens: [], facts: { source: 'snapshot' } });
-  function refreshOf(state) {
-    const get = vi.fn(() => new Promise(() => undefined));
-    const now = () => 60_000;
-    const head = { confirmedAt: now, refresh: async () => undefined };
-    const parts = {
-      store: { get },
-      head,
-      now,
-      refreshMs: 10_000,
-      states: new Map(),
-      loadOnce: sharedLoads(true),
-      loadInTurn: polledLoads(vi.fn()),
-    };
-    return { get, ...createRefresh({ ...parts, peek: () => state, keep: (_, next) => next, onConfirmed: vi.fn() }) };
-  }
-
-  it('a review goes on with the old one', async () => {
-    const { get, recentFacts } = refreshOf(SERVED);
-    expect(await recentFacts('prod', { maxAgeMs: 0, budgetMs: 1, isEvicted: false })).toBe(SERVED.facts);
-    expect(get).toHaveBeenCalledOnce();
-  });
-
-  it('an unchanged head does not make the state fresh', async () => {
-    expect(await refreshOf(SERVED).confirm('prod', 10_000, 1)).toBeUndefined();
-    expect(await refreshOf({ ...SERVED, factsReadAt: 60_000 }).confirm('prod', 10_000, 1)).toBeDefined();
-  });
-
-  it('that of a disconnected cluster is not asked for', async () => {
-    const { get, recentFacts } = refreshOf(stateOf({ removed: true }));
-    await recentFacts('prod', { maxAgeMs: 0, budgetMs: 1, isEvicted: false });
-    expect(get).not.toHaveBeenCalled();
-  });
 });

@@ -3,7 +3,6 @@ import { expect, it, vi } from 'vitest';
 import { publish } from '#runtime/bundle';
 import { loadEngine } from '#runtime/review';
 import { createDecider } from '#runtime/serve';
-import { polledLoads } from '#runtime/serve/clusters/shared-load.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { build, exception, namespace, object, policy, requestOf, withParam } from '../../support/fixtures/manifests.ts';
 import { putCluster, putFacts, review, STATUS_TOKEN, TOKEN, testApp } from '../../support/fixtures/served.ts';
@@ -60,17 +59,6 @@ it('a burst on a new isolate downloads the snapshot once', async () => {
 
   expect(await Promise.all(Array.from({ length: 20 }, () => passes('a', 'a')))).not.toContain(false);
   expect(downloads).toHaveLength(1);
-});
-
-it('a load that never ends holds up one wait', async () => {
-  const [sleep, load] = [vi.fn(), vi.fn()];
-  const loadInTurn = polledLoads(sleep);
-  void loadInTurn('facts', 50, () => new Promise(() => undefined));
-
-  await loadInTurn('facts', 50, load);
-  await loadInTurn('facts', 50, load);
-
-  expect([sleep.mock.calls.length, load.mock.calls.length]).toEqual([5, 2]);
 });
 
 it('clusters share their loaded policies, and keep their own params and exceptions', async () => {

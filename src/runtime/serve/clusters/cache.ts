@@ -7,7 +7,7 @@
  */
 import { BundleError, type BundleStore, bundleKey, MAX_BUNDLE_BYTES } from '#runtime/bundle';
 import type { Decider } from '../decide/decider.ts';
-import type { LoadInTurn, LoadOnce } from './shared-load.ts';
+import type { SharedLoads } from './shared-load.ts';
 
 export interface Cache {
   /**
@@ -31,16 +31,8 @@ export interface Cache {
  * then. The API server waits no longer than this for a review, nor does a check.
  */
 const LONGEST_REVIEW_MS = 30_000;
-/** How long a check on Workers waits for a bundle that another cluster's check is loading. */
-const BUNDLE_WAIT_MS = 300;
 
-export function createCache(
-  store: BundleStore,
-  decider: Decider,
-  now: () => number,
-  loadOnce: LoadOnce,
-  loadInTurn: LoadInTurn,
-): Cache {
+export function createCache(store: BundleStore, decider: Decider, now: () => number, loads: SharedLoads): Cache {
   /** When each id was last touched, the oldest first. */
   const touchedAt = new Map<string, number>();
   /** The digests of the bundles that the decider has. */
@@ -63,17 +55,16 @@ export function createCache(
         loaded.add(digest);
       };
 
-      // A load that began after a wait can run out of time, although the one that it has waited for has ended since.
+      // This load can fail although that of another request has succeeded.
+      const isLoaded = (): boolean => loaded.has(digest);
       const unlessLoaded = (error: unknown): void => {
-        if (!loaded.has(digest)) throw error;
+        if (!isLoaded()) throw error;
       };
 
       // Touch a bundle that is already loaded, so that it is not evicted before a cluster holds it.
-      if (loaded.has(digest)) touch(digest);
-      else await loadInTurn(digest, BUNDLE_WAIT_MS, () => loadOnce(digest, signal, load)).catch(unlessLoaded);
+      if (isLoaded()) touch(digest);
+      else await loads.run(digest, signal, isLoaded, load).catch(unlessLoaded);
 
-      // The load of another request can have failed.
-      if (!loaded.has(digest)) await loadOnce(digest, signal, load);
       if (mustCheck) await decider.checkBundle(digest);
     },
 

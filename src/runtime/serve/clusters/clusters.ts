@@ -11,22 +11,23 @@
  * **The head** of the store (`bundle/head.ts`) changes before any document does. While it stays the same, one read of
  * it stands for the documents of all clusters.
  *
- * Only plain values are kept between requests: on Workers, a request must not wait for a promise of another one.
+ * **Concurrent requests** take turns to renew a cluster's state (`shared-load.ts`).
  */
 
 import { timeSince } from '#engine/values';
-import { abortable, type BundleStore } from '#runtime/bundle';
+import { abortable, type BundleStore, type Served, servedFor } from '#runtime/bundle';
 import { after, withDeadline } from '../deadline.ts';
 import type { Decider } from '../decide/decider.ts';
-import { createCache } from './cache.ts';
-import { type Checks, createChecks } from './checks.ts';
-import { createHeadWatch, followsHead, type HeadWatch } from './head-watch.ts';
+import { type Cache, createCache } from './cache.ts';
+import { type Check, type CheckEvent, createCheck } from './checks.ts';
+import { createHeadWatch, type HeadWatch } from './head-watch.ts';
 import { createHeldStates, type HeldStates } from './held-states.ts';
 import { patienceFor, type Wait } from './patience.ts';
+import { loadServing } from './read-cluster.ts';
 import { createRefresh, type Refresh } from './refresh.ts';
 import { createRoutingUse, type RoutingUse } from './routing-use.ts';
-import { CHECK_TIMEOUT_MS, type LoadInTurn, polledLoads, sharedLoads } from './shared-load.ts';
-import { type ClusterState, clusterOf, isFailing, mainServing, type RoutingId } from './state.ts';
+import { CHECK_TIMEOUT_MS, createSharedLoads, type SharedLoads } from './shared-load.ts';
+import { type ClusterState, clusterOf, hasFactsFailedSince, isFailing, mainServing, type RoutingId } from './state.ts';
 import { ageOf, isInBackoff, stalenessOf } from './state-age.ts';
 import { createUnknownNameLimit, type UnknownNameLimit } from './unknown-names.ts';
 
@@ -45,12 +46,6 @@ export interface ClustersOptions {
   readonly onCheck: (event: CheckEvent) => void;
   /** Called once for each snapshot of the store that this instance does not take. */
   readonly onRefusal?: (cluster: string, message: string) => void;
-}
-
-export interface CheckEvent {
-  readonly cluster: string;
-  readonly result: 'changed' | 'unchanged' | 'failed';
-  readonly message?: string;
 }
 
 export interface Clusters extends Pick<Refresh, 'recentFacts' | 'noteReview'> {
@@ -74,22 +69,25 @@ export interface Clusters extends Pick<Refresh, 'recentFacts' | 'noteReview'> {
   /** Whether a check now would spare later requests the wait. */
   isDueSoon(name: string): boolean;
   /** Checks the store. Never rejects. */
-  check(name: string): Promise<ClusterState>;
+  check(name: string): Promise<void>;
   /** The clusters that have a document, with their states. */
   known(): readonly (readonly [string, ClusterState])[];
 }
 
 /** What the methods of `Clusters` work with. All requests of an instance share it. */
-interface ClustersParts extends Pick<ClustersOptions, 'now' | 'refreshSeconds' | 'shareReads' | 'expected'> {
+interface ClustersParts extends Pick<ClustersOptions, 'now' | 'refreshSeconds' | 'expected'> {
   /** `refreshSeconds` in milliseconds. */
   readonly refreshMs: number;
   readonly states: HeldStates;
-  readonly checks: Checks;
+  readonly cache: Cache;
+  readonly check: Check;
   readonly head: HeadWatch;
   readonly confirm: Refresh['confirm'];
   readonly unknownNames: UnknownNameLimit;
   readonly routingUse: RoutingUse;
-  readonly loadInTurn: LoadInTurn;
+  readonly loads: SharedLoads;
+  /** The digests of the bundles that `addRouting` has failed to load. */
+  readonly failedBundles: Set<string>;
 }
 
 /** If the head of the store has not come within this time, the documents are read in parallel with it. */
@@ -115,63 +113,35 @@ export const RECHECK_SECONDS = 1;
  * It must be the only one to call `decider.retain`, because it remembers which bundles the decider has loaded.
  */
 export function createClusters(options: ClustersOptions): Clusters {
-  const { store, decider, now, refreshSeconds, shareReads, expected, onCheck } = options;
+  const { store, decider, now, refreshSeconds, expected, onCheck } = options;
   const refreshMs = refreshSeconds * 1000;
 
-  // How concurrent requests avoid reading the same object: they share a promise, or they poll where they must not.
-  const loadOnce = sharedLoads(shareReads);
-  const loadInTurn: LoadInTurn = shareReads ? async (_, __, load) => void (await load()) : polledLoads(options.sleep);
-
   // What the instance remembers between requests.
-  const unknownNames = createUnknownNameLimit(store, now, refreshMs, loadOnce);
-  const cache = createCache(store, decider, now, loadOnce, loadInTurn);
+  const loads = createSharedLoads(options);
+  const unknownNames = createUnknownNameLimit(store, now, refreshMs, loads);
+  const cache = createCache(store, decider, now, loads);
   const routingUse = createRoutingUse(now);
-  const head = createHeadWatch(store, now, loadOnce);
+  const head = createHeadWatch(store, now, loads);
   const states = createHeldStates(cache, options);
+  const shared = { store, now, refreshMs, expected, loads, unknownNames, cache, routingUse, head, states };
 
-  // The cheap way to renew a state: by the head, without reading its documents.
+  // The cheap way to renew a state is by the head, without reading its documents. The full way is a check.
   const { confirm, recentFacts, noteReview } = createRefresh({
-    store,
-    cache,
-    head,
-    now,
-    refreshMs,
-    states: states.known,
-    loadOnce,
-    loadInTurn,
-    peek: states.peek,
-    keep: states.keep,
+    ...shared,
     onConfirmed: (cluster) => onCheck({ cluster, result: 'unchanged' }),
     maxReads: options.maxSnapshotReads,
   });
+  const check = createCheck({ ...shared, onCheck });
 
-  // The full way: a check.
-  const checks = createChecks({
-    store,
-    cache,
-    head,
-    states,
-    unknownNames,
-    routingUse,
-    now,
-    refreshMs,
-    shareReads,
-    onChecked(name, before, checked) {
-      // Report only clusters that exist or are expected: anybody can make up names.
-      if (checked.document || before?.document || expected.includes(name)) onCheck(eventOf(name, before, checked));
-    },
-  });
-
-  const settings = { now, refreshSeconds, refreshMs, shareReads, expected };
-  const parts: ClustersParts = { ...settings, states, checks, head, confirm, unknownNames, routingUse, loadInTurn };
+  const parts: ClustersParts = { ...shared, refreshSeconds, confirm, check, failedBundles: new Set() };
   return {
     withRouting: (name, routing, budgetMs) => stateWithRouting(parts, name, routing, budgetMs),
     recentFacts,
     noteReview,
     peek: states.peek,
     current: (name, budgetMs, ageSeconds) => currentState(parts, name, budgetMs, ageSeconds),
-    isDue: (name) => isDue(parts, name),
-    isDueSoon: (name) => isDueSoon(parts, name),
+    isDue: (name) => isOlderThan(parts, name, refreshMs),
+    isDueSoon: (name) => isOlderThan(parts, name, refreshMs / 2) && !loads.isRunning(loadIdOf(name)),
     check: (name) => confirmOrCheck(parts, name),
     known: () => [...states.known],
   };
@@ -189,115 +159,91 @@ async function currentState(
   budgetMs: number,
   ageSeconds: number | undefined,
 ): Promise<ClusterState> {
-  const { states, checks, unknownNames, now, refreshSeconds, refreshMs, shareReads, expected } = parts;
-  const held = states.peek(name);
-  const isFresh = (state: ClusterState): boolean =>
-    ageSeconds === undefined ? stalenessOf(state, now) <= refreshMs : ageOf(state, now) <= ageSeconds * 1000;
-  if (held && (isFresh(held) || isInBackoff(held, refreshSeconds, now))) return held;
+  const { states, loads, check, head, unknownNames, now, refreshSeconds, refreshMs, expected } = parts;
+  const startedAt = now();
+  const isFresh = (state: ClusterState, waitedMs = 0): boolean =>
+    ageSeconds === undefined
+      ? stalenessOf(state, now) <= refreshMs + waitedMs
+      : ageOf(state, now) <= ageSeconds * 1000 + waitedMs;
 
-  if (held && mainServing(held)) {
-    // While the store fails, only one request waits for a retry. The others answer from the last good state.
-    if (isFailing(held) && checks.isChecking(name)) return held;
+  const held = states.peek(name) ?? {};
+  if (isFresh(held) || isInBackoff(held, refreshSeconds, now)) return held;
 
-    const mayConfirm = ageSeconds === undefined && parts.head.confirmedAt(held) !== undefined;
-    const wait = { startedAt: now(), budgetMs };
-    const renew = (): Promise<ClusterState> => renewState(parts, name, held, wait, mayConfirm);
+  // While the store fails, only one request waits for a retry. The others answer from the last good state.
+  const canAnswer = mainServing(held) !== undefined;
+  if (canAnswer && isFailing(held) && loads.isRunning(loadIdOf(name))) return held;
 
-    // After a failed read of the snapshot, another request's read is likely to hang, and would only add to the wait.
-    return held.facts?.failure === undefined ? readInTurn(parts, name, budgetMs, isFresh, renew) : renew();
-  }
+  const signal = after(canAnswer ? budgetMs + WIND_UP_MS : budgetMs);
+  if (!held.document && !expected.includes(name)) await unknownNames.take(name, signal);
 
-  // Without a state to fall back on, the request waits for the store.
-  const signal = after(budgetMs);
-  const deadline = now() + budgetMs;
-  if (!held?.document && !expected.includes(name)) await unknownNames.take(name, signal);
+  const latest = (): ClusterState => states.peek(name) ?? held;
+  const read = (checkSignal: AbortSignal): Promise<void> => {
+    // While this request has waited for its turn, another one can have brought a first state, from the reserve.
+    const fallback = canAnswer ? held : latest();
+    if (!mainServing(fallback)) return check(name, checkSignal, { deadline: startedAt + budgetMs });
 
-  const check = (): Promise<ClusterState> => {
-    // Other requests can join a shared check, so it must not end with this one.
-    const checkSignal = shareReads ? AbortSignal.timeout(CHECK_TIMEOUT_MS) : signal;
-    return withDeadline(checks.begin(name, checkSignal, { deadline }), signal);
+    const mayConfirm = ageSeconds === undefined && head.confirmedAt(fallback) !== undefined;
+    return renewState(parts, name, fallback, { startedAt, budgetMs }, mayConfirm);
   };
 
-  return readInTurn(parts, name, budgetMs, (state) => mainServing(state) !== undefined, check);
-}
+  // Another request's result will do only if none of its reads has failed: this one's own could succeed.
+  const isEnough = (): boolean =>
+    isFresh(latest(), now() - startedAt) && !isFailing(latest()) && !hasFactsFailedSince(latest(), startedAt);
 
-/**
- * Runs `read`, so that a burst reads a cluster once also where requests cannot share a promise. There, a request first
- * waits for a read that is under way, for a quarter of `budgetMs` at most, and takes its state if that `isEnough`.
- */
-async function readInTurn(
-  { states, loadInTurn }: ClustersParts,
-  name: string,
-  budgetMs: number,
-  isEnough: (state: ClusterState) => boolean,
-  read: () => Promise<ClusterState>,
-): Promise<ClusterState> {
-  let own: ClusterState | undefined;
-  await loadInTurn(`cluster ${name}`, budgetMs / 4, async () => {
-    own = await read();
+  const loading = loads.run(loadIdOf(name), signal, isEnough, read);
+  await withDeadline(loading, signal).catch((error: unknown) => {
+    if (!mainServing(latest())) throw error;
   });
-  if (own) return own;
+  return latest();
+}
 
-  // This request has only waited for another one's read, which can have failed for its own deadline.
-  const latest = states.peek(name);
-  return latest && isEnough(latest) ? latest : read();
+/** Names all renewals of a cluster's state, so that they take turns. */
+function loadIdOf(name: string): string {
+  return `cluster ${name}`;
 }
 
 /**
- * Renews `held`, a state that is old but can still answer. Resolves to the last good state if the store does not answer
- * in time. `patienceFor` says how much of `budgetMs` each read gets, counted from `startedAt`.
- *
- * With `mayConfirm`, a confirmation by the head of the store will do in place of a check.
+ * Renews `held`, a state that is old but can still answer. `patienceFor` says how much of `budgetMs` each read gets,
+ * counted from `startedAt`. With `mayConfirm`, a confirmation by the head of the store will do in place of a check.
  */
 async function renewState(
-  { states, checks, head, confirm, now, refreshMs, shareReads }: ClustersParts,
+  parts: ClustersParts,
   name: string,
   held: ClusterState,
   { startedAt, budgetMs }: Wait,
   mayConfirm: boolean,
-): Promise<ClusterState> {
+): Promise<void> {
+  const { head, confirm, now, refreshMs } = parts;
   const { documentsMs, snapshotMs } = patienceFor(held, { startedAt, budgetMs }, refreshMs, now());
   const leftOf = (totalMs: number): number => totalMs - Math.max(0, now() - startedAt);
-  /** Returns a signal that aborts `totalMs` after this renewal began. */
-  const signalAt = (totalMs: number): AbortSignal => after(leftOf(totalMs));
 
-  const check = (isSuperseded?: () => boolean): Promise<ClusterState> => {
-    const signals = { documentsSignal: signalAt(documentsMs), snapshotSignal: signalAt(snapshotMs) };
-
-    // `begin` joins a shared check that is under way. One that runs in the background, after a response, ignores
-    // `signals`, so wait for it only until `documentsMs` have passed. A review's own check ends within the budget.
-    const isInBackground = shareReads && checks.isChecking(name) && !checks.hasLimits(name);
-    const overdue = isInBackground ? signals.documentsSignal : signalAt(budgetMs + WIND_UP_MS);
-
-    const done = checks.begin(name, signalAt(budgetMs), { ...signals, isSuperseded });
-    return abortable(done, overdue).catch(() => states.peek(name) ?? held);
+  const check = (isSuperseded?: () => boolean): Promise<void> => {
+    const signals = { documentsSignal: after(leftOf(documentsMs)), snapshotSignal: after(leftOf(snapshotMs)) };
+    return parts.check(name, after(leftOf(budgetMs)), { ...signals, isSuperseded });
   };
   if (!mayConfirm) return check();
 
-  // Try the head first, which is cheaper. If it is slow, race it against a full check.
+  // Try the head first, which is cheaper.
   const confirming = confirm(name, refreshMs, leftOf(budgetMs) / 4, leftOf(snapshotMs));
-  const early = await abortable(confirming, after(HEDGE_MS)).catch(() => 'slow' as const);
-  if (early !== 'slow') return early ?? check();
+  const isSlow = (await abortable(confirming, after(HEDGE_MS)).catch(() => undefined)) === undefined;
 
-  const hasHeadConfirmed = timeSince(head.confirmedAt(held) ?? 0, now()) <= refreshMs;
   // If the head has confirmed the documents, `confirming` only waits for snapshots. A full check would be no faster.
-  if (hasHeadConfirmed) return (await confirming) ?? check();
+  const hasHeadConfirmed = timeSince(head.confirmedAt(held) ?? 0, now()) <= refreshMs;
+  if (!isSlow || hasHeadConfirmed) return (await confirming) ? undefined : check();
 
+  // The head is slow, so race it against a full check.
   let isConfirmed = false;
-  const checked = check(() => isConfirmed);
-  const confirmed = confirming.then((state) => {
-    isConfirmed = state !== undefined;
-    return state ?? checked;
+  const checking = check(() => isConfirmed);
+  const confirmed = confirming.then((result) => {
+    isConfirmed = result;
+    return isConfirmed ? undefined : checking;
   });
-  return Promise.race([confirmed, checked]);
+  return Promise.race([confirmed, checking]);
 }
 
 /**
  * Records that `routing` has called, and returns the state with its bundle loaded (`Clusters.withRouting`). The state
- * lacks the routing if that is unknown or cannot be loaded.
- *
- * Its own checks get half of `budgetMs` together, also after a wait for another request's. It then rejects with
- * `DeadlineError`.
+ * lacks the routing if that is unknown or cannot be loaded. Rejects with `DeadlineError` if a check takes too long.
  */
 async function stateWithRouting(
   parts: ClustersParts,
@@ -305,78 +251,83 @@ async function stateWithRouting(
   routing: RoutingId,
   budgetMs: number,
 ): Promise<ClusterState> {
-  const { states, checks, routingUse, now, refreshSeconds } = parts;
-  const state = states.peek(name) ?? {};
+  const { states, loads, routingUse, now, refreshSeconds } = parts;
+  const latest = (): ClusterState => states.peek(name) ?? {};
   const isNew = routingUse.add(name, routing);
-  if (state.serving?.has(routing) || (!isNew && isInBackoff(state, refreshSeconds, now))) return state;
+  if (latest().serving?.has(routing)) return latest();
+
+  const startedAt = now();
+  const signal = after(budgetMs);
+  const state = await addRouting(parts, name, routing, signal);
+  if (state.serving?.has(routing) || (isInBackoff(state, refreshSeconds, now) && !isNew)) return state;
 
   // A routing that is not listed can be retired, or newer than the state. But it can also be made up, so it must not
   // cost a read each time.
-  const isListed = routing === undefined || clusterOf(state)?.routings?.some((pin) => pin.routing === routing);
-  const isRecent = !checks.isChecking(name) && ageOf(state, now) <= RECHECK_SECONDS * 1000;
+  const isRecent = !loads.isRunning(loadIdOf(name)) && ageOf(state, now) <= RECHECK_SECONDS * 1000;
   const unloadedRoutings = routingUse.recent(name).filter((called) => !state.serving?.has(called)).length;
   const deservesExtraRead = isNew && unloadedRoutings <= MAX_UNLOADED_ROUTINGS;
-  if (!isListed && isRecent && !deservesExtraRead) return state;
+  if (!findServed(state, name, routing) && isRecent && !deservesExtraRead) return state;
 
-  let deadline: number | undefined;
-  let signal: AbortSignal | undefined;
-  const check = (): Promise<ClusterState> => {
-    deadline ??= now() + budgetMs / 2;
-    signal ??= after(budgetMs / 2);
-    return withDeadline(checks.begin(name, signal, { deadline }), signal);
+  // A check that began before this call did not know of the routing, so it cannot say that there is none.
+  const isEnough = (): boolean => latest().serving?.has(routing) || ageOf(latest(), now) < now() - startedAt;
+  const check = (): Promise<void> => {
+    const checkSignal = after(budgetMs / 2);
+    return withDeadline(parts.check(name, checkSignal, { deadline: now() + budgetMs / 2 }), checkSignal);
   };
-  const hasRouting = ({ serving }: ClusterState): boolean => serving?.has(routing) === true;
-
-  // `begin` may join a check that began before this routing was known. Then a second check is needed.
-  const checked = await readInTurn(parts, name, budgetMs / 2, hasRouting, check);
-  return hasRouting(checked) || isFailing(checked) ? checked : check();
+  await withDeadline(loads.run(loadIdOf(name), signal, isEnough, check), signal);
+  return latest();
 }
 
-/** Whether a cluster's state is older than `refreshMs`, and is not in its backoff. */
-function isDue({ states, now, refreshSeconds, refreshMs }: ClustersParts, name: string): boolean {
-  const state = states.known.get(name);
-  return state !== undefined && stalenessOf(state, now) > refreshMs && !isInBackoff(state, refreshSeconds, now);
+/**
+ * Loads only the bundle that the held documents name for a routing, and returns the state, with the routing if that has
+ * worked. A bundle never changes, so one from memory or from the reserve will do, also while the store is down.
+ */
+async function addRouting(
+  parts: ClustersParts,
+  name: string,
+  routing: RoutingId,
+  signal: AbortSignal,
+): Promise<ClusterState> {
+  const { states, failedBundles, now, refreshSeconds } = parts;
+  const held = states.peek(name) ?? {};
+  const served = findServed(held, name, routing);
+  if (!served || (failedBundles.has(served.digest) && isInBackoff(held, refreshSeconds, now))) return held;
+
+  const serving = await loadServing(parts, served, { isAwaited: true, signal });
+  const state = states.peek(name) ?? held;
+  if (!serving) {
+    failedBundles.add(served.digest);
+    return state;
+  }
+  failedBundles.delete(served.digest);
+
+  // A check can have brought other documents meanwhile.
+  if (state.document !== held.document || state.channel !== held.channel)
+    return addRouting(parts, name, routing, signal);
+  return states.keep(name, { ...state, serving: new Map([[routing, serving], ...(state.serving ?? [])]) });
 }
 
-/** Whether a cluster's state is older than half of `refreshMs`, is not in its backoff, and is not being checked. */
-function isDueSoon({ states, checks, now, refreshSeconds, refreshMs }: ClustersParts, name: string): boolean {
+/** Returns what a state's documents say must answer a routing; `undefined` if they do not list it. */
+function findServed(state: ClusterState, name: string, routing: RoutingId): Served | undefined {
+  const cluster = clusterOf(state);
+  return cluster && state.channel && servedFor(state.channel.value, name, cluster, routing);
+}
+
+/** Whether a cluster's state is older than `maxAgeMs`, and is not in its backoff. */
+function isOlderThan({ states, now, refreshSeconds }: ClustersParts, name: string, maxAgeMs: number): boolean {
   const state = states.known.get(name);
-  return (
-    state !== undefined &&
-    stalenessOf(state, now) > refreshMs / 2 &&
-    !isInBackoff(state, refreshSeconds, now) &&
-    !checks.isChecking(name)
-  );
+  return state !== undefined && stalenessOf(state, now) > maxAgeMs && !isInBackoff(state, refreshSeconds, now);
 }
 
 /**
  * Renews a state without a review's deadline (`Clusters.check`): by the head if that can vouch for it, and otherwise by
  * a check. Each of the two may take `CHECK_TIMEOUT_MS`. It ignores the backoff, and the rate limit for unknown names.
  */
-function confirmOrCheck(parts: ClustersParts, name: string): Promise<ClusterState> {
-  const { states, checks, confirm, refreshMs } = parts;
-  const renew = async (): Promise<ClusterState> => {
-    const confirmed = followsHead(states.peek(name)) && (await confirm(name, refreshMs / 2, CHECK_TIMEOUT_MS));
-    return confirmed || checks.begin(name, AbortSignal.timeout(CHECK_TIMEOUT_MS));
+async function confirmOrCheck({ loads, check, confirm, refreshMs }: ClustersParts, name: string): Promise<void> {
+  const renew = async (): Promise<void> => {
+    if (!(await confirm(name, refreshMs / 2, CHECK_TIMEOUT_MS))) await check(name, after(CHECK_TIMEOUT_MS));
   };
 
   // No review depends on this, so any result of another request will do.
-  return readInTurn(parts, name, CHECK_TIMEOUT_MS, () => true, renew);
-}
-
-/** Describes the outcome of a check, by comparing the states before and after it. */
-function eventOf(cluster: string, before: ClusterState | undefined, after: ClusterState): CheckEvent {
-  if (after.failure && after.failure !== before?.failure) {
-    return { cluster, result: 'failed', message: after.failure.message };
-  }
-  if (!after.document && before?.checkedAt === undefined) {
-    return {
-      cluster,
-      result: 'failed',
-      message: 'the store has no document of the cluster: `postern sync` writes it',
-    };
-  }
-  const isSame =
-    mainServing(after)?.digest === mainServing(before)?.digest && after.document?.etag === before?.document?.etag;
-  return { cluster, result: isSame ? 'unchanged' : 'changed' };
+  await loads.run(loadIdOf(name), after(2 * CHECK_TIMEOUT_MS), () => true, renew).catch(() => undefined);
 }

@@ -8,7 +8,7 @@
 
 import { timeSince } from '#engine/values';
 import { type BundleStore, HEAD_KEY, HEAD_SETTLE_MS } from '#runtime/bundle';
-import type { LoadOnce } from './shared-load.ts';
+import type { SharedLoads } from './shared-load.ts';
 import { type ClusterState, clusterOf, isFailing } from './state.ts';
 
 export interface HeadWatch {
@@ -42,7 +42,7 @@ interface KnownHead {
   readonly until: number;
 }
 
-export function createHeadWatch(store: Pick<BundleStore, 'get'>, now: () => number, loadOnce: LoadOnce): HeadWatch {
+export function createHeadWatch(store: Pick<BundleStore, 'get'>, now: () => number, loads: SharedLoads): HeadWatch {
   /** `undefined` if the store has no head, or the last read has failed. */
   let head: KnownHead | undefined;
   let readAt = Number.NEGATIVE_INFINITY;
@@ -58,10 +58,14 @@ export function createHeadWatch(store: Pick<BundleStore, 'get'>, now: () => numb
   return {
     async refresh(maxAgeMs, signal) {
       if (timeSince(readAt, now()) <= maxAgeMs) return;
-      await loadOnce(HEAD_KEY, signal, read).catch(() => {
-        head = undefined;
-        readAt = now();
-      });
+
+      // Any result of another request's read will do: without a head, the caller reads the documents.
+      await loads
+        .run(HEAD_KEY, signal, () => true, read)
+        .catch(() => {
+          head = undefined;
+          readAt = now();
+        });
     },
 
     confirmedAt(state) {

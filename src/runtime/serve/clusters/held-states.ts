@@ -9,7 +9,7 @@ import { timeSince } from '#engine/values';
 import { refusalText } from '../decide/old-facts.ts';
 import type { Cache } from './cache.ts';
 import { newerFacts } from './newer-facts.ts';
-import { type ClusterState, objectIdsOf } from './state.ts';
+import { type ClusterState, type FactsState, objectIdsOf } from './state.ts';
 import { ageOf } from './state-age.ts';
 
 interface HeldStatesOptions {
@@ -54,7 +54,8 @@ export function createHeldStates(cache: Cache, options: HeldStatesOptions): Held
   const keep: HeldStates['keep'] = (name, read, isEvicted = false) => {
     const held = peek(name);
     // INVARIANT: checks of one cluster may overlap; the one that began last has the newest state.
-    if (held && (ageOf(held, now) < ageOf(read, now) || hasOlderDocument(read, held, now))) return held;
+    if (held && (ageOf(held, now) < ageOf(read, now) || hasOlderDocument(read, held, now)))
+      return hasMissingFacts(read, held) ? keep(name, { ...held, facts: read.facts }) : held;
 
     const facts = read.facts && newerFacts(isEvicted ? undefined : held?.facts, read.facts, now());
     const state = facts && facts !== read.facts ? { ...read, facts } : read;
@@ -88,5 +89,13 @@ function hasOlderDocument(state: ClusterState, held: ClusterState, now: () => nu
   return (
     state.document?.etag !== held.document?.etag &&
     timeSince(held.documentReadAt ?? 0, now()) < timeSince(state.documentReadAt ?? 0, now())
+  );
+}
+
+/** Whether `state` has read the snapshot of the same document, after the later check of `held` has failed to. */
+function hasMissingFacts(state: ClusterState, held: ClusterState): state is ClusterState & { facts: FactsState } {
+  const seenAt = ({ facts }: ClusterState): number => facts?.seenInStoreAt ?? 0;
+  return (
+    held.facts?.failedAt !== undefined && seenAt(state) > seenAt(held) && state.document?.etag === held.document?.etag
   );
 }

@@ -29,6 +29,9 @@ const TOLERANCE_MS = 1_000;
 export function newerFacts(held: FactsState | undefined, read: FactsState, now: number): FactsState {
   const { id, time, etag = '', maxAgeSeconds } = read;
 
+  // A read that has failed brings the facts that it began with. Another one may have succeeded since.
+  if (read.failedAt !== undefined && held && held.seenInStoreAt !== read.seenInStoreAt) return held;
+
   // Nothing can be compared without both times, and any snapshot may replace that of the reserve. A failed read brings
   // the earlier facts with their time, unless the new snapshot is too large.
   if (read === held || time === undefined) return read;

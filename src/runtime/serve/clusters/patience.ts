@@ -16,7 +16,7 @@ export interface Patience {
   readonly snapshotMs: number;
 }
 
-/** A review's wait for the store. On Workers it can begin with a wait for another request's read. */
+/** A review's wait for the store. It can begin with a wait for another request's read. */
 export interface Wait {
   readonly startedAt: number;
   readonly budgetMs: number;

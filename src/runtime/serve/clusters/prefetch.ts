@@ -13,6 +13,7 @@ import { abortable, type BundleStore, FOLDERS, factsKey } from '#runtime/bundle'
 import { after } from '../deadline.ts';
 import type { Cache } from './cache.ts';
 import type { HeadWatch } from './head-watch.ts';
+import type { HeldStates } from './held-states.ts';
 import { readFacts } from './read-facts.ts';
 import { type ClusterState, clusterOf } from './state.ts';
 
@@ -35,12 +36,7 @@ export interface PrefetchParts {
   readonly refreshMs: number;
   /** The most snapshots that one prefetch reads. */
   readonly maxReads?: number | undefined;
-  readonly states: ReadonlyMap<string, ClusterState>;
-  /**
-   * Takes a state into use unless the held one is newer, and returns the one in use (`held-states.ts`). With
-   * `isEvicted`, the held snapshot was evicted from memory, so an older one may replace it.
-   */
-  readonly keep: (name: string, state: ClusterState, isEvicted?: boolean) => ClusterState;
+  readonly states: HeldStates;
 }
 
 export interface Prefetch {
@@ -54,7 +50,7 @@ export interface Prefetch {
 }
 
 export function createPrefetch(parts: PrefetchParts): Prefetch {
-  const { store, cache, head, now, refreshMs, states, keep, maxReads = MAX_READS } = parts;
+  const { store, cache, head, now, refreshMs, states, maxReads = MAX_READS } = parts;
   let startedAt = Number.NEGATIVE_INFINITY;
   let reviewedAt = Number.NEGATIVE_INFINITY;
 
@@ -82,11 +78,11 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
     const facts = cluster && (await readFacts({ store: { get }, cache, now }, name, cluster, held.facts, signal));
     if (needsBase) return;
 
-    const latest = states.get(name);
+    const latest = states.peek(name);
     if (!facts || latest?.facts !== held.facts) return;
 
     // A failed read gets no `factsReadAt`, so that the snapshot stays due.
-    keep(name, { ...latest, facts, ...(!facts.failure && { factsReadAt }) });
+    states.keep(name, { ...latest, facts, ...(!facts.failure && { factsReadAt }) });
   };
 
   /** Refreshes the snapshots of these clusters, and waits at most `budgetMs` for that. */
@@ -102,11 +98,11 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
     const reads: Promise<void>[] = [];
     let bytes = 0;
     for (const name of names) {
-      const state = states.get(name) ?? {};
+      const state = states.peek(name) ?? {};
       const { etag, size = 0, refused } = state.facts ?? {};
       const isUnchanged = etag && !refused && etag === etags?.get(factsKey(name));
       if (isUnchanged) {
-        keep(name, { ...state, facts: { ...state.facts, seenInStoreAt: listedAt }, factsReadAt: listedAt });
+        states.keep(name, { ...state, facts: { ...state.facts, seenInStoreAt: listedAt }, factsReadAt: listedAt });
       } else if (reads.length < maxReads && bytes + size <= MAX_BYTES) {
         bytes += size;
         reads.push(refreshSnapshot(name, state, signal));
@@ -122,7 +118,9 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
       if (isIdle || timeSince(startedAt, now()) <= maxAgeMs) return undefined;
 
       startedAt = now();
-      const names = [...states].filter(([name, state]) => name !== caller && isCandidate(state)).map(([name]) => name);
+      const names = [...states.known]
+        .filter(([name, state]) => name !== caller && isCandidate(state))
+        .map(([name]) => name);
       return names.length > 0 ? refreshSnapshots(names, budgetMs) : undefined;
     },
     noteReview() {

@@ -31,13 +31,13 @@ import {
   type ClusterState,
   clusterOf,
   type FactsState,
-  isFailing,
   mainServing,
   type RoutingId,
   type Serving,
   type Stored,
   servedAt,
 } from './state.ts';
+import { countFailures } from './state-age.ts';
 
 /** The channel that `postern init` sets up. */
 const USUAL_CHANNEL = 'stable';
@@ -51,10 +51,10 @@ export interface ReadContext {
   readonly channels: Map<string, Stored<Channel>>;
   /** The routings that called lately, the last one first. */
   readonly routings: readonly RoutingId[];
-  /** Whether this instance has not looked for any cluster before. */
-  readonly isFirst: boolean;
+  /** Whether to read the usual channel before the cluster's document has named its own. */
+  readonly mayGuess: boolean;
   /** The deadline of the request that waits for the first bundle of the cluster, if one does. */
-  readonly deadline: number | undefined;
+  readonly deadline?: number;
   /** Aborts the reads of the cluster's document and of the guessed channel. By default, the check's signal does. */
   readonly documentsSignal?: AbortSignal;
   /** Aborts the read of the snapshot. By default, the check's signal does. */
@@ -81,10 +81,13 @@ export async function readClusterState(
 ): Promise<ClusterState> {
   const { now, cache, channels, deadline, isSuperseded, documentsSignal = signal, snapshotSignal = signal } = context;
 
+  const startedAt = now();
+
   // The `catch` below returns `state`, so what a step has put there stays in use even if a later step fails.
   let state = before ?? {};
-  let checkedAt = now();
-  let failure = state.failure;
+  let checkedAt = startedAt;
+  // If this check succeeds, an earlier failure must not count as its own, not even one of the same millisecond.
+  let failure = state.failure && { ...state.failure, at: Math.min(state.failure.at, startedAt - 1) };
   let isFromReserve = false;
 
   // Only an instance that has nothing to serve may use the reserve.
@@ -114,8 +117,7 @@ export async function readClusterState(
 
   try {
     // The channel is most likely the one of the last check, or the usual one: both documents come in one round trip.
-    // Only the first check guesses, because anybody can ask for clusters that do not exist.
-    const guessedName = state.channel?.name ?? (context.isFirst ? USUAL_CHANNEL : undefined);
+    const guessedName = state.channel?.name ?? (context.mayGuess ? USUAL_CHANNEL : undefined);
     const guessedChannelRead = guessedName ? readChannel(guessedName, documentsSignal) : undefined;
     // Nobody awaits a wrong guess, so its failure must not become an unhandled rejection.
     if (guessedChannelRead) guessedChannelRead.catch(() => undefined);
@@ -169,7 +171,8 @@ export async function readClusterState(
           errors.push(error);
           return held;
         }));
-      const loaded = served && (await loadServing(context, served, held, errors, signal));
+      const isAwaited = deadline !== undefined;
+      const loaded = served && (await loadServing(context, served, { held, isAwaited, errors, signal }));
       if (loaded) serving.set(routing, loaded);
     }
 
@@ -195,8 +198,7 @@ export async function readClusterState(
     return { ...retained, ...(facts ? { facts } : {}), checkedAt, ...(failure ? { failure } : {}) };
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
-    const count = before && isFailing(before) ? before.failure.count + 1 : 1;
-    return { ...state, failure: { at: now(), message, count } };
+    return { ...state, failure: { at: now(), message, count: countFailures(before, startedAt) } };
   }
 }
 
@@ -226,23 +228,30 @@ function readFactsEarly(
 /** A shadow's bundle could not be loaded. A shadow decides nothing, so the cluster goes on without it. */
 class ShadowError extends Error {}
 
+interface ServingLoad {
+  /** What the routing has served so far. */
+  readonly held?: Serving | undefined;
+  /** Whether a request cannot be answered without this load. */
+  readonly isAwaited: boolean;
+  /** Gets the failure of the main bundle, or of the shadow. */
+  readonly errors?: unknown[];
+  readonly signal: AbortSignal;
+}
+
 /**
  * Loads the bundles that a routing should serve: the main one, a shadow, and during a switch the one before. If the
- * main one fails, it returns `held`, which the routing has served so far. That failure, or a shadow's, is added to
- * `errors`.
+ * main one fails, it returns `held`.
  */
-async function loadServing(
-  { cache, now, refreshMs, deadline }: ReadContext,
+export async function loadServing(
+  { cache, now, refreshMs }: Pick<ReadContext, 'cache' | 'now' | 'refreshMs'>,
   served: Served,
-  held: Serving | undefined,
-  errors: unknown[],
-  signal: AbortSignal,
+  { held, isAwaited, errors = [], signal }: ServingLoad,
 ): Promise<Serving | undefined> {
   const { revision, digest, labels, shadow, before } = served;
   const isNew = held?.digest !== digest;
   // With `mustCheck`, loading fails unless every part of the bundle can run, so a broken bundle never replaces a
   // working one. That is skipped for a first bundle that a request waits for, since it replaces nothing.
-  const mustCheck = held !== undefined || deadline === undefined;
+  const mustCheck = held !== undefined || !isAwaited;
   const isRelabelled = canonicalJson(held?.labels ?? {}) !== canonicalJson(labels ?? {});
 
   // Shortly after a change, the earlier bundle still answers, so that all instances switch together (`servedAt`).

@@ -46,7 +46,7 @@ export async function readFacts(
   if (facts.source === 'live') return { live: facts };
 
   // Keep what describes the held snapshot, and drop what this read determines anew.
-  const { failure: _, maxAgeSeconds: __, live: ___, isTooLarge: ____, ...held } = before ?? {};
+  const { failure: _, maxAgeSeconds: __, live: ___, isTooLarge: ____, failedAt: _____, ...held } = before ?? {};
   const ageLimit = facts.maxAgeSeconds === undefined ? {} : { maxAgeSeconds: facts.maxAgeSeconds };
   const options = { trusted: snapshotSigners(cluster), maxBytes: MAX_PACKED_FACTS_BYTES, signal };
 
@@ -100,6 +100,7 @@ export async function readFacts(
     const failure = UNREADABLE_FACTS_PREFIX + why;
 
     // Users can make the snapshot too large on purpose. The last one that fitted would admit what they have done since.
-    return isTooLarge ? { ...ageLimit, failure, isTooLarge } : { ...held, ...ageLimit, failure };
+    if (isTooLarge) return { ...ageLimit, failure, isTooLarge };
+    return { ...held, ...ageLimit, failure, ...(!(error instanceof BundleError) && { failedAt: now() }) };
   }
 }

@@ -10,12 +10,14 @@ import { timeSince } from '#engine/values';
 import { after } from '../deadline.ts';
 import { createPrefetch, type Prefetch, type PrefetchParts } from './prefetch.ts';
 import { readFacts } from './read-facts.ts';
-import type { LoadInTurn, LoadOnce } from './shared-load.ts';
-import { type ClusterState, clusterOf, type FactsState, factsCheckedAt, freshAt, isFailing } from './state.ts';
+import type { SharedLoads } from './shared-load.ts';
+import { clusterOf, type FactsState, factsCheckedAt, freshAt, hasFactsFailedSince, isFailing } from './state.ts';
 
 export interface SnapshotRead {
   /** A read that began less than this time ago will do. */
   readonly maxAgeMs: number;
+  /** When the review came. A read that has failed since then will not do: the review's own could have succeeded. */
+  readonly arrivedAt: number;
   /** How long to wait for the store. */
   readonly budgetMs: number;
   /**
@@ -28,29 +30,25 @@ export interface SnapshotRead {
 }
 
 export interface RefreshParts extends PrefetchParts {
-  /** Merges concurrent reads where requests may share a promise. Elsewhere it just runs the read. */
-  readonly loadOnce: LoadOnce;
-  /** Merges concurrent reads by polling where they may not, as on Workers. Elsewhere it just runs the read. */
-  readonly loadInTurn: LoadInTurn;
-  /** Returns a cluster's present state, without I/O. */
-  readonly peek: (name: string) => ClusterState | undefined;
+  readonly loads: SharedLoads;
   readonly onConfirmed: (name: string) => void;
 }
 
 /** None of these rejects. */
 export interface Refresh extends Pick<Prefetch, 'noteReview'> {
   /**
-   * Renews a state by the head of the store, and reads its snapshot if that is due. Resolves to a state no older than
-   * `maxAgeMs`, or to `undefined` if its documents must be read. The head and the snapshots of other clusters may take
-   * `budgetMs`, and its own snapshot `snapshotMs`.
+   * Renews a state by the head of the store, and reads its snapshot if that is due. Resolves to whether the state is
+   * now no older than `maxAgeMs`. If not, its documents must be read. The head and the snapshots of other clusters may
+   * take `budgetMs`, and its own snapshot `snapshotMs`.
    */
-  confirm(name: string, maxAgeMs: number, budgetMs: number, snapshotMs?: number): Promise<ClusterState | undefined>;
+  confirm(name: string, maxAgeMs: number, budgetMs: number, snapshotMs?: number): Promise<boolean>;
   /** Returns a cluster's facts, and first reads its snapshot unless that was done within `read.maxAgeMs`. */
   recentFacts(name: string, read: SnapshotRead): Promise<FactsState | undefined>;
 }
 
 export function createRefresh(parts: RefreshParts): Refresh {
-  const { store, cache, head, now, loadOnce, loadInTurn, peek, keep, onConfirmed } = parts;
+  const { store, cache, head, now, loads, onConfirmed } = parts;
+  const { peek, keep } = parts.states;
   const prefetch = createPrefetch(parts);
   /** By cluster: when a wait of `patientMs` for its snapshot last ended without an answer. */
   const timedOutAt = new Map<string, number>();
@@ -77,25 +75,26 @@ export function createRefresh(parts: RefreshParts): Refresh {
     const latest = peek(name);
     if (!facts || !latest) return;
 
-    // Reads can overlap, and the one that began last has the newest snapshot.
-    const isNewest = latest.facts === held.facts || factsCheckedAt(latest) <= factsReadAt;
+    // Reads can overlap. The one that began last has the newest snapshot, unless it has failed.
+    const hasLaterRead = latest.facts !== held.facts && factsCheckedAt(latest) > factsReadAt;
+    const isNewest = !hasLaterRead || (latest.facts?.failedAt !== undefined && facts.failedAt === undefined);
     // Another document of the cluster can trust other keys than those that verified this snapshot.
     const hasSameDocument = latest.document?.etag === held.document?.etag;
     if (isNewest && hasSameDocument) keep(name, { ...latest, facts, factsReadAt }, isEvicted);
   };
 
-  /** Runs `loadSnapshot`, shared by concurrent callers. After a failure the state stays as it is, and grows older. */
-  const readSnapshot = (name: string, signal: AbortSignal, isEvicted = false): Promise<void> => {
-    const key = `facts ${name} ${isEvicted}`;
-    return loadOnce(key, signal, (loadSignal) => loadSnapshot(name, isEvicted, loadSignal)).catch(() => undefined);
-  };
+  /** Runs `loadSnapshot`, unless the read of another request `isEnough`. It never rejects. */
+  const readSnapshot = (name: string, signal: AbortSignal, isEnough: () => boolean, isEvicted = false): Promise<void> =>
+    loads
+      .run(`facts ${name} ${isEvicted}`, signal, isEnough, (loadSignal) => loadSnapshot(name, isEvicted, loadSignal))
+      .catch(() => undefined);
 
   return {
     noteReview: prefetch.noteReview,
 
     async confirm(name, maxAgeMs, budgetMs, snapshotMs = budgetMs) {
       const held = peek(name);
-      if (!held || head.confirmedAt(held) === undefined) return undefined;
+      if (!held || head.confirmedAt(held) === undefined) return false;
 
       const mustBeFreshAt = now() - maxAgeMs;
       const signal = after(budgetMs);
@@ -106,36 +105,36 @@ export function createRefresh(parts: RefreshParts): Refresh {
       // If a prefetch runs, read this snapshot and the head early too. All are then due together the next time.
       const allowedAgeMs = otherSnapshots ? 0 : maxAgeMs;
       const isSnapshotDue = factsCheckedAt(held) < now() - allowedAgeMs;
-      const ownSnapshot = isSnapshotDue ? readSnapshot(name, after(snapshotMs)) : undefined;
+      // If the read of another request fails, `recentFacts` repeats it for a review that needs the snapshot.
+      const ownSnapshot = isSnapshotDue && readSnapshot(name, after(snapshotMs), () => true);
       await Promise.all([head.refresh(allowedAgeMs, signal), ownSnapshot, otherSnapshots]);
 
       const latest = peek(name);
 
       // Ask the head again: the read may have shown that it has changed.
       const confirmedAt = latest && head.confirmedAt(latest);
-      if (confirmedAt === undefined) return undefined;
+      if (confirmedAt === undefined) return false;
 
       const state = keep(name, { ...latest, confirmedAt });
       // `freshAt` is the older of two times, that of the documents and that of the snapshot. Both must be recent.
-      if ((freshAt(state) ?? 0) < mustBeFreshAt) return undefined;
+      if ((freshAt(state) ?? 0) < mustBeFreshAt) return false;
 
       onConfirmed(name);
-      return state;
+      return true;
     },
 
-    async recentFacts(name, { maxAgeMs, budgetMs, patientMs, isEvicted }) {
+    async recentFacts(name, { maxAgeMs, arrivedAt, budgetMs, patientMs, isEvicted }) {
       const askedAt = now();
-      const checkedAt = (): number => factsCheckedAt(peek(name) ?? {});
-      if (!isEvicted && timeSince(checkedAt(), askedAt) < maxAgeMs) return peek(name)?.facts;
+      const isRecent = (): boolean => {
+        const state = peek(name) ?? {};
+        const wasReadLately = timeSince(factsCheckedAt(state), now()) < maxAgeMs + (now() - askedAt);
+        return wasReadLately && !hasFactsFailedSince(state, arrivedAt);
+      };
+      if (!isEvicted && isRecent()) return peek(name)?.facts;
 
       const isPatient = patientMs !== undefined && !isStoreDown(name);
       const signal = after(isPatient ? patientMs : budgetMs);
-      const read = (): Promise<void> =>
-        loadInTurn(`facts ${name} ${isEvicted}`, budgetMs / 2, () => readSnapshot(name, signal, isEvicted));
-
-      await read();
-      // Read again if this call has joined a slow read, which began too long ago to have the newest snapshot.
-      if (isPatient && !signal.aborted && checkedAt() < askedAt - maxAgeMs) await read();
+      await readSnapshot(name, signal, isRecent, isEvicted);
 
       if (isPatient && signal.aborted) timedOutAt.set(name, now());
       return peek(name)?.facts;

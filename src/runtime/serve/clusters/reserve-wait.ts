@@ -8,14 +8,14 @@ import { type BundleStore, FOLDERS, type GetOptions } from '#runtime/bundle';
 import { after } from '../deadline.ts';
 
 /** A store that answers at all does so well within this time, also on a new connection. */
-export const LONGEST_WAIT_MS = 2_000;
+const LONGEST_WAIT_MS = 2_000;
 /** The reserve can be old, so a review that is late must not take a healthy store for a failed one. */
 const SHORTEST_WAIT_MS = 500;
 /** After a read has failed, each further one still gets the time of an ordinary round trip. */
 const ROUND_TRIP_MS = 100;
 
 /** How long a read may take while a review has `leftMs`. The other half is for loading the policies and deciding. */
-export function reserveWaitMs(leftMs: number): number {
+function reserveWaitMs(leftMs: number): number {
   return Math.min(LONGEST_WAIT_MS, Math.max(SHORTEST_WAIT_MS, leftMs / 2));
 }
 

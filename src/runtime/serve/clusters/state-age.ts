@@ -29,3 +29,14 @@ export function isInBackoff(state: ClusterState, refreshSeconds: number, now: ()
   const backoffSeconds = Math.min(refreshSeconds, 2 ** (state.failure.count - 1));
   return timeSince(state.failure.at, now()) < 1000 * backoffSeconds;
 }
+
+/**
+ * Returns the number of failures in a row, if a check that began at `startedAt` from the state `before` fails. The
+ * checks of one burst count as one, or a single outage of a moment would cause the longest backoff.
+ */
+export function countFailures(before: ClusterState | undefined, startedAt: number): number {
+  if (!before || !isFailing(before)) return 1;
+
+  const isRetry = timeSince(before.failure.at, startedAt) >= 1000;
+  return before.failure.count + (isRetry ? 1 : 0);
+}

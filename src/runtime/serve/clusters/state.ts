@@ -46,6 +46,8 @@ export interface FactsState extends FactsReference {
   readonly hasWrongTime?: true;
   /** When each source was confirmed that is older than the snapshot, by its name. */
   readonly behind?: ReadonlyMap<string, number>;
+  /** When the last read ended, if the store failed then. */
+  readonly failedAt?: number;
   /** Bytes of its JSON. */
   readonly size?: number;
 }
@@ -106,4 +108,9 @@ export function freshAt(state: ClusterState): number | undefined {
 /** Whether the last check failed. */
 export function isFailing(state: ClusterState): state is ClusterState & Required<Pick<ClusterState, 'failure'>> {
   return state.failure !== undefined && state.failure.at >= (state.checkedAt ?? 0);
+}
+
+/** Whether the store has failed the last read of the snapshot, and did so after `time`. */
+export function hasFactsFailedSince({ facts }: ClusterState, time: number): boolean {
+  return (facts?.failedAt ?? 0) > time;
 }

@@ -5,7 +5,7 @@
 
 import { timeSince } from '#engine/values';
 import { type BundleStore, clusterKey, FOLDERS } from '#runtime/bundle';
-import type { LoadOnce } from './shared-load.ts';
+import type { SharedLoads } from './shared-load.ts';
 
 /**
  * How many names without a document are looked up in a second. A name that turns out to have one does not count. Beyond
@@ -30,7 +30,7 @@ export function createUnknownNameLimit(
   store: BundleStore,
   now: () => number,
   refreshMs: number,
-  loadOnce: LoadOnce,
+  loads: SharedLoads,
 ): UnknownNameLimit {
   let tokens = MAX_LOOKUPS_PER_SECOND;
   let refilledAt = 0;
@@ -38,8 +38,9 @@ export function createUnknownNameLimit(
   let listedAt = Number.NEGATIVE_INFINITY;
 
   const isListed = async (name: string, signal: AbortSignal): Promise<boolean> => {
-    if (timeSince(listedAt, now()) > refreshMs) {
-      await loadOnce(FOLDERS.clusters, signal, async () => {
+    const isRecent = (): boolean => timeSince(listedAt, now()) <= refreshMs;
+    if (!isRecent()) {
+      await loads.run(FOLDERS.clusters, signal, isRecent, async () => {
         listedKeys = new Set(await store.list(FOLDERS.clusters));
         listedAt = now();
       });

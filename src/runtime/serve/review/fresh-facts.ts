@@ -121,12 +121,12 @@ async function pollUntil(instance: Instance, review: WebhookCall, first: Attempt
 /** Reads the snapshot unless that was done within `maxAgeMs`, and decides again if it is another one. */
 async function decideAgain(
   { clusters, decider, now }: Instance,
-  { cluster, deadline, waits }: WebhookCall,
+  { cluster, arrivedAt, deadline, waits }: WebhookCall,
   last: Attempt,
-  limits: Omit<SnapshotRead, 'isEvicted'>,
+  limits: Omit<SnapshotRead, 'isEvicted' | 'arrivedAt'>,
 ): Promise<Attempt> {
   const isEvicted = last.answer.snapshotUse?.isEvicted === true;
-  const facts = await clusters.recentFacts(cluster, { ...limits, isEvicted });
+  const facts = await clusters.recentFacts(cluster, { arrivedAt, isEvicted, ...limits });
   if (!facts || (facts === last.task.facts && !isEvicted)) return last;
 
   const task = { ...last.task, facts, budgetMs: decisionBudgetMs(deadline, now()) };

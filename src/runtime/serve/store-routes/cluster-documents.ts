@@ -6,7 +6,7 @@
  */
 import { timeSince } from '#engine/values';
 import { type BundleStore, type Cluster, clusterKey, decodeCluster, MAX_DOCUMENT_BYTES } from '#runtime/bundle';
-import { sharedLoads } from '../clusters/shared-load.ts';
+import { createSharedLoads } from '../clusters/shared-load.ts';
 import { createUnknownNameLimit } from '../clusters/unknown-names.ts';
 
 /** How long a document is cached. So a key that was removed from it works for at most this long. */
@@ -24,10 +24,10 @@ export interface ClusterDocuments {
   reread(name: string, signal: AbortSignal): Promise<Cluster | undefined>;
 }
 
-/** Creates the cache. `shareReads` lets concurrent requests wait for one read, and must be false on Workers. */
+/** Creates the cache. `shareReads` is `Platform.sharesReads`. */
 export function createClusterDocuments(store: BundleStore, now: () => number, shareReads: boolean): ClusterDocuments {
-  const loadOnce = sharedLoads(shareReads);
-  const unknownNames = createUnknownNameLimit(store, now, LISTING_MS, loadOnce);
+  const loads = createSharedLoads({ now, shareReads });
+  const unknownNames = createUnknownNameLimit(store, now, LISTING_MS, loads);
   /** Only names that have a document: anybody can make up others. */
   const documents = new Map<string, { readonly cluster: Cluster | undefined; readonly readAt: number }>();
 
@@ -50,7 +50,8 @@ export function createClusterDocuments(store: BundleStore, now: () => number, sh
 
       // A name that is not cached may be made up, so it counts against a rate limit until its document is found.
       if (!known) await unknownNames.take(name, signal);
-      await loadOnce(name, signal, async (loadSignal) => void (await reread(name, loadSignal)));
+      const isReread = (): boolean => documents.get(name) !== known;
+      await loads.run(name, signal, isReread, (loadSignal) => reread(name, loadSignal));
       if (!known && documents.has(name)) unknownNames.refund();
       return documents.get(name)?.cluster;
     },
