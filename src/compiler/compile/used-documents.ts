@@ -59,8 +59,11 @@ function isBinding({ apiVersion, kind }: PolicyDocument): boolean {
   return apiVersion === `${POLICY_GROUP}/v1` && kind.endsWith('AdmissionPolicyBinding');
 }
 
-/** A param without a namespace counts, so that it gets its warning. */
-function refersTo({ apiVersion, kind, name, namespace, selector }: ParamReference, param: PolicyDocument): boolean {
+/** Whether a binding refers to this param. One without a namespace counts, so that it gets its warning. */
+export function refersTo(
+  { apiVersion, kind, name, namespace, selector }: ParamReference,
+  param: PolicyDocument,
+): boolean {
   if (param.apiVersion !== apiVersion || param.kind !== kind) return false;
   if (namespace && param.namespace !== '' && param.namespace !== namespace) return false;
   if (name) return param.name === name;

@@ -221,6 +221,8 @@ function unexpectedToken({ kind, text, start }: Token, expected: readonly TokenK
   }
 }
 
+const NO_CLOCK_HELP = 'policies have no clock: compare with another time in the object, or with one in a param';
+
 /** Help for names that exist in other hosts of CEL, in other versions, or in other expressions of a policy. */
 const MISSING_NAMES: ReadonlyMap<string, string> = new Map([
   ['not', NEGATION_HELP],
@@ -233,6 +235,8 @@ const MISSING_NAMES: ReadonlyMap<string, string> = new Map([
   ['variables', 'matchConditions cannot use variables'],
   ['self', '`self` is for the rules of a CustomResourceDefinition: in a policy, write `object`'],
   ['oldSelf', '`oldSelf` is for the rules of a CustomResourceDefinition: in a policy, write `oldObject`'],
+  ['now', NO_CLOCK_HELP],
+  ['time', NO_CLOCK_HELP],
   ['isMask', '`isMask` needs Kubernetes 1.38'],
   ['Object', 'only mutations can build an `Object`'],
   ['JSONPatch', 'only mutations can build a `JSONPatch`'],

@@ -4,12 +4,14 @@
  *
  * k8s: the API server takes them from OpenAPI (pkg/cel/common/schemas.go), where some types differ from the values that
  * expressions get: times and bytes are strings in a request, quantities and fields of any JSON have no type at all.
- * Such fields are `dyn` here, so that a correct expression has no warning.
+ * Here a field has the type of the value that expressions get, or `dyn` if that can have several.
  */
 import { type CelType, types } from '#engine/cel';
 import { type NativeSchema, type NativeType, type ObjectKind, parseApiVersion } from '#engine/kubernetes';
+import type { ScalarType } from '#engine/kubernetes/types/go-types.ts';
 import { isObject, type Json, type JsonObject, objectAt, own, stringAt } from '#engine/values';
 import type { PolicyDocument } from '../policy-document.ts';
+import { type FormattedType, NATIVE_FORMATS, SCHEMA_FORMATS } from './string-formats.ts';
 
 export interface ObjectTypes {
   /** The type of the objects of a kind; `undefined` when the kind is unknown. */
@@ -19,12 +21,23 @@ export interface ObjectTypes {
 }
 
 /** Gives the type of a field. Structs get the place as their name: `apps/v1 Deployment.spec.template`. */
-export type FieldType = (place: string) => CelType;
+export type FieldType = (place: string) => ValueType;
+
+export interface ValueType extends FormattedType {
+  /** The Go type of a scalar that the API server parses when it decodes an object, such as a quantity. */
+  readonly parsedAs?: ScalarType;
+}
+
 type Fields = ReadonlyMap<string, FieldType>;
 
 const { BOOL, DYN, INT, STRING, listType, mapType, structType } = types;
 
-export function objectTypes(native: NativeSchema, definitions: readonly PolicyDocument[]): ObjectTypes {
+/** Builds the types. `formatted` is that of times, quantities and the like: with `dyn`, no use of them is a type error. */
+export function objectTypes(
+  native: NativeSchema,
+  definitions: readonly PolicyDocument[],
+  formatted = STRING,
+): ObjectTypes {
   /** Types can contain themselves, so that fields are found when somebody asks. */
   const structs = new Map<string, () => Fields>();
   const struct = (place: string, fields: () => Fields): CelType => {
@@ -51,8 +64,10 @@ export function objectTypes(native: NativeSchema, definitions: readonly PolicyDo
             const fields = [...type.fields].map(([name, field]) => [name, ofNative(field.type)] as const);
             return new Map(isRoot ? [...TYPE_META, ...fields] : fields);
           });
-      default:
-        return () => DYN;
+      default: {
+        const format = NATIVE_FORMATS.get(type.kind);
+        return () => ({ ...(format ? formatted : DYN), format, parsedAs: type });
+      }
     }
   };
 
@@ -63,10 +78,10 @@ export function objectTypes(native: NativeSchema, definitions: readonly PolicyDo
     const values = objectAt(schema, 'additionalProperties');
     if (own(schema, INT_OR_STRING) === true || own(schema, PRESERVE) === true) return () => DYN;
     switch (own(schema, 'type')) {
-      case 'string':
-        return ['byte', 'date', 'date-time', 'duration'].includes(stringAt(schema, 'format'))
-          ? () => DYN
-          : () => STRING;
+      case 'string': {
+        const format = SCHEMA_FORMATS.get(stringAt(schema, 'format'));
+        return () => (format ? { ...formatted, format } : STRING);
+      }
       case 'boolean':
         return () => BOOL;
       case 'integer':

@@ -71,7 +71,7 @@ interface End {
 function follow(kind: ObjectKind, path: Path, types: ObjectTypes): End {
   let type = types.typeOf(kind);
   for (const [index, step] of path.entries()) {
-    if (!type || type.kind === 'dyn' || step === '**') return {};
+    if (!type || type.kind === 'dyn' || 'format' in type || step === '**') return {};
     const fields = type.kind === 'struct' ? types.fieldsOf(type.name) : undefined;
     if (fields && step === '*') return {};
     const next = fields ? fields.get(step)?.(`${type.name}.${step}`) : itemType(type, step);

@@ -2,13 +2,17 @@
 import type { CelType, Expr } from '#engine/cel';
 import { pointerTokens } from '#engine/jsonpatch';
 import { nearest } from '#engine/kubernetes';
-import type { ObjectTypes } from '../kinds/object-types.ts';
+import type { ScalarType } from '#engine/kubernetes/types/go-types.ts';
+import { readScalar } from '#engine/kubernetes/types/scalar.ts';
+import { stringifyJson } from '#engine/values';
+import type { ObjectTypes, ValueType } from '../kinds/object-types.ts';
 import { findElsewhere } from '../warnings/type-warnings.ts';
 import {
   COMPUTED_STEP,
   COMPUTED_TEXT,
   isComputed,
   listMembers,
+  readLiteral,
   unwrapDyn,
   type WrittenOperation,
 } from './written-patch.ts';
@@ -30,13 +34,13 @@ export interface PatchFault {
 export interface TypedPlace {
   readonly types: ObjectTypes;
   readonly kind: string;
-  readonly type: CelType;
+  readonly type: ValueType;
   readonly steps: readonly string[];
 }
 
 const OPERATIONS = ['add', 'remove', 'replace', 'move', 'copy', 'test'];
 
-/** What each kind of type is in JSON. A quantity, a time and the like are `dyn`, and are not checked. */
+/** What each kind of type is in JSON. */
 const JSON_TYPES: Readonly<Record<string, string>> = {
   string: 'a string',
   int: 'an integer',
@@ -44,6 +48,15 @@ const JSON_TYPES: Readonly<Record<string, string>> = {
   list: 'a list',
   map: 'an object',
   struct: 'an object',
+};
+
+/** What a scalar must be if the API server parses it, and an example. */
+const PARSED_SCALARS: Readonly<Partial<Record<ScalarType['kind'], readonly [expected: string, help: string]>>> = {
+  bytes: ['base64', 'write the encoded string: a policy cannot encode one'],
+  intorstring: ['an integer or a string', 'write a value such as `8080` or `"25%"`'],
+  microtime: ['a time with microseconds', 'write one such as `"2027-01-31T12:00:00.000000Z"`'],
+  quantity: ['a quantity', 'write one such as `"512Mi"`, `"1G"` or `"100m"`'],
+  time: ['a time', 'write one such as `"2027-01-31T12:00:00Z"`'],
 };
 
 /** Finds what makes an operation fail for any kind. */
@@ -114,6 +127,16 @@ function followPointer({ node, op, path }: WrittenOperation, root: TypedPlace): 
         isReportedElsewhere: kind === 'string' && op === 'add' && index === tokens.length - 1,
       };
 
+    // RFC 6901: `-` is the place after the last item, so an operation can only write there.
+    const isWritten = index === tokens.length - 1 && op !== 'replace' && op !== 'remove';
+    if (kind === 'list' && token === '-' && !isWritten)
+      return {
+        code: 'patch-path',
+        node,
+        message: `\`-\` is the place after the last item of ${formatPlace(place)}, where nothing is`,
+        help: 'write an index; for all items, make an operation for each with `transformList`',
+      };
+
     const next = enter(place, token, node);
     if (!next) return undefined;
     // k8s: the text before the first slash is ignored.
@@ -153,11 +176,13 @@ export function checkValue(written: Expr, place: TypedPlace, isMerged: boolean):
   if (place.type.kind === 'list' && node.kind === 'comprehension' && node.init.kind === 'list')
     return checkBranch(node.step);
 
+  // k8s: in an ApplyConfiguration, an empty list is null.
+  if (isMerged && node.kind === 'list' && node.elements.length === 0) return [];
+  if (place.type.parsedAs) return checkParsedScalar(node, place, place.type.parsedAs);
+
   const expected = JSON_TYPES[place.type.kind];
   const found = describeLiteral(node);
-  // k8s: in an ApplyConfiguration, an empty list is null.
-  const isNull = isMerged && node.kind === 'list' && node.elements.length === 0;
-  if (!expected || !found || isNull) return [];
+  if (!expected || !found) return [];
 
   if (found !== expected) {
     const message = `${formatPlace(place)} must be ${expected}, but the mutation writes ${found}`;
@@ -175,6 +200,18 @@ export function checkValue(written: Expr, place: TypedPlace, isMerged: boolean):
       return { ...next, isConditional: optional, isReportedElsewhere: isMerged && node.kind === 'struct' };
     return checkValue(value, next, isMerged);
   });
+}
+
+/** Checks a constant for a quantity, a time or the like, with the decoder that patched objects go through. */
+function checkParsedScalar(node: Expr, place: TypedPlace, scalar: ScalarType): readonly PatchFault[] {
+  const value = readLiteral(node);
+  if (value === undefined || 'value' in readScalar(scalar, value, 'decode')) return [];
+
+  const [expected, help] = PARSED_SCALARS[scalar.kind] ?? [];
+  // Bytes can be the data of a Secret.
+  const found = scalar.kind === 'bytes' ? 'something else' : `\`${stringifyJson(value)}\``;
+  const message = `${formatPlace(place)} must be ${expected}, but the mutation writes ${found}`;
+  return [{ code: 'patch-value', node, message, help }];
 }
 
 /** Names the JSON type of a literal. `undefined` for anything else, and for null, which fits everywhere. */

@@ -3,7 +3,7 @@
  * request to be seen, so a policy that it does not find can still always fail.
  */
 
-import { constantString, type Expr, partsOf, qualifiedName, selectionOf } from '#engine/cel';
+import { types as celTypes, constantString, type Expr, partsOf, qualifiedName, selectionOf } from '#engine/cel';
 import { linkNative, NEWEST_VERSION, type ObjectKind } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { link } from '#engine/merge';
@@ -87,7 +87,8 @@ function findParamFault(policy: Policy, { customResources }: CompiledPolicies): 
 }
 
 const builtinSchema = once(() => linkNative(builtinNative(NEWEST_VERSION)));
-const builtinTypes = once(() => objectTypes(builtinSchema(), []));
+// A wrong use of a time or a quantity only gets a warning: policies that have one were always published.
+const builtinTypes = once(() => objectTypes(builtinSchema(), [], celTypes.DYN));
 
 /** Finds a call that fails for each of the kinds, or without known kinds for any object. */
 function findWrongTypes(policy: Policy, kinds: readonly ObjectKind[]): Cause | undefined {

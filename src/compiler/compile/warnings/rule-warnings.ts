@@ -9,6 +9,7 @@ import {
   fieldText,
   type MatchResources,
   type NamedRule,
+  type Operation,
   splitResource,
 } from '#engine/kubernetes';
 import { BUILTIN_GROUPS, includes } from '../kinds/matched-kinds.ts';
@@ -17,7 +18,7 @@ import type { PolicyDocument } from '../policy-document.ts';
 import { type EntryFault, type Fault, groupCorrection, unknownResource } from './rule-corrections.ts';
 
 /** The only operation that admission gets for each subresource of the built-in resources. */
-const SUBRESOURCES: Readonly<Record<string, string>> = {
+const SUBRESOURCES: Readonly<Record<string, Operation>> = {
   approval: 'UPDATE',
   attach: 'CONNECT',
   binding: 'CREATE',
@@ -32,6 +33,11 @@ const SUBRESOURCES: Readonly<Record<string, string>> = {
   status: 'UPDATE',
   token: 'CREATE',
 };
+
+/** Returns the only operation of a subresource, or `undefined` for one that Kubernetes itself does not have. */
+export function findSubresourceOperation(subresource: string): Operation | undefined {
+  return Object.hasOwn(SUBRESOURCES, subresource) ? SUBRESOURCES[subresource] : undefined;
+}
 
 /** The warnings for the rules at `path`, the `matchConstraints` of a policy or the `matchResources` of a binding. */
 export function ruleWarnings(
@@ -98,7 +104,7 @@ function entryFault(rule: NamedRule, entry: string, served: readonly Served[]): 
       'it is for subresources: `pods/exec`, `services/proxy`',
     );
   }
-  const operation = Object.hasOwn(SUBRESOURCES, subresource) ? SUBRESOURCES[subresource] : undefined;
+  const operation = findSubresourceOperation(subresource);
   if (operation !== undefined && !includes(operations, operation)) {
     return never(`the only operation of \`${entry}\` is ${operation}`, `add ${operation} to \`operations\``);
   }

@@ -4,7 +4,15 @@
  * is correct when the policy runs, where objects are maps.
  */
 
-import { type CelType, check, displayIssues, type Env, type Issue, type ParsedExpr } from '#engine/cel';
+import {
+  type CelType,
+  types as celTypes,
+  check,
+  displayIssues,
+  type Env,
+  type Issue,
+  type ParsedExpr,
+} from '#engine/cel';
 import { at, type Diagnostic } from '#engine/diagnostics';
 import {
   type ExactVersion,
@@ -21,6 +29,7 @@ import { parseExpression } from '../expressions/parse-expression.ts';
 import type { WrittenExpression } from '../expressions/policy-expressions.ts';
 import { queryExpressions } from '../expressions/queries.ts';
 import type { ObjectTypes } from '../kinds/object-types.ts';
+import { CONVERSION_HELP, CONVERTED_FORMATS, type FormattedType, type StringFormat } from '../kinds/string-formats.ts';
 import type { PolicyDocument } from '../policy-document.ts';
 
 export interface TypeCheck {
@@ -108,7 +117,7 @@ function checkKind(
       declare(expression, passed.get(key));
       return [];
     }
-    const env = typedEnvironment(expression, kind, variables, types);
+    const env = withTimesAsStrings(typedEnvironment(expression, kind, variables, types));
     const result = check(expression.parsed, env);
     const type = 'checked' in result ? result.checked.type : undefined;
     if (type && !NAMES_OBJECT.test(expression.source)) passed.set(key, type);
@@ -140,6 +149,15 @@ export function typedEnvironment(
   };
 }
 
+/** k8s: the times of `namespaceObject` are declared as timestamps, but are strings too when the policy runs. */
+function withTimesAsStrings(env: Env): Env {
+  const field = (struct: string, name: string): FormattedType | null | undefined => {
+    const type = env.structs.field(struct, name);
+    return type?.kind === 'timestamp' ? { ...celTypes.STRING, format: 'time' } : type;
+  };
+  return { ...env, structs: { ...env.structs, field } };
+}
+
 /** Functions that accept other types when the policy runs than when it is checked. */
 const LENIENT: ReadonlySet<string> = new Set(['_?_:_', '_+_', 'or', 'orValue']);
 
@@ -152,7 +170,7 @@ function failsAtRunTime(issue: Issue, types: ObjectTypes): boolean {
     case 'no-fields':
       return true;
     case 'no-overload':
-      return !LENIENT.has(issue.name) && !callTypes(issue).some(isObject) && !comparesEmpty(issue);
+      return !isLenient(issue) && !callTypes(issue).some(isObject) && !comparesEmpty(issue);
     case 'not-iterable':
       return !isObject(issue.type);
     default:
@@ -162,13 +180,28 @@ function failsAtRunTime(issue: Issue, types: ObjectTypes): boolean {
 
 type NoOverload = Extract<Issue, { readonly code: 'no-overload' }>;
 
-function callTypes({ target, args }: NoOverload): readonly CelType[] {
+function callTypes({ target, args }: NoOverload): readonly FormattedType[] {
   return target ? [target, ...args] : args;
 }
 
-/** Lists and maps can be null in an object: Go writes an empty one so where the field is required. */
-function comparesEmpty({ args }: NoOverload): boolean {
-  return args.some(({ kind }) => kind === 'null') && args.some(({ kind }) => kind === 'list' || kind === 'map');
+/** `+` takes lists with any items when the policy runs, but adds nothing other than a string to a time. */
+function isLenient(issue: NoOverload): boolean {
+  return LENIENT.has(issue.name) && !(issue.name === '_+_' && findFormat(issue));
+}
+
+/** Lists, maps, times and bytes can be null in an object: Go writes an empty one so where the field is required. */
+function comparesEmpty(issue: NoOverload): boolean {
+  const args = callTypes(issue);
+  const canBeNull = ({ kind, format }: FormattedType): boolean => kind === 'list' || kind === 'map' || !!format;
+  return args.some(({ kind }) => kind === 'null') && args.some(canBeNull);
+}
+
+/** Returns what a string among the arguments stands for: by its field, or else by the type of another argument. */
+function findFormat(issue: NoOverload): StringFormat | undefined {
+  const args = callTypes(issue);
+  const [ofField] = args.flatMap(({ format }) => format ?? []);
+  const [ofOther] = args.flatMap(({ name }) => CONVERTED_FORMATS.get(name) ?? []);
+  return args.some(({ kind }) => kind === 'string') ? (ofField ?? ofOther) : undefined;
 }
 
 /**
@@ -217,6 +250,9 @@ function ownWords(
       help: near === undefined ? undefined : `did you mean \`${near}\`?`,
     };
   }
+  const format = issue.code === 'no-overload' && findFormat(issue);
+  if (format) return { help: CONVERSION_HELP[format] };
+
   const kindsOf = issue.code === 'no-overload' ? callTypes(issue).map(({ kind }) => kind) : [];
   if (kindsOf.includes('null')) return { help: 'an absent field is an error, not null: use `has(…)`' };
   const isNumberAndText = kindsOf.includes('string') && kindsOf.includes('int');

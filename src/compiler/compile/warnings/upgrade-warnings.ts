@@ -1,5 +1,5 @@
 /** Expressions that end otherwise in a newer Kubernetes, and what to write so that all versions agree. */
-import { check, parse } from '#engine/cel';
+import { check, parse, types } from '#engine/cel';
 import { at, type Diagnostic } from '#engine/diagnostics';
 import { exactVersion, fieldText, linkNative, minorOf } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
@@ -30,7 +30,7 @@ export function upgradeWarnings(documents: readonly PolicyDocument[], from: stri
   const finders = FINDERS.flatMap(([since, finder]) => (minorOf(from) < since && since <= minorOf(to) ? [finder] : []));
   const kubernetes = exactVersion(from);
   const definitions = documents.filter(isDefinition);
-  const objects = objectTypes(linkNative(builtinNative(kubernetes)), definitions);
+  const objects = objectTypes(linkNative(builtinNative(kubernetes)), definitions, types.DYN);
   const served = servedResources(definitions.flatMap((one) => customResource(one) ?? []));
   const policies = documents.filter(isPolicy);
   const readsFirst = policies.some(
