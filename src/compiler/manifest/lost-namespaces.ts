@@ -34,10 +34,37 @@ export function findLostNamespaces(diagnostics: readonly Diagnostic[]): readonly
 
 /** Takes each `name` between `kind: Namespace` and the next `kind`. Without `metadata`, that is only a reference. */
 export function guessNamespaces(text: string): readonly JsonObject[] {
-  const [, ...afterKinds] = text.split(/\bkind["']?\s*:/i);
+  const [, ...afterKinds] = withoutEmbeddedText(text).split(/\bkind["']?\s*:/i);
 
   return afterKinds
     .filter((part) => /^\s*["']?Namespace\b/.test(part) && part.includes('metadata'))
     .flatMap((part) => [...part.matchAll(/[\s{,]["']?name["']?\s*:\s*["']?([a-z\d-]+)(?=[\s"',}]|$)/g)])
     .map(([, name = '']) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels: 'unreadable' } }));
+}
+
+/** A line that begins a block scalar, such as `  - script: |-`. The groups are all before its key, and the key. */
+const BLOCK_HEADER = /^([ -]*)([^\s#].*: +)?(?:[&!]\S+ +)*[|>][-+\d]{0,2}(?: +#.*)?\s*$/;
+/** A string in quotes, on one line, that is the value of a key. */
+const QUOTED_VALUE = /: *(?:"(?:[^"\\\n]|\\.)*"|'(?:[^'\n]|'')*')/g;
+
+/** Removes what can only tell of an object: block scalars, lines of comments, and quoted values that have a `kind`. */
+function withoutEmbeddedText(text: string): string {
+  const kept: string[] = [];
+  let headerIndent = Number.POSITIVE_INFINITY;
+
+  for (const line of text.split('\n')) {
+    const indent = line.search(/[^ ]/);
+    if (/^\s*(?:#|$)/.test(line) || indent > headerIndent) continue;
+
+    headerIndent = findBlockIndent(line);
+    kept.push(line.replace(QUOTED_VALUE, (value) => (/\bkind\W*:/.test(value) ? ': ""' : value)));
+  }
+  return kept.join('\n');
+}
+
+/** Returns the column of the key or dash whose block scalar the line begins. Infinite for any other line. */
+function findBlockIndent(line: string): number {
+  const [, before = '', key] = BLOCK_HEADER.exec(line) ?? [];
+  if (key !== undefined) return before.length;
+  return before.includes('-') ? before.lastIndexOf('-') : Number.POSITIVE_INFINITY;
 }
