@@ -29,6 +29,11 @@ spec:
     expression: >-
       !('kubernetes.io/config.mirror' in object.metadata.?annotations.orValue({}))
   variables:
+  - name: mirrors
+    # Without a scheme, a final slash and spaces, none of which the name of an image can have.
+    expression: >-
+      params.data.transformMap(host, mirror,
+        mirror.replace('https://', '').replace('http://', '').findAll('[^/\\s]+').join('/'))
   - name: images
     # Each new image with its path. To change one that is running would restart its container. `auto` is a placeholder
     # that Istio replaces.
@@ -51,8 +56,8 @@ spec:
     # Each image by the name that it had. One that comes from a mirror already stays.
     expression: >-
       variables.fullNames.transformMap(image, full,
-        full.split('/')[0] in params.data && !params.data.exists(host, full.startsWith(params.data[host] + '/')),
-        params.data[full.split('/')[0]] + full.substring(full.indexOf('/')))
+        full.split('/')[0] in params.data && !params.data.exists(host, full.startsWith(variables.mirrors[host] + '/')),
+        variables.mirrors[full.split('/')[0]] + full.substring(full.indexOf('/')))
   - name: posternNeedsPatch
     # While this is false, a prefilter makes no call.
     expression: >-
@@ -60,7 +65,7 @@ spec:
         has(c.image) && c.image != 'auto' &&
         !oldObject.?spec[?list].orValue([]).exists(old, old.name == c.name && old.image == c.image), c.image)).flatten() +
       object.spec.?volumes.orValue([]).map(v, oldObject == null && v.?image.?reference.hasValue(), v.image.reference))
-      .exists(image, !params.data.exists(host, image.startsWith(params.data[host] + '/')) &&
+      .exists(image, !params.data.exists(host, image.startsWith(variables.mirrors[host] + '/')) &&
         [image.find('^([^/]*[.:A-Z][^/]*|localhost)/')].exists(host,
           (host in ['', 'index.docker.io/', 'registry-1.docker.io/'] ? 'docker.io/' : host.lowerAscii().replace(':443/', '/'))
             in params.data.map(source, source + '/')))

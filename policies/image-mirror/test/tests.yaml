@@ -168,3 +168,8 @@ tests:
 - name: a placeholder beside an image that is mirrored
   object: {apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: istio-proxy, image: auto}, {name: app, image: nginx}]}}
   expect: {patched: {spec: {containers: [{image: auto}, {image: mirror.example.com/hub/library/nginx}]}}}
+
+- name: a mirror that is written as a URL, with a final slash
+  params: [{apiVersion: v1, kind: ConfigMap, metadata: {name: image-mirror, namespace: kube-system}, data: {quay.io: "https://quay.io/copy/\n"}}]
+  object: {apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: a, image: "quay.io/a:1"}]}}
+  expect: {patched: {spec: {containers: [{image: "quay.io/copy/a:1"}]}}}

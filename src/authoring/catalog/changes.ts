@@ -129,6 +129,9 @@ const CHANGES: Readonly<Record<string, Readonly<Record<string, Change>>>> = {
     'required-labels': FORBIDS,
     'storage-sizes': SAFER_ADVICE,
   },
+  '0.12.0': {
+    'image-mirror': { changed: 'a mirror may be written with `https://` or a final slash' },
+  },
 };
 
 /** All changes of a policy, the oldest first. With `release`, only those that its copies have. */

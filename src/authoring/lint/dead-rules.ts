@@ -8,6 +8,7 @@ import { findTraps } from './traps/index.ts';
 import { namespaceInConditions } from './traps/null-objects.ts';
 import { selectorWithoutLabels } from './traps/object-selectors.ts';
 import type { ParsedExpression } from './traps/readings.ts';
+import { mistypedShippedParam } from './traps/shipped-params.ts';
 import type { Found, Trap } from './traps/trap.ts';
 
 /** Warnings of the compiler. An unknown field is among them, because `!has(object.spec.hostNetwrok)` always holds. */
@@ -55,7 +56,7 @@ export function deadRules(
 ): readonly Diagnostic[] {
   return [
     ...diagnostics.filter(({ code }) => COMPILER_CODES.has(code)),
-    ...findTraps(documents, [selectorWithoutLabels, namespaceInConditions, constantResult]),
+    ...findTraps(documents, [selectorWithoutLabels, namespaceInConditions, mistypedShippedParam, constantResult]),
   ];
 }
 

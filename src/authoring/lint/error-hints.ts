@@ -7,6 +7,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import type { Outcome } from '#engine/policy';
 import { groupBy } from '#engine/values';
 import { absentFields } from './traps/absent-fields.ts';
+import { absentNamespace } from './traps/absent-namespaces.ts';
 import { nameBeforeGeneration } from './traps/generated-names.ts';
 import { findTraps } from './traps/index.ts';
 import { missingParent } from './traps/mutations.ts';
@@ -27,6 +28,7 @@ export interface EvaluationError {
 export const ERROR_TRAPS: readonly Trap[] = [
   absentFields,
   nullObjects,
+  absentNamespace,
   quantityOfInteger,
   missingParent,
   nameBeforeGeneration,

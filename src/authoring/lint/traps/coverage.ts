@@ -1,5 +1,14 @@
 /** Which requests and which fields a policy looks at. */
-import { type FieldPath, type MatchResources, type NamedRule, resourceCovers, splitResource } from '#engine/kubernetes';
+import type { Served } from '#compiler/compile';
+import {
+  excludedFromPolicies,
+  type FieldPath,
+  groupResourceText,
+  type MatchResources,
+  type NamedRule,
+  resourceCovers,
+  splitResource,
+} from '#engine/kubernetes';
 import type { TrapPolicy } from './trap.ts';
 
 /** The path of the first rule for an operation on `<resource>[.<group>][/<subresource>]`, unless all bindings leave that out. */
@@ -25,4 +34,35 @@ export function covering({ spec, bindings }: TrapPolicy, target: string, operati
 export function fieldsRead({ reads, tests }: TrapPolicy): readonly string[] {
   const paths = [...reads.map(({ path }) => path), ...tests.keys()];
   return paths.flatMap((path) => (path.startsWith('object.') ? path.slice('object.'.length) : []));
+}
+
+/** Lists the resources that the rules name, as `covering` takes them, without subresources. They can have a `*`. */
+export function listNamedResources({ spec }: TrapPolicy): readonly string[] {
+  const named = (spec.matchConstraints?.resourceRules ?? []).flatMap(({ apiGroups = [], resources = [] }) =>
+    apiGroups.flatMap((group) => resources.map((entry) => ({ group, resource: entry.replace(/\/\*$/, '') }))),
+  );
+  return named.filter(({ resource }) => !resource.includes('/')).map(groupResourceText);
+}
+
+/** Lists the known resources that the rules of a policy and of its bindings match, by name or by `*`, within their `scope`. */
+export function listMatchedResources({ spec, bindings, served }: TrapPolicy): readonly Served[] {
+  const matches = (row: Served, { resourceRules = [] }: MatchResources = {}): boolean =>
+    resourceRules.length === 0 ||
+    resourceRules.some(
+      ({ apiGroups = [], resources = [], scope = '*' }) =>
+        apiGroups.some((group) => group === '*' || group === row.group) &&
+        resources.some((entry) => resourceCovers(entry, row.resource, '')) &&
+        scope !== (row.namespaced ? 'Cluster' : 'Namespaced'),
+    );
+  const isBound = (row: Served): boolean =>
+    bindings.length === 0 || bindings.some(({ matchResources }) => matches(row, matchResources));
+
+  return served.filter(
+    (row) =>
+      matches(row, spec.matchConstraints) &&
+      isBound(row) &&
+      !excludedFromPolicies(row.group, row.resource) &&
+      // Nobody can write a ComponentStatus.
+      row.resource !== 'componentstatuses',
+  );
 }

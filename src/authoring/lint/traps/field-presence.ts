@@ -62,20 +62,26 @@ function isAlwaysSet(go: string, path: string): boolean {
  * Whether the policy tests a field before an expression uses it, or only gets objects with it. The test can be in that expression, in a
  * match condition or in a variable. Variables are only evaluated where they are used, so for them any test will do.
  */
-export function isTested(field: string, { tests, spec }: TrapPolicy, user: ParsedExpression): boolean {
+export function isTested(field: string, policy: TrapPolicy, user: ParsedExpression): boolean {
+  if (isTestedBefore([`object.${field}`, `oldObject.${field}`], policy, user)) return true;
+
+  const { matchLabels = {}, matchExpressions = [] } = policy.spec.matchConstraints?.objectSelector ?? {};
+  const selected =
+    Object.keys(matchLabels).length > 0 || matchExpressions.some(({ operator }) => ['In', 'Exists'].includes(operator));
+  return selected && field.startsWith('metadata.labels');
+}
+
+/** Whether one of these whole paths, such as `request.name`, is tested where that guards the expression `user`. */
+export function isTestedBefore(paths: readonly string[], { tests }: TrapPolicy, user: ParsedExpression): boolean {
   // Only a prefilter evaluates `posternNeedsPatch`, so its tests guard nothing unless an expression reads it.
   const guards = ({ variable }: ParsedExpression): boolean =>
     variable !== NEEDS_PATCH ||
     user.variable === NEEDS_PATCH ||
     queryExpressions([user]).reads(`variables.${NEEDS_PATCH}`);
-  const testing = [...(tests.get(`object.${field}`) ?? []), ...(tests.get(`oldObject.${field}`) ?? [])].filter(guards);
+  const testing = paths.flatMap((path) => tests.get(path) ?? []).filter(guards);
   const isBefore = (one: ParsedExpression): boolean =>
     one === user || one.use === 'matchCondition' || one.variable !== undefined;
-  if (testing.some((one) => user.variable !== undefined || user.use === 'message' || isBefore(one))) return true;
-  const { matchLabels = {}, matchExpressions = [] } = spec.matchConstraints?.objectSelector ?? {};
-  const selected =
-    Object.keys(matchLabels).length > 0 || matchExpressions.some(({ operator }) => ['In', 'Exists'].includes(operator));
-  return selected && field.startsWith('metadata.labels');
+  return testing.some((one) => user.variable !== undefined || user.use === 'message' || isBefore(one));
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   type PolicySpec,
   placeOf,
   queryExpressions,
+  refersTo,
   servedResources,
   specOf,
 } from '#compiler/compile';
@@ -17,7 +18,9 @@ import { at, type Diagnostic } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES, fieldText, linkNative } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { absentFields } from './absent-fields.ts';
+import { absentNamespace } from './absent-namespaces.ts';
 import { refusedByPlugin } from './admission-plugins.ts';
+import { namelessDeletion } from './collections.ts';
 import { foughtController } from './controllers.ts';
 import { blockedDeletion } from './deletions.ts';
 import { deletedByForce, excusedSubresource } from './earlier-imports.ts';
@@ -35,6 +38,7 @@ import { quantityOfInteger } from './quantities.ts';
 import { readingsOf } from './readings.ts';
 import { repeatedChange } from './repeated-change.ts';
 import { sharedFields } from './shared-fields.ts';
+import { mistypedShippedParam } from './shipped-params.ts';
 import { subresourceGaps } from './subresources.ts';
 import type { Found, Trap, TrapPolicy } from './trap.ts';
 import { blockedFinalizers, immutableUpdate, paramBlocksDeletion, refusedReapply } from './updates.ts';
@@ -43,6 +47,9 @@ export const TRAPS: readonly Trap[] = [
   absentFields,
   nullObjects,
   namespaceInConditions,
+  absentNamespace,
+  namelessDeletion,
+  mistypedShippedParam,
   initContainers,
   expressionInMessage,
   privateMessage,
@@ -84,9 +91,26 @@ export function findTraps(documents: readonly PolicyDocument[], traps = TRAPS): 
     const hasNamespacedParams = [...BUILTIN_RESOURCES, ...custom].some(
       ({ kind, namespaced }) => namespaced && kind === spec.paramKind?.kind,
     );
+    const references = bindings.flatMap(({ paramRef }) =>
+      spec.paramKind && paramRef ? { ...spec.paramKind, ...paramRef } : [],
+    );
+    const params =
+      references.length > 0 ? documents.filter((one) => references.some((reference) => refersTo(reference, one))) : [];
     const readings = readingsOf(expressionsOf(document));
     const query = queryExpressions(readings.expressions);
-    return { document, spec, query, bindings, hasNamespacedParams, definitions, matched, native, ...readings };
+    return {
+      document,
+      spec,
+      query,
+      bindings,
+      hasNamespacedParams,
+      definitions,
+      params,
+      served,
+      matched,
+      native,
+      ...readings,
+    };
   });
   return policies.flatMap((policy) =>
     traps.flatMap(({ code, find }) =>
@@ -95,7 +119,11 @@ export function findTraps(documents: readonly PolicyDocument[], traps = TRAPS): 
   );
 }
 
-export function diagnosticOf(document: PolicyDocument, code: string, { place, ...found }: Found): Diagnostic {
+export function diagnosticOf(
+  policy: PolicyDocument,
+  code: string,
+  { document = policy, place, ...found }: Found,
+): Diagnostic {
   if (!('expression' in place)) {
     return { severity: 'warning', code, ...found, field: fieldText(place), span: document.span(place) };
   }

@@ -1,6 +1,6 @@
 /** What a trap is: something that the API server accepts, but that does not do what its author wants. */
 
-import type { ExpressionQuery, MatchedKinds, PolicyDocument, PolicySpec } from '#compiler/compile';
+import type { ExpressionQuery, MatchedKinds, PolicyDocument, PolicySpec, Served } from '#compiler/compile';
 import type { Expr } from '#engine/cel';
 import type { Edit } from '#engine/diagnostics';
 import type { FieldPath, NativeSchema, ValidatingAdmissionPolicyBinding } from '#engine/kubernetes';
@@ -17,6 +17,10 @@ export interface TrapPolicy extends Readings {
   readonly hasNamespacedParams: boolean;
   /** The CustomResourceDefinitions among the documents. */
   readonly definitions: readonly PolicyDocument[];
+  /** The params among the documents that its bindings refer to. */
+  readonly params: readonly PolicyDocument[];
+  /** The built-in resources, and those of the definitions. */
+  readonly served: readonly Served[];
   readonly matched: MatchedKinds;
   readonly native: NativeSchema;
 }
@@ -29,6 +33,8 @@ export interface Trap {
 }
 
 export interface Found {
+  /** The document that has the place, if that is not the policy. */
+  readonly document?: PolicyDocument;
   readonly place: PlaceInExpression | FieldPath;
   /** One sentence: what happens. */
   readonly message: string;

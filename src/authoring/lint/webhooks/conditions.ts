@@ -35,6 +35,8 @@ export function conditionTraps(entries: readonly WrittenEntry[]): readonly Diagn
       bindings: [],
       hasNamespacedParams: false,
       definitions: [],
+      params: [],
+      served,
       matched: matchedKinds(matchConstraints, served),
       native: native(),
       ...readingsOf(written),

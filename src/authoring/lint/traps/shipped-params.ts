@@ -1,0 +1,82 @@
+/** A param of a shipped policy that is typed in a way which the policy does not understand, such as a list with commas. */
+import type { PolicyDocument } from '#compiler/compile';
+import { nearest } from '#engine/kubernetes';
+import { objectAt, stringAt } from '#engine/values';
+import { type ParamFormat, SHIPPED_PARAMS, type ShippedParams, type ValueFormat } from './param-formats.ts';
+import type { Found, Trap, TrapPolicy } from './trap.ts';
+
+type Fault = Pick<Found, 'message' | 'help'>;
+
+export const mistypedShippedParam: Trap = {
+  code: 'shipped-param',
+  find: (policy) => {
+    const shipped = SHIPPED_PARAMS.get(policy.document.name);
+    if (!shipped || !isCopy(policy.document)) return [];
+
+    return policy.params.flatMap((document) =>
+      Object.entries(objectAt(document.object, 'data') ?? {}).flatMap(([key, text]) => {
+        const faults = typeof text === 'string' ? checkEntry(key, text, shipped, policy) : [];
+        return faults.map((fault) => ({ document, place: ['data', key], ...fault }));
+      }),
+    );
+  },
+};
+
+/** A team's own policy can have the name of a shipped one, but hardly the annotations from which the catalog is made. */
+function isCopy({ object }: PolicyDocument): boolean {
+  return stringAt(object, 'metadata', 'annotations', 'postern/kubernetes') !== '';
+}
+
+function checkEntry(
+  key: string,
+  text: string,
+  { keys = {}, others }: ShippedParams,
+  policy: TrapPolicy,
+): readonly Fault[] {
+  const format = Object.hasOwn(keys, key) ? keys[key] : others;
+  if (format) return [...(others ? checkValue(key, others.key) : []), ...checkValues(text, format, policy)];
+
+  // A copy can have been edited to read more keys.
+  const meant = policy.query.selects(key) ? undefined : nearest(key, Object.keys(keys));
+  return meant ? [{ message: `the policy does not read the key \`${key}\``, help: `write \`${meant}\`` }] : [];
+}
+
+function checkValues(
+  text: string,
+  { value: format, isList, isTrimmed, urlVariable }: ParamFormat,
+  policy: TrapPolicy,
+): readonly Fault[] {
+  // A copy can have been edited to split its lists in another way.
+  if (isList && !policy.query.listStrings().includes('\n')) return [];
+
+  if (urlVariable && policy.query.reads(`variables.${urlVariable}`))
+    return checkValue(text.trim().replace(/^https?:\/\/|\/+$/g, ''), format);
+
+  const values = (isList ? text.split('\n') : [text]).map((value) => (isTrimmed ? value.trim() : value));
+  return values.filter((value) => !isList || value !== '').flatMap((value) => checkValue(value, format, isList));
+}
+
+function checkValue(value: string, format: ValueFormat, isInList = false): readonly Fault[] {
+  if (format.accepts(value)) return [];
+  return [{ message: `${JSON.stringify(value)} is not ${format.noun}`, help: adviseOn(value, format, isInList) }];
+}
+
+/** The usual slips, each as the step that undoes it. */
+const CORRECTIONS: readonly ((value: string) => string)[] = [
+  (value) => value.trim().replace(/^- +|,$/g, ''),
+  (value) => value.replace(/^\w+:\/\//, ''),
+  (value) => value.replace(/\*+$/, ''),
+  (value) => value.replace(/\/+$/, ''),
+  (value) => value.toLowerCase(),
+];
+
+function adviseOn(value: string, format: ValueFormat, isInList: boolean): string {
+  let corrected = value;
+  for (const correct of CORRECTIONS) {
+    corrected = correct(corrected);
+    if (corrected !== '' && format.accepts(corrected)) return `write \`${corrected}\``;
+  }
+
+  const hasSeveral = isInList && /[\s,;]/.test(corrected);
+  return hasSeveral ? 'write one on each line, below `|`, and nothing else' : `write one such as \`${format.example}\``;
+}
