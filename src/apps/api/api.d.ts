@@ -10,6 +10,8 @@ export interface CompileOptions {
 }
 
 export interface DecideOptions {
+  /** `DELETE` asks whether the manifest's object may be deleted. By default a CREATE, or with `oldObject` an UPDATE. */
+  readonly operation?: 'CREATE' | 'UPDATE' | 'DELETE';
   /** Makes the request an UPDATE. As in the API server, that keeps the old status, unless you set `subResource`. */
   readonly oldObject?: object;
   /** Sends the update to the `status` subresource. It needs `oldObject`. */

@@ -6,8 +6,18 @@ import { isObject, type Json, type JsonObject, parseJson, stringAt, valueAt } fr
 import type { DecideOptions } from './api.d.ts';
 
 /** Returns the arguments of `decide` in the form that `submit` takes. Throws `InputError`. */
-export function readDecideInput(object: object, { oldObject, subResource, user }: DecideOptions): JsonObject {
+export function readDecideInput(manifest: object, options: DecideOptions): JsonObject {
+  const { subResource, user } = options;
+  // k8s: a deletion has its object as `oldObject`.
+  const isDeletion = options.operation === 'DELETE';
+  const object = isDeletion ? undefined : manifest;
+  const oldObject = isDeletion ? (options.oldObject ?? manifest) : options.oldObject;
+
   if (!object && !oldObject) throw new InputError('`decide` needs a manifest');
+
+  const implied = object ? (oldObject ? 'UPDATE' : 'CREATE') : 'DELETE';
+  if ((options.operation ?? implied) !== implied)
+    throw new InputError('`operation` must be `DELETE`, `CREATE` without `oldObject`, or `UPDATE` with it');
   if (subResource && subResource !== 'status')
     throw new InputError('`subResource` must be `status`: for another one, pass an AdmissionReview to `review`');
   if (subResource && !(object && oldObject))

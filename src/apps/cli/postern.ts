@@ -41,7 +41,7 @@ async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode
   }
   const command = COMMANDS.get(asked ?? name);
   if (!command) {
-    const hint = didYouMean(asked ?? name, [...COMMANDS.keys()]) ?? 'see `postern --help`';
+    const hint = adviseOnCommand(asked ?? name);
     throw new InputError(`unknown command \`${asked ?? name}\`; ${hint}`);
   }
 
@@ -57,4 +57,13 @@ async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode
   if (code !== 0 && context !== undefined)
     await (await import('./context-hint.ts')).printContextHint(context, parsed.text('project'), io);
   return code;
+}
+
+/** What people try in order to begin a policy. */
+const CREATING_WORDS: readonly string[] = ['new', 'create', 'scaffold'];
+
+function adviseOnCommand(unknown: string): string {
+  if (CREATING_WORDS.includes(unknown))
+    return 'to begin a policy of your own, copy a similar one with `postern add <name>` and edit it (`postern catalog` lists them), or follow docs/guides/policies.md';
+  return didYouMean(unknown, [...COMMANDS.keys()]) ?? 'see `postern --help`';
 }

@@ -46,6 +46,18 @@ it('mutates, then validates', async () => {
   expect(await decide(bad, { oldObject: bad })).toMatchObject({ allowed: true });
 });
 
+it('decides a deletion, whose policies get the manifest as `oldObject`', async () => {
+  const resourceRules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['DELETE'], resources: ['configmaps'] }];
+  const expression = "object == null && oldObject.metadata.name != 'bad'";
+  const { decide } = compile(yaml(policy('keep', expression, { spec: { matchConstraints: { resourceRules } } })));
+
+  expect(await decide(bad, { operation: 'DELETE' })).toMatchObject({ allowed: false });
+  expect(await decide(good, { operation: 'DELETE' })).toMatchObject({ allowed: true });
+  expect(await decide(bad, { operation: 'CREATE' })).toMatchObject({ allowed: true });
+  for (const operation of ['delete', 'UPDATE'])
+    await expect(decide(bad, { operation })).rejects.toThrow('`operation` must be');
+});
+
 it('gives the patch of a decision, and none with a denial', async () => {
   const { decide } = compile(yaml(policy('names'), mutation('team')));
   expect((await decide(good)).patch).toEqual([{ op: 'add', path: '/metadata/annotations', value: { team: 'x' } }]);

@@ -267,6 +267,7 @@ describe('serve', () => {
 describe('bad input', () => {
   type Row = readonly [string, () => readonly string[] | Promise<readonly string[]>, RegExp, string?];
   const rows: readonly Row[] = [
+    ['a verb that would begin a policy', () => ['new'], /unknown command `new`; to begin a policy of your own/],
     ['an unknown verb', () => ['deploy'], /unknown command `deploy`/],
     ['an unknown flag', () => ['compile', '--fast', 'x'], /unknown flag `--fast`/],
     ['a flag without its value', () => ['compile', 'x', '--out'], /--out <value>' argument missing/],
