@@ -22,6 +22,7 @@ import type { Arguments } from './arguments.ts';
 import { CLUSTER_FLAG, declaredOrder, viewRequest } from './cluster-flag.ts';
 import { EXCLUDE_FLAG } from './exclude-flag.ts';
 import { KUBERNETES_FLAG } from './kubernetes-version.ts';
+import { readPathDefinitions } from './project-definitions.ts';
 import { PROJECT_FLAG, policyPaths } from './project-flag.ts';
 import { defineVerb, type Verb } from './verb.ts';
 
@@ -79,6 +80,7 @@ export const test: Verb = defineVerb({
       filter,
       kubernetes: args.text('kubernetes'),
       exclude,
+      definitions: await readPathDefinitions(paths, io, exclude),
       view,
       explainsErrors: true,
       ordered: await declaredOrder(args, view),
@@ -107,7 +109,8 @@ async function draft(
   io: Io,
 ): Promise<ExitCode> {
   const [manifests, exclude, kubernetes] = [args.texts('from'), args.texts('exclude'), args.text('kubernetes')];
-  const { text, count } = await draftTests({ policies, manifests, exclude, kubernetes }, io);
+  const definitions = await readPathDefinitions(policies, io, exclude);
+  const { text, count } = await draftTests({ policies, manifests, definitions, exclude, kubernetes }, io);
   if (count === 0)
     throw new InputError(
       'the policies do not apply to any of these manifests, or need facts about the cluster to decide, such as access rules',

@@ -3,10 +3,15 @@
 import { findTests } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { runSuite } from '#authoring/testing';
+import type { Manifest } from '#compiler/manifest';
 import { type Engine, loadEngine } from '#runtime/review';
 
 /** The highest cost by `costKey`, as the API server counts it. Empty when the folder has no tests that run. */
-export async function costsIn(folder: string, io: Io): Promise<ReadonlyMap<string, number>> {
+export async function costsIn(
+  folder: string,
+  definitions: readonly Manifest[],
+  io: Io,
+): Promise<ReadonlyMap<string, number>> {
   const costs = new Map<string, number>();
   const load = (compiled: Parameters<typeof loadEngine>[0]): Engine => {
     const engine = loadEngine(compiled);
@@ -25,7 +30,7 @@ export async function costsIn(folder: string, io: Io): Promise<ReadonlyMap<strin
   const quiet: Io = { ...io, out: () => {}, err: () => {}, progress: () => {} };
   // An editor shows no errors of tests: `postern test` does.
   await findTests([folder])
-    .then((files) => runSuite(files, quiet, { load }))
+    .then((files) => runSuite(files, quiet, { load, definitions }))
     .catch(() => {});
   return costs;
 }

@@ -14,11 +14,11 @@ import {
   TextDocuments,
 } from 'vscode-languageserver/node';
 import { TextDocument } from 'vscode-languageserver-textdocument';
-import { TESTS_FILE } from '#authoring/files';
+import { pickDefinitions, TESTS_FILE } from '#authoring/files';
 import { findTraps } from '#authoring/lint';
 import type { Io } from '#authoring/output';
 import { type Assist, assistFor, compilePolicies, type Hover } from '#compiler/compile';
-import { loadManifests } from '#compiler/manifest';
+import { loadManifests, type Manifest } from '#compiler/manifest';
 import type { Diagnostic, Source } from '#engine/diagnostics';
 import { PROJECT_FILE } from '#fleet/project';
 import { costKey, costsIn } from './costs.ts';
@@ -29,8 +29,11 @@ const KINDS = {
   variable: CompletionItemKind.Variable,
 } as const;
 
-/** Talks to an editor over standard input and output. Resolves when the editor ends it. */
-export function serveEditor(io: Io): Promise<void> {
+/**
+ * Talks to an editor over standard input and output. Resolves when the editor ends it. `readDefinitions` gives the
+ * CustomResourceDefinitions of the project around a folder.
+ */
+export function serveEditor(io: Io, readDefinitions: (folder: string) => Promise<readonly Manifest[]>): Promise<void> {
   const connection = createConnection(
     ProposedFeatures.all,
     new StreamMessageReader(process.stdin),
@@ -39,8 +42,18 @@ export function serveEditor(io: Io): Promise<void> {
   const open = new TextDocuments(TextDocument);
   /** What is known of a folder, until one of its files changes. */
   const folders = new Map<string, Folder>();
-  const folderOf = (path: string): Folder => {
-    const known = folders.get(path) ?? readFolder(path, openIn(path), io);
+  /** Definitions can be large, so they are only read again after a file was opened or saved. */
+  const definitions = new Map<string, Promise<readonly Manifest[]>>();
+  const forgetDefinitions = (): void => {
+    definitions.clear();
+    folders.clear();
+  };
+  const folderOf = async (path: string): Promise<Folder> => {
+    const reading = definitions.get(path) ?? readDefinitions(path);
+    definitions.set(path, reading);
+    const ofProject = await reading;
+
+    const known = folders.get(path) ?? readFolder(path, openIn(path), ofProject, io);
     folders.set(path, known);
     return known;
   };
@@ -53,8 +66,8 @@ export function serveEditor(io: Io): Promise<void> {
       }),
     );
   const timers = new Map<string, NodeJS.Timeout>();
-  const check = (path: string): void => {
-    const { diagnostics } = folderOf(path);
+  const check = async (path: string): Promise<void> => {
+    const { diagnostics } = await folderOf(path);
     for (const [file, document] of openIn(path)) {
       const own = diagnostics.filter(
         ({ code, span }) =>
@@ -71,6 +84,8 @@ export function serveEditor(io: Io): Promise<void> {
       completionProvider: { triggerCharacters: ['.', '?'] },
     },
   }));
+  open.onDidOpen(forgetDefinitions);
+  open.onDidSave(forgetDefinitions);
   open.onDidChangeContent(({ document }) => {
     const path = policyPath(document.uri);
     if (path === undefined) return;
@@ -85,16 +100,16 @@ export function serveEditor(io: Io): Promise<void> {
   connection.onHover(async ({ textDocument, position }) => {
     const [document, path] = [open.get(textDocument.uri), policyPath(textDocument.uri)];
     if (!document || path === undefined) return null;
-    const { assist, costs } = folderOf(dirname(path));
+    const { assist, costs } = await folderOf(dirname(path));
     const found = assist.hover(path, document.offsetAt(position));
     if (!found) return null;
     const range = { start: document.positionAt(found.start), end: document.positionAt(found.end) };
     return { contents: { kind: 'markdown', value: hoverText(found, await costs()) }, range };
   });
-  connection.onCompletion(({ textDocument, position }) => {
+  connection.onCompletion(async ({ textDocument, position }) => {
     const [document, path] = [open.get(textDocument.uri), policyPath(textDocument.uri)];
     if (!document || path === undefined) return [];
-    const found = folderOf(dirname(path)).assist.complete(path, document.offsetAt(position));
+    const found = (await folderOf(dirname(path))).assist.complete(path, document.offsetAt(position));
     return found.map(({ name, kind, detail }) => ({
       label: name,
       kind: KINDS[kind],
@@ -142,7 +157,12 @@ function hoverText({ type, policy, field }: Hover, costs: ReadonlyMap<string, nu
 }
 
 /** Policies, bindings and params are in files of one folder. Open files count as they are in the editor. */
-function readFolder(path: string, open: ReadonlyMap<string, TextDocument>, io: Io): Folder {
+function readFolder(
+  path: string,
+  open: ReadonlyMap<string, TextDocument>,
+  definitions: readonly Manifest[],
+  io: Io,
+): Folder {
   const entries = existsSync(path) ? readdirSync(path, { withFileTypes: true }) : [];
   const saved = entries
     .filter((entry) => !entry.isDirectory() && /\.ya?ml$/.test(entry.name) && holdsPolicies(entry.name))
@@ -150,14 +170,22 @@ function readFolder(path: string, open: ReadonlyMap<string, TextDocument>, io: I
   const sources = [...new Set([...saved, ...open.keys()])]
     .sort()
     .map((file): Source => ({ name: file, text: open.get(file)?.getText() ?? savedText(file) }));
-  const { documents, diagnostics } = loadManifests(sources);
+  const { documents: own, diagnostics } = loadManifests(sources);
+  const documents = [
+    ...own,
+    ...pickDefinitions(
+      definitions,
+      own,
+      sources.map(({ text }) => text),
+    ),
+  ];
   const compiled = compilePolicies(documents);
   let costs: ReturnType<typeof costsIn> | undefined;
   return {
     diagnostics: [...diagnostics, ...compiled.diagnostics, ...findTraps(documents)],
     assist: assistFor(documents),
     costs: () => {
-      costs ??= costsIn(path, io);
+      costs ??= costsIn(path, definitions, io);
       return costs;
     },
   };

@@ -22,20 +22,24 @@ export interface CompiledSources {
   readonly source: string;
 }
 
-/** Compiles manifests for a version of Kubernetes; by default for 1.36. `checkTypes` is as in `CompileOptions`. */
+/**
+ * Compiles manifests for a version of Kubernetes; by default for 1.36. `checkTypes` is as in `CompileOptions`.
+ * `definitions` are CustomResourceDefinitions from other files.
+ */
 export async function compileSources(
   sources: readonly ManifestFile[],
   kubernetes?: string,
   checkTypes = true,
+  definitions: readonly Manifest[] = [],
 ): Promise<CompiledSources> {
   const loaded = loadPolicyFiles(sources);
-  const result = compilePolicies(loaded.documents, { checkTypes, ...(kubernetes !== undefined && { kubernetes }) });
+  const documents = [...loaded.documents, ...definitions];
+  const result = compilePolicies(documents, { checkTypes, ...(kubernetes !== undefined && { kubernetes }) });
   const diagnostics = [...loaded.diagnostics, ...result.diagnostics];
   const failed = diagnostics.some(({ severity }) => severity === 'error');
   // Git on Windows checks files out with CRLF, which YAML reads as LF.
   const texts = sources.map(({ text }) => text.replaceAll('\r\n', '\n'));
   const source = await digestOf(toBytes(texts.map((text) => `${text.length}\n${text}`).join('')));
-  const { documents } = loaded;
   const lost = findLostNamespaces([...loaded.diagnostics, ...loaded.ofContext]);
   const objects = [...documents.map(({ object }) => object), ...lost];
   return {

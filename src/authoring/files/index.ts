@@ -1,4 +1,5 @@
-export { compileSources } from './compile-sources.ts';
+export { type CompiledSources, compileSources } from './compile-sources.ts';
+export { pickDefinitions, readDefinitions } from './definitions.ts';
 export { applyChanges, type Change, overlap } from './edits.ts';
 export { readFactsFile, sourceOf } from './facts-file.ts';
 export { reasonOf } from './file-fault.ts';

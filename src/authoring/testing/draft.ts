@@ -1,10 +1,10 @@
 /** `postern test --from`: drafts a test file from manifests. Only objects that reach something new in the policies become tests. */
 
 import { isSkipped, openRepository } from '#authoring/check';
-import { compileSources, readManifests } from '#authoring/files';
+import { compileSources, loadPolicyFiles, pickDefinitions, readManifests } from '#authoring/files';
 import { type Io, oneLine, printDiagnostics } from '#authoring/output';
 import { type Admission, combined, podOf, RequestError, simulate } from '#authoring/simulate';
-import { writeYaml } from '#compiler/manifest';
+import { type Manifest, writeYaml } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import type { Undecided } from '#engine/policy';
 import { type JsonObject, objectAt, stringAt, withMember } from '#engine/values';
@@ -16,26 +16,32 @@ import { admissionOf } from './test-run.ts';
 export interface DraftOptions {
   readonly policies: readonly string[];
   readonly manifests: readonly string[];
+  /** The CustomResourceDefinitions of the whole project. */
+  readonly definitions: readonly Manifest[];
   readonly exclude: readonly string[];
   readonly kubernetes: string | undefined;
 }
 
 /** The text of the test file, and the number of its tests. Throws `InputError`. */
 export async function draftTests(
-  { policies, manifests, exclude, kubernetes }: DraftOptions,
+  { policies, manifests, definitions, exclude, kubernetes }: DraftOptions,
   io: Io,
 ): Promise<{ readonly text: string; readonly count: number }> {
   const sources = await readManifests(policies, io, exclude);
-  const { compiled, diagnostics, objects: beside } = await compileSources(sources, kubernetes);
-  if (!compiled) {
-    printDiagnostics(diagnostics, io);
-    throw new InputError(`the policies in \`${policies.join('`, `')}\` do not compile`);
-  }
   const objects: JsonObject[] = [];
   for (const one of (await openRepository({ paths: manifests, exclude }, io))()) {
     if (!isSkipped(one)) objects.push(withoutState(one.object));
     else if (one.severity !== 'harmless') io.err(`${oneLine(`skipped ${one.name}: ${one.reason}`)}\n`);
   }
+
+  const texts = [...sources.map(({ text }) => text), ...objects.map((object) => stringAt(object, 'apiVersion'))];
+  const added = pickDefinitions(definitions, loadPolicyFiles(sources).documents, texts);
+  const { compiled, diagnostics, objects: beside } = await compileSources(sources, kubernetes, true, added);
+  if (!compiled) {
+    printDiagnostics(diagnostics, io);
+    throw new InputError(`the policies in \`${policies.join('`, `')}\` do not compile`);
+  }
+
   const namespaces = objects.filter((object) => stringAt(object, 'kind') === 'Namespace');
   // Only what the drafted tests will have too.
   const { kinds, snapshot } = simulate(compiled, beside);

@@ -2,11 +2,11 @@
  * Finds the tests that would end differently in a cluster, where their user has more groups. A test keeps the groups that
  * it has always had, because a sync stops if it fails.
  */
-import { addImpliedGroups, combined } from '#authoring/simulate';
-import { type Json, stringifyJson } from '#engine/values';
+import { addImpliedGroups } from '#authoring/simulate';
+import type { Json } from '#engine/values';
 import type { Engine } from '#runtime/review';
 import type { TestCase } from './test-file.ts';
-import { admissionOf } from './test-run.ts';
+import { summarizeResult } from './test-run.ts';
 
 /** Returns a warning if the groups of `kubectl --as` change the result. `user` is that field of the test. */
 export async function checkImpliedGroups(
@@ -19,16 +19,8 @@ export async function checkImpliedGroups(
   if (!groups || groups.join() === request.userInfo.groups?.join()) return [];
 
   const inCluster = { ...test, request: { ...request, userInfo: { ...request.userInfo, groups } } };
-  if ((await summarize(engine, test)) === (await summarize(engine, inCluster))) return [];
+  if ((await summarizeResult(engine, test)) === (await summarizeResult(engine, inCluster))) return [];
   return [
     `in a cluster, its user has the groups ${groups.join(', ')}, which change the result: list them in \`user.groups\``,
   ];
-}
-
-async function summarize(engine: Engine, test: TestCase): Promise<string> {
-  const result = await admissionOf(engine, test);
-  if (result.kind === 'undecided') return result.kind;
-
-  const { verdict, patch, decisions } = combined(result);
-  return stringifyJson([verdict.allowed, patch, decisions.map(({ policy, action }) => `${policy} ${action}`)]);
 }

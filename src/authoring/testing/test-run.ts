@@ -15,6 +15,15 @@ export function admissionOf(engine: Engine, { request, cluster, prepare }: TestC
   return admission(engine, request, assumedCluster(cluster), prepare ? { prepare } : {});
 }
 
+/** Returns a string that is the same for two tests if their requests have the same verdict, patch and decisions. */
+export async function summarizeResult(engine: Engine, test: TestCase): Promise<string> {
+  const result = await admissionOf(engine, test);
+  if (result.kind === 'undecided') return result.kind;
+
+  const { verdict, patch, decisions } = combined(result);
+  return stringifyJson([verdict.allowed, patch, decisions.map(({ policy, action }) => `${policy} ${action}`)]);
+}
+
 /** The differences; none when the test passes. `watch` gets the outcome, if the request is decided. */
 export async function runTest(
   engine: Engine,

@@ -2,8 +2,10 @@
 
 import { dirname, resolve } from 'node:path';
 import {
+  type CompiledSources,
   compileSources,
   NOT_QUOTED,
+  pickDefinitions,
   readManifests,
   readSettingsDocument,
   readText,
@@ -11,7 +13,15 @@ import {
   withoutQuotes,
 } from '#authoring/files';
 import { deadRules, type EvaluationError, findErrorHints, findTraps, listErrors } from '#authoring/lint';
-import { type Io, isWithoutEffect, oneLine, paint, printDiagnostics, printWithoutEffect } from '#authoring/output';
+import {
+  type Io,
+  isWithoutEffect,
+  oneLine,
+  paint,
+  placeOf,
+  printDiagnostics,
+  printWithoutEffect,
+} from '#authoring/output';
 import {
   clusterView,
   type PromiseCheck,
@@ -31,6 +41,7 @@ import { checkImpliedGroups } from './implied-groups.ts';
 import { readTestCase, readTestFile, type TestFile } from './test-file.ts';
 import { testNodes } from './test-nodes.ts';
 import { runTest } from './test-run.ts';
+import { checkRequestIsReal } from './unreal-requests.ts';
 
 export interface TestResult {
   readonly file: string;
@@ -58,6 +69,8 @@ export interface SuiteOptions {
   readonly ordered?: (view: CompiledPolicies) => CompiledPolicies;
   /** Patterns of files that are left out. */
   readonly exclude?: readonly string[];
+  /** The CustomResourceDefinitions of the whole project. Those beside a test file come first. */
+  readonly definitions?: readonly Manifest[];
   /** Tests that read another file print only the places of their errors and failures. By default all may be quoted. */
   readonly mayQuote?: (path: string) => boolean;
   /** Prints hints for errors in tests that pass too: a test that expects a denial also passes through an error. */
@@ -126,6 +139,8 @@ export interface LoadedTests {
   readonly brokenPromises: PromiseCheck;
   /** Whether `mayQuote` holds for the file, and for all that it names. */
   readonly isQuotable: boolean;
+  /** The same without the definitions of other folders. Absent if it has none of them. */
+  readonly ownFolderOnly?: LoadedTests | undefined;
   /** Returns the hints for `errors`. With `isFailing` it adds all that `lint` says, which often explains a failed test. */
   findWarnings(errors: readonly EvaluationError[], isFailing: boolean): Promise<readonly Diagnostic[]>;
 }
@@ -137,6 +152,7 @@ export async function loadTests(
   {
     kubernetes,
     exclude,
+    definitions = [],
     view,
     ordered,
     mayQuote = () => true,
@@ -151,34 +167,50 @@ export async function loadTests(
   const isQuotable = mayQuote(path) && sources.every(({ name }) => mayQuote(name));
   const shown = (all: readonly Diagnostic[]): readonly Diagnostic[] => (isQuotable ? all : all.map(withoutQuotes));
 
-  return quoting(isQuotable, path, async () => {
-    const { compiled, diagnostics, ofContext, objects, documents } = await compileSources(sources, kubernetes, false);
-    if (compiled)
-      printWithoutEffect(
-        shown([...diagnostics, ...listRemarks(path, text)]),
-        io,
-        shown([...ofContext, ...warnOfDrops(compiled, documents)]),
-      );
-    // The warnings of the type check are shown only where they can explain an error.
-    else printDiagnostics(shown((await compileSources(sources, kubernetes)).diagnostics), io);
+  const prepare = (
+    { compiled, objects, documents }: CompiledSources,
+    added: readonly Manifest[],
+    makeEngine: typeof load,
+  ): LoadedTests | undefined => {
     const own = compiled && clusterView(compiled, { now: io.now(), ...view, ...file.view });
     return (
       own && {
         file,
         text,
         // A file with its own cluster gives the same result as in a sync, whatever the flag says.
-        engine: load(ordered && file.view.cluster === undefined ? ordered(own) : own, documents),
+        engine: makeEngine(ordered && file.view.cluster === undefined ? ordered(own) : own, documents),
         simulation: simulate(own, objects),
         brokenPromises: promiseCheck(own),
         isQuotable,
         async findWarnings(errors, isFailing) {
-          const checked = await compileSources(sources, kubernetes);
+          const checked = await compileSources(sources, kubernetes, true, added);
           const unprinted = checked.diagnostics.filter((diagnostic) => !isWithoutEffect(diagnostic));
           const warnings = isFailing ? [...unprinted, ...findTraps(documents)] : deadRules(documents, unprinted);
           return shown([...warnings, ...findErrorHints(documents, errors)]);
         },
       }
     );
+  };
+
+  return quoting(isQuotable, path, async () => {
+    const alone = await compileSources(sources, kubernetes, false);
+    const { compiled, diagnostics, ofContext, documents } = alone;
+    if (compiled)
+      printWithoutEffect(
+        shown([...diagnostics, ...listRemarks(path, text)]),
+        io,
+        shown([...ofContext, ...warnOfDrops(compiled, documents)]),
+      );
+
+    const quotable = definitions.filter((definition) => mayQuote(placeOf(definition.span([])).file));
+    const added = pickDefinitions(quotable, documents, [text, ...sources.map((source) => source.text)]);
+    const whole = added.length > 0 && prepare(await compileSources(sources, kubernetes, false, added), added, load);
+    const ownFolderOnly = prepare(alone, [], whole ? (own) => loadEngine(own) : load);
+    if (whole) return { ...whole, ownFolderOnly };
+
+    // The warnings of the type check are shown only where they can explain an error.
+    if (!compiled) printDiagnostics(shown((await compileSources(sources, kubernetes)).diagnostics), io);
+    return ownFolderOnly;
   });
 }
 
@@ -234,17 +266,39 @@ async function runFile(
   return results;
 }
 
+interface CaseResult {
+  readonly differences: readonly string[];
+  readonly warnings?: readonly string[];
+}
+
+/** A test that passes only without the definitions of other folders still passes, because a sync stops if it fails. */
+async function runCase(loaded: LoadedTests, index: number, watch: (outcome: Outcome) => void): Promise<CaseResult> {
+  const result = await runCaseOnce(loaded, index, watch);
+  const [difference] = result.differences;
+  if (difference === undefined || !loaded.ownFolderOnly) return result;
+
+  const { differences, warnings = [] } = await runCaseOnce(loaded.ownFolderOnly, index, watch);
+  if (differences.length > 0) return result;
+
+  const warning = `it passes only without the project's CustomResourceDefinitions, so correct it. With them: ${difference}`;
+  return { differences, warnings: [...warnings, warning] };
+}
+
 /** A test whose request cannot be made fails alone. */
-async function runCase(
+async function runCaseOnce(
   { file, simulation, engine, brokenPromises }: LoadedTests,
   index: number,
   watch: (outcome: Outcome) => void,
-): Promise<{ readonly differences: readonly string[]; readonly warnings?: readonly string[] }> {
+): Promise<CaseResult> {
   try {
     const test = readTestCase(file, index, simulation);
     return {
       differences: await runTest(engine, test, brokenPromises, watch),
-      warnings: [...(test.drops ?? []), ...(await checkImpliedGroups(engine, test, file.tests[index]?.['user']))],
+      warnings: [
+        ...(test.drops ?? []),
+        ...(await checkRequestIsReal(engine, test, simulation.kinds)),
+        ...(await checkImpliedGroups(engine, test, file.tests[index]?.['user'])),
+      ],
     };
   } catch (error) {
     if (error instanceof RequestError) return { differences: [error.message] };

@@ -1,5 +1,6 @@
 /** `postern lsp`: a language server for policies. Editors start it. */
 import type { ExitCode } from '#authoring/output';
+import { readProjectDefinitions } from '../project-definitions.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 
 export const lsp: Verb = defineVerb({
@@ -18,7 +19,7 @@ export const lsp: Verb = defineVerb({
   async run(_, io): Promise<ExitCode> {
     // Other verbs do not wait for this library to load.
     const { serveEditor } = await import('#apps/lsp/server.ts');
-    await serveEditor(io);
+    await serveEditor(io, (folder) => readProjectDefinitions(folder, io));
     return 0;
   },
 });

@@ -4,7 +4,7 @@ import { compileSources, findTests, quotableIn, readManifests, withoutQuotes } f
 import { findTraps, fleetSlips } from '#authoring/lint';
 import { type Io, placeOf, plural, printDiagnostics } from '#authoring/output';
 import { printResults, runSuite } from '#authoring/testing';
-import { withClasses, withDefaultHelp } from '#compiler/compile';
+import { isDefinition, withClasses, withDefaultHelp } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
 import { ignoredFiles, type Project } from '#fleet/project';
 import { type EncodedBundle, encodeBundle } from '#runtime/bundle';
@@ -45,6 +45,7 @@ export async function buildBundle(
   const suite = await runSuite(await findTests(paths, exclude), io, {
     kubernetes,
     exclude,
+    definitions: documents.filter(isDefinition),
     mayQuote,
     view: { declared: project.clusters, now: io.now() },
   });
