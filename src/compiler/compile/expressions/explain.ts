@@ -7,6 +7,7 @@ import { type CelType, callText, type Env, MACRO_NAMES, type Token, type TokenKi
 import { helpForInvisible, INVISIBLE_CHARACTER, nameOfInvisible } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
 import type { ExpressionIssue } from './compile-expression.ts';
+import { adviseOnConversion } from './conversion-help.ts';
 import { AUTHORIZER, declaredFields, VARIABLES } from './declared-types.ts';
 import { explainJavaScriptSyntax, helpForJavaScriptName, MACRO_FORM } from './javascript-habits.ts';
 import { type ExpressionRange, placeOf } from './place.ts';
@@ -319,7 +320,8 @@ function methodHelp(name: string, target: CelType | undefined, [first]: readonly
   if (target?.name === AUTHORIZER.name && name === 'resource')
     return 'name the API group first: `.group("apps").resource(…)`';
   if (target?.kind === 'list' && name === 'contains') return 'write `item in list`';
-  return target?.kind === 'string' && name === 'slice' ? helpForJavaScriptName('substr') : undefined;
+  if (target?.kind === 'string' && name === 'slice') return helpForJavaScriptName('substr');
+  return target && adviseOnConversion(first ? [target, first] : [target]);
 }
 
 const NUMBERS: ReadonlySet<string> = new Set(['int', 'uint', 'double']);
@@ -336,7 +338,7 @@ function operatorHelp(operator: string, args: readonly CelType[]): string | unde
   if (args.length === 2 && args.every(({ kind }) => NUMBERS.has(kind))) {
     return 'convert one side with `int(…)`, `uint(…)` or `double(…)`';
   }
-  return args.map(typeHelp).find((help) => help !== undefined);
+  return adviseOnConversion(args) ?? args.map(typeHelp).find((help) => help !== undefined);
 }
 
 const MOST_SIGNATURES = 6;

@@ -29,7 +29,7 @@ import { parseExpression } from '../expressions/parse-expression.ts';
 import type { WrittenExpression } from '../expressions/policy-expressions.ts';
 import { queryExpressions } from '../expressions/queries.ts';
 import type { ObjectTypes } from '../kinds/object-types.ts';
-import { CONVERSION_HELP, CONVERTED_FORMATS, type FormattedType, type StringFormat } from '../kinds/string-formats.ts';
+import type { FormattedType } from '../kinds/string-formats.ts';
 import type { PolicyDocument } from '../policy-document.ts';
 
 export interface TypeCheck {
@@ -186,7 +186,7 @@ function callTypes({ target, args }: NoOverload): readonly FormattedType[] {
 
 /** `+` takes lists with any items when the policy runs, but adds nothing other than a string to a time. */
 function isLenient(issue: NoOverload): boolean {
-  return LENIENT.has(issue.name) && !(issue.name === '_+_' && findFormat(issue));
+  return LENIENT.has(issue.name) && !(issue.name === '_+_' && hasFormat(issue));
 }
 
 /** Lists, maps, times and bytes can be null in an object: Go writes an empty one so where the field is required. */
@@ -196,12 +196,8 @@ function comparesEmpty(issue: NoOverload): boolean {
   return args.some(({ kind }) => kind === 'null') && args.some(canBeNull);
 }
 
-/** Returns what a string among the arguments stands for: by its field, or else by the type of another argument. */
-function findFormat(issue: NoOverload): StringFormat | undefined {
-  const args = callTypes(issue);
-  const [ofField] = args.flatMap(({ format }) => format ?? []);
-  const [ofOther] = args.flatMap(({ name }) => CONVERTED_FORMATS.get(name) ?? []);
-  return args.some(({ kind }) => kind === 'string') ? (ofField ?? ofOther) : undefined;
+function hasFormat(issue: NoOverload): boolean {
+  return callTypes(issue).some(({ format }) => format);
 }
 
 /**
@@ -250,10 +246,8 @@ function ownWords(
       help: near === undefined ? undefined : `did you mean \`${near}\`?`,
     };
   }
-  const format = issue.code === 'no-overload' && findFormat(issue);
-  if (format) return { help: CONVERSION_HELP[format] };
-
-  const kindsOf = issue.code === 'no-overload' ? callTypes(issue).map(({ kind }) => kind) : [];
+  // `explain` names the conversion of a time or a quantity.
+  const kindsOf = issue.code === 'no-overload' && !hasFormat(issue) ? callTypes(issue).map(({ kind }) => kind) : [];
   if (kindsOf.includes('null')) return { help: 'an absent field is an error, not null: use `has(…)`' };
   const isNumberAndText = kindsOf.includes('string') && kindsOf.includes('int');
   return isNumberAndText ? { help: 'a text is not a number: convert it with `int(…)`' } : {};
