@@ -3,7 +3,7 @@
  * for several clusters.
  */
 
-import { readManifests } from '#authoring/files';
+import { type ManifestFile, readManifests } from '#authoring/files';
 import { type Io, placeOf, printDiagnostics } from '#authoring/output';
 import { loadManifests, type Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
@@ -51,6 +51,8 @@ export interface ImportOptions {
   readonly targets: readonly TargetCluster[];
   /** The ConfigMaps among the project's policies, which an imported policy may have as its params. */
   readonly params: readonly Manifest[];
+  /** The files of the project's policies, to which an imported policy may have been moved. */
+  readonly projectFiles?: readonly ManifestFile[];
   /**
    * Sets `timeoutSeconds` in the project of `out`, unless it has one. Resolves to the project's value; `undefined`
    * without a project.
@@ -60,7 +62,7 @@ export interface ImportOptions {
 
 /** Runs an import. Resolves to whether everything was taken over. Throws `InputError`. */
 export async function runImport(options: ImportOptions, io: Io): Promise<boolean> {
-  const { paths, folder, warn, targets, params, keepTimeout } = options;
+  const { paths, folder, warn, targets, params, projectFiles = [], keepTimeout } = options;
   const out = folder?.path;
 
   // Read the files, and report their faults.
@@ -89,7 +91,7 @@ export async function runImport(options: ImportOptions, io: Io): Promise<boolean
   if (entries.length === 0) throw new InputError('found no policy of Kyverno or Gatekeeper, and no native one');
   const { cases, remarks } = await convertSuites(out === undefined ? [] : documents, manifests, entries, io);
 
-  const plan = await planFolder(folder, layOut(translation, cases), [translation], (saved, wasTrial) =>
+  const plan = await planFolder(folder, layOut(translation, cases), [translation], projectFiles, (saved, wasTrial) =>
     layOut(translateSource(saved[0] ?? source, wasTrial, io.now(), choices)),
   );
   const steps = stepPlanner(documentsAfter(plan, params), io.now())(translation, targets);

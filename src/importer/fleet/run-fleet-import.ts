@@ -42,7 +42,7 @@ import { layOutFleet } from './fleet-layout.ts';
 import { type FleetInput, readFleetSources } from './fleet-sources.ts';
 import type { PolicyVersion } from './merge-clusters.ts';
 
-export interface FleetImportOptions extends FleetInput, Pick<ImportOptions, 'warn' | 'keepTimeout'> {
+export interface FleetImportOptions extends FleetInput, Pick<ImportOptions, 'warn' | 'keepTimeout' | 'projectFiles'> {
   /** Gives a cluster of the project a label whose value is its name. */
   addLabel(cluster: string, key: string): Promise<void>;
 }
@@ -57,7 +57,7 @@ interface ClusterImport extends Translation {
  * cannot be read.
  */
 export async function runFleetImport(options: FleetImportOptions, io: Io): Promise<boolean> {
-  const { folder, declared, warn, params, addLabel } = options;
+  const { folder, declared, warn, params, projectFiles = [], addLabel } = options;
   const state = await readEarlierFiles(folder);
   const choices = paramChoicesIn(state, params);
   const { sources, scope } = await readFleetSources(options, state, io);
@@ -70,7 +70,7 @@ export async function runFleetImport(options: FleetImportOptions, io: Io): Promi
   if (translations.every(({ entries }) => entries.length === 0))
     throw new InputError('found no policy of Kyverno or Gatekeeper, and no native one');
 
-  const plan = await planFolder(folder, layout, translations, (earlier, wasTrial) =>
+  const plan = await planFolder(folder, layout, translations, projectFiles, (earlier, wasTrial) =>
     // Without the clusters' settings, nothing shows which versions they had.
     folder.record.isWhole ? layOutFleet(earlier, folder.record.selector, translator(wasTrial), options) : layout,
   );

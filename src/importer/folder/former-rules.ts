@@ -4,6 +4,7 @@ import { type Manifest, manifestOf } from '#compiler/manifest';
 import { editAt, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import { Input } from '../input.ts';
 import { AUTOGEN_ANNOTATION } from '../kyverno/autogen.ts';
+import { appliesOneRule, FORMER_RULES_ANNOTATION, formatFormerRules } from '../kyverno/earlier-rules.ts';
 import { surelyPreventsAutogen } from '../kyverno/remaining.ts';
 import { withFieldsOf } from '../turn-down/restored.ts';
 import { actionsOfRule, hasPart, withRuleActions } from '../turn-down/rule-actions.ts';
@@ -42,11 +43,14 @@ export function withFormerRules(saved: Manifest, found: Manifest): Manifest {
     else rules.splice(position, 0, withRuleActions(rule, spec, actionsOfRule(rule, savedSpec)));
     position++;
   }
-  const whole = { ...found.object, spec: { ...spec, rules } };
+  const merged = { ...found.object, spec: { ...spec, rules } };
+  const whole = isReduced
+    ? withAnnotationOf(saved, merged, FORMER_RULES_ANNOTATION)
+    : withSeparateFormerRules(saved.object, merged, new Set(foundRules.keys()));
 
   // "replace" turns autogen off by an annotation, if a former rule did that.
   const keepsAutogen = isReduced || new Input(saved).at('spec', 'rules').items().some(surelyPreventsAutogen);
-  return manifestOf(keepsAutogen ? withAutogenOf(saved, whole) : whole).documents[0] ?? saved;
+  return manifestOf(keepsAutogen ? withAnnotationOf(saved, whole, AUTOGEN_ANNOTATION) : whole).documents[0] ?? saved;
 }
 
 function rulesByName(spec: JsonObject): ReadonlyMap<string, JsonObject> {
@@ -58,8 +62,33 @@ function judgesRequests(rule: JsonObject, spec: JsonObject): boolean {
   return actionsOfRule(rule, spec).length > 0;
 }
 
-function withAutogenOf(saved: Manifest, policy: JsonObject): JsonObject {
-  const annotationsIn = (object: JsonObject): JsonObject => objectAt(object, 'metadata', 'annotations') ?? {};
-  const annotations = withFieldsOf(annotationsIn(policy), annotationsIn(saved.object), [AUTOGEN_ANNOTATION]);
+/** Under `applyRules: One`, marks the former rules. They also go last, because the way back gives them to Kyverno. */
+function withSeparateFormerRules(saved: JsonObject, merged: JsonObject, present: ReadonlySet<string>): JsonObject {
+  if (!appliesOneRule(merged) && !appliesOneRule(saved) && !(FORMER_RULES_ANNOTATION in annotationsIn(saved)))
+    return merged;
+
+  const rules = [...rulesByName(objectAt(merged, 'spec') ?? {})];
+  const former = rules.filter(([name]) => !present.has(name));
+  const ordered = [...rules.filter(([name]) => present.has(name)), ...former].map(([, rule]) => rule);
+  const annotations = {
+    ...annotationsIn(merged),
+    [FORMER_RULES_ANNOTATION]: formatFormerRules(
+      saved,
+      former.map(([name]) => name),
+    ),
+  };
+
+  const marked = editAt(merged, ['metadata'], (metadata) => ({ ...metadata, annotations }));
+  return appliesOneRule(merged) ? editAt(marked, ['spec'], (spec) => ({ ...spec, rules: ordered })) : marked;
+}
+
+function annotationsIn(object: JsonObject): JsonObject {
+  return objectAt(object, 'metadata', 'annotations') ?? {};
+}
+
+function withAnnotationOf(saved: Manifest, policy: JsonObject, key: string): JsonObject {
+  if (annotationsIn(policy)[key] === annotationsIn(saved.object)[key]) return policy;
+
+  const annotations = withFieldsOf(annotationsIn(policy), annotationsIn(saved.object), [key]);
   return editAt(policy, ['metadata'], (metadata) => ({ ...metadata, annotations }));
 }

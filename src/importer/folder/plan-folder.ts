@@ -1,6 +1,7 @@
 /** Decides which policies an import writes, and says what the folder will then have. It writes nothing. */
 
 import { basename } from 'node:path';
+import type { ManifestFile } from '#authoring/files';
 import { someOf } from '#authoring/output';
 import type { Manifest } from '#compiler/manifest';
 import { type Group, groupsOf } from '#engine/values';
@@ -20,6 +21,7 @@ import {
 } from './folder-state.ts';
 import { earlierImport, type ImportFolder } from './import-folder.ts';
 import { describeLeftOutRules, findLeftOutRules } from './left-out-rules.ts';
+import { findMovedPolicies, type MovedPolicy } from './moved-policies.ts';
 import { findPathChanges, isWithin, MUTATION_OF, type PathChange, type Placement } from './placements.ts';
 import { identityOf, type Source } from './source.ts';
 
@@ -38,6 +40,8 @@ export interface FolderPlan extends Layout {
   readonly differing: readonly Placement[];
   /** Those of them that can differ in their exceptions. An edited binding has none. */
   readonly withOwnExceptions: readonly Placement[];
+  /** Those of them that are elsewhere in the project. */
+  readonly moved: readonly MovedPolicy[];
   /** The policies' files as they will be. */
   readonly result: Files;
   readonly warnings: readonly string[];
@@ -56,6 +60,7 @@ export async function planFolder(
   folder: ImportFolder | undefined,
   wanted: Layout,
   translations: readonly Translation[],
+  projectFiles: readonly ManifestFile[],
   layOutSaved: LayOut,
 ): Promise<FolderPlan> {
   if (!folder?.isUpdate)
@@ -65,6 +70,7 @@ export async function planFolder(
       frozen: [],
       differing: [],
       withOwnExceptions: [],
+      moved: [],
       result: wanted.files,
       warnings: [],
     };
@@ -107,6 +113,8 @@ export async function planFolder(
   ];
   // A rule that gives no policy in this run keeps its files.
   const idle = earlier.placements.filter(({ origin }) => wanted.placements.every((other) => other.origin !== origin));
+  const result = new Map([...files, ...staying.map((path) => [path, state.texts.get(path) ?? ''] as const)]);
+  const lost = [...gone, ...frozen.filter(({ folder: name }) => isGone(state, `${name}/policy.yaml`))];
   return {
     files,
     placements: unique([...updated, ...frozen, ...idle]),
@@ -114,7 +122,8 @@ export async function planFolder(
     frozen,
     differing: differingIn('policy', 'exceptions', 'binding', 'params', 'attestor'),
     withOwnExceptions: differingIn('policy', 'exceptions'),
-    result: new Map([...files, ...staying.map((path) => [path, state.texts.get(path) ?? ''] as const)]),
+    moved: findMovedPolicies(lost, { state, wanted: wanted.files, result }, projectFiles),
+    result,
     warnings: [
       ...groupsOf(blocked, ({ origin, cause }) => origin + cause).map(describeBlocked),
       ...describeLeftOutRules(leftOut, folder.path),
@@ -159,10 +168,11 @@ function describeBlocked(changes: Group<PathChange & { readonly cause: string }>
   ].join('. ');
 }
 
-/** Returns the documents that the policies' files will have, with the `params` that those do not have themselves. */
-export function documentsAfter({ result }: FolderPlan, params: readonly Manifest[]): readonly Manifest[] {
+/** Returns the documents that the policies' files will have, with those that were moved, and the `params` that they lack. */
+export function documentsAfter({ result, moved }: FolderPlan, params: readonly Manifest[]): readonly Manifest[] {
   const documents = documentsInFiles([...result].filter(([path]) => !isTest(path)));
 
   const own = new Set(documents.map(identityOf));
-  return [...documents, ...params.filter((param) => !own.has(identityOf(param)))];
+  const others = [...moved.flatMap((policy) => policy.documents), ...params].filter((one) => !own.has(identityOf(one)));
+  return [...documents, ...new Map(others.map((one) => [identityOf(one), one])).values()];
 }

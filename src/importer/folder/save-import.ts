@@ -11,6 +11,7 @@ import { besideEarlierOriginals, writeFiles } from '../write.ts';
 import { digestOfContent } from './digests.ts';
 import { saveFurtherOriginals } from './further-originals.ts';
 import type { ImportFolder } from './import-folder.ts';
+import { describeMove } from './moved-policies.ts';
 import type { FolderPlan } from './plan-folder.ts';
 import { formatRecord, type ImportRecord, RECORD_FILE, readRecord } from './record.ts';
 import { updateFiles } from './update-files.ts';
@@ -46,6 +47,8 @@ export async function saveImport(
       await printRestorableExemptions(folder, translation, io);
     }
 
+    for (const policy of plan.moved)
+      io.err(`${policy.missed.length > 0 ? 'warning: ' : ''}${oneLine(describeMove(policy, path))}\n`);
     for (const warning of plan.warnings) io.err(`warning: ${oneLine(warning)}\n`);
     printTurnDowns(translations, io);
     return writeRecord(digests, translations);

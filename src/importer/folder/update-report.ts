@@ -57,7 +57,9 @@ function differingFolders(exemption: Manifest, { whole, source }: Translation, p
     return names.some((name) => name === manifest.name || name === original?.name);
   });
 
-  const folders = placementsFor(exempted, source.cluster, plan.withOwnExceptions).map(({ folder }) => folder);
+  const folders = placementsFor(exempted, source.cluster, plan.withOwnExceptions).map(
+    ({ folder }) => plan.moved.find((moved) => moved.folder === folder)?.file ?? folder,
+  );
   return someOf(folders, 'policies');
 }
 

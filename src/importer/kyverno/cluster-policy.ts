@@ -17,6 +17,7 @@ import { and, implies, not } from '../ir/logic.ts';
 import { assuming } from '../ir/simplify.ts';
 import { noteUnresolved, resourceRules, unique } from '../kinds.ts';
 import { type Condition, compact, type Draft } from '../native.ts';
+import { listEarlierRules } from './earlier-rules.ts';
 import { exceptionConditions } from './exceptions/exceptions.ts';
 import { withExemptions } from './exceptions/exemptions.ts';
 import { fromVerifyImages } from './images/verify-images.ts';
@@ -44,10 +45,12 @@ export function fromClusterPolicy(policy: Input, inventory: Inventory): readonly
       const rule = withoutIdleOperations(read);
       const peers = rules.filter((other) => mutates(other) === mutates(input));
       const position = peers.indexOf(input);
-      const isFirstOnly = rule.spec.applyRules.choice(['All', 'One'], 'All') === 'One';
-      const earlier = (isFirstOnly ? peers.slice(0, position) : []).map((other) =>
-        notApplied(readRule(policy, other, inventory, note), rule),
-      );
+      // This refuses an unknown value.
+      rule.spec.applyRules.choice(['All', 'One'], 'All');
+      const earlierNames = listEarlierRules(policy.manifest.object, rule.fields.name.string());
+      const earlier = peers
+        .filter((other) => earlierNames.includes(stringAt(other.value, 'name')))
+        .map((other) => notApplied(readRule(policy, other, inventory, note), rule));
 
       const isOrdered = mutates(input) && peers.length > 1;
       if (isOrdered && position > 0)

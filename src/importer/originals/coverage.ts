@@ -95,7 +95,7 @@ function coversParams(served: Binding['paramRef'], wanted: Binding['paramRef']):
   return accepted.map(canonicalJson).includes(canonicalJson(served ?? null));
 }
 
-const IMPORT_AGAIN = 'import again with --context or --all, and --update, and merge each `.new` file that it writes';
+const IMPORT_AGAIN = 'import again with --context or --all, and --update, unless you have changed its files on purpose';
 
 function differsIn(field: string): string {
   return `differs from a new import of the original in its \`${field}\`: ${IMPORT_AGAIN}`;

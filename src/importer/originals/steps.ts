@@ -5,10 +5,11 @@
  */
 
 import type { Manifest } from '#compiler/manifest';
-import { type Group, groupBy, groupsOf, stringAt } from '#engine/values';
+import { type Group, groupBy, groupsOf } from '#engine/values';
 import { categoryOf, type Entry, groupKind, type Inventory } from '../entry.ts';
 import { identityOf } from '../folder/source.ts';
 import { Input } from '../input.ts';
+import { appliesOneRule } from '../kyverno/earlier-rules.ts';
 import { type Reduction, reductionOf } from '../kyverno/remaining.ts';
 import { isMutatingPolicy } from '../native.ts';
 import { inventoryOf, NO_POLICY, translate } from '../translate.ts';
@@ -126,7 +127,7 @@ function decide(
 
   // With `applyRules: One`, a rule that is removed no longer keeps the later ones from running.
   const hasOnlyGenerateLeft = kept.every(({ entry }) => entry.refusal && categoryOf(entry.refusal) === 'generate');
-  if (appliesOneRule(source) && !hasOnlyGenerateLeft)
+  if (appliesOneRule(source.object) && !hasOnlyGenerateLeft)
     return { action: 'keep', reason: [...reasons, 'with `applyRules: One` its rules cannot be separated'].join('; ') };
 
   const takenOver = `postern takes over ${rulesText(moved)}`;
@@ -136,10 +137,6 @@ function decide(
 function whyUntranslated({ refusal, policies }: Entry): string | undefined {
   if (refusal) return `the import leaves it out (${categoryOf(refusal)})`;
   return policies.length === 0 ? 'the import has made no policy of it' : undefined;
-}
-
-function appliesOneRule({ object }: Manifest): boolean {
-  return stringAt(object, 'spec', 'applyRules').toLowerCase() === 'one';
 }
 
 /**

@@ -1,5 +1,6 @@
 /** `postern import`: native policies out of those of Kyverno and Gatekeeper. */
 
+import type { ManifestFile } from '#authoring/files';
 import type { ExitCode, Io } from '#authoring/output';
 import { loadManifests, type Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
@@ -80,8 +81,11 @@ async function importOne(args: ImportArguments, folder: ImportFolder | undefined
     .filter(([name, settings]) => target === undefined || (settings.context ?? name) === target)
     .map(([, settings]) => targetOf(settings, project));
 
-  const params = project ? await readConfigMaps(project, io) : [];
-  return runImport({ paths: args.paths, context, folder, warn: args.given('warn'), targets, params, keepTimeout }, io);
+  const ofProject = await readProjectInput(project, io);
+  return runImport(
+    { paths: args.paths, context, folder, warn: args.given('warn'), targets, ...ofProject, keepTimeout },
+    io,
+  );
 }
 
 async function importFleet(args: ImportArguments, folder: ImportFolder | undefined, io: Io): Promise<boolean> {
@@ -114,7 +118,7 @@ async function importFleet(args: ImportArguments, folder: ImportFolder | undefin
       warn: args.given('warn'),
       declared: new Map(clusters),
       selector: args.given('all') ? '' : args.text('selector'),
-      params: await readConfigMaps(project, io),
+      ...(await readProjectInput(project, io)),
       readCluster: readWholeCluster,
       addLabel: (name, key) => declareLabel(project, name, key, name),
       keepTimeout,
@@ -128,7 +132,12 @@ function targetOf(settings: DeclaredCluster, project: Project | undefined): Targ
   return { excludedNamespaces, failClosed, prefilter, labels };
 }
 
-async function readConfigMaps(project: Project, io: Io): Promise<readonly Manifest[]> {
-  const files = (await readProjectFiles(project, io)).filter(({ text }) => text.includes('ConfigMap'));
-  return loadManifests(files).documents.filter(({ kind }) => kind === 'ConfigMap');
+/** Reads the files of the project's policies, and the ConfigMaps in them. */
+async function readProjectInput(
+  project: Project | undefined,
+  io: Io,
+): Promise<{ readonly projectFiles: readonly ManifestFile[]; readonly params: readonly Manifest[] }> {
+  const projectFiles = project ? await readProjectFiles(project, io) : [];
+  const withConfigMaps = projectFiles.filter(({ text }) => text.includes('ConfigMap'));
+  return { projectFiles, params: loadManifests(withConfigMaps).documents.filter(({ kind }) => kind === 'ConfigMap') };
 }
