@@ -139,7 +139,9 @@ async function run(seed, broken, count, trace) {
     if (fault === 'kill') return Object.assign(actor, { outcome: 'killed' });
     if (fault === 'stall')
       return Object.assign(actor, { stalledUntil: scheduler.time + pick([2_000, 20_000, 70_000]) });
-    ok(actor.kind !== 'rollback' || label !== 'sleep', 'a rollback waits');
+    // The question about the function's store comes after a command's last write, and may be repeated after a second.
+    actor.hasFinished ||= label.includes('formats?head');
+    ok(actor.kind !== 'rollback' || label !== 'sleep' || actor.hasFinished, 'a rollback waits');
     if (!/^(sleep|timer)/.test(label)) count('steps');
     // `withHead` would retry an outage on the real clock.
     const code = label.includes('head.json') ? 'denied' : 'unavailable';

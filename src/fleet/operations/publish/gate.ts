@@ -89,7 +89,7 @@ export async function checkAfterWrite(fleet: Fleet, way: Way, format = 1): Promi
 
   if (answer.format !== undefined && answer.format < format)
     return {
-      unseen: `the function at ${url} is older than these policies, and cannot read them. Deploy the newer function`,
+      unseen: `the function is older than these policies, and cannot read them. Deploy the newer function`,
       guard: 'readableFormat',
     };
 
