@@ -1,7 +1,8 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import type { CompiledPolicies } from '#engine/policy';
-import { BundleError, bundleKey, canonicalJson, decodeBundle, digestOf, encodeBundle } from '#runtime/bundle';
+import { BundleError, bundleKey, canonicalJson, digestOf } from '#runtime/bundle';
+import { bundleFormatOf, decodeBundle, encodeBundle } from '#runtime/bundle/bundle.ts';
 
 const compiled = {
   version: 1,
@@ -117,4 +118,55 @@ describe('canonicalJson', () => {
   ])('%s', (_, value, text) => {
     expect(canonicalJson(value as never)).toBe(text);
   });
+});
+
+describe('the format of a bundle', () => {
+  const plain = { bindings: [] };
+  const policyWith = (fields) => ({ validating: [plain, { ...plain, ...fields }] });
+  const exceptionWith = (fields) => ({ exceptions: [{}, fields] });
+
+  it.each([
+    { name: 'nothing new', has: policyWith({}), format: 1 },
+    { name: 'an exception', has: exceptionWith({}), format: 2 },
+    { name: 'a native copy', has: policyWith({ backstop: true }), format: 2 },
+    { name: 'a group', has: policyWith({ bindings: [{ clusterSelector: 'env=prod' }] }), format: 2 },
+    { name: 'attestors', has: { attestors: [] }, format: 3 },
+    { name: 'a narrow exception', has: exceptionWith({ checks: ['a'] }), format: 4 },
+    { name: 'an exception for values', has: exceptionWith({ images: ['a'] }), format: 5 },
+    { name: 'allowed values', has: exceptionWith({ containerValues: {} }), format: 6 },
+    { name: 'help', has: policyWith({ help: {} }), format: 6 },
+    { name: 'an exception from mutations', has: exceptionWith({ mutations: true }), format: 8 },
+    { name: 'a class', has: policyWith({ class: {} }), format: 8 },
+  ])('with $name is $format, so that no older function misreads it', ({ has, format }) => {
+    expect(bundleFormatOf({ ...compiled, ...has })).toBe(format);
+  });
+
+  it('with a look-up is 3', () => {
+    const lookingUp = {
+      ...plain,
+      lookups: [],
+      matchConditions: [],
+      variables: [],
+      validations: [],
+      auditAnnotations: [],
+    };
+    expect(bundleFormatOf({ ...compiled, validating: [plain, lookingUp] })).toBe(3);
+  });
+
+  it('may be the newest', async () => {
+    const bytes = new Uint8Array(gzipSync('{"bundle":10,"compiled":{},"source":7}'));
+    expect(await decodeBundle(bytes, undefined)).toStrictEqual({ compiled: {} });
+  });
+});
+
+it.each([
+  { kubernetes: '1.36', stored: { compiled: '1.36' } },
+  { kubernetes: '1.37', stored: { compiled: '1.37' } },
+  { kubernetes: '1.38', stored: { compiled: '1.37', beside: '1.38' } },
+])('a bundle for $kubernetes names no version that an older function refuses', async ({ kubernetes, stored }) => {
+  const { bytes, digest } = await encodeBundle({ compiled: { ...compiled, kubernetes } });
+  const document = JSON.parse(gunzipSync(bytes).toString());
+
+  expect({ compiled: document.compiled.kubernetes, beside: document.kubernetes }).toEqual(stored);
+  expect((await decodeBundle(bytes, digest)).compiled.kubernetes).toBe(kubernetes);
 });

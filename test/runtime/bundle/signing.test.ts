@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { createSigningKey, isPublicKey, readSigningKey, signedStore, toBytes } from '#runtime/bundle';
+import { toBytes } from '#runtime/bundle';
+import { createSigningKey, isPublicKey, isSigned, readSigningKey, signedStore } from '#runtime/bundle/signing.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 
 const signer = async () => readSigningKey(await createSigningKey());
@@ -75,5 +76,70 @@ describe('keys', () => {
 
   it('a text that is not a PEM key rejects', async () => {
     await expect(readSigningKey('secret')).rejects.toThrow();
+  });
+});
+
+describe('a signed document', () => {
+  const DOCUMENT = '{"channel":1}';
+
+  /** Stores the document as `a`, with the list of signatures that `listOf` makes of the valid one. */
+  async function storedWith(listOf = (valid) => [valid]) {
+    const [inner, key] = [memoryStore(), await signer()];
+    const signature = btoa(String.fromCharCode(...(await key.sign(toBytes(`a\n${DOCUMENT}`)))));
+    const signatures = listOf({ key: key.publicKey, signature });
+    await inner.putIfAbsent('a', toBytes(`${JSON.stringify({ signatures })}\n${DOCUMENT}`));
+    return { inner, key, store: signedStore(inner, { trusted: [key.publicKey] }) };
+  }
+
+  it.each([
+    { name: 'a null', listOf: (valid) => [null, valid] },
+    { name: 'an entry without a signature', listOf: (valid) => [{ key: valid.key }, valid] },
+    { name: 'a signature of another length', listOf: (valid) => [{ ...valid, signature: 'AAAA' }, valid] },
+  ])('is read by its valid signature, also after $name', async ({ listOf }) => {
+    const { store } = await storedWith(listOf);
+    expect(text((await store.get('a')).bytes)).toBe(DOCUMENT);
+  });
+
+  it('is refused with only a signature of another length', async () => {
+    const { store } = await storedWith((valid) => [{ ...valid, signature: 'AAAA' }]);
+    await expect(store.get('a')).rejects.toMatchObject({ code: 'untrusted' });
+  });
+
+  it('can be trusted for one read, or be read as it is stored', async () => {
+    const { inner, key } = await storedWith();
+    const store = signedStore(inner, { trusted: [] });
+
+    expect(text((await store.get('a', { trusted: [key.publicKey] })).bytes)).toBe(DOCUMENT);
+    expect(await store.get('a', { isUnverified: true })).toEqual(await inner.get('a'));
+    await expect(store.get('a')).rejects.toMatchObject({ code: 'untrusted' });
+  });
+
+  it('has room for its signatures beside the limit of its reader, and no more than 4,096 bytes', async () => {
+    const small = await storedWith();
+    const padded = await storedWith((valid) => [valid, 'x'.repeat(4_096)]);
+    const maxBytes = DOCUMENT.length;
+
+    expect(await small.store.get('a', { maxBytes })).toMatchObject({ kind: 'object' });
+    await expect(padded.store.get('a', { maxBytes })).rejects.toMatchObject({ code: 'too-large' });
+  });
+
+  it('that the store lacks is missing, and one that is replaced is signed again', async () => {
+    const { inner, key } = await storedWith();
+    const store = signedStore(inner, { trusted: [key.publicKey], signer: key });
+    expect(await store.get('b')).toEqual({ kind: 'missing' });
+
+    await store.putIfMatch('a', toBytes('new'), (await store.get('a')).etag);
+    expect(text((await store.get('a')).bytes)).toBe('new');
+  });
+
+  it.each([
+    { stored: '{"signatures":[{"key":"k","signature":"AAAA"}]}\n{}', isSigned: true },
+    { stored: '{"signatures":[{"key":"k","signature":"AAAA"}]}', isSigned: false },
+    { stored: '{"signatures":[{"key":1,"signature":"AAAA"}]}\n{}', isSigned: false },
+    { stored: '{"signatures":[]}\n{}', isSigned: false },
+    { stored: '{"channel":1}\n', isSigned: false },
+    { stored: 'no JSON\n', isSigned: false },
+  ])('$stored begins with signatures: $isSigned', (row) => {
+    expect(isSigned(toBytes(row.stored))).toBe(row.isSigned);
   });
 });

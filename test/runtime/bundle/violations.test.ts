@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { decodeViolations, encodeViolations, gzip, toBytes, violationsKey } from '#runtime/bundle';
+import { gzip, toBytes, violationsKey } from '#runtime/bundle';
+import { decodeViolations, encodeViolations, joinRecords, parseViolations } from '#runtime/bundle/violations.ts';
 
 const violation =
   '{"time":"2026-12-17T09:00:00Z","count":2,"policy":"tags","operation":"CREATE","resource":"pods","action":"Deny","message":"no"}';
@@ -58,4 +59,39 @@ it('the key names the cluster and the hour', () => {
   expect(violationsKey('prod.eu-1', Date.parse('2026-12-17T09:59:59Z'), '0007')).toBe(
     'violations/prod.eu-1/2026-12-17t09/0007.ndjson.gz',
   );
+});
+
+it.each([
+  { name: 'of one time', one: { time: 't1' }, other: { time: 't1' }, times: { time: 't1' } },
+  { name: 'of two times', one: { time: 't2' }, other: { time: 't1' }, times: { time: 't1', last: 't2' } },
+  {
+    name: 'of which the first lasts',
+    one: { time: 't1', last: 't3' },
+    other: { time: 't2' },
+    times: { time: 't1', last: 't3' },
+  },
+  {
+    name: 'of which the second lasts',
+    one: { time: 't2' },
+    other: { time: 't1', last: 't3' },
+    times: { time: 't1', last: 't3' },
+  },
+])('two records $name add up to one from the first time to the last', ({ one, other, times }) => {
+  expect(joinRecords({ ...one, count: 2 }, { ...other, count: 3 })).toStrictEqual({ ...times, count: 5 });
+});
+
+it.each([
+  { sums: { throttled: 0, droppedPatches: 0, patches: 'none' }, read: {} },
+  { sums: { throttled: 2, droppedPatches: 3, patches: [] }, read: { throttled: 2, droppedPatches: 3, patches: [] } },
+])('of the later sums $sums, a batch has $read', ({ sums, read }) => {
+  const empty = { reviews: 0, dropped: 0, matched: new Map(), violations: [] };
+  expect(parseViolations(JSON.stringify({ violations: 1, ...sums }))).toStrictEqual({ ...empty, ...read });
+});
+
+it.each([
+  { text: '{"violations":"2"}', error: 'the violations do not say their version' },
+  { text: '{', error: 'is not JSON' },
+  { text: '[]', error: 'is not an object' },
+])('the error for $text says what is wrong', ({ text, error }) => {
+  expect(() => parseViolations(text)).toThrow(error);
 });

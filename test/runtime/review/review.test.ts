@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { DiffOperation } from '#engine/jsonpatch';
 import type { Outcome } from '#engine/policy';
-import { decodeReview, encodeReview } from '#runtime/review';
+import { reject } from '#runtime/review';
+import { decodeReview, encodeDenial, encodeReview, headOf } from '#runtime/review/review.ts';
 import { outcome, review } from '../../support/fixtures/served.ts';
 
 describe('decodeReview', () => {
@@ -35,14 +36,39 @@ describe('decodeReview', () => {
     }
   });
 
+  it('policies see each member of a whole request', () => {
+    const members = {
+      subResource: 'scale',
+      requestSubResource: 'status',
+      requestKind: { group: 'apps', version: 'v1', kind: 'Deployment' },
+      requestResource: { group: 'apps', version: 'v1', resource: 'deployments' },
+      namespace: 'shop',
+      userInfo: { username: 'jane', uid: '7', groups: ['devs'], extra: { scopes: ['a'] } },
+      oldObject: { kind: 'Pod' },
+      options: { kind: 'CreateOptions' },
+      dryRun: true,
+    };
+    expect(decodeReview(review(members)).request).toMatchObject(members);
+  });
+
+  it.each([null, undefined])('members that are %s count as absent, as in Go', (none) => {
+    const userInfo = { username: none, uid: none, groups: none, extra: none };
+    const { request } = decodeReview(review({ userInfo, dryRun: none, requestKind: none, requestResource: none }));
+
+    expect(request.userInfo).toStrictEqual({});
+    expect(Object.keys(request).filter((key) => /^(dryRun|request)/.test(key))).toEqual([]);
+  });
+
+  it.each([
+    { commas: 3_000_000, code: 400 },
+    { commas: 3_000_001, code: 413 },
+  ])('a body with $commas commas is counted before it is parsed: $code', ({ commas, code }) => {
+    expect(decodeReview(`${',0'.repeat(commas)}x`)).toMatchObject({ code });
+  });
+
   it('keeps integers beyond 2^53 exact', () => {
     const text = review().replace('"containers":[]', '"big":9007199254740993');
     expect(decodeReview(text)).toMatchObject({ request: { object: { spec: { big: 9007199254740993n } } } });
-  });
-
-  it('refuses more values than the memory of a thread may hold', () => {
-    const text = review().replace('"containers":[]', `"list":[${'{},'.repeat(3_000_000)}{}]`);
-    expect(decodeReview(text)).toMatchObject({ kind: 'rejection', code: 413 });
   });
 
   it('an own `__proto__` of an object is data', () => {
@@ -80,6 +106,8 @@ describe('decodeReview', () => {
     ['a dryRun that is a string', review({ dryRun: 'yes' }), /request\.dryRun/],
     ['groups that are not a list', review({ userInfo: { groups: 'admins' } }), /userInfo\.groups/],
     ['extra that is not a list', review({ userInfo: { extra: { a: 'b' } } }), /userInfo\.extra/],
+    ['a group that is a number', review({ userInfo: { groups: ['admins', 7] } }), /userInfo\.groups/],
+    ['extra that is a list', review({ userInfo: { extra: [] } }), /userInfo\.extra` is not an object/],
     ['a user that is a string', review({ userInfo: 'jane' }), /request\.userInfo/],
   ])('%s is refused with 400', (_, text, message) => {
     expect(decodeReview(text)).toMatchObject({ kind: 'rejection', code: 400, message: expect.stringMatching(message) });
@@ -172,4 +200,20 @@ describe('encodeReview', () => {
     const { response } = encoded(outcome({ warnings: [], rawWarnings: ['two\nlines'] }));
     expect(response['warnings']).toEqual(['two lines']);
   });
+});
+
+it.each([
+  { name: 'the beginning of a review', text: review().slice(0, 150), head: { apiVersion: 'admission.k8s.io/v1' } },
+  { name: 'another text', text: '{"kind":"Pod"}', head: undefined },
+])('a denial can name its review by $name: $head', ({ text, head }) => {
+  expect(headOf(text)).toEqual(head && { ...head, uid: '705ab4f5-6393-11e8-b7cc-42010a800002' });
+});
+
+it.each([
+  { warnings: [], sent: undefined },
+  { warnings: ['w'], sent: ['w'] },
+])("postern's own denial has its status and the warnings $warnings", ({ warnings, sent }) => {
+  const { response } = JSON.parse(encodeDenial({ apiVersion: 'v', uid: 'u' }, reject(413, 'too large'), warnings));
+  const status = expect.objectContaining({ code: 413, message: 'postern: too large' });
+  expect(response).toEqual({ uid: 'u', allowed: false, status, warnings: sent });
 });

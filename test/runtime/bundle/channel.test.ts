@@ -7,90 +7,21 @@ import {
   type Channel,
   channelKey,
   decodeChannel,
-  decodeCluster,
   digestFor,
   encodeBundle,
   encodeChannel,
-  encodeCluster,
-  isName,
+  moveChannel,
   publish,
   readChannel,
   readRevision,
+  storeBundle,
   toBytes,
 } from '#runtime/bundle';
+import { revisionKey } from '#runtime/bundle/keys.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 
 const digest = `sha256-${'a'.repeat(64)}`;
 const other = `sha256-${'b'.repeat(64)}`;
-
-describe('decodeCluster', () => {
-  it.each([
-    [{}, 1],
-    [{ routings: [] }, 2],
-    [{ keys: [`ed25519:${'A'.repeat(43)}`] }, 5],
-    [{ routings: [], keys: [`ed25519:${'A'.repeat(43)}`, `ed25519:${'B'.repeat(43)}`] }, 5],
-  ])('a document with %j has format %i', (fields, format) => {
-    const cluster = { channel: 'a', tokens: [digest], ...fields };
-    const bytes = encodeCluster(cluster);
-    expect(JSON.parse(new TextDecoder().decode(bytes)).cluster).toBe(format);
-    expect(decodeCluster(bytes)).toEqual(cluster);
-  });
-
-  it('one or two tokens, a channel, and perhaps facts and a version', () => {
-    expect(decodeCluster(toBytes(JSON.stringify({ cluster: 1, channel: 'stable', tokens: [digest, other] })))).toEqual({
-      channel: 'stable',
-      tokens: [digest, other],
-    });
-    const facts = { source: 'snapshot', maxAgeSeconds: 60 };
-    expect(decodeCluster(toBytes(JSON.stringify({ cluster: 1, channel: 'a', tokens: [digest], facts })))).toMatchObject(
-      { facts },
-    );
-    const version = { kubernetes: '1.37', celCosts: '1.36' };
-    expect(
-      decodeCluster(toBytes(JSON.stringify({ cluster: 1, channel: 'a', tokens: [digest], ...version }))),
-    ).toMatchObject(version);
-  });
-
-  it.each<readonly [string, unknown]>([
-    ['text that is not JSON', undefined],
-    ['a list', []],
-    ['no version', { channel: 'a', tokens: [digest] }],
-    ['a newer version', { cluster: 11, channel: 'a', tokens: [digest] }],
-    ['a key that is none', { cluster: 5, channel: 'a', tokens: [digest], keys: ['ssh-ed25519 AAAA'] }],
-    ['an empty list of keys', { cluster: 5, channel: 'a', tokens: [digest], keys: [] }],
-    ['an unknown member', { cluster: 1, channel: 'a', tokens: [digest], allowedAddresses: ['10.0.0.0/8'] }],
-    ['no channel', { cluster: 1, tokens: [digest] }],
-    ['an invalid channel name', { cluster: 1, channel: '../x', tokens: [digest] }],
-    ['no tokens', { cluster: 1, channel: 'a' }],
-    ['an empty list of tokens', { cluster: 1, channel: 'a', tokens: [] }],
-    ['a token in plain text', { cluster: 1, channel: 'a', tokens: ['secret'] }],
-    ['a patch release', { cluster: 1, channel: 'a', tokens: [digest], kubernetes: '1.36.8' }],
-    ['an unknown source of facts', { cluster: 1, channel: 'a', tokens: [digest], facts: { source: 'live' } }],
-    [
-      'facts of a negative age',
-      { cluster: 1, channel: 'a', tokens: [digest], facts: { source: 'snapshot', maxAgeSeconds: -1 } },
-    ],
-  ])('%s is refused', (_, document) => {
-    expect(() => decodeCluster(toBytes(JSON.stringify(document) ?? 'no'))).toThrowError(
-      expect.objectContaining({ name: 'BundleError' }),
-    );
-  });
-
-  it.each([
-    ['prod', true],
-    ['eu-west-1.prod', true],
-    ['a'.repeat(63), true],
-    ['a'.repeat(64), false],
-    ['', false],
-    ['Prod', false],
-    ['-a', false],
-    ['a/b', false],
-    ['..', false],
-    [7, false],
-  ])('%j as a name: %s', (text, expected) => {
-    expect(isName(text)).toBe(expected);
-  });
-});
 
 describe('decodeChannel', () => {
   const createdAt = '2026-01-02T03:04:05Z';
@@ -191,4 +122,68 @@ describe('moving a channel', () => {
     await publish(store, 'stable', one, 't1');
     expect(await store.get(bundleKey(one.digest))).toMatchObject({ kind: 'object', bytes: one.bytes });
   });
+});
+
+describe('a channel', () => {
+  const at = (revision) => ({ revision, digest, createdAt: 't1' });
+
+  it('and a revision that the store lacks are undefined', async () => {
+    expect(await readChannel(memoryStore(), 'stable')).toBeUndefined();
+    expect(await readRevision(memoryStore(), 'stable', 1)).toBeUndefined();
+  });
+
+  it.each([1, 2, 3, 6, 7, 8])('that was deleted at revision %i goes on with the next number', async (last) => {
+    const store = memoryStore();
+    for (let revision = 1; revision <= last; revision++)
+      await store.putIfAbsent(revisionKey('stable', revision), encodeChannel(at(revision)));
+
+    expect(await moveChannel(store, 'stable', undefined, { digest }, 't2')).toMatchObject({ revision: last + 1 });
+  });
+
+  it('gets the copy that its last writer has left out, so that a rollback finds it', async () => {
+    const store = memoryStore();
+    await store.putIfAbsent(channelKey('stable'), encodeChannel(at(4)));
+
+    await moveChannel(store, 'stable', await readChannel(store, 'stable'), { digest: other }, 't2');
+    expect(await readRevision(store, 'stable', 4)).toEqual(at(4));
+  });
+
+  it('has moved although its copy cannot be written', async () => {
+    const inner = memoryStore();
+    const putIfAbsent = (key, bytes) =>
+      key === channelKey('stable') ? inner.putIfAbsent(key, bytes) : Promise.reject(new Error('down'));
+
+    expect(await moveChannel({ ...inner, putIfAbsent }, 'stable', undefined, { digest }, 't1')).toEqual(at(1));
+  });
+
+  it('that functions would refuse for its size is not written', async () => {
+    const store = memoryStore();
+    const content = { digest, reason: 'x'.repeat(4 * 1024 * 1024) };
+
+    await expect(moveChannel(store, 'stable', undefined, content, 't1')).rejects.toMatchObject({ code: 'too-large' });
+    expect(await store.list('')).toEqual([]);
+  });
+});
+
+it('a sound bundle is never overwritten, and storing it needs no more than the permission to create', async () => {
+  const inner = memoryStore();
+  const refuse = () => Promise.reject(new Error('denied'));
+  const bundle = { digest, bytes: toBytes('policies') };
+
+  await storeBundle({ ...inner, get: refuse, putIfMatch: refuse }, bundle);
+  await storeBundle({ ...inner, putIfMatch: refuse }, bundle);
+  await storeBundle({ ...inner, get: async () => ({ kind: 'missing' }), putIfMatch: refuse }, bundle);
+  expect(await inner.get(bundleKey(digest))).toMatchObject({ bytes: bundle.bytes });
+});
+
+// Format 1 stores only the percent, so each release must choose the same clusters.
+it.each([
+  { cluster: 'a', share: 97 },
+  { cluster: 'ab', share: 5 },
+  { cluster: 'prod', share: 95 },
+])('the cluster $cluster is a canary above $share percent', ({ cluster, share }) => {
+  const runs = (percent) => digestFor({ digest, candidate: { digest: other, percent } }, cluster);
+  expect(runs(share)).toBe(digest);
+  expect(runs(share + 1)).toBe(other);
+  expect(runs(undefined)).toBe(digest);
 });
