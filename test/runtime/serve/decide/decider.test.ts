@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { ClusterVersion } from '#engine/kubernetes';
-import { encodeBundle } from '#runtime/bundle';
-import { loadEngine } from '#runtime/review';
+import { encodeBundle, gzip, toBytes } from '#runtime/bundle';
+import { loadEngine, PROBE_FORMAT, PROBE_REGISTRIES, parseProbeReport } from '#runtime/review';
 import { createDecider } from '#runtime/serve';
-import { snapshotSource } from '#runtime/serve/decide/snapshot-source.ts';
 import { policies, validating } from '../../../support/fixtures/policies.ts';
 import { outcome, review } from '../../../support/fixtures/served.ts';
 
@@ -123,8 +122,12 @@ describe('a probe', () => {
     ]);
   });
 
+  it('runs as many as 300 policies, with as little as two seconds', async () => {
+    expect(await evaluatedBy([{ budgetMs: 2_000 }], Array(300).fill(policy))).toHaveLength(2);
+  });
+
   it.each([
-    ['it is late', { budgetMs: 1000 }, [policy]],
+    ['it is late', { budgetMs: 1999 }, [policy]],
     ['there are too many', {}, Array(301).fill(policy)],
     [
       'one cannot run',
@@ -136,13 +139,182 @@ describe('a probe', () => {
   });
 });
 
-it('a snapshot that is kept for its params knows that a namespace in creation has none', async () => {
-  const snapshot = { time: 0, created: new Map(), params: new Map([['v1/ConfigMap', []]]) };
-  const kept = new Map([['ConfigMap params (v1)', snapshot]]);
-  const source = snapshotSource({ reference: { id: 'prod' }, snapshot, kept, now: 0 }, () => true);
-  const need = { key: 'rules', apiVersion: 'v1', kind: 'ConfigMap', namespace: 'new', name: 'rules' };
-  const request = { operation: 'CREATE', resource: { group: '', resource: 'namespaces' }, namespace: 'new' };
+const packed = (document) => gzip(toBytes(JSON.stringify(document)));
+const TIME = '2027-01-01T00:00:00Z';
+const namespaceIn = (origin, name = 'default') => ({ metadata: { name }, origin });
+const snapshotOf = (origin, more) => packed({ facts: 1, time: TIME, namespaces: [namespaceIn(origin)], ...more });
+const BASE = { slot: 0, digest: 'sha256-a' };
+const changesOf = (sender = {}) =>
+  packed({
+    facts: 8,
+    time: TIME,
+    base: BASE,
+    sender,
+    changes: { namespaces: { put: [namespaceIn('changes')], deleted: [] } },
+  });
 
-  const facts = await source.answer({ namespaces: [], params: [need], access: [] }, request);
-  expect(facts.params.get('rules')).toEqual({ kind: 'absent' });
+/** An engine that admits with one warning: where its namespace has come from. */
+function reportOrigin(_phase, _request, { namespaces }) {
+  const fact = namespaces.get('default');
+  if (!fact) return { kind: 'needs', namespaces: ['default'], params: [], access: [] };
+  return outcome({ rawWarnings: [fact.value?.origin ?? fact.message] });
+}
+
+/** A decider with one bundle. `decide` adds to a plain task, and returns the answer with its warnings. */
+async function deciderWith({ admit = reportOrigin, compiled = {}, ...options } = {}) {
+  const decider = createDecider({ load: () => ({ admit }), now: () => Date.parse(TIME), ...options });
+  const { digest, bytes } = await encodeBundle({ compiled: { validating: [], mutating: [], params: [], ...compiled } });
+  await decider.loadBundle(digest, bytes);
+
+  async function decide(task) {
+    const answer = await decider.decide({
+      cluster: 'prod',
+      phase: 'validate',
+      digest,
+      budgetMs: 1_000,
+      text: review(),
+      ...task,
+    });
+    return { ...answer, warnings: JSON.parse(answer.body ?? '{}').response?.warnings ?? [] };
+  }
+  return { decider, digest, decide };
+}
+
+const connectApi = () => async () => ({
+  status: 200,
+  text: JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', ...namespaceIn('live') }),
+});
+
+it.each([
+  { name: 'a snapshot', facts: { id: 'whole' }, origin: 'whole' },
+  { name: 'changes over their base', facts: { id: 'changes', baseId: 'whole' }, origin: 'changes' },
+  {
+    name: 'an earlier snapshot that is kept',
+    facts: { id: 'whole', kept: [{ name: 'namespaces', id: 'earlier' }] },
+    origin: 'earlier',
+  },
+  { name: 'the API of the cluster', facts: { live: {} }, origin: 'live' },
+  { name: 'nothing, without facts', origin: 'the cluster has no facts' },
+  { name: 'nothing, without a snapshot', facts: {}, origin: 'the store has no snapshot' },
+  { name: 'nothing, if the snapshot is evicted', facts: { id: 'gone' }, origin: 'were evicted' },
+  { name: 'nothing, if the base is evicted', facts: { id: 'changes', baseId: 'gone' }, origin: 'were evicted' },
+  { name: 'nothing, if changes have no base', facts: { id: 'changes' }, origin: 'were evicted' },
+  {
+    name: 'nothing, if the base is of changes too',
+    facts: { id: 'changes', baseId: 'changes' },
+    origin: 'were evicted',
+  },
+])('a review gets its facts from $name', async ({ facts, origin }) => {
+  const { decider, decide } = await deciderWith({ connectApi });
+  await decider.loadFacts('whole', snapshotOf('whole'));
+  await decider.loadFacts('earlier', snapshotOf('earlier'));
+  await decider.loadFacts('changes', changesOf());
+
+  expect((await decide({ facts })).warnings).toEqual([expect.stringContaining(origin)]);
+});
+
+it('a loaded snapshot tells its time, its base and the sources that are behind', async () => {
+  const decider = createDecider();
+  const time = Date.parse(TIME);
+  const sender = { sources: [{ name: 'RBAC', confirmedAt: '1970-01-01T00:00:01Z' }] };
+
+  expect(await decider.loadFacts('a', snapshotOf('whole'))).toStrictEqual({ time });
+  expect(await decider.loadFacts('b', changesOf(sender))).toEqual({
+    time,
+    base: BASE,
+    behind: new Map([['RBAC', 1_000]]),
+  });
+});
+
+it('a snapshot above the limit of the platform is refused and not kept', async () => {
+  const decider = createDecider({ maxFactsBytes: 1_000 });
+  const snapshot = (size) => gzip(toBytes('{"facts":1,"time":"1970-01-01T00:00:01Z"}'.padEnd(size)));
+  expect(await decider.loadFacts('fits', snapshot(1_000))).toEqual({ time: 1_000 });
+  await expect(decider.loadFacts('large', snapshot(1_001))).rejects.toThrow('more than the 1000 bytes');
+  expect(decider.bytesOf('large')).toBeUndefined();
+});
+
+it('a bundle is known to verify images for as long as it is retained', async () => {
+  const plain = await deciderWith();
+  expect(plain.decider.verifiesImages(plain.digest)).toBe(false);
+
+  const { decider, digest, decide } = await deciderWith({ compiled: { attestors: [] } });
+  decider.retain(new Set([digest]));
+  expect(decider.verifiesImages(digest)).toBe(true);
+
+  decider.retain(new Set());
+  expect(decider.verifiesImages(digest)).toBe(false);
+  await expect(decide({})).rejects.toThrow(`no bundle ${digest} was loaded`);
+});
+
+it.each([
+  { name: 'enough steps and time', takesMs: 1_000, kind: 'allowed' },
+  { name: 'no time left', takesMs: 1_001, kind: 'undecided' },
+  { name: 'a first try that is enough', task: { maxSteps: 10_000_000 }, kind: 'allowed' },
+  { name: 'a first try that is too short', task: { maxSteps: 10 }, kind: 'undecided', isCutShort: true },
+])('a decision with $name is $kind', async ({ takesMs = 0, task, kind, isCutShort }) => {
+  let time = 5_000;
+  function admit(_phase, _request, _facts, work) {
+    time += takesMs;
+    try {
+      work.spend(5_000_000);
+      return outcome();
+    } catch {
+      return { kind: 'undecided', message: 'out of work' };
+    }
+  }
+
+  const answer = await (await deciderWith({ admit, now: () => time })).decide(task);
+  expect({ kind: answer.kind, isCutShort: answer.isCutShort }).toEqual({ kind, isCutShort });
+});
+
+it('by default, a task fails closed and lists no matches', async () => {
+  const { decide } = await deciderWith({ admit: () => ({ kind: 'undecided', message: 'why', partial: outcome() }) });
+  const answer = await decide({});
+
+  expect(answer.kind).toBe('undecided');
+  expect(answer).not.toHaveProperty('username');
+});
+
+describe('the report of a probe', () => {
+  const probe = {
+    report: { cluster: 'prod', routing: 'r', revision: 1, digest: 'd' },
+    scope: { namespaces: true, params: [] },
+  };
+
+  it.each([
+    { name: 'a snapshot, in a namespace that it has', facts: { id: 'shop' } },
+    { name: 'the API of the cluster', facts: { live: {} } },
+    { name: 'an evicted snapshot', facts: { id: 'gone' }, failure: /were evicted/, snapshotUse: { isEvicted: true } },
+  ])('tries $name', async ({ facts, failure, snapshotUse }) => {
+    const { decider, decide } = await deciderWith({ connectApi });
+    const scope = { namespaces: true, access: false, params: [] };
+    await decider.loadFacts(
+      'shop',
+      snapshotOf('', { facts: 2, scope, created: { shop: TIME }, namespaces: [namespaceIn('', 'shop')] }),
+    );
+    const answer = await decide({ probe, facts });
+
+    expect(parseProbeReport(answer.warnings.join('\n')).facts).toEqual(failure && expect.stringMatching(failure));
+    expect(answer.snapshotUse).toEqual(snapshotUse);
+  });
+
+  it.each([
+    { name: 'no attestors', asks: PROBE_REGISTRIES, says: [] },
+    { name: 'attestors', attestors: [{ name: 'a', images: ['registry.example.com/*'] }], says: [/attestors=true/] },
+    {
+      name: 'attestors, for a probe of registries',
+      attestors: [{ name: 'a', images: ['registry.example.com/*'] }],
+      asks: PROBE_REGISTRIES,
+      says: [/attestors=true/, /^postern registry: registry.example.com true/],
+    },
+  ])('of a bundle with $name', async ({ attestors, asks = '', says }) => {
+    const registryFetch = async () => new Response('{}');
+    const { decide } = await deciderWith({ compiled: { attestors }, registryFetch });
+    const { warnings } = await decide({ probe, text: review({ name: `${PROBE_FORMAT} ${asks}` }) });
+
+    expect(warnings.filter((text) => /attestors|registry/.test(text))).toEqual(
+      says.map((text) => expect.stringMatching(text)),
+    );
+  });
 });

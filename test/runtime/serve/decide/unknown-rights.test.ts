@@ -24,6 +24,7 @@ it.each([
   ['complies either way is admitted', policy('p', `${may('use')} || object.metadata.name == 'web'`), admitted()],
   ['would only get a warning gets it', policy('p', may('use'), WARN), admitted('failed expression')],
   ['has an exception is admitted', [...policy('p', may('use')), EXCEPTION], admitted('old')],
+  ['asks for three rights that do not matter is admitted', fiveRights().slice(0, 6), admitted()],
   ['asks for more rights than are tried is denied', fiveRights(), { allowed: false }],
   ['asks for as many only for warnings is admitted', fiveRights(WARN), admitted()],
 ])('a request that %s', async (_, manifests, expected) => {

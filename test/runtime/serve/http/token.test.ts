@@ -1,6 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { digestOf, toBytes } from '#runtime/bundle';
-import { createTokenCheck } from '#runtime/serve/http/token.ts';
+import { createTokenCheck, equalText } from '#runtime/serve/http/token.ts';
 
 const digest = (token: string): Promise<string> => digestOf(toBytes(token));
 
@@ -19,4 +19,25 @@ describe('a token', () => {
     expect(await check('a', digests.slice(1))).toBe(false);
     expect(await check('a', [])).toBe(false);
   });
+});
+
+it.each([
+  { name: 'the same text', other: 'secret', isEqual: true },
+  { name: 'another first letter', other: 'Secret', isEqual: false },
+  { name: 'another last letter', other: 'secreT', isEqual: false },
+  { name: 'its beginning', other: 'secre', isEqual: false },
+  { name: 'a longer text', other: 'secrets', isEqual: false },
+])('a token equals $name: $isEqual', ({ other, isEqual }) => {
+  expect(equalText('secret', other)).toBe(isEqual);
+});
+
+it('5,000 tokens are cached, and an evicted one is still accepted', { timeout: 120_000 }, async () => {
+  const check = createTokenCheck();
+  const digests = await Promise.all(Array.from({ length: 5_001 }, (_, index) => digestOf(toBytes(`t${index}`))));
+  const accepts = (index) => check(`t${index}`, [digests[index]]);
+  for (const index of digests.keys()) await accepts(index);
+  const hash = vi.spyOn(crypto.subtle, 'digest');
+  expect([await accepts(1), await accepts(0)]).toEqual([true, true]);
+  expect(hash).toHaveBeenCalledOnce();
+  hash.mockRestore();
 });
