@@ -104,12 +104,12 @@ it('the sources and the manual name earlier releases by version or store format,
   expect(matchesIn(pattern, 'src', 'docs', 'README.md', 'CHANGELOG.md')).toEqual(['store format']);
 });
 
-it('only the table of mixed versions names a release of postern', () => {
+it('only the changelog names a release of postern', () => {
   const releases = textOf('CHANGELOG.md').match(/(?<=^## )[\d.]+/gm);
-  const namesRelease = (page) => {
-    const text = textOf(page).replace(/^## Mixed versions\n.*?^## /ms, '');
-    return text.match(/\d+(?:\.\d+)+/g)?.some((version) => releases.includes(version));
-  };
+  const namesRelease = (page) =>
+    textOf(page)
+      .match(/\d+(?:\.\d+)+/g)
+      ?.some((version) => releases.includes(version));
 
   expect(PAGES.filter(namesRelease)).toEqual(['CHANGELOG.md']);
 });
@@ -227,5 +227,5 @@ it.each([
   ['docs/reference/differences.md', /\*\*late match\*\*.*\n.*\*\*early default\*\*/],
   ['policies/image-mirror/README.md', /later webhook sees the mirror's name/],
   ['docs/guides/application-teams.md', /merge request pipeline.*`merge-request-pipeline: true`/],
-  ['docs/operate/upgrade.md', /0\.7\.0 or older ends the suspensions/],
+  ['CHANGELOG.md', /0\.7\.0 or older ends the suspensions/],
 ])('%s keeps its caveat', (page, caveat) => expect(textOf(page)).toMatch(caveat));

@@ -15,7 +15,7 @@ const READY: Files = {
   'package.json': '{"version": "1.1.0", "devDependencies": {"a": "1.0.0", "b": "1.0.0-beta.0"}}',
   'package-lock.json': lockFile('1.1.0'),
   'deploy/chart/Chart.yaml': 'version: 1.1.0\n',
-  'CHANGELOG.md': '## 1.1.0 (store format 7)\n### From 1.0.0 (store format 6)\n## 1.0.0 (store format 6)\n',
+  'CHANGELOG.md': '## 1.1.0 - 2027-01-02\n\nStore format 7.\n',
   'test/compat/fixtures/format-7/bundle': '',
 };
 
@@ -40,20 +40,22 @@ it('this repository has one version, and exact dependencies', () => {
   expect(versionProblems('.')).toEqual([]);
 });
 
+const FIRST_SECTION = 'begin with the section "1.1.0 - <date>" and the line "Store format 7."';
+
 it.each([
   ['package-lock.json', lockFile('1.0.0'), 'write the version 1.1.0'],
   ['deploy/chart/Chart.yaml', 'version: 1.0.0\n', 'write the version 1.1.0'],
   ['package.json', '{"version": "1.1.0", "dependencies": {"a": "~1.0.0"}}', 'give a an exact version, not ~1.0.0'],
   ['package.json', '{"version": "1.1.0", "devDependencies": {"a": "^1.0.0"}}', 'give a an exact version, not ^1.0.0'],
-  ['CHANGELOG.md', '## Unreleased\n', 'name the first section "1.1.0 (store format 7)"'],
-  ['CHANGELOG.md', '## 1.1.0 (store format 7)\n## 1.0.0\n', 'add the section "From 1.0.0"'],
+  ['CHANGELOG.md', `## Unreleased\n${READY['CHANGELOG.md']}`, FIRST_SECTION],
+  ['CHANGELOG.md', '## 1.1.0\n\nStore format 7.\n', FIRST_SECTION],
 ])('names a wrong %s', (file, text, problem) => {
   expect(releaseProblems(repositoryWith({ [file]: text }), 7)).toEqual([`${file}: ${problem}`]);
 });
 
 it('a new store format needs its heading and its fixture', () => {
   expect(releaseProblems(repositoryWith(), 8)).toEqual([
-    'CHANGELOG.md: name the first section "1.1.0 (store format 8)"',
+    'CHANGELOG.md: begin with the section "1.1.0 - <date>" and the line "Store format 8."',
     'test/compat/fixtures/format-8: freeze an example of the new store format',
   ]);
 });

@@ -61,11 +61,10 @@ export function olderUpgradeProblems(root: string): readonly string[] {
 function notesProblems(root: string, version: string, format: number): readonly string[] {
   const problems: string[] = [];
   const changelog = textOf(root, 'CHANGELOG.md');
-  const [newest, previous] = changelog.match(/(?<=^## ).+/gm) ?? [];
-  const heading = `${version} (store format ${format})`;
-  if (newest !== heading) problems.push(`CHANGELOG.md: name the first section "${heading}"`);
-  if (previous !== undefined && !changelog.includes(`\n### From ${previous}\n`))
-    problems.push(`CHANGELOG.md: add the section "From ${previous}"`);
+  const [, newest, statedFormat] = /^## (?:(\S+) - \d{4}-\d\d-\d\d\n\nStore format (\d+)\.)?/m.exec(changelog) ?? [];
+  if (newest !== version || statedFormat !== String(format))
+    problems.push(`CHANGELOG.md: begin with the section "${version} - <date>" and the line "Store format ${format}."`);
+
   const fixture = `test/compat/fixtures/format-${format}`;
   if (!existsSync(join(root, fixture))) problems.push(`${fixture}: freeze an example of the new store format`);
   return problems;

@@ -1,11 +1,11 @@
-/** Which row of the changelog explains a difference. A row has three cells, and the last says what to do. */
+/** Which entry of the changelog explains a difference. */
 import { readFileSync } from 'node:fs';
 import { VERSION } from './release.ts';
 
-/** Each is `[differences, words of the first cell of their row]`. */
+/** Each is `[differences, words of their entry]`. */
 const EXPLANATIONS = [
   // From 0.11.0.
-  [/^policies[\w-]*\.yml: on\.workflow_dispatch\.inputs\.allow-failing\.type: none/, 'no input `allow-failing`'],
+  [/^policies[\w-]*\.yml: on\.workflow_dispatch\.inputs\.allow-failing\.type: none/, 'the input `allow-failing`'],
 
   // From 0.8.0.
   [/^policies[\w-]*\.yml: run-name: none -> /, '`run-name`'],
@@ -46,20 +46,11 @@ const EXPLANATIONS = [
   [/^policies\.yml: jobs\.alarm\.uses\["actions\/checkout@/, '`alarm` checks out'],
 ];
 
-/** The notes for the judging release and for all later ones, which come before them in the changelog. */
-function notes() {
-  const sections = readFileSync('CHANGELOG.md', 'utf8')
-    .split(/^(?=#+ From )/m)
-    .slice(1);
-  return sections.slice(0, sections.findIndex((section) => section.includes(`# From ${VERSION} `)) + 1).join('');
-}
-
-const ROWS = [...notes().matchAll(/^\| (.+?) \| (.+?) \| .+ \|$/gm)];
+/** The notes of each release after the judging one. */
+const [NOTES] = readFileSync('CHANGELOG.md', 'utf8').split(`\n## ${VERSION} `);
 
 export function unexplained(differences) {
-  const hasRow = (words) => ROWS.some(([, change, reason]) => change.includes(words) && /\w+ \w+/.test(reason));
-
   return differences.filter(
-    (difference) => !EXPLANATIONS.some(([pattern, words]) => pattern.test(difference) && hasRow(words)),
+    (difference) => !EXPLANATIONS.some(([pattern, words]) => pattern.test(difference) && NOTES.includes(words)),
   );
 }
