@@ -56,7 +56,7 @@ const OPTIONAL: readonly (readonly [RegExp, Type])[] = [
   [/^object\.metadata$/, 'object'],
   [/^(object|oldObject)\.metadata\.(name|generateName|namespace)$/, 'string'],
   [/^(object|oldObject)\.metadata\.(labels|annotations)$/, 'labels'],
-  [/^(object|oldObject)\.metadata\.(labels|annotations)\[/, 'string'],
+  [/^(object|oldObject)\.metadata\.(labels|annotations)\["(?:[^"\\]|\\.)*"\]$/, 'string'],
 ];
 
 /** Looks up a path, as `formatSelection` writes it, in `REQUIRED` or `OPTIONAL`. */
