@@ -136,11 +136,16 @@ export function isClosing(member: EntryMember): boolean {
   return closedEffects(member).includes('actions');
 }
 
-/** Whether a binding that should fail closed has lost its filter for lack of room. */
+/**
+ * Whether a binding that should fail closed has lost its filter. The reason does not count: a filter that is too large
+ * for one entry's share may well fit into the room that warnings have taken.
+ */
 function hasDenialWithoutRoom({ entry, members }: WantedFilter, filters: Filters): boolean {
   const fitted = filters.get(entry)?.members;
-  const dropped = fitted?.filter(({ filter }) => filter.obstacle?.name === NO_ROOM) ?? members;
-  return members.some((member) => isClosing(member) && dropped.some(({ subject }) => subject === member.subject));
+  const isDropped = (member: EntryMember): boolean =>
+    !fitted ||
+    (!member.filter.obstacle && fitted.some(({ subject, filter }) => subject === member.subject && filter.obstacle));
+  return members.some((member) => isClosing(member) && isDropped(member));
 }
 
 /**
