@@ -1,0 +1,108 @@
+import { expect, it } from 'vitest';
+import { planRouting } from '#compiler/webhook/routing.ts';
+import { compile, mutation, policy } from '../../support/fixtures/manifests.ts';
+import { has, is, rule, times, where, withBinding } from './fixtures.ts';
+
+const inTeams = (count, name, fields = {}) =>
+  times(count, (index) =>
+    policy(`${name}-${index}`, undefined, where({ namespaces: [is(name, `t${index}`)], ...fields })),
+  );
+
+/** The labels that the selectors of the webhooks test, each with the number of those webhooks. */
+function selectorsOf(manifests, options) {
+  const { entries } = planRouting([compile(manifests)], { skipsFilters: true, ...options }).routing;
+  const keys = entries.flatMap(({ checks }) => checks.namespace.map(({ key }) => key));
+  return Object.fromEntries(keys.map((key) => [key, keys.filter((other) => other === key).length]));
+}
+
+const FILTERED = { prefilter: true };
+const twice = (manifests) => manifests.map((pair) => withBinding(pair, `${pair[1].metadata.name}-again`, {}));
+
+it.each([
+  ['seven Deny selectors without a prefilter', inTeams(12, 'deny'), {}, { deny: 7 }],
+  ['all of them with one', inTeams(12, 'deny'), FILTERED, { deny: 12 }],
+  [
+    'as many as leave room beside a long certificate',
+    inTeams(20, 'deny'),
+    { ...FILTERED, caBundleLength: 6_000 },
+    { deny: 14 },
+  ],
+  ['seven if not even ten do', inTeams(20, 'deny'), { ...FILTERED, caBundleLength: 12_000 }, { deny: 7 }],
+  [
+    'as many as fit into the path of a Service',
+    [policy('all'), ...inTeams(20, 'deny')],
+    { ...FILTERED, callsService: true },
+    { deny: 14 },
+  ],
+  [
+    'the same for a known Service',
+    [policy('all'), ...inTeams(20, 'deny')],
+    { ...FILTERED, service: { namespace: 'postern' } },
+    { deny: 14 },
+  ],
+  [
+    'denials before warnings with more bindings',
+    [...inTeams(7, 'deny'), ...twice(inTeams(7, 'warn', { actions: ['Warn'] }))],
+    {},
+    { deny: 7 },
+  ],
+  [
+    'denials that hold in an outage before the others',
+    [...inTeams(7, 'deny'), ...twice(inTeams(7, 'ignore', { failurePolicy: 'Ignore' }))],
+    {},
+    { deny: 7 },
+  ],
+  [
+    'denials that match something',
+    [
+      ...twice([policy('all')]),
+      ...inTeams(7, 'deny'),
+      ...twice(inTeams(7, 'idle', { bindingRules: [rule('pods')] })),
+      ...twice(inTeams(7, 'warn', { actions: ['Warn'] })),
+    ],
+    {},
+    { deny: 7 },
+  ],
+])('the API server matches %s', (_, manifests, options, expected) => {
+  expect(selectorsOf(manifests, options)).toEqual(expected);
+});
+
+const labelled = (key, fields) => mutation(key, undefined, where({ namespaces: [has(key)], ...fields }));
+const AGAIN = { reinvocationPolicy: 'IfNeeded' };
+const FIRST = { mutateFirst: true };
+
+it.each([
+  ['three calls', [...'abc'].map((key) => labelled(key)), FIRST, false],
+  ['four calls', [...'abcd'].map((key) => labelled(key)), FIRST, true],
+  ['four calls without `mutateFirst`', [...'abcd'].map((key) => labelled(key)), {}, false],
+  [
+    'four that exclude each other',
+    [...'abcd'].map((key) => labelled(key, { namespaces: [is('env', key)] })),
+    FIRST,
+    false,
+  ],
+  [
+    'two that a prefilter also makes late',
+    [labelled('a', AGAIN), labelled('b', AGAIN)],
+    { ...FIRST, ...FILTERED },
+    true,
+  ],
+  ['the same without a prefilter', [labelled('a', AGAIN), labelled('b', AGAIN)], FIRST, false],
+  ['two that are never late', [labelled('a'), labelled('b')], { ...FIRST, ...FILTERED }, false],
+  [
+    'four that would still be four',
+    [mutation('all'), ...[...'abc'].map((key) => labelled(key, { rules: [rule('configmaps namespaces')] }))],
+    FIRST,
+    false,
+  ],
+])('whether mutations with %s are joined', (_, manifests, options, isJoined) => {
+  const { entries } = planRouting([compile(manifests)], { skipsFilters: true, ...options }).routing;
+
+  expect(entries.some(({ share }) => share)).toBe(isJoined);
+});
+
+it('a binding that matches nothing gets no webhook', () => {
+  expect(
+    planRouting([compile(policy('a', undefined, where({ bindingRules: [rule('pods')] })))], {}).routing.entries,
+  ).toEqual([]);
+});
