@@ -137,12 +137,11 @@ function checkFormat(text: string): void {
   }
 }
 
+/** Parses a text that has passed `checkFormat`. It begins with a brace, so if it is JSON, it is an object. */
 function parse(text: string): JsonObject {
   try {
-    const document = parseJson(text);
-    if (isObject(document)) return document;
+    return parseJson(text) as JsonObject;
   } catch (cause) {
     throw new BundleError('corrupt', 'the bundle is not JSON', cause);
   }
-  throw new BundleError('corrupt', 'the bundle is not a JSON object');
 }

@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { toBytes } from '#runtime/bundle/document.ts';
 import { StoreError } from '#runtime/bundle/errors.ts';
-import { withHead } from '#runtime/bundle/head.ts';
+import { readHeadId, withHead } from '#runtime/bundle/head.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 
 afterEach(() => void vi.useRealTimers());
@@ -104,4 +104,18 @@ it("another writer's change of the head is enough", async () => {
   });
   await world.put('channels/a');
   expect(world.written).toEqual(['channels/a']);
+});
+
+it('each change gives the head a new id, and a missing or damaged head has none', async () => {
+  const [world, damaged] = [watchedStore(), memoryStore()];
+  await damaged.putIfAbsent('head.json', toBytes('{"id":7}'));
+  expect([await readHeadId(world.inner), await readHeadId(damaged)]).toEqual(['', '']);
+
+  await world.put('channels/a');
+  const first = await readHeadId(world.inner);
+  world.time += 10_001;
+  await world.put('channels/b');
+
+  expect(first).toHaveLength(36);
+  expect(await readHeadId(world.inner)).not.toBe(first);
 });

@@ -123,6 +123,12 @@ describe('a signed document', () => {
     await expect(padded.store.get('a', { maxBytes })).rejects.toMatchObject({ code: 'too-large' });
   });
 
+  it('can name a bundle, which is stored as it is so that it keeps its digest', async () => {
+    const { inner, key } = await storedWith();
+    await signedStore(inner, { trusted: [], signer: key }).putIfAbsent('bundles/a', toBytes('policies'));
+    expect(text((await inner.get('bundles/a')).bytes)).toBe('policies');
+  });
+
   it('that the store lacks is missing, and one that is replaced is signed again', async () => {
     const { inner, key } = await storedWith();
     const store = signedStore(inner, { trusted: [key.publicKey], signer: key });

@@ -47,3 +47,13 @@ it('a patch lists 20 paths, and counts the others', () => {
 it('a path is cut after 200 characters', () => {
   expect(describePaths(['a'.repeat(200), 'b'.repeat(201)]).paths).toEqual(['a'.repeat(200), `${'b'.repeat(200)}…`]);
 });
+
+it('a policy is still named if its change is too large to compare', () => {
+  const large = () => ({ list: Array(3_000_000).fill(0) });
+  const changes = [change('p', {}, { a: 1 }), change('q', large(), { list: [...large().list, 1] })];
+
+  expect(policyPatches({ patch: adding('/a'), changes })).toEqual([
+    { policy: 'p', paths: ['/a'] },
+    { policy: 'q', paths: [] },
+  ]);
+});

@@ -157,6 +157,11 @@ describe('encodeReview', () => {
     expect(Object.keys(encoded(outcome({}, { patch: [] })).response)).toEqual(['uid', 'allowed']);
   });
 
+  it('an admission has no status, and a denial needs none', () => {
+    expect(encoded(outcome({ status: { message: 'no' } })).response).toEqual({ uid, allowed: true });
+    expect(encoded(outcome({ allowed: false })).response).toEqual({ uid, allowed: false });
+  });
+
   it('a denial has a status and no patch', () => {
     const status = { metadata: {}, status: 'Failure' as const, message: 'no', reason: 'Invalid', code: 422 };
     expect(encoded(outcome({ allowed: false, status }, { patch: [add] })).response).toEqual({
