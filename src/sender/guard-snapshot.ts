@@ -4,13 +4,15 @@ import {
   checkKey,
   type Fleet,
   guardSealedSecrets,
+  requireSigner,
   type Sent,
   senderKeyOf,
 } from '#fleet/operations/for-sender.ts';
 import { type Cluster, factsKey } from '#runtime/bundle';
 
-/** Throws `InputError` if the function distrusts the key that is about to sign a cluster's snapshot. */
+/** Throws `InputError` if the key for a cluster's snapshot is missing, or the function distrusts it. */
 export async function guardSnapshotKey(fleet: Fleet, name: string, cluster: Cluster): Promise<void> {
+  requireSigner(fleet);
   if (signsWithOwnKey(fleet, name, cluster)) return;
   for (const warning of await checkKey(fleet, 'pushFacts', [factsKey(name)])) fleet.notify(`warning: ${warning}`);
 }

@@ -124,7 +124,7 @@ async function publishTo(
     { warn: (text) => io.err(`warning: ${text}\n`) },
   );
   const { revision } = plan.channel;
-  for (const line of clusterLines(fleet, plan)) io.err(`${line}\n`);
+  for (const line of clusterLines(plan)) io.err(`${line}\n`);
   return { name, revision, changed: !plan.isUnchanged };
 }
 

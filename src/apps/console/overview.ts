@@ -45,7 +45,9 @@ export function nextSteps(
   audits: Audits | undefined,
 ): readonly string[] {
   return [
-    ...(Object.keys(channels).length === 0 ? ['no channel yet, or the store is gone; `postern sync` makes one'] : []),
+    ...(Object.keys(channels).length === 0
+      ? ['no channel yet, or the store is gone; `postern status` says how to make one']
+      : []),
     ...Object.entries(channels).flatMap(([name, one]) => ('problem' in one ? `channel ${name}: ${one.problem}` : [])),
     ...(clusters.length === 0 ? ['add a cluster with `postern join`'] : []),
     ...reasonLines(byUrgency(clusters)),

@@ -2,6 +2,7 @@
 import { BUILTIN_RESOURCES, splitResource } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { coversRule, type Rule, type Webhook } from '#engine/webhook';
+import { reachesWebhooks } from './reaches-webhooks.ts';
 import { bindingTerms } from './terms.ts';
 
 export interface MissedResource {
@@ -53,7 +54,7 @@ function splitIntoRequests({ operations, apiGroups, resources, apiVersions, scop
   const requests = apiGroups.flatMap((group) =>
     resources.flatMap((resource) => named.map((operation) => ({ operation, group, resource, apiVersions, scope }))),
   );
-  return requests.filter(canOccur);
+  return requests.filter((request) => canOccur(request) && reachesWebhooks(request.group, request.resource));
 }
 
 /**

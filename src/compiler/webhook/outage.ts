@@ -13,6 +13,7 @@ import { orNew } from '#engine/values';
 import { digestOf } from '#engine/webhook';
 import { MOST_CHECKED, MOST_DENY_SELECTORS } from './entries.ts';
 import { exceptionDigests } from './prefilter.ts';
+import { reachesWebhooks } from './reaches-webhooks.ts';
 import type { Exactness, RoutingEntry } from './routing-entry.ts';
 import { failModeOf, isEnforcing, subjectsOf } from './subjects.ts';
 
@@ -112,17 +113,25 @@ export function outageOf(
 
 type OutageEffect = 'refusesViolators' | 'refusesAll' | 'skips';
 
-/** Chooses the list of `Outage` for a binding. There is none for one that fails open and neither denies nor patches. */
+/** Chooses the list of `Outage` for a binding. There is none if nothing calls it, or if it fails open and only warns. */
 function outageEffect(
   entry: RoutingEntry,
   subject: BindingSubject,
   native: readonly string[],
 ): OutageEffect | undefined {
+  const isNative = entry.phase === 'validate' && native.includes(subject.policy.name);
+  if (!isCalled(subject)) return isNative && isEnforcing(subject.binding) ? 'refusesViolators' : undefined;
+
   if (isClosed(entry, subject)) return isExact(entry, subject) ? 'refusesViolators' : 'refusesAll';
   if (!isEnforcing(subject.binding)) return undefined;
-
-  const isNative = entry.phase === 'validate' && native.includes(subject.policy.name);
   return isNative ? 'refusesViolators' : 'skips';
+}
+
+/** Whether a webhook can get any request of the binding. */
+function isCalled({ selectors }: BindingSubject): boolean {
+  return selectors.some(({ rule: { apiGroups, resources } }) =>
+    apiGroups.some((group) => resources.some((resource) => reachesWebhooks(group, resource))),
+  );
 }
 
 /** Like `outageOf`, for one phase. A mutating and a validating binding can have the same name. */
@@ -136,7 +145,7 @@ export function outageInPhase(
 }
 
 export interface DenyCount {
-  /** The `Deny` bindings that can match a request. */
+  /** The `Deny` bindings that a webhook or a native copy can run for some request. */
   readonly total: number;
   /** Those whose violators an outage refuses. */
   readonly holding: number;
@@ -160,7 +169,9 @@ export function denyBindingsIn(
     .filter(({ phase }) => phase === 'validate')
     .flatMap((entry) =>
       subjectsOf(entry, compiled, routing.excluded)
-        .filter(({ binding }) => isEnforcing(binding))
+        .filter(
+          (subject) => isEnforcing(subject.binding) && (isCalled(subject) || native.includes(subject.policy.name)),
+        )
         .map((subject) => holds(entry, subject)),
     );
   return { total: results.length, holding: results.filter(Boolean).length };

@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, rm, rmdir } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf, writeWhole } from '#authoring/files';
 import type { Io } from '#authoring/output';
@@ -200,8 +200,13 @@ export function urlOf({ url }: Pick<Project, 'url'>): string {
  */
 export function requireSigner({ signer, project }: Fleet): void {
   if (signer || project.publicKeys.length === 0) return;
+
+  // A project that a flag has made up, as for `compile --publish`, reads no file.
+  const file = project.signingKey
+    ? `${relative('.', project.signingKey)} (\`signingKey\` in postern.yaml), or into `
+    : '';
   throw new InputError(
-    'the signing key is missing. Whoever ran `postern init` has it in .postern/signing-key.pem; put it there, or into POSTERN_SIGNING_KEY',
+    `the signing key is missing: put it into ${file}POSTERN_SIGNING_KEY. Whoever ran \`postern init\` has it`,
   );
 }
 

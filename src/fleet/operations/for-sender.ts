@@ -24,7 +24,7 @@ export { connectionOf, contextOf, DEFAULT_OWNER_LABEL, isAudited, senderKeyOf } 
 export { readCopyNotice, readReport } from './documents/reports.ts';
 export { formatsOf } from './facts/readers.ts';
 export { GRACE_MS, type SendOptions, type Sent, sendFacts, sendFactsOnce } from './facts/send.ts';
-export { type Fleet, openFleet, urlOf } from './fleet.ts';
+export { type Fleet, openFleet, requireSigner, urlOf } from './fleet.ts';
 export { rebuiltFix } from './hints.ts';
 export { foreignPolicies } from './objects/foreign-policies.ts';
 export { asObject, type Installed, nativeObjectsIn, WEBHOOK_RESOURCES } from './objects/installed.ts';

@@ -1,23 +1,33 @@
 /**
- * Builds the commands that messages name as their fix. A plain `postern sync` is not always right: it fails in a
- * project whose clusters get their manifests through Git, and it would promote or drop a canary or shadow that is being
- * tried.
+ * Builds the commands that messages name as their fix, because the right one depends on the set-up:
+ *
+ * - A cluster that postern.yaml lacks gets its webhooks from `connect`, and its user may have written them by hand. A
+ *   project with only such clusters cannot sync, and uses `publish`.
+ * - A cluster that gets its manifests through Git may need `sync --out`, and a commit.
+ * - A plain `postern sync` would replace a canary, a shadow, or a bundle that was published as a file.
+ *
+ * test/fleet/printed-steps/ follows these commands in each set-up.
  */
 import { shellCommand } from '#authoring/output';
 import { deliveryTo, type Project, type SyncDelivery } from '#fleet/project';
 import { type BundleStore, type Channel, type Cluster, readChannel } from '#runtime/bundle';
-import { declaredIn, lastDeliveryOf } from './documents/connection.ts';
+import { connectionOf, declaredIn, lastDeliveryOf } from './documents/connection.ts';
 import { wasPublishedAsFile } from './documents/published-files.ts';
 import type { Fleet } from './fleet.ts';
 
 type ClusterEntries = Iterable<readonly [name: string, cluster: Cluster]>;
 
+/** With `branch` in postern.yaml, only the CI workflow has the signing key and may write that branch. */
+const WORKFLOW_FIX = 'start the workflow with the action `sync`';
+
 /** What to tell the user when a cluster does not answer. */
 export const NO_ACCESS_FIX =
   'Check its `context` in postern.yaml, or set `sender: true` if this machine is not meant to reach it';
 
-/** The fix for a cluster that the store has, and that postern.yaml does not declare. */
-export const ADOPT_FIX = 'run `postern sync --adopt`';
+/** Prints the permissions that a sync or its dry run needs. It works in each set-up, because it changes nothing. */
+export function rolesCommand(job: 'plan' | 'sync'): string {
+  return `\`postern sync --roles ${job}\``;
+}
 
 /** For a cluster whose sender does not do its job. */
 export const SENDER_LOGS = '`kubectl -n postern logs deployment/postern-facts` in the cluster says why';
@@ -37,9 +47,91 @@ export function rebuiltFix(name: string, uid: string): string {
   return `If ${name} was rebuilt, declare \`uid: ${uid}\` for it, and sync`;
 }
 
-/** Says how to finish the rotation of a cluster whose webhooks postern cannot see. */
-export function endTokenFix(name: string): string {
-  return `once its webhooks have the new token, end the old one with \`postern rotate ${name} --end-old-token\``;
+/**
+ * Says how to finish the rotation of a cluster whose webhooks postern cannot see. Ending the old token locks out each
+ * webhook that still has it, so `mayBeHandWritten` should be set in doubt.
+ */
+export function endTokenFix(name: string, mayBeHandWritten: boolean): string {
+  const fix = `once its webhooks have the new token, end the old one with \`postern rotate ${name} --end-old-token\``;
+  if (!mayBeHandWritten) return fix;
+  return `first give any hand-written webhooks the new URLs of ${connectCommand(name, '--without-cluster', '-o', 'json')}; ${fix}`;
+}
+
+/** Whether a cluster may have hand-written webhooks, by what commands have seen of it or were asked for. */
+export function mayHaveHandWritten(project: Project, name: string, cluster: Cluster): boolean {
+  return connectionOf(name, cluster).record.handWritten ?? !declaredIn(project, name);
+}
+
+/** Formats `postern connect` for a cluster, in backticks. */
+export function connectCommand(name: string, ...flags: readonly string[]): string {
+  return `\`${shellCommand(['postern', 'connect', name, ...flags])}\``;
+}
+
+/** Says how a cluster that postern.yaml lacks gets new webhooks. That publishes nothing. */
+export function connectFix(name: string, cluster: Cluster): string {
+  const command = connectCommand(name, ...(wasNeverRead(cluster) ? ['--without-cluster'] : []));
+  const { handWritten } = connectionOf(name, cluster).record;
+
+  if (handWritten === undefined) return `run ${command}, and update its webhooks`;
+  return handWritten
+    ? `run ${command}, and give its hand-written webhooks the \`rules\` of the file that it writes`
+    : `run ${command}, and apply the file that it writes`;
+}
+
+/** Whether a sync has anything to work on. Without a declared cluster it stops, unless it has `--adopt`. */
+export function declaresClusters({ clusters, broken }: Project): boolean {
+  return Object.keys(clusters).length > 0 || broken !== undefined;
+}
+
+/** Formats the command that publishes the project's sources, in backticks: a sync, unless that has no cluster. */
+export function publishCommand(project: Project, ...flags: readonly string[]): string {
+  if (declaresClusters(project)) return syncCommand(project, deliveryTo(project.out), ...flags);
+  return `\`${shellCommand(['postern', 'publish', ...flags])}\``;
+}
+
+/** Says how an edit of the project's policies reaches its clusters, such as "run `postern sync`". */
+export function publishFix(project: Project): string {
+  if (project.branch !== undefined) return 'commit it, and merge it';
+
+  const delivery = deliveryTo(declaresClusters(project) ? project.out : undefined);
+  return `run ${publishCommand(project)}${AFTER_SYNC[delivery.kind]}`;
+}
+
+/** Says how to preview an edit of the project's policies. Only a sync can judge the objects in the clusters. */
+export function previewFix(project: Project, edit: string): string {
+  return declaresClusters(project)
+    ? `${publishCommand(project, '--dry-run', '--impact')} shows what ${edit} would deny`
+    : `${publishCommand(project, '--dry-run')} shows what ${edit} would change`;
+}
+
+/** Says how a store without clusters gets its first one. */
+export function firstClusterFix(project: Project): string {
+  if (declaresClusters(project)) return `${publishCommand(project)} adds those of postern.yaml`;
+  return project.clusterFolder === undefined ? 'add one with `postern connect`' : 'add one with `postern join`';
+}
+
+/**
+ * Says how clusters get their webhooks or settings again, for a caller that has not read the store. The command
+ * publishes nothing, so it is right whatever the channel has.
+ */
+export function deliverFix(project: Project, delivery: SyncDelivery = deliveryTo(project.out)): string {
+  if (project.branch !== undefined) return WORKFLOW_FIX;
+
+  const flags = declaresClusters(project) ? [] : ['--adopt'];
+  return `run ${syncCommand(project, delivery, ...flags, '--no-publish')}${AFTER_SYNC[delivery.kind]}`;
+}
+
+/** Formats the command that adds the connected clusters to postern.yaml, in backticks. Never rejects. */
+export async function adoptCommand({ project, store }: Fleet, delivery: SyncDelivery): Promise<string> {
+  const found = await readChannel(store, project.channel).catch(() => undefined);
+  const flags = (await syncWouldReplace(store, found?.channel)) ? ['--no-publish'] : [];
+  return syncCommand(project, delivery, '--adopt', ...flags);
+}
+
+/** Says how to store a bundle again that is missing or damaged. Never rejects. */
+export async function restoreBundleFix({ project, store }: Fleet, digest: string): Promise<string> {
+  const isFile = await wasPublishedAsFile(store, digest).catch(() => false);
+  return isFile ? 'publish its file again to restore it' : `run ${publishCommand(project)} to restore it`;
 }
 
 /** What to tell the user when new webhooks wait for facts. The rights to read these are in the cluster's files. */
@@ -105,8 +197,7 @@ export async function syncFix(
   const delivery = deliveryFor(project, clusters);
   const keepsChannel = isRolledBack || (await syncWouldReplace(store, channel));
 
-  // With `branch` in postern.yaml, only the CI workflow has the signing key and may write that branch.
-  if (project.branch !== undefined && !keepsChannel) return 'start the workflow with the action `sync`';
+  if (project.branch !== undefined && !keepsChannel) return WORKFLOW_FIX;
   const command = syncCommand(project, delivery, ...(keepsChannel ? ['--no-publish'] : []));
   return `run ${command}${AFTER_SYNC[delivery.kind]}`;
 }
@@ -120,9 +211,8 @@ export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, optio
 
   switch (lastDeliveryOf(fleet.project, name, cluster).kind) {
     case 'apply':
-      return wasNeverRead(cluster)
-        ? `run \`postern connect ${name} --without-cluster\`, and update its webhooks`
-        : ADOPT_FIX;
+      // A store of format 1, which has no routings, is upgraded by one sync for all its clusters.
+      return cluster.routings ? connectFix(name, cluster) : `run ${await adoptCommand(fleet, { kind: 'apply' })}`;
     case 'export':
       return `declare it again, or ${leavingFix(name)}`;
   }

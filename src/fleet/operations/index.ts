@@ -37,7 +37,17 @@ export { reminders } from './health/reminders.ts';
 export { readServedView } from './health/served-view.ts';
 export { type FleetStatus, fleetStatus } from './health/status.ts';
 export { verifyStore } from './health/verify.ts';
-export { ADOPT_FIX, endTokenFix, leavingFix, syncCommand } from './hints.ts';
+export {
+  connectCommand,
+  deliverFix,
+  endTokenFix,
+  firstClusterFix,
+  fixFor,
+  leavingFix,
+  publishCommand,
+  rolesCommand,
+  syncCommand,
+} from './hints.ts';
 export { type Joined, joinCluster } from './join/join.ts';
 export { usesOnlyHandWritten } from './objects/hand-written.ts';
 export { allWebhooks } from './objects/installed.ts';

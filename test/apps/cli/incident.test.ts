@@ -86,7 +86,7 @@ describe('suspend --policy', () => {
     ['--all --policy=', 'give the name of a policy'],
     ['--all --for 2h', 'give the name of a policy'],
     ['--all --resume', 'give the name of a policy'],
-    ['prod --resume', '`postern sync` ends the suspension of a whole cluster'],
+    ['prod --resume', '`postern status` says how to end the suspension of a whole cluster'],
     ['--all --policy strict', 'either a time'],
     ['--all --policy strict --for 2h --resume', 'either a time'],
     ['--all --policy strict --for 2', 'must be a time'],

@@ -207,5 +207,5 @@ test('a violation has the time of its last request of a day, and the text still 
 
 test('does not advise `audit: true` if that only waits for a sync', async () => {
   await writeFile(join(folder, 'postern.yaml'), 'store: store\nclusters: {prod: {audit: true}}\n');
-  expect(await report('--findings', '-o', 'csv')).toContain('no cluster is audited: run `postern sync`');
+  expect(await report('--findings', '-o', 'csv')).toContain('no cluster is audited: run `postern sync --no-publish`');
 });

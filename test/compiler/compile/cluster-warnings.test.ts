@@ -39,6 +39,8 @@ it.each([
   [patch('add', "'/spec/securityContext'", 'variables.context'), [GROUPS]],
   [patch('add', "'/spec/containers/' + string(0) + '/resizePolicy'", '[]'), ['spec.containers.resizePolicy']],
   [patch('add', 'request.name + "/x"', 'Object.spec{hostUsers: false}'), ['spec.hostUsers']],
+  [patch('replace', "'/spec/hostUsers'", 'false'), []],
+  [patch('replace', "'/spec/securityContext'", 'variables.context'), [GROUPS]],
   [patch('test', "'/spec/hostUsers'", 'false'), []],
   [patch('add', "'/metadata/labels'", "{'hostUsers': 'no'}"), []],
 ])('1.32 has the gates off for what this writes: %s', (mutation, paths) => {

@@ -19,6 +19,7 @@ it.each([
   ['an equivalent version', SCALERS, [{ ...SCALERS, apiVersions: ['v1'] }], ''],
   ['one of two versions', SCALERS, [SCALERS], 'horizontalpodautoscalers.autoscaling CREATE', 'Exact'],
   ['two groups', { apiGroups: ['', 'apps'], resources: ['pods', 'deployments'] }, [{}], 'deployments.apps CREATE'],
+  ['what no webhook gets', { apiGroups: ['admissionregistration.k8s.io'], resources: ['*'] }, [], ''],
   ['a custom resource', WIDGETS, [WIDGETS], ''],
   ['an unknown scope', WIDGETS, [{ ...WIDGETS, scope: 'Cluster' }], 'widgets.example.com CREATE'],
 ])('%s', (_, ofPolicy, ofWebhook, expected, matchPolicy = 'Equivalent') => {

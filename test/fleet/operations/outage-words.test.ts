@@ -26,6 +26,27 @@ async function synced(manifests, settings) {
   return { world, plan, status: async (fleet = world.fleet()) => (await fleetStatus(fleet, true)).clusters[0] };
 }
 
+describe('a binding counts for an outage only if something calls it:', () => {
+  const forResources = (group, resources, more) => {
+    const resourceRules = [{ apiGroups: group, apiVersions: ['v1'], operations: ['CREATE'], resources }];
+    return policy('odd', undefined, { spec: { matchConstraints: { resourceRules } }, ...more });
+  };
+  const ADMISSION = 'admissionregistration.k8s.io';
+  const WEBHOOKS = 'validatingwebhookconfigurations';
+
+  it.each([
+    { target: 'webhook configurations', odd: forResources([ADMISSION], [WEBHOOKS]), holding: ['a'] },
+    { target: 'token reviews', odd: forResources(['authentication.k8s.io'], ['tokenreviews']), holding: ['a'] },
+    { target: 'those, with a native copy', odd: forResources([ADMISSION], [WEBHOOKS], NATIVE), holding: ['a', 'odd'] },
+    { target: 'those and Secrets', odd: forResources([ADMISSION, ''], [WEBHOOKS, 'secrets']), holding: ['a', 'odd'] },
+  ])('one for $target', async ({ odd, holding }) => {
+    const { outage, denyBindings } = await (await synced([policy('a'), odd], { prefilter: true })).status();
+
+    expect(outage.refusesViolators.toSorted()).toEqual(holding);
+    expect(denyBindings).toEqual({ total: holding.length, holding: holding.length });
+  });
+});
+
 describe("a cluster's row", () => {
   const [PREFILTER, CLOSED] = [{ prefilter: true }, { failClosed: true }];
 

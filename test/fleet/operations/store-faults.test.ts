@@ -120,7 +120,9 @@ it.each([
   await damage();
 
   expect(await verifyStore(world.fleet())).toContainEqual(expect.objectContaining({ message: problem }));
-  expect(await exemptions()).toEqual([{ cluster: 'prod', problem }]);
+  expect(await exemptions()).toEqual([
+    { cluster: 'prod', problem: expect.stringMatching(`${what}.*\`postern doctor\` says how to restore it$`) },
+  ]);
 
   await world.sync([MAPS]);
   expect(await verifyStore(world.fleet())).toMatchObject([{ result: 'ok' }, { result: 'ok' }]);

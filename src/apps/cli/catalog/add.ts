@@ -15,7 +15,8 @@ import {
 } from '#authoring/catalog';
 import { type ExitCode, type Io, oneLine } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { loadProject } from '#fleet/project';
+import { previewFix, publishFix } from '#fleet/operations/hints.ts';
+import { loadProject, type Project } from '#fleet/project';
 import { defineVerb, type Verb } from '../verb.ts';
 
 export const add: Verb = defineVerb({
@@ -84,7 +85,9 @@ export const add: Verb = defineVerb({
     }
     if (existing.length > 0) return 2;
     for (const { folder, note } of added) io.out(`added ${folder}${note}\n`);
-    io.out('\nREADME.md in each folder says what to set. Then run `postern test` and `postern sync`.\n');
+    const project = await findOwnProject();
+    const publishStep = project ? ` If that passes, ${publishFix(project)}.` : '';
+    io.out(`\nREADME.md in each folder says what to set. Then run \`postern test\`.${publishStep}\n`);
     return 0;
   },
 });
@@ -109,7 +112,8 @@ async function enforce(
 
   const options = { names: [...named, ...copied], to, workloads, projectPaths: await projectPaths(to) };
   for (const line of await enforcePolicies(options, io)) io.out(`${line}\n`);
-  io.out('\n`postern sync --dry-run --impact` shows what that would deny.\n');
+  const project = await findOwnProject();
+  if (project) io.out(`\n${previewFix(project, 'that')}.\n`);
   return 0;
 }
 
@@ -126,23 +130,30 @@ async function update(named: readonly string[], standard: string | undefined, to
     states.add(state);
   }
 
-  if (states.has('updated'))
-    io.out('\nRun `postern test`. `postern sync --dry-run --impact` shows what the update would deny.\n');
+  if (states.has('updated')) {
+    const project = await findOwnProject();
+    io.out(`\nRun \`postern test\`.${project ? ` ${previewFix(project, 'the update')}.` : ''}\n`);
+  }
   return states.has('stopped') || states.has('unfinished') ? 1 : 0;
 }
 
-/** The `policies` of postern.yaml, if the copies are among them. `add` needs no project, so a broken one counts as none. */
-async function projectPaths(to: string): Promise<readonly string[]> {
+/** The project of the working folder. `add` needs none, so a broken one counts as none. */
+async function findOwnProject(): Promise<Project | undefined> {
   try {
-    const paths = (await loadProject(undefined)).policies;
-    // An entry can be the folder of the copies, one above it, or that of one copy.
-    const isRelated = (path: string): boolean =>
-      [relative(path, to), relative(to, path)].some((way) => !way.startsWith('..'));
-    return paths.some(isRelated) ? paths : [to];
+    return await loadProject(undefined);
   } catch (error) {
-    if (error instanceof InputError) return [to];
+    if (error instanceof InputError) return undefined;
     throw error;
   }
+}
+
+/** The `policies` of postern.yaml, if the copies are among them. */
+async function projectPaths(to: string): Promise<readonly string[]> {
+  const paths = (await findOwnProject())?.policies ?? [];
+  // An entry can be the folder of the copies, one above it, or that of one copy.
+  const isRelated = (path: string): boolean =>
+    [relative(path, to), relative(to, path)].some((way) => !way.startsWith('..'));
+  return paths.some(isRelated) ? paths : [to];
 }
 
 /** The copies in the folder `to`: all, or those for a standard. */

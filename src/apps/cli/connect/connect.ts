@@ -50,9 +50,13 @@ export const connect: Verb = defineVerb({
     const url = readNewUrl(args, project);
     const fleet = await openFleet({ ...project, ...(url && { url }) }, io, { isDeployed: args.given('deployed') });
     if (declaredIn(project, name) && Object.keys(settings).some((field) => field !== 'context'))
-      io.err(`postern.yaml declares ${name}: change it there too, or the next \`postern sync\` undoes these flags\n`);
+      io.err(`postern.yaml declares ${name}: change it there too, or the next sync undoes these flags\n`);
 
-    const options = { forgets: args.given('forget-previous'), withoutCluster: args.given('without-cluster') };
+    const options = {
+      forgets: args.given('forget-previous'),
+      withoutCluster: args.given('without-cluster'),
+      asksForUrls: isJson,
+    };
     const connected = await connectCluster(fleet, name, settings, options).catch(rethrowWithAccessAdvice);
 
     // A mistyped address must not be saved, because the next run would refuse the right one.
@@ -62,7 +66,7 @@ export const connect: Verb = defineVerb({
       io.err(`saved ${url} in postern.yaml\n`);
     }
 
-    const code = await writeFiles(connected, args.text('out'), io, isJson);
+    const code = await writeFiles(connected, args.text('out'), io);
     if (isJson && code === 0) io.out(`${JSON.stringify(webhookUrls(connected), null, 2)}\n`);
     return code;
   },

@@ -1,13 +1,19 @@
 /** `postern disconnect`: ends the use of the function by a cluster. */
 
+import { existsSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { type ExitCode, shellCommand } from '#authoring/output';
 import { referenceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { declaredIn, disconnectCluster, openFleet, uninstallCluster } from '#fleet/operations';
+import type { Project } from '#fleet/project';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { clusterName } from './cluster-name.ts';
 import { CONTEXT_FLAG } from './flags.ts';
+
+const STOP_DELIVERY =
+  'First stop Flux or Argo CD from delivering them, or it applies them again (docs/operate/teardown.md#from-a-cluster).';
 
 export const disconnect: Verb = defineVerb({
   name: 'disconnect',
@@ -30,9 +36,7 @@ export const disconnect: Verb = defineVerb({
     const name = clusterName(args);
     if (args.given('take-over') && !args.given('uninstall')) throw new InputError('--take-over is for --uninstall');
     const fleet = await openFleet(await readProject(args, name), io);
-    const reminder = declaredIn(fleet.project, name)
-      ? 'remove it from postern.yaml, or the next `postern sync` connects it again\n'
-      : '';
+    const reminder = declaredIn(fleet.project, name) ? `${removalStep(fleet.project, name)}\n` : '';
     if (args.given('uninstall')) {
       if (args.given('force')) throw new InputError('give only one of --uninstall and --force');
       for (const one of await uninstallCluster(fleet, name, args.text('context'), args.given('take-over')))
@@ -40,14 +44,28 @@ export const disconnect: Verb = defineVerb({
       io.out(`${name} is disconnected\n${reminder}`);
       return 0;
     }
-    const { isDone, context, left } = await disconnectCluster(fleet, name, args.text('context'), args.given('force'));
+    const { isDone, context, left, otherWebhooks } = await disconnectCluster(
+      fleet,
+      name,
+      args.text('context'),
+      args.given('force'),
+    );
     const commands = left.map((one) => {
       const place = one.namespace === undefined ? [] : ['--namespace', one.namespace];
       return `  ${shellCommand(['kubectl', '--context', context, ...place, 'delete', one.kind, one.name])}\n`;
     });
     if (!isDone) {
+      const contextFlag = args.given('context') ? ['--context', context] : [];
       io.err(
         `${name} still sends requests. Add --uninstall, or first delete its webhook configurations:\n${commands.join('')}`,
+      );
+      if (otherWebhooks)
+        io.err(
+          `Either way also deletes webhooks of other servers: ${otherWebhooks}. To keep those, remove only postern's webhooks with \`kubectl edit\`.\n`,
+        );
+      if (fleet.project.out !== undefined) io.err(`${STOP_DELIVERY}\n`);
+      io.err(
+        `If you delete them yourself, then run \`${shellCommand(['postern', 'disconnect', name, ...contextFlag])}\` again.\n`,
       );
       return 1;
     }
@@ -57,3 +75,10 @@ export const disconnect: Verb = defineVerb({
     return 0;
   },
 });
+
+/** Says where a declared cluster must be removed: `postern join` gives it a file of its own. */
+function removalStep({ clusterFolder }: Project, name: string): string {
+  const file = clusterFolder && join(clusterFolder, `${name}.yaml`);
+  const step = file && existsSync(file) ? `delete ${relative('.', file)}` : 'remove it from postern.yaml';
+  return `${step}, or the next sync connects it again`;
+}

@@ -73,7 +73,7 @@ export const facts: Verb = defineVerb({
 
 async function warnOfUnsyncedAudit(fleet: Fleet, name: string, io: Io): Promise<void> {
   if (await auditAwaitsSync(fleet, name))
-    io.err(`warning: ${name} is not audited yet: its setting for that takes effect with the next \`postern sync\`\n`);
+    io.err(`warning: ${name} is not audited yet: its setting for that takes effect with the next sync\n`);
 }
 
 function print(name: string, result: Sent | Error, io: Io): ExitCode {

@@ -8,7 +8,7 @@ import { kubectlClient, referenceOf, referenceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import type { Joined } from '#fleet/operations';
-import { declaredIn, joinCluster, manifestText } from '#fleet/operations';
+import { declaredIn, joinCluster, manifestText, syncCommand } from '#fleet/operations';
 import {
   declareFields,
   deliveryTo,
@@ -17,7 +17,6 @@ import {
   namesOf,
   type Project,
   releasedImage,
-  type SyncDelivery,
   tokenVariable,
 } from '#fleet/project';
 import { PROJECT_CERTIFICATE_DAYS, selfSigned } from '#fleet/project/self-signed.ts';
@@ -73,6 +72,7 @@ export const joinFleet: Verb = defineVerb({
     const { path, isChanged } = await declareFields(project, name, joined.fields);
     const file = relative('.', path);
     const delivery = deliveryTo(project.out);
+    const nextStep = delivery.kind === 'export' ? 'merge it' : `run ${syncCommand(project, delivery)}`;
     const lines = [
       `${context}: ${observed.server}, Kubernetes ${observed.version}, ${observed.provider}`,
       ...objects.map((one) => `${isPrinted ? 'printed' : 'applied'} ${referenceText(referenceOf(one))}`),
@@ -81,7 +81,7 @@ export const joinFleet: Verb = defineVerb({
         ? [`after the merge, this cluster takes the place of the one with the uid ${joined.replaces}`]
         : []),
       ...(joined.isReusing ? [REUSE_HINT] : []),
-      isChanged ? `wrote ${file}, which has no secret: ${NEXT_STEP[delivery.kind]}` : `${file} is up to date`,
+      isChanged ? `wrote ${file}, which has no secret: commit it, and ${nextStep}` : `${file} is up to date`,
       ...(delivery.kind === 'export' ? controllerLines(project, name, context, joined) : []),
       ...joined.otherNames.map((other) => otherNameWarning(name, other)),
       ...(observed.provider === 'aks' && !joined.fields.localCopy ? [AKS_HINT] : []),
@@ -109,11 +109,6 @@ const REUSE_HINT =
 const AKS_HINT =
   'warning: the API server of AKS calls only webhooks inside its cluster: run this again with --local-copy';
 const NO_IMAGE_HINT = `warning: the cluster gets no sender (postern's Pod), so \`postern status\` cannot verify it from elsewhere: ${NO_IMAGE}`;
-
-const NEXT_STEP: Readonly<Record<SyncDelivery['kind'], string>> = {
-  apply: 'commit it, and run `postern sync`',
-  export: 'commit it, and merge it',
-};
 
 /** Words the warning that the cluster which has joined as `name` is also in the project as `other`. */
 function otherNameWarning(name: string, other: string): string {

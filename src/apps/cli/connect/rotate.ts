@@ -2,7 +2,7 @@
 
 import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { endOldToken, endTokenFix, rotateToken, rotateWithoutCluster } from '#fleet/operations';
+import { connectCommand, endOldToken, endTokenFix, rotateToken, rotateWithoutCluster } from '#fleet/operations';
 import { FLEET_FLAGS, fleetOf } from '../fleet-flags.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { clusterName } from './cluster-name.ts';
@@ -45,8 +45,11 @@ export const rotate: Verb = defineVerb({
     }
 
     if (args.given('without-cluster')) {
-      const code = await writeFiles(await rotateWithoutCluster(fleet, name, args.given('again')), args.text('out'), io);
-      if (code === 0) io.err(`${name} has two tokens: ${endTokenFix(name)}\n`);
+      const prepared = await rotateWithoutCluster(fleet, name, args.given('again'));
+      const code = await writeFiles(prepared, args.text('out'), io);
+      // Nobody looks at the webhooks before the old token ends, so only having seen generated ones rules others out.
+      const { handWritten, applied } = prepared.plan.connection.record;
+      if (code === 0) io.err(`${name} has two tokens: ${endTokenFix(name, handWritten || applied === undefined)}\n`);
       return code;
     }
 
@@ -56,10 +59,12 @@ export const rotate: Verb = defineVerb({
       io.out(`${name} uses its new token; the old one stops working within seconds\n`);
       return 0;
     }
-    if (step === 'waiting') {
-      io.err(
-        `postern: ${name} still uses its old token. Apply the file of \`postern rotate\`. If it is lost, \`postern rotate ${name} --again\` writes another one.\nHand-written webhooks need the URLs of \`postern connect ${name} -o json\` in place of that file.\n`,
-      );
+    if (step === 'waiting' || step === 'waiting-for-urls') {
+      const fix =
+        step === 'waiting'
+          ? `Apply the file of \`postern rotate\`. If it is lost, \`postern rotate ${name} --again\` writes another one`
+          : `Hand-written webhooks need the URLs of ${connectCommand(name, '-o', 'json')}`;
+      io.err(`postern: ${name} still uses its old token. ${fix}.\n`);
       return 1;
     }
     const code = await writeFiles(step, args.text('out'), io);

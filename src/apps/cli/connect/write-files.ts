@@ -1,24 +1,23 @@
 /** Writes the files that the user applies after `connect` or `rotate`. They hold secrets, so only the user may read them. */
 import { writeWhole } from '#authoring/files';
 import { type ExitCode, type Io, printDiagnostics, shellCommand } from '#authoring/output';
-import { manifestText, namespaceObjectsFor, type Preparation, usesOnlyHandWritten } from '#fleet/operations';
+import {
+  connectCommand,
+  manifestText,
+  namespaceObjectsFor,
+  type Preparation,
+  usesOnlyHandWritten,
+} from '#fleet/operations';
 import { isAddable, isWithoutCluster } from '#fleet/project';
 import { FACTS_MAX_AGE_SECONDS } from '#snapshots';
 
 const HEADER = `# Made by postern. The addresses hold the secret token of the cluster: whoever has it can ask in the cluster's name.\n`;
 
-const FOR_HAND_WRITTEN = 'hand-written webhooks need its rules, and the URLs of `postern connect -o json`';
-
 /**
  * Writes the files, and says what to do with them. It writes no webhooks, and returns 3, when the function is not ready
- * for them. With `asksForUrls`, the user writes webhooks by hand, and so is not told to apply the generated ones.
+ * for them. A user who writes webhooks by hand is not told to apply the generated ones.
  */
-export async function writeFiles(
-  prepared: Preparation,
-  out: string | undefined,
-  io: Io,
-  asksForUrls = false,
-): Promise<ExitCode> {
+export async function writeFiles(prepared: Preparation, out: string | undefined, io: Io): Promise<ExitCode> {
   const { plan, cluster, failure } = prepared;
   const { request, connection, served } = plan;
   const { name } = request;
@@ -35,11 +34,12 @@ export async function writeFiles(
     return 3;
   }
 
-  const isHandWritten = asksForUrls || usesOnlyHandWritten(plan.observed.installed, cluster);
+  const isHandWritten =
+    request.asksForUrls || usesOnlyHandWritten(plan.observed.installed, cluster) || isKnownAsHandWritten(prepared);
   const text = `${HEADER}${manifestText(plan.configurations)}`;
   const file = out ?? `${name}-webhooks.yaml`;
   if (file === '-') io.out(text);
-  else await writeSecretFile(file, text, isHandWritten ? FOR_HAND_WRITTEN : applyStep(prepared, file), io);
+  else await writeSecretFile(file, text, isHandWritten ? handWrittenStep(prepared) : applyStep(prepared, file), io);
   if (isHandWritten) return 0;
 
   const openMode = connection.prefilter ? 'with a prefilter' : 'failing open';
@@ -49,6 +49,19 @@ export async function writeFiles(
     `then ${name} runs revision ${served.revision} of ${cluster.channel}, ${mode}; \`postern doctor ${name}\` proves it${where}\n`,
   );
   return 0;
+}
+
+/** Whether the cluster was not read this time, and had hand-written webhooks before. */
+function isKnownAsHandWritten({ plan: { request, connection } }: Preparation): boolean {
+  return isWithoutCluster(request.delivery) && connection.record.handWritten === true;
+}
+
+function handWrittenStep({ plan: { request, connection } }: Preparation): string {
+  const needsUrls = connection.isRotating && !request.asksForUrls;
+  if (!needsUrls) return 'hand-written webhooks need its rules';
+
+  const flags = [...(isWithoutCluster(request.delivery) ? ['--without-cluster'] : []), '-o', 'json'];
+  return `hand-written webhooks need its rules, and the new URLs of ${connectCommand(request.name, ...flags)}`;
 }
 
 function describeCluster({ plan: { request, observed, connection }, cluster }: Preparation): string {

@@ -1,8 +1,10 @@
 /** What a sync changes for stored objects: for a terminal, a pull request or a program. */
+
 import { workloadText } from '#authoring/check';
 import { markdownCell, oneLine, plural, someOf } from '#authoring/output';
 import { cutUtf8, groupsOf } from '#engine/values';
 import type { ClusterImpact } from '#fleet/operations';
+import { rolesCommand } from '#fleet/operations';
 import { EFFECT_WORDS, gapTexts, type ImpactRow, impactRows, impactSentences, omittedAuditsTexts } from '#fleet/report';
 
 export interface Impact {
@@ -123,5 +125,5 @@ function fixesFor(clusters: Impact['clusters']): readonly string[] {
   const lacksRights = clusters.some(
     ({ source, gaps }) => source === 'cluster' && gaps.some(({ code }) => code === 'forbidden'),
   );
-  return lacksRights ? ['`postern sync --roles plan` prints the permissions that this change needs'] : [];
+  return lacksRights ? [`${rolesCommand('plan')} prints the permissions that this change needs`] : [];
 }

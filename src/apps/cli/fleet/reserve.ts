@@ -37,7 +37,7 @@ export const reserve: Verb = defineVerb({
     );
     await writeWhole(path, `export default ${JSON.stringify(written)};\n`);
     await noteReserve(await openProjectStore(project, io), written.time).catch(({ message }: Error) =>
-      io.err(`\`postern sync\` cannot warn when this reserve is out of date: ${message}\n`),
+      io.err(`a sync cannot warn when this reserve is out of date: ${message}\n`),
     );
     io.out(`${folder} has a reserve for ${plural(clusters.length, 'cluster')}; deploy it now\n`);
     io.out(

@@ -2,9 +2,7 @@
 
 import { type ExitCode, type Io, printDiagnostics, shortDigest, someOf, wrap } from '#authoring/output';
 import {
-  ADOPT_FIX,
   candidateText,
-  declaredIn,
   type Fleet,
   heldText,
   type Intent,
@@ -44,11 +42,11 @@ export async function runMove(
     return [];
   });
   const lines = [
-    ...unfinishedRollback(fleet, plan, isDryRun),
+    ...unfinishedRollback(plan, isDryRun),
     ...plan.held.map((reader) => heldText(reader, intent.channel)),
     ...candidateLines(plan, isDryRun),
     ...moveLines(plan, isDryRun),
-    ...clusterLines(fleet, plan),
+    ...clusterLines(plan),
     ...group(`an outage still follows the rules from before this change, until ${plan.sync}`, outdated),
     ...(isDryRun ? ['dry run: nothing was published'] : []),
   ];
@@ -74,14 +72,10 @@ export async function runMove(
 }
 
 /** It comes first, because whoever is on call takes a rollback for done after its first line. */
-function unfinishedRollback(
-  { project }: Fleet,
-  { restored, pending, sync }: MovePlan,
-  isDryRun: boolean,
-): readonly string[] {
+function unfinishedRollback({ restored, pending, sync, connectFixes }: MovePlan, isDryRun: boolean): readonly string[] {
   if (!restored || pending.length === 0) return [];
 
-  const fix = pending.some((name) => declaredIn(project, name)) ? `run ${sync}` : ADOPT_FIX;
+  const fix = pending.some((name) => !connectFixes.has(name)) ? `run ${sync}` : 'follow the steps below';
   const state = isDryRun ? 'would stay pending' : 'is pending';
   return [`the rollback ${state} in ${someOf(pending, 'clusters')}, and does not count there until you ${fix}`];
 }
@@ -120,25 +114,15 @@ export function moveLines(
   return [...lines, `${again}: ${shortDigest(digest)}, from ${restored.createdAt}`, `this ${is} revision ${revision}`];
 }
 
-const HAND_WRITTEN_DO_NOT_WAIT =
-  'hand-written webhooks do not wait: until that step, their `failurePolicy` decides each request that needs new facts';
-
 /** Names every cluster that does not follow within seconds. */
-export function clusterLines(
-  { project }: Fleet,
-  { pending, unconfirmed, nativeCopiesDue, unreadable, sync }: MovePlan,
-): readonly string[] {
-  const byHand = pending.filter((name) => !declaredIn(project, name));
+export function clusterLines(plan: MovePlan): readonly string[] {
+  const { pending, unconfirmed, nativeCopiesDue, unreadable, sync, connectFixes } = plan;
   return [
     ...group(
       `pending until ${sync} gives them new webhooks`,
-      pending.filter((name) => !byHand.includes(name)),
+      pending.filter((name) => !connectFixes.has(name)),
     ),
-    ...group(
-      `pending for new webhooks, and not in postern.yaml: ${ADOPT_FIX}, or \`postern connect\` each again`,
-      byHand,
-    ),
-    ...(byHand.length > 0 ? [HAND_WRITTEN_DO_NOT_WAIT] : []),
+    ...[...connectFixes].map(([name, fix]) => `${name} is pending for new webhooks: ${fix}`),
     ...group('pending unless their last webhook file has been applied; `postern status` tells', unconfirmed),
     ...group(`native policies stay as they are until ${sync}`, nativeCopiesDue),
     ...[...unreadable].map(([name, why]) => `${name} keeps what it runs: ${why}`),

@@ -1,7 +1,15 @@
 /** `postern status`: the channels and clusters of the store, and what the function runs for them. */
 
 import { age, allNamesHint, type ExitCode, type Io, oneLine, shortDigest, table } from '#authoring/output';
-import { candidateText, type FleetStatus, fleetStatus, openFleet, reminders } from '#fleet/operations';
+import {
+  candidateText,
+  type FleetStatus,
+  firstClusterFix,
+  fleetStatus,
+  openFleet,
+  publishCommand,
+  reminders,
+} from '#fleet/operations';
 import type { Project } from '#fleet/project';
 import {
   outageLines,
@@ -46,7 +54,8 @@ export const status: Verb = defineVerb({
 
 function print(found: FleetStatus, project: Project, isWide: boolean, io: Io): void {
   const [{ channels, clusters }, now] = [found, io.now()];
-  if (Object.keys(channels).length === 0) io.out('no channel yet, or the store is gone; `postern sync` makes one\n');
+  if (Object.keys(channels).length === 0)
+    io.out(`no channel yet, or the store is gone; ${publishCommand(project)} makes one\n`);
   else {
     const rows = Object.entries(channels).map(([name, channel]) => {
       if ('problem' in channel) return [name, '-', '-', '-', channel.problem];
@@ -68,8 +77,7 @@ function print(found: FleetStatus, project: Project, isWide: boolean, io: Io): v
     outageText(cluster),
     [stateText(cluster), senderText(cluster, now)].filter(Boolean).join(', '),
   ]);
-  if (clusters.length === 0)
-    io.out('\nno cluster yet; add one with `postern connect`, or with `postern join` for a fleet\n');
+  if (clusters.length === 0) io.out(`\nno cluster yet; ${firstClusterFix(project)}\n`);
   else
     io.out(
       `\n${table([['CLUSTER', 'CHANNEL', 'REVISION', 'KUBERNETES', ...(isWide ? CONNECTION_TITLES : []), 'IN AN OUTAGE', 'STATE'], ...rows])}`,

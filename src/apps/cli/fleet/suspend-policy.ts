@@ -59,7 +59,7 @@ export async function suspendOnePolicy(args: SuspendArguments, io: Io): Promise<
 function readRequest(args: SuspendArguments): { readonly policy: string; readonly durationMs: number | undefined } {
   const policy = args.text('policy')?.trim();
   if (!policy) {
-    const hint = args.given('resume') ? '; `postern sync` ends the suspension of a whole cluster' : '';
+    const hint = args.given('resume') ? '; `postern status` says how to end the suspension of a whole cluster' : '';
     throw new InputError(`give the name of a policy with --policy${hint}`);
   }
   if (args.given('context') || args.given('out'))

@@ -5,12 +5,13 @@ import { contextNames, kubectlClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { selectorMatches } from '#engine/kubernetes';
 import {
+  connectCommand,
   declaredIn,
+  deliverFix,
   otherOwnerWarning,
   type Suspension,
   suspendClusters,
   suspendExports,
-  syncCommand,
 } from '#fleet/operations';
 import { deliveryTo, hasAccess, type Project, type SyncDelivery } from '#fleet/project';
 import { type Arguments, didYouMean } from '../arguments.ts';
@@ -29,8 +30,7 @@ const AFTER_EXPORT = [
   'if it prints none, `flux get kustomization postern` or the Application in Argo CD says why. Or open the cluster directly, with --context',
 ];
 
-const UNDONE_BY_SYNC =
-  '`postern sync` undoes this. So do Flux and Argo CD, unless you pause them, or suspend through Git with --out.\nFor hand-written webhooks, apply them again in place of a sync';
+const UNDONE_BY_OTHERS = 'Any sync ends it too, and so do Flux and Argo CD, unless you pause them';
 
 /** With `out` in postern.yaml, a sync writes only files, and a direct suspension has not changed those. */
 const UNDONE_BY_APPLY =
@@ -90,7 +90,7 @@ export const suspend: Verb = defineVerb({
     else {
       const isAnyDone = clusters.some(({ failure }) => failure === undefined);
       io.out(
-        `${[...clusters.flatMap((one) => linesOf(one, done)), ...(isAnyDone ? [next, ...retryAdvice(io.now())] : [])].join('\n')}\n`,
+        `${[...clusters.flatMap((one) => linesOf(one, done)), ...(isAnyDone ? [next, ...retryAdvice(io.now())] : [])].filter(Boolean).join('\n')}\n`,
       );
       for (const { name, failure } of clusters) {
         const isUnknown = failure !== undefined && !declaredIn(project, name) && !skipped.includes(name);
@@ -125,19 +125,39 @@ async function suspendBy(
   io: Io,
 ): Promise<Suspended> {
   switch (delivery.kind) {
-    case 'apply':
-      return {
-        results: await suspendClusters(contexts, io),
-        done: 'suspended',
-        next: project.out === undefined ? UNDONE_BY_SYNC : UNDONE_BY_APPLY,
-      };
+    case 'apply': {
+      const results = await suspendClusters(contexts, io);
+      return { results, done: 'suspended', next: resumeSteps(project, results, contexts).join('\n') };
+    }
     case 'export':
       return {
         results: await suspendExports([...contexts.keys()], delivery.folder),
         done: 'suspended in its files',
-        next: [...AFTER_EXPORT, `${syncCommand(project, delivery)} undoes this`].join('\n'),
+        next: [...AFTER_EXPORT, `to end the suspension, ${deliverFix(project, delivery)}. Any sync ends it too`].join(
+          '\n',
+        ),
       };
   }
+}
+
+/** Says how to end the suspension of clusters that were changed directly. */
+function resumeSteps(
+  project: Project,
+  results: readonly Suspension[],
+  contexts: ReadonlyMap<string, string>,
+): readonly string[] {
+  const stepFor = ({ name, isHandWritten }: Suspension): string => {
+    if (isHandWritten) return `to end the suspension of ${name}, apply its hand-written webhooks again`;
+    if (!declaredIn(project, name)) {
+      const context = contexts.get(name) ?? name;
+      const command = connectCommand(name, ...(context === name ? [] : ['--context', context]));
+      return `to end the suspension of ${name}, run ${command}, and apply the file that it writes`;
+    }
+    if (project.out !== undefined) return UNDONE_BY_APPLY;
+    return `to end the suspension, ${deliverFix(project)}. ${UNDONE_BY_OTHERS}`;
+  };
+
+  return [...new Set(results.filter(({ actions }) => actions.length > 0).map(stepFor))];
 }
 
 /**

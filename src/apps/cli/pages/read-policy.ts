@@ -1,4 +1,5 @@
 /** The console's answer to a click on a policy: that policy as one cluster runs it. */
+
 import { relative } from 'node:path';
 import { describePolicy, type PolicyDetails, type WrittenPolicy } from '#apps/console/policy-details.ts';
 import { readManifests } from '#authoring/files';
@@ -6,7 +7,7 @@ import type { Io } from '#authoring/output';
 import { loadManifests, type Manifest } from '#compiler/manifest';
 import { InputError, lineOf } from '#engine/diagnostics';
 import { type Json, stringAt } from '#engine/values';
-import { type Fleet, readCluster, readServedView } from '#fleet/operations';
+import { type Fleet, fixFor, readCluster, readServedView } from '#fleet/operations';
 import { readChannel } from '#runtime/bundle';
 
 /** The annotations of shipped and imported policies that describe them, each with the words to put before it. */
@@ -33,7 +34,8 @@ export async function readPolicy(fleet: Fleet, asked: Json, io: Io): Promise<rea
   const policies = [...view.validating, ...view.mutating].filter(
     (policy) => policy.name === name && policy.bindings.length > 0,
   );
-  if (policies.length === 0) throw new InputError(`${clusterName} does not run ${name} yet: run \`postern sync\``);
+  if (policies.length === 0)
+    throw new InputError(`${clusterName} does not run ${name} yet: ${await fixFor(fleet, clusterName, cluster)}`);
 
   const documents = await projectDocuments(fleet, io);
   return policies.map(describePolicy).map((details) => {

@@ -1,10 +1,11 @@
 /** `postern report --exemptions`: who is exempt from which policy. */
+
 import { readManifests } from '#authoring/files';
 import { isEarlierImport } from '#authoring/lint/traps/earlier-imports.ts';
 import { type ExitCode, type Io, oneLine, plural, someOf, wrap } from '#authoring/output';
 import { loadManifests } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { readExemptions } from '#fleet/operations';
+import { firstClusterFix, readExemptions } from '#fleet/operations';
 import type { Project } from '#fleet/project';
 import {
   type ExemptionList,
@@ -44,7 +45,9 @@ export async function listExemptions(
 ): Promise<ExitCode> {
   const chosen = await chosenClusters(store, period.names);
   if (chosen.length === 0)
-    throw new InputError('the store has no cluster: check `store` in postern.yaml, or run `postern sync` first');
+    throw new InputError(
+      `the store has no cluster: check \`store\` in postern.yaml. If that is right, ${firstClusterFix(project)}`,
+    );
   const clusters = await readExemptions(
     store,
     period.names.length > 0 ? chosen : [],

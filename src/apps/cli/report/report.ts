@@ -2,7 +2,7 @@
 
 import { type ExitCode, type Io, oneLine, plural, wrap } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type ClusterAudit, iso, nativePolicies, readAudits, readExemptions } from '#fleet/operations';
+import { type ClusterAudit, deliverFix, iso, nativePolicies, readAudits, readExemptions } from '#fleet/operations';
 import { isAddress, openProjectStore, type Project } from '#fleet/project';
 import { exemptionList, lacksAudits, selected, standingNotes, standingOf, summaryOf } from '#fleet/report';
 import { deleteOldViolations, readViolations } from '#fleet/report/store.ts';
@@ -91,10 +91,11 @@ export const report: Verb = defineVerb({
       selected(one, filter),
     );
     const isAudited = audits.some(({ state }) => state !== 'off');
-    if (args.given('findings') && !isAudited) throw new InputError(`no cluster is audited: ${adviseOnAudits(audits)}`);
+    if (args.given('findings') && !isAudited)
+      throw new InputError(`no cluster is audited: ${adviseOnAudits(project, audits)}`);
     if (found.length === 0 && !isAudited && !args.given('exemptions'))
       throw new InputError(
-        `the store has nothing since ${iso(since).slice(0, 16)}Z; ${adviseOnRecords(project)}. For stored objects, run \`postern check --all\`, or ${adviseOnAudits(audits)}`,
+        `the store has nothing since ${iso(since).slice(0, 16)}Z; ${adviseOnRecords(project)}. For stored objects, run \`postern check --all\`, or ${adviseOnAudits(project, audits)}`,
       );
     requireOwners(filter.owners, audits);
     const byName = new Map(audits.map((one) => [one.cluster, one]));
@@ -142,10 +143,10 @@ export const report: Verb = defineVerb({
 });
 
 /** For clusters that are all not audited. One has a `problem` if postern.yaml already asks for its audits. */
-function adviseOnAudits(audits: readonly Pick<ClusterAudit, 'problem'>[]): string {
+function adviseOnAudits(project: Project, audits: readonly Pick<ClusterAudit, 'problem'>[]): string {
   return audits.some(({ problem }) => problem)
-    ? 'run `postern sync`, which starts the audits of postern.yaml'
-    : 'set `audit: true` for a cluster in postern.yaml, then run `postern sync`';
+    ? `${deliverFix(project)}, which starts the audits of postern.yaml`
+    : `set \`audit: true\` for a cluster in postern.yaml, then ${deliverFix(project)}`;
 }
 
 function adviseOnRecords({ keepRecords }: Project): string {

@@ -21,7 +21,7 @@ interface Search {
 /** Why an object can have no record, the likely reasons first. */
 export function reasonsForNothing(search: Search): readonly string[] {
   const { asked, clusters, found, elsewhere, keepsRecords, suspensions } = search;
-  if (clusters.length === 0) return ['The store has no cluster yet: `postern sync` adds those of postern.yaml.'];
+  if (clusters.length === 0) return ['The store has no cluster yet: `postern status` says how to add one.'];
 
   const namespaces = [...new Set(elsewhere.flatMap(({ namespace }) => namespace ?? []))].sort();
   const silent = clusters.filter((name) => !found.some(({ cluster }) => cluster === name));

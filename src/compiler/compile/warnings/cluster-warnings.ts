@@ -15,7 +15,7 @@ import { expressionsOf } from '#engine/policy';
 import { memoFor, once } from '#engine/values';
 import { queryExpressions } from '../expressions/queries.ts';
 import { ANY_STEPS, type Path } from '../fields/paths.ts';
-import { ITEM, writesOf } from '../fields/writes.ts';
+import { type FieldWrite, ITEM, writesOf } from '../fields/writes.ts';
 import { mutatedKinds } from '../kinds/mutated-kinds.ts';
 import { dropsField } from '../versions/recorded-versions.ts';
 
@@ -67,12 +67,18 @@ export function fieldWarnings(
 
 /** `<Go type>.<field>` → one of the paths at which the policy writes it. */
 function fieldsWrittenBy(policy: CompiledMutatingPolicy, types: NativeSchema): ReadonlyMap<string, string> {
-  const leaves = writesOf(policy)
-    .filter(({ patch }) => !patch || (patch.member === 'path' && !['remove', 'test'].includes(patch.op)))
-    .flatMap(({ steps, leaves: inner }) => [steps, ...inner]);
+  const writes = writesOf(policy).filter(
+    ({ patch }) => !patch || (patch.member === 'path' && !['remove', 'test'].includes(patch.op)),
+  );
   const roots = mutatedKinds([policy], []).flatMap((kind) => nativeStruct(types, kind) ?? []);
 
-  return new Map(roots.flatMap((root) => leaves.flatMap((steps) => fieldsAlong(root, steps, []))));
+  const fieldsOf = (root: NativeType, { steps, leaves, patch }: FieldWrite) => {
+    const fields = [steps, ...leaves].flatMap((path) => fieldsAlong(root, path, []));
+    // A `replace` works only on what the object has, so only its value can bring a field that the cluster lacks.
+    const present = new Map(patch?.op === 'replace' ? fieldsAlong(root, steps, []) : []);
+    return fields.filter(([field]) => !present.has(field));
+  };
+  return new Map(roots.flatMap((root) => writes.flatMap((write) => fieldsOf(root, write))));
 }
 
 /** The fields of Go structs on the way from `type` down `steps`, each with its path. That has no indexes. */

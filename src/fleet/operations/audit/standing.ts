@@ -40,7 +40,7 @@ const MAX_AGE_MS = 3 * AUDIT_INTERVAL_MS;
 const MAX_SKEW_MS = 5 * 60_000;
 
 const LOGS = 'the log of its sender says why';
-const NOT_CONNECTED = 'it is not connected yet: run `postern sync`';
+const NOT_CONNECTED = 'it is not connected yet; `postern status` says how to connect it';
 
 /**
  * Reads the audits of the connected clusters in `names`, or of all if that is empty. The result also has the `declared`
@@ -68,7 +68,7 @@ export async function readAudits(
       return {
         cluster: name,
         state: 'off',
-        ...(awaitsSync && { problem: 'not audited until the next `postern sync`' }),
+        ...(awaitsSync && { problem: 'not audited until the next sync' }),
       };
     }
 

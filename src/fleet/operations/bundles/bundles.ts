@@ -26,11 +26,7 @@ export async function fetchBundle(store: BundleStore, digest: string): Promise<O
   return { bundle, digest, bytes: got.bytes };
 }
 
-/**
- * Returns the message of an error from reading the current bundle or routing. If that is missing or damaged, it adds
- * the fix. A sync cannot restore what belongs to an earlier revision, or to a canary.
- */
-export function messageWithFix(error: Error): string {
-  const isLost = error instanceof BundleError && ['missing', 'digest-mismatch'].includes(error.code);
-  return isLost ? `${error.message}: run \`postern sync\` to restore it` : error.message;
+/** Whether an error says that a bundle or a routing is missing or damaged. */
+export function isLostObject(error: Error): boolean {
+  return error instanceof BundleError && ['missing', 'digest-mismatch'].includes(error.code);
 }

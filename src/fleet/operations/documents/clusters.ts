@@ -69,7 +69,7 @@ export async function existingCluster(store: BundleStore, name: string): Promise
   const found = await readCluster(store, name);
   if (found) return found;
   throw new InputError(
-    `the cluster \`${name}\` does not exist; \`postern status\` lists them, \`postern sync\` adds those of postern.yaml`,
+    `the cluster \`${name}\` does not exist; \`postern status\` lists them, and says how to connect those of postern.yaml`,
   );
 }
 

@@ -69,6 +69,11 @@ const RECORD = v.object({
   unwritten: v.exactOptional(v.string()),
   /** The id of the routing that the cluster's webhooks had when a command last saw them. */
   applied: v.exactOptional(v.string()),
+  /**
+   * Whether its webhooks are written by hand, as far as commands can tell: they were seen, or `connect` was asked for
+   * their URLs. Only messages depend on it. Absent for a cluster that an earlier release or a sync has connected.
+   */
+  handWritten: v.exactOptional(v.boolean()),
   /** What its newest routing was made from, if that has a prefilter (`Archive.makeRouting`). */
   recipe: v.exactOptional(v.object({ routing: v.string(), inputs: v.string() })),
   /**

@@ -5,24 +5,13 @@ import { certificatesIn, hostOf, presentedChain } from '../certificates/chain.ts
 import { isRenewable } from '../certificates/renewal.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { type Fleet, urlOf } from '../fleet.ts';
-import { deliveryFor, syncCommand } from '../hints.ts';
+import { deliverFix, deliveryFor, syncCommand } from '../hints.ts';
+import { CERTIFICATE_FIX, isUntrustedCertificate } from '../observe/call-failure.ts';
 import { CheckSkipped, type HealthCheck, rejectedCheck } from './checks.ts';
 import { functionOutage } from './running.ts';
 
 const REACH_FIX = 'check that the function runs, and that `url` in postern.yaml is its address';
-const TRUST_FIX =
-  'set `certificate` in postern.yaml to the file of its authority, and let the function present the whole chain';
-
-/** By the code of Node's TLS error. A code that is neither here nor in `OUTDATED` gets `REACH_FIX`. */
-const TLS_FIXES: Readonly<Record<string, string>> = {
-  DEPTH_ZERO_SELF_SIGNED_CERT: TRUST_FIX,
-  SELF_SIGNED_CERT_IN_CHAIN: TRUST_FIX,
-  UNABLE_TO_GET_ISSUER_CERT: TRUST_FIX,
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: TRUST_FIX,
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: TRUST_FIX,
-  CERT_SIGNATURE_FAILURE: TRUST_FIX,
-  CERT_NOT_YET_VALID: 'set the clock of this machine, or of the one that made the certificate',
-};
+const CLOCK_FIX = 'set the clock of this machine, or of the one that made the certificate';
 /** These need a new certificate. */
 const OUTDATED = ['CERT_HAS_EXPIRED', 'ERR_TLS_CERT_ALTNAME_INVALID'];
 
@@ -84,9 +73,11 @@ class ExplainedError extends Error {}
 async function withFix(fleet: Fleet, trusted: string | undefined, error: unknown): Promise<never> {
   if (error instanceof ExplainedError || error instanceof CheckSkipped) throw error;
   const { message, code = '' } = error as NodeJS.ErrnoException;
-  throw new Error(
-    `${message}: ${OUTDATED.includes(code) ? await renewalFix(fleet, trusted) : (TLS_FIXES[code] ?? REACH_FIX)}`,
-  );
+  if (isUntrustedCertificate(error)) throw new Error(`${message}: ${CERTIFICATE_FIX}`, { cause: error });
+
+  const usualFix = code === 'CERT_NOT_YET_VALID' ? CLOCK_FIX : REACH_FIX;
+  const fix = OUTDATED.includes(code) ? await renewalFix(fleet, trusted) : usualFix;
+  throw new Error(`${message}: ${fix}`, { cause: error });
 }
 
 const DAY_MS = 86_400_000;
@@ -103,7 +94,7 @@ async function checkExpiry(
   trusted: string | undefined,
 ): Promise<string> {
   const [first] = sortByExpiry(chain);
-  if (!first) throw new ExplainedError(`the file has no certificate: ${TRUST_FIX}`);
+  if (!first) throw new ExplainedError(`the file has no certificate: ${CERTIFICATE_FIX}`);
   const days = Math.floor((Date.parse(first.validTo) - Date.now()) / DAY_MS);
   if (days >= LEAST_DAYS) return `ends in ${days} days`;
 
@@ -123,7 +114,7 @@ async function renewalFix({ project, store }: Fleet, trusted: string | undefined
     return `run ${syncCommand(project, delivery, '--renew-certificate')}`;
   return trusted === undefined
     ? 'get a new certificate from its authority'
-    : `renew it; for a new authority, first add that to the file \`certificate\` and run ${syncCommand(project, delivery)}`;
+    : `renew it; for a new authority, first add that to the file \`certificate\` and ${deliverFix(project, delivery)}`;
 }
 
 const MAX_SKEW_SECONDS = 30;

@@ -4,7 +4,7 @@ import { excludedNamespacesOf } from '#compiler/webhook';
 import { memo } from '#engine/values';
 import { type BundleStore, type Cluster, isInEffect, readChannel, StoreError } from '#runtime/bundle';
 import { type Archive, createArchive } from '../bundles/archive.ts';
-import { messageWithFix } from '../bundles/bundles.ts';
+import { isLostObject } from '../bundles/bundles.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, routingOptionsOf } from '../documents/connection.ts';
 import { IN_PARALLEL } from '../fleet.ts';
@@ -16,7 +16,7 @@ export type ClusterExemptions =
   | { readonly cluster: string; readonly exemptions: readonly Exemption[] }
   | { readonly cluster: string; readonly problem: string };
 
-const NOT_IN_STORE = 'postern.yaml has this cluster, but the store does not: run `postern sync`';
+const NOT_IN_STORE = 'postern.yaml has this cluster, but the store does not; `postern status` says how to connect it';
 
 interface Sources {
   readonly archive: Archive;
@@ -46,7 +46,8 @@ export async function readExemptions(
   const readOne = ([name, cluster]: readonly [string, Cluster]): Promise<ClusterExemptions> =>
     exemptionsOf(sources, name, cluster).catch((error: Error) => {
       if (error instanceof StoreError && error.code === 'unavailable') throw error;
-      return { cluster: name, problem: messageWithFix(error) };
+      const fix = isLostObject(error) ? '; `postern doctor` says how to restore it' : '';
+      return { cluster: name, problem: `${error.message}${fix}` };
     });
 
   const missing = names.length > 0 ? [] : declared.filter((name) => !clusters.has(name) && !unreadable.has(name));

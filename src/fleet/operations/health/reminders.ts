@@ -5,7 +5,7 @@
 
 import { credentialsModeOf, type Project } from '#fleet/project';
 import { declaredIn } from '../documents/connection.ts';
-import { endTokenFix } from '../hints.ts';
+import { connectCommand, endTokenFix } from '../hints.ts';
 import { suspensionLines } from '../rollout/suspensions.ts';
 import { describeEnding, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { missedRulesLines } from '../state/hand-written.ts';
@@ -44,14 +44,16 @@ function sharedSecretsReminders({ name, copy, unmet = [] }: ClusterStatus): read
   return copy && !isReported ? [copyReminder(name, copy.uid)] : [];
 }
 
-function rotationFix(project: Project, { name, unseenRotation, missedRules }: ClusterStatus, fix: string): string {
+function rotationFix(project: Project, cluster: ClusterStatus, fix: string): string {
+  const { name, unseenRotation, mayBeHandWritten, missedRules } = cluster;
   const declared = declaredIn(project, name);
   if (credentialsModeOf(declared ?? {}).kind === 'joined')
     return `a sync ends the old one once the webhooks have the new one. With Argo CD, run the commands that \`postern join ${name}\` prints`;
-  if (unseenRotation) return endTokenFix(name);
+  if (unseenRotation) return endTokenFix(name, mayBeHandWritten === true);
 
   const isHandWritten = missedRules !== undefined;
-  if (!declared || isHandWritten)
-    return `once its webhooks have the new one, \`postern rotate ${name}\` ends the old one`;
+  const lastStep = `\`postern rotate ${name}\` ends the old one`;
+  if (isHandWritten) return `once its webhooks have the URLs of ${connectCommand(name, '-o', 'json')}, ${lastStep}`;
+  if (!declared) return `once its webhooks have the new one, ${lastStep}`;
   return `to end the old one, ${fix}`;
 }

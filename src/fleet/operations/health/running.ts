@@ -3,6 +3,7 @@
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectAt, parseJson, stringAt, valueAt } from '#engine/values';
 import type { Fleet } from '../fleet.ts';
+import { describeCallFailure } from '../observe/call-failure.ts';
 
 /**
  * One cluster in the instance of the function that answered. `status -o json` prints it as `running`, so its fields
@@ -38,7 +39,7 @@ export async function readFunctionStatus({
     const clusters = objectAt(parseJson(text), 'clusters') ?? {};
     return new Map(Object.keys(clusters).map((name) => [name, readRunning(objectAt(clusters, name) ?? {})]));
   } catch (error) {
-    return `${project.url} does not answer: ${error instanceof Error ? error.message : ''}`;
+    return `${project.url} does not answer: ${describeCallFailure(error)}`;
   }
 }
 
@@ -52,7 +53,7 @@ export async function functionOutage({ project, call }: Fleet): Promise<string |
   } catch (error) {
     // This machine could not even try, for example because the project has no `url`.
     if (error instanceof InputError) return undefined;
-    return `${project.url} does not answer: ${error instanceof Error ? error.message : ''}`;
+    return `${project.url} does not answer: ${describeCallFailure(error)}`;
   }
 }
 

@@ -20,7 +20,7 @@ import { connectionSummary } from '../documents/connection-summary.ts';
 import { formatOfFunction } from '../documents/deployed.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { isExportSuspended } from '../gitops/suspend.ts';
-import { deliveryFor, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
+import { deliveryFor, mayHaveHandWritten, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
 import { reserveWarnings } from '../rollout/reserve.ts';
 import { type EndingException, endingExceptions } from '../rollout/time-warnings.ts';
 import { firstLabels, wantedView } from '../rollout/views.ts';
@@ -56,6 +56,8 @@ export interface ClusterStatus extends Health {
   readonly tokens: number;
   /** It has two tokens, and neither this machine nor a sender can see which one it uses. */
   readonly unseenRotation?: true;
+  /** With `unseenRotation`: it may have hand-written webhooks, which need new URLs. */
+  readonly mayBeHandWritten?: true;
   readonly kubernetes?: string | undefined;
   /** Whether it should run the candidate of its channel. */
   readonly canary?: boolean;
@@ -203,13 +205,17 @@ async function examineCluster(
   // The token of the command's own probes is not one of the cluster's.
   const tokens = isRotating ? cluster.tokens.filter((token) => token !== record.callerDigest).length : 1;
   const isUnseen = health.failClosed === undefined && !health.sender;
+  const unseenRotation = {
+    unseenRotation: true,
+    ...(mayHaveHandWritten(project, name, cluster) && { mayBeHandWritten: true as const }),
+  } as const;
   const missing = 'problem' in state ? [] : await missingParams(fleet, state, client);
   const suspensions = cluster.suspensions?.filter((suspension) => isInEffect(suspension, fleet.now())) ?? [];
   const status = {
     name,
     channel: cluster.channel,
     tokens,
-    ...(tokens > 1 && isUnseen && { unseenRotation: true as const }),
+    ...(tokens > 1 && isUnseen && unseenRotation),
     kubernetes: cluster.kubernetes,
     failClosed: health.failClosed ?? (await lastFailMode(fleet, name, cluster)),
     labels,

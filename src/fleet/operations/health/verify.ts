@@ -6,11 +6,12 @@
 import { type Channel, digestFor } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
 import { readAudit } from '../audit/document.ts';
-import { fetchBundle, messageWithFix } from '../bundles/bundles.ts';
+import { fetchBundle, isLostObject } from '../bundles/bundles.ts';
 import { existingChannel, isExpired, iso } from '../documents/channels.ts';
 import { clusterNames, readCluster, relevantChannelNames } from '../documents/clusters.ts';
 import { connectionOf, hasLeft, isAudited } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
+import { fixFor, publishCommand, restoreBundleFix } from '../hints.ts';
 import { observeSnapshot } from '../observe/snapshot.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { needsFacts, snapshotProblem } from '../state/facts-condition.ts';
@@ -20,13 +21,8 @@ import { type HealthCheck, type HealthFinding, rejectedCheck, runChecks } from '
  * Loads each channel and each cluster with their bundles and facts, and returns one finding for each. A check fails by
  * throwing. A pending cluster or an old snapshot passes here, because the cluster's conditions report those.
  */
-export async function verifyStore({
-  store,
-  archive,
-  now,
-  progress,
-  project,
-}: Fleet): Promise<readonly HealthFinding[]> {
+export async function verifyStore(fleet: Fleet): Promise<readonly HealthFinding[]> {
+  const { store, archive, now, progress, project } = fleet;
   const decider = createDecider();
   const checked = new Set<string>();
   const channels = new Map<string, Channel>();
@@ -42,7 +38,9 @@ export async function verifyStore({
     const { channel } = await existingChannel(store, name);
     if (isExpired(channel, now())) throw new Error(`it expired at ${channel.expires}: publish it again`);
 
-    await checkBundle(channel.digest).catch(failWithFix);
+    await checkBundle(channel.digest).catch((error: Error) =>
+      failWithFix(error, () => restoreBundleFix(fleet, channel.digest)),
+    );
     if (channel.candidate) await checkBundle(channel.candidate.digest);
     channels.set(name, channel);
     return `revision ${channel.revision}`;
@@ -56,7 +54,8 @@ export async function verifyStore({
 
     const pins = await presentPins(archive, channel, name, cluster);
     const newest = pins.at(-1);
-    if (newest) await archive.routing(newest.routing).catch(failWithFix);
+    const restoreRouting = async (): Promise<string> => `${await fixFor(fleet, name, cluster)} to restore it`;
+    if (newest) await archive.routing(newest.routing).catch((error: Error) => failWithFix(error, restoreRouting));
     for (const { routing, digest } of pins) await Promise.all([archive.routing(routing), checkBundle(digest)]);
     const pending =
       newest && newest.digest !== digestFor(channel, name) ? `, pending at revision ${newest.revision}` : '';
@@ -79,10 +78,12 @@ export async function verifyStore({
     ...(await clusterNames(store)).map((name): HealthCheck => [`cluster ${name}`, () => checkCluster(name)]),
   ];
   if (checks.length === 0)
-    checks.push(rejectedCheck('store', new Error('it has no channel: `postern sync` makes one')));
+    checks.push(rejectedCheck('store', new Error(`it has no channel: ${publishCommand(project)} makes one`)));
   return runChecks(checks, progress);
 }
 
-function failWithFix(error: Error): never {
-  throw new Error(messageWithFix(error), { cause: error });
+/** Rethrows an error, with the fix if something is lost. Nothing restores an earlier revision or a canary. */
+async function failWithFix(error: Error, restoreFix: () => Promise<string>): Promise<never> {
+  const fix = isLostObject(error) ? `: ${await restoreFix()}` : '';
+  throw new Error(`${error.message}${fix}`, { cause: error });
 }

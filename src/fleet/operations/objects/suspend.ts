@@ -22,6 +22,7 @@ import {
   withEntries,
 } from './installed.ts';
 import { withResourceVersion } from './objects.ts';
+import { describeOtherWebhooks } from './other-webhooks.ts';
 
 /**
  * The fields that switch a webhook off: its rule names a resource that no request has. The entry itself stays, and with
@@ -38,24 +39,31 @@ export const SUSPENDED: Partial<Webhook> = {
 /** k8s: the API server reads its policies once a second. */
 const RELOAD_MS = 1_500;
 const MOST_ATTEMPTS = 4;
+const OTHERS_SUSPENDED = 'that also switches off webhooks of other servers, until you apply them again';
 
 /** What `postern suspend` did in one cluster: a line for each change, or why it failed. */
 export interface Suspension {
   readonly name: string;
   readonly actions: readonly string[];
   readonly failure?: string;
+  /** Its webhooks name no routing, as hand-written ones do, so no command of postern restores them. */
+  readonly isHandWritten?: true;
 }
 
 /**
  * Suspends clusters in parallel. `contexts` maps their names to kubectl contexts. A failure does not stop the others.
  */
 export function suspendClusters(contexts: ReadonlyMap<string, string>, io: Io): Promise<readonly Suspension[]> {
-  const suspendOne = ([name, context]: readonly [string, string]): Promise<Suspension> => {
+  const suspendOne = async ([name, context]: readonly [string, string]): Promise<Suspension> => {
     io.progress(`suspending ${name}`);
-    return suspendCluster(kubectlClient(io, context), name, setTimeout).then(
-      (actions) => ({ name, actions }),
-      ({ message }: Error) => ({ name, actions: [], failure: message }),
-    );
+    const client = kubectlClient(io, context);
+    try {
+      const installed = await installedIn(client, name);
+      const actions = await suspendCluster(client, name, setTimeout, installed);
+      return { name, actions, ...(installed.routings.includes(undefined) && { isHandWritten: true }) };
+    } catch (error) {
+      return { name, actions: [], failure: (error as Error).message };
+    }
   };
   return pMap(contexts, suspendOne, IN_PARALLEL);
 }
@@ -63,13 +71,15 @@ export function suspendClusters(contexts: ReadonlyMap<string, string>, io: Io): 
 /**
  * Deletes the bindings of a cluster's native copies, and switches its webhooks off. It then reads both back to confirm
  * that, and returns a line for each change. Throws `InputError`, for example if something has applied them again.
+ * `installed` saves a read, if the caller has just made it.
  */
 export async function suspendCluster(
   client: ClusterClient,
   name: string,
   sleep: Fleet['sleep'],
+  installed?: Installed,
 ): Promise<readonly string[]> {
-  const { configurations, otherName } = await installedIn(client, name);
+  const { configurations, otherName } = installed ?? (await installedIn(client, name));
   if (otherName !== undefined)
     throw new InputError(`its context points to the cluster that is connected as \`${otherName}\``);
 
@@ -90,8 +100,10 @@ export async function suspendCluster(
       'its webhooks or native policies were applied again: stop the sync, Flux or Argo CD that does this',
     );
 
+  const others = describeOtherWebhooks(configurations, name);
   return [
     ...suspended.map((configuration) => `suspend ${referenceText(referenceOf(configuration))}`),
+    ...(others ? [`${OTHERS_SUSPENDED}: ${others}`] : []),
     ...bindings.map((binding) => `delete ${referenceText(binding)}`),
   ];
 }

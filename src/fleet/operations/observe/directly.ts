@@ -59,7 +59,7 @@ export function refuseOtherCluster(
   { context, record }: Connection,
   { uid, server, installed }: DirectObservation,
 ): void {
-  const fix = `Fix the context; if it is right, run \`postern disconnect ${name} --force\`, and sync again`;
+  const fix = `Fix the context; if it is right, run \`postern disconnect ${name} --force\`, and then this command again`;
   if (record.uid !== undefined && record.uid !== uid)
     throw new InputError(
       `the context \`${context}\` points to another cluster than before (${server}). Fix the context. ${rebuiltFix(name, uid)}`,

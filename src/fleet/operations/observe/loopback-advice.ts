@@ -4,7 +4,7 @@
  */
 import type { Cluster } from '#runtime/bundle';
 import { isLoopback, withoutBrackets } from '#runtime/http-client/proxy-settings.ts';
-import { connectionOf } from '../documents/connection.ts';
+import { connectionOf, declaredIn } from '../documents/connection.ts';
 import { formatOfFunction } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
 
@@ -35,6 +35,6 @@ export async function loopbackAdvice(
     answersHere ? 'the function answers this machine, but' : 'check that `postern serve` runs. Also,',
     `an API server in a container or VM cannot reach the loopback address ${hostname}. For such a cluster, set \`url\` in`,
     `postern.yaml to ${urlWithHost('host.docker.internal')} (Docker Desktop, also with kind), ${urlWithHost('host.minikube.internal')}`,
-    `(minikube) or ${urlWithHost('<gateway>')} (kind on Linux: see \`docker network inspect kind\`), and sync again`,
+    `(minikube) or ${urlWithHost('<gateway>')} (kind on Linux: see \`docker network inspect kind\`), and ${declaredIn(fleet.project, name) ? 'sync' : 'connect'} again`,
   ].join(' ');
 }

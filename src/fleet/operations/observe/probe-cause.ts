@@ -9,6 +9,7 @@ import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { reviewPath } from '../objects/installed.ts';
 import { derivedProbeToken } from '../tokens.ts';
+import { CERTIFICATE_FIX } from './call-failure.ts';
 import { loopbackAdvice } from './loopback-advice.ts';
 import { type ProbeCause, probeFunction } from './probe.ts';
 
@@ -27,6 +28,9 @@ export async function explainFailure(
 
   const advice = await loopbackAdvice(fleet, name, cluster, reason);
   if (advice !== undefined) return `${reason}; ${advice}`;
+
+  if (reason.includes('unknown authority'))
+    return `${reason}; ${CERTIFICATE_FIX}. Then update the cluster's webhooks, which hold that certificate`;
 
   if (code !== 'unavailable') return reason;
 

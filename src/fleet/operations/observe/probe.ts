@@ -15,6 +15,7 @@ import type { RegistryReport } from '#runtime/images';
 import { PROBE_REGISTRIES, type ProbeReport, parseProbeReport, parseRegistryReports } from '#runtime/review';
 import type { Fleet } from '../fleet.ts';
 import { poll } from '../retry.ts';
+import { describeCallFailure } from './call-failure.ts';
 
 /**
  * Why a probe gave no report. A sender's report keeps only `reason`, so a probe that was read from one has no other
@@ -142,7 +143,7 @@ export async function probeFunction(
     const report = parseProbeReport(isList(warnings) ? warnings.join('\n') : '');
     return report ? { kind: 'answered', report } : failed('is not postern');
   } catch (error) {
-    return failed(`does not answer: ${error instanceof Error ? error.message : String(error)}`);
+    return failed(`does not answer: ${describeCallFailure(error)}`);
   }
 }
 

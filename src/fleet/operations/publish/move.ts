@@ -24,13 +24,14 @@ import { requireDeployed } from '../documents/deployed.ts';
 import { Overtaken } from '../documents/lease.ts';
 import { noteBundleOrigin, wasPublishedAsFile } from '../documents/published-files.ts';
 import type { Fleet } from '../fleet.ts';
-import { deliveryFor, syncCommand, syncWouldReplace } from '../hints.ts';
+import { declaresClusters, deliveryFor, syncCommand, syncWouldReplace } from '../hints.ts';
 import { refuseLargeNativeCopies } from '../installation/native-copies.ts';
 import { formatFor, inFormat, oldestFormat } from '../older-formats/channel.ts';
 import { changesBetween, changeText, shortened } from '../rollout/changes.ts';
 import { formatChangesByPolicy } from '../rollout/changes-by-policy.ts';
 import { wantedView } from '../rollout/views.ts';
 import { without } from '../without.ts';
+import { connectFixesFor } from './connect-fixes.ts';
 import { type Effects, effectsOf } from './effects.ts';
 import { guardStops } from './guards.ts';
 import { type Intent, type MoveTarget, targetOf, wayOf } from './intent.ts';
@@ -64,6 +65,8 @@ export interface MovePlan extends MoveTarget, Effects {
   readonly held: readonly OlderReader[];
   /** The command that gives pending clusters their webhooks without undoing this move, in backticks. */
   readonly sync: string;
+  /** For each pending cluster that postern.yaml lacks, by name: how it gets its webhooks. */
+  readonly connectFixes: ReadonlyMap<string, string>;
   /** What the guards have found that does not stop this way of writing. */
   readonly warnings: readonly string[];
 }
@@ -125,6 +128,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
       changesLabels: false,
       held: [],
       sync,
+      connectFixes: connectFixesFor(fleet, effects.pending, stored, compiled),
       warnings: [],
     };
   }
@@ -176,6 +180,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
     changesLabels,
     held,
     sync,
+    connectFixes: connectFixesFor(fleet, effects.pending, stored, compiled),
     warnings,
   };
 }
@@ -247,7 +252,8 @@ async function syncAfter(
   // The note about this move's own bundle is not written yet.
   const bringsSources = intent.kind === 'publish' && projectChannel === content && !content.candidate;
   const mustKeep = restored || isFromFile || (!bringsSources && (await syncWouldReplace(store, projectChannel)));
-  return syncCommand(project, deliveryFor(project, clusters), ...(mustKeep ? ['--no-publish'] : []));
+  const flags = [...(declaresClusters(project) ? [] : ['--adopt']), ...(mustKeep ? ['--no-publish'] : [])];
+  return syncCommand(project, deliveryFor(project, clusters), ...flags);
 }
 
 /** Returns when a new revision expires: as a publish asks, or else after the same period as the current revision. */

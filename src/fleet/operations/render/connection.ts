@@ -8,6 +8,7 @@ import type { DeclaredCluster, Project } from '#fleet/project';
 import { CONNECTION_FIELDS, isWithoutCluster, portablePath } from '#fleet/project';
 import type { ClusterRecord, Connection } from '../documents/connection.ts';
 import { connectionOf, isAudited } from '../documents/connection.ts';
+import { handWrittenIn } from '../objects/hand-written.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { isSameLabels } from '../rollout/views.ts';
 import { without } from '../without.ts';
@@ -110,6 +111,7 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
   const [applied, second] = observed.installed?.routings ?? [];
   // The only derived token of a joined cluster is that of the command's own probes.
   const [callerDigest] = credentials.kind === 'joined' ? secrets.tokens : [];
+  const handWritten = hasHandWritten(input, known);
   return {
     // These fields are decided anew by each sync, here or in render.ts. Any other field keeps its value until it is
     // overwritten.
@@ -124,8 +126,21 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
     // Asking for the URL of an exported cluster does not end its export.
     ...(isWithoutCluster(delivery) && known.out !== undefined && { out: known.out }),
     ...(applied !== undefined && second === undefined && { applied }),
+    ...(handWritten !== undefined && { handWritten }),
     ...(forgets && published.previous && { forgotten: published.previous.digest }),
   };
+}
+
+/** Decides `handWritten` of the next record. Webhooks that were seen count for more than what was known before. */
+function hasHandWritten(
+  { request, published, observed: { installed } }: RenderInput,
+  known: ClusterRecord,
+): boolean | undefined {
+  if (request.delivery.kind !== 'by-hand') return known.handWritten;
+  if (request.asksForUrls || handWrittenIn(installed, published.before).length > 0) return true;
+
+  const isNewOrGenerated = !published.before || Boolean(installed?.configurations.length);
+  return isNewOrGenerated ? false : known.handWritten;
 }
 
 /**

@@ -16,7 +16,7 @@ import type { FleetRouting, MadeRouting } from '../bundles/routings.ts';
 import type { Connection } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import { providedScope } from '../facts/send.ts';
-import { endTokenFix } from '../hints.ts';
+import { endTokenFix, rolesCommand } from '../hints.ts';
 import { earlierWebhooks, placeholderWarnings } from '../objects/neighbours.ts';
 import { refuseConflicts } from '../rollout/views.ts';
 import { accessWarnings } from './access-warnings.ts';
@@ -140,7 +140,7 @@ const NO_FLOW_SCHEMA: Diagnostic = {
   severity: 'warning',
   code: 'flow-schema',
   message: `this account may not manage the FlowSchema \`${FACTS_ACCOUNT.name}\`, so facts can time out in a burst of requests`,
-  help: 'apply the output of `postern sync --roles plan` and `--roles sync` again',
+  help: `apply the output of ${rolesCommand('plan')} and \`--roles sync\` again`,
 };
 
 const NO_POD_RIGHTS: Diagnostic = {
@@ -225,7 +225,7 @@ function rotationWarning({ request, given }: RenderInput, connection: Connection
 
   const nextStep = connection.sender
     ? 'sync again once its sender has seen the new one in the cluster'
-    : endTokenFix(name);
+    : endTokenFix(name, connection.record.handWritten === true);
   return warning(
     'old-token',
     'the old token is still valid',

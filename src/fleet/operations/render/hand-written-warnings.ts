@@ -1,6 +1,7 @@
 /** Warns of what a cluster loses, and of what stays behind, when generated webhooks replace hand-written ones. */
 import type { WebhookConfiguration } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
+import { connectCommand } from '../hints.ts';
 import { configurationNames, handWrittenIn } from '../objects/hand-written.ts';
 import { failsClosed } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
@@ -23,7 +24,7 @@ export function handWrittenWarnings(
   if (closed.length > 0 && !connection.failClosed) {
     const admitted = connection.prefilter ? 'what the prefilter cannot decide' : 'violators';
     const setting = isByHand
-      ? `run \`postern connect ${request.name} --fail-closed\``
+      ? `run ${connectCommand(request.name, '--fail-closed')}`
       : `set \`failClosed: true\` for ${request.name} in postern.yaml`;
     warnings.push({
       severity: 'warning',

@@ -40,6 +40,8 @@ export interface ClusterRequest extends ClusterMode {
   readonly settings: DeclaredCluster;
   /** Makes a new token. */
   readonly rotates?: boolean;
+  /** `connect -o json`: the user writes the webhooks by hand. */
+  readonly asksForUrls?: boolean;
   /** Replaces the webhooks of another project. */
   readonly takesOver?: boolean;
   /** `--forget-previous`: the webhooks need not cover the previous revision. */

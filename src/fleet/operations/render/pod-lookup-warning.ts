@@ -24,7 +24,7 @@ export function podLookupWarning(scope: FactsScope, view: CompiledPolicies): rea
       code: 'all-pods',
       message: `the snapshot holds all Pods for a look-up of ${isForOlderRevision ? 'an earlier revision' : names.join(', ')}, so each new Pod uploads it again, at a cost (docs/operate/function.md#cost)`,
       help: isForOlderRevision
-        ? 'once you need no rollback to it, run `postern sync --forget-previous`, and again when the cluster has its new webhooks'
+        ? 'once you need no rollback to it, run this command with `--forget-previous`, and again when the cluster has its new webhooks'
         : "give each look-up of Pods literal labels, as in `resource.List('v1', 'pods', request.namespace, {'tier': 'db'})`",
     },
   ];

@@ -10,7 +10,7 @@ import { OLD_FACTS_RUNBOOK, SENDER_LOGS } from '../hints.ts';
 export type SourceReaders = ReadonlyMap<string, readonly string[]>;
 
 const SMALLER_FIX =
-  'delete or shrink those objects, or change the policies and run `postern sync --forget-previous` (docs/guides/facts.md#a-snapshot-that-is-too-large)';
+  'delete or shrink those objects, or change the policies, and add `--forget-previous` when you update the webhooks (docs/guides/facts.md#a-snapshot-that-is-too-large)';
 
 export function sourceReadersOf(view: CompiledPolicies): SourceReaders {
   const readers = new Map<string, string[]>();

@@ -6,7 +6,7 @@ import { PROBE_WEBHOOK } from '#compiler/webhook';
 import { isInEffect, pinFor } from '#runtime/bundle';
 import type { ProbeReport } from '#runtime/review';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
-import { CHECK_FILES } from '../hints.ts';
+import { CHECK_FILES, connectCommand } from '../hints.ts';
 import { hasEarlyException } from '../installation/early-exceptions.ts';
 import { hasAksExemptions } from '../objects/aks.ts';
 import { handWrittenIn, usesOnlyHandWritten } from '../objects/hand-written.ts';
@@ -55,11 +55,11 @@ function problemInHandWritten(state: ClusterState, installed: Installed): Proble
   const { project, name, cluster, channel, wanted, newest } = state;
   const configurations = handWrittenIn(installed, cluster);
   const problem = oldWebhooksProblem(project, cluster, { ...installed, configurations });
-  if (problem !== undefined) return failing(`${problem}: give them the URLs of \`postern connect ${name} -o json\``);
+  if (problem !== undefined) return failing(`${problem}: give them the URLs of ${connectCommand(name, '-o', 'json')}`);
 
   if (newest && !isSameView(newest, wanted))
     return pending(
-      `its hand-written webhooks get revision ${channel.revision}, which needs other requests or facts. Without a fact, their \`failurePolicy\` decides: check their \`rules\`, and run \`postern connect ${name}\` again`,
+      `its hand-written webhooks get revision ${channel.revision}, which needs other requests or facts. Without a fact, their \`failurePolicy\` decides: check their \`rules\`, and run ${connectCommand(name)} again`,
     );
   return problemInStore(state);
 }

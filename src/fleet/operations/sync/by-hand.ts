@@ -11,6 +11,8 @@ import { existingCluster, readCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declarationOf, declaredIn } from '../documents/connection.ts';
 import { formatForSettings, requireDeployed } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
+import { connectCommand, deliverFix } from '../hints.ts';
+import { handWrittenIn } from '../objects/hand-written.ts';
 import { installedIn } from '../objects/installed.ts';
 import { planCluster } from '../plan/plan.ts';
 import { checkKey, throughGate } from '../publish/gate.ts';
@@ -40,7 +42,7 @@ export function connectCluster(
   return throughGate(fleet, write, (leasedFleet) => connect(leasedFleet, name, changes, options));
 }
 
-interface ConnectOptions extends Pick<ClusterRequest, 'rotates' | 'forgets'> {
+interface ConnectOptions extends Pick<ClusterRequest, 'rotates' | 'forgets' | 'asksForUrls'> {
   /** Uses only the store and the function. */
   readonly withoutCluster?: boolean;
 }
@@ -55,7 +57,7 @@ async function connect(
   const before = await readCluster(fleet.store, name);
   if (withoutCluster && hasJoined(fleet, name, before))
     throw new InputError(
-      `${name} has joined, so only that cluster knows its token: leave out --without-cluster, or run \`postern sync\``,
+      `${name} has joined, so only that cluster knows its token: leave out --without-cluster, or ${deliverFix(fleet.project)}`,
     );
 
   const present = declaredIn(fleet.project, name) ?? (before && declarationOf(fleet.project, name, before));
@@ -118,15 +120,15 @@ function printWarnings({ notify }: Fleet, warnings: readonly string[]): void {
 
 /**
  * Does the next step of a token's rotation. The first call returns the plan with new webhooks for the user to apply.
- * Later calls return `waiting` until the cluster has only those, and then end the old token and return `ended`. With
- * `again`, the rotation begins anew. Throws `InputError`.
+ * Later calls return `waiting` until the cluster has only those, and then end the old token and return `ended`. For
+ * hand-written webhooks they return `waiting-for-urls`. With `again`, the rotation begins anew. Throws `InputError`.
  */
 export function rotateToken(
   unleasedFleet: Fleet,
   name: string,
   changes: Pick<DeclaredCluster, 'context'>,
   again = false,
-): Promise<Preparation | 'waiting' | 'ended'> {
+): Promise<Preparation | 'waiting' | 'waiting-for-urls' | 'ended'> {
   const write = { way: 'connect', command: 'rotate', replaces: [clusterKey(name)] } as const;
   return throughGate(unleasedFleet, write, async (fleet) => {
     const cluster = await existingCluster(fleet.store, name);
@@ -138,11 +140,12 @@ export function rotateToken(
     );
     if (!installed.tokenDigests.some((digest) => cluster.tokens.includes(digest)))
       throw new InputError(
-        `the webhook configurations of ${name} have no valid token; \`postern connect ${name}\` writes new ones`,
+        `the webhook configurations of ${name} have no valid token; ${connectCommand(name)} writes new ones`,
       );
 
     if (again || !connectionOf(name, cluster).isRotating) return connect(fleet, name, changes, { rotates: true });
-    return (await endRotation(fleet, name, cluster, installed)) ? 'ended' : 'waiting';
+    if (await endRotation(fleet, name, cluster, installed)) return 'ended';
+    return handWrittenIn(installed, cluster).length > 0 ? 'waiting-for-urls' : 'waiting';
   });
 }
 

@@ -27,6 +27,7 @@ import {
 } from '../objects/installed.ts';
 import { changesFor, isOwn, joinReferences } from '../objects/objects.ts';
 import { assumedRights, hasUnmarkedRights } from '../objects/older-rights.ts';
+import { describeOtherWebhooks } from '../objects/other-webhooks.ts';
 import { retryWhileDenied } from '../objects/suspend.ts';
 import { type DirectObservation, observe, refuseOtherCluster } from '../observe/directly.ts';
 import { observeInStore } from '../observe/in-store.ts';
@@ -42,6 +43,8 @@ export interface Disconnection {
    * postern made in the cluster.
    */
   readonly left: readonly ObjectReference[];
+  /** Describes the webhooks of other servers that the configurations in `left` have too. */
+  readonly otherWebhooks?: string | undefined;
 }
 
 /**
@@ -66,7 +69,8 @@ export function disconnectCluster(
       await refuseOtherOwner(fleet, name, context, installed);
       // Once the user has deleted the webhooks, only the uid shows that the context is still this cluster.
       if (uid) await updateRecord(fleet, name, cluster, { uid });
-      return { isDone: false, context, left: webhooks.map(asObject).map(referenceOf) };
+      const left = webhooks.map(asObject).map(referenceOf);
+      return { isDone: false, context, left, otherWebhooks: describeOtherWebhooks(webhooks, name) };
     }
 
     await changeCluster(fleet.store, name, cluster, { removed: true });
@@ -126,6 +130,8 @@ export function uninstallCluster(
       .map(referenceOf);
     const rest = joinReferences(recorded, await findLiveFactsObjects(client));
     await retryWhileDenied(fleet.sleep, () => client.delete([...webhooks, ...params, ...rest]));
+    const others = describeOtherWebhooks(observed.installed.configurations, name);
+    if (others) fleet.notify(`warning: the deleted configurations also had webhooks of other servers: ${others}`);
 
     await changeCluster(fleet.store, name, noted, { removed: true });
     return [...native, ...webhooks, ...params, ...rest];
@@ -158,7 +164,7 @@ async function lookBeforeLeaving(
       ? `${name} still had its webhooks at ${reported?.time}`
       : error.message;
     throw new InputError(
-      `${cause}. Without access to it, remove it from postern.yaml and from Flux or Argo CD, and ${leavingFix(name)}`,
+      `${cause}. Without access to it, remove it from the project and from Flux or Argo CD, and ${leavingFix(name)}`,
     );
   }
 }

@@ -6,7 +6,7 @@ import type { Cluster } from '#runtime/bundle';
 import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, declarationOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { syncCommand } from '../hints.ts';
+import { adoptCommand } from '../hints.ts';
 import type { SyncJob } from './plan-channels.ts';
 import { undeclaredFolders } from './remove-folders.ts';
 import type { ClusterResult } from './sync-clusters.ts';
@@ -38,7 +38,7 @@ export async function selectClusters(
 
   const declared = Object.entries(project.clusters);
   if (declared.length === 0 && !(await hasLastClusterLeft(fleet, stored, delivery))) {
-    const adopt = `${syncCommand(project, delivery, '--adopt')} adds those that are connected`;
+    const adopt = `${await adoptCommand(fleet, delivery)} adds those that are connected`;
     const fix = undeclared.length > 0 ? adopt : 'add `clusters: {prod: {context: prod}}`';
     throw new InputError(`postern.yaml declares no cluster: ${fix}`);
   }

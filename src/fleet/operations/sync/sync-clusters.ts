@@ -13,6 +13,7 @@ import { writePlan } from '../deliver/write-files.ts';
 import { changeLines } from '../diff/diff.ts';
 import type { Fleet } from '../fleet.ts';
 import { IN_PARALLEL } from '../fleet.ts';
+import { rolesCommand } from '../hints.ts';
 import { adviseOnDenials } from '../installation/denied-writes.ts';
 import type { ClusterOutage } from '../installation/outage.ts';
 import { outageIn } from '../installation/outage.ts';
@@ -51,7 +52,7 @@ export interface PlanFailure extends ClusterResult {
   readonly lacksRight: boolean;
 }
 
-const ROLES_FIX = 'apply the output of `postern sync --roles sync` again, or for a dry run that of `--roles plan`';
+const ROLES_FIX = `apply the output of ${rolesCommand('sync')} again, or for a dry run that of \`--roles plan\``;
 
 /** Gives the plan for one cluster. It rejects only for a bug. */
 export type LazyPlan = () => Promise<Plan | PlanFailure>;

@@ -7,7 +7,7 @@ import { readClusters } from '../documents/clusters.ts';
 import { formatForSettings, formatOfFunction, requireDeployed } from '../documents/deployed.ts';
 import { Overtaken } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
-import { syncCommand } from '../hints.ts';
+import { adoptCommand, rolesCommand } from '../hints.ts';
 import { throughGate } from '../publish/gate.ts';
 import { guardStops } from '../publish/guards.ts';
 import { applyMove, type MovePlan } from '../publish/move.ts';
@@ -50,8 +50,7 @@ export interface SyncResult {
   readonly transitions: readonly Transition[];
 }
 
-const LACKS_RIGHTS =
-  'this account lacks rights that the sync needs, so nothing was changed; `postern sync --roles sync` prints them';
+const LACKS_RIGHTS = `this account lacks rights that the sync needs, so nothing was changed; ${rolesCommand('sync')} prints them`;
 
 /**
  * Runs a sync, under the lease unless it is a dry run. A cluster that fails does not stop the others. For a problem of
@@ -88,7 +87,7 @@ async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = fa
 
   const warnings = [...heldWarnings, ...(await fleetWarnings(fleet, request, selection, publication))];
   const exceptions = await endingExceptions(fleet, channels);
-  const adopt = syncCommand(project, delivery, '--adopt');
+  const adopt = await adoptCommand(fleet, delivery);
   const common = { undeclared: selection.undeclared, adopt, exceptions, transitions };
 
   // Plan the clusters. If this account could not change one of them, nothing is written.

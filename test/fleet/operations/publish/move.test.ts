@@ -187,3 +187,70 @@ describe('a canary', () => {
     },
   );
 });
+
+describe('the next revision', () => {
+  const DAY_MS = 86_400_000;
+  const inDays = (days) => new Date(world.now() + days * DAY_MS).toISOString();
+
+  it.each([
+    { content: 'the same bundle', manifests: [MAPS], isUnchanged: true },
+    { content: 'another bundle', manifests: [SECRETS], isUnchanged: false },
+    {
+      content: 'the same bundle with a date',
+      manifests: [MAPS],
+      more: { expires: '2099-01-01T00:00:00Z' },
+      isUnchanged: false,
+    },
+    { content: 'a candidate', manifests: [SECRETS], more: { candidate: { shadow: true } }, isUnchanged: false },
+  ])('is left out for $content: $isUnchanged', async ({ manifests, more, isUnchanged }) => {
+    const plan = await world.publish(manifests, more);
+
+    expect(plan).toMatchObject({ isUnchanged, changesLabels: false, channel: { revision: isUnchanged ? 1 : 2 } });
+  });
+
+  it('is made for the same bundle after a change of the key, and for a rollback to it', async () => {
+    const intent = { kind: 'publish', channel: 'stable', ...(await build([MAPS])) };
+
+    expect((await planMove(world.fleet({ hasPresentSignature: async () => false }), intent)).isUnchanged).toBe(false);
+    expect((await world.move({ kind: 'rollback', to: 1 })).channel.revision).toBe(2);
+  });
+
+  it('is made for a candidate with other labels, and is no change of the labels in force', async () => {
+    const canary = { candidate: { clusters: ['prod'] } };
+    await world.publish([SECRETS], canary);
+    expect((await world.publish([SECRETS], canary)).isUnchanged).toBe(true);
+
+    world.project.clusters.prod = { labels: { env: 'prod' } };
+    const { channel, changesLabels, changes } = await world.publish([SECRETS], canary);
+
+    expect({ changesLabels, relabels: channel.relabels }).toEqual({ changesLabels: true });
+    expect(changes).toContain('~ labels of prod: none to env=prod');
+  });
+
+  it('expires after the same period as the one before, until that is ended', async () => {
+    await world.publish([MAPS], { expires: inDays(30) });
+    const expected = inDays(30);
+
+    expect((await world.publish([MAPS])).channel.expires).toBe(expected);
+    expect((await world.publish([MAPS], { expires: 'never' })).channel).not.toHaveProperty('expires');
+  });
+
+  it.each([
+    { move: 'a publish', run: () => world.publish([SECRETS]), sync: '`postern sync`' },
+    {
+      move: 'a shadow',
+      run: () => world.publish([SECRETS], { candidate: { shadow: true } }),
+      sync: '`postern sync --no-publish`',
+    },
+    { move: 'a rollback', run: () => world.move({ kind: 'rollback', to: 1 }), sync: '`postern sync --no-publish`' },
+    {
+      move: 'a publish to another channel',
+      run: () => world.publish([SECRETS], { channel: 'lab' }),
+      sync: '`postern sync`',
+    },
+  ])('of $move reaches the webhooks by $sync', async ({ run, sync }) => {
+    world.project.clusters.prod = {};
+
+    expect((await run()).sync).toBe(sync);
+  });
+});

@@ -1,0 +1,26 @@
+/** Explains why a call to the function has failed. */
+
+/** The codes of Node's TLS errors for a certificate whose authority is unknown. */
+const TRUST_CODES: readonly unknown[] = [
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+  'CERT_SIGNATURE_FAILURE',
+];
+
+/** The fix for a certificate of the function that this machine or an API server does not trust. */
+export const CERTIFICATE_FIX =
+  'set `certificate` in postern.yaml to the file of its authority, and let the function present the whole chain';
+
+/** Whether an error of Node says that the authority of the function's certificate is unknown. */
+export function isUntrustedCertificate(error: unknown): boolean {
+  return error instanceof Error && TRUST_CODES.includes((error as NodeJS.ErrnoException).code);
+}
+
+/** Returns the message of a failed call to the function, with the fix if its certificate is not trusted. */
+export function describeCallFailure(error: unknown): string {
+  const message = error instanceof Error ? error.message : String(error);
+  return isUntrustedCertificate(error) ? `${message}: ${CERTIFICATE_FIX}` : message;
+}
