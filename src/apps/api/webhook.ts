@@ -1,7 +1,8 @@
 /** The function inside somebody else's Node process: a server, a Lambda function, or a service on Cloud Run. */
-import { createApp, createDecider } from '#runtime/serve';
+import { cloudWatchSink, createApp, createDecider, withMetrics } from '#runtime/serve';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
 import { type NodeEntry, readNodeSettings } from '#runtime/settings/node-settings.ts';
+import { textOf } from '#runtime/settings/variables.ts';
 import type * as Api from './api.d.ts';
 
 const LIBRARY: NodeEntry = {
@@ -26,7 +27,11 @@ export const createWebhook: typeof Api.createWebhook = async (variables) => {
     credentials,
     sharesRequests: !takesOneRequest,
   });
-  const app = createApp({ ...options, store: await openStore(), decider });
+
+  // Lambda wraps the lines of `console.log`, and CloudWatch can then miss the metrics in them.
+  const functionName = textOf({ ...process.env, ...variables }, 'AWS_LAMBDA_FUNCTION_NAME');
+  const metrics = functionName === '' ? undefined : cloudWatchSink(functionName, (line) => process.stdout.write(line));
+  const app = createApp({ ...options, log: withMetrics(options.log, metrics), store: await openStore(), decider });
 
   await app.warm();
   return { fetch: async (request, env) => app.fetch(request, env), flush: app.flush };

@@ -209,3 +209,16 @@ it("enforces a fleet's policies below a path of a Hono app", async () => {
   expect(await world.verdict('prod', 'ConfigMap', 'bad')).toBe('denied');
   expect(await world.verdict('prod', 'ConfigMap', 'good')).toBe('admitted');
 });
+
+it("a program's own subclasses of `UndecidedError` work with `instanceof`", () => {
+  class Named extends UndecidedError {
+    name = 'Named';
+  }
+  class Other extends UndecidedError {}
+  const classesOf = (error) => [UndecidedError, Named, Other].filter((errorClass) => error instanceof errorClass);
+
+  expect(classesOf(new Named())).toEqual([UndecidedError, Named]);
+  expect(classesOf(new Other())).toEqual([UndecidedError, Other]);
+  expect(classesOf(new UndecidedError())).toEqual([UndecidedError]);
+  expect([new Error(), { name: 'UndecidedError' }].flatMap(classesOf)).toEqual([]);
+});

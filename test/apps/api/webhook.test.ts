@@ -12,7 +12,11 @@ import { build, policy } from '../../support/fixtures/manifests.ts';
 import { putCluster, review, TOKEN, VALIDATE } from '../../support/fixtures/served.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
+/** What was written to standard output, apart from the console's lines. */
+const output = [];
+
 beforeEach(() => {
+  vi.spyOn(process.stdout, 'write').mockImplementation((line) => output.push(line));
   for (const method of ['log', 'warn']) vi.spyOn(console, method).mockClear().mockReturnValue();
 });
 
@@ -43,6 +47,17 @@ it.each([
 
   expect((await webhook.fetch(post(), envOf('192.0.2.1'))).status).toBe(200);
   expect((await webhook.fetch(post(), envOf('198.51.100.1'))).status).toBe(404);
+});
+
+it.each([
+  { host: 'Lambda', settings: { AWS_LAMBDA_FUNCTION_NAME: 'own' }, lines: [{ FunctionName: 'own', Denied: 1 }] },
+  { host: 'a server', settings: {}, lines: [] },
+])("writes CloudWatch's metrics only on Lambda: $host", async ({ settings, lines }) => {
+  const { webhook } = await start({ ...settings, POSTERN_CLUSTERS: 'prod', POSTERN_LOG_LEVEL: 'error' });
+  output.length = 0;
+  await webhook.fetch(post());
+
+  expect(output.map((line) => JSON.parse(line))).toMatchObject(lines);
 });
 
 it('`flush` writes the violations that a server still has in memory', async () => {
