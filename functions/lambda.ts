@@ -13,6 +13,7 @@ import {
 import { arrivalOf, type Start, timeLeftMs } from '#runtime/serve/lambda/arrival.ts';
 import { isHttpEvent, plainResponse, refuseBareReview, respondToEvent } from '#runtime/serve/lambda/events.ts';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
+import { OPEN_TELEMETRY } from '#runtime/serve/telemetry/review-tracer.ts';
 import { misconfiguredApp, readSettings, trustedStore } from '#runtime/settings';
 import { awsRegistryAuth } from '#runtime/settings/aws-registry-auth.ts';
 import { openBucket } from '#runtime/settings/bucket.ts';
@@ -55,7 +56,7 @@ function configure(): (waitMs?: number) => Promise<Pick<App, 'fetch' | 'warm'>> 
         ...LAMBDA.limits,
         ...(unsealingKey !== undefined && { connectApi: clusterApi(unsealingKey), unsealingKey }),
       });
-      return createApp({ store, decider, platform: LAMBDA, ...settings, log });
+      return createApp({ store, decider, platform: LAMBDA, tracer: OPEN_TELEMETRY, ...settings, log });
     });
   } catch (error) {
     const app = misconfiguredApp(error, '`provider.environment` in serverless.yml', withMetrics(writeRecord, metrics));

@@ -5,6 +5,7 @@ import { writeToConsole } from '#runtime/settings';
 import { readListenerSettings, readThreads } from '#runtime/settings/listener.ts';
 import { choosePlatform } from '#runtime/settings/node-platform.ts';
 import { readNodeSettings } from '#runtime/settings/node-settings.ts';
+import { startSpanExport } from '#runtime/settings/span-export.ts';
 import reserve from './reserve.mjs';
 
 const PLATFORM = choosePlatform(process.env);
@@ -22,6 +23,7 @@ async function start(): Promise<void> {
   const { host, port, readTls } = readListenerSettings(process.env);
   const tls = readTls();
   const store = await settings.openStore(reserve);
+  const spans = await startSpanExport(process.env, console.error);
 
   const pool = createPool({
     thread: new URL('./thread.mjs', import.meta.url),
@@ -36,9 +38,15 @@ async function start(): Promise<void> {
   console.log(JSON.stringify({ event: 'listening', url: server.url }));
 
   process.on('SIGHUP', renewTls(server, tls, readTls, settings.app.log).check);
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    process.once(signal, () => void server.stop(GRACE_MS).then(app.flush).then(pool.close));
-  }
+
+  const stop = async (): Promise<void> => {
+    await server.stop(GRACE_MS);
+    // Violations first: a collector that hangs must not use up their time.
+    await app.flush();
+    await pool.close();
+    await spans?.stop();
+  };
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => void stop());
 }
 
 start().catch((error: Error) => {

@@ -26,7 +26,7 @@ function lazyModules(names, folder) {
 
 const LOGINS = ['ecr', 'google-login', 'azure-login'];
 /** A start neither parses nor needs these files. */
-const lazyFiles = lazyModules(['sigstore', ...LOGINS], '.');
+const lazyFiles = lazyModules(['sigstore', 'otlp-exporter', ...LOGINS], '.');
 /** The library takes the clouds' login libraries from the Node server's folder, when it needs one. */
 const lazyLogins = lazyModules(LOGINS, '../node');
 /** workerd has Node's modules only with `nodejs_compat`. Without it this file fails when it runs, and not when it is uploaded. */
@@ -80,6 +80,7 @@ const products = [
   { entry: 'src/runtime/logins/ecr.ts', file: 'node/ecr.mjs', ...node, minify: true },
   { entry: 'src/runtime/logins/google-login.ts', file: 'node/google-login.mjs', ...node, minify: true },
   { entry: 'src/runtime/logins/azure-login.ts', file: 'node/azure-login.mjs', ...node, minify: true },
+  { entry: 'src/runtime/settings/otlp-exporter.ts', file: 'node/otlp-exporter.mjs', ...node, minify: true },
   { entry: 'src/runtime/serve/node/thread.ts', file: 'node/thread.mjs', ...node, plugins: [lazyFiles] },
   { entry: 'src/apps/api/index.ts', file: 'library/index.mjs', ...node, alias: libraryAlias, plugins: [lazyLogins] },
   { entry: 'src/apps/api/worker.ts', file: 'library/worker.mjs', ...worker, external: [], plugins: [lazyFiles] },

@@ -12,6 +12,8 @@ clusters: []
 # More settings (docs/reference/settings.md). Secrets do not belong here.
 env:
   POSTERN_LOG_LEVEL: warn
+  # For traces (docs/operate/function.md#traces).
+  # OTEL_EXPORTER_OTLP_ENDPOINT: http://collector.monitoring:4318
 
 # The chart makes no Secret, so the state of a release holds no key.
 # A Secret with POSTERN_UNSEALING_KEY, and with the credentials of the store unless the service account has a role.

@@ -32,7 +32,7 @@ const REVIEW_PATH = '/v1/clusters/:cluster/:token/:phase{validate|mutate}';
 
 /** Creates the application with its own `Instance`, which has the clusters' states and the metrics. */
 export function createApp(options: AppOptions): App {
-  const { store, log } = options;
+  const { store, log, tracer } = options;
   const instance = createInstance(options);
   const hono = new Hono();
 
@@ -55,7 +55,11 @@ export function createApp(options: AppOptions): App {
 
   addOperatorRoutes(hono, instance);
 
-  hono.notFound(() => rejectionResponse(NOT_FOUND));
+  hono.notFound(({ req }) => {
+    // A URL with a wrong method or phase can still have the right token.
+    tracer?.hideToken(req.url);
+    return rejectionResponse(NOT_FOUND);
+  });
   hono.onError((error) => {
     log({ event: 'error', message: stackOf(error) });
     return rejectionResponse(reject(500, 'internal error'));

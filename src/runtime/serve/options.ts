@@ -3,6 +3,7 @@ import type { BundleStore } from '#runtime/bundle';
 import type { Decider } from './decide/decider.ts';
 import type { Platform } from './platform.ts';
 import type { LogRecord } from './telemetry/log.ts';
+import type { ReviewTracer } from './telemetry/review-tracer.ts';
 
 export interface AppOptions {
   /** Has the published policies, the clusters' documents and their snapshots. */
@@ -10,6 +11,8 @@ export interface AppOptions {
   /** Runs the policies: in this thread (`decide/decider.ts`), or with worker threads (`node/pool.ts`). */
   readonly decider: Decider;
   readonly log: (record: LogRecord) => void;
+  /** Makes a span of each review. Without it, a review's line still has the caller's trace id. */
+  readonly tracer?: ReviewTracer;
   /**
    * The clock, in milliseconds since the epoch; `Date.now` by default. It can be set back, and on Workers it stands
    * still during CPU work.

@@ -4,7 +4,8 @@
  */
 import type { BundleStore } from '#runtime/bundle';
 import type { Credentials } from '#runtime/images';
-import type { Log, Platform } from '#runtime/serve';
+import type { AppOptions, Log } from '#runtime/serve';
+import { OPEN_TELEMETRY } from '#runtime/serve/telemetry/review-tracer.ts';
 import type { Reserve } from '#runtime/store/reserve.ts';
 import { watchRegistryAuth } from './mounted-logins.ts';
 import { choosePlatform } from './node-platform.ts';
@@ -33,7 +34,7 @@ export interface NodeEntry {
 
 export interface NodeSettings {
   /** The options of `createApp`, except for the store and the decider. */
-  readonly app: ReturnType<typeof readSettings> & { readonly platform: Platform };
+  readonly app: ReturnType<typeof readSettings> & Required<Pick<AppOptions, 'platform' | 'tracer'>>;
   /** Logins for registries. */
   readonly credentials: Credentials;
   /** The private key for tokens of clusters, in PEM. */
@@ -58,7 +59,7 @@ export function readNodeSettings(given: object, entry: NodeEntry): NodeSettings 
   followCredentialFiles(ownVariables, [variables, exported], settings.log);
 
   return {
-    app: { ...settings, platform },
+    app: { ...settings, platform, tracer: OPEN_TELEMETRY },
     credentials: readOrWarn(() => withRegistryIdentity(logins, variables), entry) ?? logins,
     unsealingKey: readUnsealingKey(variables),
     async openStore(builtIn) {

@@ -5,6 +5,7 @@ import { createApp } from '#runtime/serve';
 import { createPool, renewTls, type Tls } from '#runtime/serve/node';
 import { readThreads, withClientCa } from '#runtime/settings/listener.ts';
 import { openTrustedStore } from '#runtime/settings/open-store.ts';
+import { startSpanExport } from '#runtime/settings/span-export.ts';
 import type { Arguments, Flag } from '../arguments.ts';
 import { PROJECT_FLAG } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
@@ -87,6 +88,7 @@ export const serve: Verb = defineVerb({
       statusTokens: [...statusTokens, ...(settings.statusTokens ?? [])],
     });
     await app.warm();
+    const spans = await startSpanExport(io.env, (message) => io.err(`warning: ${message}\n`));
 
     let listeners: Listeners | undefined;
     try {
@@ -104,6 +106,7 @@ export const serve: Verb = defineVerb({
       await listeners?.stop();
       await app.flush();
       await pool.close();
+      await spans?.stop();
     }
   },
 });

@@ -21,11 +21,13 @@ const LONGEST_WRITE_MS = 1_000;
 
 /** Creates the handler for `POST /v1/clusters/<cluster>/<token>/<phase>[/<entry>]`. */
 export function createReviewRoute(instance: Instance): (context: Context) => Promise<Response> {
-  const { clusters, platform } = instance;
+  const { clusters, platform, tracer } = instance;
   const { waitUntil } = platform;
   const answer = reviewSteps(instance);
 
   return async (context) => {
+    tracer?.hideToken(context.req.url);
+
     const review = readWebhookCall(instance, context);
     const inBackground: InBackground = (work) => (waitUntil ? waitUntil(work, context) : work);
 

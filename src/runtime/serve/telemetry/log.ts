@@ -63,7 +63,14 @@ export interface ReviewSubject {
   readonly rounds?: number;
 }
 
-interface ReviewLogRecord extends Partial<ReviewSubject> {
+/** The fields by which tracing tools find a line, with OpenTelemetry's names. */
+export interface TraceIds {
+  readonly trace_id?: string;
+  /** The review's own span. Absent without an SDK. */
+  readonly span_id?: string;
+}
+
+export interface ReviewLogRecord extends Partial<ReviewSubject>, TraceIds {
   readonly event: 'review';
   readonly cluster: string;
   readonly phase: string;
@@ -89,7 +96,7 @@ interface ReviewLogRecord extends Partial<ReviewSubject> {
 type LoggedRequest = Pick<ReviewSubject, 'uid' | 'operation' | 'resource' | 'namespace' | 'name'>;
 
 /** A call that the API server must repeat. The repetition gets a record `review` with the same `uid`. */
-interface PostponedRecord extends LoggedRequest {
+interface PostponedRecord extends LoggedRequest, TraceIds {
   readonly event: 'postponed';
   readonly cluster: string;
   readonly phase: string;

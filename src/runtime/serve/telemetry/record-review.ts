@@ -1,13 +1,15 @@
 /**
- * Reports an answered review to the metrics, the log and the violations for the store. `http/review-route.ts` calls
- * this for each review but a probe. It does not wait for the store: the route has the violations written afterwards.
+ * Reports an answered review to the metrics, the tracer, the log and the violations for the store.
+ * `http/review-route.ts` calls this for each review but a probe. It does not wait for the store: the route has the
+ * violations written afterwards.
  */
 import { NOT_FOUND } from '#runtime/review';
 import { type AnswerDetails, type HttpError, rejectionIn } from '../decide/answer.ts';
 import type { Instance } from '../instance.ts';
 import type { ReviewResult, WebhookCall } from '../review/webhook-call.ts';
-import { requestIn } from './log.ts';
+import { type ReviewLogRecord, requestIn, stackOf, type TraceIds } from './log.ts';
 import type { MetricResult } from './metrics.ts';
+import { parseTraceParent } from './trace-parent.ts';
 
 /** Counts and logs one review, and collects its violations. A call that was refused with 404 is left out. */
 export function recordReview(instance: Instance, review: WebhookCall, answer: ReviewResult): void {
@@ -41,23 +43,39 @@ export function recordReview(instance: Instance, review: WebhookCall, answer: Re
   } as const;
   const line = waits.addedTo(record);
   if (line.waited) metrics.waited(cluster, line.waited);
-  log(line);
+  const ids = traceReview(instance, review, line);
+  log(ids ? Object.assign(line, ids) : line);
 
   // A rejection is recorded as undecided, and as a denial too if it was sent as one.
   const undecided = rejection && { undecided: rejection.message, ...(kind === 'refused' && { allowed: false }) };
   violations?.add(cluster, { matched, username, revision: served?.revision, ...subject, ...undecided });
 }
 
+/** Makes the review's span if there is a tracer, and returns the ids for its line: the span's, or else the caller's. */
+function traceReview({ tracer, log }: Instance, review: WebhookCall, line: ReviewLogRecord): TraceIds | undefined {
+  const parent = parseTraceParent(review.request.headers.get('traceparent'));
+  try {
+    const ids = tracer?.addSpan(line, review.arrivedAt, parent);
+    if (ids) return ids;
+  } catch (error) {
+    // The host's SDK runs the host's own code. A verdict must not be lost for a span.
+    log({ event: 'error', message: `a span was not made: ${stackOf(error)}` });
+  }
+  return parent && { trace_id: parent.traceId };
+}
+
 /** Counts and logs a call that the API server is asked to repeat (`review/repeat-call.ts`). It is not a review yet. */
 export function recordPostponed(
   { metrics, log }: Instance,
-  { cluster, phase, waits }: WebhookCall,
+  { cluster, phase, waits, request }: WebhookCall,
   { rejection, subject }: HttpError & AnswerDetails,
 ): void {
   metrics.postponed(cluster, phase);
 
   waits.add({ snapshot: rejection.retryAfter ?? 0 });
-  log(waits.addedTo({ event: 'postponed', cluster, phase, ...requestIn(subject) } as const));
+  const parent = parseTraceParent(request.headers.get('traceparent'));
+  const ids = parent && { trace_id: parent.traceId };
+  log(waits.addedTo({ event: 'postponed', cluster, phase, ...requestIn(subject), ...ids } as const));
 }
 
 /**

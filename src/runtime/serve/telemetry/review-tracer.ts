@@ -1,0 +1,72 @@
+/**
+ * Gives the host's OpenTelemetry SDK one span for each review. Without an SDK, `@opentelemetry/api` does nothing. The
+ * Worker does not contain this module.
+ *
+ * Keep that package at a version that the hosts' SDKs use: a later minor version ignores an SDK that was registered
+ * through an earlier one, as by the Lambda layers of OpenTelemetry and AWS.
+ */
+import { type Attributes, context, isSpanContextValid, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
+import type { ReviewLogRecord, TraceIds } from './log.ts';
+import type { TraceParent } from './trace-parent.ts';
+
+export interface ReviewTracer {
+  /** Replaces the token in the URL that the host's instrumentation has put on the active span. */
+  hideToken(url: string): void;
+  /** Makes the span of an answered review, and returns its ids; `undefined` without an SDK. */
+  addSpan(record: ReviewLogRecord, arrivedAt: number, parent: TraceParent | undefined): TraceIds | undefined;
+}
+
+export const OPEN_TELEMETRY: ReviewTracer = { hideToken, addSpan };
+
+const TOKEN_IN_PATH = /(\/v1\/clusters\/[^/]*\/)[^/?]+/;
+
+function hideToken(url: string): void {
+  const span = trace.getActiveSpan();
+  if (!span || !TOKEN_IN_PATH.test(url)) return;
+
+  // The semantic conventions have a present and an older name for each.
+  const { href, pathname } = new URL(url.replace(TOKEN_IN_PATH, '$1REDACTED'));
+  span.setAttributes({ 'url.full': href, 'url.path': pathname, 'http.url': href, 'http.target': pathname });
+}
+
+function addSpan(record: ReviewLogRecord, arrivedAt: number, parent: TraceParent | undefined): TraceIds | undefined {
+  // The host's span for the request is the parent if there is one, and otherwise the API server's.
+  const active = context.active();
+  const isInHostSpan = trace.getSpan(active) !== undefined;
+  const parentContext = parent && !isInHostSpan ? trace.setSpanContext(active, { isRemote: true, ...parent }) : active;
+
+  // Ask for the tracer each time, because the SDK can be registered after this module was loaded. A plain number could
+  // also be taken for a time of `performance.now`.
+  const options = { kind: isInHostSpan ? SpanKind.INTERNAL : SpanKind.SERVER, startTime: new Date(arrivedAt) };
+  const span = trace.getTracer('postern').startSpan(`admission ${record.phase}`, options, parentContext);
+
+  if (span.isRecording()) {
+    span.setAttributes(describeReview(record));
+    if (record.result === 'unavailable') span.setStatus({ code: SpanStatusCode.ERROR });
+  }
+  span.end(new Date(arrivedAt + Math.round(record.seconds * 1000)));
+
+  // Without an SDK, the span has the ids of its parent, or invalid ones.
+  const ids = span.spanContext();
+  const hasOwnIds = ids.spanId !== trace.getSpanContext(parentContext)?.spanId && isSpanContextValid(ids);
+  return hasOwnIds ? { trace_id: ids.traceId, span_id: ids.spanId } : undefined;
+}
+
+/** Returns a span's attributes. They leave the team's own systems, so they have no URL, message, user or object's name. */
+function describeReview(record: ReviewLogRecord): Attributes {
+  const { cluster, namespace, result, uid, operation, resource, revision, decisions, code, waited = {} } = record;
+  const waits = Object.entries(waited).map(([cause, seconds]) => [`postern.waited.${cause}`, seconds]);
+
+  return {
+    'k8s.cluster.name': cluster,
+    'k8s.namespace.name': namespace,
+    'postern.result': result,
+    'postern.uid': uid,
+    'postern.operation': operation,
+    'postern.resource': resource,
+    'postern.revision': revision,
+    'postern.policies': decisions && [...new Set(decisions.map(({ policy }) => policy))],
+    'error.type': result === 'unavailable' ? String(code ?? 'undecided') : undefined,
+    ...Object.fromEntries(waits),
+  };
+}
