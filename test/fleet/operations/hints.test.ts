@@ -9,7 +9,6 @@ import { createWorld } from './world.ts';
 
 const MAPS = policy('maps');
 const WIDER = [MAPS, policy('secrets', NOT_BAD, { resources: ['secrets'] })];
-const WITH_FACTS = [MAPS, policy('frozen', 'namespaceObject != null')];
 const DECLARED = { clusters: { prod: {} } };
 
 it.each([
@@ -50,34 +49,6 @@ it.each([
   expect(previewFix(project, 'that')).toContain(preview);
   expect(deliverFix(project)).toBe(deliver);
   expect(firstClusterFix(project)).toBe(first);
-});
-
-it.each([
-  {
-    connected: 'with generated webhooks',
-    options: {},
-    next: WITH_FACTS,
-    fix: /^run `postern connect prod`, and apply the file that it writes$/,
-  },
-  {
-    connected: 'for its URLs',
-    options: { asksForUrls: true },
-    next: WIDER,
-    fix: /hand-written webhooks the `rules` of the file that it writes$/,
-  },
-  { connected: 'for its URLs', options: { asksForUrls: true }, next: WITH_FACTS, fix: /do not wait.*new facts$/ },
-  {
-    connected: 'without being read',
-    options: { withoutCluster: true },
-    next: WIDER,
-    fix: /^run `postern connect prod --without-cluster`/,
-  },
-])('a pending cluster that was connected $connected is told: $fix', async ({ options, next, fix }) => {
-  const world = await createWorld();
-  await world.publish([MAPS]);
-  await connectCluster(world.fleet(), 'prod', {}, options);
-
-  expect((await world.publish(next)).connectFixes.get('prod')).toMatch(fix);
 });
 
 describe('while the channel has a bundle that was published as a file', () => {

@@ -94,7 +94,7 @@ async function chosenClusters({ project, store }: Fleet, args: SuspendArguments)
 }
 
 function resultLines(
-  { policy, until, clusters, warnings, isUnseen }: SuspensionResult,
+  { policy, until, clusters, warnings, isUnseen, isUnconfirmed }: SuspensionResult,
   args: SuspendArguments,
   now: number,
 ): string[] {
@@ -117,6 +117,9 @@ function resultLines(
   const byFlag = selector === undefined ? ['--all'] : ['--selector', selector];
   const target = args.paths.length > 0 ? args.paths : byFlag;
   const resume = shellCommand(['postern', 'suspend', ...target, '--policy', policy, '--resume']);
-  const effect = `this takes effect within seconds${warnings.length > 0 ? ', unless a warning says otherwise' : ''}`;
+  const caveat = warnings.length > 0 ? ', unless a warning says otherwise' : '';
+  const effect = isUnconfirmed
+    ? 'the function did not answer, so this is not confirmed: it counts once the function has read the store'
+    : `this takes effect within seconds${caveat}`;
   return [...[...lines, `${effect}. To end it earlier, run \`${resume}\``].map(oneLine), ...retryAdvice(now)];
 }

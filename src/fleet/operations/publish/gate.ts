@@ -10,7 +10,7 @@ import { askFunction, type FunctionAnswer } from '../documents/deployed.ts';
 import { withLease } from '../documents/lease.ts';
 import { type Fleet, IN_PARALLEL, requireSigner } from '../fleet.ts';
 import { SETTLE_MS } from '../observe/probe.ts';
-import { GUARDS, guardStops, type Way } from './guards.ts';
+import { guardStops, runGuard, type Way } from './guards.ts';
 
 export interface SignedWrite {
   readonly way: Way;
@@ -55,7 +55,7 @@ export async function checkKey(fleet: Fleet, way: Way, replaces: readonly string
   const answer = await askFunction(fleet);
   if (distrustsKey(fleet, answer))
     throw new InputError(
-      `nothing was written, because ${distrustText(fleet)}. ${TRUST_FIX}, and run this again (${KEY_STEPS})`,
+      `nothing was written, because ${distrustText(fleet)}. ${trustFix(fleet)}, and run this again (${KEY_STEPS})`,
     );
   if (answer.keys) return [];
 
@@ -83,7 +83,7 @@ export async function checkAfterWrite(fleet: Fleet, way: Way, format = 1): Promi
 
   if (distrustsKey(fleet, answer))
     return {
-      unseen: `${distrustText(fleet)}, so each new instance answers 503. ${TRUST_FIX}`,
+      unseen: `${distrustText(fleet)}, so each new instance answers 503. ${trustFix(fleet)}`,
       guard: 'trustedKey',
     };
 
@@ -93,12 +93,10 @@ export async function checkAfterWrite(fleet: Fleet, way: Way, format = 1): Promi
       guard: 'readableFormat',
     };
 
-  if (GUARDS.sameStore[way] === 'warn' && (await readsOtherStore(fleet, answer, ask)))
-    return {
-      unseen: `the function at ${url} reads another store than ${store}, so it does not see this change. Correct \`store\` or \`url\` in postern.yaml, or deploy the function with this store`,
-      guard: 'sameStore',
-    };
-  return {};
+  const warning = `the function at ${url} reads another store than ${store}, so it does not see this change. Correct \`store\` or \`url\` in postern.yaml, or deploy the function with this store`;
+  const checkStore = async () => ((await readsOtherStore(fleet, answer, ask)) ? { warning } : undefined);
+  const [unseen] = await runGuard('sameStore', way, checkStore);
+  return unseen ? { unseen, guard: 'sameStore' } : {};
 }
 
 /**
@@ -126,7 +124,13 @@ async function readsOtherStore(
   }
 }
 
-const TRUST_FIX = 'Add that key to POSTERN_PUBLIC_KEYS and deploy the function (or restart `postern serve`)';
+function trustFix({ project, signer }: Fleet): string {
+  // Only `facts` signs with a key that the project lacks. A sender's former key must not get the right to sign policies.
+  const isProjectKey = project.publicKeys.some((key) => key === signer?.publicKey);
+  return isProjectKey
+    ? 'Add that key to POSTERN_PUBLIC_KEYS and deploy the function (or restart `postern serve`)'
+    : "Use the project's signing key, or the present key of the cluster's sender";
+}
 
 function distrustsKey({ signer }: Fleet, { keys }: FunctionAnswer): boolean {
   return signer !== undefined && keys !== undefined && !keys.includes(signer.publicKey);

@@ -47,17 +47,17 @@ export function makeMove(fleet: Fleet, intent: Intent, options: MoveOptions = {}
 
 async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions): Promise<MovePlan> {
   const { isDryRun, warn } = options;
-  const allowStale = options.allowStale || !guardStops('commitOrder', wayOf(intent));
+  const way = wayOf(intent);
+  const allowStale = options.allowStale || !guardStops('commitOrder', way);
   const { channel } = intent;
-  const promotesCandidate = intent.kind === 'promote' && intent.from === channel;
-  const promotesOtherChannel = intent.kind === 'promote' && intent.from !== channel;
+  const promotesCandidate = way === 'promoteCandidate';
 
   const commit = intent.kind === 'publish' ? await requirePublishedCommit(fleet, channel, allowStale) : undefined;
   if (promotesCandidate && !allowStale) await refuseStaleCandidate(fleet.store, channel);
 
   const plan = await planMove(fleet, intent);
   // A promotion takes only labels from the checkout, so the checkout matters only if labels change.
-  if (promotesOtherChannel && plan.changesLabels)
+  if (way === 'promoteChannel' && plan.changesLabels)
     await requirePublishedCommit(fleet, fleet.project.channel, allowStale);
 
   for (const warning of plan.warnings) warn?.(warning);

@@ -39,6 +39,8 @@ export interface SuspensionResult {
   readonly warnings: readonly string[];
   /** The function has shown that it does not see the change. The first warning says why. */
   readonly isUnseen?: true;
+  /** The function did not answer, so nothing shows that it sees the suspension. */
+  readonly isUnconfirmed?: true;
 }
 
 /** How many ended suspensions a cluster's document keeps, for `history` and `why`. */
@@ -84,7 +86,7 @@ export async function suspendPolicy(
   ];
   const result = { policy, until: suspension.until, clusters: results, warnings };
   // A function that has just failed to answer would only make the user wait again.
-  return typeof format === 'string' ? result : withWriteCheck(fleet, result);
+  return typeof format === 'string' ? { ...result, isUnconfirmed: true } : withWriteCheck(fleet, result);
 }
 
 /** Ends a suspension early, also that of a policy which was removed since. Throws `InputError` before any change. */

@@ -1,7 +1,16 @@
 import { beforeEach, expect, it } from 'vitest';
 import { connectCluster, outdatedFilters } from '#fleet/operations';
-import { clusterKey, toBytes } from '#runtime/bundle';
-import { add, NATIVE, NOT_BAD, object, patching, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { bundleKey, clusterKey, toBytes } from '#runtime/bundle';
+import {
+  add,
+  mutation,
+  NATIVE,
+  NOT_BAD,
+  object,
+  patching,
+  policy,
+  withParam,
+} from '../../../support/fixtures/manifests.ts';
 import { createWorld } from '../world.ts';
 
 const MAPS = policy('maps');
@@ -57,7 +66,32 @@ it('two params of one name for a cluster stop a publish', async () => {
   const limited = policy('maps', NOT_BAD, withParam({ name: 'limits', namespace: 'shop' }));
 
   await expect(world.publish([limited, param('!env'), param('!tier')])).rejects.toThrow('to the cluster `prod`');
+
+  // They did not conflict for any cluster when they were published, and a rollback is never refused.
+  await world.publish([limited, param('env'), param('tier')]);
+  await world.publish([MAPS]);
+  await world.connect('both', { labels: { env: 'a', tier: 'b' } });
+  expect((await world.move({ kind: 'rollback' })).restored.revision).toBe(2);
 });
+
+it("a canary is published although the channel's own bundle is lost", async () => {
+  await world.connect('dev');
+  world.lost.add(bundleKey((await world.publish([MAPS])).channel.digest));
+
+  expect((await world.publish([EDITED], { candidate: { clusters: ['dev'] } })).channel.revision).toBe(2);
+});
+
+it.each([
+  { mutateFirst: true, warnings: [{ code: 'changes-placeholder' }] },
+  { mutateFirst: false, warnings: [] },
+])(
+  "with `mutateFirst: $mutateFirst`, a mutation of Istio's placeholder gets $warnings",
+  async ({ mutateFirst, warnings }) => {
+    await world.connect('prod', { mutateFirst });
+
+    expect((await world.publish([mutation('image-mirror')])).diagnostics).toMatchObject(warnings);
+  },
+);
 
 it("a mutation of a field that the cluster's version lacks gets one warning", async () => {
   for (const name of ['old', 'older']) {

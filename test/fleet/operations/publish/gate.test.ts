@@ -42,6 +42,14 @@ describe('a write with a new key', () => {
     expect(warnings).toEqual([expect.stringContaining('does not trust the signing key')]);
   });
 
+  it('does not advise trusting a key that the project lacks, such as the former one of a sender', async () => {
+    const fleet = world.fleet({ ...(await withNewKey(world)), project: world.project });
+
+    await expect(checkKey(fleet, 'pushFacts', [STABLE])).rejects.toThrow(
+      /signing key \S+\. Use the project's signing key/,
+    );
+  });
+
   it('stops in a dry run too', async () => {
     const write = { way: 'publish', command: 'publish', replaces: [STABLE], isDryRun: true };
 
@@ -78,6 +86,12 @@ describe('after a write', () => {
     { function: 'reads just this format', answer: { documents: 8 } },
   ])('nothing is held against a function that $function', async ({ answer }) => {
     expect(await checkAfterWrite(world.fleet(answeringFormats(world, answer)), 'publish', 8)).toEqual({});
+  });
+
+  it('a function with another store is named', async () => {
+    const { unseen } = await checkAfterWrite(world.fleet(readingOtherStore(world)), 'publish');
+
+    expect(unseen).toContain('the function at https://postern.test reads another store');
   });
 
   it('a function with the same store costs no pause', async () => {

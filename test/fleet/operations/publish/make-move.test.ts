@@ -54,6 +54,35 @@ describe('a rollback', () => {
     await expect(move(await machine(world), { kind: 'rollback' })).rejects.toThrow(fix);
   });
 
+  it('that the function cannot read is undone by the printed command', async () => {
+    await world.publish(NEWER);
+    await world.publish([MAPS]);
+    const older = answeringFormats(world, { documents: 7 });
+    await move(older, { kind: 'rollback' }).catch(() => undefined);
+
+    expect((await move(older, { kind: 'rollback', to: 2 })).channel).not.toHaveProperty('bundleFormat');
+  });
+
+  it.each([
+    { meanwhile: 'nothing is published', next: undefined },
+    { meanwhile: 'a fix is published', next: [policy('fix')] },
+  ])('that loses the lease just after its write, while $meanwhile, ends at the right policies', async ({ next }) => {
+    const { channel: first } = await world.publish([MAPS]);
+    await world.publish(MORE);
+    let expected = first.digest;
+    world.beforeWrite = async (what) => {
+      if (what !== 'put channels/stable/3.json') return;
+      world.beforeWrite = () => undefined;
+      const { channel } = await world.publish(next ?? [MAPS], { channel: next ? 'stable' : 'lab' });
+      expected = channel.digest;
+    };
+
+    await move({}, { kind: 'rollback' });
+
+    // A rollback writes once more, to pin what the other command may have connected. It leaves a newer revision alone.
+    expect(await stable()).toMatchObject({ revision: 4, digest: expected });
+  });
+
   it('as a dry run changes nothing', async () => {
     for (const manifests of [[MAPS], MORE]) await world.publish(manifests);
     const before = await documentsIn(world);
@@ -90,6 +119,15 @@ describe('an older checkout', () => {
     await world.publish(MORE, { channel: 'staging' });
 
     expect((await move(atCommit('a'), { kind: 'promote', from: 'staging' })).channel.revision).toBe(2);
+  });
+
+  it('may not promote another channel with new labels, but may promote a candidate that has them', async () => {
+    world.project.clusters.prod.labels = { env: 'prod' };
+    await world.publish(MORE, { channel: 'staging' });
+    await world.publish(MORE, { candidate: { shadow: true } });
+
+    await expect(move(atCommit('a'), { kind: 'promote', from: 'staging' })).rejects.toThrow('lacks the commit bbbb');
+    expect((await move(atCommit('a'), { kind: 'promote', from: 'stable' })).changesLabels).toBe(true);
   });
 
   it('may publish with --allow-stale', async () => {

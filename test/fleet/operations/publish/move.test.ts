@@ -1,8 +1,18 @@
 /** Publish, promote and rollback, by what clusters do afterwards. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { applyMove, connectCluster, planMove } from '#fleet/operations';
-import { bundleKey, readChannel, routingKey } from '#runtime/bundle';
-import { build, inEnv, NOT_BAD, namespace, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { applyMove, changeCluster, connectCluster, planMove } from '#fleet/operations';
+import { tokenDigest } from '#fleet/operations/tokens.ts';
+import { bundleKey, channelFormatOf, publish, readChannel, routingKey } from '#runtime/bundle';
+import {
+  build,
+  inEnv,
+  NATIVE,
+  NOT_BAD,
+  namespace,
+  object,
+  policy,
+  withParam,
+} from '../../../support/fixtures/manifests.ts';
 import { createWorld, fileOf } from '../world.ts';
 
 let world: Awaited<ReturnType<typeof createWorld>>;
@@ -252,5 +262,102 @@ describe('the next revision', () => {
     world.project.clusters.prod = {};
 
     expect((await run()).sync).toBe(sync);
+  });
+});
+
+it('a native copy that is too large is refused, except in a rollback', async () => {
+  const reading = (clusters) =>
+    policy('maps', 'params != null', { ...NATIVE, clusters, ...withParam({ name: 'p', namespace: 'a' }) });
+  const param = object('ConfigMap', 'p', 'a', { data: { a: 'x'.repeat(100_000) } });
+  await expect(world.publish([reading(), param])).rejects.toThrow('characters in an expression');
+
+  await world.publish([reading('env=late'), param]);
+  await world.publish([MAPS]);
+  await world.connect('late', { labels: { env: 'late' } });
+  expect((await world.move({ kind: 'rollback' })).restored.revision).toBe(2);
+});
+
+it('a rollback of labels goes back one change at a time', async () => {
+  const envAfter = async (intent) => (await world.publish([MAPS], intent)).channel.labels[0].labels.env;
+  for (const env of ['one', 'two', 'three']) {
+    world.project.clusters.prod = { labels: { env } };
+    await envAfter({});
+  }
+
+  expect([await envAfter({ kind: 'rollback' }), await envAfter({ kind: 'rollback' })]).toEqual(['two', 'one']);
+});
+
+it('instances switch to a new view by the time of the write, however long ago it was planned', async () => {
+  for (const values of [['prod'], ['prod', 'dev']]) {
+    await world.publish([policy('maps', NOT_BAD, inEnv(...values))]);
+    await world.connect('prod');
+  }
+  const switchTimes = ({ pins }) => [...new Set(pins.flatMap(({ before }) => before?.movedAt ?? []))];
+  const fleet = world.fleet();
+  const plan = await planMove(fleet, { kind: 'rollback', channel: 'stable' });
+  world.tick(60);
+  const writtenAt = new Date(world.now()).toISOString();
+
+  expect(switchTimes(await applyMove(fleet, plan))).toEqual([writtenAt]);
+
+  world.tick(60);
+  world.project.clusters.other = {};
+  const { channel } = await world.publish([policy('maps', NOT_BAD, inEnv('prod'))], {
+    expires: '2099-01-01T00:00:00Z',
+  });
+  expect(switchTimes(channel)).toContain(writtenAt);
+});
+
+describe('a store of the first release', () => {
+  const NARROW = policy('maps', NOT_BAD, inEnv('prod'));
+  const EDITED = policy('maps', 'true', inEnv('prod'));
+  const WIDE = policy('maps', NOT_BAD, inEnv('prod', 'dev'));
+
+  async function withFunction(documents) {
+    world = await createWorld();
+    await publish(world.store, 'stable', (await build([NARROW])).bundle, '2026-01-01T00:00:00Z');
+    await changeCluster(world.store, 'prod', undefined, {
+      channel: 'stable',
+      tokens: [tokenDigest('old')],
+      connection: {},
+    });
+    world.app = { fetch: () => Response.json({ documents }) };
+  }
+
+  it.each([
+    { documents: 1, change: 'an expression', manifests: [EDITED], outcome: 1 },
+    { documents: 1, change: 'its matching', manifests: [WIDE], outcome: 'deploy first' },
+    { documents: 2, change: 'its matching', manifests: [WIDE], outcome: 2 },
+    { documents: 2, change: 'labels', manifests: [NARROW], labels: { env: 'prod' }, outcome: 'deploy first' },
+    { documents: 10, change: 'an expression', manifests: [EDITED], outcome: 3 },
+  ])(
+    'with a function of format $documents, a change of $change gives: $outcome',
+    async ({ documents, manifests, labels, outcome }) => {
+      await withFunction(documents);
+      world.project.clusters.prod = { labels };
+
+      const written = await world.publish(manifests).then(
+        ({ channel }) => channelFormatOf(channel),
+        ({ message }) => message.split(/[,:]/)[0],
+      );
+
+      expect(written).toBe(outcome);
+    },
+  );
+
+  it('keeps its format in a rollback that needs no pins', async () => {
+    await withFunction(1);
+    await world.publish([EDITED]);
+
+    expect(channelFormatOf((await world.move({ kind: 'rollback' })).channel)).toBe(1);
+  });
+
+  it('gets the pins that a rollback needs, without an answer of the function', async () => {
+    await withFunction(1);
+    const wide = await build([WIDE]);
+    await publish(world.store, 'stable', wide.bundle, '2026-01-02T00:00:00Z');
+    world.app = undefined;
+
+    expect(channelFormatOf((await world.move({ kind: 'rollback' })).channel)).toBe(2);
   });
 });

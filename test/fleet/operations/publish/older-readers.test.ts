@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { ClusterError } from '#cluster-client';
 import { connectCluster, fleetStatus, syncFleet, undeclaredClusters } from '#fleet/operations';
 import { inFormat } from '#fleet/operations/older-formats/channel.ts';
+import { olderReaderIn } from '#fleet/operations/publish/older-readers.ts';
 import { bundleFormatOf, channelFormatOf, pinFor, readChannel } from '#runtime/bundle';
 import { build, exception, mutation, NATIVE, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
 import { exportedFleet } from '../exported-fleet.ts';
@@ -210,4 +211,15 @@ it('a sync says that it holds a cluster which postern.yaml lacks', async () => {
 
   expect((await sync(NEWER)).warnings).toContainEqual(expect.stringContaining('prod keeps its policies'));
   expect((await document()).channel).toBe('stable.held-at-1');
+});
+
+it.each([
+  { pods: 'that read just this format', reported: { sender: 8, server: 8 }, older: undefined },
+  { pods: 'that are both older', reported: { sender: 7, server: 7 }, older: 'the sender and local copy of prod' },
+  { pods: 'whose server states no format', reported: { server: 'unstated' }, older: 'the local copy of prod' },
+  { pods: 'without a local copy', reported: { server: 7 }, wantsLocalCopy: false, older: undefined },
+])('of Pods $pods, too old for format 8 is: $older', async ({ reported, wantsLocalCopy = true, older }) => {
+  const { ci, document } = await fleetWith(reported, { wantsLocalCopy });
+
+  expect((await olderReaderIn(ci(), 'prod', await document(), 8))?.text).toBe(older);
 });

@@ -50,6 +50,34 @@ it.each([
   expect((await world.publish(next, flags)).warnings).toEqual([]);
 });
 
+it.each([
+  { change: 'a failing policy', present: [MAPS], next: [MAPS, FAILING], warning: 'typo would refuse every request' },
+  {
+    change: 'a binding that goes idle',
+    present: [MAPS, selecting('env')],
+    next: [MAPS, selecting('env=x')],
+    warning: 'the binding advice would apply to no cluster',
+  },
+])('$change gets exactly one warning', async ({ present, next, warning }) => {
+  await world.publish(present);
+
+  expect((await world.publish(next, GUARDED)).warnings).toEqual([expect.stringContaining(warning)]);
+});
+
+it('a change of labels is not stopped by what a running shadow would do', async () => {
+  await world.publish([MAPS, selecting('env')]);
+  await world.publish([FAILING, selecting('env=x')], { candidate: { shadow: true } });
+  world.project.clusters.prod.labels = { env: 'other' };
+
+  expect((await world.move({ kind: 'relabel', clusters: ['prod'], ...GUARDED })).warnings).toEqual([]);
+});
+
+it('a cluster that is only declared loses no Deny binding', async () => {
+  await world.publish([policy('maps', NOT_BAD, { clusters: 'env' })]);
+
+  expect((await world.publish([policy('maps', NOT_BAD, { clusters: 'env=dev' })], GUARDED)).warnings).toEqual([]);
+});
+
 it('a project without clusters gets no warning of idle bindings', async () => {
   world.project.clusters = {};
 

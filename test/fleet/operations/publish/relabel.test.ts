@@ -36,6 +36,7 @@ it.each([
 
     expect(result.warnings).toEqual(warnings.map((text) => expect.stringMatching(text)));
     expect((await slow()).revision).toBe(revision);
+    expect(result.moves.some(({ intent }) => intent.channel === 'slow')).toBe(revision > 1);
   },
 );
 

@@ -6,6 +6,7 @@ import { bundleKey, clusterKey, probeKey, StoreError } from '#runtime/bundle';
 import { mutation, NATIVE, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
 import { exportedFleet } from '../exported-fleet.ts';
 import { createWorld } from '../world.ts';
+import { answeringFormats, readingOtherStore, withNewKey } from './machines.ts';
 
 const HOUR_MS = 3_600_000;
 const denying = (name, more) => policy(name, `object.metadata.name != '${name}'`, more);
@@ -224,6 +225,50 @@ it('a function that is too old gets an error, and nothing changes', async () => 
 
   await expect(suspend()).rejects.toThrow(/deploy first.*postern rollback/);
   expect(world.writes).toEqual([]);
+});
+
+it.each([
+  { function: 'reads another store', machine: readingOtherStore, isUnseen: true, warning: /reads another store/ },
+  {
+    function: 'is down',
+    machine: (world) => answeringFormats(world, new Error('refused')),
+    isUnconfirmed: true,
+    warning: /did not tell/,
+  },
+  { function: 'is just new enough', machine: (world) => answeringFormats(world, { documents: 9 }) },
+])(
+  'with a function that $function, the result says what is known',
+  async ({ machine, isUnseen, isUnconfirmed, warning }) => {
+    const { world } = await night();
+    const clusters = new Map([['prod', await readCluster(world.store, 'prod')]]);
+
+    const result = await suspendPolicy(world.fleet(machine(world)), clusters, 'strict', HOUR_MS);
+
+    expect({ isUnseen: result.isUnseen, isUnconfirmed: result.isUnconfirmed }).toEqual({ isUnseen, isUnconfirmed });
+    expect(result.warnings).toEqual(warning ? [expect.stringMatching(warning)] : []);
+  },
+);
+
+it('the end of a suspension is not signed with a key that the function distrusts', async () => {
+  const { world, suspend, verdict } = await night();
+  await suspend();
+  const clusters = new Map([['prod', await readCluster(world.store, 'prod')]]);
+
+  await expect(resumePolicy(world.fleet(await withNewKey(world)), clusters, 'strict')).rejects.toThrow(
+    'does not trust',
+  );
+  expect(await verdict('guard')).toBe('denied');
+});
+
+it.each([
+  { minutes: 4, ended: [{ name: 'prod' }] },
+  { minutes: 6, ended: [] },
+])("$minutes minutes after its time, a function's slow clock may still need it ended", async ({ minutes, ended }) => {
+  const { world, suspend, resume } = await night();
+  await suspend();
+  world.tick(3_600 + minutes * 60);
+
+  expect((await resume()).clusters).toEqual(ended);
 });
 
 it('a write that fails is reported for its cluster', async () => {

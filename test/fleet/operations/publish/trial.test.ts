@@ -4,6 +4,8 @@ import { syncReport } from '#apps/cli/fleet/sync-report.ts';
 import { InputError } from '#engine/diagnostics';
 import { parseSelectorText } from '#engine/kubernetes';
 import { makeMove, syncFleet } from '#fleet/operations';
+import { isUnrelatedToCandidate } from '#fleet/operations/publish/trial.ts';
+import { bundleKey } from '#runtime/bundle';
 import { testIo } from '../../../support/fake-io.ts';
 import { build, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
 import { createWorld } from '../world.ts';
@@ -58,6 +60,29 @@ describe('a candidate', () => {
   ])('is the first line of a plan that ends it: %#', async (manifests, flags, line) => {
     await world.sync(TRIED, { isShadow: true });
     expect(syncReport(await world.sync(manifests, { ...flags, isDryRun: true }), 'text', true, testIo())).toMatch(line);
+  });
+});
+
+describe('a bundle is unrelated to a candidate', () => {
+  const OTHER = policy('other');
+
+  it.each([
+    { bundle: 'that changes another policy', manifests: [MAPS, OTHER], isUnrelated: true },
+    { bundle: 'that is the candidate', manifests: TRIED, isUnrelated: false },
+    { bundle: 'that has its change too', manifests: [...TRIED, OTHER], isUnrelated: false },
+    { bundle: 'while the candidate is lost', manifests: [MAPS, OTHER], lost: 'candidate', isUnrelated: false },
+    { bundle: "while the channel's bundle is lost", manifests: [MAPS, OTHER], lost: 'base', isUnrelated: false },
+    { bundle: 'that is lost itself', manifests: [MAPS, OTHER], lost: 'bundle', isUnrelated: false },
+    { bundle: 'without a candidate', manifests: [MAPS, OTHER], hasCandidate: false, isUnrelated: false },
+  ])('$bundle: $isUnrelated', async ({ manifests, lost, hasCandidate = true, isUnrelated }) => {
+    const { digest } = (await world.publish(manifests, { channel: 'lab' })).channel;
+    const { channel: plain } = await world.publish([MAPS]);
+    const { channel } = await world.publish(TRIED, { candidate: { shadow: true } });
+    world.lost.add(bundleKey({ base: plain.digest, candidate: channel.candidate.digest, bundle: digest }[lost]));
+
+    expect(await isUnrelatedToCandidate(world.fleet(), 'stable', hasCandidate ? channel : plain, digest)).toBe(
+      isUnrelated,
+    );
   });
 });
 
