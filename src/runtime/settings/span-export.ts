@@ -1,6 +1,7 @@
 /** Lets the Node server and `postern serve` export their spans, by OpenTelemetry's standard variables. */
 import { timeSince } from '#engine/values';
 import { orAfter } from '#runtime/facts';
+import { hasTracingSdk } from '#runtime/serve/telemetry/review-tracer.ts';
 import { textOf } from './variables.ts';
 
 export interface SpanExport {
@@ -16,8 +17,6 @@ const STOP_MS = 2_000;
 /** The time for the caller to set its exit code. */
 const EXIT_MS = 100;
 const WARNING_PAUSE_MS = 60_000;
-/** Where `@opentelemetry/api` 1.x keeps the SDK that any of its copies has registered. */
-const REGISTRATIONS = Symbol.for('opentelemetry.js.api.1');
 
 /**
  * Starts the export if `variables` ask for it, and the process has no SDK of its own. A value that cannot be used is
@@ -29,8 +28,7 @@ export async function startSpanExport(
   onOverdue: () => void = exitSoon,
 ): Promise<SpanExport | undefined> {
   const endpoint = findSetting(variables, 'ENDPOINT');
-  const hasSdk = Reflect.get(globalThis, REGISTRATIONS)?.trace !== undefined;
-  if (!endpoint || hasSdk || isSwitchedOff(variables)) return undefined;
+  if (!endpoint || hasTracingSdk() || isSwitchedOff(variables)) return undefined;
 
   const problem = findProblem(endpoint, findSetting(variables, 'PROTOCOL'));
   if (problem !== undefined) return void warn(`no spans are exported: ${problem}`);

@@ -1,6 +1,6 @@
 /**
- * Gives the host's OpenTelemetry SDK one span for each review. Without an SDK, `@opentelemetry/api` does nothing. The
- * Worker does not contain this module.
+ * Gives the host's OpenTelemetry SDK one span for each review. It uses only `@opentelemetry/api`. The Worker does not
+ * contain this module.
  *
  * Keep that package at a version that the hosts' SDKs use: a later minor version ignores an SDK that was registered
  * through an earlier one, as by the Lambda layers of OpenTelemetry and AWS.
@@ -18,10 +18,17 @@ export interface ReviewTracer {
 
 export const OPEN_TELEMETRY: ReviewTracer = { hideToken, addSpan };
 
+/** Where `@opentelemetry/api` 1.x keeps the SDK that any of its copies has registered. */
+const REGISTRATIONS = Symbol.for('opentelemetry.js.api.1');
 const TOKEN_IN_PATH = /(\/v1\/clusters\/[^/]*\/)[^/?]+/;
 
+/** Whether the process has an SDK for traces. Without one the API does nothing, but takes microseconds for that. */
+export function hasTracingSdk(): boolean {
+  return Reflect.get(globalThis, REGISTRATIONS)?.trace !== undefined;
+}
+
 function hideToken(url: string): void {
-  const span = trace.getActiveSpan();
+  const span = hasTracingSdk() && trace.getActiveSpan();
   if (!span || !TOKEN_IN_PATH.test(url)) return;
 
   // The semantic conventions have a present and an older name for each.
@@ -30,6 +37,8 @@ function hideToken(url: string): void {
 }
 
 function addSpan(record: ReviewLogRecord, arrivedAt: number, parent: TraceParent | undefined): TraceIds | undefined {
+  if (!hasTracingSdk()) return undefined;
+
   // The host's span for the request is the parent if there is one, and otherwise the API server's.
   const active = context.active();
   const isInHostSpan = trace.getSpan(active) !== undefined;
@@ -46,7 +55,7 @@ function addSpan(record: ReviewLogRecord, arrivedAt: number, parent: TraceParent
   }
   span.end(new Date(arrivedAt + Math.round(record.seconds * 1000)));
 
-  // Without an SDK, the span has the ids of its parent, or invalid ones.
+  // If the SDK is switched off, the span has the ids of its parent, or invalid ones.
   const ids = span.spanContext();
   const hasOwnIds = ids.spanId !== trace.getSpanContext(parentContext)?.spanId && isSpanContextValid(ids);
   return hasOwnIds ? { trace_id: ids.traceId, span_id: ids.spanId } : undefined;

@@ -1,5 +1,5 @@
 /** The spans that OpenTelemetry's own SDK gets, and the ids in the log. */
-import { context, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
+import { context, ProxyTracerProvider, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
 import { afterEach, expect, it } from 'vitest';
 import { OPEN_TELEMETRY } from '#runtime/serve/telemetry/review-tracer.ts';
@@ -135,7 +135,9 @@ it("the host's span of any other path stays as it is", async () => {
 it.each([
   { host: 'a Worker', tracer: undefined },
   { host: 'a process without an SDK', tracer: OPEN_TELEMETRY },
-])("on $host, the log has the caller's trace id, and none without a caller's", async ({ tracer }) => {
+  { host: 'a process whose SDK is switched off', tracer: OPEN_TELEMETRY, provider: new ProxyTracerProvider() },
+])("on $host, the log has the caller's trace id, and none without a caller's", async ({ tracer, provider }) => {
+  if (provider) trace.setGlobalTracerProvider(provider);
   const idsOf = ({ line: { trace_id, span_id } }) => [trace_id, span_id];
 
   expect(idsOf(await ask({ tracer }))).toEqual([TRACE_ID, undefined]);
