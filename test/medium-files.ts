@@ -29,6 +29,6 @@ export const MEDIUM_FILES = [
   'fleet/report/same-answers',
   'importer/{exception-ends,import,readable,rego-inventory,rego-syntax}',
   'runtime/facts/compact',
-  'runtime/serve/{telemetry/crowded-hour,clusters/prefetch,round-trips,store-routes/routes}',
+  'runtime/serve/{telemetry/crowded-hour,round-trips,store-routes/routes}',
   'sender/cached-store',
 ].map((name) => `test/${name}.test.ts`);

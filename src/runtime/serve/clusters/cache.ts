@@ -75,8 +75,8 @@ export function createCache(store: BundleStore, decider: Decider, now: () => num
 
     evict(inUse) {
       const isOld = (time: number): boolean => now() - time > LONGEST_REVIEW_MS;
-      const [oldest] = touchedAt.values();
-      if (oldest === undefined || !isOld(oldest)) return;
+      const [oldest = now()] = touchedAt.values();
+      if (!isOld(oldest)) return;
 
       for (const [id, time] of touchedAt) if (isOld(time)) touchedAt.delete(id);
       const kept = new Set([...inUse(), ...touchedAt.keys()]);

@@ -159,7 +159,7 @@ async function currentState(
   budgetMs: number,
   ageSeconds: number | undefined,
 ): Promise<ClusterState> {
-  const { states, loads, check, head, unknownNames, now, refreshSeconds, refreshMs, expected } = parts;
+  const { states, loads, check, unknownNames, now, refreshSeconds, refreshMs, expected } = parts;
   const startedAt = now();
   const isFresh = (state: ClusterState, waitedMs = 0): boolean =>
     ageSeconds === undefined
@@ -182,7 +182,7 @@ async function currentState(
     const fallback = canAnswer ? held : latest();
     if (!mainServing(fallback)) return check(name, checkSignal, { deadline: startedAt + budgetMs });
 
-    const mayConfirm = ageSeconds === undefined && head.confirmedAt(fallback) !== undefined;
+    const mayConfirm = ageSeconds === undefined;
     return renewState(parts, name, fallback, { startedAt, budgetMs }, mayConfirm);
   };
 

@@ -58,7 +58,7 @@ export function createHeldStates(cache: Cache, options: HeldStatesOptions): Held
       return hasMissingFacts(read, held) ? keep(name, { ...held, facts: read.facts }) : held;
 
     const facts = read.facts && newerFacts(isEvicted ? undefined : held?.facts, read.facts, now());
-    const state = facts && facts !== read.facts ? { ...read, facts } : read;
+    const state = facts ? { ...read, facts } : read;
     if (facts?.refused && facts.refused.etag !== held?.facts?.refused?.etag)
       options.onRefusal?.(name, refusalText(facts.refused.time));
 

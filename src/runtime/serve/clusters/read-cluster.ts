@@ -260,7 +260,7 @@ export async function loadServing(
 
   const [mainLoad, shadowLoad, beforeLoad] = await Promise.allSettled([
     isNew && cache.loadBundle(digest, mustCheck, signal),
-    shadow !== undefined && shadow !== held?.shadow && cache.loadBundle(shadow, false, signal),
+    shadow !== undefined && cache.loadBundle(shadow, false, signal),
     isSwitching && cache.loadBundle(before.digest, false, signal),
   ]);
 

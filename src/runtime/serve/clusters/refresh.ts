@@ -63,19 +63,18 @@ export function createRefresh(parts: RefreshParts): Refresh {
 
   /** Reads a cluster's snapshot alone, and keeps it unless a later read or another document has come meanwhile. */
   const loadSnapshot = async (name: string, isEvicted: boolean, signal: AbortSignal): Promise<void> => {
-    const held = peek(name);
+    const held = peek(name) ?? {};
     const cluster = clusterOf(held);
-    if (!held || !cluster) return;
+    if (!cluster) return;
 
     // Without an etag, the store sends the snapshot also if it has not changed.
     const known = isEvicted ? { ...held.facts, etag: '' } : held.facts;
     const factsReadAt = now();
     const facts = await readFacts({ store, cache, now }, name, cluster, known, signal);
-
-    const latest = peek(name);
-    if (!facts || !latest) return;
+    if (!facts) return;
 
     // Reads can overlap. The one that began last has the newest snapshot, unless it has failed.
+    const latest = peek(name) ?? held;
     const hasLaterRead = latest.facts !== held.facts && factsCheckedAt(latest) > factsReadAt;
     const isNewest = !hasLaterRead || (latest.facts?.failedAt !== undefined && facts.failedAt === undefined);
     // Another document of the cluster can trust other keys than those that verified this snapshot.

@@ -73,6 +73,27 @@ describe('the current state', () => {
     expect(isFailing(world.clusters.peek('prod'))).toBe(false);
   });
 
+  it.each([
+    { channel: 'is unchanged', snapshotReads: 1 },
+    { channel: 'was edited by hand', isEdited: true, snapshotReads: 2 },
+  ])('reads the snapshot $snapshotReads times if the head wins that race, and the channel $channel', async (row) => {
+    const world = await settledInstance(11_000);
+    const { bytes, etag } = await world.bucket.get('channels/stable.json');
+    if (row.isEdited) await world.bucket.putIfMatch('channels/stable.json', bytes, etag);
+    world.faults = { head: { delayMs: 300 }, clusters: { delayMs: 400 } };
+
+    const { folders } = await world.measure(() =>
+      Promise.all([world.clusters.current('prod', BUDGET_MS), world.sleep(1_000)]),
+    );
+    expect(folders.filter((folder) => folder === 'facts')).toHaveLength(row.snapshotReads);
+  });
+
+  it("is the store's in a new instance with a reserve, if the store is slow but answers", async () => {
+    const world = Object.assign(await startInstance({ hasReserve: true }), { faults: { '': { delayMs: 1_000 } } });
+    await world.publish('two');
+    expect(labelOf((await world.current()).result)).toBe('two');
+  });
+
   it('takes a change that the loser of that race finds', async () => {
     const world = await settledInstance(11_000);
     const { bytes, etag } = await world.bucket.get('clusters/prod.json');
@@ -176,7 +197,7 @@ describe('a burst', () => {
     { first: 'has failed', hasReserve: false, labels: [undefined, 'two'] },
     { first: 'has used the reserve', hasReserve: true, labels: ['one', 'two'] },
   ])("gets the store's revision although its first check $first", async ({ hasReserve, labels }) => {
-    const world = await startInstance({ hasReserve });
+    const world = await startInstance({ hasReserve, shareReads: true });
     await world.publish('two');
     world.faults = { '': { delayMs: 50, fails: true, times: 2 } };
 
@@ -288,7 +309,9 @@ describe("a routing's first call", () => {
   ])('follows a new $change that comes while its bundle is loaded', async ({ act, result }) => {
     const world = Object.assign(await warmInstance(), { faults: { bundles: { delayMs: 2_000, times: 1 } } });
     await act(world);
-    const checking = world.sleep(100).then(() => world.clusters.check('prod'));
+    world.faults.clusters = { delayMs: 100 };
+    const checking = world.clusters.check('prod');
+    await world.pass(1);
 
     expect((await world.call(EARLIER)).result).toBe(result);
     await checking;
@@ -325,6 +348,43 @@ describe("a routing's first call", () => {
       checks.push(await isChecked(1));
     }
     expect(checks).toEqual([true, false, true, true, true, false, false, true]);
+  });
+
+  it('shares one further check with other calls of a made-up routing', async () => {
+    const world = Object.assign(await warmInstance(), { faults: { clusters: { delayMs: 50 } } });
+    const { folders } = await world.measure(() => {
+      const later = world.sleep(10).then(() => Promise.all([UNLISTED, UNLISTED, UNLISTED].map(world.label)));
+      return Promise.all([world.label(UNLISTED), later]);
+    });
+
+    expect(folders.filter((folder) => folder === 'clusters')).toHaveLength(2);
+  });
+
+  it('does not let its check replace a working bundle by one with a broken part', async () => {
+    const world = await warmInstance();
+    await world.publish('broken part');
+    await world.call(UNLISTED);
+
+    expect(labelOf(world.clusters.peek('prod'))).toBe('one');
+  });
+
+  it('does not wait for the full check of a bundle that replaces none', async () => {
+    const world = await startInstance();
+    await world.publish('one', { pins: { [EARLIER]: 'broken part' } });
+    await world.current();
+
+    expect(labelOf(await world.run(world.clusters.withRouting('prod', EARLIER, BUDGET_MS)), EARLIER)).toBe(
+      'broken part',
+    );
+  });
+
+  it('gets no bundle while the channel has never been read', async () => {
+    const world = Object.assign(await startInstance(), { faults: { channels: FAILS } });
+    await world.current();
+
+    expect(
+      labelOf(await world.run(world.clusters.withRouting('prod', undefined, BUDGET_MS)), 'hand-written'),
+    ).toBeUndefined();
   });
 
   it('waits for its check for half of its time', async () => {

@@ -78,7 +78,7 @@ export async function startInstance({ names = ['prod'], hasReserve = false, stor
   };
 
   world.connect = async (more = {}, name = 'prod') => {
-    const routings = [EARLIER, NEWEST].map((routing) => pinOf(routing, 'one'));
+    const routings = ['0'.repeat(24), EARLIER, NEWEST].map((routing) => pinOf(routing, 'one'));
     await announce();
     await putCluster(bucket, name, [TOKEN], { cluster: 2, routings, facts: { source: 'snapshot' }, ...more });
   };

@@ -122,6 +122,15 @@ it('a removed cluster keeps nothing, and a cluster that no longer has facts drop
   expect(Object.keys((await world.check()).result)).toEqual(['document', 'checkedAt', 'documentReadAt']);
 });
 
+it('a failure stays on record after a success, so that a probe can tell of it', async () => {
+  const world = Object.assign(await warmInstance(), { faults: { '': FAILS } });
+  await world.check();
+  world.faults = {};
+
+  const { result } = await world.check();
+  expect([result.failure.message, isFailing(result)]).toEqual(['down', false]);
+});
+
 it('unchanged documents are not decoded again', async () => {
   const { first, check } = await warmInstance();
   const { document, channel } = (await check()).result;
@@ -162,12 +171,13 @@ it('a retired routing keeps its revision while its document cannot be read', asy
 });
 
 it.each([
+  { shadow: undefined, isCompared: false, failure: undefined },
   { shadow: 'two', isCompared: true, failure: undefined },
   { shadow: 'broken part', isCompared: true, failure: undefined },
   { shadow: 'broken', isCompared: false, failure: 'the shadow is not compared: it cannot run' },
 ])('with the shadow $shadow, a new revision counts', async ({ shadow, isCompared, failure }) => {
   const world = await warmInstance();
-  await world.publish('three', { pin: { shadow: BUNDLES[shadow].digest } });
+  await world.publish('three', { pin: { shadow: BUNDLES[shadow]?.digest } });
 
   const { result } = await world.check();
   expect([labelOf(result), result.checkedAt, failureOf(result)]).toEqual(['three', world.now(), failure]);

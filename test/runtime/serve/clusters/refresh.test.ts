@@ -78,6 +78,16 @@ describe('a review that depends on the snapshot', () => {
     expect((await world.run(earlier)).time).toBe(times[winner]);
   });
 
+  it('keeps the later of two overlapping reads also if it ends last', async () => {
+    const world = Object.assign(await settledInstance(), { faults: { facts: { delayMs: 400 } } });
+    world.skip(1_000);
+    void world.ask();
+
+    await world.pass(200);
+    const sentAt = await world.send();
+    expect((await world.facts({ maxAgeMs: 100 })).result.time).toBe(sentAt);
+  });
+
   it('does not keep one that was verified by a document which has been replaced since', async () => {
     const world = Object.assign(await settledInstance(), { faults: { facts: { delayMs: 400 } } });
     world.skip(1_000);

@@ -114,6 +114,11 @@ it('a load that has stopped with its request counts as running for ten seconds',
   expect(loads.isRunning('id')).toBe(false);
 });
 
+it('a request that is alone sets no timer', async () => {
+  const loads = createSharedLoads({ now: () => 0, sleep: () => expect.unreachable(), shareReads: false });
+  await expect(loads.run('id', new AbortController().signal, Boolean, async () => undefined)).resolves.toBeUndefined();
+});
+
 it('a wait ends also if the clock stands still', async () => {
   let pausedMs = 0;
   const sleep = async (milliseconds) => (pausedMs += milliseconds);
