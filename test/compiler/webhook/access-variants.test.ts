@@ -1,12 +1,14 @@
 /** The webhooks that carry the answers of access checks ask what the policy asks. */
 import { expect, it } from 'vitest';
 import { configurationsOf, planRouting, uncoveredBindings } from '#compiler/webhook';
+import { accessVariants, carriedBy } from '#compiler/webhook/access-variants.ts';
 import { admit, loadPolicies, NO_FACTS } from '#engine/policy';
 import { unbounded } from '#engine/values';
 import { carriedAccess, parseCaller, policiesOfEntry } from '#engine/webhook';
 import { accessWarnings } from '#fleet/operations/render/access-warnings.ts';
 import { compile, mutation, object, policy, requestOf } from '../../support/fixtures/manifests.ts';
 import { CARRIED_CHECKS } from './carried-checks.ts';
+import { boundOf } from './fixtures.ts';
 
 const REQUEST = requestOf(object('ConfigMap', 'web', 'shop', { data: { class: 'fast' } }));
 const may = (verb) => `authorizer.requestResource.check('${verb}').allowed()`;
@@ -118,4 +120,40 @@ it('a check in a comment or a string brings no warning, and hides none', () => {
 
   expect(warningsFor(`${may('get')} && '.check(' != '' // .check(verb)`)).toEqual([]);
   expect(warningsFor(`${computed} // ${may('get')}`)).toEqual(['unknown-right']);
+});
+
+it('the variants of two checks begin with "no", and the first check changes fastest', () => {
+  const variants = accessVariants(['a', 'b']).map(({ word, conditions }) => [
+    word,
+    ...conditions.map(({ name, expression }) => `${name} ${expression}`),
+  ]);
+
+  expect(variants).toEqual([
+    ['access-00', 'postern/access-1 !a', 'postern/access-2 !b'],
+    ['access-10', 'postern/access-1 a', 'postern/access-2 !b'],
+    ['access-01', 'postern/access-1 !a', 'postern/access-2 b'],
+    ['access-11', 'postern/access-1 a', 'postern/access-2 b'],
+  ]);
+});
+
+it.each([
+  { asks: 'x', conditions: 1, carried: 3 },
+  { asks: 'x', conditions: 3, carried: 1 },
+  { asks: 'x', conditions: 5, carried: 0 },
+  { asks: undefined, conditions: 0, carried: 0 },
+])(
+  'beside $conditions checks in conditions, an entry that asks $asks carries $carried of three',
+  ({ asks, conditions, carried }) => {
+    const bound = boundOf(policy('a', ['get', 'list', 'watch'].map(may).join(' && ')));
+
+    expect(carriedBy({ scope: { asks }, checks: { access: Array(conditions) }, bound })).toHaveLength(carried);
+  },
+);
+
+it('an argument from the request needs only a test of its presence', () => {
+  const bound = boundOf(policy('a', "authorizer.group('').resource('pods').name(request.name).check('get').allowed()"));
+
+  expect(carriedBy({ scope: { asks: 'x' }, checks: { access: [] }, bound })).toEqual([
+    'authorizer.group("").resource("pods").name(has(request.name) ? request.name : "").check("get").allowed()',
+  ]);
 });

@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest';
-import { explainWebhooks, type Webhook, type WebhookConfiguration } from '#compiler/webhook';
+import {
+  explainWebhooks,
+  mayBeCalled,
+  refusingPolicies,
+  type Webhook,
+  type WebhookConfiguration,
+} from '#compiler/webhook';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { POD, request } from '../../support/fixtures/policies.ts';
 
@@ -121,4 +127,62 @@ test('without the namespace only selectors by its name can be decided', () => {
     return explainWebhooks([configuration('a', 'Validating', webhook)], request(POD))[0]?.outcome;
   });
   expect(outcomes).toEqual(['unknown', 'called']);
+});
+
+test.each([
+  ['Fail', 'no policy which fails closed'],
+  ['Ignore', 'no policy which fails open'],
+  [undefined, 'no policy which fails closed'],
+])('a prefilter that is false is explained for the failure policy %s', (failurePolicy, text) => {
+  const webhook = {
+    ...WEBHOOK,
+    failurePolicy,
+    matchConditions: [{ name: 'postern/prefilter-2', expression: 'false' }],
+  };
+
+  expect(explainWebhooks([configuration('a', 'Validating', webhook)], request(POD))[0].reason.message).toContain(text);
+});
+
+const ANY = { rules: [{ operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*'] }] };
+
+test.each([
+  ['a Pod', ANY, {}, true],
+  ['a webhook without rules', {}, {}, false],
+  [
+    'a label that a new namespace lacks',
+    { ...ANY, namespaceSelector: { matchLabels: SHOP.metadata.labels } },
+    {},
+    false,
+  ],
+  ['a condition that does not compile', { ...ANY, ...condition('1 +') }, {}, true],
+  ['a policy of another group', ANY, { kind: { group: 'example.com', version: 'v1', kind: 'Policy' } }, true],
+  [
+    'a review of a token',
+    ANY,
+    { resource: { group: 'authentication.k8s.io', version: 'v1', resource: 'tokenreviews' } },
+    false,
+  ],
+])('whether a webhook may be called for %s', (_, webhook, changes, expected) => {
+  expect(mayBeCalled(webhook, request(POD, changes))).toBe(expected);
+});
+
+test.each([
+  ['mutate', [['mutate-0', ['second']]]],
+  [
+    'validate',
+    [
+      ['validate-0', []],
+      ['validate-1', []],
+    ],
+  ],
+])('an outage refuses what the closed webhooks of the phase %s get', (phase, expected) => {
+  const configurations = [
+    configuration('a', 'Validating', WEBHOOK, { ...WEBHOOK, failurePolicy: 'Ignore' }, WEBHOOK),
+    configuration('b', 'Mutating', { ...WEBHOOK, matchConditions: [{ name: 'second', expression: 'true' }] }),
+    { ...configuration('c', 'Mutating'), webhooks: undefined },
+  ];
+  const policies = refusingPolicies(configurations, phase);
+
+  expect(policies.map(({ name, matchConditions }) => [name, matchConditions.map((one) => one.name)])).toEqual(expected);
+  expect(policies[0].matchConstraints.resourceRules).toEqual(WEBHOOK.rules);
 });

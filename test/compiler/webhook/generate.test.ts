@@ -2,8 +2,16 @@
 import { describe, expect, test } from 'vitest';
 import { compilePolicies } from '#compiler/compile';
 import { loadManifests, writeYaml } from '#compiler/manifest';
-import { type GeneratedWebhooks, type Webhook, type WebhookOptions, webhookConfigurations } from '#compiler/webhook';
+import {
+  configurationsOf,
+  type GeneratedWebhooks,
+  type Webhook,
+  type WebhookOptions,
+  webhookConfigurations,
+} from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
+import { compile, policy as policyNamed } from '../../support/fixtures/manifests.ts';
+import { entry as entryWith, SETTINGS } from './fixtures.ts';
 
 /** A server-side apply can leave these null. */
 const OR_NULL_LABEL =
@@ -366,4 +374,61 @@ test.each([
   const codes = (provider) =>
     generate([{ match: { resourceRules } }], { ...TARGET, provider }).diagnostics.map((one) => one.code);
   expect([codes('gke'), codes('eks')]).toEqual([code ? [code] : [], []]);
+});
+
+describe('the configurations of a routing', () => {
+  const OPEN = { name: 'open', failurePolicy: 'Ignore', matchConditions: [] };
+  const documentsOf = (routing, address = {}, ...rest) =>
+    configurationsOf({ ...SETTINGS, entries: [], ...routing }, { ...TARGET, ...address }, ...rest);
+
+  test.each([
+    ['are two, even without webhooks', {}, false, 'postern:0 postern:0'],
+    ['begin with one that sorts first', { mutateFirst: true }, false, '0-postern:0 postern:0'],
+    ['have a late one on request', {}, true, 'postern:0 postern:0 zzz-postern:0'],
+    [
+      'have one for late webhooks',
+      { entries: [entryWith({ phase: 'mutate', parts: [OPEN, OPEN, { ...OPEN, isLate: true }] }), entryWith()] },
+      undefined,
+      'postern:2 postern:1 zzz-postern:1',
+    ],
+  ])('%s', (_, routing, withLate, expected) => {
+    const documents = documentsOf(routing, {}, undefined, withLate);
+
+    expect(documents.map(({ object }) => `${object.metadata.name}:${object.webhooks.length}`).join(' ')).toBe(expected);
+  });
+
+  test.each([
+    ['a closed webhook', {}, { routing: 'ab' }, { url: `${TARGET.url}/validate/routing-ab` }],
+    ['an open one', { parts: [OPEN] }, { routing: 'ab' }, { url: `${TARGET.url}/validate/routing-ab.open` }],
+    [
+      'one of a pair',
+      { parts: [{ ...OPEN, pair: { fingerprint: 'f00d', open: [] } }] },
+      { routing: 'ab' },
+      { url: expect.stringContaining('f00d') },
+    ],
+    [
+      'an entry without a routing',
+      { name: 'fail' },
+      { caBundle: 'PEM' },
+      { url: `${TARGET.url}/validate/fail`, caBundle: 'UEVN' },
+    ],
+  ])('have the address of %s', (_, fields, address, expected) => {
+    expect(documentsOf({ entries: [entryWith(fields)] }, address)[1].object.webhooks[0].clientConfig).toEqual(expected);
+  });
+
+  test.each([
+    ['its policies', {}, 'Policies: a, b.\nWhile postern does not answer, requests are refused.'],
+    [
+      'that it serves another revision',
+      { name: 'ignore', parts: [OPEN] },
+      'For the previous revision or the canary only.\nWhile postern does not answer, requests that its conditions send here are admitted.',
+    ],
+  ])('say above a webhook %s', (_, fields, text) => {
+    const compiled = compile([policyNamed('a'), policyNamed('b')]);
+    const reversed = { ...compiled, validating: compiled.validating.toReversed() };
+
+    expect(documentsOf({ entries: [entryWith(fields)] }, {}, reversed)[1].comments).toEqual([
+      { path: ['webhooks', 0], text },
+    ]);
+  });
 });

@@ -2,9 +2,11 @@
 import { expect, it } from 'vitest';
 import { lintWebhooks } from '#authoring/lint';
 import { manifestOf } from '#compiler/manifest';
-import { webhookConfigurations } from '#compiler/webhook';
+import { timeoutWarnings, webhookConfigurations } from '#compiler/webhook';
+import { sparingApiServer } from '#compiler/webhook/parts.ts';
 import { add, compile, inEnv, patching, policy } from '../../support/fixtures/manifests.ts';
 import { random } from '../../support/random.ts';
+import { entry, has, is, rule, term, times } from './fixtures.ts';
 
 const POOL = add('/data/pool', "'x'");
 const AGAIN = { spec: { reinvocationPolicy: 'IfNeeded' } };
@@ -74,6 +76,47 @@ it('so does that for a selector of a mutation of Namespaces', () => {
 
   expect(warningWith({ namespaceSelector }).help).toContain('with an `objectSelector`');
   expect(warningWith({ objectSelector: namespaceSelector })).toBeUndefined();
+});
+
+const timed = (timeoutSeconds, { webhook, ...more } = {}) =>
+  entry({ phase: 'mutate', webhook: { failurePolicy: 'Ignore', timeoutSeconds, ...webhook }, ...more });
+const CLOSED = { webhook: { failurePolicy: 'Fail' } };
+const validatingIn = (env) =>
+  timed(17, { phase: 'validate', webhook: { namespaceSelector: { matchExpressions: [is('env', env)] } } });
+
+it.each([
+  ['a late webhook', [timed(17, { parts: [{}, {}, { isLate: true }] })], /wait for 2 calls of 17 seconds each\. /],
+  [
+    'validations with other selectors',
+    [timed(17, { webhook: validatingIn('a').webhook }), validatingIn('b'), validatingIn('c')],
+    /wait for 2 calls/,
+  ],
+  ["the twins for the API server's writes", times(2, () => sparingApiServer(timed(17, CLOSED))), /can make 2 calls/],
+  ['a slow mutation and a validation', [timed(17, CLOSED), timed(17, { ...CLOSED, phase: 'validate' })], undefined],
+])('the warning for %s', (_, entries, pattern) => {
+  expect(timeoutWarnings({ entries })[0]?.message).toEqual(pattern && expect.stringMatching(pattern));
+});
+
+const SELECTED = { checks: { namespace: [has('env')], access: [] } };
+const OF_NAMESPACES = { terms: [term(rule('pods')), term(rule('namespaces'))] };
+
+it.each([
+  ['17 calls', times(17, () => timed(2)), undefined, /^set `timeoutSeconds: 1` .*, or let `mutateFirst/],
+  ['34 calls', times(34, () => timed(1)), undefined, /^let `mutateFirst/],
+  [
+    'joined calls',
+    [timed(17, SELECTED), timed(17, OF_NAMESPACES), timed(17, { ...SELECTED, ...OF_NAMESPACES, phase: 'validate' })],
+    true,
+    /fewer different selectors/,
+  ],
+  [
+    'a selector of Namespaces',
+    [timed(17), timed(17, { ...SELECTED, ...OF_NAMESPACES })],
+    true,
+    /give Namespaces a mutation/,
+  ],
+])('the remedy for %s', (_, entries, mutateFirst, pattern) => {
+  expect(timeoutWarnings({ entries, mutateFirst })[0].help).toMatch(pattern);
 });
 
 it('`lint` finds nothing in seeded webhooks that the plan does not say', () => {
