@@ -154,7 +154,7 @@ test.each([
     {},
     false,
   ],
-  ['a condition that does not compile', { ...ANY, ...condition('1 +') }, {}, true],
+  ['a condition that does not compile', { ...ANY, ...condition('params != null') }, {}, true],
   ['a policy of another group', ANY, { kind: { group: 'example.com', version: 'v1', kind: 'Policy' } }, true],
   [
     'a review of a token',

@@ -376,6 +376,12 @@ test.each([
   expect([codes('gke'), codes('eks')]).toEqual([code ? [code] : [], []]);
 });
 
+test('a phase without policies has no configuration', () => {
+  const { documents } = webhookConfigurations(compile(policyNamed('a')), TARGET);
+
+  expect(documents.map(({ object }) => object.kind)).toEqual(['ValidatingWebhookConfiguration']);
+});
+
 describe('the configurations of a routing', () => {
   const OPEN = { name: 'open', failurePolicy: 'Ignore', matchConditions: [] };
   const documentsOf = (routing, address = {}, ...rest) =>

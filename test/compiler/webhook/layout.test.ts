@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { planRouting } from '#compiler/webhook/routing.ts';
 import { compile, mutation, policy } from '../../support/fixtures/manifests.ts';
-import { has, is, rule, times, where, withBinding } from './fixtures.ts';
+import { exceptionFor, has, is, rule, times, viewFrom, where, withBinding } from './fixtures.ts';
 
 const inTeams = (count, name, fields = {}) =>
   times(count, (index) =>
@@ -105,4 +105,40 @@ it('a binding that matches nothing gets no webhook', () => {
   expect(
     planRouting([compile(policy('a', undefined, where({ bindingRules: [rule('pods')] })))], {}).routing.entries,
   ).toEqual([]);
+});
+
+it.each(['a', 'b'])('`mutateFirst` changes no validating webhook, also if a canary changes %s', (changed) => {
+  const revision = (edited) =>
+    compile(
+      [...'ab'].map((name) =>
+        policy(name, name === edited ? 'has(object.data)' : undefined, where({ namespaces: [has(name)] })),
+      ),
+    );
+  const entriesWith = (options) => planRouting([revision(), revision(changed)], options).routing.entries;
+
+  expect(entriesWith(FIRST)).toEqual(entriesWith({}));
+});
+
+it.each([...'abcde'])(
+  'of five selectors, that of %s is joined if its exception reads what another mutation writes',
+  (name) => {
+    const reading = exceptionFor('x', {
+      mutations: [name],
+      matchConditions: [{ name: 'a', expression: 'has(object.metadata.annotations.z)' }],
+    });
+    const view = viewFrom([...[...'abcde'].map((key) => labelled(key)), mutation('z'), reading]);
+    const [joined] = planRouting([view], FIRST).routing.entries.filter(({ share }) => share);
+
+    expect(joined.checks.namespace.map(({ key }) => key)).toContain(name);
+  },
+);
+
+it('a mutation whose exception reads a field runs after the earlier one that writes it', () => {
+  const reading = exceptionFor('x', {
+    mutations: ['b'],
+    matchConditions: [{ name: 'a', expression: 'has(object.metadata.annotations.a)' }],
+  });
+  const { entries } = planRouting([viewFrom([labelled('a'), mutation('b'), reading])], FIRST).routing;
+
+  expect(entries.map(({ checks }) => checks.namespace)).toEqual([[has('a')], []]);
 });

@@ -112,3 +112,9 @@ it.each([
 ])('whether Kubernetes %s takes a function that needs 1.34', (kubernetes, expected) => {
   expect(acceptsExpression(kubernetes, "isSemver('1')")).toBe(expected);
 });
+
+it('the name of an entry tells the function what the cluster cannot check', () => {
+  expect(plainEntries('validate', [planWith([term(rule('pods'))])], { ...OPTIONS, lacks: 'selectors' })[0].name).toBe(
+    'lacks-selectors',
+  );
+});

@@ -101,3 +101,16 @@ it.each([
 
   expect(entries.map(({ parts }) => parts.some(({ isLate }) => isLate))).toEqual(expected);
 });
+
+it('a mutating entry leaves out the exceptions from mutations, and not those from a validation of the same name', () => {
+  const manifests = [
+    mutation('a'),
+    policy('a'),
+    exceptionFor('x', { mutations: ['a'] }),
+    exceptionFor('y', { policies: ['a'] }),
+  ];
+
+  expect(firstEntry(manifests, { failClosed: true }).prefilter.exact.exceptions).toEqual([
+    expect.stringMatching(/^x\//),
+  ]);
+});

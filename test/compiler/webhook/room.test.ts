@@ -95,6 +95,8 @@ describe('the filters of one configuration', () => {
     ['all that fit', ['D1 w1', 'w1'], ['d1 w1', 'w1']],
     ['the denials of one entry before its warnings', ['D15 w15'], ['d15']],
     ['a denial before the warnings of an earlier entry', ['w5', 'D12 D1'], ['', 'd1 d12']],
+    ['the denials of all entries before the warnings of any', ['D8 w5', 'D3 w1 w9'], ['d8', 'd3 w1']],
+    ['nothing if no webhook has room', ['D1', 'D1', 'D1', 'D1'], ['', '', '', '']],
     ['warnings in what the denials leave', ['w1 w9', 'D9 w1 w9'], ['w1', 'd9 w1']],
     ['in at most half of the spare room for the entry with fewer bindings', ['w15', 'w1 w9'], ['', 'w1 w9']],
     ['a denial in all the room, although its entry comes first', ['D12', 'w1 w9'], ['d12', 'w1']],

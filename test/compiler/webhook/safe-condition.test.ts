@@ -21,6 +21,7 @@ it.each([
   ],
   ['a label after its test', `has(${LABELS}) && "a" in ${LABELS} && ${LABELS}.a == "b"`],
   ['an optional field', 'request.?name.orValue("") == "a"'],
+  ['a key of optional labels', 'object.metadata.?labels["a"].hasValue()'],
   ['an optional label', 'object.metadata.?labels.?a.hasValue()'],
   ['the old object after a test for null', 'oldObject != null && has(oldObject.metadata.labels)'],
   ['the old object after the opposite test', 'oldObject == null || has(oldObject.metadata.labels)'],
