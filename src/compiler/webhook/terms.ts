@@ -20,7 +20,6 @@ import type { CompiledBinding } from '#engine/policy';
 import { memo } from '#engine/values';
 import {
   type BoundPolicy,
-  checksOf,
   commonRule,
   EVERYTHING,
   matchesOf,
@@ -65,7 +64,7 @@ export function bindingTerms(
   ]);
 
   // The key must hold all that `newTerms` reads.
-  const lifted = policy.paramKind ? [] : [conditions, checksOf(policy, binding).access];
+  const lifted = policy.paramKind ? [] : conditions;
   const key = JSON.stringify(['mutations' in policy, matchesOf(policy, binding), lifted, excluded]);
   return knownTerms(key, () => newTerms(policy, binding, excluded));
 }
@@ -103,7 +102,7 @@ function newTerms(policy: BoundPolicy, binding: CompiledBinding, excluded: reado
 
       const conditions = [
         ...ruleConditions(rule, [policyRule, bindingRule], matches),
-        ...liftedConditions(policy, binding, rule),
+        ...liftedConditions(policy, rule),
       ];
       return [{ rule, ...shared, conditions }];
     }),
@@ -195,13 +194,12 @@ function isServed({ apiGroups = [], apiVersions = [], resources = [] }: NamedRul
   );
 }
 
-/** Copies those of a policy's match conditions into the webhook that `safeCondition` can make safe. */
-function liftedConditions(policy: BoundPolicy, binding: CompiledBinding, rule: Rule): readonly MatchCondition[] {
+/** Copies those of a policy's match conditions into the webhook that `safeCondition` can make safe: no access check. */
+function liftedConditions(policy: BoundPolicy, rule: Rule): readonly MatchCondition[] {
   // k8s: params are looked up before the conditions are evaluated, and a missing one can deny the request
   if (policy.paramKind) return [];
-  const { access } = checksOf(policy, binding);
   return policy.matchConditions.flatMap(({ name, expression: compiled }) => {
-    if ('error' in compiled || access.includes(compiled.source)) return [];
+    if ('error' in compiled) return [];
     const expression = safeCondition(compiled.source, rule.operations);
     return expression === undefined ? [] : condition(name, [expression]);
   });

@@ -53,6 +53,7 @@ it.each([
 it.each([
   ['a deletion with `object`', { operation: 'DELETE', object: POD }, "object.metadata.name != 'a'"],
   ['an update with one object', { operation: 'UPDATE', object: POD }, 'oldObject == null'],
+  ['a creation with `oldObject`', { operation: 'CREATE', oldObject: POD }, 'object == null'],
   ['options without their kind', { object: POD, options: { fieldManager: 'a' } }, "request.options.kind != ''"],
 ])('%s is told if the real request has another result', async (_, test, expression) => {
   expect(await warningFor(test, expression)).toContain('the real one has another result');

@@ -126,3 +126,11 @@ it.each([
 
   expect([warnings !== '', stops]).toEqual(expected);
 });
+
+it.each([
+  ['a number', '2'],
+  ['a string with spaces around it', "' 500m '"],
+  ['a computed value', 'object.metadata.labels.cpu'],
+])('%s may be patched into a quantity', (_, value) => {
+  expect(compileFor(add(`${POD}/overhead`, `{'cpu': ${value}}`))).toMatchObject({ warnings: '', stops: false });
+});

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { planRouting } from '#compiler/webhook/routing.ts';
+import { digestOf } from '#engine/webhook';
 import { compile, mutation, policy } from '../../support/fixtures/manifests.ts';
-import { exceptionFor, has, is, rule, times, viewFrom, where, withBinding } from './fixtures.ts';
+import { boundOf, exceptionFor, has, is, rule, times, viewFrom, where, withBinding } from './fixtures.ts';
 
 const inTeams = (count, name, fields = {}) =>
   times(count, (index) =>
@@ -48,7 +49,7 @@ it.each([
   ],
   [
     'denials that hold in an outage before the others',
-    [...inTeams(7, 'deny'), ...twice(inTeams(7, 'ignore', { failurePolicy: 'Ignore' }))],
+    [...inTeams(7, 'deny'), ...twice(inTeams(7, 'any', { failurePolicy: 'Ignore' }))],
     {},
     { deny: 7 },
   ],
@@ -141,4 +142,17 @@ it('a mutation whose exception reads a field runs after the earlier one that wri
   const { entries } = planRouting([viewFrom([labelled('a'), mutation('b'), reading])], FIRST).routing;
 
   expect(entries.map(({ checks }) => checks.namespace)).toEqual([[has('a')], []]);
+});
+
+it('of equal Deny selectors, those with the lowest digests are matched, whatever the names of the policies are', () => {
+  const manifests = inTeams(12, 'deny');
+  const digestsIn = (list) =>
+    list
+      .map(({ checks }) => digestOf(checks))
+      .filter(Boolean)
+      .sort();
+
+  expect(digestsIn(planRouting([compile(manifests)], {}).routing.entries)).toEqual(
+    digestsIn(boundOf(manifests)).slice(0, 7),
+  );
 });

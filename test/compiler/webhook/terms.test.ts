@@ -129,3 +129,10 @@ it.each([
 
   expect(namesOnlyExcluded(bound, bound.bindings[0], ['kube-system'])).toBe(expected);
 });
+
+it('a match condition that does not compile stays out of the webhook, which the API server would refuse', () => {
+  const [valid] = compile(policy('a')).validating;
+  const matchConditions = [{ name: 'a', expression: { source: 'request.operation == 1', error: 'no overload' } }];
+
+  expect(bindingTerms({ ...valid, matchConditions }, valid.bindings[0], [])[0].conditions).toEqual([]);
+});

@@ -9,6 +9,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { exceptionFrom, forbidding, policyOf } from '../move/world.ts';
 
 const TEAM = policyOf('team');
+const OTHERS = [policyOf('cost'), exceptionFrom('cost')];
 
 /** Imports `before`, changes the policy's folder, and resolves to what the update to `after` prints. */
 async function updateAfter(change, before, after) {
@@ -27,7 +28,7 @@ async function updateAfter(change, before, after) {
 }
 
 it('a moved policy is named, and stands in for its original', async () => {
-  const printed = await updateAfter(renameSync, [TEAM], [TEAM]);
+  const printed = await updateAfter(renameSync, [TEAM, ...OTHERS], [TEAM, ...OTHERS]);
 
   expect(printed).toContain('imported/team-team was moved to ours/policy.yaml');
   expect(printed).toContain('delete ClusterPolicy team');
@@ -36,6 +37,12 @@ it('a moved policy is named, and stands in for its original', async () => {
 
 it.each([
   ['a revoked exception', [TEAM, exceptionFrom('team')], [TEAM], /the end of the PolicyException \S*from-team/],
+  [
+    'a revoked exception that ends',
+    [TEAM, exceptionFrom('team', { 'cleanup.kyverno.io/ttl': '2099-01-01' })],
+    [TEAM],
+    /the end of the PolicyException shop\/from-team/,
+  ],
   ['a new exception', [TEAM], [TEAM, exceptionFrom('team')], /the new PolicyException \S*from-team/],
   ['a changed rule', [TEAM], [policyOf('team', forbidding('team', ['worse']))], /in `validations` of the Validating/],
 ])('a moved policy that has missed %s is told so', async (_, before, after, missed) => {
@@ -51,4 +58,15 @@ it('a removed policy is not enforced', async () => {
 
   expect(printed).toContain('postern does not enforce it');
   expect(printed).not.toContain('was moved to');
+});
+
+it('another policy is not taken for one that was removed', async () => {
+  function removeAndMoveOther(folder, target) {
+    rmSync(folder, { recursive: true });
+    renameSync(folder.replace('team-team', 'cost-cost'), target);
+  }
+
+  const printed = await updateAfter(removeAndMoveOther, [TEAM, ...OTHERS], [TEAM, ...OTHERS]);
+
+  expect(printed.match(/\S+ was moved to/g)).toEqual(['imported/cost-cost was moved to']);
 });

@@ -17,32 +17,32 @@ const OF_OBJECT = "namespaceObject.metadata.name != 'a'";
 const BOTH = 'roles, clusterroles';
 
 it.each([
-  ['the namespace of a Namespace', warnings('namespaces', OF_OBJECT), 'read the Namespace itself'],
-  ['that of a request for a Node', warnings('nodes', OF_REQUEST), '`request.namespace` is absent for a Node'],
-  ['that in its metadata', warnings('nodes', "object.metadata.namespace != 'a'"), 'remove what reads'],
-  ['a test for the empty string', warnings(BOTH, "request.namespace == '' || false"), 'request.?namespace'],
-  ['one of two kinds', warnings(BOTH, OF_OBJECT), 'null for a ClusterRole'],
-  ['all kinds', warnings('"*"', OF_REQUEST), 'scope: Namespaced'],
-  ['a condition', warnings('nodes', 'true', { spec: condition(OF_REQUEST) }), 'for a Node'],
-  ['a test of the only kind', warnings('nodes', `object.kind == 'Node' && ${OF_REQUEST}`), 'for a Node'],
-])('a read that fails is reported: %s', (_, actual, text) => {
-  expect(actual).toEqual([expect.stringContaining(text)]);
+  ['the namespace of a Namespace', ['namespaces', OF_OBJECT], 'read the Namespace itself'],
+  ['that of a request for a Node', ['nodes', OF_REQUEST], '`request.namespace` is absent for a Node'],
+  ['that in its metadata', ['nodes', "object.metadata.namespace != 'a'"], 'remove what reads'],
+  ['a test for the empty string', [BOTH, "request.namespace == '' || false"], 'request.?namespace'],
+  ['one of two kinds', [BOTH, OF_OBJECT], 'null for a ClusterRole'],
+  ['all kinds', ['"*"', OF_REQUEST], 'scope: Namespaced'],
+  ['a condition', ['nodes', 'true', { spec: condition(OF_REQUEST) }], 'for a Node'],
+  ['a test of the only kind', ['nodes', `object.kind == 'Node' && ${OF_REQUEST}`], 'for a Node'],
+])('a read that fails is reported: %s', (_, policy, text) => {
+  expect(warnings(...policy)).toEqual([expect.stringContaining(text)]);
 });
 
 it.each([
-  ['a namespaced kind', warnings('pods', OF_OBJECT)],
-  ['the request for a Namespace', warnings('namespaces', OF_REQUEST)],
-  ['an optional read', warnings('nodes', "request.?namespace.orValue('') != 'a'")],
-  ['a test for null', warnings(BOTH, `namespaceObject == null || ${OF_OBJECT}`)],
-  ['a test in a condition', warnings(BOTH, OF_OBJECT, { spec: condition('has(request.namespace)') })],
-  ['a test of the kind', warnings(BOTH, `object.kind != 'Role' || ${OF_REQUEST}`)],
-  ['an operation that is not matched', warnings('nodes', `request.operation != 'DELETE' || ${OF_REQUEST}`)],
-  ['the scope of the rule', warnings('"*"', OF_REQUEST, { scope: 'scope: Namespaced' })],
+  ['a namespaced kind', ['pods', OF_OBJECT]],
+  ['the request for a Namespace', ['namespaces', OF_REQUEST]],
+  ['an optional read', ['nodes', "request.?namespace.orValue('') != 'a'"]],
+  ['a test for null', [BOTH, `namespaceObject == null || ${OF_OBJECT}`]],
+  ['a test in a condition', [BOTH, OF_OBJECT, { spec: condition('has(request.namespace)') }]],
+  ['a test of the kind', [BOTH, `object.kind != 'Role' || ${OF_REQUEST}`]],
+  ['an operation that is not matched', ['nodes', `request.operation != 'DELETE' || ${OF_REQUEST}`]],
+  ['the scope of the rule', ['"*"', OF_REQUEST, { scope: 'scope: Namespaced' }]],
   [
     'the rules of the binding',
-    warnings(BOTH, OF_REQUEST, { binding: `matchResources: {resourceRules: [${rule('roles', '"*"')}]}` }),
+    [BOTH, OF_REQUEST, { binding: `matchResources: {resourceRules: [${rule('roles', '"*"')}]}` }],
   ],
-  ['a kind without a definition', warnings('widgets', OF_REQUEST)],
-])('no warning for %s', (_, actual) => {
-  expect(actual).toEqual([]);
+  ['a kind without a definition', ['widgets', OF_REQUEST]],
+])('no warning for %s', (_, policy) => {
+  expect(warnings(...policy)).toEqual([]);
 });

@@ -17,6 +17,7 @@ it.each([
   ['behind a test that lets deletions through', `request.operation != 'DELETE' || ${NAME}`],
   ['in the branch for deletions', `object == null ? ${NAME} : true`],
   ['in a variable', "variables.name != 'key'", variable('name', 'request.name')],
+  ['behind a choice by something else', `(request.dryRun ? false : true) || ${NAME}`],
   ['in a condition', 'false', condition(NAME)],
   ['behind a condition for deletions', NAME, condition("request.operation in ['UPDATE', 'DELETE']")],
   ['behind a test of something else', `request.dryRun || ${NAME}`],
@@ -36,6 +37,7 @@ it.each([
     "object == null || variables.name != 'key'",
     variable('name', 'request.name'),
   ],
+  ['a choice in a test', `(object == null ? true : request.dryRun) || ${NAME}`],
   ['a test of the name', `!has(request.name) || ${NAME}`],
 ])('`request.name` is guarded by %s', (_, expression, spec = '') => {
   expect(warnings(ALL, expression, spec)).toEqual([]);
@@ -49,13 +51,13 @@ it.each([
 });
 
 it.each([
-  ['in the policy', warnings(NAMED, NAME), 1],
-  ['in the binding', warnings(ALL, 'false', '', `matchResources: {resourceRules: [${NAMED}]}`), 1],
-  ['beside a rule without names', warnings(`${NAMED}, ${ALL}`, 'false'), 0],
-  ['for updates', warnings(rule('secrets', 'UPDATE', 'resourceNames: [key]'), 'false'), 0],
-  ['in a policy that allows each deletion', warnings(NAMED, "request.operation == 'DELETE' || request.dryRun"), 0],
-])('`resourceNames` %s', (_, actual, count) => {
-  expect(actual).toEqual(Array(count).fill(expect.stringContaining('`resourceNames` does not match it')));
+  ['in the policy', [NAMED, NAME], 1],
+  ['in the binding', [ALL, 'false', '', `matchResources: {resourceRules: [${NAMED}]}`], 1],
+  ['beside a rule without names', [`${NAMED}, ${ALL}`, 'false'], 0],
+  ['for updates', [rule('secrets', 'UPDATE', 'resourceNames: [key]'), 'false'], 0],
+  ['in a policy that allows each deletion', [NAMED, "request.operation == 'DELETE' || request.dryRun"], 0],
+])('`resourceNames` %s', (_, policy, count) => {
+  expect(warnings(...policy)).toEqual(Array(count).fill(expect.stringContaining('`resourceNames` does not match it')));
 });
 
 it.each([
