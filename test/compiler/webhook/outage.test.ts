@@ -74,7 +74,7 @@ it.each([
     [WARNING, policy('b', 'false')],
     { stillRefused: ['a'] },
   ],
-  ['a denial to one that ignores errors', [policy('a')], [IGNORING], { stillRefused: ['a'] }],
+  ['a denial to one that ignores errors', [on('a', {})], [IGNORING], { stillRefused: ['a'] }],
   ['a warning to a denial', [WARNING], [policy('a')], { notYetRefused: ['a'] }],
   ['a warning to one that ignores errors', [WARNING], [IGNORING], undefined],
   [
