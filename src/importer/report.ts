@@ -3,6 +3,7 @@
  * engine.
  */
 
+import { plural } from '#engine/values';
 import { relative } from 'node:path';
 import { type Package, renderCommand } from '#authoring/files';
 import { type Io, paint, placeOf, someOf, wrap } from '#authoring/output';
@@ -82,7 +83,7 @@ export function printPastTrial(translations: readonly Translation[], io: Io): vo
 }
 
 export function printCounts(takenOver: number, leftOut: number, io: Io): void {
-  io.err(`${takenOver} ${takenOver === 1 ? 'policy' : 'policies'} taken over, ${leftOut} left out\n`);
+  io.err(`${plural(takenOver, 'policy')} taken over, ${leftOut} left out\n`);
 }
 
 export function printNativeAdvice(entries: readonly Entry[], io: Io): void {

@@ -6,11 +6,12 @@
  * turns too, but is not watched: it has one only when reports are due. It runs inside the audit's turn, so if it hangs,
  * the audit does.
  */
+import { MINUTE_MS } from '#engine/values';
 import { writeFileSync } from 'node:fs';
 import type { Io } from '#authoring/output';
 
 /** How long one turn of each job may take. A request times out after about a minute, and an audit after 30 minutes. */
-const LONGEST_TURN_MS = { snapshot: 15 * 60_000, probe: 15 * 60_000, audit: 120 * 60_000 };
+const LONGEST_TURN_MS = { snapshot: 15 * MINUTE_MS, probe: 15 * MINUTE_MS, audit: 120 * MINUTE_MS };
 /** The liveness probe fails once the file is a minute old (`fleet/operations/pods/sender.ts`). */
 const BEAT_MS = 10_000;
 

@@ -2,6 +2,7 @@
  * Has the function that answers the sender's cluster try its registries, for `postern doctor` on a machine without
  * access to the cluster. This is a probe of its own, so that a slow registry cannot make the cluster's probe fail.
  */
+import { MINUTE_MS } from '#engine/values';
 import type { ClusterClient } from '#cluster-client';
 import { timeSince } from '#engine/values';
 import { iso, probeRegistries } from '#fleet/operations/for-sender.ts';
@@ -10,9 +11,9 @@ import type { Proof } from '#runtime/report-schemas';
 import type { ProbeReport } from '#runtime/review';
 
 /** Each try logs in to each registry, and a fleet has many senders. docs/guides/images.md states this time. */
-const INTERVAL_MS = 5 * 60_000;
+const INTERVAL_MS = 5 * MINUTE_MS;
 /** Registries lock an account after some wrong passwords. The guide states this time too. */
-const REFUSED_INTERVAL_MS = 60 * 60_000;
+const REFUSED_INTERVAL_MS = 60 * MINUTE_MS;
 
 /**
  * Returns what the function says about its registries; `undefined` if its policies have no attestor. It reuses `last`

@@ -7,6 +7,7 @@
  * form.
  */
 
+import { MINUTE_MS } from '#engine/values';
 import { timeSince } from '#engine/values';
 import { connectionOf, type Fleet, formatsOf } from '#fleet/operations/for-sender.ts';
 import type { Cluster } from '#runtime/bundle';
@@ -14,14 +15,14 @@ import { FIRST_FORMAT } from '#runtime/bundle';
 import type { Readers } from '#snapshots';
 
 /** How long an answer of the function is used. It is a billed call. */
-const ANSWER_MS = 5 * 60_000;
+const ANSWER_MS = 5 * MINUTE_MS;
 /** How long to wait for a rolling update to end, after a probe met an older Pod. Each probe reaches only one Pod. */
-const ROLLOUT_MS = 5 * 60_000;
+const ROLLOUT_MS = 5 * MINUTE_MS;
 /**
  * How long to wait if no probe has met an older Pod. The sender and the local copy get their new image together, so a
  * sender that has just started may have met only a new Pod while old ones still run.
  */
-const START_MS = 2 * 60_000;
+const START_MS = 2 * MINUTE_MS;
 
 export interface ReaderWatch {
   /** What the readers of the cluster's snapshots understand; `undefined` while that is not known. */

@@ -1,5 +1,6 @@
 /** Compiles policies and decides requests, with the simulation of `postern check`. */
 
+import { viewExpiresAt } from '#engine/policy';
 import {
   admission,
   assumedCluster,
@@ -80,8 +81,7 @@ function currentEngine(
   const declared = labels && name ? { [name]: { labels } } : {};
   const load = (): { readonly engine: Engine; readonly until: number } => {
     const view = clusterView(compiled, { cluster, declared, now: Date.now() });
-    const ends = (view.activeExceptions ?? []).map(({ expires }) => Date.parse(expires));
-    return { engine: loadEngine(view), until: Math.min(...ends) };
+    return { engine: loadEngine(view), until: viewExpiresAt(view) };
   };
   let loaded = load();
   return () => {

@@ -1,8 +1,10 @@
 /** `postern compile`: makes a bundle of policies, bindings, params and custom resource definitions. */
 
+import { plural } from '#engine/values';
+import { allPolicies } from '#engine/policy';
 import { compileSources, readManifests, writeWhole } from '#authoring/files';
 import type { ExitCode, Io } from '#authoring/output';
-import { plain, plural, printDiagnostics } from '#authoring/output';
+import { plain, printDiagnostics } from '#authoring/output';
 import type { Manifest } from '#compiler/manifest';
 import type { Diagnostic } from '#engine/diagnostics';
 import { makeMove, openFleet } from '#fleet/operations';
@@ -65,7 +67,7 @@ export const compile: Verb = defineVerb({
     const channel = await publishTo(bundle, args, io);
 
     const policies = compiled.validating.length + compiled.mutating.length;
-    const bindings = [...compiled.validating, ...compiled.mutating].reduce(
+    const bindings = allPolicies(compiled).reduce(
       (sum, policy) => sum + policy.bindings.length,
       0,
     );
@@ -88,7 +90,7 @@ export const compile: Verb = defineVerb({
       );
     } else if (!args.given('quiet')) {
       const counts = [
-        policies === 1 ? '1 policy' : `${policies} policies`,
+        plural(policies, 'policy'),
         plural(bindings, 'binding'),
         plural(compiled.params.length, 'param'),
       ];

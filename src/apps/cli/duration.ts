@@ -1,7 +1,8 @@
+import { DAY_MS, HOUR_MS } from '#engine/values';
 import { InputError } from '#engine/diagnostics';
 import type { Arguments } from './arguments.ts';
 
-const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: HOUR_MS, d: DAY_MS };
 
 /** The milliseconds of a flag like `30d`, `12h`, `90m` or `45s`; `undefined` when it is not given. Throws `InputError`. */
 export function durationOf<Name extends string>(args: Arguments<Name>, flag: NoInfer<Name>): number | undefined {

@@ -1,6 +1,7 @@
 /** `postern inspect`: shows the policies of a bundle and the facts that they need. */
 
-import { type ExitCode, type Io, paint, plural } from '#authoring/output';
+import { plural } from '#engine/values';
+import { type ExitCode, type Io, paint } from '#authoring/output';
 import { lowestVersion } from '#compiler/compile';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, loadPolicies, type Requirements, requirements } from '#engine/policy';

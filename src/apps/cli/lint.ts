@@ -1,17 +1,9 @@
 /** `postern lint`: finds mistakes in policies and in webhook configurations, also in those of other tools. */
 
+import { plural } from '#engine/values';
 import { readManifests } from '#authoring/files';
 import { correct, dropRefusedFixes, type FilteringCluster, type Linted, lintAll } from '#authoring/lint';
-import {
-  annotation,
-  type ExitCode,
-  oneLine,
-  placeOf,
-  plain,
-  plural,
-  printDiagnostics,
-  withExpiryDate,
-} from '#authoring/output';
+import { annotation, type ExitCode, oneLine, placeOf, plain, printDiagnostics, withExpiryDate } from '#authoring/output';
 import type { Diagnostic, Source } from '#engine/diagnostics';
 import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION } from '#engine/kubernetes';

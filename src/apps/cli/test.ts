@@ -1,7 +1,8 @@
 /** `postern test`: runs the tests of policies. */
 
+import { plural } from '#engine/values';
 import { findMisnamedTests, findTests, readManifests, TESTS_FILE, writeWhole } from '#authoring/files';
-import { type ExitCode, type Io, oneLine, plural } from '#authoring/output';
+import { type ExitCode, type Io, oneLine } from '#authoring/output';
 import {
   type CoveredPolicies,
   coverageLines,

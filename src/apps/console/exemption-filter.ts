@@ -1,4 +1,5 @@
 /** Chooses the rows of the view Exemptions. */
+import { DAY_MS } from '#engine/values';
 import type { ExemptionRow } from '#fleet/report';
 
 /** What is absent does not filter. */
@@ -15,7 +16,6 @@ export interface ExemptionFilter {
 export const CHOICES = ['kind', 'policy', 'cluster', 'owner', 'end'] as const;
 type Choice = (typeof CHOICES)[number];
 
-const DAY_MS = 86_400_000;
 export const ENDS_SOON = 'within 7 days';
 
 /** Returns the values by which a row is found in a menu. `now` is in milliseconds since the epoch. */

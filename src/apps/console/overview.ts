@@ -1,5 +1,5 @@
 /** What the first page says above its table: whether the fleet is well, and what to do next. */
-import { plural } from '#authoring/output/plural.ts';
+import { plural } from '#engine/values';
 import type { FleetMatrix, MatrixRow } from '#fleet/operations';
 import { standingNotes } from '#fleet/report/standing-tables.ts';
 import { outageLines, reasonLines, shownState } from '#fleet/report/status-words.ts';

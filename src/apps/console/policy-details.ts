@@ -1,4 +1,5 @@
 /** Describes one policy for the dialog that a click on its name opens. */
+import { type CompiledPolicy } from '#engine/policy';
 import { writeYaml } from '#compiler/manifest';
 import { manifestsOf } from '#compiler/native';
 import {
@@ -8,9 +9,8 @@ import {
   parseSelector,
   selectorText,
 } from '#engine/kubernetes';
-import { type CompiledPolicies, type CompiledValidatingPolicy, shownCheck } from '#engine/policy';
+import { type CompiledValidatingPolicy, shownCheck } from '#engine/policy';
 
-type Policy = CompiledPolicies['validating' | 'mutating'][number];
 
 export interface PolicyDetails {
   readonly kind: 'ValidatingAdmissionPolicy' | 'MutatingAdmissionPolicy';
@@ -39,7 +39,7 @@ export interface WrittenPolicy {
   readonly description: readonly string[];
 }
 
-export function describePolicy(policy: Policy): PolicyDetails {
+export function describePolicy(policy: CompiledPolicy): PolicyDetails {
   const isMutating = 'mutations' in policy;
   const checks = isMutating
     ? []
@@ -63,7 +63,7 @@ function withoutHelp({ help: _, ...policy }: CompiledValidatingPolicy): Compiled
   return policy;
 }
 
-function describeBinding(binding: Policy['bindings'][number]): BindingDetails {
+function describeBinding(binding: CompiledPolicy['bindings'][number]): BindingDetails {
   const { name, paramRef, matchResources } = binding;
   const action = 'validationActions' in binding ? binding.validationActions.join(', ') : 'mutates';
   const param = paramRef?.name ? `the param ${paramRef.name}` : paramRef && 'the params that its selector finds';

@@ -1,4 +1,5 @@
 /** Violations by workload and by day. The function keeps names and no objects, so a Pod's workload is read from its name. */
+import { DAY_MS } from '#engine/values';
 import type { ObjectViolation } from '#fleet/report';
 
 /** Whether a cluster has the object of a violation now. It is `unreadable` if kubectl fails there. */
@@ -76,7 +77,7 @@ export interface Day {
 /** Each day from `days` before `now` (milliseconds since the epoch) until then, with the empty ones. */
 export function byDay(violations: readonly ObjectViolation[], days: number, now: number): readonly Day[] {
   const dates = Array.from({ length: days + 1 }, (_, at) =>
-    new Date(now - (days - at) * 86_400_000).toISOString().slice(0, 10),
+    new Date(now - (days - at) * DAY_MS).toISOString().slice(0, 10),
   );
   const counts = new Map(dates.map((date) => [date, { date, warned: 0, total: 0 }]));
   for (const { time, action, count } of violations) {

@@ -1,6 +1,7 @@
 /** The operation of `postern diff`: which objects two sets of policies judge differently. */
 
-import { type ExitCode, type Io, markdownCell, oneLine, paint, patchLines, plural, wrap } from '#authoring/output';
+import { plural } from '#engine/values';
+import { type ExitCode, type Io, markdownCell, oneLine, paint, patchLines, wrap } from '#authoring/output';
 import { boundRules } from '#authoring/simulate';
 import { resourceCovers } from '#engine/kubernetes';
 import { isSecret } from '#runtime/facts';

@@ -1,6 +1,7 @@
 /** `postern check --all`: runs a check in many clusters at once, and names each cluster that could not be checked. */
+import { plural } from '#engine/values';
 import pMap from 'p-map';
-import { type ExitCode, type Io, oneLine, plural } from '#authoring/output';
+import { type ExitCode, type Io, oneLine } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { exitCodeFor, type Status } from './results.ts';
 

@@ -4,6 +4,7 @@
  * still depend on the patch.
  */
 
+import { allPolicies } from '#engine/policy';
 import { type AssumedCluster, buildRequest, type Kinds, type Simulation, simulate } from '#authoring/simulate';
 import { readTestObjects, type TestText } from '#authoring/simulate/samples';
 import type { PatchDependency } from '#compiler/webhook';
@@ -88,11 +89,11 @@ export function repairedObject(
 function mayConcern(
   { path, text }: TestText,
   names: readonly string[],
-  { validating, mutating }: CompiledPolicies,
+  compiled: CompiledPolicies,
 ): boolean {
   const folders = path.split(/[\\/]/).slice(-3, -1);
   if (names.some((name) => folders.includes(name) || text.includes(name))) return true;
-  return ![...validating, ...mutating].some(({ name }) => folders.includes(name));
+  return !allPolicies(compiled).some(({ name }) => folders.includes(name));
 }
 
 function readSamples(file: TestText, simulation: Simulation): readonly Sample[] {

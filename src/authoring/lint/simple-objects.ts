@@ -1,5 +1,6 @@
 /** Small objects that a mutation and a validation both match, and that lack what the mutation may write. */
 
+import { allPolicies } from '#engine/policy';
 import { withMetadata } from '#authoring/simulate';
 import { BARE_POD, listMirroredImages, listPodVariants, usualImages, wrapTemplate } from '#authoring/simulate/samples';
 import { queryExpressions } from '#compiler/compile';
@@ -57,7 +58,7 @@ export function* simpleObjects(
   fields: readonly Path[],
   special: () => readonly JsonObject[],
 ): Generator<JsonObject> {
-  const policies = [...pair.validating, ...pair.mutating];
+  const policies = allPolicies(pair);
   const kinds = BUILTIN_RESOURCES.filter(({ group, resource }) =>
     policies.every(({ matchConstraints }) =>
       matchConstraints?.resourceRules?.some((rule) => creates(rule, group, resource)),
@@ -138,8 +139,8 @@ export function podsPatchedBy(
 }
 
 /** The labels that the object selectors of the policies and their bindings ask for. */
-function selectedLabels({ validating, mutating }: CompiledPolicies): JsonObject {
-  const requirements = [...validating, ...mutating]
+function selectedLabels(compiled: CompiledPolicies): JsonObject {
+  const requirements = allPolicies(compiled)
     .flatMap(({ matchConstraints, bindings }) => [matchConstraints, bindings[0]?.matchResources])
     .flatMap((match) => requirementsOf(match?.objectSelector))
     .filter(({ operator }) => operator === 'In' || operator === 'Exists');

@@ -1,4 +1,5 @@
 /** Runs policies on requests that `lint` makes up. */
+import { type CompiledPolicy } from '#engine/policy';
 import { type AssumedCluster, assumedCluster } from '#authoring/simulate';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import {
@@ -24,7 +25,7 @@ export function denyingEverywhere(policy: CompiledValidatingPolicy): CompiledVal
 }
 
 /** A trial stands for a request in any namespace that the policy selects. */
-export function inEveryNamespace<Policy extends CompiledPolicies['validating' | 'mutating'][number]>(
+export function inEveryNamespace<Policy extends CompiledPolicy>(
   policy: Policy,
 ): Policy {
   const anywhere = <Match extends object>(match: Match): Match => ({ ...match, namespaceSelector: {} });

@@ -1,4 +1,5 @@
 /** Points at what keeps a binding from being filtered. It compiles the prefilter as `sync` does, so the room counts too. */
+import { allPolicies } from '#engine/policy';
 import { type PolicyDocument, placeOf } from '#compiler/compile';
 import { NO_ROOM } from '#compiler/prefilter';
 import { filterIn, PREFILTER_SINCE, planRouting, type RoutingOptions, subjectsOf } from '#compiler/webhook';
@@ -33,7 +34,7 @@ export function unfilteredBindings(
 
 /** What tells two views of one bundle apart. */
 function contentOf({ validating, mutating, params, activeExceptions = [] }: CompiledPolicies): unknown {
-  const bindings = [...validating, ...mutating].flatMap((policy) => policy.bindings.map(({ name }) => name));
+  const bindings = allPolicies({ validating, mutating }).flatMap((policy) => policy.bindings.map(({ name }) => name));
   return [bindings, stringifyJson(params), activeExceptions.map(({ name }) => name)];
 }
 

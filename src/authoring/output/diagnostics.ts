@@ -1,9 +1,10 @@
 /** Diagnostics for terminals and for reports. */
 
+import { plural } from '#engine/values';
+import { DAY_MS } from '#engine/values';
 import { type Diagnostic, position, renderDiagnostic, type Span } from '#engine/diagnostics';
 import { groupsOf } from '#engine/values';
 import { type Io, paint } from './io.ts';
-import { plural } from './plural.ts';
 import { shortMessage } from './short-lists.ts';
 
 /** Up to so many alike warnings are each printed. Each takes seven lines. */
@@ -45,7 +46,6 @@ function findSharedWarnings(diagnostics: readonly Diagnostic[]): readonly (reado
   );
 }
 
-const DAY_MS = 86_400_000;
 
 /** For `expires: 14d`, adds the date to write to the help. `now` is in milliseconds since the epoch. */
 export function withExpiryDate({ expiresInMs, ...diagnostic }: Diagnostic, now: number): Diagnostic {

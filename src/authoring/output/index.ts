@@ -13,7 +13,7 @@ export { type JunitCase, junitText, xml } from './junit.ts';
 export { COLUMNS, wrap } from './layout.ts';
 export { patchLines } from './patch-text.ts';
 export { plainStory } from './plain-story.ts';
-export { plural, someOf } from './plural.ts';
+export { someOf } from './some-of.ts';
 export { allNamesHint, warningText } from './short-lists.ts';
 export { titleOf } from './step-text.ts';
 export { storyLines } from './story-text.ts';

@@ -1,6 +1,6 @@
 /** Cuts the long lists of names in a diagnostic, for people. JSON keeps them whole. */
 import type { Diagnostic } from '#engine/diagnostics';
-import { someOf } from './plural.ts';
+import { someOf } from './some-of.ts';
 
 /** Its message, in which each of its `lists` has only the first few names and the number of the others. */
 export function shortMessage({ message, lists = [] }: Diagnostic): string {

@@ -1,4 +1,5 @@
 /** Says what a simulated cluster loses of its manifests: the objects that the API server refuses, and unknown fields. */
+import { allPolicies } from '#engine/policy';
 import type { Manifest } from '#compiler/manifest';
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CompiledPolicies, clusterSelectorOf } from '#engine/policy';
@@ -33,7 +34,7 @@ export function describeDrops(manifest: JsonObject, kinds: Kinds): readonly stri
  */
 export function warnOfDrops(compiled: CompiledPolicies, documents: readonly Manifest[]): readonly Diagnostic[] {
   const { plugins, namespaces, access } = CONTEXT_KINDS;
-  const policies = [...compiled.validating, ...compiled.mutating];
+  const policies = allPolicies(compiled);
   const readKinds = [
     ...[...plugins, ...namespaces, ...access].map((type) => type.replace(/.*\//, '')),
     ...policies.flatMap(({ paramKind }) => paramKind?.kind ?? []),

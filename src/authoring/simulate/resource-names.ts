@@ -1,4 +1,5 @@
 /** The resources of kinds that are neither stable built-in ones nor defined by a CustomResourceDefinition at hand. */
+import { allPolicies } from '#engine/policy';
 import { type NamedRule, resourceCovers, splitResource } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 
@@ -50,7 +51,7 @@ export function optionalResource(apiVersion: string, kind: string, minor: number
 
 /** The rules of the policies that have a binding. */
 export function boundRules({ validating = [], mutating = [] }: Partial<CompiledPolicies>): readonly NamedRule[] {
-  return [...validating, ...mutating].flatMap(({ bindings, matchConstraints }) =>
+  return allPolicies({ validating, mutating }).flatMap(({ bindings, matchConstraints }) =>
     bindings.length > 0 ? (matchConstraints?.resourceRules ?? []) : [],
   );
 }

@@ -3,6 +3,7 @@
  * bindings.
  */
 
+import { allPolicies } from '#engine/policy';
 import type { Diagnostic } from '#engine/diagnostics';
 import {
   DEFAULT_VERSION,
@@ -127,8 +128,8 @@ export function compilePolicies(given: readonly PolicyDocument[], options: Compi
     diagnostics.push(...unbound(ofKind, validating, mutating), ...repeated(documents));
     for (const kind of ['ValidatingAdmissionPolicy', 'MutatingAdmissionPolicy'])
       diagnostics.push(...withoutParams(ofKind(kind), ofKind(`${kind}Binding`)));
-    diagnostics.push(...paramErrors(documents, [...validating, ...mutating], goTypes));
-    diagnostics.push(...paramsWithoutNamespace(documents, [...validating, ...mutating]));
+    diagnostics.push(...paramErrors(documents, allPolicies({ validating, mutating }), goTypes));
+    diagnostics.push(...paramsWithoutNamespace(documents, allPolicies({ validating, mutating })));
     for (const binding of ['ValidatingAdmissionPolicyBinding', 'MutatingAdmissionPolicyBinding'].flatMap(ofKind)) {
       const { matchResources } = specOf<'MutatingAdmissionPolicyBinding'>(binding);
       diagnostics.push(...ruleWarnings(binding, matchResources, ['spec', 'matchResources'], context.served));
@@ -175,7 +176,7 @@ export function compilePolicies(given: readonly PolicyDocument[], options: Compi
       ...subresourceKinds(mutating, kubernetes),
       ...renamedKinds(mutating),
     ]),
-    params: paramObjects(documents, [...validating, ...mutating], customResources),
+    params: paramObjects(documents, allPolicies({ validating, mutating }), customResources),
     ...(attestors ? { attestors } : {}),
     ...(exceptions.length > 0 ? { exceptions } : {}),
   };

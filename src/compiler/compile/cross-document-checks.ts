@@ -1,5 +1,6 @@
 /** Checks across documents: policies without a binding, bindings without a policy, and repeated objects. */
 
+import { type CompiledPolicy } from '#engine/policy';
 import { type Diagnostic, position, type Span } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
 import type { CompiledMutatingPolicy, CompiledValidatingPolicy } from '#engine/policy';
@@ -53,7 +54,7 @@ export function unbound(
 /** Params of a namespaced kind that do not say their namespace: a policy never finds them. */
 export function paramsWithoutNamespace(
   documents: readonly PolicyDocument[],
-  policies: readonly (CompiledValidatingPolicy | CompiledMutatingPolicy)[],
+  policies: readonly CompiledPolicy[],
 ): readonly Diagnostic[] {
   const paramKinds = policies.flatMap(({ paramKind }) => (paramKind?.resource?.namespaced ? [paramKind] : []));
   return documents

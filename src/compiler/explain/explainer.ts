@@ -2,6 +2,8 @@
  * The story of a decision: which policies apply to a request, why not the others, and what each expression and each of its parts gave.
  * It needs no server and no file, so that a browser can show it too.
  */
+import { type CompiledPolicy } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 import { type Outline, outlineOf, partEvaluator } from '#engine/cel';
 import type { EncodedExpression } from '#engine/cel/runtime.ts';
 import { type AdmissionRequest, excludedFromPolicies, type Status } from '#engine/kubernetes';
@@ -31,7 +33,7 @@ import {
   SLOTS,
 } from '#engine/policy';
 import { type JsonObject, unbounded, type Work } from '#engine/values';
-import { type AnyPolicy, expressionsIn, type PolicyExpression } from './expressions.ts';
+import { expressionsIn, type PolicyExpression } from './expressions.ts';
 import { type Run, runsOf, type Step } from './runs.ts';
 import { type Reason, whyNoParams, whyNotMatched } from './why-not.ts';
 
@@ -69,7 +71,7 @@ export function createExplainer(compiled: CompiledPolicies): Explainer | { reado
   const set = loadPolicies(compiled, { observe: (one) => void evaluated.push(one) });
   if ('error' in set) return set;
   const language = { ...languageOf(set.rules), slots: NAMES };
-  const expressions = [...compiled.validating, ...compiled.mutating]
+  const expressions = allPolicies(compiled)
     .flatMap(expressionsIn)
     .flatMap((one): readonly OutlinedExpression[] => {
       if ('error' in one.expression) return [];
@@ -109,7 +111,7 @@ export function createExplainer(compiled: CompiledPolicies): Explainer | { reado
         facts: factsReader(facts),
         labels: labelReader(unbounded()),
       };
-      const policies: readonly AnyPolicy[] = phase === 'mutate' ? compiled.mutating : compiled.validating;
+      const policies: readonly CompiledPolicy[] = phase === 'mutate' ? compiled.mutating : compiled.validating;
       return policies.flatMap((policy) =>
         applicationsOf(policy, {
           phase,
@@ -148,7 +150,7 @@ interface Context {
   readonly status: Status | undefined;
 }
 
-function applicationsOf(policy: AnyPolicy, context: Context): readonly Application[] {
+function applicationsOf(policy: CompiledPolicy, context: Context): readonly Application[] {
   const { name, bindings } = policy;
   const { runs, decisions } = context;
   const general = decisions.filter(({ binding }) => binding === undefined);
@@ -201,7 +203,7 @@ function isNews({ pass, steps }: Run): boolean {
   return pass !== 2 || steps.some(({ field }) => field.startsWith('spec.mutations'));
 }
 
-function whyNotAtAll({ bindings, matchConstraints }: AnyPolicy, { phase, subject }: Context): Reason | undefined {
+function whyNotAtAll({ bindings, matchConstraints }: CompiledPolicy, { phase, subject }: Context): Reason | undefined {
   const { operation, resource } = subject.attributes;
   const general = (message: string): Reason => ({ field: '', message });
   if (bindings.length === 0) return general('no binding names the policy');
@@ -216,7 +218,7 @@ function whyNotReached({ status }: Context): Reason | undefined {
   return status && { field: '', message: `the request was denied before: ${status.message}` };
 }
 
-function whyNotBound({ paramKind }: AnyPolicy, binding: CompiledBinding, context: Context): Reason | undefined {
+function whyNotBound({ paramKind }: CompiledPolicy, binding: CompiledBinding, context: Context): Reason | undefined {
   const { subject, params } = context;
   const { matchResources, paramRef } = binding;
   const reason = matchResources && whyNotMatched(matchResources, subject, 'spec.matchResources');

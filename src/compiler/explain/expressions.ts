@@ -1,12 +1,10 @@
 /** The expressions of a policy with their fields, in the order in which the API server uses them. */
+import { type CompiledPolicy } from '#engine/policy';
 import type {
   CompiledExpression,
-  CompiledMutatingPolicy,
-  CompiledValidatingPolicy,
   CompiledVariable,
 } from '#engine/policy';
 
-export type AnyPolicy = CompiledValidatingPolicy | CompiledMutatingPolicy;
 
 export interface PolicyExpression {
   readonly policy: string;
@@ -17,7 +15,7 @@ export interface PolicyExpression {
   readonly expression: CompiledExpression;
 }
 
-export function expressionsIn(policy: AnyPolicy): readonly PolicyExpression[] {
+export function expressionsIn(policy: CompiledPolicy): readonly PolicyExpression[] {
   const at = (field: string, expression: CompiledExpression | undefined): readonly PolicyExpression[] =>
     expression ? [{ policy: policy.name, field: `spec.${field}`, expression }] : [];
   const named = (list: string, items: readonly CompiledVariable[]): readonly PolicyExpression[] =>

@@ -3,11 +3,12 @@
  * validating policy gets one if it is marked as a `backstop`, has a binding, and the cluster's version can run it.
  */
 
+import { type CompiledPolicy } from '#engine/policy';
 import { compileExpression, lowestVersion, whyNotNative } from '#compiler/compile';
 import { minorOf } from '#engine/kubernetes';
 import { type CompiledPolicies, isPattern } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
-import { type BoundPolicy, outsideOfPatterns } from '#engine/webhook';
+import { outsideOfPatterns } from '#engine/webhook';
 import { byNamespace, withInlineParams } from './inline-params.ts';
 import { manifestsOf } from './manifests.ts';
 import { type OwnRequests, withoutOwnRequests } from './own-requests.ts';
@@ -63,7 +64,7 @@ export function nativeCopiesOf(
  * match a pattern, so patterns become match conditions. Those are compiled, because simulations run the result in the
  * engine.
  */
-export function outside<Policy extends BoundPolicy>(excluded: readonly string[], policy: Policy): Policy {
+export function outside<Policy extends CompiledPolicy>(excluded: readonly string[], policy: Policy): Policy {
   const names = excluded.filter((name) => !isPattern(name));
   const conditions = outsideOfPatterns(excluded).map(({ name, expression: source }) => {
     const result = compileExpression(source, 'matchCondition', { params: false, variables: [] });

@@ -3,11 +3,12 @@
  * native copies, they include mutating policies, and their params stay objects.
  */
 
+import { type CompiledPolicy } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 import { lowestVersion, whyNotNative } from '#compiler/compile';
 import { minorOf } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
-import type { BoundPolicy } from '#engine/webhook';
 import { manifestsOf } from './manifests.ts';
 import { mutationWithExceptions, withConditionsOf, withExceptions } from './with-exceptions.ts';
 
@@ -30,11 +31,11 @@ export function nativeFiles(
   // A validating policy, a mutating one and the file of the params can have the same name.
   const add = (name: string, objects: readonly JsonObject[]) =>
     files.set(name, [...(files.get(name) ?? []), ...objects]);
-  const withOwnExceptions = (policy: BoundPolicy): BoundPolicy =>
+  const withOwnExceptions = (policy: CompiledPolicy): CompiledPolicy =>
     'mutations' in policy ? mutationWithExceptions(policy, activeExceptions) : withExceptions(policy, activeExceptions);
   const leftOut: string[] = [];
 
-  for (const policy of [...validating, ...mutating]) {
+  for (const policy of allPolicies({ validating, mutating })) {
     const { minor, because } = lowestVersion(withConditionsOf(policy, activeExceptions));
     const extensionReason = whyNotNative(policy);
     if (extensionReason) leftOut.push(`${policy.name}: ${extensionReason}`);

@@ -6,6 +6,7 @@
  * were made for. So a new input of the filter must go into `digestOf`, or a stale filter would be used.
  */
 
+import { type CompiledPolicy } from '#engine/policy';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import type { ExactVersion } from '#engine/kubernetes';
@@ -18,7 +19,7 @@ import {
 } from '#engine/policy';
 import { bundledParams, exposedParam } from '#engine/policy/matching/params.ts';
 import { encodeUtf8, type Json, type JsonObject, memo, memoFor, stringifyJson } from '#engine/values';
-import { type BoundPolicy, checksOf, type Rule } from '#engine/webhook';
+import { checksOf, type Rule } from '#engine/webhook';
 import { type Node, unknown } from './tree/node.ts';
 
 /** The requests of a rule for which some CEL holds. That CEL never fails. */
@@ -30,7 +31,7 @@ export interface Selector {
 export interface BindingSubject {
   /** Equal for bindings that object to the same requests. Names, actions and messages are not in it. */
   readonly digest: string;
-  readonly policy: BoundPolicy;
+  readonly policy: CompiledPolicy;
   readonly binding: CompiledBinding;
   readonly selectors: readonly Selector[];
   /** The version whose checker compiled the policy. */
@@ -61,7 +62,7 @@ const subjects = memoFor<BindingSubject>();
  */
 export function bindingSubject(
   compiled: CompiledPolicies,
-  policy: BoundPolicy,
+  policy: CompiledPolicy,
   binding: CompiledBinding,
   selectors: readonly Selector[],
 ): BindingSubject {
@@ -99,7 +100,7 @@ const readsScopes = memoFor<boolean>();
  * Returns the image patterns for `images.inScope`. It is empty for a policy that does not call that, so that its digest
  * does not depend on the attestors.
  */
-function scopesOf(compiled: CompiledPolicies, policy: BoundPolicy): BindingSubject['scopes'] {
+function scopesOf(compiled: CompiledPolicies, policy: CompiledPolicy): BindingSubject['scopes'] {
   if (!readsScopes(policy, '', () => callsFunction(expressionsOf(policy), 'inScope'))) return {};
 
   const attestors = ['', ...(compiled.attestors ?? []).map(({ name }) => name)];
@@ -109,7 +110,7 @@ function scopesOf(compiled: CompiledPolicies, policy: BoundPolicy): BindingSubje
 /** Finds a binding's params in the bundle. `BindingSubject.params` says what `undefined` and an empty list mean. */
 function paramsInBundle(
   compiled: CompiledPolicies,
-  policy: BoundPolicy,
+  policy: CompiledPolicy,
   { paramRef }: CompiledBinding,
 ): BindingSubject['params'] {
   const { paramKind } = policy;

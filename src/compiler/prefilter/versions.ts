@@ -9,11 +9,12 @@
  * the versions can differ.
  */
 
+import { type CompiledPolicy } from '#engine/policy';
 import { servedResources } from '#compiler/compile';
 import { parse, partsOf } from '#engine/cel';
 import { BUILTIN_RESOURCES, type NamedRule, splitResource } from '#engine/kubernetes';
 import { type CompiledPolicies, expressionsOf } from '#engine/policy';
-import { type BoundPolicy, commonRule, matchesOf, type Rule } from '#engine/webhook';
+import { commonRule, matchesOf, type Rule } from '#engine/webhook';
 import type { BindingSubject } from './subject.ts';
 import { fieldPathOf } from './tree/field-path.ts';
 import { type Node, unknown } from './tree/node.ts';
@@ -54,7 +55,7 @@ export function hasOneVersion(group: string, resource: string): boolean {
  * Whether the API server converts a request for a webhook with only this rule as it does for the policy, so that both
  * see the same.
  */
-export function convertsAlike(policy: BoundPolicy, rule: Rule): boolean {
+export function convertsAlike(policy: CompiledPolicy, rule: Rule): boolean {
   return (
     !rule.apiVersions.includes('*') &&
     !rule.resources.includes('events') &&
@@ -139,7 +140,7 @@ function hasVersionsOf({ apiVersions }: Rule): (other: Rule) => boolean {
  * k8s: after a conversion, `request.resource` has the new version in a policy's variables and validations, and the
  * original one in all match conditions. Its field `resource` is the same in both.
  */
-function readsResource(policy: BoundPolicy): boolean {
+function readsResource(policy: CompiledPolicy): boolean {
   const conditions = policy.matchConditions.map(({ expression }) => expression);
   return expressionsOf(policy).some((expression) => {
     if (conditions.includes(expression)) return false;

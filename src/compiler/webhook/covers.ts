@@ -7,6 +7,7 @@
  *
  * In doubt a binding counts as not covered. A wrong "no" costs a sync, but a wrong "yes" lets requests bypass a policy.
  */
+import { allPolicies } from '#engine/policy';
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { coversRule, digestOf, mergeRules, policiesOfEntry } from '#engine/webhook';
 import { needOtherConversions } from './conversions.ts';
@@ -67,7 +68,7 @@ function entriesByBinding(
   const found = new Map<string, readonly RoutingEntry[]>();
   for (const entry of entries) {
     const { validating, mutating } = policiesOfEntry(compiled, entry.phase, entry.name);
-    for (const { name } of [...validating, ...mutating].flatMap(({ bindings }) => bindings)) {
+    for (const { name } of allPolicies({ validating, mutating }).flatMap(({ bindings }) => bindings)) {
       const key = `${entry.phase} ${name}`;
       found.set(key, [...(found.get(key) ?? []), entry]);
     }

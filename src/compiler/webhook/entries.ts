@@ -13,17 +13,10 @@
  * selects the bindings again from the entry's name in the URL (`policiesOfEntry` in src/engine/webhook/entry.ts). So a
  * plan's `scope` must describe the bindings in its `bound`, and no binding of another entry.
  */
+import { type CompiledPolicy } from '#engine/policy';
 import type { CompiledBinding, CompiledPolicies, Phase } from '#engine/policy';
 import { groupBy, memoFor } from '#engine/values';
-import {
-  type BoundPolicy,
-  type Checks,
-  checksOf,
-  classOf,
-  digestOf,
-  type EntryScope,
-  type Lacking,
-} from '#engine/webhook';
+import { type Checks, checksOf, classOf, digestOf, type EntryScope, type Lacking } from '#engine/webhook';
 import type { Share } from './routing-entry.ts';
 import { bindingTerms, namesOnlyExcluded, type Term } from './terms.ts';
 
@@ -44,7 +37,7 @@ export interface EntryPlan {
 
 /** A policy with one of its bindings. */
 export interface Bound {
-  readonly policy: BoundPolicy;
+  readonly policy: CompiledPolicy;
   readonly binding: CompiledBinding;
   /** The requests that both match, apart from `checks`. Empty if there are none. */
   readonly terms: readonly Term[];
@@ -97,7 +90,7 @@ export function boundIn(compiled: CompiledPolicies, phase: Phase, settings: Entr
 
 /** Builds a `Bound` for each binding of these policies, for requests outside of the excluded namespaces. */
 function boundPolicies(
-  policies: readonly BoundPolicy[],
+  policies: readonly CompiledPolicy[],
   { excluded, failClosed, lacks }: EntrySettings,
 ): readonly Bound[] {
   return policies.flatMap((policy) =>

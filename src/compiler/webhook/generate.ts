@@ -5,6 +5,7 @@
  *
  * The webhooks keep the order of the routing's entries, because the API server calls mutating ones in that order.
  */
+import { allPolicies } from '#engine/policy';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { FieldPath } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';
@@ -191,7 +192,7 @@ function commentOf({ phase, name, webhook, parts }: RoutingEntry, compiled: Comp
   const { validating, mutating } = policiesByEntry(compiled, `${phase} ${name}`, () =>
     policiesOfEntry(compiled, phase, name),
   );
-  const names = [...validating, ...mutating].map((policy) => policy.name).sort();
+  const names = allPolicies({ validating, mutating }).map((policy) => policy.name).sort();
   const purpose = names.length > 0 ? `Policies: ${names.join(', ')}.` : 'For the previous revision or the canary only.';
 
   const requests = parts ? 'requests that its conditions send here' : 'requests';

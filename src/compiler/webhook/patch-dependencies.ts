@@ -5,6 +5,7 @@
  * An outage is a time in which the function does not answer (outage.ts). The result only feeds a warning, and changes
  * no webhook.
  */
+import { type CompiledPolicy } from '#engine/policy';
 import { type KnownParams, repairableFields } from '#compiler/compile';
 import type {
   CompiledBinding,
@@ -14,7 +15,6 @@ import type {
 } from '#engine/policy';
 import { bundledParams } from '#engine/policy/matching/params.ts';
 import type { JsonObject } from '#engine/values';
-import type { BoundPolicy } from '#engine/webhook';
 import { type Bound, boundIn, type EntrySettings } from './entries.ts';
 import { isSatisfiable } from './label-sets.ts';
 import { canMeet } from './order/dependencies.ts';
@@ -93,7 +93,7 @@ function paramsOf({ policy: { paramKind }, binding: { paramRef } }: Bound, all: 
 }
 
 /** Returns the policy with its rules narrowed to those that its binding matches too. */
-function narrowedToBinding({ policy, binding, terms }: Bound): BoundPolicy {
+function narrowedToBinding({ policy, binding, terms }: Bound): CompiledPolicy {
   if (!policy.matchConstraints || !binding.matchResources?.resourceRules?.length) return policy;
 
   return { ...policy, matchConstraints: { ...policy.matchConstraints, resourceRules: terms.map(({ rule }) => rule) } };

@@ -7,6 +7,8 @@
  * stable.
  */
 
+import { type CompiledPolicy } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 import {
   type BindingSubject,
   bindingFilter,
@@ -17,7 +19,7 @@ import {
 } from '#compiler/prefilter';
 import type { CompiledBinding, CompiledPolicies, CompiledValidatingBinding } from '#engine/policy';
 import { memoFor } from '#engine/values';
-import { type BoundPolicy, CACHED_ENTRIES, EVERYTHING, policiesOfEntry } from '#engine/webhook';
+import { CACHED_ENTRIES, EVERYTHING, policiesOfEntry } from '#engine/webhook';
 import { allOf, namespaceText, objectLabelsCondition, ruleText } from './condition-text.ts';
 import { type RoutingEntry, scopedRules } from './routing-entry.ts';
 import { mayMatchClusterScoped } from './scopes.ts';
@@ -46,8 +48,7 @@ export function subjectsOf(
 
 /** Builds a subject for each binding that can match a request outside of the excluded namespaces. */
 function subjectsIn(compiled: CompiledPolicies, excluded: readonly string[]): readonly BindingSubject[] {
-  const { validating, mutating } = compiled;
-  return [...validating, ...mutating].flatMap((policy) =>
+  return allPolicies(compiled).flatMap((policy) =>
     policy.bindings.flatMap((binding, index) => {
       const selectors = knownSelectors(policy, `${index} ${excluded}`, () => selectorsOf(policy, binding, excluded));
       return selectors.length === 0 ? [] : [bindingSubject(compiled, policy, binding, selectors)];
@@ -60,7 +61,7 @@ function subjectsIn(compiled: CompiledPolicies, excluded: readonly string[]): re
  * prefilter translates them itself.
  */
 function selectorsOf(
-  policy: BoundPolicy,
+  policy: CompiledPolicy,
   binding: CompiledBinding,
   excluded: readonly string[],
 ): BindingSubject['selectors'] {

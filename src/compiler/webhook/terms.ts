@@ -8,6 +8,7 @@
  * Terms are also stored in routings, and covers.ts compares them as JSON with those of later policies. So keep the
  * order of their fields and the text of their conditions stable.
  */
+import { type CompiledPolicy } from '#engine/policy';
 import {
   BUILTIN_RESOURCES,
   type LabelSelectorRequirement,
@@ -18,16 +19,7 @@ import {
 } from '#engine/kubernetes';
 import type { CompiledBinding } from '#engine/policy';
 import { memo } from '#engine/values';
-import {
-  type BoundPolicy,
-  commonRule,
-  EVERYTHING,
-  matchesOf,
-  type Rule,
-  requirementsOf,
-  restOfRule,
-  systemTraffic,
-} from '#engine/webhook';
+import { commonRule, EVERYTHING, matchesOf, type Rule, requirementsOf, restOfRule, systemTraffic } from '#engine/webhook';
 import { among, anyOf, condition, nameText, ruleText } from './condition-text.ts';
 import { safeCondition } from './safe-condition.ts';
 import { mayPassEverySelector } from './scopes.ts';
@@ -53,7 +45,7 @@ export interface Term {
  * term. Its rule is CREATE of `pods`, and its condition `object-name` tests for `web`, which a webhook's rule cannot.
  */
 export function bindingTerms(
-  policy: BoundPolicy,
+  policy: CompiledPolicy,
   binding: CompiledBinding,
   excluded: readonly string[],
 ): readonly Term[] {
@@ -73,7 +65,7 @@ export function bindingTerms(
 const knownTerms = memo<readonly Term[]>(1_000);
 
 /** Builds one term for each pair of a policy's rule and a binding's rule that have requests in common. */
-function newTerms(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): readonly Term[] {
+function newTerms(policy: CompiledPolicy, binding: CompiledBinding, excluded: readonly string[]): readonly Term[] {
   const matches = matchesOf(policy, binding);
   // A binding for excluded namespaces still matches objects without a namespace. Its terms keep the excluded names, so
   // that they match no other Namespace.
@@ -139,14 +131,14 @@ function ruleConditions(
 }
 
 /** Whether the namespace selector of a policy or of its binding lists namespaces by name, and all are excluded. */
-export function namesOnlyExcluded(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): boolean {
+export function namesOnlyExcluded(policy: CompiledPolicy, binding: CompiledBinding, excluded: readonly string[]): boolean {
   return nameRequirementsOf(policy, binding).some(
     ({ operator, values }) => operator === 'In' && values?.every((name) => excluded.includes(name)),
   );
 }
 
 /** Returns the requirements of a policy and its binding on the name of the namespace. */
-function nameRequirementsOf(policy: BoundPolicy, binding: CompiledBinding): readonly LabelSelectorRequirement[] {
+function nameRequirementsOf(policy: CompiledPolicy, binding: CompiledBinding): readonly LabelSelectorRequirement[] {
   const selectors = matchesOf(policy, binding).map(({ namespaceSelector }) => namespaceSelector);
   return requirementsOf(...selectors).filter(({ key }) => key === NAMESPACE_NAME);
 }
@@ -195,7 +187,7 @@ function isServed({ apiGroups = [], apiVersions = [], resources = [] }: NamedRul
 }
 
 /** Copies those of a policy's match conditions into the webhook that `safeCondition` can make safe: no access check. */
-function liftedConditions(policy: BoundPolicy, rule: Rule): readonly MatchCondition[] {
+function liftedConditions(policy: CompiledPolicy, rule: Rule): readonly MatchCondition[] {
   // k8s: params are looked up before the conditions are evaluated, and a missing one can deny the request
   if (policy.paramKind) return [];
   return policy.matchConditions.flatMap(({ name, expression: compiled }) => {

@@ -113,3 +113,6 @@ export { CONTAINER_LISTS, containerNames, containersIn, withoutContainers } from
 export { canDeny } from './validating/dispatch-validating.ts';
 export { helpText } from './validating/help.ts';
 export { deliverableWarning, isDroppedWarning, warningText } from './validating/warnings.ts';
+export { allPolicies } from './compiled/all-policies.ts';
+export type { CompiledPolicy } from './compiled/format.ts';
+export { viewExpiresAt } from './compiled/view.ts';

@@ -5,19 +5,19 @@
  *
  * INVARIANT: installed URLs have these digests. To divide policies in another way, add a word.
  */
+import { type CompiledPolicy } from '#engine/policy';
 import { splitResource } from '#engine/kubernetes';
 import { hashOf } from './hash.ts';
-import type { BoundPolicy } from './policy-access.ts';
 import { EVENT_GROUPS } from './rules.ts';
 
 /** Equal for policies that name the same API versions. */
-function versionsOf({ matchConstraints }: BoundPolicy): string {
+function versionsOf({ matchConstraints }: CompiledPolicy): string {
   const rules = matchConstraints?.resourceRules ?? [];
   return hashOf([...new Set(rules.flatMap(({ apiVersions = [] }) => apiVersions))].sort());
 }
 
 /** Equal for policies that match Events in the same API groups, or in none. */
-function eventGroupsOf({ matchConstraints }: BoundPolicy): string {
+function eventGroupsOf({ matchConstraints }: CompiledPolicy): string {
   const groups = (matchConstraints?.resourceRules ?? [])
     .filter(({ resources = [] }) => resources.some((entry) => ['events', '*'].includes(splitResource(entry).resource)))
     .flatMap(({ apiGroups = [] }) => apiGroups);
@@ -25,7 +25,7 @@ function eventGroupsOf({ matchConstraints }: BoundPolicy): string {
 }
 
 /** Equal for policies with the same rules in the same order. They always need the same conversions. */
-function rulesOf({ matchConstraints }: BoundPolicy): string {
+function rulesOf({ matchConstraints }: CompiledPolicy): string {
   const rules = matchConstraints?.resourceRules ?? [];
   return hashOf(rules.map((rule) => [rule.operations, rule.apiGroups, rule.apiVersions, rule.resources, rule.scope]));
 }
@@ -33,7 +33,7 @@ function rulesOf({ matchConstraints }: BoundPolicy): string {
 export type ConversionWord = 'versions' | 'events' | 'rules';
 
 /** From the word that makes the fewest entries to the one that makes the most. */
-export const CONVERSION_WORDS: readonly (readonly [ConversionWord, (policy: BoundPolicy) => string])[] = [
+export const CONVERSION_WORDS: readonly (readonly [ConversionWord, (policy: CompiledPolicy) => string])[] = [
   ['versions', versionsOf],
   ['events', eventGroupsOf],
   ['rules', rulesOf],

@@ -7,13 +7,14 @@
  *
  * This module is for the function as well: it needs neither a parser nor YAML.
  */
+import { type CompiledPolicy } from '#engine/policy';
 import { type LabelSelectorRequirement, type MatchResources, NAMESPACE_NAME, type NamedRule } from '#engine/kubernetes';
 import type { CompiledBinding, CompiledPolicies, Phase } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { CONVERSION_WORDS, type ConversionWord } from './conversions.ts';
 import { hashOf } from './hash.ts';
 import { isInRange, type NameRange, rangeOf, rangeWords } from './name-range.ts';
-import { accessCheck, type BoundPolicy, carriedChecksOf, type Lacking } from './policy-access.ts';
+import { accessCheck, carriedChecksOf, type Lacking } from './policy-access.ts';
 import { requirementsOf } from './requirements.ts';
 import { systemTraffic } from './system-traffic.ts';
 
@@ -62,7 +63,7 @@ export function entryName({
  * made by `entryName` stand for all policies.
  */
 export function policiesOfEntry(compiled: CompiledPolicies, phase: Phase, name = ''): CompiledPolicies {
-  const select = <Policy extends BoundPolicy>(policies: readonly Policy[]): readonly Policy[] =>
+  const select = <Policy extends CompiledPolicy>(policies: readonly Policy[]): readonly Policy[] =>
     selections(policies, name, () => selectedBy(name, policies)) as readonly Policy[];
 
   return phase === 'validate'
@@ -74,9 +75,9 @@ export function policiesOfEntry(compiled: CompiledPolicies, phase: Phase, name =
 export const CACHED_ENTRIES = 256;
 
 /** Views that share a list of policies also share its selection for an entry. */
-const selections = memoFor<readonly BoundPolicy[]>(CACHED_ENTRIES);
+const selections = memoFor<readonly CompiledPolicy[]>(CACHED_ENTRIES);
 
-function selectedBy(name: string, policies: readonly BoundPolicy[]): readonly BoundPolicy[] {
+function selectedBy(name: string, policies: readonly CompiledPolicy[]): readonly CompiledPolicy[] {
   const words = name.split('.');
   const digests = (word: string): readonly string[] =>
     words.flatMap((text) => (text.startsWith(`${word}-`) ? [text.slice(word.length + 1)] : []));
@@ -85,7 +86,7 @@ function selectedBy(name: string, policies: readonly BoundPolicy[]): readonly Bo
   const range = rangeOf(name);
   const takes = (digest: string): boolean => !not.includes(digest) && (only.length === 0 || only.includes(digest));
 
-  return policies.flatMap(<Policy extends BoundPolicy>(policy: Policy): readonly Policy[] => {
+  return policies.flatMap(<Policy extends CompiledPolicy>(policy: Policy): readonly Policy[] => {
     if (!hasClass(policy, words, lacks) || !isInRange(policy.name, range)) return [];
     if (CONVERSION_WORDS.some(([word, of]) => digests(word).some((digest) => digest !== of(policy)))) return [];
     if (digests('asks').some((digest) => digest !== asksOf(policy, lacks))) return [];
@@ -104,7 +105,7 @@ export function lackingIn(name: string): Lacking | undefined {
   return (['conditions', 'selectors'] as const).find((lacking) => name.split('.').includes(`lacks-${lacking}`));
 }
 
-function hasClass(policy: BoundPolicy, words: readonly string[], lacks: Lacking | undefined): boolean {
+function hasClass(policy: CompiledPolicy, words: readonly string[], lacks: Lacking | undefined): boolean {
   const { failurePolicy, reinvocationPolicy } = classOf(policy, lacks);
   const fits = (all: readonly string[], own: string): boolean =>
     words.includes(own.toLowerCase()) || !all.some((word) => words.includes(word));
@@ -113,7 +114,7 @@ function hasClass(policy: BoundPolicy, words: readonly string[], lacks: Lacking 
 
 /** What decides about fields of the entry that can have one value only. */
 export function classOf(
-  policy: BoundPolicy,
+  policy: CompiledPolicy,
   lacks?: Lacking,
 ): Required<Pick<EntryScope, 'failurePolicy' | 'reinvocationPolicy'>> {
   const again = 'mutations' in policy && policy.reinvocationPolicy === 'IfNeeded';
@@ -126,7 +127,7 @@ export function classOf(
 }
 
 /** What a request must match: the policy's part and the binding's. */
-export function matchesOf(policy: BoundPolicy, binding: CompiledBinding): readonly [MatchResources, MatchResources] {
+export function matchesOf(policy: CompiledPolicy, binding: CompiledBinding): readonly [MatchResources, MatchResources] {
   // k8s: a paramKind that does not exist is an error of the policy, whatever its bindings match
   const isFaulty = policy.paramKind !== undefined && policy.paramKind.resource === undefined;
   return [policy.matchConstraints ?? {}, (isFaulty ? undefined : binding.matchResources) ?? {}];
@@ -140,7 +141,7 @@ export interface Checks {
   readonly access: readonly string[];
 }
 
-export function checksOf(policy: BoundPolicy, binding: CompiledBinding, lacks?: Lacking): Checks {
+export function checksOf(policy: CompiledPolicy, binding: CompiledBinding, lacks?: Lacking): Checks {
   const selectors = matchesOf(policy, binding).map(({ namespaceSelector }) => namespaceSelector);
   return {
     namespace: requirementsOf(...selectors).filter(({ key }) => key !== NAMESPACE_NAME),
@@ -154,7 +155,7 @@ export function checksOf(policy: BoundPolicy, binding: CompiledBinding, lacks?: 
 export const NO_CHECKS = 'none';
 
 /** Equal for policies with the same carried checks in the same order. */
-export function asksOf(policy: BoundPolicy, lacks: Lacking | undefined): string {
+export function asksOf(policy: CompiledPolicy, lacks: Lacking | undefined): string {
   const checks = carriedChecksOf(policy, lacks);
   return checks.length === 0 ? NO_CHECKS : hashOf(checks);
 }
@@ -165,12 +166,12 @@ export function digestOf({ namespace, access }: Checks): string {
 }
 
 /** The system traffic that a binding matches only by a wildcard. */
-function sparedBy(policy: BoundPolicy, binding: CompiledBinding): readonly NamedRule[] {
+function sparedBy(policy: CompiledPolicy, binding: CompiledBinding): readonly NamedRule[] {
   const [ofPolicy = [], ofBinding = []] = matchesOf(policy, binding).map(({ resourceRules }) => resourceRules);
   return ofPolicy.flatMap((rule) => systemTraffic(rule, [...ofPolicy, ...ofBinding]));
 }
 
-function withoutSystemTraffic(policy: BoundPolicy, binding: CompiledBinding): CompiledBinding {
+function withoutSystemTraffic(policy: CompiledPolicy, binding: CompiledBinding): CompiledBinding {
   const { excludeResourceRules = [], ...rest }: MatchResources = binding.matchResources ?? {
     namespaceSelector: {},
     objectSelector: {},
@@ -181,7 +182,7 @@ function withoutSystemTraffic(policy: BoundPolicy, binding: CompiledBinding): Co
   };
 }
 
-function withoutChecks<Policy extends BoundPolicy>(policy: Policy, lacks: Lacking | undefined): Policy {
+function withoutChecks<Policy extends CompiledPolicy>(policy: Policy, lacks: Lacking | undefined): Policy {
   const access = new Set(policy.bindings.flatMap((binding) => checksOf(policy, binding, lacks).access));
   return {
     ...policy,

@@ -26,7 +26,7 @@ export { isExcluded, NOT_EXCLUDED, outsideOfNames, outsideOfPatterns } from './e
 export { hashOf } from './hash.ts';
 export { hasRange } from './name-range.ts';
 export { API_SERVER, decisionsOfCall, fingerprintOf, type Pair } from './pair.ts';
-export { type BoundPolicy, carriedChecksOf, type Lacking } from './policy-access.ts';
+export { carriedChecksOf, type Lacking } from './policy-access.ts';
 export { requirementsOf } from './requirements.ts';
 export { commonRule, coversRule, EVENT_GROUPS, EVERYTHING, mergeRules, type Rule, restOfRule } from './rules.ts';
 export { systemTraffic } from './system-traffic.ts';

@@ -1,8 +1,8 @@
 /** Which access checks of a policy the API server makes before it calls the function. */
-import { type CompiledMutatingPolicy, type CompiledValidatingPolicy, expressionsOf, type Phase } from '#engine/policy';
+import { type CompiledPolicy } from '#engine/policy';
+import { expressionsOf, type Phase } from '#engine/policy';
 import { type AccessCheck, accessChecksIn } from './access-checks.ts';
 
-export type BoundPolicy = CompiledValidatingPolicy | CompiledMutatingPolicy;
 
 /**
  * What the API server of an old cluster cannot check in a webhook: any `matchConditions`, or selectors in access
@@ -31,7 +31,7 @@ const READS_DETAILS = /\.\s*(?:reason|error|errored)\(/;
 /**
  * The access checks of a policy whose answers its webhooks can carry, apart from whole match conditions (`checksOf`).
  */
-export function carriedChecksOf(policy: BoundPolicy, lacks: Lacking | undefined): readonly AccessCheck[] {
+export function carriedChecksOf(policy: CompiledPolicy, lacks: Lacking | undefined): readonly AccessCheck[] {
   const conditions = policy.paramKind ? [] : policy.matchConditions.map(({ expression }) => expression);
   const checked = conditions.filter(({ source }) => accessCheck(source, lacks).length > 0);
   const sources = expressionsOf(policy).flatMap((expression) =>
@@ -46,4 +46,4 @@ export function carriedChecksOf(policy: BoundPolicy, lacks: Lacking | undefined)
   return [...distinct.values()].slice(0, MOST_CARRIED);
 }
 
-const phaseOf = (policy: BoundPolicy): Phase => ('mutations' in policy ? 'mutate' : 'validate');
+const phaseOf = (policy: CompiledPolicy): Phase => ('mutations' in policy ? 'mutate' : 'validate');

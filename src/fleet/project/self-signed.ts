@@ -2,6 +2,7 @@
  * Makes self-signed certificates (ECDSA P-256) for demonstrations, tests and a first try with a cluster. The webhook of
  * the cluster then has the certificate itself as its `caBundle`.
  */
+import { DAY_MS } from '#engine/values';
 import { createPrivateKey, createPublicKey, generateKeyPairSync, randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 
@@ -13,7 +14,6 @@ export interface Certificate {
 }
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
-const DAY_MS = 86_400_000;
 
 /** Ten years, for the certificate of a project: it stands in the webhook configurations of clusters. */
 export const PROJECT_CERTIFICATE_DAYS = 3650;

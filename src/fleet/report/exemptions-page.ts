@@ -1,5 +1,5 @@
 /** The list of exemptions as a part of the report's page. */
-import { plural } from '#authoring/output/plural.ts';
+import { plural } from '#engine/values';
 import { type ExemptionList, type ExemptionRow, exemptionNotes, policiesText } from './exemptions.ts';
 import { html, type Markup } from './markup.ts';
 

@@ -1,5 +1,6 @@
 /** The changes of many clusters as rows: one workload in many clusters is one row. */
-import { plural, someOf } from '#authoring/output/plural.ts';
+import { plural } from '#engine/values';
+import { someOf } from '#authoring/output/some-of.ts';
 import { groupsOf, order } from '#engine/values';
 import type { AuditGap, ClusterImpact, Effect } from '#fleet/operations';
 

@@ -1,5 +1,7 @@
 /** A report as one HTML file, without scripts: charts are bars of SVG, and all texts around them are HTML. */
 
+import { plural } from '#engine/values';
+import { DAY_MS } from '#engine/values';
 import { html, Markup } from './markup.ts';
 import { patchesSection } from './patches-page.ts';
 import { countExceptedApart, type ShownActions, type ShownCount, showAction } from './shown-action.ts';
@@ -65,12 +67,12 @@ export function reportPage(
 <body>
 <header>
 <h1>What the policies objected to</h1>
-<p>${days.from} to ${days.to}: ${plural(reviews, 'request')} in ${plural(clusters.length, 'cluster')}</p>
+<p>${days.from} to ${days.to}: ${groupedPlural(reviews, 'request')} in ${groupedPlural(clusters.length, 'cluster')}</p>
 </header>
 <main>
 <dl class="sums">${sums}</dl>
 ${note === '' ? '' : html`<p class="note">${note}</p>`}
-${dropped > 0 ? html`<p class="note">${plural(dropped, 'more violation')} did not fit into the store.</p>` : ''}${summary.throttled > 0 ? html`<p class="note">Violations can be missing: the function reached its limit of writes ${plural(summary.throttled, 'time')}, so counts are lower bounds.</p>` : ''}
+${dropped > 0 ? html`<p class="note">${groupedPlural(dropped, 'more violation')} did not fit into the store.</p>` : ''}${summary.throttled > 0 ? html`<p class="note">Violations can be missing: the function reached its limit of writes ${groupedPlural(summary.throttled, 'time')}, so counts are lower bounds.</p>` : ''}
 <section><h2>By day</h2>${columns(byDay, days)}</section>
 <div class="charts">
 ${bars('By policy', policies, '(undecided)')}
@@ -98,7 +100,7 @@ ${unused(summary)}${violations(objects)}${patchesSection(summary.patches)}${stan
 function columns(byDay: readonly ShownCount[], { from, to }: Days): Markup {
   const counts = new Map(byDay.map(({ name, actions }) => [name, actions]));
   const names: string[] = [];
-  for (let time = Date.parse(from); time <= Date.parse(to); time += 86_400_000)
+  for (let time = Date.parse(from); time <= Date.parse(to); time += DAY_MS)
     names.push(new Date(time).toISOString().slice(0, 10));
   const most = Math.max(1, ...byDay.map(({ actions }) => total(actions)));
   const step = Math.ceil(names.length / 8);
@@ -160,7 +162,7 @@ function unused({ unusedExceptions, unusedChecks }: Summary): Markup {
 function hits({ name, wouldHit }: PolicySummary): Markup {
   const shown = wouldHit.slice(0, MOST_ROWS).map((object) => html`<li>${object}</li>`);
   const more = wouldHit.length > MOST_ROWS ? html`<li>and ${wouldHit.length - MOST_ROWS} more</li>` : '';
-  return html`<details${wouldHit.length <= 10 ? html` open` : ''}><summary>${name} <b>${plural(wouldHit.length, 'object')}</b></summary><ul>${shown}${more}</ul></details>`;
+  return html`<details${wouldHit.length <= 10 ? html` open` : ''}><summary>${name} <b>${groupedPlural(wouldHit.length, 'object')}</b></summary><ul>${shown}${more}</ul></details>`;
 }
 
 function violations(objects: readonly ObjectViolation[]): Markup {
@@ -188,8 +190,8 @@ ${shown}</tbody>
 ${more}</section>`;
 }
 
-function plural(count: number, noun: string): string {
-  return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
+function groupedPlural(count: number, noun: string): string {
+  return plural(count, noun, count.toLocaleString('en-US'));
 }
 
 const STYLE = new Markup(`

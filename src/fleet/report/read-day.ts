@@ -1,4 +1,5 @@
 /** Reads one day of a cluster's records: its roll-up, and the files that are not in it yet. */
+import { DAY_MS } from '#engine/values';
 import { gunzipSync } from 'node:zlib';
 import { pMapIterable } from 'p-map';
 import { groupBy } from '#engine/values';
@@ -16,7 +17,6 @@ import { readTotal } from './day-total.ts';
 import { createMerger } from './merge-batches.ts';
 import { type Hour, type Rollup, readRollup, rollupKey } from './rollup.ts';
 
-export const DAY_MS = 86_400_000;
 /** So many clusters are read at the same time, and so many files of each. That is about twice the 50 connections of the AWS SDK. */
 export const CLUSTERS_AT_ONCE = 4;
 const FILES_AT_ONCE = 24;

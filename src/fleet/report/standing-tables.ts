@@ -1,5 +1,6 @@
 /** The standing violations as rows of text, which the terminal and the page both show. */
-import { plural, someOf } from '#authoring/output/plural.ts';
+import { plural } from '#engine/values';
+import { someOf } from '#authoring/output/some-of.ts';
 import { age } from '#authoring/output/table.ts';
 import { groupsOf } from '#engine/values';
 import { gapTexts, impactSentences, omittedAuditsTexts } from './impact.ts';

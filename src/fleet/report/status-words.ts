@@ -1,5 +1,6 @@
 /** The words for the state of clusters, which `postern status` and the console share. It runs in the browser too. */
-import { plural, someOf } from '#authoring/output/plural.ts';
+import { plural } from '#engine/values';
+import { someOf } from '#authoring/output/some-of.ts';
 import { warningText } from '#authoring/output/short-lists.ts';
 import { age } from '#authoring/output/table.ts';
 import { groupBy } from '#engine/values';

@@ -1,8 +1,9 @@
 /** Keeps the roll-ups of a fleet up to date, for the readers that may not write. */
+import { DAY_MS } from '#engine/values';
 import pMap from 'p-map';
 import { type BundleStore, StoreError } from '#runtime/bundle';
 import { writeTotal } from './day-total.ts';
-import { CLUSTERS_AT_ONCE, DAY_MS, daysOf, type Period, readDay } from './read-day.ts';
+import { CLUSTERS_AT_ONCE, daysOf, type Period, readDay } from './read-day.ts';
 import { rollupKey, writeRollup } from './rollup.ts';
 
 /** A week's roll-ups and listings take about as many requests, so fewer files are not worth a job in CI. */

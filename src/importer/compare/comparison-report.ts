@@ -1,7 +1,8 @@
 /** Prints the result of `postern check --compare`, and gives its exit code. */
 
+import { plural } from '#engine/values';
 import { failuresText, type InCluster } from '#authoring/check';
-import { type ExitCode, type Io, oneLine, paint, plural } from '#authoring/output';
+import { type ExitCode, type Io, oneLine, paint } from '#authoring/output';
 import { originalTitle } from '../originals/original.ts';
 import type { Difference, RuleComparison } from './tally.ts';
 

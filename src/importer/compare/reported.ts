@@ -3,6 +3,7 @@
  * (gatekeeper-audit.ts).
  */
 
+import { HOUR_MS } from '#engine/values';
 import type { JsonObject } from '#engine/values';
 
 /** A stored object, with what the comparison needs of its metadata. */
@@ -57,7 +58,7 @@ export function noReport(flaw: string): RuleReport {
  * The age beyond which a result proves nothing: two of Kyverno's default `backgroundScanInterval`. Gatekeeper audits
  * each minute.
  */
-export const MAX_AGE_MS = 2 * 3_600_000;
+export const MAX_AGE_MS = 2 * HOUR_MS;
 export const TOO_OLD = 'more than 2 hours old';
 
 /** The namespace by which the engines exempt an object. For a Namespace that is its own name. */

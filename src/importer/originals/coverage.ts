@@ -3,16 +3,15 @@
  * is told to remove the original, so a wrong yes loses enforcement. It compares texts, and in doubt says no.
  */
 
+import { type CompiledPolicy } from '#engine/policy';
 import { exceptionOfCondition, withoutScopeComment } from '#compiler/compile';
 import { type LabelSelector, type MatchResources, NAMESPACE_NAME } from '#engine/kubernetes';
 import type {
   CompiledBinding,
   CompiledException,
   CompiledExpression,
-  CompiledMutatingPolicy,
   CompiledPolicies,
   CompiledValidatingBinding,
-  CompiledValidatingPolicy,
 } from '#engine/policy';
 import { canonicalJson } from '#runtime/bundle';
 import { replaceAttestor } from '../kyverno/images/attestors.ts';
@@ -20,7 +19,7 @@ import { IMPORTED_REASON } from '../timed-exceptions.ts';
 
 /** A compiled policy, and the set that has its attestors. */
 export interface PolicyInSet {
-  readonly policy: CompiledValidatingPolicy | CompiledMutatingPolicy;
+  readonly policy: CompiledPolicy;
   readonly set: CompiledPolicies;
 }
 

@@ -1,5 +1,6 @@
 /** Says whether an old engine can be uninstalled. */
 
+import { allPolicies } from '#engine/policy';
 import { someOf } from '#authoring/output';
 import type { CompiledPolicies } from '#engine/policy';
 import { unique } from '../kinds.ts';
@@ -45,7 +46,7 @@ export function uninstallAdvice(
 }
 
 function objectsReadIn(view: CompiledPolicies): readonly ReadObject[] {
-  return [...view.validating, ...view.mutating]
+  return allPolicies(view)
     .filter(({ bindings }) => bindings.length > 0)
     .flatMap((policy) => [...unbundledParams({ policy, set: view }), ...(policy.lookups ?? [])]);
 }

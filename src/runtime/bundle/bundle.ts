@@ -5,6 +5,7 @@
  * policies always give the same bytes. Signatures cover the channel, which names the digest.
  */
 
+import { allPolicies } from '#engine/policy';
 import { EXACT_VERSIONS, type ExactVersion, exactVersion } from '#engine/kubernetes';
 import {
   type CompiledPolicies,
@@ -33,7 +34,7 @@ const FEATURES: readonly (readonly [capability: Capability, isUsed: (compiled: C
   ['exceptions', ({ exceptions }) => exceptions !== undefined],
   ['nativeCopies', ({ validating }) => validating.some(({ backstop }) => backstop)],
   ['attestors', ({ attestors }) => attestors !== undefined],
-  ['lookups', ({ validating, mutating }) => [...validating, ...mutating].some(({ lookups }) => lookups)],
+  ['lookups', (compiled) => allPolicies(compiled).some(({ lookups }) => lookups)],
   ['lookupsByValue', looksUpByValue],
   ['narrowExceptions', hasNarrowExceptions],
   ['exceptionsForValues', ({ exceptions = [] }) => exceptions.some(namesValues)],

@@ -15,6 +15,7 @@ export const FIRST_FORMAT = {
   /** The clusters' labels in a revision. */
   labels: 3,
   prefilters: 3,
+  retiredRoutings: 3,
   attestors: 3,
   lookups: 3,
 

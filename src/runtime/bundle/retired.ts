@@ -2,6 +2,7 @@
  * A routing that has left its cluster's document. A backup or a paused GitOps tool can bring it back, so its last pin stays in a signed
  * document of its own, which a function reads when that routing calls.
  */
+import { FIRST_FORMAT } from './capabilities.ts';
 import * as v from 'valibot';
 import type { Read } from '#engine/schema';
 import { CLUSTER_ROUTING } from './cluster.ts';
@@ -14,7 +15,8 @@ export type Retired = Read<typeof RETIRED>;
 export const LOST_ROUTINGS = 'lost';
 
 export function encodeRetired(retired: Retired): Uint8Array<ArrayBuffer> {
-  return toBytes(`${JSON.stringify({ retired: retired.pin?.facts?.narrowing ? 7 : 3, ...retired })}\n`);
+  const format = retired.pin?.facts?.narrowing ? FIRST_FORMAT.narrowing : FIRST_FORMAT.retiredRoutings;
+  return toBytes(`${JSON.stringify({ retired: format, ...retired })}\n`);
 }
 
 /** Throws `BundleError`. */

@@ -6,6 +6,7 @@
  * One scope "holds" another if its facts can answer all that the other asks for.
  */
 
+import { allPolicies } from '#engine/policy';
 import { type ParamRef, parseSelector, parseSelectorText, selectorText } from '#engine/kubernetes';
 import {
   type CompiledLookup,
@@ -32,7 +33,7 @@ export function scopeOf(compiled: CompiledPolicies): FactsScope {
 function findScope(compiled: CompiledPolicies): FactsScope {
   // The bundled `params` affect only `paramKinds`, which is not used here.
   const { namespaces, access, lookups = [] } = requirements({ compiled, params: new Map() });
-  const params = [...compiled.validating, ...compiled.mutating].flatMap(({ paramKind, bindings }) =>
+  const params = allPolicies(compiled).flatMap(({ paramKind, bindings }) =>
     bindings.flatMap(({ paramRef }) => paramScopeOf(compiled, paramKind, paramRef) ?? []),
   );
   return joinScopes([
@@ -50,10 +51,10 @@ function findScope(compiled: CompiledPolicies): FactsScope {
  * function then needs the namespace for its verdict, and that sender lists roles for its audit.
  */
 export function isReadByOlderRelease(
-  { validating, mutating }: CompiledPolicies,
+  compiled: CompiledPolicies,
   name: 'namespaceObject' | 'authorizer',
 ): boolean {
-  const bound = [...validating, ...mutating].filter(({ bindings }) => bindings.length > 0);
+  const bound = allPolicies(compiled).filter(({ bindings }) => bindings.length > 0);
   return bound.flatMap(expressionsOf).some(({ source }) => source.includes(name));
 }
 

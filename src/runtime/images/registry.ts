@@ -1,4 +1,5 @@
 /** Reads one repository (OCI Distribution 1.1). Every body that counts as evidence is hashed. All methods reject with `ImageFailure`. */
+import { DAY_MS, HOUR_MS } from '#engine/values';
 import { registriesOf } from '#engine/policy';
 import { isList, isObject, type JsonObject, objectsAt, valueAt } from '#engine/values';
 import { digestOf } from '#runtime/bundle';
@@ -35,9 +36,9 @@ const DIGEST = /^sha256:[0-9a-f]{64}$/;
 const NO_API: readonly number[] = [400, 404, 405, 406, 501];
 
 /** How long it is remembered that a registry has no referrers API. That changes only the order of requests, never a result. */
-const WITHOUT_API_MS = 3_600_000;
+const WITHOUT_API_MS = HOUR_MS;
 
-const REFERRER_NOTE_MS = 24 * 3_600_000;
+const REFERRER_NOTE_MS = DAY_MS;
 
 const INDEX = 'application/vnd.oci.image.index.v1+json';
 const MANIFESTS = [

@@ -1,4 +1,5 @@
 /** `postern catalog --standard`: which controls the project denies, warns about or lacks. */
+import { plural } from '#engine/values';
 import {
   type ControlCoverage,
   coverageOf,
@@ -7,7 +8,7 @@ import {
   type Standard,
 } from '#authoring/catalog';
 import { readPolicies } from '#authoring/check';
-import { type Io, paint, plural, wrap } from '#authoring/output';
+import { type Io, paint, wrap } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { findProject } from '#fleet/project';
 import type { Arguments } from '../arguments.ts';

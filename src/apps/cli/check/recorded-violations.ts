@@ -1,4 +1,5 @@
 /** What the function recorded in a cluster, for `check --draft-exceptions`. */
+import { DAY_MS } from '#engine/values';
 import type { Io } from '#authoring/output';
 import { parseCluster, type ViewRequest } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
@@ -11,7 +12,6 @@ import { rollupAdvice } from '../report/roll-up.ts';
 
 /** The buckets that `postern init` describes keep violations this long. */
 const DAYS = 30;
-const DAY_MS = 86_400_000;
 
 /** Without records the draft can lack violators, so that is said on standard error. A draft does not need the store otherwise. */
 export async function recordedViolations(

@@ -1,8 +1,9 @@
 /** `postern upgrade-check`: which policies decide otherwise after a cluster gets a newer version of Kubernetes. */
 
+import { plural } from '#engine/values';
 import { COMPARISON_REPORTS, comparePolicySets, openTargets } from '#authoring/check';
 import { readManifests } from '#authoring/files';
-import { type ExitCode, type Io, plural, printDiagnostics } from '#authoring/output';
+import { type ExitCode, type Io, printDiagnostics } from '#authoring/output';
 import { compilePolicies, upgradeLimits, upgradeWarnings } from '#compiler/compile';
 import { loadManifests } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';

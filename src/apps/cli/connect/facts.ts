@@ -1,6 +1,7 @@
 /** `postern facts`: sends what policies must know about a cluster, once or all the time. */
 
-import { type ExitCode, type Io, oneLine, plural } from '#authoring/output';
+import { plural } from '#engine/values';
+import { type ExitCode, type Io, oneLine } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type Audit, type Fleet, isComplete, type Sent } from '#fleet/operations';
 import { auditAwaitsSync } from '#fleet/operations/audit/unsynced-setting.ts';

@@ -1,8 +1,9 @@
 /** What `publish` and `sync` do first. */
 
+import { plural } from '#engine/values';
 import { compileSources, findTests, quotableIn, readManifests, withoutQuotes } from '#authoring/files';
 import { findTraps, fleetSlips } from '#authoring/lint';
-import { type Io, placeOf, plural, printDiagnostics } from '#authoring/output';
+import { type Io, placeOf, printDiagnostics } from '#authoring/output';
 import { printResults, runSuite } from '#authoring/testing';
 import { isDefinition, withClasses, withDefaultHelp } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
@@ -54,7 +55,7 @@ export async function buildBundle(
     return undefined;
   }
   const policies = compiled.validating.length + compiled.mutating.length;
-  say(`${policies === 1 ? '1 policy' : `${policies} policies`}, ${plural(suite.results.length, 'test')} passed\n`);
+  say(`${plural(policies, 'policy')}, ${plural(suite.results.length, 'test')} passed\n`);
   // Only reports need the classes, and a bundle that has them needs a function of format 8.
   const hasReports = Object.values(project.clusters).some(({ reports }) => reports);
   const published = withDefaultHelp(hasReports ? withClasses(compiled, objects) : compiled, project.help);

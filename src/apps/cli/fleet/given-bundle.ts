@@ -1,5 +1,6 @@
 /** Reads the bundle that `postern publish` gets as a file, in place of sources. */
 
+import { plural } from '#engine/values';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
@@ -33,7 +34,7 @@ export async function readGivenBundle(
   await refuseOlderFunction(fleet, bundleFormatOf(compiled));
 
   const policies = compiled.validating.length + compiled.mutating.length;
-  say(`${policies === 1 ? '1 policy' : `${policies} policies`} loaded; no tests ran, because a bundle has none\n`);
+  say(`${plural(policies, 'policy')} loaded; no tests ran, because a bundle has none\n`);
   for (const lack of missingFromProject(compiled, fleet.project))
     io.err(`warning: the bundle lacks ${lack}. To add that, publish the sources, and \`postern pull\` the result\n`);
 

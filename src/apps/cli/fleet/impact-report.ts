@@ -1,7 +1,8 @@
 /** What a sync changes for stored objects: for a terminal, a pull request or a program. */
 
+import { plural } from '#engine/values';
 import { workloadText } from '#authoring/check';
-import { markdownCell, oneLine, plural, someOf } from '#authoring/output';
+import { markdownCell, oneLine, someOf } from '#authoring/output';
 import { cutUtf8, groupsOf } from '#engine/values';
 import type { ClusterImpact } from '#fleet/operations';
 import { rolesCommand } from '#fleet/operations';

@@ -1,9 +1,10 @@
 /** `postern reserve`: puts the state of the store into a function before it is deployed. */
 
+import { plural } from '#engine/values';
 import { access } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { writeWhole } from '#authoring/files';
-import { type ExitCode, plural } from '#authoring/output';
+import { type ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { iso, noteReserve, readReserve } from '#fleet/operations';
 import { openProjectStore, openRawStore } from '#fleet/project';

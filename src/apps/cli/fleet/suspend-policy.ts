@@ -1,4 +1,5 @@
 /** `postern suspend --policy`: stops one policy from blocking, through the store. */
+import { WEEK_MS } from '#engine/values';
 import { type ExitCode, type Io, oneLine, shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { selectorMatches } from '#engine/kubernetes';
@@ -30,7 +31,7 @@ type SuspendArguments = Arguments<
 >;
 
 /** What must last longer belongs in Git, where it is reviewed. */
-const LONGEST_MS = 7 * 86_400_000;
+const LONGEST_MS = WEEK_MS;
 
 /** Any of the flags counts, also an empty one, so that a slip never suspends all policies. */
 export function isForOnePolicy(args: SuspendArguments): boolean {

@@ -1,7 +1,8 @@
 /** The plan or the result of a sync: for a terminal, a pull request or a program. */
 
+import { plural } from '#engine/values';
 import { join } from 'node:path';
-import { allNamesHint, type Io, markdownCell, oneLine, paint, plain, plural, someOf, wrap } from '#authoring/output';
+import { allNamesHint, type Io, markdownCell, oneLine, paint, plain, someOf, wrap } from '#authoring/output';
 import { describeEnding, type SyncResult } from '#fleet/operations';
 import { type Impact, impactMarkdown, impactText } from './impact-report.ts';
 import { candidateLines, moveLines } from './run-move.ts';

@@ -1,6 +1,7 @@
 /** The rows of a sync's report. What several clusters have in common stands once, so that the one that differs is seen. */
+import { plural } from '#engine/values';
 import { sep } from 'node:path';
-import { plural, someOf } from '#authoring/output';
+import { someOf } from '#authoring/output';
 import { groupBy, groupsOf } from '#engine/values';
 import { bindingText, type SyncResult } from '#fleet/operations';
 

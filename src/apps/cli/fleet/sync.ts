@@ -1,6 +1,8 @@
 /** `postern sync`: makes the fleet match the repository. */
 
-import { type ExitCode, type Io, plural } from '#authoring/output';
+import { plural } from '#engine/values';
+import { MINUTE_MS } from '#engine/values';
+import { type ExitCode, type Io } from '#authoring/output';
 import {
   type Fleet,
   fleetImpact,
@@ -22,7 +24,7 @@ import { syncReport } from './sync-report.ts';
 import { printRoles } from './sync-roles.ts';
 
 /** A sender sees a new revision within a minute, and then scans its cluster. */
-const SHADOW_WAIT_MS = 5 * 60_000;
+const SHADOW_WAIT_MS = 5 * MINUTE_MS;
 
 export const sync: Verb = defineVerb({
   name: 'sync',

@@ -1,4 +1,5 @@
 /** For the console: why a workload of an audit violates its policies, and an exception for it. */
+import { DAY_MS } from '#engine/values';
 import {
   type DraftOptions,
   dependsOnWriter,
@@ -21,7 +22,7 @@ import { connectionOf } from '#fleet/operations/documents/connection.ts';
 import { liveCluster } from '../check/targets.ts';
 
 /** A draft is to be edited, and this makes one that is forgotten end soon. */
-const DRAFT_MS = 30 * 86_400_000;
+const DRAFT_MS = 30 * DAY_MS;
 
 /**
  * `asked` has `cluster`, `kind`, `namespace` and `name`. It uses the policies of the cluster's audit, and the object that the cluster

@@ -1,5 +1,6 @@
 /** The console's answer to a click on a policy: that policy as one cluster runs it. */
 
+import { allPolicies } from '#engine/policy';
 import { relative } from 'node:path';
 import { describePolicy, type PolicyDetails, type WrittenPolicy } from '#apps/console/policy-details.ts';
 import { readManifests } from '#authoring/files';
@@ -31,7 +32,7 @@ export async function readPolicy(fleet: Fleet, asked: Json, io: Io): Promise<rea
   if (!cluster || !channel) throw new InputError(`the store has no policies for the cluster ${clusterName}`);
 
   const { view } = await readServedView(fleet.archive, channel, [clusterName, cluster], fleet.now());
-  const policies = [...view.validating, ...view.mutating].filter(
+  const policies = allPolicies(view).filter(
     (policy) => policy.name === name && policy.bindings.length > 0,
   );
   if (policies.length === 0)

@@ -1,8 +1,9 @@
 /** `postern report --exemptions`: who is exempt from which policy. */
 
+import { plural } from '#engine/values';
 import { readManifests } from '#authoring/files';
 import { isEarlierImport } from '#authoring/lint/traps/earlier-imports.ts';
-import { type ExitCode, type Io, oneLine, plural, someOf, wrap } from '#authoring/output';
+import { type ExitCode, type Io, oneLine, someOf, wrap } from '#authoring/output';
 import { loadManifests } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { firstClusterFix, readExemptions } from '#fleet/operations';

@@ -1,6 +1,8 @@
 /** `postern report`: what the policies objected to in the clusters. */
 
-import { type ExitCode, type Io, oneLine, plural, wrap } from '#authoring/output';
+import { plural } from '#engine/values';
+import { WEEK_MS } from '#engine/values';
+import { type ExitCode, type Io, oneLine, wrap } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type ClusterAudit, deliverFix, iso, nativePolicies, readAudits, readExemptions } from '#fleet/operations';
 import { isAddress, openProjectStore, type Project } from '#fleet/project';
@@ -16,7 +18,6 @@ import { requireOwners, unknownNamespaces } from './mistyped-filters.ts';
 import { policyInfos } from './policy-infos.ts';
 import { rollUp, rollupAdvice } from './roll-up.ts';
 
-const WEEK_MS = 7 * 86_400_000;
 
 export const report: Verb = defineVerb({
   name: 'report',

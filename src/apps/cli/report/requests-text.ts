@@ -1,5 +1,6 @@
 /** The violations and patches of requests for a terminal. */
-import { type Io, oneLine, plural, table, wrap } from '#authoring/output';
+import { plural } from '#engine/values';
+import { type Io, oneLine, table, wrap } from '#authoring/output';
 import {
   countExceptedApart,
   objectText,

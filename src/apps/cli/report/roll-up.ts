@@ -1,5 +1,6 @@
 /** `postern report --roll-up`, and the advice to those who read records without roll-ups. */
-import { type ExitCode, type Io, plural } from '#authoring/output';
+import { plural } from '#engine/values';
+import { type ExitCode, type Io } from '#authoring/output';
 import { chosenClusters, firstDueCluster, type ReadOptions, updateRollups } from '#fleet/report/store.ts';
 import type { BundleStore } from '#runtime/bundle';
 

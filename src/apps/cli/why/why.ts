@@ -1,4 +1,5 @@
 /** `postern why`: what the policies did to one workload. */
+import { WEEK_MS } from '#engine/values';
 import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { dns1123Label } from '#engine/kubernetes';
@@ -14,7 +15,6 @@ import { notesOnEndedExceptions } from './ended-exceptions.ts';
 import { NOTE_ON_DRY_RUNS, notesOnGaps, notesOnSuspensions, reasonsForNothing } from './notes.ts';
 import { whyText } from './why-text.ts';
 
-const WEEK_MS = 7 * 86_400_000;
 
 export const why: Verb = defineVerb({
   name: 'why',

@@ -1,4 +1,5 @@
 /** The channels of the store. Each has its history, and what one can do with it. */
+import { plural } from '#engine/values';
 import { useEffect, useState } from 'preact/hooks';
 import type { FleetMatrix } from '#fleet/operations';
 import { shortCommit } from '#fleet/report/status-words.ts';
@@ -77,7 +78,7 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
       <header>
         <h2>{name}</h2>
         <span class="about">
-          revision {channel.revision}, {clusters.length === 1 ? '1 cluster' : `${clusters.length} clusters`}
+          revision {channel.revision}, {plural(clusters.length, 'cluster')}
           {channel.expires !== undefined && `, expires ${channel.expires}`}
         </span>
         {channel.candidate && (

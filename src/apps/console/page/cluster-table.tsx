@@ -1,7 +1,7 @@
 /** The table of `postern status`, with each revision's commit and the violations of stored objects. */
 
+import { plural } from '#engine/values';
 import { useMemo, useState } from 'preact/hooks';
-import { plural } from '#authoring/output/plural.ts';
 import type { MatrixRow } from '#fleet/operations';
 import {
   outageText,

@@ -1,5 +1,5 @@
 /** The view Exemptions: who is exempt from which policy, with the first end first. */
-import { plural } from '#authoring/output/plural.ts';
+import { plural } from '#engine/values';
 import { type ExemptionList, exemptionNotes } from '#fleet/report/exemptions.ts';
 import { CHOICES, type ExemptionFilter, filterExemptions, valuesOf } from '../exemption-filter.ts';
 import { ExemptionTable } from './exemption-table.tsx';

@@ -1,7 +1,7 @@
 /** The view Policies: one row for each policy, which says in words what it does in which clusters. */
 
+import { plural } from '#engine/values';
 import { useState } from 'preact/hooks';
-import { plural } from '#authoring/output/plural.ts';
 import type { MatrixRow } from '#fleet/operations';
 import type { ExemptionList } from '#fleet/report';
 import { shownState } from '#fleet/report/status-words.ts';

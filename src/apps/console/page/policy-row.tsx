@@ -1,5 +1,5 @@
 /** One row of the view Policies. */
-import { plural } from '#authoring/output/plural.ts';
+import { plural } from '#engine/values';
 import type { MatrixCell } from '#fleet/operations';
 import type { PolicySummary } from '../policy-summaries.ts';
 import { ClusterNames, MOST_NAMED_CLUSTERS } from './cluster-state.tsx';

@@ -6,15 +6,15 @@
  * It prints a note when an assumption can change a verdict.
  */
 
-import { type Io, oneLine, plural, someOf } from '#authoring/output';
+import { plural } from '#engine/values';
+import { type CompiledPolicy } from '#engine/policy';
+import { type Io, oneLine, someOf } from '#authoring/output';
 import { boundRules } from '#authoring/simulate';
 import { queryExpressions } from '#compiler/compile';
 import { type MatchResources, NAMESPACE_NAME, type NamedRule } from '#engine/kubernetes';
 import {
   type CompiledExpression,
-  type CompiledMutatingPolicy,
   type CompiledPolicies,
-  type CompiledValidatingPolicy,
   expressionsOf,
   namesPolicy,
   readsName,
@@ -34,7 +34,7 @@ export function namespaceSensitiveRules({
   mutating,
   activeExceptions = [],
 }: CompiledPolicies): readonly NamedRule[] {
-  const isSensitive = (policy: CompiledValidatingPolicy | CompiledMutatingPolicy): boolean =>
+  const isSensitive = (policy: CompiledPolicy): boolean =>
     selectsNamespaces(policy.matchConstraints) ||
     policy.bindings.some(({ matchResources }) => selectsNamespaces(matchResources)) ||
     takesParamFromRequestNamespace(policy) ||
@@ -47,7 +47,7 @@ export function namespaceSensitiveRules({
 export function labelSensitiveRules({ validating, mutating }: CompiledPolicies): readonly NamedRule[] {
   const selectsLabels = (match: MatchResources | undefined): boolean =>
     selectedLabels(match).some((key) => key !== NAMESPACE_NAME);
-  const isSensitive = (policy: CompiledValidatingPolicy | CompiledMutatingPolicy): boolean =>
+  const isSensitive = (policy: CompiledPolicy): boolean =>
     selectsLabels(policy.matchConstraints) ||
     policy.bindings.some(({ matchResources }) => selectsLabels(matchResources)) ||
     readsName(expressionsOf(policy), 'namespaceObject');
@@ -57,7 +57,7 @@ export function labelSensitiveRules({ validating, mutating }: CompiledPolicies):
 function takesParamFromRequestNamespace({
   paramKind,
   bindings,
-}: CompiledValidatingPolicy | CompiledMutatingPolicy): boolean {
+}: CompiledPolicy): boolean {
   if (!paramKind?.resource?.namespaced) return false;
   return bindings.some(({ paramRef }) => paramRef && !paramRef.namespace);
 }

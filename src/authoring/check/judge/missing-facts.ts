@@ -4,6 +4,7 @@
  * By default `check` assumes that the cluster has only what the files have, and prints a hint (`recordAbsences`). With
  * `--missing-facts` it assumes nothing, and such a fact is unknown (`knownFacts`).
  */
+import { allPolicies } from '#engine/policy';
 import { oneLine, shellCommand } from '#authoring/output';
 import { CONTEXT_KINDS, typeOf } from '#authoring/simulate';
 import { labelsOf, parseSelector, selectorText } from '#engine/kubernetes';
@@ -177,7 +178,7 @@ export function recordAbsences(assumed: FactSource, { validating, mutating }: Co
   // Without any role among the files, `assumed` rejects a question to the authorizer.
   let hasOpenAccessCheck = false;
   const readersOf = (need: ParamNeed): readonly string[] =>
-    [...validating, ...mutating]
+    allPolicies({ validating, mutating })
       .filter(({ paramKind }) => paramKind?.kind === need.kind)
       .filter(({ bindings }) => bindings.some(({ paramRef }) => paramRef && paramRef.name === need.name))
       .map(({ name }) => name);

@@ -3,13 +3,14 @@
  * than that of `--namespace`. judge.ts reports any other object there as invalid, as `kubectl apply` would.
  */
 
+import { allPolicies } from '#engine/policy';
 import { CONTEXT_KINDS, typeOf } from '#authoring/simulate';
 import { labelsOf, type ParamRef, parseSelector, selectorMatches } from '#engine/kubernetes';
 import { type CompiledPolicies, expressionsOf, readsName } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 
 /** Whether an object is the param of a binding, could be found by a look-up, or answers an access check. */
-export function isReadByPolicies({ validating, mutating }: CompiledPolicies, object: JsonObject): boolean {
+export function isReadByPolicies(compiled: CompiledPolicies, object: JsonObject): boolean {
   const namespace = stringAt(object, 'metadata', 'namespace');
   const name = stringAt(object, 'metadata', 'name');
 
@@ -25,7 +26,7 @@ export function isReadByPolicies({ validating, mutating }: CompiledPolicies, obj
   };
   const isRole = CONTEXT_KINDS.access.some((kind) => kind === typeOf(object));
 
-  return [...validating, ...mutating].some((policy) => {
+  return allPolicies(compiled).some((policy) => {
     const { paramKind, bindings, lookups = [] } = policy;
     const hasItsKind = paramKind !== undefined && typeOf(object) === `${paramKind.apiVersion}/${paramKind.kind}`;
 

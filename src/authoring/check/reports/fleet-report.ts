@@ -2,7 +2,8 @@
  * Collects and prints the results of `postern check --all`, which checks many clusters. In JSON, each row gets a field
  * `cluster`. The formats of other tools have the cluster's name before that of the object.
  */
-import { type Io, plural, someOf, table } from '#authoring/output';
+import { plural } from '#engine/values';
+import { type Io, someOf, table } from '#authoring/output';
 import { groupsOf } from '#engine/values';
 import { failuresText, type InCluster } from '../fleet-check.ts';
 import type { PolicySet } from '../judge/judge.ts';

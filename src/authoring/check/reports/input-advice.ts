@@ -2,8 +2,9 @@
  * Writes the advice for an application's CI job that fails because documents were skipped, and so not judged. It names
  * the inputs of postern's GitHub Action and GitLab job, such as `path`, and not the command's flags.
  */
+import { plural } from '#engine/values';
 import { dirname } from 'node:path';
-import { oneLine, plural, someOf } from '#authoring/output';
+import { oneLine, someOf } from '#authoring/output';
 import type { Skipped } from '../results.ts';
 
 /**

@@ -2,7 +2,8 @@
  * Prints the results of `check` for a terminal. A verdict is printed as soon as it is known. Only counts and skips are
  * kept for the end.
  */
-import { type Io, oneLine, paint, patchLines, plural, someOf, table, wrap } from '#authoring/output';
+import { plural } from '#engine/values';
+import { type Io, oneLine, paint, patchLines, someOf, table, wrap } from '#authoring/output';
 import { groupBy } from '#engine/values';
 import {
   type FileLine,

@@ -1,4 +1,5 @@
 /** What an attestor needs of its trusted root, and whether that root is still current. */
+import { DAY_MS } from '#engine/values';
 import { type CompiledAttestor, rootOriginOf } from '#engine/policy';
 import { type JsonObject, objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
 // The trusted_root.json of Sigstore's public instance (sigstore/root-signing, Apache-2.0), as @sigstore/tuf 5.0.2 has it.
@@ -36,7 +37,6 @@ export function missingSection(attestor: Trust): Section | undefined {
   return neededSections(attestor).find((section) => objectsAt(attestor.trustedRoot, section).length === 0);
 }
 
-const DAY_MS = 86_400_000;
 /** So long before the last key of a list ends, that is reported. */
 const NOTICE_DAYS = 30;
 /** A root does not show when its owner adds a key, so its age must tell. GitHub rotates its keys about twice a year. */

@@ -2,6 +2,7 @@
  * Documents of kind `Exception`: for a while, some objects get a warning where a policy would deny them, or are spared a mutation
  * (docs/guides/exceptions.md).
  */
+import { DAY_MS, HOUR_MS, WEEK_MS } from '#engine/values';
 import * as v from 'valibot';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { ExactVersion } from '#engine/kubernetes';
@@ -15,8 +16,7 @@ import { compileConditions } from './conditions.ts';
 import { namingErrors, unknownNames } from './names.ts';
 import { impliedChecks, isForValuesOfPod, scopeFaults } from './scope.ts';
 
-const DAY_MS = 86_400_000;
-const UNIT_MS: Readonly<Record<string, number>> = { h: 3_600_000, d: DAY_MS, w: 7 * DAY_MS };
+const UNIT_MS: Readonly<Record<string, number>> = { h: HOUR_MS, d: DAY_MS, w: WEEK_MS };
 const TIME = 'a date like 2027-03-31, or a time like 2027-03-31T12:00:00Z';
 
 const text = v.pipe(v.string(), v.regex(/\S/, 'a string that is not empty'));

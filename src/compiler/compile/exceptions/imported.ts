@@ -8,11 +8,11 @@
  * - The CEL of either begins with its scope, in lines such as `// PolicyException: namespaces: shop`. A bundle has no
  *   annotations, but it keeps comments.
  */
-import type { CompiledExpression, CompiledPolicies } from '#engine/policy';
+import { type CompiledPolicy } from '#engine/policy';
+import type { CompiledExpression, } from '#engine/policy';
 import { compileExpression } from '../expressions/compile-expression.ts';
 import { queryExpressions } from '../expressions/queries.ts';
 
-type Policy = CompiledPolicies['validating' | 'mutating'][number];
 
 export interface ImportedException {
   /** The name of the PolicyException. */
@@ -71,8 +71,8 @@ function readScope(cel: string): readonly string[] | undefined {
   return phrases.length > 0 ? phrases.filter(Boolean) : undefined;
 }
 
-export function importedExceptionsOf(policy: Policy): readonly ImportedException[] {
-  const named = (form: ImportedException['form'], list: Policy['variables'], nameOf: typeof exceptionOfVariable) =>
+export function importedExceptionsOf(policy: CompiledPolicy): readonly ImportedException[] {
+  const named = (form: ImportedException['form'], list: CompiledPolicy['variables'], nameOf: typeof exceptionOfVariable) =>
     list.flatMap(({ name: marker, expression: { source } }) => {
       const name = nameOf(marker);
       return name === undefined ? [] : [{ name, form, marker, source, scope: readScope(source) }];
@@ -92,7 +92,7 @@ const IMPORTED_READER = /^(?:applies|allowed(?:Images|Values)OfExceptions|passes
  * Whether an import up to 0.10.0 wrote an exception, which has no comment. Its policy then has Kyverno's exemptions, or
  * matches all versions as the import of a ClusterPolicy does.
  */
-function isOfEarlierImport({ form, marker }: ImportedException, policy: Policy): boolean {
+function isOfEarlierImport({ form, marker }: ImportedException, policy: CompiledPolicy): boolean {
   const { namespaceSelector, resourceRules = [] } = policy.matchConstraints ?? {};
   const seemsImported =
     policy.matchConditions.some(({ name }) => IMPORTED_CONDITION.test(name)) ||
@@ -105,14 +105,14 @@ function isOfEarlierImport({ form, marker }: ImportedException, policy: Policy):
 }
 
 /** Returns the names of the variables that read the variable `marker`. */
-export function variablesReading(marker: string, { variables }: Policy): readonly string[] {
+export function variablesReading(marker: string, { variables }: CompiledPolicy): readonly string[] {
   return variables
     .filter(({ expression }) => queryExpressions([expression]).reads(`variables.${marker}`))
     .map(({ name }) => name);
 }
 
 /** Returns the policy as it would be if these exceptions had not been imported. */
-export function withoutImportedExceptions<P extends Policy>(policy: P, exceptions: readonly ImportedException[]): P {
+export function withoutImportedExceptions<P extends CompiledPolicy>(policy: P, exceptions: readonly ImportedException[]): P {
   const isRemoved = (form: ImportedException['form'], name: string): boolean =>
     exceptions.some((exception) => exception.form === form && exception.marker === name);
 

@@ -1,6 +1,7 @@
 /** Finds the calls of functions that only postern has. */
+import { type CompiledPolicy } from '#engine/policy';
 import { type Expr, parse, partsOf, qualifiedName } from '#engine/cel';
-import { type CompiledMutatingPolicy, type CompiledValidatingPolicy, expressionsOf, isExtension } from '#engine/policy';
+import { expressionsOf, isExtension } from '#engine/policy';
 
 export interface ExtensionCall {
   /** Such as `images.verify`. */
@@ -20,12 +21,12 @@ export function extensionCalls(source: string): readonly ExtensionCall[] {
 }
 
 /** The names of those that a policy calls. */
-export function extensionsOf(policy: CompiledValidatingPolicy | CompiledMutatingPolicy): readonly string[] {
+export function extensionsOf(policy: CompiledPolicy): readonly string[] {
   return [...new Set(expressionsOf(policy).flatMap(({ source }) => extensionCalls(source).map(({ name }) => name)))];
 }
 
 /** Why no API server can run a policy itself; `undefined` when one can. */
-export function whyNotNative(policy: CompiledValidatingPolicy | CompiledMutatingPolicy): string | undefined {
+export function whyNotNative(policy: CompiledPolicy): string | undefined {
   const names = extensionsOf(policy);
   return names.length === 0 ? undefined : `only the function has \`${names.join('`, `')}\``;
 }

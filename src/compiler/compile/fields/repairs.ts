@@ -1,5 +1,6 @@
 /** Whether a mutation can make an object pass a validation that it would fail without it. */
 
+import { type CompiledPolicy } from '#engine/policy';
 import type { NamedRule } from '#engine/kubernetes';
 import { type CompiledMutatingPolicy, type CompiledValidatingPolicy, checkOf, expressionsOf } from '#engine/policy';
 import { isList, isObject, type Json, type JsonObject, memoFor, own, valueAt } from '#engine/values';
@@ -214,7 +215,7 @@ function deepestPaths({ deepest }: Reads): readonly Path[] {
 }
 
 /** What the match conditions and the object selectors of a policy read. */
-function matchReadsOf(policy: CompiledValidatingPolicy | CompiledMutatingPolicy, isCreation: boolean): Reads {
+function matchReadsOf(policy: CompiledPolicy, isCreation: boolean): Reads {
   const matches = [policy.matchConstraints, ...policy.bindings.map(({ matchResources }) => matchResources)];
   const labels = matches.flatMap((match) => {
     const { matchLabels = {}, matchExpressions = [] } = match?.objectSelector ?? {};
@@ -227,7 +228,7 @@ function matchReadsOf(policy: CompiledValidatingPolicy | CompiledMutatingPolicy,
 }
 
 function policyReads(
-  policy: CompiledValidatingPolicy | CompiledMutatingPolicy,
+  policy: CompiledPolicy,
   sources: readonly string[],
   isCreation: boolean,
   params?: KnownParams,

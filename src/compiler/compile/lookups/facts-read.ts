@@ -1,12 +1,12 @@
 /** Finds how much of its facts a policy can read, so that a snapshot need hold no more. It errs toward too much. */
+import { type CompiledPolicy } from '#engine/policy';
 import { constantString, parse } from '#engine/cel';
 import { parseSelector } from '#engine/kubernetes';
-import { type CompiledPolicies, expressionsOf } from '#engine/policy';
+import { expressionsOf } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import { type Call, FieldsRead } from './fields-read.ts';
 import { PossibleKeys } from './possible-keys.ts';
 
-type Policy = CompiledPolicies['validating' | 'mutating'][number];
 
 export interface FactsRead {
   /** The keys of annotations. `undefined` for all. */
@@ -23,7 +23,7 @@ export interface FactsRead {
  * `params` are all that the policy can get, if those are known. The result is `undefined` if an expression does not
  * parse.
  */
-export function factsReadBy(policy: Policy, params: readonly JsonObject[] | undefined): FactsRead | undefined {
+export function factsReadBy(policy: CompiledPolicy, params: readonly JsonObject[] | undefined): FactsRead | undefined {
   const keys = new PossibleKeys(params);
   const read = new FieldsRead(['namespaceObject', 'params'], (expr) => keys.of(expr));
   const others = expressionsOf({ ...policy, variables: [] }).map((expression) => ({ name: undefined, expression }));

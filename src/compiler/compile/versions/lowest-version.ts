@@ -2,9 +2,9 @@
  * The lowest minor version of Kubernetes whose API server can evaluate a policy itself. For older clusters, postern evaluates it. The
  * annotation `postern/kubernetes` may state that version, and is checked here.
  */
+import { type CompiledPolicy } from '#engine/policy';
 import type { Diagnostic } from '#engine/diagnostics';
 import { kindSince, minorOf, type NativeSchema } from '#engine/kubernetes';
-import type { CompiledMutatingPolicy, CompiledValidatingPolicy } from '#engine/policy';
 import { expressionsOf } from '#engine/policy';
 import { memo, stringAt } from '#engine/values';
 import type { PolicyDocument } from '../policy-document.ts';
@@ -12,7 +12,6 @@ import { fieldWarnings } from '../warnings/cluster-warnings.ts';
 import { featuresOf } from './language-features.ts';
 import { acceptedSince, OLDEST_WITH_CEL } from './recorded-versions.ts';
 
-type Policy = CompiledValidatingPolicy | CompiledMutatingPolicy;
 
 /** A minor version, and what needs it. */
 export interface Need {
@@ -21,7 +20,7 @@ export interface Need {
 }
 
 /** What needs the newest version in a policy: its kind, or a part of an expression. */
-export function lowestVersion(policy: Policy): Need {
+export function lowestVersion(policy: CompiledPolicy): Need {
   const kind = 'mutations' in policy ? 'MutatingAdmissionPolicy' : 'ValidatingAdmissionPolicy';
   const needs = expressionsOf(policy).map(({ source }) => lowestVersionOfExpression(source));
   return needs.reduce(newer, { minor: kindSince(kind), because: kind });
@@ -51,7 +50,7 @@ const ANNOTATION = 'postern/kubernetes';
 /** Warns when a policy needs a newer version than its annotation states, or than the cluster has that it is compiled for. */
 export function versionWarnings(
   document: PolicyDocument,
-  policy: Policy,
+  policy: CompiledPolicy,
   kubernetes: string | undefined,
   types: () => NativeSchema,
 ): readonly Diagnostic[] {

@@ -1,7 +1,7 @@
 /** Finds the parts of a policy's expressions that each evaluation reaches, and the type errors among them. */
+import { type CompiledPolicy } from '#engine/policy';
 import { type CelType, check, children, type Expr, type Issue, types } from '#engine/cel';
 import { NEWEST_VERSION } from '#engine/kubernetes';
-import type { CompiledMutatingPolicy, CompiledValidatingPolicy } from '#engine/policy';
 import type { VariableDeclaration } from '../expressions/compile-expression.ts';
 import { explain } from '../expressions/explain.ts';
 import { parseExpression, syntaxOf } from '../expressions/parse-expression.ts';
@@ -9,7 +9,6 @@ import { variableName } from '../fields/reads.ts';
 import type { ObjectTypes } from '../kinds/object-types.ts';
 import { typedEnvironment } from './type-warnings.ts';
 
-type Policy = CompiledValidatingPolicy | CompiledMutatingPolicy;
 
 /** These can have a value although an operand has an error, or is not evaluated. */
 const ABSORBING: readonly string[] = ['_&&_', '_||_', 'or', 'orValue'];
@@ -17,7 +16,7 @@ const ABSORBING: readonly string[] = ['_&&_', '_||_', 'or', 'orValue'];
 const LAZY: readonly string[] = ['_?_:_', '_[_]', '_[?_]'];
 
 /** Lists the nodes whose error is that of a validation or a mutation, by the source of their expression. */
-export function listReachedNodes(policy: Policy): ReadonlyMap<string, readonly Expr[]> {
+export function listReachedNodes(policy: CompiledPolicy): ReadonlyMap<string, readonly Expr[]> {
   const listIn = (node: Expr): readonly Expr[] => {
     if (node.kind === 'comprehension') return listIn(node.range);
     if (node.kind === 'call' && ABSORBING.includes(node.name)) return [];
@@ -39,7 +38,7 @@ export function listReachedNodes(policy: Policy): ReadonlyMap<string, readonly E
   return reached;
 }
 
-function listSteps(policy: Policy): readonly string[] {
+function listSteps(policy: CompiledPolicy): readonly string[] {
   const steps = 'mutations' in policy ? policy.mutations : policy.validations;
   return steps.flatMap(({ expression }) => expression?.source ?? []);
 }
@@ -57,7 +56,7 @@ function alwaysFails(issue: Issue): boolean {
  * Describes the first reached call that cannot take its arguments, such as `object.spec.replicas <= params.data.max`.
  * `object` is the type of one matched kind, if that is known.
  */
-export function findTypeError(policy: Policy, object: CelType | undefined, known: ObjectTypes): string | undefined {
+export function findTypeError(policy: CompiledPolicy, object: CelType | undefined, known: ObjectTypes): string | undefined {
   const reached = listReachedNodes(policy);
   const params = policy.paramKind && known.typeOf(policy.paramKind);
   const kindTypes = { object: object ?? types.DYN, params, kubernetes: NEWEST_VERSION };

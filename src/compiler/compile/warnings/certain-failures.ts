@@ -3,15 +3,15 @@
  * request to be seen, so a policy that it does not find can still always fail.
  */
 
+import { type CompiledPolicy } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 import { types as celTypes, constantString, type Expr, partsOf, qualifiedName, selectionOf } from '#engine/cel';
 import { linkNative, NEWEST_VERSION, type ObjectKind } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { link } from '#engine/merge';
 import type {
   CompiledBinding,
-  CompiledMutatingPolicy,
   CompiledPolicies,
-  CompiledValidatingPolicy,
 } from '#engine/policy';
 import { once } from '#engine/values';
 import { syntaxOf } from '../expressions/parse-expression.ts';
@@ -23,7 +23,6 @@ import { findFailingPatch } from '../patches/failing-patches.ts';
 import { findTypeError, listReachedNodes } from './certain-errors.ts';
 import { findCertainFault } from './configuration-warnings.ts';
 
-type Policy = CompiledValidatingPolicy | CompiledMutatingPolicy;
 
 interface Cause {
   /** Completes "it fails, because …". */
@@ -36,7 +35,7 @@ export function findCertainFailures(compiled: CompiledPolicies): ReadonlyMap<str
   const schema = once(() => link(compiled.mergeSchema));
   const causes = new Map<string, Cause>();
 
-  for (const policy of [...compiled.validating, ...compiled.mutating]) {
+  for (const policy of allPolicies(compiled)) {
     const isSwitchedOff = policy.matchConditions.some(({ expression }) => expression.source.trim() === 'false');
     if (policy.bindings.length === 0 || isSwitchedOff) continue;
 
@@ -62,7 +61,7 @@ export function findCertainFailures(compiled: CompiledPolicies): ReadonlyMap<str
   return causes;
 }
 
-function findParamFault(policy: Policy, { customResources }: CompiledPolicies): Cause | undefined {
+function findParamFault(policy: CompiledPolicy, { customResources }: CompiledPolicies): Cause | undefined {
   const { paramKind, bindings } = policy;
   if (!paramKind) return undefined;
 
@@ -91,7 +90,7 @@ const builtinSchema = once(() => linkNative(builtinNative(NEWEST_VERSION)));
 const builtinTypes = once(() => objectTypes(builtinSchema(), [], celTypes.DYN));
 
 /** Finds a call that fails for each of the kinds, or without known kinds for any object. */
-function findWrongTypes(policy: Policy, kinds: readonly ObjectKind[]): Cause | undefined {
+function findWrongTypes(policy: CompiledPolicy, kinds: readonly ObjectKind[]): Cause | undefined {
   if (listDenyingBindings(policy).length === 0) return undefined;
 
   const types = builtinTypes();
@@ -102,7 +101,7 @@ function findWrongTypes(policy: Policy, kinds: readonly ObjectKind[]): Cause | u
 }
 
 /** Finds a field that none of the kinds has. */
-function findUnknownField(policy: Policy, kinds: readonly ObjectKind[]): Cause | undefined {
+function findUnknownField(policy: CompiledPolicy, kinds: readonly ObjectKind[]): Cause | undefined {
   const paths = listCertainReads(policy).filter((path) => path.startsWith('object.'));
   if (paths.length === 0 || kinds.length === 0 || listDenyingBindings(policy).length === 0) return undefined;
 
@@ -125,12 +124,12 @@ function findUnknownField(policy: Policy, kinds: readonly ObjectKind[]): Cause |
 }
 
 /** Lists the bindings under which the error of an expression refuses the request. */
-function listDenyingBindings(policy: Policy): readonly CompiledBinding[] {
+function listDenyingBindings(policy: CompiledPolicy): readonly CompiledBinding[] {
   if ('mutations' in policy) return policy.bindings;
   return policy.bindings.filter(({ validationActions }) => validationActions.includes('Deny'));
 }
 
-function listConditionNodes({ matchConditions }: Policy): readonly Expr[] {
+function listConditionNodes({ matchConditions }: CompiledPolicy): readonly Expr[] {
   return matchConditions.flatMap(({ expression }) => syntaxOf(expression.source)).flatMap(partsOf);
 }
 
@@ -138,7 +137,7 @@ function listConditionNodes({ matchConditions }: Policy): readonly Expr[] {
  * With a condition such as `has(object.spec.next)`, a policy can wait for the field of a later Kubernetes. `!has(…)`
  * waits for nothing.
  */
-function listAwaitedFields({ matchConditions }: Policy): readonly string[] {
+function listAwaitedFields({ matchConditions }: CompiledPolicy): readonly string[] {
   const isAbsenceTest = (tree: Expr): boolean =>
     tree.kind === 'call' &&
     tree.name === '!_' &&
@@ -152,7 +151,7 @@ function listAwaitedFields({ matchConditions }: Policy): readonly string[] {
 }
 
 /** Lists the paths, such as `object.spec.replicas`, that each evaluation selects where nothing absorbs an error. */
-function listCertainReads(policy: Policy): readonly string[] {
+function listCertainReads(policy: CompiledPolicy): readonly string[] {
   const nodes = [...listReachedNodes(policy).values()].flat();
   return nodes.flatMap((node) => (node.kind === 'select' && qualifiedName(node)) || []);
 }

@@ -1,5 +1,7 @@
 /** Fields that mutations write and a cluster lacks. Its API server drops them from a webhook's patch without a word. */
 
+import { type CompiledPolicy } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 import type { Diagnostic } from '#engine/diagnostics';
 import {
   knownVersion,
@@ -10,7 +12,7 @@ import {
   nativeStruct,
   rulesOf,
 } from '#engine/kubernetes';
-import type { CompiledMutatingPolicy, CompiledPolicies, CompiledValidatingPolicy } from '#engine/policy';
+import type { CompiledMutatingPolicy, CompiledPolicies, } from '#engine/policy';
 import { expressionsOf } from '#engine/policy';
 import { memoFor, once } from '#engine/values';
 import { queryExpressions } from '../expressions/queries.ts';
@@ -27,7 +29,7 @@ const warningsByVersion = memoFor<readonly Diagnostic[]>();
  */
 export function clusterWarnings(compiled: CompiledPolicies, kubernetes: string): readonly Diagnostic[] {
   const types = once(() => linkNative(compiled.nativeTypes));
-  const bound = [...compiled.validating, ...compiled.mutating].filter(({ bindings }) => bindings.length > 0);
+  const bound = allPolicies(compiled).filter(({ bindings }) => bindings.length > 0);
 
   return bound.flatMap((policy) =>
     warningsByVersion(policy, kubernetes, () => [
@@ -38,7 +40,7 @@ export function clusterWarnings(compiled: CompiledPolicies, kubernetes: string):
 }
 
 function cidrWarnings(
-  policy: CompiledMutatingPolicy | CompiledValidatingPolicy,
+  policy: CompiledPolicy,
   kubernetes: string,
 ): readonly Diagnostic[] {
   const { sameStartCidrs } = rulesOf({ kubernetes: knownVersion(kubernetes) });

@@ -17,6 +17,7 @@
  * ../tests.ts applies them. Marks are found by substring, so the spaces around each are part of the format. variant.ts
  * writes the tests for the longer forms, and must agree with `markOf` and `markedContainers`.
  */
+import { type CompiledPolicy } from '#engine/policy';
 import {
   type CompiledException,
   type CompiledValidation,
@@ -28,7 +29,6 @@ import {
 } from '#engine/policy';
 import { allowedLists } from '#engine/policy/matching/allowed-lists.ts';
 import { groupBy, groupsOf } from '#engine/values';
-import type { BoundPolicy } from '#engine/webhook';
 import type { Clause } from '../binding-filter.ts';
 import type { Case } from '../cases.ts';
 import type { Evaluator } from '../constants.ts';
@@ -49,7 +49,7 @@ export interface Marks {
    * Applies the exceptions to a clause. `objection` is the clause without the excepted containers and values.
    * `unexcepted` is the condition that no exception covers the whole check.
    */
-  unlessExcepted(policy: BoundPolicy, clause: Clause, of: Case): { objection: Node; unexcepted: Node };
+  unlessExcepted(policy: CompiledPolicy, clause: Clause, of: Case): { objection: Node; unexcepted: Node };
   /**
    * Returns the marks that an exception adds to `e` for these policies, each once and without the spaces. One for two
    * containers gives, for example, `['4/proxy', '4/init']`.
@@ -73,7 +73,7 @@ interface ExceptablePart {
 
 /** Numbers the checks that these exceptions cover, and returns the functions that write and test their marks. */
 export function marksFor(
-  policies: readonly BoundPolicy[],
+  policies: readonly CompiledPolicy[],
   exceptions: readonly CompiledException[],
   evaluator: Evaluator,
 ): Marks {
@@ -183,7 +183,7 @@ function applyVariants(clause: Node, variants: readonly Variant[], of: Case, onW
   return and(withoutParts(clause, forPod, of) ?? clause, isUncovered, not(isExcepted));
 }
 
-function validationsOf(policy: BoundPolicy): readonly CompiledValidation[] {
+function validationsOf(policy: CompiledPolicy): readonly CompiledValidation[] {
   return 'validations' in policy ? policy.validations : [];
 }
 

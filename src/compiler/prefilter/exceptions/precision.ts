@@ -6,9 +6,9 @@
  * sends those, and the function decides them exactly. So widening only admits more during an outage. ../entry-filter.ts
  * tries each of `PRECISIONS` until the filter fits.
  */
+import { type CompiledPolicy } from '#engine/policy';
 import { type CompiledException, isPattern, namesValues } from '#engine/policy';
 import { groupsOf } from '#engine/values';
-import type { BoundPolicy } from '#engine/webhook';
 import type { Evaluator } from '../constants.ts';
 import type { Test } from '../tests.ts';
 import { type ExceptionRow, type LookUp, lookUp } from './lookup.ts';
@@ -57,7 +57,7 @@ export interface EntryExceptions {
  */
 export function exceptionsAt(
   precision: Precision,
-  policies: readonly BoundPolicy[],
+  policies: readonly CompiledPolicy[],
   all: readonly CompiledException[],
   evaluator: Evaluator,
 ): EntryExceptions {

@@ -6,12 +6,12 @@
  * A path is a list of steps, such as `['metadata', 'labels', 'team']`. A *parent* is a map on the way to a field.
  * Creating a parent is kept apart from writing, or all policies that add some label would depend on each other.
  */
+import { type CompiledPolicy } from '#engine/policy';
 import { deepestReads, knownPart, overlap, type Path } from '#compiler/compile/fields/paths.ts';
 import { type Reads, readsOf } from '#compiler/compile/fields/reads.ts';
 import { type FieldWrite, ITEM, withDefaults, writesOf } from '#compiler/compile/fields/writes.ts';
 import { CONTROLLER_LABELS, type CompiledException, expressionsOf, namesPolicy, RESTORE_LABEL } from '#engine/policy';
 import { memoFor } from '#engine/values';
-import type { BoundPolicy } from '#engine/webhook';
 
 export { overlap };
 
@@ -47,7 +47,7 @@ const exceptionReads = memoFor<Pick<Footprint, 'reads' | 'needs'>>();
  * Returns a policy's footprint. An exception acts as one more match condition, so the footprint includes what the
  * `exceptions` that name the policy read.
  */
-export function footprintOf(policy: BoundPolicy, exceptions: readonly CompiledException[] = []): Footprint {
+export function footprintOf(policy: CompiledPolicy, exceptions: readonly CompiledException[] = []): Footprint {
   const ofPolicy = footprints(policy, '', () => findFootprint(policy));
   const ofExceptions = exceptions
     .filter((exception) => namesPolicy(exception, policy))
@@ -57,7 +57,7 @@ export function footprintOf(policy: BoundPolicy, exceptions: readonly CompiledEx
 }
 
 /** Computes a policy's own footprint from the source of its expressions. */
-function findFootprint(policy: BoundPolicy): Footprint {
+function findFootprint(policy: CompiledPolicy): Footprint {
   const sources = expressionsOf({ ...policy, variables: [] }).map(({ source }) => source);
   const read = readsOf(sources, policy.variables, { withAllVariables: true });
   const writes = 'mutations' in policy ? writesOf(policy) : [];

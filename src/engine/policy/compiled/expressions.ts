@@ -1,9 +1,10 @@
+import { type CompiledPolicy } from './format.ts';
 import { hasCall, hasIdentifier } from '#engine/cel/runtime.ts';
-import type { CompiledExpression, CompiledMutatingPolicy, CompiledValidatingPolicy } from './format.ts';
+import type { CompiledExpression, } from './format.ts';
 
 /** All expressions of a policy. */
 export function expressionsOf(
-  policy: CompiledValidatingPolicy | CompiledMutatingPolicy,
+  policy: CompiledPolicy,
 ): readonly CompiledExpression[] {
   const named = [...policy.matchConditions, ...policy.variables].map(({ expression }) => expression);
   if ('mutations' in policy) return [...named, ...policy.mutations.flatMap(({ expression }) => expression ?? [])];

@@ -289,3 +289,5 @@ export function decodePolicies(data: unknown): CompiledPolicies | { readonly err
   const fault = compiledPolicies(data, 'policies');
   return fault === undefined ? (data as CompiledPolicies) : { error: fault };
 }
+
+export type CompiledPolicy = CompiledValidatingPolicy | CompiledMutatingPolicy;

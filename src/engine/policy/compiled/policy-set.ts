@@ -1,5 +1,6 @@
 /** Policies in the form in which they are evaluated: with parsed selectors, an index of their rules, and programs. */
 
+import { type CompiledPolicy } from './format.ts';
 import { linkNative, type NativeSchema, type Rules } from '#engine/kubernetes';
 import { link } from '#engine/merge';
 import { groupBy, interned, type JsonObject, once } from '#engine/values';
@@ -190,7 +191,7 @@ function loadMutating(policy: CompiledMutatingPolicy, load: LoadExpression): Loa
   return { mutations, ...loadBase(policy, load) };
 }
 
-function loadBase<Policy extends CompiledValidatingPolicy | CompiledMutatingPolicy>(
+function loadBase<Policy extends CompiledPolicy>(
   policy: Policy,
   load: LoadExpression,
 ): LoadedPolicyBase<Policy, Policy['bindings'][number]> {

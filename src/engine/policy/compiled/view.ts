@@ -1,4 +1,5 @@
 /** One bundle serves a whole fleet. A view is the part of it that applies to one cluster at one time. */
+import { allPolicies } from './all-policies.ts';
 import { type Labels, parseSelectorText, selectorMatches } from '#engine/kubernetes';
 import { type JsonObject, memo, memoFor, objectAt, stringAt } from '#engine/values';
 import type { CompiledBinding, CompiledException, CompiledPolicies } from './format.ts';
@@ -99,6 +100,11 @@ export function activeExceptions(
   return own.filter(({ clusterSelector, expires }) => now < Date.parse(expires) && selects(clusterSelector, labels));
 }
 
+/** Returns when a view's first exception ends, in milliseconds since the epoch. Infinite if it has none. */
+export function viewExpiresAt({ activeExceptions = [] }: CompiledPolicies): number {
+  return Math.min(...activeExceptions.map(({ expires }) => Date.parse(expires)));
+}
+
 /** Equal for viewpoints that have the same view. */
 export function viewKey(compiled: CompiledPolicies, viewpoint: Viewpoint): string {
   const selected = clusterSelectors(compiled).map((one) => Number(selects(one, viewpoint.labels)));
@@ -116,7 +122,7 @@ const selectors = memoFor<readonly string[]>();
 function clusterSelectors(compiled: CompiledPolicies): readonly string[] {
   return selectors(compiled, '', () => {
     const { validating, mutating, params } = compiled;
-    const ofBindings = [...validating, ...mutating].flatMap(({ bindings }) =>
+    const ofBindings = allPolicies({ validating, mutating }).flatMap(({ bindings }) =>
       bindings.map((one) => one.clusterSelector),
     );
     return [...new Set([...ofBindings, ...params.map(clusterSelectorOf)])].filter((text) => text !== undefined);

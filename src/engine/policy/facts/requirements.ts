@@ -1,5 +1,6 @@
 /** Finds which facts a policy set can need, so that an operator knows what to provide. */
 
+import { allPolicies } from '../compiled/all-policies.ts';
 import { type LabelSelector, NAMESPACE_NAME } from '#engine/kubernetes';
 import { expressionsOf, readsName } from '../compiled/expressions.ts';
 import type { PolicySet } from '../compiled/policy-set.ts';
@@ -7,7 +8,7 @@ import { isAlwaysBundled } from '../matching/params.ts';
 import type { Requirements } from './facts.ts';
 
 export function requirements({ compiled, params }: Pick<PolicySet, 'compiled' | 'params'>): Requirements {
-  const policies = [...compiled.validating, ...compiled.mutating].filter(({ bindings }) => bindings.length > 0);
+  const policies = allPolicies(compiled).filter(({ bindings }) => bindings.length > 0);
   const paramKinds = new Map<string, Requirements['paramKinds'][number]>();
   const access: string[] = [];
   let namespaces = false;

@@ -1,5 +1,6 @@
 /** What the compiler, the engine and the sources of facts share about `resource.ListBy` and `resource.ListByHost`. */
 
+import { allPolicies } from '../compiled/all-policies.ts';
 import { callsFunction, expressionsOf } from '../compiled/expressions.ts';
 import type { CompiledPolicies } from '../compiled/format.ts';
 
@@ -23,8 +24,8 @@ export function valueText(value: unknown): string | undefined {
 }
 
 /** Whether some policy may look up by value. A function that reads only bundles up to format 3 cannot run it. */
-export function looksUpByValue({ validating, mutating }: CompiledPolicies): boolean {
-  return [...validating, ...mutating].some(
+export function looksUpByValue(compiled: CompiledPolicies): boolean {
+  return allPolicies(compiled).some(
     (policy) => policy.lookups && ['ListBy', 'ListByHost'].some((name) => callsFunction(expressionsOf(policy), name)),
   );
 }

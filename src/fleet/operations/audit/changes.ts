@@ -3,6 +3,7 @@
  * policies differ, and what that does to a workload.
  */
 
+import { allPolicies } from '#engine/policy';
 import { storedRules, unjudgedRequests, type Workload } from '#authoring/check';
 import { boundRules } from '#authoring/simulate';
 import type { NamedRule } from '#engine/kubernetes';
@@ -94,7 +95,7 @@ function reorderedMutations(
 function contentsOf(view: CompiledPolicies): ReadonlyMap<string, string> {
   const { validating, mutating, params, attestors, customResources, activeExceptions = [] } = view;
   const contents = new Map<string, string>();
-  for (const policy of [...validating, ...mutating].filter(({ bindings }) => bindings.length > 0)) {
+  for (const policy of allPolicies({ validating, mutating }).filter(({ bindings }) => bindings.length > 0)) {
     const text = canonicalJson(policy);
     const dependencies = {
       params: params.filter(({ kind }) => kind === policy.paramKind?.kind),

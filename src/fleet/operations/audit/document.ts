@@ -1,4 +1,5 @@
 /** Reads and stores the audit of a cluster, which its sender signs. */
+import { HOUR_MS } from '#engine/values';
 import { gzipSync } from 'node:zlib';
 import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
@@ -12,7 +13,7 @@ export type { Audit };
  * The time between a sender's audits. It also audits after each new revision. Commands count an audit as old after
  * three intervals (standing.ts), also that of a sender of another release.
  */
-export const AUDIT_INTERVAL_MS = 3_600_000;
+export const AUDIT_INTERVAL_MS = HOUR_MS;
 
 /**
  * Reads a cluster's audit; `undefined` if there is none. Returns the error for one that is damaged, or that neither the

@@ -2,13 +2,13 @@
  * The trend of a cluster's violations. Each audit carries the counts of earlier days, so the store needs no extra
  * object and no clean-up.
  */
+import { DAY_MS } from '#engine/values';
 import { groupBy } from '#engine/values';
 import type { Audit } from './document.ts';
 import type { AuditFinding, AuditGap } from './findings.ts';
 
 /** The length of the history. The buckets of `postern init` keep the violations of requests for as long. */
 const DAYS = 30;
-const DAY_MS = 86_400_000;
 
 /** Whether a finding counts in the trend. */
 export function isViolation({ result }: Pick<AuditFinding, 'result'>): boolean {

@@ -1,4 +1,5 @@
 /** Reads the audits of a fleet, and says of each how far it can be trusted. */
+import { MINUTE_MS } from '#engine/values';
 import pMap from 'p-map';
 import { age } from '#authoring/output';
 import type { Project } from '#fleet/project';
@@ -37,7 +38,7 @@ export interface ClusterAudit {
 /** One audit may fail, and a scan may take half an hour. */
 const MAX_AGE_MS = 3 * AUDIT_INTERVAL_MS;
 /** An audit from further in the future would go on counting after its sender has stopped. */
-const MAX_SKEW_MS = 5 * 60_000;
+const MAX_SKEW_MS = 5 * MINUTE_MS;
 
 const LOGS = 'the log of its sender says why';
 const NOT_CONNECTED = 'it is not connected yet; `postern status` says how to connect it';

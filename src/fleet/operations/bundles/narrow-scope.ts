@@ -1,4 +1,5 @@
 /** Narrows the scope of a snapshot to the annotations, fields and looked-up objects that policies can read. */
+import { allPolicies } from '#engine/policy';
 import { factsReadBy } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupBy, memoFor, stringAt, stringifyJson } from '#engine/values';
@@ -22,7 +23,7 @@ export function narrowScopeOf(view: CompiledPolicies): FactsScope {
 export function policyScopesOf(
   view: CompiledPolicies,
 ): readonly { readonly policy: string; readonly scope: FactsScope }[] {
-  return [...view.validating, ...view.mutating].map((policy) => ({
+  return allPolicies(view).map((policy) => ({
     policy: policy.name,
     scope: scopeOfPolicy(view, policy),
   }));

@@ -3,6 +3,7 @@
  * provided for it.
  */
 
+import { allPolicies } from '#engine/policy';
 import { createHash } from 'node:crypto';
 import { planRouting, type Routing, type RoutingOptions, uncoveredBindings } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
@@ -103,7 +104,7 @@ export function changesSeveralEntries(
   const contentOf = (view: CompiledPolicies, { phase, name }: Routing['entries'][number]): string => {
     const { validating, mutating, params, exceptions = [] } = policiesOfEntry(view, phase, name);
     return canonicalJson(
-      [...validating, ...mutating].map((policy) => [
+      allPolicies({ validating, mutating }).map((policy) => [
         policy,
         params.filter(({ kind }) => kind === policy.paramKind?.kind),
         exceptions.filter((exception) => namesPolicy(exception, policy)),

@@ -3,8 +3,9 @@
  * probe passes only if the probe shows that it enforces its channel.
  */
 
+import { plural } from '#engine/values';
 import pMap from 'p-map';
-import { plural, warningText } from '#authoring/output';
+import { warningText } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { once } from '#engine/values';
 import { type Channel, type Cluster, digestFor } from '#runtime/bundle';

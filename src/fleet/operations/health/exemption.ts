@@ -1,4 +1,5 @@
 /** Describes each way in which something is exempt from policies, in one shape. */
+import { type CompiledPolicy } from '#engine/policy';
 import { importedExceptionsOf, variablesReading } from '#compiler/compile';
 import type { CompiledException, CompiledPolicies } from '#engine/policy';
 import type { PolicySuspension } from '#runtime/bundle';
@@ -18,14 +19,13 @@ export interface Exemption {
   readonly expires?: string;
 }
 
-type Policy = CompiledPolicies['validating' | 'mutating'][number];
 
 /** Imports of 0.9.0 and earlier joined all match conditions after the 63rd under this name, exceptions among them. */
 const SURPLUS = 'others';
 
 /** Returns the exemptions in a cluster's view. Those from policies without a binding there have no effect, and are left out. */
 export function exemptionsInView({ validating, mutating, activeExceptions = [] }: CompiledPolicies): Exemption[] {
-  const isBound = ({ bindings }: Policy): boolean => bindings.length > 0;
+  const isBound = ({ bindings }: CompiledPolicy): boolean => bindings.length > 0;
   const [validations, mutations] = [validating.filter(isBound), mutating.filter(isBound)];
 
   const written = activeExceptions.flatMap((exception): Exemption[] => {
@@ -46,7 +46,7 @@ export function ofSuspension({ policy, author, until }: PolicySuspension): Exemp
   return { kind: 'suspension', policies: [policy], scope: [], owner: author, expires: until };
 }
 
-function namesAmong(policies: readonly Policy[], names: readonly string[] = []): readonly string[] {
+function namesAmong(policies: readonly CompiledPolicy[], names: readonly string[] = []): readonly string[] {
   return names.filter((name) => policies.some((policy) => policy.name === name));
 }
 
@@ -68,7 +68,7 @@ function scopeOf(exception: CompiledException): readonly string[] {
   ];
 }
 
-function importedExceptions(policy: Policy): readonly Exemption[] {
+function importedExceptions(policy: CompiledPolicy): readonly Exemption[] {
   const marked = importedExceptionsOf(policy);
   const surplus = policy.matchConditions
     .filter(({ name }) => marked.length > 0 && name === SURPLUS)
@@ -95,7 +95,7 @@ function conditionScope(source: string): readonly string[] {
  * A variable holds for the exempt requests. If `import` has put it into the variable `applies`, they are exempt from the
  * whole policy. Otherwise the variables that read it show from which controls, or for which images or values.
  */
-function variableScope(marker: string, source: string, policy: Policy): readonly string[] {
+function variableScope(marker: string, source: string, policy: CompiledPolicy): readonly string[] {
   const readers = variablesReading(marker, policy);
   const part = `only the controls, images or values that the policy names in: ${readers.join(', ') || 'its validations'}`;
   return [`if: ${onOneLine(source)}`, ...(readers.includes('applies') ? [] : [part])];

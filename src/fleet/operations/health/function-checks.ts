@@ -1,4 +1,5 @@
 /** What this machine can see of the function: address, certificate, clock, latency. */
+import { DAY_MS } from '#engine/values';
 import type { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { certificatesIn, hostOf, presentedChain } from '../certificates/chain.ts';
@@ -80,7 +81,6 @@ async function withFix(fleet: Fleet, trusted: string | undefined, error: unknown
   throw new Error(`${message}: ${fix}`, { cause: error });
 }
 
-const DAY_MS = 86_400_000;
 /** Time enough for a renewal that must reach all clusters through Git. */
 const LEAST_DAYS = 14;
 

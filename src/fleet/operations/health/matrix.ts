@@ -1,5 +1,6 @@
 /** Builds the console's table of clusters and policies: what each policy does in each cluster of a fleet. */
 
+import { allPolicies } from '#engine/policy';
 import pMap from 'p-map';
 import { type CompiledPolicies, namesPolicy, viewOf } from '#engine/policy';
 import { type Channel, type Cluster, canonicalJson, digestFor, readRevision } from '#runtime/bundle';
@@ -119,7 +120,7 @@ function boundPolicies({
   activeExceptions = [],
 }: CompiledPolicies): Map<string, BoundCell> {
   const found = new Map<string, BoundCell>();
-  for (const policy of [...validating, ...mutating].filter(({ bindings }) => bindings.length > 0)) {
+  for (const policy of allPolicies({ validating, mutating }).filter(({ bindings }) => bindings.length > 0)) {
     const action = strongestAction(
       policy.bindings.flatMap((binding) => ('validationActions' in binding ? binding.validationActions : [])),
     );

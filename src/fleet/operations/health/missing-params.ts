@@ -1,6 +1,7 @@
 /**
  * Names the params that bindings cannot find. With `parameterNotFoundAction: Allow`, a typo there admits everything.
  */
+import { allPolicies } from '#engine/policy';
 import type { ClusterClient } from '#cluster-client';
 import { type CompiledBinding, type CompiledPolicies, type CompiledValidatingPolicy, viewOf } from '#engine/policy';
 import { canonicalJson, isInEffect } from '#runtime/bundle';
@@ -33,7 +34,7 @@ export async function missingParams(
     .map(({ policy }) => policy);
 
   const sentences: string[] = [];
-  for (const policy of [...view.validating, ...view.mutating]) {
+  for (const policy of allPolicies(view)) {
     const denial = suspended.includes(policy.name)
       ? 'will deny all that it matches once the suspension of its policy ends'
       : 'denies all that it matches';

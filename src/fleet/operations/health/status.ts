@@ -5,6 +5,7 @@
  * (docs/reference/interfaces.md).
  */
 
+import { allPolicies } from '#engine/policy';
 import { join } from 'node:path';
 import pMap from 'p-map';
 import { webhooksOf } from '#compiler/webhook';
@@ -291,7 +292,7 @@ async function viewSummary(
   const { digest, labels } = wantedView(channel, name, firstLabels(name, cluster));
   const compiled = await unlessLost(archive.policies(digest));
   const view = compiled && viewOf(compiled, { labels });
-  const count = view && { bindings: [...view.validating, ...view.mutating].flatMap(({ bindings }) => bindings).length };
+  const count = view && { bindings: allPolicies(view).flatMap(({ bindings }) => bindings).length };
   return { labels, canary: isCanary(channel, name), ...count };
 }
 

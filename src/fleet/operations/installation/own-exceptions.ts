@@ -2,6 +2,7 @@
  * Drafts the Exception that admits one of postern's own objects with just its content. By its name alone, an exception
  * would also admit what a team writes under that name.
  */
+import { DAY_MS } from '#engine/values';
 import { createHash } from 'node:crypto';
 import { referenceOf, referenceText } from '#cluster-client';
 import { literalText, READABLE, singleQuoted } from '#compiler/cel-text';
@@ -17,7 +18,7 @@ type Denial = Pick<OwnDenial, 'policies' | 'validated'>;
 export const OWN_OBJECT_DENIED = 'own-object-denied';
 
 /** An exception is needed only until its object is stored. This leaves time for a review, and for a paused cluster. */
-const EXCEPTION_MS = 30 * 86_400_000;
+const EXCEPTION_MS = 30 * DAY_MS;
 
 /** Writes CEL literals that need no escapes inside a JSON string. */
 const IN_JSON = { ...READABLE, string: singleQuoted };

@@ -2,11 +2,12 @@
  * Decides whether a policy of postern does all that a native policy does. If so, the user is told to delete the native
  * one, so a wrong yes loses enforcement. It compares texts, and in doubt says no.
  */
+import { type CompiledPolicy } from '#engine/policy';
 import { someOf } from '#authoring/output';
 import { type ClusterReader, hasCode } from '#cluster-client';
 import { factsReadBy } from '#compiler/compile';
 import { labelsOf, type ParamRef, parseApiVersion, parseSelector, selectorMatches } from '#engine/kubernetes';
-import type { CompiledBinding, CompiledMutatingPolicy, CompiledValidatingPolicy } from '#engine/policy';
+import type { CompiledBinding, } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 import { coversRule, type Rule } from '#engine/webhook';
 import { canonicalJson } from '#runtime/bundle';
@@ -14,7 +15,6 @@ import { projector } from '#runtime/facts';
 import type { PolicyTerms } from '#runtime/report-schemas';
 import { nativeTerms, type PolicyFields, restrictionsOf } from './native-terms.ts';
 
-export type PosternPolicy = CompiledValidatingPolicy | CompiledMutatingPolicy;
 
 type NativeBinding = PolicyTerms['bindings'][number];
 type Rules = PolicyTerms['rules'];
@@ -32,7 +32,7 @@ export interface ParamSources {
  */
 export async function findGap(
   native: PolicyTerms,
-  posternPolicy: PosternPolicy,
+  posternPolicy: CompiledPolicy,
   params: ParamSources,
 ): Promise<string | undefined> {
   const { rules, expressions, variables } = nativeTerms(comparableFields(posternPolicy), []);
@@ -71,7 +71,7 @@ export async function findGap(
 function bindingGap(
   native: PolicyTerms,
   binding: NativeBinding,
-  posternPolicy: PosternPolicy,
+  posternPolicy: CompiledPolicy,
   posternBinding: CompiledBinding,
 ): string | undefined {
   const fields = comparableFields(posternPolicy);
@@ -97,7 +97,7 @@ function bindingGap(
  * policy reads the one in the files, and the native policy the one in the cluster.
  */
 async function paramGap(
-  posternPolicy: PosternPolicy,
+  posternPolicy: CompiledPolicy,
   paramRef: ParamRef | undefined,
   { bundled, client }: ParamSources,
 ): Promise<string | undefined> {
@@ -141,7 +141,7 @@ function refersTo({ name, namespace, selector = {} }: ParamRef, object: JsonObje
  * Returns a function that gives a param's namespace and content as JSON. Of its metadata and status, which the API
  * server and tools add to, that has only the fields that the policy can read.
  */
-function paramContentFor(policy: PosternPolicy): (param: JsonObject) => string {
+function paramContentFor(policy: CompiledPolicy): (param: JsonObject) => string {
   const fieldsRead = projector(factsReadBy(policy, undefined)?.paramPaths ?? [['**']]);
 
   return (param) => {
@@ -180,8 +180,8 @@ function coversNamedRule(outer: Rules[number], inner: Rules[number]): boolean {
   return coversNames && coversRule(outer as Rule, inner as Rule);
 }
 
-function comparableFields(policy: PosternPolicy): PolicyFields {
-  const withSources = (list: PosternPolicy['variables']): PolicyFields['variables'] =>
+function comparableFields(policy: CompiledPolicy): PolicyFields {
+  const withSources = (list: CompiledPolicy['variables']): PolicyFields['variables'] =>
     list.map(({ name, expression }) => ({ name, expression: expression.source }));
   const steps = 'validations' in policy ? policy.validations : policy.mutations;
   return {

@@ -5,6 +5,7 @@
  * In this file, a "copy" is the imported policy that postern runs. It is not a native copy.
  */
 
+import { type CompiledPolicy } from '#engine/policy';
 import { shellCommand, someOf } from '#authoring/output';
 import type { ClusterReader } from '#cluster-client';
 import { type Routing, replacementBy } from '#compiler/webhook';
@@ -12,7 +13,7 @@ import { type CompiledPolicies, viewOf } from '#engine/policy';
 import type { ForeignPolicies, ForeignPolicy } from '#runtime/report-schemas';
 import type { Archive, View } from '../bundles/archive.ts';
 import { digestOfValidations, foreignPolicies, nativeResources, type PolicyPhase } from './foreign-policies.ts';
-import { findGap, type PosternPolicy } from './native-coverage.ts';
+import { findGap } from './native-coverage.ts';
 
 /** The advice for a cluster. `doctor` fails for `found`, passes for `needed`, and skips `unchecked`. */
 export interface Originals {
@@ -81,7 +82,7 @@ interface OriginalComparison {
  */
 async function adviceOn(
   policy: ForeignPolicy,
-  copies: readonly PosternPolicy[],
+  copies: readonly CompiledPolicy[],
   { source, phase, compiled, routing }: OriginalComparison,
 ): Promise<{ readonly list: keyof Originals; readonly text: string } | undefined> {
   const { name, terms } = policy;
@@ -136,9 +137,9 @@ function howToDelete(
 /** Returns postern's policies with the same name or the same validations, since an import may have renamed it. */
 function possibleCopies(
   { name, validations }: ForeignPolicy,
-  policies: readonly PosternPolicy[],
-): readonly PosternPolicy[] {
-  const hasItsValidations = (policy: PosternPolicy): boolean =>
+  policies: readonly CompiledPolicy[],
+): readonly CompiledPolicy[] {
+  const hasItsValidations = (policy: CompiledPolicy): boolean =>
     'validations' in policy &&
     digestOfValidations(policy.validations.map(({ expression }) => expression.source)) === validations;
   return policies.filter((policy) => policy.name === name || hasItsValidations(policy));

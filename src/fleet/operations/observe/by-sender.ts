@@ -3,6 +3,7 @@
  * `proof` is the sender's last probe, with the objects that it saw then, and `sender` is its own status. A sender is
  * "silent" if its report says nothing about the present.
  */
+import { MINUTE_MS } from '#engine/values';
 import { age, oneLine } from '#authoring/output';
 import { type JsonObject, stringAt } from '#engine/values';
 import { type Cluster, FIRST_FORMAT, StoreError } from '#runtime/bundle';
@@ -17,7 +18,7 @@ import type { Observation } from './observation.ts';
  * A sender reports each minute, so this allows for a restart or a short outage of the store. A message in
  * sync/remove-folders.ts states this time in words.
  */
-export const MAX_REPORT_AGE_MS = 5 * 60_000;
+export const MAX_REPORT_AGE_MS = 5 * MINUTE_MS;
 /** A report from further in the future would go on counting after its sender has stopped. */
 const MAX_SKEW_MS = 60_000;
 

@@ -1,4 +1,5 @@
 /** Finds the bindings whose `postern/clusters` selects none of a fleet's clusters. */
+import { allPolicies } from '#engine/policy';
 import type { Labels } from '#engine/kubernetes';
 import { type CompiledBinding, type CompiledPolicies, viewOf } from '#engine/policy';
 
@@ -15,6 +16,6 @@ export function bindingNamesFor(compiled: CompiledPolicies, labelSets: readonly 
 }
 
 /** Returns the bindings of all validating and mutating policies. */
-export function listBindings({ validating, mutating }: CompiledPolicies): readonly CompiledBinding[] {
-  return [...validating, ...mutating].flatMap(({ bindings }) => bindings);
+export function listBindings(compiled: CompiledPolicies): readonly CompiledBinding[] {
+  return allPolicies(compiled).flatMap(({ bindings }) => bindings);
 }

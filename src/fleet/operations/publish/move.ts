@@ -3,6 +3,7 @@
  * `planMove` runs the guards for its policies. One write then changes what all clusters of the channel run.
  */
 
+import { allPolicies } from '#engine/policy';
 import type { Origin } from '#fleet/project';
 import {
   bundleFormatOf,
@@ -100,7 +101,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   const isTrial = content.candidate !== undefined && !(intent.kind === 'publish' && intent.keepsCandidate);
   const comparedSide = (isTrial && content.candidate) || content;
   const compiled = await archive.policies(comparedSide.digest);
-  const policyNames = [...compiled.validating, ...compiled.mutating].map(({ name }) => name);
+  const policyNames = allPolicies(compiled).map(({ name }) => name);
   const expires = expiryOf(intent, current, fleet.now());
 
   // `labelLines` go into the list of changes, and can be about the candidate. `relabels` is always about the channel's

@@ -1,4 +1,5 @@
 /** Finds out whether the function can decrypt the Secrets that `facts push` has put into a snapshot. */
+import { allPolicies } from '#engine/policy';
 import { someOf } from '#authoring/output';
 import type { Cluster } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';
@@ -22,7 +23,7 @@ export function guardSealedSecrets(fleet: Fleet, cluster: Cluster, sent: Sent): 
     if (probed.kind !== 'answered' || probed.report.facts === undefined) return undefined;
 
     const { validating = [], mutating = [] } = (await unlessLost(fleet.archive.policies(pin.digest))) ?? {};
-    const policies = [...validating, ...mutating]
+    const policies = allPolicies({ validating, mutating })
       .filter(({ paramKind }) => paramKind && isSecret(paramKind))
       .map(({ name }) => name);
     return {

@@ -2,6 +2,7 @@
  * Suspends one policy in some clusters, or resumes it. That is one write for each cluster. It takes no lease, so it
  * neither waits for a sync nor stops one.
  */
+import { MINUTE_MS } from '#engine/values';
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
 import {
@@ -130,7 +131,7 @@ async function withWriteCheck(fleet: Fleet, result: SuspensionResult): Promise<S
 }
 
 /** How far this machine's clock may be ahead of the function's. */
-const CLOCK_SKEW_MS = 5 * 60_000;
+const CLOCK_SKEW_MS = 5 * MINUTE_MS;
 
 /** Whether a suspension is of this policy, and may still be in effect by the function's clock. */
 function mayHold(suspension: PolicySuspension, policy: string, now: number): boolean {

@@ -2,6 +2,7 @@
  * Resolves and checks the name in `postern suspend --policy`. Users copy it from a denial, so that of a native copy is
  * accepted too. That of a binding is refused, with the name of its policy as a hint.
  */
+import { allPolicies } from '#engine/policy';
 import { someOf } from '#authoring/output';
 import { withInlineParams } from '#compiler/native';
 import { InputError } from '#engine/diagnostics';
@@ -17,7 +18,7 @@ export type Bundles = readonly (CompiledPolicies | undefined)[];
  */
 export function policyNamed(bundles: Bundles, name: string): string {
   const found = bundles.filter((bundle) => bundle !== undefined);
-  if (found.some(({ validating, mutating }) => [...validating, ...mutating].some((policy) => policy.name === name)))
+  if (found.some((compiled) => allPolicies(compiled).some((policy) => policy.name === name)))
     return name;
 
   // `backstop` marks a policy that asks for a native copy.
@@ -54,7 +55,7 @@ export function extentWarnings(bundles: Bundles, policy: string, typedName: stri
  * because a running function may still deny with it.
  */
 export function checkPolicyName(bundles: Bundles, name: string): readonly string[] {
-  const policies = bundles.flatMap((bundle) => (bundle ? [...bundle.validating, ...bundle.mutating] : []));
+  const policies = bundles.flatMap((bundle) => (bundle ? allPolicies(bundle) : []));
   const names = policies.map((policy) => policy.name);
   if (names.includes(name)) return [];
   if (bundles.includes(undefined))

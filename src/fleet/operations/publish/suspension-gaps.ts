@@ -2,6 +2,7 @@
  * Words the warnings about where a suspended policy can still block requests. A suspension changes only what the
  * function answers. This file reads the store and exported files, and never a cluster.
  */
+import { allPolicies } from '#engine/policy';
 import pMap from 'p-map';
 import { shellCommand } from '#authoring/output';
 import { nativeCopiesOf } from '#compiler/native';
@@ -154,7 +155,7 @@ async function outageGap(
     if (!routing || !compiled) return REFUSES_VIOLATORS;
 
     const view = viewOf(compiled, pin);
-    const bindings = [...view.validating, ...view.mutating].flatMap((candidate) =>
+    const bindings = allPolicies(view).flatMap((candidate) =>
       candidate.name === policy ? candidate.bindings.map((binding) => binding.name) : [],
     );
     const { refusesAll, refusesViolators, outdated } = outageOf(routing, view, []);

@@ -2,12 +2,14 @@
  * Warns of `authorizer` checks that can miss a user's rights. It is for a managed cluster with snapshots: a snapshot
  * has the RBAC objects, but not the rights that the provider's IAM grants.
  */
+import { type CompiledPolicy } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 import { queryExpressions } from '#compiler/compile/expressions/queries.ts';
 import type { Routing } from '#compiler/webhook';
 import { constantString, type Expr } from '#engine/cel';
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CompiledPolicies, expressionsOf, type Phase } from '#engine/policy';
-import { type AccessCheck, accessChecksIn, type BoundPolicy, carriedChecksOf, policiesOfEntry } from '#engine/webhook';
+import { type AccessCheck, accessChecksIn, carriedChecksOf, policiesOfEntry } from '#engine/webhook';
 import { scopeOf } from '#runtime/facts';
 
 /**
@@ -22,7 +24,7 @@ export function accessWarnings({ entries, lacks }: Routing, view: CompiledPolici
   // first checks of a policy, so their number counts.
   const inexact = entries.flatMap(({ phase, name, carried = [] }) => {
     const { validating, mutating } = policiesOfEntry(view, phase, name);
-    return [...validating, ...mutating].filter(
+    return allPolicies({ validating, mutating }).filter(
       (policy) => !carriesAllChecks(policy, phase, carriedChecksOf(policy, lacks).slice(0, carried.length)),
     );
   });
@@ -36,7 +38,7 @@ export function accessWarnings({ entries, lacks }: Routing, view: CompiledPolici
 }
 
 /** Whether each call of `check` in a policy is among the `carried` ones, so that none is left to RBAC. */
-function carriesAllChecks(policy: BoundPolicy, phase: Phase, carried: readonly AccessCheck[]): boolean {
+function carriesAllChecks(policy: CompiledPolicy, phase: Phase, carried: readonly AccessCheck[]): boolean {
   const isCarried = (check: AccessCheck): boolean =>
     carried.some((other) => JSON.stringify(check) === JSON.stringify(other));
 

@@ -1,5 +1,6 @@
 /** Warns of a snapshot that holds all Pods. Pods change all the time, and each change causes an upload. */
 
+import { allPolicies } from '#engine/policy';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import { type FactsScope, partOfLookup } from '#runtime/facts';
@@ -17,7 +18,7 @@ export function podLookupWarning(scope: FactsScope, view: CompiledPolicies): rea
 
   // The routings also cover the previous revision, so the cause can be a look-up that the user has already narrowed.
   const isForOlderRevision = !holdsAllPods(narrowScopeOf(view));
-  const names = [...view.validating, ...view.mutating].filter(looksUpPodsAnywhere).map(({ name }) => `\`${name}\``);
+  const names = allPolicies(view).filter(looksUpPodsAnywhere).map(({ name }) => `\`${name}\``);
   return [
     {
       severity: 'warning',

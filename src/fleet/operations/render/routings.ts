@@ -1,5 +1,6 @@
 /** The newest routing of a cluster, and the older ones that it may still be using. */
 
+import { DAY_MS } from '#engine/values';
 import { caBundleLengthOf, type RoutingOptions } from '#compiler/webhook';
 import { activeExceptions, viewOf } from '#engine/policy';
 import { isWithoutCluster } from '#fleet/project';
@@ -29,7 +30,7 @@ export interface ClusterRoutings {
 }
 
 /** How long after it was written a file may still be applied, although the cluster is not seen to use it. */
-const EXPORTED_MS = 30 * 86_400_000;
+const EXPORTED_MS = 30 * DAY_MS;
 
 /**
  * Makes a cluster's newest routing, and decides which older ones stay. One stays if the cluster is seen to use it, or

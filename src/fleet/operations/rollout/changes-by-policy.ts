@@ -1,4 +1,5 @@
 /** Words the changes of a revision for people: one line for a policy, with its bindings and params. */
+import { allPolicies } from '#engine/policy';
 import { someOf } from '#authoring/output';
 import type { CompiledBinding, CompiledPolicies, CompiledValidatingBinding } from '#engine/policy';
 import { groupBy, order, stringAt } from '#engine/values';
@@ -48,7 +49,7 @@ export function formatChangesByPolicy(
 function listParts({ validating, mutating, params }: CompiledPolicies): readonly PolicyPart[] {
   const paramsByName = groupBy(params, (param) => `${stringAt(param, 'kind')} ${stringAt(param, 'metadata', 'name')}`);
 
-  return [...validating, ...mutating].flatMap((owner) => {
+  return allPolicies({ validating, mutating }).flatMap((owner) => {
     const { name, bindings, paramKind } = owner;
     const kind = 'mutations' in owner ? 'MutatingAdmissionPolicy' : 'ValidatingAdmissionPolicy';
     const part = (object: string, title = object): PolicyPart => ({ object, policy: `${kind} ${name}`, title });

@@ -6,6 +6,7 @@
  * `sync-rows.ts` in `apps/cli/fleet` recognise them by their text.
  */
 
+import { allPolicies } from '#engine/policy';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, clusterSelectorOf, withoutRootOrigin } from '#engine/policy';
 import { type JsonObject, memo, memoFor, objectAt, stringAt } from '#engine/values';
@@ -144,10 +145,10 @@ export function shortened(lines: readonly string[], length: number): readonly st
  */
 export function refuseLoss(
   changes: readonly BundleChange[],
-  { validating, mutating }: CompiledPolicies,
+  compiled: CompiledPolicies,
   allowDeletion?: boolean,
 ): void {
-  const hasBinding = [...validating, ...mutating].some(({ bindings }) => bindings.length > 0);
+  const hasBinding = allPolicies(compiled).some(({ bindings }) => bindings.length > 0);
   if (!hasBinding)
     throw new InputError('no policy has a binding, so everything would be admitted; `--allow-any-loss` publishes that');
 

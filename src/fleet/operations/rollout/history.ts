@@ -1,4 +1,5 @@
 /** Reads the last revisions of a channel for `postern history`, and finds which policies each of them changed. */
+import { allPolicies } from '#engine/policy';
 import pMap from 'p-map';
 import { type CompiledPolicies, namesPolicy } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
@@ -123,7 +124,7 @@ async function changedPolicies(
 function policyTexts({ validating, mutating, params, exceptions = [] }: CompiledPolicies): ReadonlyMap<string, string> {
   const texts = new Map<string, string>();
 
-  for (const policy of [...validating, ...mutating]) {
+  for (const policy of allPolicies({ validating, mutating })) {
     const mayBeBound = (param: JsonObject): boolean =>
       param['kind'] === policy.paramKind?.kind &&
       policy.bindings.some(({ paramRef }) => !paramRef?.name || paramRef.name === stringAt(param, 'metadata', 'name'));

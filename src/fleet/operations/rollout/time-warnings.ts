@@ -1,4 +1,5 @@
 /** What needs attention only because time passes: exceptions end, and clusters get newer than this release. */
+import { DAY_MS } from '#engine/values';
 import { minorOf, NEWEST_VERSION } from '#engine/kubernetes';
 import type { Channel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
@@ -14,7 +15,7 @@ export interface EndingException {
 }
 
 /** Long enough for an owner who is on leave for a week. */
-const SOON_MS = 14 * 86_400_000;
+const SOON_MS = 14 * DAY_MS;
 
 /**
  * The exceptions of these channels and their canaries that end within two weeks, or have ended. Rejects with

@@ -1,5 +1,6 @@
 /** Describes a cluster whose webhooks `postern suspend` has switched off. */
-import { plural, shellCommand } from '#authoring/output';
+import { plural } from '#engine/values';
+import { shellCommand } from '#authoring/output';
 import { referenceOf } from '#cluster-client';
 import { listAt } from '#engine/values';
 import { contextOf } from '../documents/connection.ts';

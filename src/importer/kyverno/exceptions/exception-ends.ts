@@ -4,6 +4,7 @@
  *
  * Times here are milliseconds since the epoch, and NaN stands for none.
  */
+import { DAY_MS, HOUR_MS } from '#engine/values';
 import { stringAt } from '#engine/values';
 import type { Input } from '../../input.ts';
 
@@ -16,8 +17,8 @@ const UNITS: readonly (readonly [RegExp, number])[] = [
   [/^(?:ms|milli.*)$/, 1],
   [/^(?:s|sec.*)$/, 1_000],
   [/^(?:m|min.*)$/, 60_000],
-  [/^(?:h|hr|hour.*)$/, 3_600_000],
-  [/^(?:d|day.*)$/, 86_400_000],
+  [/^(?:h|hr|hour.*)$/, HOUR_MS],
+  [/^(?:d|day.*)$/, DAY_MS],
   [/^(?:w|wk|week.*)$/, 604_800_000],
 ];
 

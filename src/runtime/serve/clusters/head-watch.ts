@@ -6,6 +6,7 @@
  * All times are in milliseconds, and points in time count from the epoch.
  */
 
+import { HOUR_MS } from '#engine/values';
 import { timeSince } from '#engine/values';
 import { type BundleStore, HEAD_KEY, HEAD_SETTLE_MS } from '#runtime/bundle';
 import type { SharedLoads } from './shared-load.ts';
@@ -22,7 +23,7 @@ export interface HeadWatch {
 }
 
 /** Documents are read this often in any case: somebody may have changed them without postern. */
-const FULL_CHECK_MS = 3_600_000;
+const FULL_CHECK_MS = HOUR_MS;
 const MAX_HEAD_BYTES = 1_024;
 
 /**

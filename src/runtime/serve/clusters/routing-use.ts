@@ -3,6 +3,7 @@
  * configurations, and each can be answered by another bundle. A cluster may have many, so a check (`read-cluster.ts`)
  * loads the bundles only of these, and of the newest.
  */
+import { MINUTE_MS } from '#engine/values';
 import type { RoutingId } from './state.ts';
 
 export interface RoutingUse {
@@ -13,7 +14,7 @@ export interface RoutingUse {
 }
 
 /** A routing counts as replaced when another one has called so much later. A quiet cluster keeps its last one. */
-const REPLACED_MS = 10 * 60_000;
+const REPLACED_MS = 10 * MINUTE_MS;
 
 /** The most routings that are tracked for a cluster. Whoever has its token can make up any number. */
 const MOST_ROUTINGS = 16;

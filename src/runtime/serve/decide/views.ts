@@ -2,6 +2,7 @@
  * Caches each cluster's view, for `engines.ts`. A view is a bundle with only those bindings, params and exceptions that
  * apply to one cluster. It is made again only when the cluster's labels change or one of its exceptions ends.
  */
+import { viewExpiresAt } from '#engine/policy';
 import { type CompiledPolicies, hasGroups, type Viewpoint, viewOf } from '#engine/policy';
 
 export interface ClusterView {
@@ -37,7 +38,7 @@ export function clusterViews(
     if (known && viewpoint.now < known.until) return known;
 
     const view = viewOf(compiled, viewpoint);
-    const until = Math.min(...(view.activeExceptions ?? []).map(({ expires }) => Date.parse(expires)));
+    const until = viewExpiresAt(view);
     const made = { view, id: idOf(view), policiesId: `${idOf(view.validating)} ${idOf(view.mutating)}`, until };
     views.set(key, made);
     return made;

@@ -2,6 +2,7 @@
  * Builds the task that `review-steps.ts` hands to the decider: which bundle and facts to use, and which webhook calls.
  * A task must consist of plain data, because on Node it can be copied to another thread.
  */
+import { DAY_MS } from '#engine/values';
 import { clusterVersion } from '#engine/kubernetes';
 import { isInEffect, type Served, urlRoutingOf } from '#runtime/bundle';
 import { type ClusterState, clusterOf, isFailing } from '../clusters/state.ts';
@@ -13,7 +14,7 @@ import { isProbe, type WebhookCall } from './webhook-call.ts';
  * For this long after its store last failed, an instance still tells probes that it began with its reserve: the copy of
  * the store that is deployed with the function.
  */
-const RESERVE_NOTE_MS = 24 * 3_600_000;
+const RESERVE_NOTE_MS = DAY_MS;
 
 /**
  * Copies what the decider needs from a review and from its cluster's state. Only suspensions in effect are included.

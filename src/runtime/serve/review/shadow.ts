@@ -2,6 +2,7 @@
  * Compares a review's answer with that of the shadow: a bundle of new policies that decides the same reviews, but is
  * not enforced (`postern sync --shadow`). It runs after the real decision, and a difference only goes to the log.
  */
+import { plural } from '#engine/values';
 import { PATCHES_ANNOTATION } from '#runtime/review';
 import { isHttpError, type ReviewAnswer, rejectionIn } from '../decide/answer.ts';
 import type { Decider, ReviewTask } from '../decide/decider.ts';
@@ -52,7 +53,7 @@ function resultText({ kind, subject }: ReviewAnswer): string {
   const { reason, operations, warnings }: Partial<ReviewSubject> = subject ?? {};
 
   const parts = [kind === 'allowed' ? 'allowed' : `denied (${reason ?? ''})`];
-  if (operations !== undefined) parts.push(operations === 1 ? '1 change' : `${operations} changes`);
-  if (warnings !== undefined) parts.push(warnings === 1 ? '1 warning' : `${warnings} warnings`);
+  if (operations !== undefined) parts.push(plural(operations, 'change'));
+  if (warnings !== undefined) parts.push(plural(warnings, 'warning'));
   return parts.join(', ');
 }

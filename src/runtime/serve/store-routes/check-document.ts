@@ -5,6 +5,7 @@
  * A small document is read by the same schema as its readers use, so that the sender learns of a fault at once. Of a
  * large one, only the beginning is parsed: more would hold up reviews, and each reader checks again.
  */
+import { MINUTE_MS } from '#engine/values';
 import type { JsonObject } from '#engine/values';
 import {
   BundleError,
@@ -35,7 +36,7 @@ import { gunzipStart, MAX_STEP_OUTPUT } from './gunzip-start.ts';
  * It also limits the age of a request's signature (`routes.ts`), and writers date their snapshots by it
  * (`snapshots/target.ts`, `snapshots/predecessor.ts`).
  */
-export const MAX_SKEW_MS = 5 * 60_000;
+export const MAX_SKEW_MS = 5 * MINUTE_MS;
 
 interface SignedKind {
   /** Matches the start of the document, and captures its time. So writers must put the time and the format first. */

@@ -11,6 +11,7 @@
  * In a burst, fifty instances can each take the same violation for new. So its reserved key follows from its content,
  * and the other 49 find it there.
  */
+import { HOUR_MS } from '#engine/values';
 import {
   type BundleStore,
   decodeViolations,
@@ -26,7 +27,6 @@ import {
   withoutGeneratedName,
 } from '#runtime/bundle';
 
-const HOUR_MS = 3_600_000;
 const COMMON_SLOTS = VIOLATION_SLOTS / 2;
 /** One instance needs at most 180 for its patches. */
 const PATCH_SLOTS = VIOLATION_SLOTS / 4;

@@ -5,6 +5,7 @@
  * its beginning. To that, this adds only what is known to be safe: fixed phrases (`ERROR_KINDS`), and the path of the
  * error with each word masked that the policy's own expressions do not have.
  */
+import { allPolicies } from '#engine/policy';
 import { type CompiledPolicies, type Decision, keepingNote } from '#engine/policy';
 import { memo } from '#engine/values';
 import { PATCH_CAUSE } from '#runtime/review/patch-cause.ts';
@@ -68,7 +69,7 @@ export function policyWords({ validating, mutating }: CompiledPolicies): PolicyW
   const cache = memo<ReadonlySet<string>>(validating.length + mutating.length);
 
   const read = (name: string): ReadonlySet<string> => {
-    const parts = [...validating, ...mutating]
+    const parts = allPolicies({ validating, mutating })
       .filter((policy) => policy.name === name)
       .flatMap((policy) => [
         ...policy.matchConditions,

@@ -3,8 +3,8 @@
  * `violation-log.ts` and `pending-patches.ts` tell a new record, which should reach the store soon, from a repetition,
  * which can wait.
  */
+import { HOUR_MS } from '#engine/values';
 
-const HOUR_MS = 3_600_000;
 /** The limit for the characters of all keys. Beyond it everything is forgotten, which only costs some extra writes. */
 const MAX_TEXT = 2_000_000;
 

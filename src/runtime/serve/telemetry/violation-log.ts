@@ -23,6 +23,7 @@
  * Elsewhere, `flush` does.
  */
 
+import { MINUTE_MS } from '#engine/values';
 import { timeSince } from '#engine/values';
 import { withoutGeneratedName } from '#runtime/bundle';
 import { type BatchKeys, createBatchKeys, type RecordStore } from './batch-keys.ts';
@@ -70,7 +71,7 @@ export interface ViolationLog {
 /** The pause between two batches. Workers let work go on for 30 seconds after a response. */
 const PAUSE_MS = 20_000;
 /** The pause without news: a violation, or a policy that matches for the first time. */
-const QUIET_PAUSE_MS = 10 * 60_000;
+const QUIET_PAUSE_MS = 10 * MINUTE_MS;
 /** The most clusters that one call catches up on. */
 const MAX_CATCH_UP = 8;
 

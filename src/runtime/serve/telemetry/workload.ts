@@ -2,6 +2,7 @@
  * Names the workload that a request's object belongs to, such as `Deployment/web` for one of its Pods. The log and the
  * records use that to count the Pods of one workload together. It is inferred from the object alone.
  */
+import { DAY_MS } from '#engine/values';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { isNamedAfter, withSampleSuffix, workloadsOf } from '#engine/policy';
 import { memo } from '#engine/values';
@@ -21,7 +22,7 @@ export function workloadIn({ object, oldObject, kind }: AdmissionRequest): Pick<
 /** Kubernetes 1.21 began to name the Jobs of a CronJob by minutes. */
 const EARLIEST_RUN_MS = Date.UTC(2021, 3);
 /** Room for a wrong clock. */
-const LATEST_RUN_AHEAD_MS = 30 * 86_400_000;
+const LATEST_RUN_AHEAD_MS = 30 * DAY_MS;
 
 /**
  * Whether a Job's name shows that a CronJob has made it, which a Pod can tell in no other way. Such a name ends in the

@@ -1,8 +1,3 @@
-/** `1 error`, `2 errors`. */
-export function plural(count: number, word: string): string {
-  return `${count} ${word}${count === 1 ? '' : 's'}`;
-}
-
 const MOST_NAMED = 3;
 
 /** `a, b, c and 2 more files`. A single further name is given instead. */
