@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { declareFields, findSigner, loadProject, type Project } from '#fleet/project';
-import { clusterName } from '#fleet/scaffold/project-file.ts';
+import { clusterNameForContext } from '#fleet/scaffold/project-file.ts';
 import { announce, describeOutage } from './announce.ts';
 import { openAws } from './aws.ts';
 import type { BucketAge, Cloud } from './cloud.ts';
@@ -97,7 +97,7 @@ async function openCloud({ isLambda, context, project }: Request, shell: Shell, 
       `the signing key of ${SETTINGS_FILE}: restore ${relative('.', project.signingKey)}, or export POSTERN_SIGNING_KEY`,
     );
   if (context !== undefined) {
-    const name = clusterName(context);
+    const name = clusterNameForContext(context);
     const { isOk, errors } = shell.ask([
       'kubectl',
       `--context=${context}`,
@@ -131,7 +131,7 @@ async function declareCluster(project: Project, context: string): Promise<void> 
   }
   if (Object.entries(project.clusters).some(([name, cluster]) => (cluster.context ?? name) === context)) return;
 
-  const name = clusterName(context);
+  const name = clusterNameForContext(context);
   if (Object.hasOwn(project.clusters, name))
     throw new InputError(
       `${SETTINGS_FILE} has another cluster named ${name}: add this one there under a name of its own`,

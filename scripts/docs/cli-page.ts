@@ -1,6 +1,6 @@
 /** docs/reference/cli.md, from the tables that give `--help`. */
 import { HIDDEN, loadVerbs, TASKS } from '#apps/cli/commands.ts';
-import { EXIT_CODES, helpOf } from '#apps/cli/help.ts';
+import { EXIT_CODES, formatVerbHelp } from '#apps/cli/help.ts';
 import { PROJECT_FLAG } from '#apps/cli/project-flag.ts';
 import type { ListedVerb } from '#apps/cli/verb.ts';
 
@@ -30,7 +30,7 @@ export async function cliPage(): Promise<string> {
 }
 
 function formatSection(verb: ListedVerb): string {
-  const help = helpOf(verb, true).replace(COMMON_FLAGS, '').replaceAll('\n\n\n', '\n\n');
+  const help = formatVerbHelp(verb, true).replace(COMMON_FLAGS, '').replaceAll('\n\n\n', '\n\n');
   return `## ${verb.name}\n\n\`\`\`text\n${help}\`\`\`\n`;
 }
 

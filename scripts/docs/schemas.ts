@@ -1,7 +1,7 @@
 /** The JSON Schemas for editors, from the schemas that postern reads its documents with. */
 import { toJsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
-import { OBJECT, TEST, TEST_FILE } from '#authoring/testing/schema.ts';
+import { ANY_OBJECT, TEST, TEST_FILE } from '#authoring/testing/schema.ts';
 import { ATTESTOR_SCHEMA } from '#compiler/compile/attestors/schema.ts';
 import { EXCEPTION_SCHEMA } from '#compiler/compile/exceptions/exceptions.ts';
 import { PROJECT_SCHEMA } from '#fleet/project/schema.ts';
@@ -30,7 +30,7 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
     ...toJsonSchema(v.union([v.strictObject({ ...TEST_FILE.entries, tests: v.array(TEST) }), v.array(TEST)]), {
       ...OPTIONS,
       definitions: { test: TEST },
-      overrideSchema: ({ valibotSchema }) => (valibotSchema.type === OBJECT.type ? { type: 'object' } : undefined),
+      overrideSchema: ({ valibotSchema }) => (valibotSchema.type === ANY_OBJECT.type ? { type: 'object' } : undefined),
     }),
   },
 };

@@ -20,9 +20,9 @@ export interface ClusterClient extends ClusterLister {
   /** Creates an object as a server-side dry run. `text` has the warnings and the error, each on a line. Never rejects. */
   dryRun(object: JsonObject): Promise<{ readonly isAdmitted: boolean; readonly text: string }>;
   /** The API's address in the kubeconfig. Rejects when a function could not verify its certificate. */
-  endpoint(): Promise<Omit<Credentials, 'token'>>;
+  endpoint(): Promise<Omit<ClusterCredentials, 'token'>>;
   /** How a service account reaches the API from outside. It must have a token Secret of its own name. */
-  credentials(namespace: string, account: string): Promise<Credentials>;
+  credentials(namespace: string, account: string): Promise<ClusterCredentials>;
   /** Calls `onChange` for the objects that exist, and after each change. Ends with the watch. A Pod's client rejects if that failed. */
   watch(query: Query, onChange: () => void, signal: AbortSignal): Promise<void>;
 }
@@ -34,12 +34,12 @@ export interface ClusterLister {
 }
 
 export interface Discovery {
-  readonly served: readonly ServedResource[];
+  readonly served: readonly DiscoveredResource[];
   /** The group versions whose aggregated API server is down. */
   readonly unavailable: readonly string[];
 }
 
-export interface ServedResource {
+export interface DiscoveredResource {
   readonly resource: string;
   /** Empty for the core group. */
   readonly group: string;
@@ -49,7 +49,7 @@ export interface ServedResource {
 }
 
 export interface PageRequest {
-  readonly served: ServedResource;
+  readonly served: DiscoveredResource;
   /** By default all. */
   readonly namespace?: string | undefined;
   /** The most objects in the page. */
@@ -98,7 +98,7 @@ export interface ObjectReference {
   readonly name: string;
 }
 
-export interface Credentials {
+export interface ClusterCredentials {
   readonly server: string;
   /** PEM; absent for one of a public authority. */
   readonly certificate?: string;

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { InputError } from '#engine/diagnostics';
 import { isList, isObject, objectAt, own, parseJson, stringAt, valueAt } from '#engine/values';
-import type { Credentials } from './client.ts';
+import type { ClusterCredentials } from './client.ts';
 import type { ClientIo } from './io.ts';
 import { kubectl } from './kubectl.ts';
 
@@ -11,17 +11,17 @@ const TOKEN_DURATION = '8760h';
 const WAIT_MS = 10_000;
 
 /** Throws `InputError`. */
-export async function credentialsOf(
+export async function readContextCredentials(
   io: ClientIo,
   context: string,
   namespace: string,
   account: string,
-): Promise<Credentials> {
-  return { ...(await endpointOf(io, context)), token: await tokenOfAccount(io, context, namespace, account) };
+): Promise<ClusterCredentials> {
+  return { ...(await readContextEndpoint(io, context)), token: await tokenOfAccount(io, context, namespace, account) };
 }
 
 /** Reads only the kubeconfig. Throws `InputError`. */
-export async function endpointOf(io: ClientIo, context: string): Promise<Omit<Credentials, 'token'>> {
+export async function readContextEndpoint(io: ClientIo, context: string): Promise<Omit<ClusterCredentials, 'token'>> {
   const config = parseJson(
     await kubectl(io, context, ['config', 'view', '--minify', '--flatten', '--raw', '--output=json']),
   );

@@ -2,12 +2,12 @@ export {
   type ClusterClient,
   type ClusterLister,
   type ClusterReader,
+  type DiscoveredResource,
   KUBE_SYSTEM,
   type ObjectReference,
   type Query,
   referenceOf,
   referenceText,
-  type ServedResource,
 } from './client.ts';
 export { ClusterError, causeInKubectl, hasCode, withoutTokens } from './cluster-error.ts';
 export { type ClusterInfo, clusterInfo, providerByMarks } from './cluster-info.ts';

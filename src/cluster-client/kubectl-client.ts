@@ -5,7 +5,7 @@ import { collectionPath } from '#runtime/facts';
 import { type ClusterClient, type ObjectReference, type Query, referenceOf, referenceText } from './client.ts';
 import { ClusterError, isRefusedByRbac, isUnknownPath } from './cluster-error.ts';
 import { clusterInfo } from './cluster-info.ts';
-import { credentialsOf, endpointOf } from './credentials.ts';
+import { readContextCredentials, readContextEndpoint } from './credentials.ts';
 import { type DeniedWrite, DeniedWritesError, hasDenial, parseDenial } from './denied-writes.ts';
 import { toolEnvironment } from './environment.ts';
 import { COMMAND_MANAGER, managerFor, ownershipPatch, withLastApplied } from './field-ownership.ts';
@@ -36,8 +36,8 @@ export function kubectlClient(io: ClientIo, context: string): ClusterClient {
     pages: (query) => pages(io, context, query),
     resources: () => whileStarted(read, () => discover(io, context)),
     page: (request) => readPage(io, context, request),
-    endpoint: () => endpointOf(io, context),
-    credentials: (namespace, account) => credentialsOf(io, context, namespace, account),
+    endpoint: () => readContextEndpoint(io, context),
+    credentials: (namespace, account) => readContextCredentials(io, context, namespace, account),
     delete: async (references) =>
       void (await write(io, context, ['delete', '--ignore-not-found'], references.map(stubOf))),
     async apply(objects) {

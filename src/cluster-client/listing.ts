@@ -14,7 +14,7 @@ import {
   valueAt,
 } from '#engine/values';
 import { collectionPath, matchesAnySelector, projection } from '#runtime/facts';
-import type { Discovery, Page, PageRequest, Query, ServedResource } from './client.ts';
+import type { DiscoveredResource, Discovery, Page, PageRequest, Query } from './client.ts';
 import { ClusterError, ResponseTooLong, unavailableApisIn } from './cluster-error.ts';
 import type { ClientIo } from './io.ts';
 import { getObjects, kubectl } from './kubectl.ts';
@@ -42,7 +42,7 @@ export async function discover(io: ClientIo, context: string): Promise<Discovery
 const UNLISTED_GROUPS = ['authentication.k8s.io', 'authorization.k8s.io'];
 
 /** kubectl 1.33 and later leave out an aggregated API that is down, without an error. `/apis` still has its group. Throws `ClusterError`. */
-async function silentApis(read: ReadText, served: readonly ServedResource[]): Promise<readonly string[]> {
+async function silentApis(read: ReadText, served: readonly DiscoveredResource[]): Promise<readonly string[]> {
   const known = new Set([...UNLISTED_GROUPS, ...served.map(({ group }) => group)]);
   const missing = objectsAt(documentIn(await read('/apis')), 'groups')
     .filter((group) => !known.has(stringAt(group, 'name')))
@@ -67,7 +67,7 @@ function documentIn(text: string): JsonObject | undefined {
 }
 
 /** A row that is only a name, such as `deployments.apps`, gives a resource without a version. */
-function servedIn(row: string): ServedResource {
+function servedIn(row: string): DiscoveredResource {
   const [, resource, apiVersion, namespaced] = ROW.exec(row) ?? [];
   if (resource && apiVersion) {
     const [version = '', group = ''] = apiVersion.split('/').reverse();

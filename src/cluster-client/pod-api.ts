@@ -119,14 +119,14 @@ export function exchange(api: PodApi, path: string, options: ApiRequest = {}): P
 }
 
 /** The body of a GET that succeeds, with the retries of `exchange`. Rejects with `ClusterError`. */
-export async function readBody(api: PodApi, path: string, options?: ApiRequest): Promise<string> {
+export async function readApiBody(api: PodApi, path: string, options?: ApiRequest): Promise<string> {
   const result = await exchange(api, path, options);
   if (result.response.statusCode !== 200) throw statusError(path, result);
   return result.text;
 }
 
 export function readerOf(api: PodApi, signal?: AbortSignal): ReadText {
-  return (path, maxBytes) => readBody(api, path, { signal, maxBytes });
+  return (path, maxBytes) => readApiBody(api, path, { signal, maxBytes });
 }
 
 export function statusError(path: string, { response, text }: Exchange): StatusError {

@@ -2,10 +2,10 @@
 import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { isList, type JsonObject, objectsAt, stringAt, valueAt } from '#engine/values';
 import { collectionPath, versionPath } from '#runtime/facts';
-import type { Discovery, Query, ServedResource } from './client.ts';
+import type { DiscoveredResource, Discovery, Query } from './client.ts';
 import { ClusterError } from './cluster-error.ts';
 import { selectorParameters } from './listing.ts';
-import { objectIn, type PodApi, readBody, readerOf, StatusError } from './pod-api.ts';
+import { objectIn, type PodApi, readApiBody, readerOf, StatusError } from './pod-api.ts';
 import { pathDespiteDiscovery, whileStarted, withConfirmedRefusal } from './starting-server.ts';
 
 interface Group {
@@ -23,7 +23,7 @@ export function discoverInPod(api: PodApi): Promise<Discovery> {
 }
 
 async function discoverAll(api: PodApi): Promise<Discovery> {
-  const served = new Map<string, ServedResource>();
+  const served = new Map<string, DiscoveredResource>();
   const unavailable: string[] = [];
   for (const { group, versions } of [CORE, ...(await groupsOf(api))]) {
     for (const version of versions) {
@@ -58,7 +58,7 @@ async function discoveredPath(api: PodApi, query: Query): Promise<string> {
 }
 
 /** `text` is as kubectl takes it: `pods`, `widgets.example.com` or `widgets.v1.example.com`. */
-async function find(api: PodApi, text: string): Promise<ServedResource> {
+async function find(api: PodApi, text: string): Promise<DiscoveredResource> {
   const [resource = '', ...rest] = text.split('.');
   for (const { group, versions } of await candidatesFor(api, resource, rest)) {
     for (const version of versions) {
@@ -90,7 +90,7 @@ async function groupsOf(api: PodApi): Promise<readonly Group[]> {
   });
 }
 
-async function resourcesOf(api: PodApi, group: string, version: string): Promise<readonly ServedResource[]> {
+async function resourcesOf(api: PodApi, group: string, version: string): Promise<readonly DiscoveredResource[]> {
   const list = await readDocument(api, versionPath(apiVersionOf({ group, version })), 'APIResourceList');
   return objectsAt(list, 'resources').flatMap((one) => {
     const [resource, verbs] = [stringAt(one, 'name'), valueAt(one, 'verbs')];
@@ -100,7 +100,7 @@ async function resourcesOf(api: PodApi, group: string, version: string): Promise
 }
 
 async function readDocument(api: PodApi, path: string, kind: string): Promise<JsonObject> {
-  const document = objectIn(await readBody(api, path));
+  const document = objectIn(await readApiBody(api, path));
   if (document && stringAt(document, 'kind') === kind) return document;
   throw new ClusterError('other', `the answer to ${path} is no ${kind}`);
 }

@@ -19,7 +19,7 @@ interface WatchEvent {
   readonly object: JsonObject;
 }
 
-export interface WatchOptions {
+export interface PodWatchOptions {
   readonly signal: AbortSignal;
   /** The server ends each watch after this time. */
   readonly seconds: number;
@@ -42,7 +42,7 @@ export async function* eventsSince(
   api: PodApi,
   path: string,
   firstVersion: string,
-  { signal, seconds, onOpen, onDelivered, onEnd }: WatchOptions,
+  { signal, seconds, onOpen, onDelivered, onEnd }: PodWatchOptions,
 ): AsyncGenerator<WatchEvent> {
   const [timeoutMs, place] = [seconds * 1000 * MOST_SHARE, path.replace(/\?.*/, '')];
   let resourceVersion = firstVersion;

@@ -7,8 +7,8 @@ import type { JsonObject } from '#engine/values';
 import type { Input } from './input.ts';
 import { node } from './ir/expr.ts';
 import { printCel } from './ir/print.ts';
-import { DYN, type Expr } from './ir/types.ts';
-import { type Check, type Condition, oneLine } from './native.ts';
+import { DYN, type IrExpr } from './ir/types.ts';
+import { type DraftValidation, messageOnOneLine, type NamedCondition } from './native.ts';
 
 /**
  * Adapts the text of an expression, such as by replacing a name that only the old engine has. `String` leaves it as it
@@ -16,7 +16,7 @@ import { type Check, type Condition, oneLine } from './native.ts';
  */
 export type Rewrite = (cel: string) => string;
 
-export function authored(cel: string): Expr {
+export function authored(cel: string): IrExpr {
   return node('source', cel.trim(), [], DYN);
 }
 
@@ -40,7 +40,7 @@ export function parenthesized(cel: string): string {
 }
 
 /** Reads a list of `{name, expression}`, such as `variables`. */
-export function authoredList(list: Input, rewrite: Rewrite = String): readonly Condition[] {
+export function authoredList(list: Input, rewrite: Rewrite = String): readonly NamedCondition[] {
   return list.items().map((item) => {
     const { name, expression } = item.fields(['name', 'expression']);
     return { name: name.string(), expression: authored(rewrite(expression.string())) };
@@ -53,9 +53,9 @@ export function authoredList(list: Input, rewrite: Rewrite = String): readonly C
  */
 export function authoredConditions(
   list: Input,
-  variables: readonly Condition[],
+  variables: readonly NamedCondition[],
   rewrite: Rewrite = String,
-): readonly Condition[] {
+): readonly NamedCondition[] {
   return authoredList(list, (cel) =>
     variables.reduceRight((text, { name, expression }) => {
       if (text.length > 100_000) list.refuse('the conditions are too long with their variables written in place');
@@ -73,7 +73,7 @@ export function authoredConditions(
 }
 
 /** Reads a list of validations. `fallback` is the message for those that have none. */
-export function authoredChecks(list: Input, rewrite: Rewrite = String, fallback = ''): readonly Check[] {
+export function authoredChecks(list: Input, rewrite: Rewrite = String, fallback = ''): readonly DraftValidation[] {
   return list.items().map((item) => {
     const { expression, message, messageExpression } = item.fields(
       ['expression', 'message', 'messageExpression'],
@@ -82,7 +82,7 @@ export function authoredChecks(list: Input, rewrite: Rewrite = String, fallback 
     return {
       expression: authored(rewrite(expression.string())),
       messageExpression: messageExpression.isEmpty ? undefined : authored(rewrite(messageExpression.string())),
-      fields: { message: oneLine(message.string() || fallback) },
+      fields: { message: messageOnOneLine(message.string() || fallback) },
     };
   });
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Io } from '#authoring/output';
-import { type ClusterClient, hasCode, kubectlClient, type Query, type ServedResource } from '#cluster-client';
+import { type ClusterClient, type DiscoveredResource, hasCode, kubectlClient, type Query } from '#cluster-client';
 import { type Manifest, manifestOf } from '#compiler/manifest';
 import { groupResourceText, parseApiVersion } from '#engine/kubernetes';
 import { groupsOf, type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/values';
@@ -19,7 +19,11 @@ type Lister = Pick<ClusterClient, 'list'>;
  * Reads a cluster's CustomResourceDefinitions, and with `withPolicies` all policies too. Throws `InputError` if any
  * kind cannot be listed: an incomplete list must not say that the old engine can go.
  */
-export async function readCluster(io: Io, context: string, withPolicies: boolean): Promise<readonly Manifest[]> {
+export async function readClusterOriginals(
+  io: Io,
+  context: string,
+  withPolicies: boolean,
+): Promise<readonly Manifest[]> {
   const client = kubectlClient(io, context);
   const definitions = await client.list({ resource: 'customresourcedefinitions' });
   const policies = withPolicies
@@ -38,7 +42,7 @@ export interface KnownObjects {
 
 /** Reads all that an import of a cluster needs. Throws `InputError`. */
 export async function readWholeCluster(io: Io, context: string, known: KnownObjects): Promise<readonly Manifest[]> {
-  return withConfigMaps(io, context, await readCluster(io, context, true), known);
+  return withConfigMaps(io, context, await readClusterOriginals(io, context, true), known);
 }
 
 /** Adds Kyverno's settings to what was `read`, unless it has them, and the ConfigMaps that the project has copied. */
@@ -90,7 +94,7 @@ export async function withCopiedConfigMaps(
 export async function readEngines(
   client: Lister,
   context: string,
-  served: readonly ServedResource[],
+  served: readonly DiscoveredResource[],
 ): Promise<readonly Manifest[]> {
   const resources = engineResources(served).map(groupResourceText);
   const manifests = manifestsOf(await engineObjects(client, resources), context);
@@ -99,13 +103,13 @@ export async function readEngines(
 }
 
 /** Reads the cluster's CustomResourceDefinitions. Throws `InputError`. */
-export function readDefinitions(io: Io, context: string): Promise<readonly Manifest[]> {
-  return readCluster(io, context, false);
+export function readClusterDefinitions(io: Io, context: string): Promise<readonly Manifest[]> {
+  return readClusterOriginals(io, context, false);
 }
 
 /** Picks the resources of the engines' policies, and of what these use, from those that a cluster serves. */
-export function engineResources(served: readonly ServedResource[]): readonly ServedResource[] {
-  const isKyvernosOwn = ({ group, resource }: ServedResource): boolean =>
+export function engineResources(served: readonly DiscoveredResource[]): readonly DiscoveredResource[] {
+  const isKyvernosOwn = ({ group, resource }: DiscoveredResource): boolean =>
     group === 'kyverno.io' && /(?:requests|reports)$/.test(resource);
   return served.filter(
     (candidate) =>

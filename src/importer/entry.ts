@@ -6,12 +6,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
-import { attempt, type Input, type Note, refuse, type Unsupported } from './input.ts';
+import { attempt, type Input, type NoteDifference, refuse, type Unsupported } from './input.ts';
 import { unique } from './kinds.ts';
 import type { Settings } from './kyverno/settings.ts';
-import { type Difference, type Draft, isCostly, type NativePolicy, nativePolicy } from './native.ts';
+import { isCostly, type KnownDifference, type NativePolicy, nativePolicy, type PolicyDraft } from './native.ts';
 
-export interface Entry {
+export interface ImportEntry {
   /** The document, or for a rule of Kyverno that rule in its document. */
   readonly source: Input;
   /** The rule, if the source has several. */
@@ -23,7 +23,7 @@ export interface Entry {
   /** Its policies, as verify.ts has compiled them. */
   readonly compiled?: CompiledPolicies | undefined;
   /** How its policies can answer otherwise than the original. The notes have these texts too. */
-  readonly differences?: readonly Difference[];
+  readonly differences?: readonly KnownDifference[];
   /** The `name` and `namespace` of the ConfigMap that it looks up in place of a param. */
   readonly configMap?: JsonObject;
   /** Why it must stay with the old engine. */
@@ -31,7 +31,7 @@ export interface Entry {
 }
 
 /** Everything that was given: a translation also needs exceptions, templates and definitions. */
-export interface Inventory {
+export interface ImportInventory {
   readonly documents: readonly Input[];
   readonly definitions: readonly JsonObject[];
   /** The definitions are all that a cluster has. */
@@ -52,7 +52,7 @@ export function groupKind({ manifest }: Input): string {
 }
 
 /** Returns the documents whose `groupKind` is `wanted`. */
-export function documentsOf({ documents }: Inventory, wanted: string): readonly Input[] {
+export function documentsOf({ documents }: ImportInventory, wanted: string): readonly Input[] {
   return documents.filter((document) => groupKind(document) === wanted);
 }
 
@@ -71,12 +71,12 @@ export function onlyVersion(copies: readonly Input[], ...path: Parameters<Input[
 }
 
 /** Returns the `spec` of a document, and refuses an unknown field beside it. */
-export function specOf(document: Input): Input {
+export function readSpec(document: Input): Input {
   return document.fields(['spec'], ['apiVersion', 'kind', 'metadata', 'status']).spec;
 }
 
 /** Translates a whole document. Throws `Unsupported`. */
-export type FrontEnd = (document: Input, inventory: Inventory, note: Note) => readonly Draft[];
+export type FrontEnd = (document: Input, inventory: ImportInventory, note: NoteDifference) => readonly PolicyDraft[];
 
 const COST_NOTE =
   "its loops can exceed CEL's cost limit for a large object, such as 10 containers with 200 variables each, or among 3,000 stored objects. The failure policy then decides: test it with your largest";
@@ -85,9 +85,9 @@ const COST_NOTE =
  * Runs a translation, and writes its drafts as native policies. If it is refused, the entry has that refusal, and no
  * policies or notes.
  */
-export function entryOf(source: Input, translate: (note: Note) => readonly Draft[]): Entry {
+export function entryOf(source: Input, translate: (note: NoteDifference) => readonly PolicyDraft[]): ImportEntry {
   const notes: string[] = [];
-  return attempt<Entry>(
+  return attempt<ImportEntry>(
     () => {
       const drafts = source.within(() => translate((text) => notes.push(text)));
       const policies = source.within(() => drafts.map(nativePolicy));
@@ -99,7 +99,7 @@ export function entryOf(source: Input, translate: (note: Note) => readonly Draft
   );
 }
 
-function endingNotes({ conditions = [] }: Draft): readonly string[] {
+function endingNotes({ conditions = [] }: PolicyDraft): readonly string[] {
   return conditions.flatMap(({ ending }) =>
     ending
       ? `the exception ${ending.source.manifest.name} ends at ${ending.expires}, so it becomes a document of kind Exception`
@@ -116,6 +116,6 @@ export function categoryOf({ message }: Unsupported): string {
 }
 
 /** Builds the entry for something that is left out for this reason. */
-export function leftOut(source: Input, reason: string): Entry {
+export function leftOut(source: Input, reason: string): ImportEntry {
   return entryOf(source, () => refuse(reason));
 }

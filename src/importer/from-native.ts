@@ -4,10 +4,10 @@
  */
 import { labelsOf, POLICY_GROUP, parseSelector, selectorMatches } from '#engine/kubernetes';
 import { isList, type JsonObject, objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
-import { type Entry, groupKind, leftOut } from './entry.ts';
-import type { Input, Note } from './input.ts';
+import { groupKind, type ImportEntry, leftOut } from './entry.ts';
+import type { Input, NoteDifference } from './input.ts';
 import { unique } from './kinds.ts';
-import { compact } from './native.ts';
+import { withoutEmptyFields } from './native.ts';
 
 const POLICY = new RegExp(`^${POLICY_GROUP}/(?:Validating|Mutating)AdmissionPolicy$`);
 
@@ -28,9 +28,9 @@ function managerOf(policy: JsonObject): string | undefined {
  * Returns the entry for a policy, or none for one of postern's own native copies. Its bindings and params are found
  * among `documents`.
  */
-export function fromNativePolicy(source: Input, documents: readonly Input[]): readonly Entry[] {
+export function fromNativePolicy(source: Input, documents: readonly Input[]): readonly ImportEntry[] {
   const { object, kind, name } = source.manifest;
-  const skipped = (why: string): readonly Entry[] => [{ source, policies: [], notes: [`not imported: ${why}`] }];
+  const skipped = (why: string): readonly ImportEntry[] => [{ source, policies: [], notes: [`not imported: ${why}`] }];
   const manager = managerOf(object);
   if (manager === 'postern') return [];
   if (manager !== undefined) return skipped(`${manager} manages it`);
@@ -71,7 +71,7 @@ function paramsOf(
   policy: JsonObject,
   binding: JsonObject,
   objects: readonly JsonObject[],
-  note: Note,
+  note: NoteDifference,
 ): readonly JsonObject[] {
   const paramKind = objectAt(policy, 'spec', 'paramKind');
   const paramRef = objectAt(binding, 'spec', 'paramRef');
@@ -118,7 +118,7 @@ function asWritten(object: JsonObject): JsonObject {
   );
   const annotations = keptAnnotations.length > 0 ? Object.fromEntries(keptAnnotations) : undefined;
   const { status: _, ...withoutStatus } = object;
-  return { ...withoutStatus, metadata: compact({ name, namespace, labels, annotations }) };
+  return { ...withoutStatus, metadata: withoutEmptyFields({ name, namespace, labels, annotations }) };
 }
 
 /**

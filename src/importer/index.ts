@@ -6,7 +6,13 @@
  * writes those as manifests, and verify.ts compiles them as a check. What has no exact translation is refused
  * (input.ts), and the report names it.
  */
-export { engineResources, readDefinitions, readEngines, readWholeCluster, withCopiedConfigMaps } from './cluster.ts';
+export {
+  engineResources,
+  readClusterDefinitions,
+  readEngines,
+  readWholeCluster,
+  withCopiedConfigMaps,
+} from './cluster.ts';
 export { compareEngines } from './compare/compare-engines.ts';
 export { printComparisons } from './compare/comparison-report.ts';
 export type { RuleComparison } from './compare/tally.ts';

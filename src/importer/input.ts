@@ -125,4 +125,4 @@ export function attempt<Result>(translate: () => Result, fallback: (refusal: Uns
 }
 
 /** Records a way in which the imported policy differs from the original, for the report. */
-export type Note = (text: string) => void;
+export type NoteDifference = (text: string) => void;

@@ -5,14 +5,14 @@
  */
 
 import { FALSE, literal, same, TRUE } from './ir/expr.ts';
-import { and, compare, or } from './ir/logic.ts';
+import { and, buildComparison, or } from './ir/logic.ts';
 import { like, likeAny } from './ir/strings.ts';
-import type { Expr } from './ir/types.ts';
+import type { IrExpr } from './ir/types.ts';
 import { type KindSelector, type Resource, unique } from './kinds.ts';
 import { isOneOf, kindIsOneOf, type MatchedRequest, requestString } from './request.ts';
 
 /** Builds the condition that a selector matches a request which the rule for this resource has let through. */
-type Coverage = (selector: KindSelector, resource: Resource) => Expr;
+type Coverage = (selector: KindSelector, resource: Resource) => IrExpr;
 
 /**
  * Builds the condition that one of the selectors matches the request. It makes a test for each matched resource, and
@@ -22,7 +22,7 @@ export function kindTest(
   selectors: readonly KindSelector[],
   subject: MatchedRequest,
   covers: Coverage = coversRequest,
-): Expr {
+): IrExpr {
   const { resources } = subject;
   const rows = resources.map((resource) => ({
     resource,
@@ -49,7 +49,7 @@ export function kindTest(
   const ofGroup = resources.filter((matched) => matched.group === group);
   if (isOneGroup && ofGroup.length < resources.length)
     return or(
-      compare(requestString('resource', 'group'), '!=', group),
+      buildComparison(requestString('resource', 'group'), '!=', group),
       kindTest(selectors, { ...subject, resources: ofGroup }, covers),
     );
 
@@ -60,10 +60,10 @@ export function kindTest(
  * The default `Coverage`. A selector without a subresource also covers `ephemeralcontainers`, and the rule for `pods`
  * can let that through too (`resourceRules` in kinds.ts).
  */
-function coversRequest(selector: KindSelector, resource: Resource): Expr {
+function coversRequest(selector: KindSelector, resource: Resource): IrExpr {
   const subresource =
     selector.subresource === 'ephemeralcontainers' && resource.subresource === ''
-      ? compare(requestString('subResource'), '==', selector.subresource)
+      ? buildComparison(requestString('subResource'), '==', selector.subresource)
       : literal(
           selector.subresource === resource.subresource ||
             (selector.subresource === '' && resource.subresource === 'ephemeralcontainers'),
@@ -76,7 +76,7 @@ function coversRequest(selector: KindSelector, resource: Resource): Expr {
  * `pods/status`, and `Pod/status` covers none. `Deployment` does not cover that of `deployments/scale`, which is a
  * Scale.
  */
-export function coversObject(selector: KindSelector, resource: Resource): Expr {
+export function coversObject(selector: KindSelector, resource: Resource): IrExpr {
   if (selector.subresource !== '') return FALSE;
   return coversKind(selector, resource.subresource === 'scale' ? { ...resource, ...SCALE } : resource);
 }
@@ -84,13 +84,13 @@ export function coversObject(selector: KindSelector, resource: Resource): Expr {
 const SCALE = { group: 'autoscaling', version: 'v1', kind: 'Scale', resource: 'scale', subresource: '' };
 
 /** Matches group, version and kind. Each is decided now if the resource has it, and otherwise read from the request. */
-function coversKind(selector: KindSelector, resource: Resource): Expr {
-  const part = (name: 'group' | 'version'): Expr =>
+function coversKind(selector: KindSelector, resource: Resource): IrExpr {
+  const part = (name: 'group' | 'version'): IrExpr =>
     like(resource[name] === '*' ? requestString('resource', name) : literal(resource[name]), selector[name]);
   return and(part('group'), part('version'), hasKind(selector.kind, resource));
 }
 
-function hasKind(kind: string, resource: Resource): Expr {
+function hasKind(kind: string, resource: Resource): IrExpr {
   if (resource.resource !== '*') return like(literal(resource.kind), kind);
   if (resource.subresource !== 'scale' || kind === '*') return like(requestString('kind', 'kind'), kind);
 
@@ -104,8 +104,8 @@ function hasKind(kind: string, resource: Resource): Expr {
  * Builds the condition that the request is for this resource among `all`. It tests only the parts in which those
  * differ.
  */
-function isRequestFor({ group, version, resource, subresource }: Resource, all: readonly Resource[]): Expr {
-  const part = (name: 'group' | 'version' | 'resource', wanted: string): Expr =>
+function isRequestFor({ group, version, resource, subresource }: Resource, all: readonly Resource[]): IrExpr {
+  const part = (name: 'group' | 'version' | 'resource', wanted: string): IrExpr =>
     all.every((other) => other[name] === wanted) ? TRUE : like(requestString('resource', name), wanted);
   const subresources = subresource === '' ? ['', 'ephemeralcontainers'] : [subresource];
   return and(

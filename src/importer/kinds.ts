@@ -5,7 +5,7 @@
 
 import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
-import { type Note, refuse } from './input.ts';
+import { type NoteDifference, refuse } from './input.ts';
 import { globMatches, hasWildcard } from './ir/strings.ts';
 import { commonType, DYN, type Type } from './ir/types.ts';
 import { builtinType, objectType, schemaType } from './schemas.ts';
@@ -126,7 +126,7 @@ function resourceNames(
   return withEphemeral && isPod && isUpdated ? [resource, 'pods/ephemeralcontainers'] : [resource];
 }
 
-export function noteUnresolved(resources: readonly Resource[], note: Note): void {
+export function noteUnresolved(resources: readonly Resource[], note: NoteDifference): void {
   for (const { kind, group } of resources.filter(isUnresolved))
     note(
       `the resource of ${kind} is not known, so a condition picks it from all of the group \`${group}\`: give its CustomResourceDefinition too`,

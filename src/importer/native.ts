@@ -11,21 +11,21 @@ import { NAMESPACE_NAME, POLICY_GROUP } from '#engine/kubernetes';
 import { isList, type Json, type JsonObject, stringAt, stringsAt } from '#engine/values';
 import { withLookUpsByValue } from './ir/by-value.ts';
 import { exceedsCostLimit } from './ir/cost.ts';
-import { EMPTY, identifier, literal, mapOf, named, node, typed } from './ir/expr.ts';
+import { EMPTY_LIST, identifier, literal, mapOf, named, node, typed } from './ir/expr.ts';
 import { and, choose, implies, not } from './ir/logic.ts';
-import { freeName, hoist, printCel } from './ir/print.ts';
+import { freeName, hoistVariables, printCel } from './ir/print.ts';
 import { simplify } from './ir/simplify.ts';
-import { BOOL, DYN, type Expr } from './ir/types.ts';
+import { BOOL, DYN, type IrExpr } from './ir/types.ts';
 import { NAMESPACE_OBJECT } from './request.ts';
 import { type Ending, timedException } from './timed-exceptions.ts';
 
 /** Fields of a manifest. Absent, null and empty lists are not written. */
-export type Fields = Readonly<Record<string, Json | undefined>>;
+export type ManifestFields = Readonly<Record<string, Json | undefined>>;
 
 /** A named expression: a match condition, or a variable. */
-export interface Condition {
+export interface NamedCondition {
   readonly name: string;
-  readonly expression: Expr;
+  readonly expression: IrExpr;
   /** Set if it stands for an exception that ends. It then becomes an Exception, and no match condition. */
   readonly ending?: Ending | undefined;
   /** Set if it stands for a PolicyException: what that exempts, in its own words. */
@@ -33,19 +33,19 @@ export interface Condition {
 }
 
 /** A validation. */
-export interface Check {
+export interface DraftValidation {
   /** The name by which an exception refers to it. */
   readonly name?: string;
-  readonly expression: Expr;
-  readonly messageExpression?: Expr | undefined;
+  readonly expression: IrExpr;
+  readonly messageExpression?: IrExpr | undefined;
   /** Further fields of the validation, which is only `message` so far. */
-  readonly fields?: Fields;
+  readonly fields?: ManifestFields;
 }
 
 /** A mutation. */
-export interface Change {
+export interface DraftMutation {
   readonly patchType: 'JSONPatch' | 'ApplyConfiguration';
-  readonly expression: Expr;
+  readonly expression: IrExpr;
 }
 
 /**
@@ -61,20 +61,20 @@ export interface Comment {
 
 /** What a policy does with the requests that it matches. */
 export interface Logic {
-  readonly conditions?: readonly Condition[];
+  readonly conditions?: readonly NamedCondition[];
   /** Those that the author's CEL refers to. Others come from `named` expressions. */
-  readonly variables?: readonly Condition[];
-  readonly validations?: readonly Check[];
+  readonly variables?: readonly NamedCondition[];
+  readonly validations?: readonly DraftValidation[];
   readonly auditAnnotations?: readonly JsonObject[];
-  readonly mutations?: readonly Change[];
+  readonly mutations?: readonly DraftMutation[];
   readonly comments?: readonly Comment[];
-  readonly differences?: readonly Difference[];
+  readonly differences?: readonly KnownDifference[];
   /** The `scope` of each `named` expression that stands for a PolicyException, by its name. */
   readonly scopes?: ReadonlyMap<string, readonly string[]>;
 }
 
 /** A way in which a policy can answer otherwise than its original, which must therefore stay. */
-export interface Difference {
+export interface KnownDifference {
   /** What differs, and how to end that. */
   readonly text: string;
   /** It shows only while a param is missing, so it ends when the project has that param. */
@@ -83,19 +83,19 @@ export interface Difference {
   readonly skippedWithout?: JsonObject | undefined;
 }
 
-export interface Draft extends Logic {
+export interface PolicyDraft extends Logic {
   readonly name: string;
   readonly annotations?: JsonObject;
   /** The fields without expressions. */
-  readonly spec: Fields;
+  readonly spec: ManifestFields;
   /** The `spec` of each binding, without `policyName`. */
-  readonly bindings: readonly Fields[];
+  readonly bindings: readonly ManifestFields[];
   readonly attestors?: readonly JsonObject[];
 }
 
 /** Whether the `spec` of a binding has this among its `validationActions`. */
-export function hasAction(binding: Fields, action: 'Deny' | 'Warn'): boolean {
-  return stringsAt(compact(binding), 'validationActions').includes(action);
+export function hasAction(binding: ManifestFields, action: 'Deny' | 'Warn'): boolean {
+  return stringsAt(withoutEmptyFields(binding), 'validationActions').includes(action);
 }
 
 export interface NativePolicy {
@@ -113,7 +113,7 @@ export interface NativePolicy {
 }
 
 /** All documents of a policy. */
-export function documentsIn({
+export function policyDocumentsOf({
   policy,
   bindings,
   attestors,
@@ -127,7 +127,7 @@ export function documentsIn({
  * Writes a draft as a policy with its bindings and exceptions. It is a mutating policy if the draft has `mutations`.
  * Throws `Unsupported`.
  */
-export function nativePolicy(draft: Draft): NativePolicy {
+export function nativePolicy(draft: PolicyDraft): NativePolicy {
   const name = slug(draft.name, 240);
   const kind = draft.mutations ? 'MutatingAdmissionPolicy' : 'ValidatingAdmissionPolicy';
   const apiVersion = `${POLICY_GROUP}/v1`;
@@ -141,14 +141,14 @@ export function nativePolicy(draft: Draft): NativePolicy {
     policy: {
       apiVersion,
       kind,
-      metadata: compact({ name, annotations }),
-      spec: compact({ ...draft.spec, ...logicFields(draft) }),
+      metadata: withoutEmptyFields({ name, annotations }),
+      spec: withoutEmptyFields({ ...draft.spec, ...logicFields(draft) }),
     },
     bindings: draft.bindings.map((binding, index) => ({
       apiVersion,
       kind: `${kind}Binding`,
       metadata: { name: index === 0 ? name : `${name}-${index + 1}` },
-      spec: compact({ policyName: name, ...binding }),
+      spec: withoutEmptyFields({ policyName: name, ...binding }),
     })),
   };
 }
@@ -157,7 +157,7 @@ export function nativePolicy(draft: Draft): NativePolicy {
  * Builds an Exception for each condition with an `ending` that can apply. Its name has the namespace and the phase too:
  * a validating and a mutating policy can have one name, and so can PolicyExceptions of two namespaces.
  */
-function exceptionsOf({ conditions = [], mutations }: Draft, name: string): readonly JsonObject[] {
+function exceptionsOf({ conditions = [], mutations }: PolicyDraft, name: string): readonly JsonObject[] {
   const policy = { name, isMutating: mutations !== undefined };
   return conditions.flatMap(({ expression, ending }) => {
     if (!ending || simplify(expression).value === true) return [];
@@ -180,11 +180,11 @@ const DENIAL_REASON = 'Forbidden';
  * API server gives those none. Such *late* conditions become the variable `applies`, which guards each validation,
  * mutation and audit annotation instead.
  */
-function logicFields(logic: Logic): Fields {
+function logicFields(logic: Logic): ManifestFields {
   const variables = new Map(logic.variables?.map(({ name, expression }) => [name, expression]));
   const scopes = new Map(logic.scopes);
   for (const { name, scope } of logic.variables ?? []) if (scope) scopes.set(name, scope);
-  const cel = (expr: Expr): string => printCel(hoist(withLookUpsByValue(simplify(expr)), variables));
+  const cel = (expr: IrExpr): string => printCel(hoistVariables(withLookUpsByValue(simplify(expr)), variables));
 
   const conditions = (logic.conditions ?? [])
     .filter(({ ending }) => !ending)
@@ -196,16 +196,16 @@ function logicFields(logic: Logic): Fields {
   // `!applies || …` would hide an error of an author's condition behind a validation that passes, so that needs `? :`.
   // Its `true` is an identifier, because `choose` would turn a choice with a literal into `||` again.
   const ifApplies = late.some(({ expression }) => isAuthored(expression))
-    ? (expression: Expr): Expr => choose(applies, typed(expression, BOOL), identifier('true', BOOL))
-    : (expression: Expr): Expr => implies(applies, expression);
+    ? (expression: IrExpr): IrExpr => choose(applies, typed(expression, BOOL), identifier('true', BOOL))
+    : (expression: IrExpr): IrExpr => implies(applies, expression);
 
   /** Writes `applies ? expression : idle`. An author's CEL must get the type of `idle` there, and not `dyn`. */
-  const orElse = (expression: Expr, idle: Expr): string => {
+  const orElse = (expression: IrExpr, idle: IrExpr): string => {
     const needsType = expression.type.kind === 'dyn' && late.length > 0;
     return cel(choose(applies, needsType ? typed(expression, idle.type) : expression, idle));
   };
   const validations = logic.validations?.map(({ name, expression, messageExpression, fields }) =>
-    compact({
+    withoutEmptyFields({
       expression: (name ? `// check: ${name}\n` : '') + cel(ifApplies(expression)),
       messageExpression: messageExpression && cel(messageExpression),
       ...fields,
@@ -215,7 +215,7 @@ function logicFields(logic: Logic): Fields {
   const mutations = logic.mutations?.map(
     ({ patchType, expression }): JsonObject =>
       patchType === 'JSONPatch'
-        ? { patchType, jsonPatch: { expression: orElse(expression, EMPTY) } }
+        ? { patchType, jsonPatch: { expression: orElse(expression, EMPTY_LIST) } }
         : { patchType, applyConfiguration: { expression: orElse(expression, mapOf([], 'Object')) } },
   );
   // k8s: an empty value gives no annotation.
@@ -242,14 +242,14 @@ function logicFields(logic: Logic): Fields {
  * entry of `variables`, whose name lets `check` and reports find the exception.
  */
 function markedIfException(
-  { name, expression, scope }: Condition,
-  variables: Map<string, Expr>,
+  { name, expression, scope }: NamedCondition,
+  variables: Map<string, IrExpr>,
   scopes: Map<string, readonly string[]>,
-): Expr {
+): IrExpr {
   const exception = exceptionOfCondition(name);
   if (exception === undefined || !scope) return expression;
 
-  const isExempt = hoist(withLookUpsByValue(simplify(not(expression))), variables);
+  const isExempt = hoistVariables(withLookUpsByValue(simplify(not(expression))), variables);
   const marker = freeName(exceptionVariableName(exception), (proposal) => !variables.has(proposal));
   variables.set(marker, isExempt);
   scopes.set(marker, scope);
@@ -262,11 +262,11 @@ export function isCostly({ variables = [], validations = [] }: Logic): boolean {
   return validations.some(({ expression }) => exceedsCostLimit(withLookUpsByValue(simplify(expression)), values));
 }
 
-export function needsNamespace({ kind, name, args }: Expr): boolean {
+export function needsNamespace({ kind, name, args }: IrExpr): boolean {
   return ((kind === 'name' || kind === 'source') && name.includes(NAMESPACE_OBJECT.name)) || args.some(needsNamespace);
 }
 
-export function isAuthored({ kind, args }: Expr): boolean {
+export function isAuthored({ kind, args }: IrExpr): boolean {
   return kind === 'source' || args.some(isAuthored);
 }
 
@@ -277,10 +277,10 @@ const MAX_CONDITIONS = 64;
  * Joins the conditions that exceed Kubernetes' limit into one. PolicyExceptions are the first to be joined, so that the
  * name of the joined condition can say that it has only exceptions.
  */
-function withinLimit(conditions: readonly Condition[]): readonly Condition[] {
+function withinLimit(conditions: readonly NamedCondition[]): readonly NamedCondition[] {
   if (conditions.length <= MAX_CONDITIONS) return conditions;
 
-  const isException = ({ scope }: Condition): boolean => scope !== undefined;
+  const isException = ({ scope }: NamedCondition): boolean => scope !== undefined;
   const ordered = [...conditions.filter((condition) => !isException(condition)), ...conditions.filter(isException)];
   const surplus = ordered.slice(MAX_CONDITIONS - 1);
 
@@ -293,7 +293,7 @@ function withinLimit(conditions: readonly Condition[]): readonly Condition[] {
 }
 
 /** Writes match conditions, with names that are valid and distinct. */
-function matchConditions(conditions: readonly Condition[]): readonly JsonObject[] {
+function matchConditions(conditions: readonly NamedCondition[]): readonly JsonObject[] {
   const names = new Set<string>();
   return withinLimit(conditions).map((condition) => {
     // Reports would take an author's `except-system` for the PolicyException of an earlier import.
@@ -316,7 +316,7 @@ export function slug(text: string, length: number): string {
 }
 
 /** Drops the fields that are undefined, null or an empty list. It does not look into nested maps. */
-export function compact(fields: Fields): JsonObject {
+export function withoutEmptyFields(fields: ManifestFields): JsonObject {
   return Object.fromEntries(
     Object.entries(fields).flatMap(([name, value = null]) =>
       value === null || (isList(value) && value.length === 0) ? [] : [[name, value]],
@@ -332,7 +332,7 @@ export function namespaceRequirement(operator: 'In' | 'NotIn', values: readonly 
 /**
  * Puts a message on one line, because the API server refuses line breaks in it. Returns `undefined` for a blank one.
  */
-export function oneLine(message: string): string | undefined {
+export function messageOnOneLine(message: string): string | undefined {
   return message.trim().replace(/\s*[\r\n]\s*/g, ' ') || undefined;
 }
 

@@ -9,33 +9,38 @@ import { excludedNamespacesOf, planRouting, type Routing, type RoutingOptions, r
 import type { Labels } from '#engine/kubernetes';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { memoFor } from '#engine/values';
-import type { Entry } from './entry.ts';
+import type { ImportEntry } from './entry.ts';
 import type { ParamChoices } from './errors/param-or-look-up.ts';
-import { identityOf, type Source } from './folder/source.ts';
+import { type ImportSource, identityOf } from './folder/source.ts';
 import { unique } from './kinds.ts';
 import { importedPolicies } from './originals/original.ts';
-import { type Step, stepsFor } from './originals/steps.ts';
+import { type OriginalStep, stepsFor } from './originals/steps.ts';
 import { withPlaceholderNote } from './source-faults.ts';
-import { inventoryOf, translate } from './translate.ts';
+import { collectInventory, translate } from './translate.ts';
 import { forTrial } from './trial.ts';
 
-export interface Translation {
-  readonly source: Source;
+export interface ImportTranslation {
+  readonly source: ImportSource;
   /** The translation of all saved originals, without regard to `--warn`. */
-  readonly whole: readonly Entry[];
+  readonly whole: readonly ImportEntry[];
   /** What the import writes. */
-  readonly entries: readonly Entry[];
+  readonly entries: readonly ImportEntry[];
   /** The translation of the originals as they were last read. */
-  readonly present: readonly Entry[];
+  readonly present: readonly ImportEntry[];
 }
 
 /** Identifies the rule or the document that an entry was made of. */
-export function entryKey({ source, rule = '' }: Entry): string {
+export function entryKey({ source, rule = '' }: ImportEntry): string {
   return `${identityOf(source.manifest)} ${rule}`;
 }
 
 /** Translates a source. `now` is in milliseconds since the epoch. Throws `InputError`. */
-export function translateSource(source: Source, warn: boolean, now: number, choices?: ParamChoices): Translation {
+export function translateSource(
+  source: ImportSource,
+  warn: boolean,
+  now: number,
+  choices?: ParamChoices,
+): ImportTranslation {
   const whole = translate(source.saved, source.isCluster, now, choices).map(withPlaceholderNote);
   const present = source.present === source.saved ? whole : translate(source.present, source.isCluster, now, choices);
 
@@ -47,7 +52,7 @@ export function translateSource(source: Source, warn: boolean, now: number, choi
 }
 
 /** Returns the entries that are written as they are, and not for a trial. */
-export function entriesPastTrial({ whole, entries }: Translation): readonly Entry[] {
+export function entriesPastTrial({ whole, entries }: ImportTranslation): readonly ImportEntry[] {
   return entries.filter((entry, index) => entry === whole[index] && entry.policies.length > 0);
 }
 
@@ -57,7 +62,10 @@ export interface TargetCluster extends Pick<RoutingOptions, 'excludedNamespaces'
 }
 
 /** Chooses the steps that hold in each of the `targets`. Without any, it assumes the default namespaces. */
-export type StepPlanner = (translation: Translation, targets: readonly TargetCluster[]) => readonly Step[];
+export type StepPlanner = (
+  translation: ImportTranslation,
+  targets: readonly TargetCluster[],
+) => readonly OriginalStep[];
 
 /** Creates the planner for what the `documents` would enforce: those of the import's files, and the project's params. */
 export function stepPlanner(documents: readonly Manifest[], now: number): StepPlanner {
@@ -74,7 +82,7 @@ export function stepPlanner(documents: readonly Manifest[], now: number): StepPl
       failsOpen: ({ name }: { name: string }) =>
         targets.some((target) => replacementBy(name, 'validate', view, routingFor(view, target)).isSkippedInOutage),
     };
-    return stepsFor(present, inventoryOf(source.present, source.isCluster, now), enforcement, source.saved);
+    return stepsFor(present, collectInventory(source.present, source.isCluster, now), enforcement, source.saved);
   };
 }
 

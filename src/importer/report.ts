@@ -3,27 +3,26 @@
  * engine.
  */
 
-import { plural } from '#engine/values';
 import { relative } from 'node:path';
 import { type Package, renderCommand } from '#authoring/files';
-import { type Io, paint, placeOf, someOf, wrap } from '#authoring/output';
+import { type Io, paint, someOf, spanToFilePosition, wrap } from '#authoring/output';
 import { fieldText } from '#engine/kubernetes';
-import { groupsOf } from '#engine/values';
-import { categoryOf, type Entry } from './entry.ts';
+import { groupsOf, plural } from '#engine/values';
+import { categoryOf, type ImportEntry } from './entry.ts';
 import { isNativePolicy } from './from-native.ts';
 import type { Input } from './input.ts';
 import { unique } from './kinds.ts';
 import type { Settings } from './kyverno/settings.ts';
 import { isMutatingPolicy } from './native.ts';
 import { ENGINES, isSupporting } from './originals/original.ts';
-import type { Step } from './originals/steps.ts';
-import { entriesPastTrial, entryKey, type Translation } from './plan-import.ts';
+import type { OriginalStep } from './originals/steps.ts';
+import { entriesPastTrial, entryKey, type ImportTranslation } from './plan-import.ts';
 
 /**
  * Prints what differs or is left out, for each entry. A note that many entries share is printed once, at the end. With
  * `namesPolicies` it also says what each entry has become.
  */
-export function printNotes(entries: readonly Entry[], namesPolicies: boolean, io: Io): void {
+export function printNotes(entries: readonly ImportEntry[], namesPolicies: boolean, io: Io): void {
   const shared = sharedNotes(entries);
   for (const entry of entries) {
     const { source, policies, refusal } = entry;
@@ -46,7 +45,12 @@ export function printNotes(entries: readonly Entry[], namesPolicies: boolean, io
  * Prints the end of the report. `unread` counts the faults in files and the packages that were not rendered, which
  * count as left out. If the entries are all that a cluster has, its `steps` say whether each engine can go.
  */
-export function printSummary(entries: readonly Entry[], unread: number, steps: readonly Step[], io: Io): void {
+export function printSummary(
+  entries: readonly ImportEntry[],
+  unread: number,
+  steps: readonly OriginalStep[],
+  io: Io,
+): void {
   printRequirements(entries, io);
   const count = entries.flatMap(({ policies }) => policies).length;
   printCounts(count, unread + entries.filter(({ refusal }) => refusal).length, io);
@@ -55,7 +59,7 @@ export function printSummary(entries: readonly Entry[], unread: number, steps: r
 }
 
 /** Names the rules that the old engine no longer has. Their policies stay, which the user may not expect. */
-export function printRemoved(translations: readonly Translation[], io: Io): void {
+export function printRemoved(translations: readonly ImportTranslation[], io: Io): void {
   const removed = translations.flatMap(({ whole, present }) => {
     const remaining = new Set(present.map(entryKey));
     return whole.filter((entry) => entry.policies.length > 0 && !remaining.has(entryKey(entry)));
@@ -74,7 +78,7 @@ const RENAMED_MUTATION =
   'If you have renamed one of these mutations, it now runs twice, and can make objects invalid, as by adding a container again. Only then remove the folder of its former name, and that rule from the saved originals';
 
 /** Names the rules on which `--warn` has had no effect. */
-export function printPastTrial(translations: readonly Translation[], io: Io): void {
+export function printPastTrial(translations: readonly ImportTranslation[], io: Io): void {
   const titles = unique(translations.flatMap(entriesPastTrial).map(entryTitle));
   if (titles.length === 0) return;
 
@@ -86,7 +90,7 @@ export function printCounts(takenOver: number, leftOut: number, io: Io): void {
   io.err(`${plural(takenOver, 'policy')} taken over, ${leftOut} left out\n`);
 }
 
-export function printNativeAdvice(entries: readonly Entry[], io: Io): void {
+export function printNativeAdvice(entries: readonly ImportEntry[], io: Io): void {
   if (entries.some(({ source, policies }) => isNativePolicy(source) && policies.length > 0)) io.err(NATIVE_NEXT);
 }
 
@@ -100,7 +104,7 @@ function withoutField(note: string): string {
   return note.replace(/ \(spec\.\S+\)$/, '');
 }
 
-function sharedNotes(entries: readonly Entry[]): ReadonlyMap<string, readonly Entry[]> {
+function sharedNotes(entries: readonly ImportEntry[]): ReadonlyMap<string, readonly ImportEntry[]> {
   const rows = entries.flatMap((entry) =>
     entry.refusal ? [] : unique(entry.notes.map(withoutField)).map((text) => ({ text, entry })),
   );
@@ -112,7 +116,7 @@ function sharedNotes(entries: readonly Entry[]): ReadonlyMap<string, readonly En
  * Prints a note with the entries that have it. A long list is left out only for a lint warning, which `postern lint`
  * can repeat.
  */
-function printShared(text: string, entries: readonly Entry[], io: Io): void {
+function printShared(text: string, entries: readonly ImportEntry[], io: Io): void {
   const titles = entries.map(entryTitle);
   const isLong = text.startsWith('warning[') && titles.length > MAX_NAMES;
   const heading = `A note on ${titles.length} items`;
@@ -142,7 +146,7 @@ export function printUnrendered(packages: readonly Package[], io: Io): void {
 }
 
 /** Prints the policies, grouped by the oldest Kubernetes that could run them natively. */
-function printRequirements(entries: readonly Entry[], io: Io): void {
+function printRequirements(entries: readonly ImportEntry[], io: Io): void {
   const rows = entries.flatMap(({ policies, kubernetes }) =>
     policies.map(({ name }) => ({ name, minor: kubernetes?.get(name) })),
   );
@@ -185,7 +189,7 @@ function printable(text: string): string {
   return text.replace(/\p{Cc}+/gu, ' ');
 }
 
-export function entryTitle({ source, rule }: Entry): string {
+export function entryTitle({ source, rule }: ImportEntry): string {
   return `${documentTitle(source)}${rule ? `, rule ${rule}` : ''}`;
 }
 
@@ -196,7 +200,7 @@ function documentTitle({ manifest: { kind, namespace, name } }: Input): string {
 /** Says where the cause of a refusal is: its file and line, its document if that is not `source`, and its field. */
 function placeText(input: Input, source: Input): readonly string[] {
   const span = input.manifest.span(input.path);
-  const { file, line } = placeOf(span);
+  const { file, line } = spanToFilePosition(span);
   const parts = [
     span.source.text && `${file}:${line}`,
     input.manifest !== source.manifest && documentTitle(input),
@@ -213,7 +217,7 @@ const NATIVE_NEXT =
  * Returns a line that says whether the engine can go, or for what it must stay. It is empty if no step is for that
  * engine.
  */
-export function conclusion(engine: string, all: readonly Step[]): string {
+export function conclusion(engine: string, all: readonly OriginalStep[]): string {
   const steps = all.filter(({ original }) => original.engine === engine);
   if (steps.length === 0) return '';
 

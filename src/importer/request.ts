@@ -9,30 +9,30 @@
 import type { Input } from './input.ts';
 import { identifier, literal, named, select, TRUE, typed } from './ir/expr.ts';
 import { and, choose, isIn, not } from './ir/logic.ts';
-import { keysOf, some } from './ir/loops.ts';
+import { keysOfMap, some } from './ir/loops.ts';
 import { hasWildcard, like } from './ir/strings.ts';
 import {
   BOOL,
   commonType,
   DYN,
-  type Expr,
+  type IrExpr,
   listType,
+  type OptionalValue,
   PLAIN,
-  required,
+  requiredType,
   STRING,
   structType,
-  type Value,
 } from './ir/types.ts';
-import { fieldOf, known, orElse, satisfies } from './ir/value.ts';
+import { alwaysPresent, optionalFieldOf, satisfies, valueOrElse } from './ir/value.ts';
 import { type Matched, unique } from './kinds.ts';
 import { objectType } from './schemas.ts';
 
-const GROUP_VERSION = { group: required(PLAIN), version: required(PLAIN) };
-const KIND = required(structType({ ...GROUP_VERSION, kind: required(PLAIN) }));
-const RESOURCE = required(structType({ ...GROUP_VERSION, resource: required(PLAIN) }));
+const GROUP_VERSION = { group: requiredType(PLAIN), version: requiredType(PLAIN) };
+const KIND = requiredType(structType({ ...GROUP_VERSION, kind: requiredType(PLAIN) }));
+const RESOURCE = requiredType(structType({ ...GROUP_VERSION, resource: requiredType(PLAIN) }));
 
 /** CEL's `request`, with the types of its fields. */
-export const REQUEST: Value = known(
+export const REQUEST: OptionalValue = alwaysPresent(
   identifier(
     'request',
     structType({
@@ -44,12 +44,12 @@ export const REQUEST: Value = known(
       requestSubResource: PLAIN,
       name: PLAIN,
       namespace: PLAIN,
-      operation: required(PLAIN),
+      operation: requiredType(PLAIN),
       dryRun: BOOL,
       options: { ...DYN, isNullable: true },
-      userInfo: required(
+      userInfo: requiredType(
         structType({
-          username: required(PLAIN),
+          username: requiredType(PLAIN),
           uid: PLAIN,
           groups: listType(PLAIN),
           extra: { kind: 'map', item: listType(STRING) },
@@ -59,20 +59,20 @@ export const REQUEST: Value = known(
   ),
 );
 
-export const NAMESPACE_OBJECT: Expr = identifier('namespaceObject');
+export const NAMESPACE_OBJECT: IrExpr = identifier('namespaceObject');
 
 /** Reads a string from `request`, or the empty string if it is absent. */
-export function requestString(...path: readonly string[]): Expr {
-  return orElse(fieldOf(REQUEST, ...path), '');
+export function requestString(...path: readonly string[]): IrExpr {
+  return valueOrElse(optionalFieldOf(REQUEST, ...path), '');
 }
 
 /** What a policy knows of the requests that its resource rules let through. */
 export interface MatchedRequest {
   readonly resources: readonly Matched[];
   /** `request.operation`, with the matched operations as the `choices` of its type. */
-  readonly operation: Expr;
+  readonly operation: IrExpr;
   /** The object to judge: `oldObject` on DELETE, and otherwise `object`. */
-  readonly object: Expr;
+  readonly object: IrExpr;
 }
 
 /** Builds what is known of the requests for these resources. */
@@ -92,13 +92,13 @@ export function subjectOf(resources: readonly Matched[]): MatchedRequest {
  * Builds `text in values`. If the string's type has `choices`, impossible values are dropped, and the test may fold to
  * a constant.
  */
-export function isOneOf(text: Expr, values: readonly string[]): Expr {
+export function isOneOf(text: IrExpr, values: readonly string[]): IrExpr {
   const { choices } = text.type;
   if (choices?.every((value) => values.includes(value))) return TRUE;
   return isIn(text, literal(values.filter((value) => choices?.includes(value) ?? true)));
 }
 
-export function kindIsOneOf({ resources }: MatchedRequest, kinds: readonly string[]): Expr {
+export function kindIsOneOf({ resources }: MatchedRequest, kinds: readonly string[]): IrExpr {
   const choices = resources.map(({ kind }) => kind);
   return isOneOf(typed(requestString('kind', 'kind'), choices.includes('*') ? PLAIN : { ...PLAIN, choices }), kinds);
 }
@@ -107,23 +107,23 @@ export function kindIsOneOf({ resources }: MatchedRequest, kinds: readonly strin
  * Reads the request's namespace, which is always present if all resources are namespaced. The API server gives a
  * request for a Namespace the name of that Namespace.
  */
-export function requestNamespace({ resources }: MatchedRequest): Value {
-  const value = fieldOf(REQUEST, 'namespace');
-  return resources.every(({ namespaced }) => namespaced) ? known(value.expr) : value;
+export function requestNamespace({ resources }: MatchedRequest): OptionalValue {
+  const value = optionalFieldOf(REQUEST, 'namespace');
+  return resources.every(({ namespaced }) => namespaced) ? alwaysPresent(value.expr) : value;
 }
 
-export function metadataOf({ object }: MatchedRequest, field: string): Value {
-  return fieldOf(known(object), 'metadata', field);
+export function metadataOf({ object }: MatchedRequest, field: string): OptionalValue {
+  return optionalFieldOf(alwaysPresent(object), 'metadata', field);
 }
 
 /**
  * Builds the namespace of the object, the name of a Namespace, or the empty string for any other cluster-scoped object.
  */
-export function namespaceName(subject: MatchedRequest): Expr {
+export function namespaceName(subject: MatchedRequest): IrExpr {
   return choose(
     kindIsOneOf(subject, ['Namespace']),
-    orElse(metadataOf(subject, 'name'), ''),
-    orElse(requestNamespace(subject), ''),
+    valueOrElse(metadataOf(subject, 'name'), ''),
+    valueOrElse(requestNamespace(subject), ''),
   );
 }
 
@@ -131,19 +131,19 @@ export function namespaceName(subject: MatchedRequest): Expr {
  * Reads the labels of the request's Namespace from `namespaceObject`. They are absent for a request without a
  * namespace.
  */
-export function namespaceLabels(subject: MatchedRequest): Value {
+export function namespaceLabels(subject: MatchedRequest): OptionalValue {
   const namespace = { expr: typed(NAMESPACE_OBJECT, objectType(DYN)), present: requestNamespace(subject).present };
-  return fieldOf(namespace, 'metadata', 'labels');
+  return optionalFieldOf(namespace, 'metadata', 'labels');
 }
 
 /** Builds the condition that a map has all the entries. Keys and values may have wildcards. */
-export function hasEntries(map: Value, entries: Input): Expr {
+export function hasEntries(map: OptionalValue, entries: Input): IrExpr {
   const terms = entries.entries().map(([key, value]) => {
-    const matchesValue = (actual: Expr): Expr => like(actual, value.string());
-    if (!hasWildcard(key)) return satisfies(fieldOf(map, key), matchesValue);
+    const matchesValue = (actual: IrExpr): IrExpr => like(actual, value.string());
+    if (!hasWildcard(key)) return satisfies(optionalFieldOf(map, key), matchesValue);
 
     return satisfies(map, (presentMap) =>
-      some(keysOf(presentMap), (name) => and(like(name, key), matchesValue(select(presentMap, name)))),
+      some(keysOfMap(presentMap), (name) => and(like(name, key), matchesValue(select(presentMap, name)))),
     );
   });
   return and(...terms);
@@ -153,12 +153,12 @@ export function hasEntries(map: Value, entries: Input): Expr {
  * Translates a label selector to a condition on `labels`. `NotIn` and `DoesNotExist` also hold where the label is
  * absent.
  */
-export function selects(selector: Input, labels: Value): Expr {
+export function selects(selector: Input, labels: OptionalValue): IrExpr {
   const { matchLabels, matchExpressions } = selector.fields(['matchLabels', 'matchExpressions']);
   const terms = matchExpressions.items().map((item) => {
     const { key, operator, values } = item.fields(['key', 'operator', 'values']);
     const name = operator.choice(['In', 'NotIn', 'Exists', 'DoesNotExist']);
-    const test = satisfies(fieldOf(labels, key.string()), (label) =>
+    const test = satisfies(optionalFieldOf(labels, key.string()), (label) =>
       name.endsWith('In') ? isIn(label, literal(values.strings())) : TRUE,
     );
     return name.includes('Not') ? not(test) : test;

@@ -4,25 +4,25 @@
  */
 
 import { type ManifestFile, readManifests } from '#authoring/files';
-import { type Io, placeOf, printDiagnostics } from '#authoring/output';
+import { type Io, printDiagnostics, spanToFilePosition } from '#authoring/output';
 import { loadManifests, type Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { groupsOf, stringifyJson } from '#engine/values';
-import { isKyvernos, readCluster, withConfigMaps } from './cluster.ts';
+import { isKyvernos, readClusterOriginals, withConfigMaps } from './cluster.ts';
 import { addReading } from './folder/add-reading.ts';
 import { type FolderState, paramChoicesIn } from './folder/folder-state.ts';
 import { earlierImport, type ImportFolder, readEarlierFiles, requireWholeRecord } from './folder/import-folder.ts';
 import { placementsOf } from './folder/placements.ts';
-import { documentsAfter, type Layout, planFolder } from './folder/plan-folder.ts';
+import { documentsAfter, type PolicyFiles, planFolder } from './folder/plan-folder.ts';
 import { saveImport } from './folder/save-import.ts';
-import { type Source, sourceOf } from './folder/source.ts';
+import { firstImportSource, type ImportSource } from './folder/source.ts';
 import { asWritten } from './folder/update-report.ts';
 import { coverageGaps } from './gatekeeper/coverage.ts';
 import { imageTimeoutOf } from './kyverno/images/image-timeout.ts';
 import { settingsAmong } from './kyverno/settings.ts';
-import { documentsIn } from './native.ts';
+import { policyDocumentsOf } from './native.ts';
 import { handOverFiles, handOverText } from './originals/hand-over.ts';
-import { stepPlanner, type TargetCluster, type Translation, translateSource } from './plan-import.ts';
+import { type ImportTranslation, stepPlanner, type TargetCluster, translateSource } from './plan-import.ts';
 import {
   printGaps,
   printNotes,
@@ -37,7 +37,7 @@ import { withLostDocument } from './source-faults.ts';
 import type { ImportedCase } from './suites/cases.ts';
 import { convertSuites, isSuite } from './suites/convert.ts';
 import { unrenderedPackages } from './unrendered.ts';
-import { filesOf, yamlOf } from './write.ts';
+import { formatImportedYaml, formatImportFiles } from './write.ts';
 
 export interface ImportOptions {
   readonly paths: readonly string[];
@@ -69,9 +69,11 @@ export async function runImport(options: ImportOptions, io: Io): Promise<boolean
   const { documents, ...loaded } = loadManifests(paths.length === 0 ? [] : await readManifests(paths, io));
   const diagnostics = loaded.diagnostics.map(withLostDocument);
   // A test suite gets no warnings. Its `violations: no` would cause one, but nobody gives a suite to kubectl.
-  const suites = new Set(documents.filter(isSuite).map((suite) => placeOf(suite.span([])).file));
+  const suites = new Set(documents.filter(isSuite).map((suite) => spanToFilePosition(suite.span([])).file));
   printDiagnostics(
-    diagnostics.filter(({ severity, span }) => severity === 'error' || !span || !suites.has(placeOf(span).file)),
+    diagnostics.filter(
+      ({ severity, span }) => severity === 'error' || !span || !suites.has(spanToFilePosition(span).file),
+    ),
     io,
   );
   const unrendered = await unrenderedPackages(paths);
@@ -98,7 +100,7 @@ export async function runImport(options: ImportOptions, io: Io): Promise<boolean
 
   // Write. Policies can share a param or an attestor, which standard output gets once.
   const policies = entries.flatMap((entry) => entry.policies);
-  const written = groupsOf(policies.flatMap(documentsIn), stringifyJson).map(([first]) => first);
+  const written = groupsOf(policies.flatMap(policyDocumentsOf), stringifyJson).map(([first]) => first);
   if (folder)
     await saveImport(
       folder,
@@ -107,7 +109,7 @@ export async function runImport(options: ImportOptions, io: Io): Promise<boolean
       folder.record,
       io,
     );
-  else io.out(yamlOf(written, policies));
+  else io.out(formatImportedYaml(written, policies));
 
   // Report.
   const reported = asWritten(translation, plan);
@@ -129,7 +131,7 @@ async function readSource(
   documents: readonly Manifest[],
   state: FolderState | undefined,
   io: Io,
-): Promise<Source> {
+): Promise<ImportSource> {
   const isCluster = paths.length === 0;
   const { sources } = earlierImport(folder);
   const [earlier] = sources;
@@ -147,13 +149,13 @@ async function readSource(
       `\`${folder?.path}\` has the import of ${earlier.context}: to add a cluster, declare both and give --all`,
     );
 
-  const read = [...documents, ...(context === undefined ? [] : await readCluster(io, context, isCluster))];
+  const read = [...documents, ...(context === undefined ? [] : await readClusterOriginals(io, context, isCluster))];
   const known = { saved: earlier?.saved ?? [], copies: params.map(({ object }) => object) };
   const all = context === undefined ? read : await withConfigMaps(io, context, read, known);
-  return addReading(earlier, sourceOf({ cluster: '', context, isCluster }, all), state, targets);
+  return addReading(earlier, firstImportSource({ cluster: '', context, isCluster }, all), state, targets);
 }
 
-function layOut({ entries, source }: Translation, cases: readonly ImportedCase[] = []): Layout {
+function layOut({ entries, source }: ImportTranslation, cases: readonly ImportedCase[] = []): PolicyFiles {
   const versions = entries.flatMap(({ policies }) => policies.map((value) => ({ value })));
-  return { files: filesOf(entries, cases, source.saved), placements: placementsOf(versions) };
+  return { files: formatImportFiles(entries, cases, source.saved), placements: placementsOf(versions) };
 }

@@ -3,7 +3,18 @@
 import { linkNative, type NativeType, nativeStruct } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { type JsonObject, objectAt, once, stringAt, valueAt } from '#engine/values';
-import { BOOL, DYN, INTEGER, listType, NUMBER, PLAIN, required, STRING, structType, type Type } from './ir/types.ts';
+import {
+  BOOL,
+  DYN,
+  INTEGER,
+  listType,
+  NUMBER,
+  PLAIN,
+  requiredType,
+  STRING,
+  structType,
+  type Type,
+} from './ir/types.ts';
 
 const nativeTypes = once(() => linkNative(builtinNative()));
 
@@ -23,19 +34,19 @@ export function builtinType(apiVersion: string, kind: string): Type {
 export function objectType(content: Type): Type {
   const metadata = nativeStruct(nativeTypes(), { apiVersion: 'v1', kind: 'Pod' })?.fields.get('metadata');
   const common = structType({
-    apiVersion: required(PLAIN),
-    kind: required(PLAIN),
-    metadata: required(metadata ? fromNative(metadata.type, false) : DYN),
+    apiVersion: requiredType(PLAIN),
+    kind: requiredType(PLAIN),
+    metadata: requiredType(metadata ? fromNative(metadata.type, false) : DYN),
   });
   return { kind: 'map', field: (name) => common.field?.(name) ?? (content.field ? content.field(name) : DYN) };
 }
 
 /** The type of an object that certainly has these strings in its metadata. */
-export function withMetadata(object: Type, fields: readonly string[]): Type {
+export function typeWithMetadata(object: Type, fields: readonly string[]): Type {
   const given = object.field?.('metadata');
   const metadata: Type = {
     ...(given ?? DYN),
-    field: (name) => (fields.includes(name) ? required(PLAIN) : given?.field?.(name)),
+    field: (name) => (fields.includes(name) ? requiredType(PLAIN) : given?.field?.(name)),
   };
   return { ...object, field: (name) => (name === 'metadata' ? metadata : object.field?.(name)) };
 }
@@ -71,7 +82,7 @@ function nativeField(struct: Extract<NativeType, { kind: 'struct' }>, name: stri
 
   const path = `${struct.go}.${name}`;
   const type = { ...fromNative(field.type, PLAIN_FIELDS.test(name)), isHost: path.endsWith('.IngressRule.host') };
-  if (ALWAYS_THERE.test(path)) return required(type);
+  if (ALWAYS_THERE.test(path)) return requiredType(type);
 
   // Go writes an empty list, map or time as null unless the field is `omitempty`.
   const isAlways = field.presence === 'always';

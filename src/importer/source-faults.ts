@@ -2,7 +2,7 @@
 
 import type { Diagnostic } from '#engine/diagnostics';
 import { stringifyJson } from '#engine/values';
-import type { Entry } from './entry.ts';
+import type { ImportEntry } from './entry.ts';
 
 /**
  * Turns the warning of a repeated top-level `kind` into an error. Such a file has two documents without `---`, and only
@@ -20,7 +20,7 @@ export function withLostDocument(diagnostic: Diagnostic): Diagnostic {
 const HELM_PLACEHOLDER = /\{\{-?\s*\$?\.(?:Values|Release|Chart)\b[^}]*\}\}/;
 
 /** Adds a note if the original or its policy has a placeholder of Helm as a plain string. */
-export function withPlaceholderNote(entry: Entry): Entry {
+export function withPlaceholderNote(entry: ImportEntry): ImportEntry {
   const [found] =
     HELM_PLACEHOLDER.exec(stringifyJson([entry.source.value, ...entry.policies.map(({ policy }) => policy)])) ?? [];
   const note = `\`${found}\` is imported as a plain string: if the file is a template of Helm, import the output of \`helm template\``;

@@ -9,7 +9,7 @@ import type { Input } from './input.ts';
 import { not } from './ir/logic.ts';
 import { printCel } from './ir/print.ts';
 import { simplify } from './ir/simplify.ts';
-import type { Expr } from './ir/types.ts';
+import type { IrExpr } from './ir/types.ts';
 
 /** The PolicyException that a condition stands for, and when it ends. */
 export interface Ending {
@@ -33,7 +33,7 @@ export interface ExceptedPolicy {
 export function timedException(
   name: string,
   policy: ExceptedPolicy,
-  condition: Expr,
+  condition: IrExpr,
   { source, expires }: Ending,
 ): JsonObject {
   const { namespace } = source.manifest;

@@ -5,7 +5,15 @@
 
 import type { Manifest } from '#compiler/manifest';
 import { once, stringifyJson } from '#engine/values';
-import { documentsOf, type Entry, entryOf, type FrontEnd, groupKind, type Inventory, leftOut } from './entry.ts';
+import {
+  documentsOf,
+  entryOf,
+  type FrontEnd,
+  groupKind,
+  type ImportEntry,
+  type ImportInventory,
+  leftOut,
+} from './entry.ts';
 import { NO_CHOICES, type ParamChoices, preferLookUps } from './errors/param-or-look-up.ts';
 import { fromNativePolicy, isNativePolicy } from './from-native.ts';
 import { constraintKind, fromConstraint } from './gatekeeper/constraint.ts';
@@ -28,7 +36,7 @@ import { withPatchesChecked } from './patches/index.ts';
 import { verified } from './verify.ts';
 
 /** Turns a document into its entries: one for each rule, one for all of it, or none. */
-type Translator = (document: Input, inventory: Inventory) => readonly Entry[];
+type Translator = (document: Input, inventory: ImportInventory) => readonly ImportEntry[];
 
 /** Makes a translator that gives one entry for the whole document. */
 function whole(translate: FrontEnd): Translator {
@@ -76,15 +84,15 @@ const TRANSLATORS: readonly (readonly [RegExp, Translator])[] = [
 
 /**
  * Returns the entries for all documents. `isComplete` says that the manifests include all CustomResourceDefinitions of
- * the cluster. `now` is in milliseconds since the epoch. Throws `InputError` as `inventoryOf` does.
+ * the cluster. `now` is in milliseconds since the epoch. Throws `InputError` as `collectInventory` does.
  */
 export function translate(
   manifests: readonly Manifest[],
   isComplete = false,
   now = Date.now(),
   choices: ParamChoices = NO_CHOICES,
-): readonly Entry[] {
-  const inventory = inventoryOf(manifests, isComplete, now);
+): readonly ImportEntry[] {
+  const inventory = collectInventory(manifests, isComplete, now);
   const { documents } = inventory;
   const entries = documents
     .filter((candidate) => ENGINE_GROUP.test(groupKind(candidate)))
@@ -109,7 +117,7 @@ export function translate(
  * Collects what a translator may need besides its own document. Throws `InputError` for settings of Kyverno that cannot
  * be read.
  */
-export function inventoryOf(manifests: readonly Manifest[], isComplete: boolean, now: number): Inventory {
+export function collectInventory(manifests: readonly Manifest[], isComplete: boolean, now: number): ImportInventory {
   const documents = manifests.map((manifest) => new Input(manifest));
   const definitions = manifests.filter(({ kind }) => kind === 'CustomResourceDefinition').map(({ object }) => object);
   return { documents, definitions, isComplete, settings: settingsAmong(manifests), now };
@@ -119,7 +127,11 @@ export function inventoryOf(manifests: readonly Manifest[], isComplete: boolean,
  * Runs a translator. If a PolicyException causes a refusal, it runs it again without that exception, which is left out
  * by itself. Leaving out its policy would admit far more than the exception does.
  */
-function withoutFaultyExceptions(translator: Translator, document: Input, inventory: Inventory): readonly Entry[] {
+function withoutFaultyExceptions(
+  translator: Translator,
+  document: Input,
+  inventory: ImportInventory,
+): readonly ImportEntry[] {
   const entries = attempt(
     () => translator(document, inventory),
     (refusal) => [leftOut(refusal.input ?? document, refusal.message)],
@@ -146,7 +158,7 @@ function withoutFaultyExceptions(translator: Translator, document: Input, invent
  * Leaves out an object of Open Cluster Management that wraps policies. A wrapper can hold templates and parts of
  * objects, and says by other objects where it applies. Only a managed cluster has the result.
  */
-function wrapperEntries(document: Input): readonly Entry[] {
+function wrapperEntries(document: Input): readonly ImportEntry[] {
   if (!groupKind(document).includes('open-cluster-management.io/')) return [];
   if (!/(?:kyverno\.io|gatekeeper\.sh)\/v\d|AdmissionPolicy/.test(stringifyJson(document.value))) return [];
   const advice = 'import from a managed cluster with --context, or put each wrapped object into a file of its own';
@@ -157,19 +169,19 @@ function wrapperEntries(document: Input): readonly Entry[] {
  * Translates Kyverno's MutatingPolicy. Its work at admission is imported, and `mutateExisting` is left out in a second
  * entry.
  */
-function mutatingPolicy(policy: Input, inventory: Inventory): readonly Entry[] {
+function mutatingPolicy(policy: Input, inventory: ImportInventory): readonly ImportEntry[] {
   const entry = entryOf(policy, (note) => exempting(withLibraries(fromMutatingPolicy))(policy, inventory, note));
   const existing = policy.at('spec', 'evaluation', 'mutateExisting');
   return !entry.refusal && existing.at('enabled').boolean(false) ? [entry, leftOut(existing, STAYS.existing)] : [entry];
 }
 
 /** Builds an entry that has only a note. */
-function remark(source: Input, text: string): readonly Entry[] {
+function remark(source: Input, text: string): readonly ImportEntry[] {
   return [{ source, policies: [], notes: [text] }];
 }
 
 /** Gatekeeper's Config gets only remarks in the report, because its exemptions go into each policy. */
-function configRemarks(config: Input, inventory: Inventory): readonly Entry[] {
+function configRemarks(config: Input, inventory: ImportInventory): readonly ImportEntry[] {
   if (config.manifest.name !== 'config')
     return remark(config, 'it has no effect: Gatekeeper only reads the Config named `config`');
   const audited = auditedExemptions(inventory).join(', ');
@@ -185,7 +197,7 @@ function configRemarks(config: Input, inventory: Inventory): readonly Entry[] {
  * Reports a ConstraintTemplate without a constraint. One that has any needs no entry, because it is translated with
  * each of them.
  */
-function unusedTemplate(template: Input, inventory: Inventory): readonly Entry[] {
+function unusedTemplate(template: Input, inventory: ImportInventory): readonly ImportEntry[] {
   const kind = constraintKind(template);
   if (documentsOf(inventory, `constraints.gatekeeper.sh/${kind}`).length > 0) return [];
   if (inventory.isComplete) return remark(template, `it has no effect: no ${kind} uses it`);
@@ -196,7 +208,7 @@ function unusedTemplate(template: Input, inventory: Inventory): readonly Entry[]
  * Returns the notes on a PolicyException. The exception itself is translated with its policies, and a fault in its end
  * is reported there.
  */
-function exceptionRemarks(exception: Input, inventory: Inventory): readonly Entry[] {
+function exceptionRemarks(exception: Input, inventory: ImportInventory): readonly ImportEntry[] {
   const unused = unusedException(exception, inventory);
   const notes = attempt(
     () => [
@@ -212,7 +224,7 @@ function exceptionRemarks(exception: Input, inventory: Inventory): readonly Entr
  * Returns the note for an exception without an end. It gets no document of its own, so nothing else would tell the user
  * of it.
  */
-function notesIfEndless(exception: Input, { now }: Inventory): readonly string[] {
+function notesIfEndless(exception: Input, { now }: ImportInventory): readonly string[] {
   if (endOf(exception, now) !== undefined) return [];
 
   const policies = [...new Set(exceptedPolicies(exception))].join(', ');
@@ -220,7 +232,7 @@ function notesIfEndless(exception: Input, { now }: Inventory): readonly string[]
 }
 
 /** Reports an exception for a policy that is missing: with a note for a whole cluster, and otherwise as left out. */
-function unusedException(exception: Input, { documents, isComplete }: Inventory): readonly Entry[] {
+function unusedException(exception: Input, { documents, isComplete }: ImportInventory): readonly ImportEntry[] {
   const policies = documents.filter((document) => /kyverno\.io\/\w*Policy$/.test(groupKind(document)));
   const names = policies.flatMap(({ manifest: { name, namespace } }) => [name, `${namespace}/${name}`]);
   if (exceptedPolicies(exception).length === 0) refuse('it names no policy');

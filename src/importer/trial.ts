@@ -1,12 +1,12 @@
 /** Adapts an import for `--warn`: a trial beside the old engine, which goes on enforcing. */
 
 import { editAt, type JsonObject, objectAt, objectsAt, stringAt, stringsAt, withMember } from '#engine/values';
-import type { Entry } from './entry.ts';
+import type { ImportEntry } from './entry.ts';
 import { isMutatingPolicy, type NativePolicy } from './native.ts';
 import { withActions } from './write.ts';
 
 /** Returns the entry without its mutations, and with bindings that warn and audit instead of denying. */
-export function forTrial(entry: Entry): Entry {
+export function forTrial(entry: ImportEntry): ImportEntry {
   if (entry.policies.some(isMutatingPolicy)) {
     const policies = entry.policies.filter((policy) => !isMutatingPolicy(policy));
     const note = 'not written with --warn: a mutation cannot warn, and would be applied twice';

@@ -8,25 +8,25 @@ import { compilePolicies, lowestVersion, whyNotNative } from '#compiler/compile'
 import { type Manifest, manifestOf } from '#compiler/manifest';
 import type { Diagnostic } from '#engine/diagnostics';
 import { type JsonObject, objectAt, objectsAt, own, stringAt, stringifyJson } from '#engine/values';
-import { type Entry, leftOut } from './entry.ts';
+import { type ImportEntry, leftOut } from './entry.ts';
 import { unique } from './kinds.ts';
 import { missingFeature } from './kyverno/cel/missing-features.ts';
-import { documentsIn, type NativePolicy } from './native.ts';
+import { type NativePolicy, policyDocumentsOf } from './native.ts';
 
 /**
  * Checks each entry, and adds the oldest Kubernetes version that could run each of its policies. Of two entries whose
  * policies have the same kind and name, the later is left out.
  */
-export function verified(entries: readonly Entry[], manifests: readonly Manifest[]): readonly Entry[] {
+export function verified(entries: readonly ImportEntry[], manifests: readonly Manifest[]): readonly ImportEntry[] {
   const names = new Set<string>();
   return entries.map((entry) => {
     if (entry.policies.length === 0) return entry;
 
-    const refused = (reason: string): Entry => ({ ...entry, ...leftOut(entry.source, reason) });
+    const refused = (reason: string): ImportEntry => ({ ...entry, ...leftOut(entry.source, reason) });
     const keys = entry.policies.map(({ name, policy }) => `${stringAt(policy, 'kind')} ${name}`);
     if (keys.some((key) => names.has(key))) return refused('another one gets the same name; rename one of them');
 
-    const loaded = entry.policies.flatMap(documentsIn).map((object) => manifestOf(object));
+    const loaded = entry.policies.flatMap(policyDocumentsOf).map((object) => manifestOf(object));
     const documents = [...loaded.flatMap((result) => result.documents), ...definitionsFor(entry.policies, manifests)];
     const unread = loaded.flatMap(({ diagnostics }) => diagnostics);
     const { compiled, diagnostics } = compilePolicies(documents);
@@ -53,7 +53,7 @@ export function verified(entries: readonly Entry[], manifests: readonly Manifest
 }
 
 /** Returns the message of a fault, or a better one if its cause is a feature of Kyverno's CEL that postern lacks. */
-function causeOf({ message }: Diagnostic, { source }: Entry): string {
+function causeOf({ message }: Diagnostic, { source }: ImportEntry): string {
   return (source.manifest.apiVersion.includes('kyverno.io/') && missingFeature(message)) || message;
 }
 

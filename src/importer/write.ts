@@ -19,9 +19,9 @@ import {
   stringifyJson,
   withBareNumbers,
 } from '#engine/values';
-import type { Entry } from './entry.ts';
+import type { ImportEntry } from './entry.ts';
 import { unique } from './kinds.ts';
-import { compact, isMutatingPolicy, type NativePolicy } from './native.ts';
+import { isMutatingPolicy, type NativePolicy, withoutEmptyFields } from './native.ts';
 import { SAVED_FILE } from './originals/saved.ts';
 import type { ImportedCase } from './suites/cases.ts';
 import { definitionsFor } from './verify.ts';
@@ -37,7 +37,7 @@ const EXCEPTIONS = 'exceptions.yaml';
  * Writes objects as YAML documents. An object that is the very `policy` of one of `policies` gets that policy's
  * comments.
  */
-export function yamlOf(objects: readonly JsonObject[], policies: readonly NativePolicy[] = []): string {
+export function formatImportedYaml(objects: readonly JsonObject[], policies: readonly NativePolicy[] = []): string {
   const comments = new Map(policies.map((native) => [native.policy, placedComments(native)]));
   return writeYaml(
     objects.map((object) => ({ object: withBareNumbers(object), comments: comments.get(object) ?? [] })),
@@ -83,25 +83,30 @@ export function policyFiles(all: readonly NativePolicy[], manifests: readonly Ma
   const writtenParams = new Set<string>();
 
   for (const native of all) {
-    files.set(`${folderOf(native)}/policy.yaml`, yamlOf([native.policy], [native]));
-    files.set(`${folderOf(native)}/binding.yaml`, yamlOf(native.bindings));
-    if (native.attestors.length > 0) files.set(`${folderOf(native)}/attestor.yaml`, yamlOf(native.attestors));
-    if (native.exceptions?.length) files.set(`${folderOf(native)}/${EXCEPTIONS}`, yamlOf(native.exceptions));
+    files.set(`${folderOf(native)}/policy.yaml`, formatImportedYaml([native.policy], [native]));
+    files.set(`${folderOf(native)}/binding.yaml`, formatImportedYaml(native.bindings));
+    if (native.attestors.length > 0)
+      files.set(`${folderOf(native)}/attestor.yaml`, formatImportedYaml(native.attestors));
+    if (native.exceptions?.length)
+      files.set(`${folderOf(native)}/${EXCEPTIONS}`, formatImportedYaml(native.exceptions));
 
     // Two policies can share a param, and a project must have it once.
     const params = (native.params ?? []).filter((param) => !writtenParams.has(stringifyJson(param)));
     for (const param of params) writtenParams.add(stringifyJson(param));
-    if (params.length > 0) files.set(`${folderOf(native)}/params.yaml`, yamlOf(params));
+    if (params.length > 0) files.set(`${folderOf(native)}/params.yaml`, formatImportedYaml(params));
   }
 
   for (const { name, object } of definitionsFor(all, manifests))
-    files.set(definitionFile(name), yamlOf([compact({ ...object, metadata: { name }, status: undefined })]));
+    files.set(
+      definitionFile(name),
+      formatImportedYaml([withoutEmptyFields({ ...object, metadata: { name }, status: undefined })]),
+    );
   return files;
 }
 
 /** Returns the text of each file, tests included, by its path below the folder of the import. */
-export function filesOf(
-  entries: readonly Entry[],
+export function formatImportFiles(
+  entries: readonly ImportEntry[],
   cases: readonly ImportedCase[],
   manifests: readonly Manifest[],
 ): ReadonlyMap<string, string> {
@@ -119,7 +124,7 @@ export function filesOf(
     const definitions = definitionsFor(entry.policies, manifests).map(({ name }) => `../${definitionFile(name)}`);
     const addTestFile = (paths: readonly string[]): void => {
       const testFile = { policies: [...paths, ...definitions], ...timeOfTests(tested), tests };
-      files.set(`${folderOf(first)}/tests.yaml`, yamlOf([testFile]));
+      files.set(`${folderOf(first)}/tests.yaml`, formatImportedYaml([testFile]));
     };
 
     if (isMutatingPolicy(first)) {
@@ -138,7 +143,7 @@ export function filesOf(
       .map((binding) => withActions(binding, ['Deny']));
     files.set(
       `${folderOf(first)}/${TEST_BINDING}`,
-      `# For tests.yaml only: it denies, whatever binding.yaml does.\n${yamlOf(bindings)}`,
+      `# For tests.yaml only: it denies, whatever binding.yaml does.\n${formatImportedYaml(bindings)}`,
     );
     addTestFile([...paths, TEST_BINDING]);
   }
@@ -160,7 +165,10 @@ export function timeOfTests(policies: readonly NativePolicy[]): { readonly time?
  * Returns the policies that the tests of an entry run. For a mutation those are all of its document, because Kyverno's
  * patched objects are the result of all rules of a policy.
  */
-export function testedPolicies({ source, policies }: Entry, entries: readonly Entry[]): readonly NativePolicy[] {
+export function testedPolicies(
+  { source, policies }: ImportEntry,
+  entries: readonly ImportEntry[],
+): readonly NativePolicy[] {
   if (!policies.slice(0, 1).some(isMutatingPolicy)) return policies;
   const peers = entries.filter((other) => other.source.manifest === source.manifest);
   return peers.flatMap((peer) => peer.policies).filter(isMutatingPolicy);
@@ -188,7 +196,7 @@ export function besideEarlierOriginals(folder: string, path: string): string {
  * Writes files below a folder, and prints what it wrote. Throws `InputError` before it writes anything if a file is
  * there already, except for a definition: that of an earlier import stays.
  */
-export async function writeFiles(folder: string, files: ReadonlyMap<string, string>, io: Io): Promise<void> {
+export async function writeImportFiles(folder: string, files: ReadonlyMap<string, string>, io: Io): Promise<void> {
   const existing = [...files.keys()].filter((path) => existsSync(join(folder, path)));
   const conflict = existing.find((path) => dirname(path) !== 'definitions');
   if (conflict)

@@ -2,7 +2,7 @@
  * Applies the setting `auditExcludes`. With it, the audit and admission leave out different objects, so the scan reads
  * all objects and then filters.
  */
-import type { Workload } from '#authoring/check';
+import type { StoredWorkload } from '#authoring/check';
 import { matchesName } from '#engine/policy';
 import type { ScanRequest } from '#fleet/operations/for-sender.ts';
 import type { DeclaredCluster } from '#fleet/project';
@@ -19,7 +19,7 @@ export function auditFilters(
   { namespaces, objects = [] }: NonNullable<DeclaredCluster['auditExcludes']>,
   admissionExcludes: readonly string[],
 ): ScanRequest['keeps'] {
-  const isExcludedObject = (workload: Workload): boolean =>
+  const isExcludedObject = (workload: StoredWorkload): boolean =>
     objects.some(
       ({ kind, name, namespace = '*' }) =>
         kind === workload.kind && matchesName(name, workload.name) && matchesName(namespace, workload.namespace),
@@ -34,6 +34,6 @@ export function auditFilters(
 /**
  * Whether a workload is in one of the namespaces. A Namespace is matched by its own name, as in a webhook's selector.
  */
-function isInNamespaces(namespaces: readonly string[], { kind, namespace, name }: Workload): boolean {
+function isInNamespaces(namespaces: readonly string[], { kind, namespace, name }: StoredWorkload): boolean {
   return namespaces.some((pattern) => matchesName(pattern, kind === 'Namespace' ? name : namespace));
 }

@@ -5,7 +5,7 @@ import {
   type Fleet,
   guardSealedSecrets,
   requireSigner,
-  type Sent,
+  type SentFacts,
   senderKeyOf,
 } from '#fleet/operations/for-sender.ts';
 import { type Cluster, factsKey } from '#runtime/bundle';
@@ -18,7 +18,12 @@ export async function guardSnapshotKey(fleet: Fleet, name: string, cluster: Clus
 }
 
 /** Warns if the function cannot use the snapshot that was just stored. */
-export async function warnOfUnusableSnapshot(fleet: Fleet, name: string, cluster: Cluster, sent: Sent): Promise<void> {
+export async function warnOfUnusableSnapshot(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  sent: SentFacts,
+): Promise<void> {
   if (signsWithOwnKey(fleet, name, cluster)) return;
 
   const { unseen } = await checkAfterWrite(fleet, 'pushFacts');

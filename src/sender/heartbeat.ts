@@ -6,9 +6,10 @@
  * turns too, but is not watched: it has one only when reports are due. It runs inside the audit's turn, so if it hangs,
  * the audit does.
  */
-import { MINUTE_MS } from '#engine/values';
+
 import { writeFileSync } from 'node:fs';
 import type { Io } from '#authoring/output';
+import { MINUTE_MS } from '#engine/values';
 
 /** How long one turn of each job may take. A request times out after about a minute, and an audit after 30 minutes. */
 const LONGEST_TURN_MS = { snapshot: 15 * MINUTE_MS, probe: 15 * MINUTE_MS, audit: 120 * MINUTE_MS };

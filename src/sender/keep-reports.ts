@@ -18,7 +18,7 @@ import {
   type ReportAccess,
 } from '#fleet/operations/for-sender.ts';
 import { backoffMs } from '#runtime/retry';
-import { contentDigest, type NamespaceReports, namespaceReports } from './namespace-reports.ts';
+import { digestOfReport, type NamespaceReports, namespaceReports } from './namespace-reports.ts';
 
 /**
  * The backoff after a failure. It starts short, because a sync often reaches the sender a moment before GitOps applies
@@ -83,7 +83,7 @@ export function createReportKeeper({ now, signal, onReports }: ReportsOptions): 
 
 interface StoredReport {
   readonly reference: ObjectReference;
-  /** The result of `contentDigest`. */
+  /** The result of `digestOfReport`. */
   readonly digest: string;
 }
 
@@ -114,7 +114,7 @@ async function reconcile(
     const report = wanted.reportOf(namespace);
     const before = stored.get(namespace);
     try {
-      if (report && contentDigest(report) !== before?.digest) await client.apply([report]);
+      if (report && digestOfReport(report) !== before?.digest) await client.apply([report]);
       else if (!report && before) await client.delete([before.reference]);
     } catch (error) {
       if (!(error instanceof InputError)) throw error;
@@ -139,7 +139,7 @@ async function storedReports(client: ClusterClient): Promise<ReadonlyMap<string,
       for (const report of page) {
         // Clone it: V8 may hold a string as a slice of the response page, which would keep that page in memory.
         const reference = structuredClone(referenceOf(report));
-        stored.set(reference.namespace ?? '', { reference, digest: contentDigest(report) });
+        stored.set(reference.namespace ?? '', { reference, digest: digestOfReport(report) });
       }
     }
   }

@@ -9,7 +9,7 @@
 import { setMaxListeners } from 'node:events';
 import type { Query } from '#cluster-client';
 import { timeSince } from '#engine/values';
-import { type Audit, type Fleet, type Sent, WEBHOOK_RESOURCES } from '#fleet/operations/for-sender.ts';
+import { type Audit, type Fleet, type SentFacts, WEBHOOK_RESOURCES } from '#fleet/operations/for-sender.ts';
 import { queriesOf } from '#snapshots';
 import type { ReportsOptions } from './keep-reports.ts';
 import { keepWatching } from './keep-watching.ts';
@@ -19,7 +19,7 @@ import { type AuditFailure, createAuditor } from './send-audit.ts';
 import type { SentProbe } from './send-probe.ts';
 import { type SnapshotOptions, snapshotSender } from './send-snapshot.ts';
 
-export interface WatchOptions<Result> {
+export interface WatchLoopOptions<Result> {
   /**
    * The context of the kubeconfig. Empty in a Pod, for its own cluster. By default the one that is configured for it.
    */
@@ -38,7 +38,7 @@ interface WatchPlan {
   readonly isUnsettled?: boolean;
 }
 
-interface AuditOptions extends WatchOptions<Audit | undefined>, Pick<ReportsOptions, 'onReports'> {
+interface AuditOptions extends WatchLoopOptions<Audit | undefined>, Pick<ReportsOptions, 'onReports'> {
   /** Called after each turn, with why the cluster is not being audited, if it is not. */
   readonly onFailure?: (failure: AuditFailure | undefined) => void;
   /** The most bytes of JSON that the facts of an audit may have. */
@@ -51,7 +51,11 @@ const POLL_MS = 50;
 const NO_WATCHES: WatchPlan = { context: '', queries: [] };
 
 /** Sends a snapshot after each change of the facts, and every `everyMs`. Runs until the signal, and never rejects. */
-export function watchFacts(fleet: Fleet, name: string, options: WatchOptions<Sent> & SnapshotOptions): Promise<void> {
+export function watchFacts(
+  fleet: Fleet,
+  name: string,
+  options: WatchLoopOptions<SentFacts> & SnapshotOptions,
+): Promise<void> {
   return keepSending(fleet, options, snapshotSender(fleet, name, options), ({ context, scope, failures }) => ({
     context,
     queries: queriesOf(scope),
@@ -67,7 +71,7 @@ export function watchFacts(fleet: Fleet, name: string, options: WatchOptions<Sen
 export function watchProbes(
   fleet: Fleet,
   name: string,
-  options: WatchOptions<SentProbe | undefined> & ProberOptions,
+  options: WatchLoopOptions<SentProbe | undefined> & ProberOptions,
 ): Promise<void> {
   const { send, hasNews } = createProber(fleet, name, options);
   let lastFingerprint = '';
@@ -126,7 +130,7 @@ export function watchAudits(fleet: Fleet, name: string, options: AuditOptions): 
  */
 async function keepSending<Result>(
   fleet: Fleet,
-  { everyMs, signal, onResult }: WatchOptions<Result>,
+  { everyMs, signal, onResult }: WatchLoopOptions<Result>,
   send: (watchFailure: string | undefined) => Promise<Result>,
   watchedAfter: (result: Result) => WatchPlan,
   hasNews: () => boolean = () => false,

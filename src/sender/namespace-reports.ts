@@ -2,7 +2,7 @@
  * Turns an audit into OpenReports objects: one Report for each namespace with findings, and a ClusterReport for objects
  * without a namespace.
  *
- * `keep-reports.ts` applies a report only if its `contentDigest` differs from that of the cluster's. So a field that
+ * `keep-reports.ts` applies a report only if its `digestOfReport` differs from that of the cluster's. So a field that
  * changes with each audit must stay out of the digest, and a change outside `summary` and `results`, such as a new
  * label, does not by itself update existing reports.
  */
@@ -129,7 +129,7 @@ function buildReport(namespace: string, results: readonly JsonObject[], allResul
 }
 
 /** Hashes a report's summary and results without their timestamps, so two that say the same have the same digest. */
-export function contentDigest({ summary = null, ...rest }: JsonObject): string {
+export function digestOfReport({ summary = null, ...rest }: JsonObject): string {
   const results = objectsAt(rest, 'results').map(({ timestamp: _, ...result }) => result);
   return createHash('sha256').update(canonicalJson({ summary, results })).digest('hex');
 }

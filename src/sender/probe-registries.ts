@@ -2,9 +2,9 @@
  * Has the function that answers the sender's cluster try its registries, for `postern doctor` on a machine without
  * access to the cluster. This is a probe of its own, so that a slow registry cannot make the cluster's probe fail.
  */
-import { MINUTE_MS } from '#engine/values';
+
 import type { ClusterClient } from '#cluster-client';
-import { timeSince } from '#engine/values';
+import { MINUTE_MS, timeSince } from '#engine/values';
 import { iso, probeRegistries } from '#fleet/operations/for-sender.ts';
 import { REFUSED_PASSWORD } from '#runtime/images';
 import type { Proof } from '#runtime/report-schemas';

@@ -7,8 +7,7 @@
  * form.
  */
 
-import { MINUTE_MS } from '#engine/values';
-import { timeSince } from '#engine/values';
+import { MINUTE_MS, timeSince } from '#engine/values';
 import { connectionOf, type Fleet, formatsOf } from '#fleet/operations/for-sender.ts';
 import type { Cluster } from '#runtime/bundle';
 import { FIRST_FORMAT } from '#runtime/bundle';

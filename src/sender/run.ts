@@ -1,7 +1,7 @@
 /** The process of `postern facts watch`: its three loops, which start again when its settings change. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Io } from '#authoring/output';
-import type { Audit, Fleet, Sent } from '#fleet/operations/for-sender.ts';
+import type { Audit, Fleet, SentFacts } from '#fleet/operations/for-sender.ts';
 import { startMirrors } from '#snapshots';
 import { startHeartbeat } from './heartbeat.ts';
 import { watchAudits, watchFacts, watchProbes } from './loops.ts';
@@ -15,7 +15,7 @@ export interface SenderRun extends SenderTarget {
   /** The interval between the turns of each loop while nothing changes. */
   readonly everyMs: number;
   readonly signal: AbortSignal;
-  onSnapshot(result: Sent | Error): void;
+  onSnapshot(result: SentFacts | Error): void;
   onProbe(result: SentProbe | undefined | Error): void;
   onAudit(result: Audit | undefined | Error): void;
   onReports(failure: string | undefined): void;

@@ -25,8 +25,8 @@ import {
   isAudited,
   isNeededByAudit,
   iso,
+  loadViewPolicies,
   nextHistory,
-  policiesIn,
   readAudit,
   readSurroundings,
   reportAccessOf,
@@ -223,7 +223,7 @@ async function sendAudit(
   const views = auditViews(name, cluster, channel);
   const version = { ...cluster, kubernetes: (await fleet.cluster(context).info()).kubernetes };
   const policiesOf = (view: EnforcedView) =>
-    policiesIn(fleet, name, excludes ? { ...view, excluded: [] } : view, version, connectionOf(name, cluster));
+    loadViewPolicies(fleet, name, excludes ? { ...view, excluded: [] } : view, version, connectionOf(name, cluster));
   const present = await policiesOf(views.present);
   const next = views.shadow && (await policiesOf(views.shadow));
   const sets = next ? [present, next] : [present];

@@ -8,9 +8,9 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { objectsInCluster, PLUGIN_RESOURCES, refuseLeftOut, storedRules } from '#authoring/check';
+import { objectsInCluster, PLUGIN_RESOURCES, refuseMissingInventoryField, storedRules } from '#authoring/check';
 import { couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
-import type { Query, ServedResource } from '#cluster-client';
+import type { DiscoveredResource, Query } from '#cluster-client';
 import type { Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { groupResourceText, type NamedRule } from '#engine/kubernetes';
@@ -79,7 +79,7 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
 
   // A resource that is not in `ALWAYS_LISTED`, and that no rule could match, is named without its objects.
   const resources: string[] = [];
-  const isAlwaysListed = (resource: ServedResource): boolean => ALWAYS_LISTED.includes(groupResourceText(resource));
+  const isAlwaysListed = (resource: DiscoveredResource): boolean => ALWAYS_LISTED.includes(groupResourceText(resource));
   const byPriority = [...served.filter(isAlwaysListed), ...served.filter((resource) => !isAlwaysListed(resource))];
   for (const candidate of byPriority) {
     if (signal?.aborted) return;
@@ -148,7 +148,7 @@ async function* redactedFacts(reader: AuditReader, query: Query, texts: TextReda
   const cut = cutterFor(query);
   for (const object of await reader.list(query)) {
     const kept = cut(query.lookup ? object : texts.redacted(object, query.resource));
-    if (query.lookup) refuseLeftOut(kept, query.resource);
+    if (query.lookup) refuseMissingInventoryField(kept, query.resource);
     yield kept;
   }
 }
@@ -159,7 +159,7 @@ async function* redactedFacts(reader: AuditReader, query: Query, texts: TextReda
  */
 async function* redactedObjects(
   reader: AuditReader,
-  served: ServedResource,
+  served: DiscoveredResource,
   rules: readonly NamedRule[],
   texts: TextRedactor,
 ): AsyncGenerator<JsonObject> {

@@ -9,7 +9,7 @@
 import { type ClusterClient, summarizeAppliers } from '#cluster-client';
 import { type JsonObject, objectAt, stringAt, timeSince } from '#engine/values';
 import {
-  asObject,
+  configurationAsJson,
   connectionOf,
   contextOf,
   defaultingLimitRanges,
@@ -65,7 +65,9 @@ export async function sendProbe(
   // LimitRanges matter only if postern sees another webhook's sidecar before that has got their defaults.
   const limitRanges =
     seesFreshSidecars(neighbours, installed) && (await defaultingLimitRanges(client).catch(() => undefined));
-  const objects = [...installed.configurations.map(asObject), ...(await nativeObjectsIn(client))].map(reportedFields);
+  const objects = [...installed.configurations.map(configurationAsJson), ...(await nativeObjectsIn(client))].map(
+    reportedFields,
+  );
 
   const probed = await probeCluster(client, 'installed', PROBE_FORMAT);
   const last = await lastReport(fleet, name, cluster);

@@ -15,7 +15,7 @@ import {
   type Fleet,
   GRACE_MS,
   type SendOptions,
-  type Sent,
+  type SentFacts,
   sendFacts,
   sendFactsOnce,
 } from '#fleet/operations/for-sender.ts';
@@ -41,7 +41,7 @@ export interface SnapshotOptions {
  * Returns a function that sends one snapshot each time it is called. That function rejects like `sendFacts`, and with
  * `OtherCluster`.
  */
-export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOptions = {}): () => Promise<Sent> {
+export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOptions = {}): () => Promise<SentFacts> {
   const { context, mirrors, readerWatch = watchReaders(fleet, name) } = options;
   const send = createSendSnapshot();
   let lastSendMs: number | undefined;
@@ -80,7 +80,7 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
 }
 
 /** Sends one snapshot, for `facts push`. It rejects like the sends of `snapshotSender`. */
-export async function pushSnapshot(fleet: Fleet, name: string, context?: string): Promise<Sent> {
+export async function pushSnapshot(fleet: Fleet, name: string, context?: string): Promise<SentFacts> {
   const sent = await sendFactsOnce(fleet, name, context, { check: checkBeforeSend(fleet, name) });
   await warnOfUnusableSnapshot(fleet, name, await existingCluster(fleet.store, name), sent);
   return sent;

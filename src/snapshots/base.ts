@@ -8,14 +8,14 @@
 import { stringifyJson, timeSince } from '#engine/values';
 import { type BundleStore, digestOf, factsBaseKey } from '#runtime/bundle';
 import type { BaseReference } from '#runtime/facts';
-import type { Layout } from './document.ts';
+import type { SectionLayout } from './document.ts';
 import { type Packed, tablesIn } from './pack.ts';
 import type { SealedDraft } from './secrets.ts';
 import { putOver } from './stored.ts';
 import type { ObjectTable } from './table.ts';
 
 /** What a writer remembers of the base that it has stored. */
-export interface Base {
+export interface StoredBase {
   readonly reference: BaseReference;
   readonly etag: string;
   /** The mirrors' own tables, not copies. Their `changed` has the keys that differ from this base. */
@@ -41,7 +41,7 @@ const CHECK_MS = 50_000;
 const MAX_CHANGES_SHARE = 1 / 4;
 
 /** Serializes the parts of a snapshot that a document of changes cannot express. If they change, a new base is due. */
-function outlineOf({ scope, notes, otherAuthorizers, sections }: Layout): string {
+function outlineOf({ scope, notes, otherAuthorizers, sections }: SectionLayout): string {
   return stringifyJson([scope, notes, otherAuthorizers, [...sections.keys()]]);
 }
 
@@ -49,7 +49,7 @@ function outlineOf({ scope, notes, otherAuthorizers, sections }: Layout): string
  * Whether the layout can be stored as changes to `base`: only the objects in its tables may differ. The tables must be
  * the same instances, because they track the changes. Secrets are sealed as a whole, so they must be unchanged.
  */
-export function isBaseOf(base: Base, layout: Layout, { sealed }: SealedDraft): boolean {
+export function isBaseOf(base: StoredBase, layout: SectionLayout, { sealed }: SealedDraft): boolean {
   const tables = tablesIn(layout);
   const hasSameTables = tables.length === base.tables.length && tables.every((table, at) => table === base.tables[at]);
   return hasSameTables && base.sealed.secrets === sealed.secrets && base.outline === outlineOf(layout);
@@ -61,7 +61,7 @@ export function isBaseOf(base: Base, layout: Layout, { sealed }: SealedDraft): b
  * Each document repeats all changes since the base. A new base pays once the documents together have cost as much as it
  * does. With a base of 10 MB and changes of 2 kB, that is after 100 changes, and a change then costs 200 kB on average.
  */
-export function isWorthSending(changes: Packed, base: Base): boolean {
+export function isWorthSending(changes: Packed, base: StoredBase): boolean {
   return base.sentChangesBytes + changes.size <= base.size && changes.size <= base.size * MAX_CHANGES_SHARE;
 }
 
@@ -69,7 +69,7 @@ export function isWorthSending(changes: Packed, base: Base): boolean {
  * Whether the store still has `base`. Within `CHECK_MS` of the last check it says yes without asking. Updates
  * `base.checkedAt`. Rejects with `StoreError`.
  */
-export async function isBaseStored(store: BundleStore, name: string, base: Base, now: number): Promise<boolean> {
+export async function isBaseStored(store: BundleStore, name: string, base: StoredBase, now: number): Promise<boolean> {
   if (timeSince(base.checkedAt, now) < CHECK_MS) return true;
 
   const key = factsBaseKey(name, base.reference.slot);
@@ -98,7 +98,7 @@ export interface NewBase {
   readonly slot: 0 | 1;
   /** The etag of the base to overwrite; `undefined` if the slot is empty. */
   readonly etag: string | undefined;
-  readonly layout: Layout;
+  readonly layout: SectionLayout;
   readonly sealed: SealedDraft['sealed'];
   readonly packed: Packed;
 }
@@ -109,7 +109,7 @@ export async function storeBase(
   name: string,
   { slot, etag: knownEtag, layout, sealed, packed }: NewBase,
   now: number,
-): Promise<Base | undefined> {
+): Promise<StoredBase | undefined> {
   const etag = await putOver(store, factsBaseKey(name, slot), packed.bytes, knownEtag);
   if (etag === undefined) return undefined;
 

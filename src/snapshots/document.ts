@@ -1,7 +1,7 @@
 /**
  * Renders the JSON of a snapshot, and of its changes. It reuses the JSON texts that the tables hold.
  *
- * `layoutOf` assigns the tables to sections, and `wholeText` or `changesText` renders those.
+ * `layOutSections` assigns the tables to sections, and `wholeText` or `renderChanges` renders those.
  * `runtime/facts/snapshot.ts` and `changes.ts` read the result, also in functions of older releases. They refuse an
  * unknown top-level member, but ignore an unknown kind in `params`. So new information goes there, under a made-up kind
  * (`notesOf`).
@@ -40,7 +40,7 @@ export interface SnapshotDraft {
  * Where the objects of a draft go in the document. A "section" is one list of objects there: the namespaces, the params
  * of one kind, one look-up, or one RBAC resource.
  */
-export interface Layout {
+export interface SectionLayout {
   /** The part of the draft's scope of which something is known. */
   readonly scope: FactsScope;
   /**
@@ -60,7 +60,7 @@ const SECRETS_SECTION = paramsSection('v1/Secret');
  * Assigns the draft's tables to the sections of the document, and reduces the scope to the entries that have a table.
  * RBAC is kept only if all of its lists have one.
  */
-export function layoutOf({ scope, contents, otherAuthorizers, named }: SnapshotDraft): Layout {
+export function layOutSections({ scope, contents, otherAuthorizers, named }: SnapshotDraft): SectionLayout {
   const knownTables = contents.flatMap(({ table }) => table ?? []);
   const subjects = knownTables.map(({ part }) => part.subject);
   const params = subjects.flatMap((subject) => (subject.kind === 'params' ? [subject.param] : []));
@@ -141,7 +141,7 @@ export interface WholeOptions {
 }
 
 /** Renders a whole snapshot, in the form that `readSnapshot` reads. `head.facts` selects the version. */
-export function wholeText(layout: Layout, { head, notes = {} }: WholeOptions): Pieces {
+export function wholeText(layout: SectionLayout, { head, notes = {} }: WholeOptions): Pieces {
   const { scope, sections, otherAuthorizers } = layout;
   const { narrowing: _, ...storedScope } = scope;
   const sectionText = (section: string): Pieces =>
@@ -172,7 +172,7 @@ export function wholeText(layout: Layout, { head, notes = {} }: WholeOptions): P
  * Returns the oldest version of the snapshot's format (its member `facts`) that can hold this layout, provided that no
  * source is old or incomplete. Look-ups need version 3.
  */
-export function versionOf({ scope }: Layout): 2 | 3 {
+export function versionOf({ scope }: SectionLayout): 2 | 3 {
   return scope.lookups ? 3 : 2;
 }
 
@@ -180,7 +180,7 @@ export function versionOf({ scope }: Layout): 2 | 3 {
  * Renders the objects that were put or deleted since each table's `changed` was cleared, in the form that `readChanges`
  * reads. A key counts as deleted only if no table of its section has it. Secrets are left out.
  */
-export function changesText({ sections }: Layout, head: JsonObject): Pieces {
+export function renderChanges({ sections }: SectionLayout, head: JsonObject): Pieces {
   const changed = [...sections].filter(
     ([section, tables]) => section !== SECRETS_SECTION && tables.some((table) => table.changed.size > 0),
   );
@@ -211,7 +211,7 @@ export function sortedText(entries: readonly TableEntry[]): Pieces {
 }
 
 /** Maps each namespace to its `creationTimestamp`. One that is left out for its size still exists, and gets `''`. */
-function createdOf({ sections }: Layout): JsonObject {
+function createdOf({ sections }: SectionLayout): JsonObject {
   const created: [string, string][] = [];
   for (const table of sections.get(NAMESPACES_SECTION) ?? []) {
     for (const [name, text] of table.entries())

@@ -14,7 +14,7 @@ export { isServed } from './contents.ts';
 export { directReader } from './listing.ts';
 export { sharedQueriesOf } from './lists.ts';
 export { type Mirrors, startMirrors } from './mirrors.ts';
-export { findNamespaces, mayBeAbsent, namedNamespaces } from './named-namespaces.ts';
+export { findNamespaces, mayLackNamespace, namedNamespaces } from './named-namespaces.ts';
 export { cutterFor, queriesOf, RBAC_GROUP } from './queries.ts';
 export { readFacts } from './read.ts';
 export { createSendSnapshot, ListFailure, type SendSnapshot } from './send.ts';

@@ -20,7 +20,7 @@ import { type FactsScope, holdsScope, type Snapshot } from '#runtime/facts';
 import type { Content } from './contents.ts';
 import { type LastState, lastStateOf, scopeOfSubject } from './last-state.ts';
 import type { ListPart } from './lists.ts';
-import { mayBeAbsent } from './named-namespaces.ts';
+import { mayLackNamespace } from './named-namespaces.ts';
 import { afterFinding, afterStoring, changeOfStore, NO_PREDECESSOR, type Predecessor } from './predecessor.ts';
 import type { StoredHead } from './stored.ts';
 import { isOfSecrets } from './table.ts';
@@ -65,7 +65,7 @@ interface MergeContext extends MergeInput, Pick<Predecessor, 'foundAt'> {
 }
 
 /** Creates the merger of one writer. It remembers what that writer has found and stored in earlier turns. */
-export function createMerger(): Merger {
+export function createSnapshotMerger(): Merger {
   const memory: MergeMemory = { lastStates: new WeakMap(), confirmations: new WeakMap() };
   let predecessor = NO_PREDECESSOR;
 
@@ -155,8 +155,8 @@ export function isNeededBy({ narrowing: _, ...scope }: FactsScope, { subject }: 
  */
 function mayHaveLostNamespace({ subject }: ListPart, state: LastState | undefined): boolean {
   const isEmpty = state?.table?.bytes === 0 && state.table.leftOut.size === 0;
-  if (subject.kind === 'params') return isEmpty && mayBeAbsent(subject.param.namespace);
-  if (subject.kind === 'lookup') return isEmpty && mayBeAbsent(subject.lookup.namespace);
+  if (subject.kind === 'params') return isEmpty && mayLackNamespace(subject.param.namespace);
+  if (subject.kind === 'lookup') return isEmpty && mayLackNamespace(subject.lookup.namespace);
   return false;
 }
 

@@ -12,13 +12,13 @@ import type { FactsScope } from '#runtime/facts';
 const ALWAYS_THERE = ['default', 'kube-system', 'kube-public', 'kube-node-lease', 'postern'];
 
 /** Whether a namespace is given, and is not one of those that every cluster has. */
-export function mayBeAbsent(namespace: string | undefined): namespace is string {
+export function mayLackNamespace(namespace: string | undefined): namespace is string {
   return namespace !== undefined && !ALWAYS_THERE.includes(namespace);
 }
 
 /** Lists the namespaces that the scope's params and look-ups name, except those that every cluster has. */
 export function namedNamespaces({ params, lookups = [] }: FactsScope): readonly string[] {
-  return [...new Set([...params, ...lookups].map(({ namespace }) => namespace).filter(mayBeAbsent))];
+  return [...new Set([...params, ...lookups].map(({ namespace }) => namespace).filter(mayLackNamespace))];
 }
 
 /**

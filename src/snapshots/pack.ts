@@ -6,7 +6,7 @@
  */
 import { gzipSync } from 'node:zlib';
 import { shrinkTo, tableBytes } from './budget.ts';
-import { type Layout, type Pieces, toBuffer } from './document.ts';
+import { type Pieces, type SectionLayout, toBuffer } from './document.ts';
 import type { SnapshotLimits } from './limits.ts';
 import type { ObjectTable } from './table.ts';
 
@@ -43,6 +43,6 @@ export function packWithin(tables: readonly ObjectTable[], limits: SnapshotLimit
   }
 }
 
-export function tablesIn({ sections }: Layout): readonly ObjectTable[] {
+export function tablesIn({ sections }: SectionLayout): readonly ObjectTable[] {
   return [...sections.values()].flat();
 }

@@ -8,7 +8,7 @@ import { type JsonObject, objectAt, parseJson } from '#engine/values';
 import { FIRST_FORMAT } from '#runtime/bundle';
 import { type FactsScope, senderNoteEntry } from '#runtime/facts';
 import { contentsOf } from './contents.ts';
-import { layoutOf, toBuffer, versionOf, wholeText } from './document.ts';
+import { layOutSections, toBuffer, versionOf, wholeText } from './document.ts';
 import { directReader, type Lister } from './listing.ts';
 import { listsOf } from './lists.ts';
 import { plainSecrets } from './secrets.ts';
@@ -37,7 +37,7 @@ export async function readFacts(
 
   // A managed cluster can also ask its provider's IAM, so a right that RBAC does not grant is unknown there.
   const otherAuthorizers = provider !== 'self-managed';
-  const layout = layoutOf({ scope, contents, otherAuthorizers, named: new Map() });
+  const layout = layOutSections({ scope, contents, otherAuthorizers, named: new Map() });
 
   // Render it as a writer would, so that policies see the same facts as in a review. `wholeText` leaves Secrets out, so
   // they are added as a further entry of `params`.

@@ -8,10 +8,10 @@
 import { InputError } from '#engine/diagnostics';
 import type { FactsScope } from '#runtime/facts';
 import { type Content, contentsOf, isLasting } from './contents.ts';
-import { layoutOf } from './document.ts';
+import { layOutSections } from './document.ts';
 import type { Lister, ListReader } from './listing.ts';
 import { listsOf } from './lists.ts';
-import { createMerger, isNeededBy, type MergeInput } from './merge.ts';
+import { createSnapshotMerger, isNeededBy, type MergeInput } from './merge.ts';
 import type { SnapshotTarget } from './target.ts';
 import { snapshotWriter } from './writer.ts';
 
@@ -62,7 +62,7 @@ export type SendSnapshot = (request: SnapshotRequest, target: SnapshotTarget) =>
 /** Creates the function that sends snapshots. It remembers what it has stored, so keep one for each cluster. */
 export function createSendSnapshot(): SendSnapshot {
   const write = snapshotWriter();
-  const merger = createMerger();
+  const merger = createSnapshotMerger();
 
   return async (request, target) => {
     const { scope, newest, otherAuthorizers, named, reader, lister, isPastGrace } = request;
@@ -90,7 +90,7 @@ export function createSendSnapshot(): SendSnapshot {
     const reportsFailures = failsNeededList || contents.some(hasPassingError);
     return {
       isStored: head !== undefined,
-      scope: layoutOf({ ...draft, contents }).scope,
+      scope: layOutSections({ ...draft, contents }).scope,
       failures: reportsFailures ? failureMessages(contents) : [],
     };
   };

@@ -19,15 +19,23 @@
  * "Head" here means the document under the snapshot's own key (`StoredHead`), and not the store's `head.json`.
  */
 import { FIRST_FORMAT } from '#runtime/bundle';
-import { type Base, isBaseOf, isBaseStored, isWorthSending, readSlots, type SlotEtags, storeBase } from './base.ts';
-import { changesText, type Layout, layoutOf, versionOf, wholeText } from './document.ts';
+import {
+  isBaseOf,
+  isBaseStored,
+  isWorthSending,
+  readSlots,
+  type SlotEtags,
+  type StoredBase,
+  storeBase,
+} from './base.ts';
+import { layOutSections, renderChanges, type SectionLayout, versionOf, wholeText } from './document.ts';
 import { type SnapshotLimits, usageOf } from './limits.ts';
 import { excessOf, type Packed, pack, packWithin, tablesIn } from './pack.ts';
 import type { SealedDraft } from './secrets.ts';
 import { commonTime } from './source-states.ts';
 import { putHead } from './stored.ts';
 import { noteOf, type SnapshotTarget, snapshotTime, type WriteResult } from './target.ts';
-import { writeWhole } from './write-whole.ts';
+import { writeWholeSnapshot } from './write-whole.ts';
 
 export interface ChangesWriter {
   /** Stores the draft. The result has no `head` if another writer was first. Rejects with `StoreError`. */
@@ -41,7 +49,7 @@ export interface ChangesWriter {
 
 /** Creates a writer for one cluster. It remembers its base and the etags of both slots from one write to the next. */
 export function changesWriter(): ChangesWriter {
-  let base: Base | undefined;
+  let base: StoredBase | undefined;
   /** The etag of this writer's last snapshot. While the store has it, the bases in `slotEtags` may be overwritten. */
   let headEtag: string | undefined;
   let slotEtags: SlotEtags = [];
@@ -49,11 +57,11 @@ export function changesWriter(): ChangesWriter {
   /** Stores the tables as a new base, in the slot not in use. Resolves to `undefined` if another writer was first. */
   const renewBase = async (
     { sealed }: SealedDraft,
-    layout: Layout,
+    layout: SectionLayout,
     time: string,
     target: SnapshotTarget,
     limits: SnapshotLimits,
-  ): Promise<Base | undefined> => {
+  ): Promise<StoredBase | undefined> => {
     const { store, name, now } = target;
 
     // Track changes afresh. The old base is useless without its changes, so forget it even if the upload fails.
@@ -73,15 +81,15 @@ export function changesWriter(): ChangesWriter {
   /** Stores a document of changes, after a new base if the last one cannot be kept. */
   const writeChanges: ChangesWriter['write'] = async (draft, target, limits) => {
     const { contents } = draft;
-    const layout = layoutOf(draft);
+    const layout = layOutSections(draft);
     const time = snapshotTime(commonTime(contents, target.now), target);
 
-    const changesSince = ({ reference, packedSize }: Base): Packed => {
+    const changesSince = ({ reference, packedSize }: StoredBase): Packed => {
       const usage = usageOf(tablesIn(layout), packedSize, limits);
       const sender = { ...noteOf(draft, target), ...(usage && { usage }) };
 
       // `time`, `facts` and `base` must come first, in this order (`runtime/facts/beginning.ts`).
-      return pack(changesText(layout, { time, facts: FIRST_FORMAT.sourceStates, base: reference, sender }));
+      return pack(renderChanges(layout, { time, facts: FIRST_FORMAT.sourceStates, base: reference, sender }));
     };
 
     // Keep the base if the changes can express all that differs, are cheaper than a new base, and fit the limits.
@@ -120,7 +128,7 @@ export function changesWriter(): ChangesWriter {
       // Without a slot that is safe to write, store one whole document. That needs none, and frees both for the next
       // turn.
       const hasFreeSlot = isSoleWriter || slotEtags[otherSlot(target)] === undefined;
-      const written = await (hasFreeSlot ? writeChanges : writeWhole)(draft, target, limits);
+      const written = await (hasFreeSlot ? writeChanges : writeWholeSnapshot)(draft, target, limits);
       headEtag = written.head?.etag;
       return written;
     },

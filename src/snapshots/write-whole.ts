@@ -12,7 +12,7 @@ import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
 import { FIRST_FORMAT } from '#runtime/bundle';
 import { type SenderNote, senderNoteEntry, TOO_LARGE_MESSAGE, TOO_LARGE_SNAPSHOT } from '#runtime/facts';
-import { type Layout, layoutOf, type Pieces, versionOf, wholeText } from './document.ts';
+import { layOutSections, type Pieces, type SectionLayout, versionOf, wholeText } from './document.ts';
 import { type SnapshotLimits, usageOf } from './limits.ts';
 import { excessOf, type Packed, pack, packWithin, tablesIn } from './pack.ts';
 import type { SealedDraft } from './secrets.ts';
@@ -24,12 +24,12 @@ import { noteOf, type SnapshotTarget, snapshotTime, type WriteResult } from './t
  * Stores the draft as one document, for readers that know format 8. It leaves out namespaces until the document fits,
  * and uses version 8 only if a source is old or incomplete. Rejects with `StoreError`.
  */
-export async function writeWhole(
+export async function writeWholeSnapshot(
   draft: SealedDraft,
   target: SnapshotTarget,
   limits: SnapshotLimits,
 ): Promise<WriteResult> {
-  const layout = layoutOf(draft);
+  const layout = layOutSections(draft);
   const time = snapshotTime(commonTime(draft.contents, target.now), target);
 
   // Build the note anew in each rendering: `packWithin` may have left out a namespace, which the note must name.
@@ -57,7 +57,7 @@ export async function writeOlder(
 
   // No `await` may come between this and the packing: a mirror could leave out a namespace meanwhile.
   const { contents, isTooLarge, failure } = inOlderForm(draft.contents, now);
-  const layout = layoutOf({ ...draft, contents });
+  const layout = layOutSections({ ...draft, contents });
 
   // This form has one time for all sources, so take that of the oldest table.
   const confirmations = contents.filter(({ table }) => table).map(({ confirmedAt }) => confirmedAt);
@@ -84,7 +84,7 @@ function olderNote(failure: Error | undefined, delayMs: number | undefined): Sen
   return delayMs === undefined ? {} : { delayMs };
 }
 
-function textWithNote(layout: Layout, head: JsonObject, note: SenderNote): Pieces {
+function textWithNote(layout: SectionLayout, head: JsonObject, note: SenderNote): Pieces {
   const notes = Object.keys(note).length > 0 ? senderNoteEntry(note) : {};
   return wholeText(layout, { head, notes });
 }
@@ -95,7 +95,7 @@ function textWithNote(layout: Layout, head: JsonObject, note: SenderNote): Piece
  */
 function withUsage(
   packed: Packed,
-  layout: Layout,
+  layout: SectionLayout,
   limits: SnapshotLimits,
   packWith: (usageNote: SenderNote) => Packed,
 ): Packed {

@@ -17,7 +17,7 @@ import { draftSealer } from './secrets.ts';
 import { inOlderForm, sourceStates } from './source-states.ts';
 import type { SnapshotTarget, WriteResult } from './target.ts';
 import { changesWriter } from './write-changes.ts';
-import { writeOlder, writeWhole } from './write-whole.ts';
+import { writeOlder, writeWholeSnapshot } from './write-whole.ts';
 
 /** From this many bytes of JSON on, a snapshot is large. Below, the calls for a base cost more than sending it all. */
 const LARGE_BYTES = 512 * 1024;
@@ -53,6 +53,6 @@ export function snapshotWriter(): WriteSnapshot {
     // A whole document needs no list of changes. Without that list the base is of no use, so forget both.
     changes.forgetBase();
     for (const { changed } of tables) changed.clear();
-    return readers?.knowFormat8 ? writeWhole(sealed, target, limits) : writeOlder(sealed, target, limits);
+    return readers?.knowFormat8 ? writeWholeSnapshot(sealed, target, limits) : writeOlder(sealed, target, limits);
   };
 }

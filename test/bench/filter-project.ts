@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { WebhookConfiguration } from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
 import { webhooksIn } from '#fleet/operations/gitops/webhooks-file.ts';
-import { objectsIn } from '#fleet/operations/objects/manifest-text.ts';
+import { parseManifestObjects } from '#fleet/operations/objects/manifest-text.ts';
 import { freePort } from '../cluster/harness/cluster.ts';
 import { compliantTemplate } from '../support/fixtures/workloads.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -46,7 +46,7 @@ export async function filterProject(command: string, policies: readonly string[]
     const documents = policies.flatMap((name) =>
       readdirSync(join(folder, 'policies', name))
         .filter((file) => /^(policy|binding|params)\.yaml$/.test(file))
-        .flatMap((file) => objectsIn(read('policies', name, file))),
+        .flatMap((file) => parseManifestObjects(read('policies', name, file))),
     );
     return { configurations: webhooksIn(read('out/prod/webhooks.yaml')), documents };
   } finally {

@@ -1,7 +1,7 @@
 /** A frozen bundle of format 3: the three shipped policies for images, with a key and an identity. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { admission, assumedCluster } from '#authoring/simulate';
+import { assumedCluster, decideThroughPhases } from '#authoring/simulate';
 import { decodeBundle } from '#runtime/bundle';
 import { loadEngine } from '#runtime/review';
 import { reviewOf } from '../support/images/documents.ts';
@@ -15,7 +15,9 @@ it.each([
   const image = 'registry.invalid/your-team/api:1';
   const images = [{ image, signedBy, attestations: [{ attestor: 'image-provenance', predicateType: PROVENANCE }] }];
   const { request } = JSON.parse(reviewOf([image]));
-  expect(await admission(loadEngine(compiled), request, assumedCluster({ params: new Map(), images }))).toMatchObject({
+  expect(
+    await decideThroughPhases(loadEngine(compiled), request, assumedCluster({ params: new Map(), images })),
+  ).toMatchObject({
     allowed,
   });
 });

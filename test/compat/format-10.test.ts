@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { admission, assumedCluster } from '#authoring/simulate';
+import { assumedCluster, decideThroughPhases } from '#authoring/simulate';
 import { decodeBundle, encodeBundle, readChannel } from '#runtime/bundle';
 import { loadEngine } from '#runtime/review';
 import { createWorld } from '../fleet/operations/world.ts';
@@ -31,7 +31,7 @@ it.each([
 
   const { request } = JSON.parse(reviewOf([image]));
   const cluster = assumedCluster({ params: new Map(), images: [{ image, attestations }] });
-  expect(await admission(loadEngine(compiled), request, cluster)).toMatchObject({ allowed });
+  expect(await decideThroughPhases(loadEngine(compiled), request, cluster)).toMatchObject({ allowed });
 });
 
 it('only a bundle that calls the function has the format, which older functions refuse', async () => {

@@ -1,7 +1,7 @@
 /** Format 4: exceptions for some checks and containers, look-ups by value, exact prefilters, probes and audits. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { admission, assumedCluster, buildRequest, kindsOf } from '#authoring/simulate';
+import { assumedCluster, buildRequest, clusterKindsFor, decideThroughPhases } from '#authoring/simulate';
 import { viewOf } from '#engine/policy';
 import { fleetStatus } from '#fleet/operations';
 import { readAudit } from '#fleet/operations/audit/document.ts';
@@ -35,8 +35,8 @@ it.each([
   const { compiled } = await decodeBundle(readFileSync('test/compat/fixtures/format-4/bundle.json.gz'), undefined);
   const params = new Map([['networking.k8s.io/v1/Ingress', [ingress('shop', 'shop.example.com')]]]);
   const engine = loadEngine(viewOf(compiled, { now: 0 }));
-  const request = buildRequest({ object: sent }, kindsOf({}));
-  expect(await admission(engine, request, assumedCluster({ params }))).toMatchObject({ allowed });
+  const request = buildRequest({ object: sent }, clusterKindsFor({}));
+  expect(await decideThroughPhases(engine, request, assumedCluster({ params }))).toMatchObject({ allowed });
 });
 
 it('a frozen audit is read, if its key is trusted', async () => {

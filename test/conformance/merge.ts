@@ -12,7 +12,7 @@ import { applyConfiguration, EMPTY_LITERAL, link, type MergeSchema } from '#engi
 import { merge } from '#engine/merge/merge-values.ts';
 import { lookup } from '#engine/merge/schema.ts';
 import { builtinSchema } from '#engine/merge/schemas.ts';
-import { validate } from '#engine/merge/validate.ts';
+import { findSchemaFaults } from '#engine/merge/validate.ts';
 import { type JsonObject, type PlainObject, unbounded } from '#engine/values';
 import { canonicalText, withoutEmpty } from './comparable-json.ts';
 import { mutateByExpression } from './merge-engine.ts';
@@ -138,8 +138,8 @@ function runRandom(schema: MergeSchema | undefined, row: RandomRow): Outcome {
   if (found?.kind !== 'found') return { error: `no type ${row.type}` };
   const work = unbounded();
   const faults =
-    validate(found.node, row.rhs, { duplicates: false, work }) ??
-    validate(found.node, row.lhs, { duplicates: true, work });
+    findSchemaFaults(found.node, row.rhs, { duplicates: false, work }) ??
+    findSchemaFaults(found.node, row.lhs, { duplicates: true, work });
   return faults === undefined ? { result: merge(found.node, row.lhs, row.rhs, work) } : { error: faults };
 }
 

@@ -2,7 +2,7 @@
 
 import { compileExpression } from '#compiler/compile';
 import { CelError, planProgram } from '#engine/cel/runtime.ts';
-import { knownVersion, rulesOf } from '#engine/kubernetes';
+import { knownVersion, versionRulesOf } from '#engine/kubernetes';
 import { languageOf } from '#engine/policy/compiled/load-policies.ts';
 import { SLOTS } from '#engine/policy/evaluation/environment.ts';
 import { AuthorizerValue } from '#engine/policy/library';
@@ -32,7 +32,7 @@ export function outcomeIn(version: string, { condition, vars }: Probe): string {
   const compiled = compileExpression(condition, 'validation', { params: false, variables: [] });
   if (!compiled.ok) return 'refused';
   const program = planProgram(compiled.code, {
-    ...languageOf(rulesOf({ kubernetes: knownVersion(version) })),
+    ...languageOf(versionRulesOf({ kubernetes: knownVersion(version) })),
     slots: SLOTS,
   });
   if ('error' in program) throw new Error(program.error);

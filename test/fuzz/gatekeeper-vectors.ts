@@ -1,12 +1,12 @@
 /** What Gatekeeper did with the requests of a set-up, and what `postern check` says of its import. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { combined, promiseCheck, simulate } from '#authoring/simulate';
-import { admissionOf, readTestCase, readTestFile, runTest, violationsOf } from '#authoring/testing';
+import { combinePhases, promiseCheck, simulate } from '#authoring/simulate';
+import { admissionOf, listViolationMessages, readTestCase, readTestFile, runTest } from '#authoring/testing';
 import { manifestOf } from '#compiler/manifest';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, objectAt, stringifyJson } from '#engine/values';
-import { documentsIn } from '#importer/native.ts';
+import { policyDocumentsOf } from '#importer/native.ts';
 import { translate } from '#importer/translate.ts';
 import { loadEngine } from '#runtime/review';
 import { compile } from '../compiler/prefilter/judge.ts';
@@ -51,7 +51,7 @@ export function importOf(documents: readonly JsonObject[]): Imported {
     return {
       documents,
       reasons: [],
-      compiled: compile(entries.flatMap(({ policies }) => policies.flatMap(documentsIn))),
+      compiled: compile(entries.flatMap(({ policies }) => policies.flatMap(policyDocumentsOf))),
     };
   const rest = importOf(documents.filter((_, index) => manifests[index] !== refused.source.manifest));
   return { ...rest, reasons: [refused.refusal?.message ?? '', ...rest.reasons] };
@@ -84,10 +84,10 @@ export async function replay({ requests }: Vector, compiled: CompiledPolicies): 
     const test = readTestCase(file, 0, simulation);
     const result = await admissionOf(engine, test);
     if (result.kind === 'undecided') return [result.message];
-    const outcome = combined(result);
+    const outcome = combinePhases(result);
     const admitted = { isWarned: outcome.verdict.warnings.length > 0, stored: storedPart(result.object ?? {}) };
     const found = { isDenied: !result.allowed, ...(result.allowed && admitted) };
-    const texts = violationsOf(outcome);
+    const texts = listViolationMessages(outcome);
     const difference =
       differenceOf(expected, found) ??
       differenceOf(withoutErrors(messages), withoutErrors(texts), 'the messages') ??

@@ -4,7 +4,7 @@
  */
 import { compileIn, environment } from '#compiler/compile/expressions/compile-expression.ts';
 import { CelError, planProgram } from '#engine/cel/runtime.ts';
-import { knownVersion, rulesOf } from '#engine/kubernetes';
+import { knownVersion, versionRulesOf } from '#engine/kubernetes';
 import { languageOf, PER_CALL_LIMIT } from '#engine/policy';
 import { memo, memoFor, unbounded } from '#engine/values';
 import { compile, judgeOf, policy, rule } from '../compiler/prefilter/judge.ts';
@@ -21,7 +21,7 @@ const SLOTS = ['object', 'oldObject', 'request'];
  * `failurePolicy` chooses some of the webhooks.
  */
 export function metersOf(judge, kubernetes = '1.36', failurePolicy = undefined) {
-  const { typedData: _, ...language } = languageOf(rulesOf({ kubernetes: knownVersion(kubernetes) }));
+  const { typedData: _, ...language } = languageOf(versionRulesOf({ kubernetes: knownVersion(kubernetes) }));
   const env = environment('matchCondition', { params: false, variables: [] });
   const programs = memo(64);
   const programOf = (text) =>

@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
 import { withLookUpsByValue } from '#importer/ir/by-value.ts';
 import { call, identifier, literal, method, node, select, TRUE } from '#importer/ir/expr.ts';
-import { and, compare } from '#importer/ir/logic.ts';
+import { and, buildComparison } from '#importer/ir/logic.ts';
 import { every, some } from '#importer/ir/loops.ts';
 import { printCel } from '#importer/ir/print.ts';
-import { BOOL, DYN, type Expr, listType, STRING } from '#importer/ir/types.ts';
+import { BOOL, DYN, type IrExpr, listType, STRING } from '#importer/ir/types.ts';
 
 const OBJECT = identifier('object');
 const ITEMS = select(call('resource.List', DYN, 'v1', 'pods', ''), 'items', listType(DYN));
-const trimmed = (text: Expr): Expr => method(text, 'trim', STRING);
+const trimmed = (text: IrExpr): IrExpr => method(text, 'trim', STRING);
 
-it.each<[string, Expr, (item: Expr) => Expr, string]>([
+it.each<[string, IrExpr, (item: IrExpr) => IrExpr, string]>([
   [
     'keeps its guard',
     node('has', '', [OBJECT, 'a'], BOOL),
@@ -26,12 +26,12 @@ it.each<[string, Expr, (item: Expr) => Expr, string]>([
     'resource.List("v1", "pods", "").items.exists(',
   ],
 ])('a computed value that is looked up %s', (_, guard, value, expected) => {
-  const search = some(ITEMS, (item) => and(guard, compare(select(item, 'b', STRING), '==', value(item))));
+  const search = some(ITEMS, (item) => and(guard, buildComparison(select(item, 'b', STRING), '==', value(item))));
   expect(printCel(withLookUpsByValue(search)).slice(0, expected.length)).toBe(expected);
 });
 
 it('`all` over a list of the stored object needs a whole listing, because it holds for an empty list', () => {
-  const hasHost = (rule) => compare(select(rule, 'host', STRING), '==', trimmed(select(OBJECT, 'host')));
+  const hasHost = (rule) => buildComparison(select(rule, 'host', STRING), '==', trimmed(select(OBJECT, 'host')));
   const lookUp = (loop) =>
     printCel(withLookUpsByValue(some(ITEMS, (item) => loop(select(item, 'rules', listType(DYN)), hasHost))));
 

@@ -10,7 +10,7 @@ import { groupResourceText } from '#engine/kubernetes';
 import { parseJson } from '#engine/values';
 import { compareEngines, printComparisons, readEngines } from '#importer';
 import { Tally } from '#importer/compare/tally.ts';
-import { documentsIn } from '#importer/native.ts';
+import { policyDocumentsOf } from '#importer/native.ts';
 import { translate } from '#importer/translate.ts';
 import { testIo } from '../support/fake-io.ts';
 import { runPostern } from '../support/run-postern.ts';
@@ -61,7 +61,7 @@ async function importedText(recording) {
     const manifests = await readEngines(reader, 'prod', (await reader.resources()).served);
     imports.set(
       recording,
-      JSON.stringify(translate(manifests, true).flatMap(({ policies }) => policies.flatMap(documentsIn))),
+      JSON.stringify(translate(manifests, true).flatMap(({ policies }) => policies.flatMap(policyDocumentsOf))),
     );
   }
   return imports.get(recording);

@@ -2,13 +2,13 @@
 import { expect, it } from 'vitest';
 import { compilePolicies, importedExceptionsOf } from '#compiler/compile';
 import { manifestOf } from '#compiler/manifest';
-import { documentsIn } from '#importer/native.ts';
+import { policyDocumentsOf } from '#importer/native.ts';
 import { translate } from '#importer/translate.ts';
 import { clusterPolicy, document, NEEDS_TEAM } from './documents.ts';
 
 const manifestsOf = (objects) => objects.flatMap((object) => manifestOf(object).documents);
 const imported = (...objects) =>
-  translate(manifestsOf(objects)).flatMap(({ policies }) => policies.flatMap(documentsIn));
+  translate(manifestsOf(objects)).flatMap(({ policies }) => policies.flatMap(policyDocumentsOf));
 const scopesIn = (objects) =>
   importedExceptionsOf(compilePolicies(manifestsOf(objects)).compiled.validating[0]).map(({ scope }) => scope);
 

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { admission, assumedCluster, combined, simulate, submit } from '#authoring/simulate';
+import { assumedCluster, combinePhases, decideThroughPhases, simulate, submit } from '#authoring/simulate';
 import { compilePolicies } from '#compiler/compile';
 import { loadManifests, manifestOf } from '#compiler/manifest';
 import { viewOf } from '#engine/policy';
@@ -96,8 +96,10 @@ async function behaviour(view) {
   const [engine, { kinds, snapshot }] = [loadEngine(view), simulate(view, [])];
   const answers = [];
   for (const object of OBJECTS) {
-    const answer = await admission(engine, submit({ object }, kinds).request, assumedCluster(snapshot));
-    const decisions = combined(answer).decisions.map(({ policy, action, message }) => `${policy} ${action} ${message}`);
+    const answer = await decideThroughPhases(engine, submit({ object }, kinds).request, assumedCluster(snapshot));
+    const decisions = combinePhases(answer).decisions.map(
+      ({ policy, action, message }) => `${policy} ${action} ${message}`,
+    );
     answers.push([
       answer.allowed,
       answer.object?.metadata.labels,

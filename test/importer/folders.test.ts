@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { postern } from '#apps/cli/postern.ts';
-import { writeFiles } from '#importer/write.ts';
+import { writeImportFiles } from '#importer/write.ts';
 import { testIo } from '../support/fake-io.ts';
 import { runPostern } from '../support/run-postern.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -103,7 +103,7 @@ it('a new folder does not appear if the import fails while it writes', async () 
     ['a/policy.yaml', ''],
     ['a/policy.yaml/binding.yaml', ''],
   ]);
-  await expect(writeFiles(out, files, testIo())).rejects.toThrow();
+  await expect(writeImportFiles(out, files, testIo())).rejects.toThrow();
   expect(existsSync(out)).toBe(false);
 });
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { manifestOf } from '#compiler/manifest';
 import { translate } from '#importer/translate.ts';
-import { filesOf } from '#importer/write.ts';
+import { formatImportFiles } from '#importer/write.ts';
 import { NOT_BAD, object, policy, withParam } from '../support/fixtures/manifests.ts';
 
 const entriesOf = (...objects) =>
@@ -36,7 +36,7 @@ it('a param of two policies is written once, and nothing of the API server is', 
     uid: '1',
     annotations: { 'meta.helm.sh/release-name': 'x' },
   });
-  const files = filesOf(entriesOf(stored, policy('b', NOT_BAD, more), LIMITS), [], []);
+  const files = formatImportFiles(entriesOf(stored, policy('b', NOT_BAD, more), LIMITS), [], []);
   expect([...files.keys()]).toEqual([
     'a/policy.yaml',
     'a/binding.yaml',

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { compilePolicies } from '#compiler/compile';
 import { manifestOf } from '#compiler/manifest';
 import { importedPolicies, leftToDo } from '#importer';
-import { documentsIn } from '#importer/native.ts';
+import { policyDocumentsOf } from '#importer/native.ts';
 import { translate } from '#importer/translate.ts';
 import { clusterPolicy, NEEDS_TEAM, settings } from './documents.ts';
 
@@ -34,7 +34,7 @@ function warnings({
   isProved = true,
   ...enforcement
 }) {
-  const documents = translate(manifestsOf(before)).flatMap(({ policies }) => policies.flatMap(documentsIn));
+  const documents = translate(manifestsOf(before)).flatMap(({ policies }) => policies.flatMap(policyDocumentsOf));
   const objects = JSON.parse(edit(JSON.stringify(documents)));
   const { compiled: view, diagnostics } = compilePolicies(manifestsOf(objects));
   expect(diagnostics.filter(({ severity }) => severity === 'error')).toEqual([]);

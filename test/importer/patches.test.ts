@@ -1,6 +1,6 @@
 /** What the import adds to mutating policies: the promise for the prefilter, and a filter for patches without effect. */
 import { expect, it } from 'vitest';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { manifestOf } from '#compiler/manifest';
 import { translate } from '#importer/translate.ts';
 import { compile, judgeOf } from '../compiler/prefilter/judge.ts';
@@ -82,7 +82,7 @@ it.each([
 ])('the prefilter sends only what needs the mutation: %s', (_, source, finished, unfinished) => {
   const judge = judgeOf(compile(entryOf(source).policies.flatMap(({ policy, bindings }) => [policy, ...bindings])));
   const seen = [finished, unfinished].map((object) => {
-    const request = buildRequest({ object }, kindsOf({}));
+    const request = buildRequest({ object }, clusterKindsFor({}));
     return [judge.decided(request, 'mutate').isNeeded, judge.sent(request, 'mutate')];
   });
   expect(seen).toEqual([

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { manifestOf } from '#compiler/manifest';
 import { attempt, Input } from '#importer/input.ts';
 import { MAX_STATEMENTS, parseModule } from '#importer/rego/syntax/parse.ts';
-import { MAX_DEPTH, MAX_LENGTH } from '#importer/rego/syntax/tokens.ts';
+import { MAX_LENGTH, MAX_REGO_DEPTH } from '#importer/rego/syntax/tokens.ts';
 import { randomProgram } from '../fuzz/rego-programs.ts';
 import { PARAMETERS } from '../fuzz/rego-terms.ts';
 import { random } from '../support/random.ts';
@@ -43,10 +43,10 @@ it.each([
 });
 
 it.each([
-  ['brackets', `p := ${'['.repeat(50_000)}`, `more than ${MAX_DEPTH} levels`],
-  ['operators', `p := 1${' + 1'.repeat(50_000)}`, `more than ${MAX_DEPTH} levels`],
-  ['signs', `p := ${'-'.repeat(50_000)}x`, `more than ${MAX_DEPTH} levels`],
-  ['bodies', `p { ${'every x in y { '.repeat(10_000)}`, `more than ${MAX_DEPTH} levels`],
+  ['brackets', `p := ${'['.repeat(50_000)}`, `more than ${MAX_REGO_DEPTH} levels`],
+  ['operators', `p := 1${' + 1'.repeat(50_000)}`, `more than ${MAX_REGO_DEPTH} levels`],
+  ['signs', `p := ${'-'.repeat(50_000)}x`, `more than ${MAX_REGO_DEPTH} levels`],
+  ['bodies', `p { ${'every x in y { '.repeat(10_000)}`, `more than ${MAX_REGO_DEPTH} levels`],
   ['statements', `p { ${'true;'.repeat(MAX_STATEMENTS + 1)} }`, `more than ${MAX_STATEMENTS} statements`],
   ['characters', '#'.repeat(MAX_LENGTH), `more than ${MAX_LENGTH} characters`],
 ])('too many %s are refused', (_, rules, reason) => {

@@ -1,6 +1,6 @@
 /** Whoever follows the advice of a denial passes that policy, and every other shipped one. */
 import { expect, it } from 'vitest';
-import { admission, assumedCluster, simulate } from '#authoring/simulate';
+import { assumedCluster, decideThroughPhases, simulate } from '#authoring/simulate';
 import { readTestCase } from '#authoring/testing/test-file.ts';
 import { imageOf } from '../support/fixtures/workloads.ts';
 import { clusterWith, VALIDATING } from './all-denying.ts';
@@ -365,7 +365,7 @@ async function decisionsOfTests(name) {
   const { engine, file } = await load(`policies/${name}`, ['policy.yaml', 'binding.yaml']);
   const tests = file.tests.map((_, index) => readTestCase(file, index, simulate({}, [])));
   const results = await Promise.all(
-    tests.map(({ request, cluster }) => admission(engine, request, assumedCluster(cluster), {})),
+    tests.map(({ request, cluster }) => decideThroughPhases(engine, request, assumedCluster(cluster), {})),
   );
   return results.flatMap(({ outcome }) => outcome?.decisions ?? []).filter(({ action }) => action === 'Warn');
 }

@@ -1,7 +1,7 @@
 /** A simulated cluster with shipped policies, each with the bindings of its `deny.yaml.off`. */
 import { existsSync, readFileSync } from 'node:fs';
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
-import { admission, assumedCluster, simulate, submit } from '#authoring/simulate';
+import { assumedCluster, decideThroughPhases, simulate, submit } from '#authoring/simulate';
 import { compilePolicies } from '#compiler/compile';
 import { loadManifests } from '#compiler/manifest';
 import { viewOf } from '#engine/policy';
@@ -45,7 +45,7 @@ export function clusterWith(names, exceptions = []) {
   return async (request, objects = []) => {
     const { kinds, snapshot } = simulate(compiled, objects);
     const submission = submit(request, kinds);
-    const result = await admission(engine, submission.request, assumedCluster(snapshot), submission);
+    const result = await decideThroughPhases(engine, submission.request, assumedCluster(snapshot), submission);
     if (result.kind === 'undecided') throw new Error(result.message);
     return result.outcome.decisions.filter(({ action }) => action !== 'Audit');
   };

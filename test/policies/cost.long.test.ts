@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
-import { admission } from '#authoring/check';
+import { admitAndCheckPatch } from '#authoring/check';
 import { assumedCluster, buildRequest, simulate } from '#authoring/simulate';
 import { once } from '#engine/values';
 import { loadEngine } from '#runtime/review';
@@ -41,7 +41,7 @@ it.each([
   for (const written of [{ object }, { object, oldObject }])
     for (const phase of ['mutate', 'validate']) {
       const request = buildRequest(written, kinds);
-      const { outcome, message } = await admission(loadEngine(compiled), request, assumedCluster(snapshot), {
+      const { outcome, message } = await admitAndCheckPatch(loadEngine(compiled), request, assumedCluster(snapshot), {
         phases: [phase],
       });
       const failed = outcome?.decisions.filter(({ action }) => action === 'Error') ?? [];
@@ -64,5 +64,5 @@ it('a search that begins at the last hit finds the rules of a role in any order,
   const object = compliantRole(103);
   object.rules.reverse();
   const request = buildRequest({ object, oldObject: compliantRole(100) }, kinds);
-  expect((await admission(loadEngine(compiled), request, assumedCluster(snapshot), {})).allowed).toBe(true);
+  expect((await admitAndCheckPatch(loadEngine(compiled), request, assumedCluster(snapshot), {})).allowed).toBe(true);
 });

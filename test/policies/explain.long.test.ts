@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { findTests } from '#authoring/files/input.ts';
 import { explainerOf } from '#authoring/simulate/explained.ts';
 import { runSuite } from '#authoring/testing/test-suite.ts';
-import { valueText } from '#compiler/explain';
+import { formatCelValue } from '#compiler/explain';
 import { testIo } from '../support/fake-io.ts';
 
 it('each expression as the sum of its parts has the value and the cost that the engine found', async () => {
@@ -20,7 +20,8 @@ it('each expression as the sum of its parts has the value and the cost that the 
           const story = answer.kind === 'outcome' ? explainer.explain(answer) : [];
           for (const { policy, field, result, cost, part } of story.flatMap(({ steps }) => steps)) {
             count += 1;
-            const found = part?.result !== undefined && valueText(part.result, 10_000) === valueText(result, 10_000);
+            const found =
+              part?.result !== undefined && formatCelValue(part.result, 10_000) === formatCelValue(result, 10_000);
             if (!found || part.cost !== cost) wrong.add(`${policy} ${field}: ${part?.cost} instead of ${cost}`);
           }
           return answer;

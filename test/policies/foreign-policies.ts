@@ -1,7 +1,7 @@
 /** Policies for Pods that are not written like the shipped ones: each tests several things in one check. */
 
 import { manifestOf } from '#compiler/manifest';
-import { documentsIn } from '#importer/native.ts';
+import { policyDocumentsOf } from '#importer/native.ts';
 import { translate } from '#importer/translate.ts';
 import { policy, rule } from '../compiler/prefilter/judge.ts';
 import { clusterPolicy, constraint, document } from '../importer/documents.ts';
@@ -9,7 +9,7 @@ import { clusterPolicy, constraint, document } from '../importer/documents.ts';
 function imported(...documents) {
   const entries = translate(documents.flatMap((source) => manifestOf(source).documents));
   for (const { refusal } of entries) if (refusal) throw refusal;
-  return entries.flatMap(({ policies }) => policies).flatMap(documentsIn);
+  return entries.flatMap(({ policies }) => policies).flatMap(policyDocumentsOf);
 }
 
 const SAFE_CONTAINERS = `[{

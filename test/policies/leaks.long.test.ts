@@ -6,7 +6,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { draftsOfViolators, judgeFor } from '#authoring/check';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { nativeFiles } from '#compiler/native';
 import { loadPolicies, viewOf } from '#engine/policy';
 import { completed } from '../cluster/admission/complete-object.ts';
@@ -16,7 +16,7 @@ import { decide } from '../support/fixtures/policies.ts';
 import { imageOf, shippedDenying } from '../support/fixtures/workloads.ts';
 import { FOREIGN_POLICIES } from './foreign-policies.ts';
 
-const KINDS = kindsOf({});
+const KINDS = clusterKindsFor({});
 const AGENT_IMAGE = imageOf('agent').split(':')[0];
 const VENDOR_IMAGE = 'vendor.example.net/agent';
 

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { readShippedPolicies } from '#authoring/catalog/shipped.ts';
 import { parseCheckControls, parseControls } from '#authoring/catalog/standards.ts';
-import { admission } from '#authoring/check/judge/checked-admission.ts';
+import { admitAndCheckPatch } from '#authoring/check/judge/checked-admission.ts';
 import { readDocument } from '#authoring/files/read-document.ts';
 import { assumedCluster, simulate } from '#authoring/simulate';
 import { readTestCase, type TestCase } from '#authoring/testing/test-file.ts';
@@ -121,7 +121,7 @@ it('docs/reference/policies.md is what `npm run docs` makes of the folders', asy
 });
 
 async function mutated(engine: Engine, { request, cluster }: TestCase): Promise<Outcome> {
-  const result = await admission(engine, request, assumedCluster(cluster), { phases: ['mutate'] });
+  const result = await admitAndCheckPatch(engine, request, assumedCluster(cluster), { phases: ['mutate'] });
   if (result.kind === 'undecided') throw new Error(result.message);
   return result.outcome;
 }

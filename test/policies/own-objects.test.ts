@@ -1,7 +1,7 @@
 /** What postern installs, judged by all shipped policies on `Deny`. */
 import { expect, it } from 'vitest';
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
-import { admission, assumedCluster, simulate, submit } from '#authoring/simulate';
+import { assumedCluster, decideThroughPhases, simulate, submit } from '#authoring/simulate';
 import { referenceOf, referenceText } from '#cluster-client';
 import { viewOf } from '#engine/policy';
 import { installedObjects, installedSecrets } from '#fleet/operations/installation/installation.ts';
@@ -36,7 +36,7 @@ it.each(['live', 'snapshot'])('with %s facts, each object is admitted in its tur
   const judge = async (object) => {
     const { kinds, snapshot } = simulate(view, applied);
     const submission = submit({ object }, kinds);
-    const result = await admission(engine, submission.request, assumedCluster(snapshot), submission);
+    const result = await decideThroughPhases(engine, submission.request, assumedCluster(snapshot), submission);
     return result.allowed ? 'admitted' : (result.message ?? result.outcome.verdict.status.message);
   };
 

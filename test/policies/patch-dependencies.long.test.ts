@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
 import { repairedObject } from '#authoring/lint';
 import { ANY_REGISTRY, runnerOf } from '#authoring/lint/trial-runs.ts';
-import { buildRequest, kindsOf, RequestError } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor, RequestError } from '#authoring/simulate';
 import { patchDependencies, planRouting } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
 import { compile, mutation as mutationOf, namespace, policy as policyOf } from '../support/fixtures/manifests.ts';
@@ -113,7 +113,7 @@ function mixed(first, second, seeded) {
 
 it('seeded Pods are repaired only in pairs that are not ruled out', () => {
   const seeded = random(Number(process.env['POSTERN_TEST_SEED'] ?? 1));
-  const kinds = { ...kindsOf({}), onUnknownField: () => {} };
+  const kinds = { ...clusterKindsFor({}), onUnknownField: () => {} };
   const shop = namespace('shop', { team: 'shop', owner: 'ann', 'velero.io/restore-name': 'nightly' });
   const facts = { ...ANY_REGISTRY, namespaces: new Map([['shop', { kind: 'found', value: shop }]]) };
 

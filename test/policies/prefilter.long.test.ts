@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { compilePolicies, extensionsOf } from '#compiler/compile';
 import { completed } from '../cluster/admission/complete-object.ts';
 import { judgeOf } from '../compiler/prefilter/judge.ts';
@@ -27,7 +27,7 @@ it.for(SHIPPED_NAMES)('%s calls exactly when it does something', (name) => {
   const source = random(1);
   for (const test of tests) {
     const [object, oldObject] = [test.object, test.oldObject].map((one) => one && completed(one));
-    const written = buildRequest({ ...test, object, oldObject }, kindsOf({}));
+    const written = buildRequest({ ...test, object, oldObject }, clusterKindsFor({}));
     const variations = Array.from({ length: written.object ? 10 : 0 }, () => ({
       ...written,
       object: varied(source, written.object, written.kind),
@@ -52,7 +52,7 @@ it('a Pod with many volumes gets a label or a new image without a call', () => {
     spec: { volumes, containers: [{ name: 'a', image: `registry.example.com/a@sha256:${digit.repeat(64)}` }] },
   });
   const callsFor = (object) =>
-    judge.sent(buildRequest({ operation: 'UPDATE', object, oldObject: pod({}) }, kindsOf({}))).calls;
+    judge.sent(buildRequest({ operation: 'UPDATE', object, oldObject: pod({}) }, clusterKindsFor({}))).calls;
   expect([pod({ a: 'b' }), pod({}, '1')].map(callsFor)).toEqual([[], []]);
 });
 

@@ -7,7 +7,7 @@ import { gunzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { policyUpdates } from '#apps/cli/connect/policy-updates.ts';
-import { changesOf } from '#authoring/catalog/changes.ts';
+import { listPolicyChanges } from '#authoring/catalog/changes.ts';
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
 import { withTouchingEdits } from '#authoring/catalog/touching-edits.ts';
 import { compileSources, readManifests } from '#authoring/files';
@@ -124,7 +124,7 @@ it('each policy whose rules have changed since 0.6.0 says how, unless only a mes
     ['policy.yaml', 'deny.yaml.off'].some(
       (file) => RELEASES['0.6.0'][name][file] && RELEASES['0.6.0'][name][file] !== shipped(`${name}/${file}`),
     );
-  const isSilent = (name) => changesOf(name).length === changesOf(name, '0.6.0').length;
+  const isSilent = (name) => listPolicyChanges(name).length === listPolicyChanges(name, '0.6.0').length;
 
   expect(NAMES.filter(hasChanged).filter(isSilent)).toEqual(['external-ips', 'pod-exec', 'privileged-containers']);
 });

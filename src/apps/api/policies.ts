@@ -1,11 +1,10 @@
 /** Compiles policies and decides requests, with the simulation of `postern check`. */
 
-import { viewExpiresAt } from '#engine/policy';
 import {
-  admission,
   assumedCluster,
   clusterView,
-  combined,
+  combinePhases,
+  decideThroughPhases,
   parseCluster,
   type Simulation,
   simulate,
@@ -17,6 +16,7 @@ import { findLostNamespaces, loadManifests } from '#compiler/manifest';
 import { InputError, renderDiagnostic } from '#engine/diagnostics';
 import { SUPPORTED_VERSIONS } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
+import { viewExpiresAt } from '#engine/policy';
 import { type JsonObject, stringifyJson } from '#engine/values';
 import { answerFrom, FactError, type FactSource, type Snapshot } from '#runtime/facts';
 import { decide, decodeReview, type Engine, encodeReview, loadEngine, offlineImages } from '#runtime/review';
@@ -97,13 +97,13 @@ async function decideManifest(
 ): Promise<Api.Decision> {
   const submission = submit(test, { ...kinds, onUnknownField: refuseUnknownField });
   const cluster = { ...assumedCluster(snapshot), images: NO_REGISTRIES };
-  const result = await admission(engine, submission.request, cluster, submission);
+  const result = await decideThroughPhases(engine, submission.request, cluster, submission);
   if (result.kind === 'undecided') {
     const isDropped = snapshot.droppedNamespaces?.includes(submission.request.namespace ?? '');
     throw isDropped ? undecidedByInput(result.message) : new UndecidedError(result.message);
   }
 
-  const { verdict, patch } = combined(result);
+  const { verdict, patch } = combinePhases(result);
   const { allowed, status, warnings } = verdict;
   return {
     allowed,

@@ -2,7 +2,7 @@
 import { cloudWatchSink, createApp, createDecider, withMetrics } from '#runtime/serve';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
 import { type NodeEntry, readNodeSettings } from '#runtime/settings/node-settings.ts';
-import { textOf } from '#runtime/settings/variables.ts';
+import { readVariableText } from '#runtime/settings/variables.ts';
 import type * as Api from './api.d.ts';
 
 const LIBRARY: NodeEntry = {
@@ -29,7 +29,7 @@ export const createWebhook: typeof Api.createWebhook = async (variables) => {
   });
 
   // Lambda wraps the lines of `console.log`, and CloudWatch can then miss the metrics in them.
-  const functionName = textOf({ ...process.env, ...variables }, 'AWS_LAMBDA_FUNCTION_NAME');
+  const functionName = readVariableText({ ...process.env, ...variables }, 'AWS_LAMBDA_FUNCTION_NAME');
   const metrics = functionName === '' ? undefined : cloudWatchSink(functionName, (line) => process.stdout.write(line));
   const app = createApp({ ...options, log: withMetrics(options.log, metrics), store: await openStore(), decider });
 

@@ -8,7 +8,7 @@ import { type CompiledPolicies, hasGroups, withoutGroups } from '#engine/policy'
 import { orderOptionsOf } from '#fleet/operations/documents/connection.ts';
 import { type DeclaredCluster, findProject, type Project, refuseBroken } from '#fleet/project';
 import type { Arguments, Flag } from './arguments.ts';
-import { readProject } from './project-flag.ts';
+import { readChosenProject } from './project-flag.ts';
 
 export const CLUSTER_FLAG: Flag = {
   value: 'name',
@@ -21,7 +21,9 @@ export async function viewRequest(
   io: Io,
   implied?: string,
 ): Promise<ViewRequest> {
-  const project = (await findProject(args.text('project'))) ? await readProject(args, args.text('cluster')) : undefined;
+  const project = (await findProject(args.text('project')))
+    ? await readChosenProject(args, args.text('cluster'))
+    : undefined;
   const declared = project?.clusters ?? {};
   const [name] = Object.entries(declared).find(([one, { context = one }]) => context === implied) ?? [];
   // The context may be that of a cluster whose file cannot be read.
@@ -45,7 +47,7 @@ export async function declaredOrder(
   request: ViewRequest,
 ): Promise<(view: CompiledPolicies) => CompiledPolicies> {
   const { cluster, declared = {} } = request;
-  const project = cluster && Object.keys(declared).length > 0 ? await readProject(args, cluster) : undefined;
+  const project = cluster && Object.keys(declared).length > 0 ? await readChosenProject(args, cluster) : undefined;
   return (view) => inClusterOrder(view, declared[parseCluster(request).cluster ?? ''], project);
 }
 

@@ -10,11 +10,11 @@ export const TASKS: Readonly<Record<string, Commands>> = {
     },
     compile: {
       summary: 'check policies and make a bundle',
-      load: async () => (await import('./compile.ts')).compile,
+      load: async () => (await import('./compile.ts')).compileVerb,
     },
     publish: {
       summary: 'sign a bundle, and upload it to the bucket from which the function loads it',
-      load: async () => (await import('./fleet/publish.ts')).publish,
+      load: async () => (await import('./fleet/publish.ts')).publishVerb,
     },
     connect: {
       summary: 'after `wrangler deploy` or `serverless deploy`: write the webhooks of a cluster',
@@ -28,7 +28,7 @@ export const TASKS: Readonly<Record<string, Commands>> = {
     },
     add: {
       summary: 'copy policies that ship with postern into your repository',
-      load: async () => (await import('./catalog/add.ts')).add,
+      load: async () => (await import('./catalog/add.ts')).addVerb,
     },
     import: {
       summary: 'take over the policies of Kyverno, Gatekeeper or the API server',
@@ -44,7 +44,7 @@ export const TASKS: Readonly<Record<string, Commands>> = {
     },
     check: {
       summary: 'say which of your objects the policies would deny or warn about',
-      load: async () => (await import('./check/check.ts')).check,
+      load: async () => (await import('./check/check.ts')).checkVerb,
     },
     serve: {
       summary: 'answer AdmissionReviews over HTTPS',
@@ -130,7 +130,7 @@ export const HIDDEN: Readonly<Record<string, Commands>> = {
     },
     diff: {
       summary: 'say which objects change when policies change',
-      load: async () => (await import('./check/diff.ts')).diff,
+      load: async () => (await import('./check/diff.ts')).diffVerb,
     },
     'upgrade-check': {
       summary: 'say which policies decide otherwise in a newer Kubernetes',
@@ -172,7 +172,7 @@ export const HIDDEN: Readonly<Record<string, Commands>> = {
     },
     eval: {
       summary: 'decide an AdmissionReview',
-      load: async () => (await import('./eval.ts')).evaluate,
+      load: async () => (await import('./eval.ts')).evalVerb,
     },
   },
 };

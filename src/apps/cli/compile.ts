@@ -1,12 +1,12 @@
 /** `postern compile`: makes a bundle of policies, bindings, params and custom resource definitions. */
 
-import { plural } from '#engine/values';
-import { allPolicies } from '#engine/policy';
 import { compileSources, readManifests, writeWhole } from '#authoring/files';
 import type { ExitCode, Io } from '#authoring/output';
 import { plain, printDiagnostics } from '#authoring/output';
 import type { Manifest } from '#compiler/manifest';
 import type { Diagnostic } from '#engine/diagnostics';
+import { allPolicies } from '#engine/policy';
+import { plural } from '#engine/values';
 import { makeMove, openFleet } from '#fleet/operations';
 import { projectOfStore } from '#fleet/project';
 import { type EncodedBundle, encodeBundle } from '#runtime/bundle';
@@ -18,7 +18,7 @@ import { KUBERNETES_FLAG } from './kubernetes-version.ts';
 import { PROJECT_FLAG, policyPaths } from './project-flag.ts';
 import { defineVerb, type Verb } from './verb.ts';
 
-export const compile: Verb = defineVerb({
+export const compileVerb: Verb = defineVerb({
   name: 'compile',
   usage: '[flags] [<file|folder|->...]',
   description: [
@@ -67,10 +67,7 @@ export const compile: Verb = defineVerb({
     const channel = await publishTo(bundle, args, io);
 
     const policies = compiled.validating.length + compiled.mutating.length;
-    const bindings = allPolicies(compiled).reduce(
-      (sum, policy) => sum + policy.bindings.length,
-      0,
-    );
+    const bindings = allPolicies(compiled).reduce((sum, policy) => sum + policy.bindings.length, 0);
     if (out === '-') return 0;
     if (json) {
       const summary = {
@@ -89,11 +86,7 @@ export const compile: Verb = defineVerb({
         }),
       );
     } else if (!args.given('quiet')) {
-      const counts = [
-        plural(policies, 'policy'),
-        plural(bindings, 'binding'),
-        plural(compiled.params.length, 'param'),
-      ];
+      const counts = [plural(policies, 'policy'), plural(bindings, 'binding'), plural(compiled.params.length, 'param')];
       io.out(`${counts.join(', ')}; ${bundle.bytes.byteLength} bytes\n${bundle.digest}\n`);
       if (channel)
         io.out(`channel ${channel.name} is at revision ${channel.revision}${channel.changed ? '' : ', unchanged'}\n`);

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { compileSources, readDocument, readManifests, readText } from '#authoring/files';
 import { COLUMNS, type ExitCode, type Io, paint, patchLines, printDiagnostics, wrap } from '#authoring/output';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
 import { applyPatch, type DiffOperation } from '#engine/jsonpatch';
 import type { AdmissionRequest } from '#engine/kubernetes';
@@ -114,7 +114,7 @@ async function inFolder(folder: string, options: DemoOptions, io: Io): Promise<E
     for (const test of await readObjects(options.objects, io)) {
       const call = (phase: string, asked: AdmissionRequest): Promise<JsonObject> =>
         review(`${server.url}/v1/clusters/demo/${token}/${phase}?timeout=10s`, asked, agent);
-      rows.push(await admit(stringAt(test, 'name'), buildRequest(test, kindsOf({})), call));
+      rows.push(await admit(stringAt(test, 'name'), buildRequest(test, clusterKindsFor({})), call));
     }
     if (options.output === 'json') io.out(`${stringifyJson({ digest: bundle.digest, rows: rows })}\n`);
     else printRows(rows, io);

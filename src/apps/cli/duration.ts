@@ -1,5 +1,5 @@
-import { DAY_MS, HOUR_MS } from '#engine/values';
 import { InputError } from '#engine/diagnostics';
+import { DAY_MS, HOUR_MS } from '#engine/values';
 import type { Arguments } from './arguments.ts';
 
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: HOUR_MS, d: DAY_MS };

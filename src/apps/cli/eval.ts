@@ -1,7 +1,7 @@
 /** `postern eval`: answers one AdmissionReview. */
 
-import { admission } from '#authoring/check';
-import { compileSources, readFactsFile, readManifests, readText, sourceOf } from '#authoring/files';
+import { admitAndCheckPatch } from '#authoring/check';
+import { compileSources, factSourceOf, readFactsFile, readManifests, readText } from '#authoring/files';
 import {
   type ExitCode,
   type Io,
@@ -11,7 +11,7 @@ import {
   shellCommand,
   storyLines,
 } from '#authoring/output';
-import { combined, explainerOf, storyOf } from '#authoring/simulate';
+import { combinePhases, explainerOf, storyOf } from '#authoring/simulate';
 import type { Explainer } from '#compiler/explain';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies, Phase } from '#engine/policy';
@@ -25,7 +25,7 @@ import { PROJECT_FLAG } from './project-flag.ts';
 import { defineVerb, type Verb } from './verb.ts';
 import { VERBOSE_FLAG } from './verbose-flag.ts';
 
-export const evaluate: Verb = defineVerb({
+export const evalVerb: Verb = defineVerb({
   name: 'eval',
   usage: '(--bundle <file> | --policies <file|folder>...) [flags] [review.json|-]',
   description: [
@@ -64,16 +64,16 @@ export const evaluate: Verb = defineVerb({
     }
     const factsPath = args.text('facts');
     const source: FactSource | undefined =
-      factsPath === undefined ? undefined : sourceOf(await readFactsFile(factsPath, io));
+      factsPath === undefined ? undefined : factSourceOf(await readFactsFile(factsPath, io));
     const phase = args.text('phase') ?? 'both';
     const phases: readonly Phase[] = phase === 'mutate' || phase === 'validate' ? [phase] : ['mutate', 'validate'];
-    const decided = await admission(engine, review.request, source, { phases });
+    const decided = await admitAndCheckPatch(engine, review.request, source, { phases });
     if (decided.kind === 'undecided') {
       const message = decided.message.replace('the cluster has no facts', 'no facts were given: use --facts');
       io.err(`postern: could not decide: ${message}\n`);
       return 3;
     }
-    const outcome = combined(decided);
+    const outcome = combinePhases(decided);
     if (args.text('output') === 'text' || 'explain' in engine) printSummary(outcome, io);
     if ('explain' in engine)
       for (const line of storyLines(storyOf(engine, decided), args.given('verbose'), io)) io.out(`${line}\n`);
@@ -107,7 +107,7 @@ async function engineFrom(
   return compiled && load(compiled);
 }
 
-function printSummary({ verdict, patch }: ReturnType<typeof combined>, io: Io): void {
+function printSummary({ verdict, patch }: ReturnType<typeof combinePhases>, io: Io): void {
   const { allowed, status, warnings, auditAnnotations } = verdict;
   io.out(
     allowed

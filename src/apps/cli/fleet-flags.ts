@@ -3,7 +3,7 @@
 import type { Io } from '#authoring/output';
 import { type Fleet, openFleet } from '#fleet/operations';
 import type { Arguments, Flag } from './arguments.ts';
-import { PROJECT_FLAG, readProject } from './project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from './project-flag.ts';
 
 export const FLEET_FLAGS = {
   project: PROJECT_FLAG,
@@ -20,7 +20,7 @@ export const FAILING_FLAG: Flag = { help: 'enforce a policy although an error in
 
 export const STALE_FLAG: Flag = { help: 'go on although this checkout lacks the commit that was last published' };
 
-/** `cluster` is as for `readProject`. Throws `InputError`. */
+/** `cluster` is as for `readChosenProject`. Throws `InputError`. */
 export async function fleetOf(args: Arguments<keyof typeof FLEET_FLAGS>, io: Io, cluster?: string): Promise<Fleet> {
-  return openFleet(await readProject(args, cluster), io, { isDeployed: args.given('deployed') });
+  return openFleet(await readChosenProject(args, cluster), io, { isDeployed: args.given('deployed') });
 }

@@ -39,7 +39,7 @@ export function overview(byTitle: Readonly<Record<string, Commands>>, showsAll: 
 }
 
 /** With `showsAll`, it has the hidden flags and the former names too. */
-export function helpOf(verb: ListedVerb, showsAll: boolean): string {
+export function formatVerbHelp(verb: ListedVerb, showsAll: boolean): string {
   const { name, usage, summary, description, examples } = verb;
   return [
     `postern ${name}: ${summary}`,

@@ -1,17 +1,17 @@
 /** `postern inspect`: shows the policies of a bundle and the facts that they need. */
 
-import { plural } from '#engine/values';
 import { type ExitCode, type Io, paint } from '#authoring/output';
 import { lowestVersion } from '#compiler/compile';
 import { InputError } from '#engine/diagnostics';
-import { type CompiledPolicies, loadPolicies, type Requirements, requirements } from '#engine/policy';
+import { type CompiledPolicies, type FactRequirements, loadPolicies, requirements } from '#engine/policy';
+import { plural } from '#engine/values';
 import { existingChannel, fetchBundle, type OpenBundle } from '#fleet/operations';
 import { openProjectStore, projectOfStore } from '#fleet/project';
 import { bundleFormatOf } from '#runtime/bundle';
 import { lookupText } from '#runtime/facts';
 import type { Arguments } from './arguments.ts';
 import { openBundleFile } from './bundle-file.ts';
-import { PROJECT_FLAG, readProject } from './project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from './project-flag.ts';
 import { defineVerb, type Verb } from './verb.ts';
 
 export const inspect: Verb = defineVerb({
@@ -47,7 +47,9 @@ export const inspect: Verb = defineVerb({
 
 async function liveBundle(args: Arguments<'channel' | 'project' | 'store'>, io: Io): Promise<OpenBundle> {
   const address = args.text('store');
-  const project = await (address === undefined ? readProject(args) : projectOfStore(address, args.text('project'), io));
+  const project = await (address === undefined
+    ? readChosenProject(args)
+    : projectOfStore(address, args.text('project'), io));
   const channel = args.text('channel') ?? (address === undefined ? project.channel : 'stable');
 
   const store = await openProjectStore(project, io);
@@ -62,7 +64,7 @@ interface Described {
   readonly source?: string;
   readonly policies: readonly DescribedPolicy[];
   readonly params: readonly string[];
-  readonly facts: Requirements;
+  readonly facts: FactRequirements;
 }
 
 interface DescribedPolicy {
@@ -75,7 +77,7 @@ interface DescribedPolicy {
   readonly bindings: readonly { readonly name: string; readonly validationActions?: readonly string[] }[];
 }
 
-function describe({ bundle, digest, bytes }: OpenBundle, facts: Requirements): Described {
+function describe({ bundle, digest, bytes }: OpenBundle, facts: FactRequirements): Described {
   const { compiled, source } = bundle;
   return {
     digest,

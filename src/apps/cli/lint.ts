@@ -1,18 +1,26 @@
 /** `postern lint`: finds mistakes in policies and in webhook configurations, also in those of other tools. */
 
-import { plural } from '#engine/values';
 import { readManifests } from '#authoring/files';
 import { correct, dropRefusedFixes, type FilteringCluster, type Linted, lintAll } from '#authoring/lint';
-import { annotation, type ExitCode, oneLine, placeOf, plain, printDiagnostics, withExpiryDate } from '#authoring/output';
+import {
+  annotation,
+  type ExitCode,
+  oneLine,
+  plain,
+  printDiagnostics,
+  spanToFilePosition,
+  withExpiryDate,
+} from '#authoring/output';
 import type { Diagnostic, Source } from '#engine/diagnostics';
 import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
+import { plural } from '#engine/values';
 import { namespacesWithoutPolicies } from '#fleet/operations/documents/connection.ts';
 import { findProject, type Project } from '#fleet/project';
 import type { Arguments } from './arguments.ts';
 import { EXCLUDE_FLAG } from './exclude-flag.ts';
 import { KUBERNETES_FLAG } from './kubernetes-version.ts';
-import { PROJECT_FLAG, policyPaths, readProject } from './project-flag.ts';
+import { PROJECT_FLAG, policyPaths, readChosenProject } from './project-flag.ts';
 import { defineVerb, type Verb } from './verb.ts';
 
 export const lint: Verb = defineVerb({
@@ -47,7 +55,7 @@ export const lint: Verb = defineVerb({
     if (args.given('fix') && paths.includes('-')) throw new InputError('--fix needs files, not standard input');
     const read = await readManifests(paths, io, args.texts('exclude'));
 
-    const project = (await findProject(args.text('project'))) === undefined ? undefined : await readProject(args);
+    const project = (await findProject(args.text('project'))) === undefined ? undefined : await readChosenProject(args);
     // An error would stop the workflow before it syncs the other clusters. The plan fails for this one.
     for (const message of project?.broken?.values() ?? []) io.err(`warning: skipped ${oneLine(message)}\n`);
     const declared = project?.clusters ?? {};
@@ -95,6 +103,6 @@ function annotationOf({ severity: level, code: title, message, help, span }: Dia
     level,
     title,
     text: help === undefined ? message : `${message}\n${help}`,
-    place: span && placeOf(span),
+    place: span && spanToFilePosition(span),
   });
 }

@@ -11,7 +11,7 @@ import { RELEASE } from '#runtime/serve/release.ts';
 import { didYouMean, readArguments } from './arguments.ts';
 import { ALL, COMMANDS, loadVerb, TASKS } from './commands.ts';
 import { exitCodeOf } from './exit-code.ts';
-import { flagsOf, helpOf, overview } from './help.ts';
+import { flagsOf, formatVerbHelp, overview } from './help.ts';
 import { withTerms } from './help-terms.ts';
 
 /** After `help`, either shows the rare commands and flags too. */
@@ -48,7 +48,7 @@ async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode
   const verb = await loadVerb(command);
   const parsed = isHelp ? undefined : readArguments(rest, flagsOf(verb), (text) => io.err(`warning: ${text}\n`));
   if (!parsed || parsed.given('help')) {
-    io.out(withTerms(helpOf(verb, showsAll)));
+    io.out(withTerms(formatVerbHelp(verb, showsAll)));
     return 0;
   }
 

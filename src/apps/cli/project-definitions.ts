@@ -1,6 +1,6 @@
 /** Finds the CustomResourceDefinitions of the project that some files belong to. */
 import { dirname, resolve } from 'node:path';
-import { readDefinitions } from '#authoring/files';
+import { readDefinitionFiles } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import type { Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
@@ -17,13 +17,13 @@ export async function readPathDefinitions(
   if (first === undefined) return [];
 
   const ofProject = (await findPolicyPaths(resolve(first))).filter((path) => !files.includes(path));
-  const found = await Promise.all([files, ofProject].map((some) => readDefinitions(some, io, exclude)));
+  const found = await Promise.all([files, ofProject].map((some) => readDefinitionFiles(some, io, exclude)));
   return found.flat();
 }
 
 /** Reads the definitions among the policies of the project around a folder. */
 export async function readProjectDefinitions(folder: string, io: Io): Promise<readonly Manifest[]> {
-  return readDefinitions(await findPolicyPaths(resolve(folder)), io);
+  return readDefinitionFiles(await findPolicyPaths(resolve(folder)), io);
 }
 
 /** Empty without a project, and for one whose settings have an error: tests and editors need no settings. */

@@ -12,7 +12,7 @@ export const PROJECT_FLAG: Flag = {
 };
 
 /** Reads the project. An error in a cluster's file stops only a command for that `cluster`. Throws `InputError`. */
-export async function readProject(args: Arguments<'project'>, cluster?: string): Promise<Project> {
+export async function readChosenProject(args: Arguments<'project'>, cluster?: string): Promise<Project> {
   const project = await loadProject(args.text('project'));
   if (cluster !== undefined) refuseBroken(project, cluster);
   return project;
@@ -41,5 +41,5 @@ export async function policyPaths(args: Arguments<'project'>): Promise<readonly 
   const given = args.text('project');
   if (given === undefined && (await findProject(given)) === undefined)
     throw new InputError(`no file or folder is given, and this folder has no ${PROJECT_FILE} that names policies`);
-  return (await readProject(args)).policies;
+  return (await readChosenProject(args)).policies;
 }

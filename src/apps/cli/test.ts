@@ -1,6 +1,5 @@
 /** `postern test`: runs the tests of policies. */
 
-import { plural } from '#engine/values';
 import { findMisnamedTests, findTests, readManifests, TESTS_FILE, writeWhole } from '#authoring/files';
 import { type ExitCode, type Io, oneLine } from '#authoring/output';
 import {
@@ -19,6 +18,7 @@ import {
   updateTests,
 } from '#authoring/testing';
 import { InputError } from '#engine/diagnostics';
+import { plural } from '#engine/values';
 import type { Arguments } from './arguments.ts';
 import { CLUSTER_FLAG, declaredOrder, viewRequest } from './cluster-flag.ts';
 import { EXCLUDE_FLAG } from './exclude-flag.ts';

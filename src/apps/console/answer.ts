@@ -1,12 +1,12 @@
 /** What the playground answers: plain data, which a worker can send to its page. */
 import type { DiffLine } from '#authoring/output/diff-lines.ts';
-import type { DocumentName, Situation } from './situation.ts';
+import type { DocumentName, FleetSituation } from './situation.ts';
 
 export type { DiffLine };
 
 export interface Played {
-  readonly problems: readonly Problem[];
-  readonly answer: Answer;
+  readonly problems: readonly DocumentProblem[];
+  readonly answer: PlaygroundAnswer;
 }
 
 /** A range of a document, in UTF-16 offsets. */
@@ -16,7 +16,7 @@ export interface DocumentRange {
   readonly to: number;
 }
 
-export interface Problem extends DocumentRange {
+export interface DocumentProblem extends DocumentRange {
   readonly severity: 'error' | 'warning';
   /** From 1. */
   readonly line: number;
@@ -24,7 +24,7 @@ export interface Problem extends DocumentRange {
   readonly help?: string;
 }
 
-export type Answer =
+export type PlaygroundAnswer =
   /** A document has errors; `problems` has them. */
   | { readonly kind: 'faulty' }
   /** The API server refuses the object before any policy sees it. */
@@ -42,7 +42,7 @@ export interface Decided {
   readonly changes: readonly DiffLine[];
   readonly policies: readonly PolicyView[];
   /** The Pod that the object would create: policies for Pods decide about it later. */
-  readonly pod?: Pick<Situation, 'object' | 'user' | 'groups'>;
+  readonly pod?: Pick<FleetSituation, 'object' | 'user' | 'groups'>;
 }
 
 export interface ClientLine {
@@ -51,12 +51,12 @@ export interface ClientLine {
 }
 
 /** What a policy did, the most important thing first. */
-export type Effect = 'denies' | 'fails' | 'warns' | 'audits' | 'changes' | 'passes' | 'unmatched';
+export type PolicyEffect = 'denies' | 'fails' | 'warns' | 'audits' | 'changes' | 'passes' | 'unmatched';
 
 export interface PolicyView {
   readonly name: string;
   readonly kind: string;
-  readonly effect: Effect;
+  readonly effect: PolicyEffect;
   /** Its messages, or why it does not apply. */
   readonly reasons: readonly string[];
   /** Where the policy is written. */

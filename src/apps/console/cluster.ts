@@ -8,19 +8,19 @@ import { InputError } from '#engine/diagnostics';
 import type { AccessAnswer, AccessNeed, CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import type { FactSource } from '#runtime/facts';
-import type { Problem } from './answer.ts';
+import type { DocumentProblem } from './answer.ts';
 import { takeImageAnswers } from './image-answers.ts';
 import { problemOf } from './places.ts';
-import type { Situation } from './situation.ts';
+import type { FleetSituation } from './situation.ts';
 
-export interface Cluster {
+export interface ConsoleCluster {
   readonly documents: readonly Manifest[];
-  readonly problems: readonly Problem[];
+  readonly problems: readonly DocumentProblem[];
   /** Absent when there are errors. */
-  readonly policies?: Policies;
+  readonly policies?: ConsolePolicies;
 }
 
-export interface Policies {
+export interface ConsolePolicies {
   readonly compiled: CompiledPolicies;
   readonly engine: Explainer;
   readonly kinds: Kinds;
@@ -40,11 +40,11 @@ function inCluster({ compiled, diagnostics }: Compilation, cluster: string): Com
   }
 }
 
-export function readCluster({
+export function describeConsoleCluster({
   cluster,
   kubernetes,
   view,
-}: Pick<Situation, 'cluster' | 'kubernetes' | 'view'>): Cluster {
+}: Pick<FleetSituation, 'cluster' | 'kubernetes' | 'view'>): ConsoleCluster {
   const { documents, diagnostics, images } = takeImageAnswers(loadManifests([{ name: 'cluster', text: cluster }]));
   const { compiled, diagnostics: more } = inCluster(compilePolicies(documents, { kubernetes }), view);
   const all = [...diagnostics, ...more];

@@ -2,14 +2,14 @@
 import type { PartView, Played } from './answer.ts';
 import { withModules } from './late.ts';
 import { createPlayer } from './play.ts';
-import type { Situation } from './situation.ts';
+import type { FleetSituation } from './situation.ts';
 
 export type Question =
-  | { readonly kind: 'play'; readonly situation: Situation }
+  | { readonly kind: 'play'; readonly situation: FleetSituation }
   | { readonly kind: 'parts'; readonly id: number }
   | { readonly kind: 'test' };
 
-export interface Reply {
+export interface EngineReply {
   readonly play: Played;
   readonly parts: readonly PartView[];
   readonly test: string | undefined;

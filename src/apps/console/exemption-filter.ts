@@ -19,7 +19,7 @@ type Choice = (typeof CHOICES)[number];
 export const ENDS_SOON = 'within 7 days';
 
 /** Returns the values by which a row is found in a menu. `now` is in milliseconds since the epoch. */
-export function valuesOf(row: ExemptionRow, choice: Choice, now: number): readonly string[] {
+export function menuValuesOf(row: ExemptionRow, choice: Choice, now: number): readonly string[] {
   const { kind, policies, clusters, owner, expires } = row;
   if (choice === 'end') return expires === undefined ? ['no end'] : endsWithin(Date.parse(expires) - now);
   return { kind: [kind], policy: policies, cluster: clusters, owner: owner ? [owner] : [] }[choice];
@@ -42,7 +42,7 @@ export function filterExemptions(
   const isChosen = (row: ExemptionRow, choice: Choice): boolean => {
     const chosen = filter[choice];
     if (chosen === undefined || (choice === 'policy' && row.policies.includes('*'))) return true;
-    return valuesOf(row, choice, now).includes(chosen);
+    return menuValuesOf(row, choice, now).includes(chosen);
   };
 
   return rows.filter((row) => CHOICES.every((choice) => isChosen(row, choice)) && hasText(row));

@@ -1,3 +1,3 @@
 export { encodeFragment } from './link.ts';
-export type { Situation } from './situation.ts';
+export type { FleetSituation } from './situation.ts';
 export type { ObjectPresence } from './workloads.ts';

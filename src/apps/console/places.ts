@@ -1,10 +1,10 @@
 /** Places in the documents of the playground. */
 import { type Diagnostic, lineOf, type Span } from '#engine/diagnostics';
-import type { DocumentRange, Problem } from './answer.ts';
+import type { DocumentProblem, DocumentRange } from './answer.ts';
 import type { DocumentName } from './situation.ts';
 
 /** The place of a span in the document that contains its text. */
-export function placeOf(span: Span, document: DocumentName): DocumentRange & { readonly line: number } {
+export function spanToDocumentRange(span: Span, document: DocumentName): DocumentRange & { readonly line: number } {
   let { source, start, end } = span;
   while (source.parent) {
     const { source: parent, offset } = source.parent;
@@ -13,8 +13,8 @@ export function placeOf(span: Span, document: DocumentName): DocumentRange & { r
   return { document, from: start, to: end, line: lineOf(source, start) };
 }
 
-export function problemOf({ severity, message, help, span }: Diagnostic, document: DocumentName): Problem {
-  const place = span ? placeOf(span, document) : startOf(document);
+export function problemOf({ severity, message, help, span }: Diagnostic, document: DocumentName): DocumentProblem {
+  const place = span ? spanToDocumentRange(span, document) : startOf(document);
   return { ...place, severity, message, ...(help === undefined ? {} : { help }) };
 }
 

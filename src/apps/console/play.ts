@@ -1,20 +1,20 @@
 /** Plays a situation: makes the request, lets the policies of the cluster decide it, and explains the answer. */
 
-import { changesOf } from '#authoring/output/object-changes.ts';
-import { admission, combined, podOf, type Submission, submit } from '#authoring/simulate';
+import { diffAsYaml } from '#authoring/output/object-changes.ts';
+import { combinePhases, decideThroughPhases, podOf, type Submission, submit } from '#authoring/simulate';
 import { loadManifests, writeYaml } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, own, stringAt } from '#engine/values';
-import type { Decided, PartView, Played, Problem } from './answer.ts';
-import { type Cluster, readCluster } from './cluster.ts';
+import type { Decided, DocumentProblem, PartView, Played } from './answer.ts';
+import { type ConsoleCluster, describeConsoleCluster } from './cluster.ts';
 import { kubectlLines } from './kubectl.ts';
-import { placeOf, problemOf, startOf } from './places.ts';
+import { problemOf, spanToDocumentRange, startOf } from './places.ts';
 import { type Viewer, viewer } from './policy-views.ts';
-import type { Situation } from './situation.ts';
+import type { FleetSituation } from './situation.ts';
 import { testText } from './test-text.ts';
 
 export interface Player {
-  play(situation: Situation): Promise<Played>;
+  play(situation: FleetSituation): Promise<Played>;
   /** The parts of an expression of the last answer, by its `id`. */
   parts(id: number): readonly PartView[];
   /** The last answer as a test that expects it; `undefined` when nothing was decided. */
@@ -23,7 +23,7 @@ export interface Player {
 
 /** A player remembers what it compiled: most changes are to the object. */
 export function createPlayer(): Player {
-  let known: { readonly situation: Situation; readonly cluster: Cluster } | undefined;
+  let known: { readonly situation: FleetSituation; readonly cluster: ConsoleCluster } | undefined;
   let views = viewer([]);
   let test: (() => string) | undefined;
   return {
@@ -34,7 +34,7 @@ export function createPlayer(): Player {
         known.situation.kubernetes !== kubernetes ||
         known.situation.view !== view
       )
-        known = { situation, cluster: readCluster(situation) };
+        known = { situation, cluster: describeConsoleCluster(situation) };
       const newViews = viewer(known.cluster.documents);
       const { toTest, ...played } = await answerTo(situation, known.cluster, newViews);
       views = newViews;
@@ -50,7 +50,11 @@ interface Tested extends Played {
   readonly toTest?: () => string;
 }
 
-async function answerTo(situation: Situation, { policies, problems: found }: Cluster, views: Viewer): Promise<Tested> {
+async function answerTo(
+  situation: FleetSituation,
+  { policies, problems: found }: ConsoleCluster,
+  views: Viewer,
+): Promise<Tested> {
   const problems = [...found];
   const object = readObject(situation, 'object', problems);
   const oldObject = situation.operation === 'UPDATE' ? readObject(situation, 'oldObject', problems) : undefined;
@@ -72,14 +76,14 @@ async function answerTo(situation: Situation, { policies, problems: found }: Clu
     return { problems, answer: { kind: 'refused', message: error.message } };
   }
   const { request, prepare } = submission;
-  const result = await admission(engine, request, facts, submission);
+  const result = await decideThroughPhases(engine, request, facts, submission);
   if (result.kind === 'undecided') return { problems, answer: result };
-  const { verdict } = combined(result);
+  const { verdict } = combinePhases(result);
   const before = request.object ?? undefined;
   // The API server gives a name to an object that only has the beginning of one.
   const nameOf = (object: JsonObject | null | undefined): string =>
     stringAt(object && prepare ? prepare(object) : object, 'metadata', 'name');
-  const changes = before && result.object ? changesOf(before, result.object) : [];
+  const changes = before && result.object ? diffAsYaml(before, result.object) : [];
   return {
     problems,
     answer: {
@@ -119,16 +123,16 @@ function createdPod(object: JsonObject): Pick<Decided, 'pod'> {
 
 /** The first object of a document. Its problems are added. */
 function readObject(
-  situation: Situation,
+  situation: FleetSituation,
   document: 'object' | 'oldObject',
-  problems: Problem[],
+  problems: DocumentProblem[],
 ): JsonObject | undefined {
   const { documents, diagnostics } = loadManifests([{ name: document, text: situation[document] }]);
   problems.push(...diagnostics.map((diagnostic) => problemOf(diagnostic, document)));
   const [first, second] = documents;
   if (second) {
     const message = 'only the first object is sent';
-    problems.push({ ...placeOf(second.span([]), document), severity: 'warning', message });
+    problems.push({ ...spanToDocumentRange(second.span([]), document), severity: 'warning', message });
   }
   if (diagnostics.some(({ severity }) => severity === 'error')) return undefined;
   if (!first) problems.push({ ...startOf(document), severity: 'error', message: 'there is no object' });
@@ -137,7 +141,7 @@ function readObject(
 
 /** The request in the form of a test (docs/guides/testing.md). */
 function testOf(
-  { operation, user, groups }: Situation,
+  { operation, user, groups }: FleetSituation,
   object: JsonObject,
   oldObject: JsonObject | undefined,
 ): JsonObject {

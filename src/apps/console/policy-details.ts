@@ -1,7 +1,7 @@
 /** Describes one policy for the dialog that a click on its name opens. */
-import { type CompiledPolicy } from '#engine/policy';
+
 import { writeYaml } from '#compiler/manifest';
-import { manifestsOf } from '#compiler/native';
+import { nativeManifestsOf } from '#compiler/native';
 import {
   type LabelSelector,
   type MatchResources,
@@ -9,8 +9,7 @@ import {
   parseSelector,
   selectorText,
 } from '#engine/kubernetes';
-import { type CompiledValidatingPolicy, shownCheck } from '#engine/policy';
-
+import { type CompiledPolicy, type CompiledValidatingPolicy, shownCheck } from '#engine/policy';
 
 export interface PolicyDetails {
   readonly kind: 'ValidatingAdmissionPolicy' | 'MutatingAdmissionPolicy';
@@ -47,7 +46,7 @@ export function describePolicy(policy: CompiledPolicy): PolicyDetails {
         [shownCheck(policy, index), message ?? expression.source.trim()].filter(Boolean).join(': '),
       );
 
-  const manifests = manifestsOf(isMutating ? policy : withoutHelp(policy));
+  const manifests = nativeManifestsOf(isMutating ? policy : withoutHelp(policy));
 
   return {
     kind: isMutating ? 'MutatingAdmissionPolicy' : 'ValidatingAdmissionPolicy',
@@ -58,7 +57,7 @@ export function describePolicy(policy: CompiledPolicy): PolicyDetails {
   };
 }
 
-/** `manifestsOf` would write `help` into each message, as a native copy needs it. */
+/** `nativeManifestsOf` would write `help` into each message, as a native copy needs it. */
 function withoutHelp({ help: _, ...policy }: CompiledValidatingPolicy): CompiledValidatingPolicy {
   return policy;
 }

@@ -9,7 +9,7 @@ interface PolicyNote {
   readonly clusters: readonly string[];
 }
 
-export interface PolicySummary {
+export interface FleetPolicySummary {
   readonly policy: string;
   /** The clusters that have a binding of the policy. */
   readonly clusters: readonly string[];
@@ -25,10 +25,13 @@ export interface PolicySummary {
 }
 
 /** Summarizes each policy of the clusters. The one with the most violators comes first; then they go by name. */
-export function summarizePolicies(rows: readonly MatrixRow[], audits: Audits | undefined): readonly PolicySummary[] {
+export function summarizePolicies(
+  rows: readonly MatrixRow[],
+  audits: Audits | undefined,
+): readonly FleetPolicySummary[] {
   const cells = rows.flatMap(({ name, cells }) => cells.map((cell) => ({ ...cell, cluster: name })));
 
-  const summaries = groupsOf(cells, ({ policy }) => policy).map((policyCells): PolicySummary => {
+  const summaries = groupsOf(cells, ({ policy }) => policy).map((policyCells): FleetPolicySummary => {
     const [{ policy }] = policyCells;
     const clusters = clustersOf(policyCells);
     const actions = groupsOf(policyCells, ({ action }) => action)

@@ -1,13 +1,13 @@
 /** What each policy did, as plain data with places in the document. */
 
-import { type Application, type Part, type Step, tellingTurns, valueText } from '#compiler/explain';
+import { type Application, type ExpressionRun, formatCelValue, type Part, tellingTurns } from '#compiler/explain';
 import type { Manifest } from '#compiler/manifest';
 import { CelError } from '#engine/cel/runtime.ts';
 import type { Source } from '#engine/diagnostics';
 import type { FieldPath } from '#engine/kubernetes';
 import { stringifyJson } from '#engine/values';
-import type { DiffLine, Effect, EvaluationView, ExpressionView, PartView, PolicyView } from './answer.ts';
-import { placeOf } from './places.ts';
+import type { DiffLine, EvaluationView, ExpressionView, PartView, PolicyEffect, PolicyView } from './answer.ts';
+import { spanToDocumentRange } from './places.ts';
 
 export interface Viewer {
   /** The policies of one phase, from its story. */
@@ -17,14 +17,14 @@ export interface Viewer {
 }
 
 export function viewer(documents: readonly Manifest[]): Viewer {
-  const expressions: { readonly step: Step; readonly text: Source | undefined }[] = [];
-  const expressionView = (step: Step, document: Manifest | undefined): ExpressionView => {
+  const expressions: { readonly step: ExpressionRun; readonly text: Source | undefined }[] = [];
+  const expressionView = (step: ExpressionRun, document: Manifest | undefined): ExpressionView => {
     const text = document?.text(pathOf(step.field));
     return {
       id: expressions.push({ step, text }) - 1,
       label: labelOf(step),
-      ...(text ? { place: placeOf({ source: text, start: 0, end: text.text.length }, 'cluster') } : {}),
-      value: valueText(step.result, VALUE_LENGTH),
+      ...(text ? { place: spanToDocumentRange({ source: text, start: 0, end: text.text.length }, 'cluster') } : {}),
+      value: formatCelValue(step.result, VALUE_LENGTH),
       tone: toneOf(step),
       cost: step.cost,
       ...(step.patch ? { changes: step.patch.map(patchLine) } : {}),
@@ -39,7 +39,7 @@ export function viewer(documents: readonly Manifest[]): Viewer {
           name,
           kind,
           ...effectOf(applications),
-          ...(document ? { place: placeOf(document.span(['metadata', 'name']), 'cluster') } : {}),
+          ...(document ? { place: spanToDocumentRange(document.span(['metadata', 'name']), 'cluster') } : {}),
           evaluations: applications
             .filter(({ binding }) => binding !== undefined)
             .map(({ binding = '', param, pass, reason, steps }): EvaluationView => {
@@ -75,7 +75,7 @@ function innerViews(part: Part, text: Source | undefined): readonly PartView[] {
     ...views(part.parts),
     ...tellingTurns(part).map(({ variables, parts }) => ({
       text: variables.map(([name]) => name).join(', '),
-      value: variables.map(([, value]) => valueText(value, PART_LENGTH)).join(', '),
+      value: variables.map(([, value]) => formatCelValue(value, PART_LENGTH)).join(', '),
       parts: views(parts),
     })),
   ];
@@ -85,13 +85,20 @@ function partView(part: Part, text: Source | undefined): PartView {
   const { outline, result, cost } = part;
   return {
     text: outline.text,
-    ...(text ? { place: placeOf({ source: text, start: outline.start, end: outline.end }, 'cluster') } : {}),
-    ...(result === undefined ? {} : { value: valueText(result, PART_LENGTH), cost }),
+    ...(text
+      ? { place: spanToDocumentRange({ source: text, start: outline.start, end: outline.end }, 'cluster') }
+      : {}),
+    ...(result === undefined ? {} : { value: formatCelValue(result, PART_LENGTH), cost }),
     parts: result === undefined ? [] : innerViews(part, text),
   };
 }
 
-const EFFECTS: Readonly<Record<string, Effect>> = { Deny: 'denies', Error: 'fails', Warn: 'warns', Audit: 'audits' };
+const EFFECTS: Readonly<Record<string, PolicyEffect>> = {
+  Deny: 'denies',
+  Error: 'fails',
+  Warn: 'warns',
+  Audit: 'audits',
+};
 
 function effectOf(applications: readonly Application[]): Pick<PolicyView, 'effect' | 'reasons'> {
   const decisions = applications.flatMap((one) => one.decisions);
@@ -107,8 +114,8 @@ function effectOf(applications: readonly Application[]): Pick<PolicyView, 'effec
 }
 
 /** Each expression once, without the messages of validations that pass. The engine evaluates these too, and variables again for them. */
-function relevant(steps: readonly Step[]): readonly Step[] {
-  const byField = new Map<string, Step>();
+function relevant(steps: readonly ExpressionRun[]): readonly ExpressionRun[] {
+  const byField = new Map<string, ExpressionRun>();
   for (const step of steps) if (!byField.has(step.field)) byField.set(step.field, step);
   return [...byField.values()].filter(({ field }) => {
     const validation = field.replace(/messageExpression$/, 'expression');
@@ -116,13 +123,13 @@ function relevant(steps: readonly Step[]): readonly Step[] {
   });
 }
 
-function toneOf({ field, result }: Step): ExpressionView['tone'] {
+function toneOf({ field, result }: ExpressionRun): ExpressionView['tone'] {
   if (result instanceof CelError) return 'bad';
   if (!/^spec\.validations.*\.expression$/.test(field)) return 'plain';
   return result === true ? 'good' : 'bad';
 }
 
-function patchLine(operation: NonNullable<Step['patch']>[number]): DiffLine {
+function patchLine(operation: NonNullable<ExpressionRun['patch']>[number]): DiffLine {
   const { op, path } = operation;
   return {
     kind: op === 'remove' ? 'removed' : 'added',
@@ -136,7 +143,7 @@ function pathOf(field: string): FieldPath {
 }
 
 /** `variables.images`, `matchConditions.is-new`; or the field without `spec` where nothing has a name. */
-function labelOf({ field, name }: Step): string {
+function labelOf({ field, name }: ExpressionRun): string {
   const [, section = ''] = pathOf(field);
   return name === undefined ? field.replace(/^spec\.|\.expression$/g, '') : `${section}.${name}`;
 }

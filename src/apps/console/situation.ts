@@ -1,7 +1,7 @@
 /** What the playground is given. All of it is in the link of the page. */
 import type { KNOWN_VERSIONS } from '#engine/kubernetes';
 
-export interface Situation {
+export interface FleetSituation {
   readonly kubernetes: (typeof KNOWN_VERSIONS)[number];
   /** What the cluster has, as YAML: policies, bindings, params, namespaces, definitions, roles. */
   readonly cluster: string;

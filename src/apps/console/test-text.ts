@@ -1,6 +1,6 @@
 /** Writes an answer as a test that expects it (docs/guides/testing.md). */
 
-import { type Admission, combined, type WrittenImages } from '#authoring/simulate';
+import { type Admission, combinePhases, type WrittenImages } from '#authoring/simulate';
 import { writeYaml } from '#compiler/manifest';
 import type { AccessAnswer, AccessNeed } from '#engine/policy';
 import { isObject, type Json, type JsonObject, own, stringAt } from '#engine/values';
@@ -36,7 +36,7 @@ export function testText({ request, namespaces, params, access, images, before, 
 }
 
 function expectationOf(result: Admission, before: JsonObject | undefined): JsonObject {
-  const { verdict, decisions } = combined(result);
+  const { verdict, decisions } = combinePhases(result);
   const { status, warnings } = verdict;
   const message = decisions.find(({ action }) => action === 'Deny')?.message ?? status?.message ?? '';
   const patched = before && result.object ? changedMembers(before, result.object) : undefined;

@@ -14,7 +14,7 @@ export interface Finding {
   readonly count: number;
 }
 
-export interface Workload {
+export interface WorkloadRow {
   /** `shop/web`; other objects than workloads also have their resource: `services shop/web`. */
   readonly title: string;
   readonly count: number;
@@ -44,7 +44,7 @@ export function lastSeen({ time, last = time }: ObjectViolation): string {
 }
 
 /** Across clusters; the most requests first. */
-export function byWorkload(violations: readonly ObjectViolation[]): readonly Workload[] {
+export function byWorkload(violations: readonly ObjectViolation[]): readonly WorkloadRow[] {
   const workloads = new Map<string, Map<string, Finding>>();
   for (const latest of violations.toSorted((a, b) => Date.parse(lastSeen(a)) - Date.parse(lastSeen(b)))) {
     const [title, key] = [titleOf(latest), JSON.stringify([latest.policy, latest.action, latest.message])];
@@ -66,7 +66,7 @@ export function byWorkload(violations: readonly ObjectViolation[]): readonly Wor
     .sort((a, b) => b.count - a.count);
 }
 
-export interface Day {
+export interface WorkloadDay {
   /** `2027-01-31`, in UTC. */
   readonly date: string;
   /** Warned or audited. */
@@ -75,7 +75,7 @@ export interface Day {
 }
 
 /** Each day from `days` before `now` (milliseconds since the epoch) until then, with the empty ones. */
-export function byDay(violations: readonly ObjectViolation[], days: number, now: number): readonly Day[] {
+export function byDay(violations: readonly ObjectViolation[], days: number, now: number): readonly WorkloadDay[] {
   const dates = Array.from({ length: days + 1 }, (_, at) =>
     new Date(now - (days - at) * DAY_MS).toISOString().slice(0, 10),
   );

@@ -6,7 +6,7 @@ import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
-import { BINDING, DENY_OFF, FILES, type Files, filesOf, OLD_DENY, SETTINGS } from './copy-files.ts';
+import { BINDING, type CopyFiles, DENY_OFF, FILES, OLD_DENY, readCopyFiles, SETTINGS } from './copy-files.ts';
 import { recordCopy } from './origin.ts';
 import { checkedCopies, type PlannedCopy } from './planned-copies.ts';
 import { readShippedPolicies, shippedFolder } from './shipped.ts';
@@ -48,7 +48,7 @@ export async function addPolicies(options: AddOptions, io: Io): Promise<Added> {
 
   const planned: (PlannedCopy & { readonly source: string })[] = [];
   for (const copy of copies) {
-    const shipped = await filesOf(copy.source);
+    const shipped = await readCopyFiles(copy.source);
     planned.push({ ...copy, shipped, files: deny ? denying(shipped) : shipped });
   }
   const checked = await checkedCopies(planned, options, io);
@@ -78,9 +78,9 @@ export async function requireShipped(names: readonly string[], io: Io): Promise<
 }
 
 async function changes(folder: string, source: string, deny: boolean): Promise<string> {
-  const copy = await filesOf(folder);
+  const copy = await readCopyFiles(folder);
   const denies = copy.has(OLD_DENY) || /validationActions:[^:]*Deny/.test(copy.get(BINDING) ?? '');
-  const shipped = await filesOf(source);
+  const shipped = await readCopyFiles(source);
   const shippedFiles = deny || denies ? denying(shipped) : shipped;
   return FILES.map((name) => {
     const [before, after] = [copy.get(name)?.replaceAll('\r\n', '\n'), shippedFiles.get(name)];
@@ -93,7 +93,7 @@ async function changes(folder: string, source: string, deny: boolean): Promise<s
 }
 
 /** The shipped files, with `deny.yaml.off` as the binding. */
-function denying(shipped: Files): Files {
+function denying(shipped: CopyFiles): CopyFiles {
   const files = new Map(shipped);
   const bindings = files.get(DENY_OFF);
   if (bindings !== undefined) files.set(BINDING, bindings).delete(DENY_OFF);

@@ -1,6 +1,6 @@
 /** How the verdicts of shipped policies have changed. `add --update` tells a team these lines. */
 
-export interface Change {
+export interface PolicyChange {
   /** What is denied now, and passed before. */
   readonly stricter?: string;
   /** What passes now, or is only warned about. */
@@ -9,29 +9,33 @@ export interface Change {
   readonly changed?: string;
 }
 
-const WIDE_ROLES: Change = {
+const WIDE_ROLES: PolicyChange = {
   stricter: 'a ClusterRoleBinding to `edit` or `admin`, and a role that aggregates their rules',
 };
-const OWN_AGGREGATION: Change = {
+const OWN_AGGREGATION: PolicyChange = {
   looser: 'a role may aggregate by `matchExpressions`, if the first requires a label of its own',
 };
 const WARNS_OF_UPDATES = 'an update only warns, so a rollback passes';
 const WARNS_OF_HELM = 'an update by Helm only warns, so `helm rollback` passes';
-const SPARES_WINDOWS: Change = { changed: 'it recognises more Pods for Windows, and leaves out what they cannot run' };
+const SPARES_WINDOWS: PolicyChange = {
+  changed: 'it recognises more Pods for Windows, and leaves out what they cannot run',
+};
 const SPARES_PLACEHOLDER = 'a container with `image: auto` stays as it is';
-const SPARES_SIDECARS: Change = {
+const SPARES_SIDECARS: PolicyChange = {
   changed: `${SPARES_PLACEHOLDER}, and an annotation marks the default \`runAsNonRoot\`, so that an injected root container can start`,
 };
-const FORBIDS: Change = { changed: 'it denies with 403, because `kubectl apply --force` deletes an object after 422' };
-const ADD_ONS: Change = { looser: 'what the add-on managers of GKE, EKS, k3s and RKE2 write' };
+const FORBIDS: PolicyChange = {
+  changed: 'it denies with 403, because `kubectl apply --force` deletes an object after 422',
+};
+const ADD_ONS: PolicyChange = { looser: 'what the add-on managers of GKE, EKS, k3s and RKE2 write' };
 const PLACEHOLDER_IN_TEMPLATE = "Istio's `image: auto` in a workload, though not in a Pod";
-const SAFER_ADVICE: Change = { changed: 'its message says when the advice does harm under a deploy tool' };
+const SAFER_ADVICE: PolicyChange = { changed: 'its message says when the advice does harm under a deploy tool' };
 
 /**
  * By the release after which the change came, the oldest first. A copy records how many changes of its policy it has. So
  * after a release, begin a new section, and never remove an entry.
  */
-const CHANGES: Readonly<Record<string, Readonly<Record<string, Change>>>> = {
+const CHANGES: Readonly<Record<string, Readonly<Record<string, PolicyChange>>>> = {
   '0.5.0': {
     'inject-sidecar': SPARES_WINDOWS,
     'privileged-containers': { stricter: 'a new image for a privileged container of a running Pod' },
@@ -135,14 +139,14 @@ const CHANGES: Readonly<Record<string, Readonly<Record<string, Change>>>> = {
 };
 
 /** All changes of a policy, the oldest first. With `release`, only those that its copies have. */
-export function changesOf(policy: string, release?: string): readonly Change[] {
+export function listPolicyChanges(policy: string, release?: string): readonly PolicyChange[] {
   const releases = Object.keys(CHANGES);
   const earlier = release === undefined ? releases : releases.slice(0, releases.indexOf(release));
   return earlier.flatMap((after) => CHANGES[after]?.[policy] ?? []);
 }
 
 /** One line, such as `stricter: …; looser: …`. */
-export function changesText(changes: readonly Change[]): string {
+export function formatPolicyChanges(changes: readonly PolicyChange[]): string {
   const parts = (['stricter', 'looser', 'changed'] as const).flatMap((direction) => {
     const texts = changes.flatMap((change) => change[direction] ?? []);
     return texts.length > 0 ? [`${direction}: ${texts.join(', and ')}`] : [];

@@ -1,9 +1,9 @@
 /** What a team has made of the conflicts of an earlier run. To keep its own version, it only deletes `<file>.conflict`. */
-import { BINDING, type Files, POLICY } from './copy-files.ts';
-import type { Origin } from './origin.ts';
+import { BINDING, type CopyFiles, POLICY } from './copy-files.ts';
+import type { CopyOrigin } from './origin.ts';
 
 /** A file that has declined an earlier release is merged again from its real origin, once the shipped one changes. */
-export function withoutOutdatedConflicts(origin: Origin, copy: Files, shipped: Files): Origin {
+export function withoutOutdatedConflicts(origin: CopyOrigin, copy: CopyFiles, shipped: CopyFiles): CopyOrigin {
   const declined = declinedFiles(origin, copy);
   const outdated = (origin.conflicts ?? []).filter(
     ({ name, source }) => declined.includes(name) && origin.files.get(source) !== shipped.get(source),
@@ -18,7 +18,7 @@ export function withoutOutdatedConflicts(origin: Origin, copy: Files, shipped: F
 }
 
 /** The files that decide verdicts, and have taken nothing of the release since their conflict. */
-export function declinedFiles({ files, conflicts = [] }: Origin, copy: Files): readonly string[] {
+export function declinedFiles({ files, conflicts = [] }: CopyOrigin, copy: CopyFiles): readonly string[] {
   const isDeclined = ({ name, source, base, yours }: (typeof conflicts)[number]): boolean => {
     const present = copy.get(name) ?? '';
     if (name !== POLICY) return name === BINDING && present === yours;

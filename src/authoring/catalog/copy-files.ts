@@ -20,10 +20,10 @@ export const SETTINGS = [PARAMS, 'attestor.yaml'];
 export const FILES = ['README.md', POLICY, BINDING, DENY_OFF, OLD_DENY, ...SETTINGS, TESTS, TEST_ATTESTOR];
 
 /** Texts by their paths from the folder. */
-export type Files = ReadonlyMap<string, string>;
+export type CopyFiles = ReadonlyMap<string, string>;
 
 /** Those of `FILES` that the folder has. Rejects with `InputError`. */
-export async function filesOf(folder: string): Promise<Map<string, string>> {
+export async function readCopyFiles(folder: string): Promise<Map<string, string>> {
   const files = new Map<string, string>();
   for (const name of FILES) {
     const path = join(folder, name);
@@ -38,13 +38,13 @@ export async function filesOf(folder: string): Promise<Map<string, string>> {
 }
 
 /** The same without what editors differ in: each text has Unix line ends, also at its end, and no byte order mark. */
-export function normalized(files: Files): Files {
+export function normalized(files: CopyFiles): CopyFiles {
   const plain = (text: string): string => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
   return new Map([...files].map(([name, text]) => [name, plain(text.endsWith('\n') ? text : `${text}\n`)]));
 }
 
 /** Those of a copy's files that a project reads: the policy, its bindings and its settings. */
-export function manifestsOf(folder: string, files: Files): readonly ManifestFile[] {
+export function copyManifests(folder: string, files: CopyFiles): readonly ManifestFile[] {
   return [...files]
     .filter(([name]) => [POLICY, BINDING, ...SETTINGS].includes(name))
     .map(([name, text]) => ({ name: join(folder, name), text }));

@@ -5,13 +5,13 @@ import type { ShippedPolicy } from './shipped.ts';
 import {
   CHECK_CONTROLS_ANNOTATION,
   CONTROLS_ANNOTATION,
-  type Control,
   parseCheckControls,
   parseControls,
   type Standard,
+  type StandardControl,
 } from './standards.ts';
 
-export interface ControlCoverage extends Control {
+export interface ControlCoverage extends StandardControl {
   /** `elsewhere`: no policy of the project has it, and admission cannot enforce it. */
   readonly status: 'denies' | 'warns' | 'lacks' | 'elsewhere';
   readonly policies: readonly CoveringPolicy[];
@@ -29,7 +29,7 @@ export interface CoveringPolicy {
   readonly exceptions: number;
 }
 
-export interface ProjectPolicies {
+export interface PoliciesOfProject {
   /** With `activeExceptions`. */
   readonly compiled: CompiledPolicies;
   /** The manifests of the policies, for their annotations. */
@@ -39,7 +39,7 @@ export interface ProjectPolicies {
 /** Only validating policies with a binding count: a mutation sets a default, which an author can override. */
 export function coverageOf(
   standard: Standard,
-  project: ProjectPolicies | undefined,
+  project: PoliciesOfProject | undefined,
   shipped: readonly ShippedPolicy[],
 ): { readonly controls: readonly ControlCoverage[]; readonly unknown: readonly string[] } {
   const { validating = [], activeExceptions = [] } = project?.compiled ?? {};

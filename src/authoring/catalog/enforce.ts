@@ -14,10 +14,17 @@ import { readYamlValues } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { isList, isObject, type Json, valueAt, withMember } from '#engine/values';
 import { type AddOptions, requireShipped } from './add.ts';
-import { BINDING, DENY_OFF, type Files, filesOf, OLD_DENY, POLICY } from './copy-files.ts';
+import { BINDING, type CopyFiles, DENY_OFF, OLD_DENY, POLICY, readCopyFiles } from './copy-files.ts';
 import { checkedCopies, type PlannedCopy } from './planned-copies.ts';
 import { shippedFolder } from './shipped.ts';
-import { denies, documentText, hasBinding, nameOf, readBinding, workloadNote } from './workload-bindings.ts';
+import {
+  bindingDocumentName,
+  denies,
+  documentText,
+  hasBinding,
+  readBinding,
+  workloadNote,
+} from './workload-bindings.ts';
 
 interface Switch {
   /** The new `binding.yaml`. Absent if it stays. */
@@ -31,10 +38,10 @@ export async function enforcePolicies(options: Omit<AddOptions, 'deny'>, io: Io)
   const { names, to, workloads } = options;
   await requireShipped(names, io);
 
-  const planned: (PlannedCopy & { readonly present: Files; readonly outcome: string })[] = [];
+  const planned: (PlannedCopy & { readonly present: CopyFiles; readonly outcome: string })[] = [];
   for (const name of new Set(names)) {
     const folder = join(to, name);
-    const [present, shipped] = [await filesOf(folder), await filesOf(join(shippedFolder(io), name))];
+    const [present, shipped] = [await readCopyFiles(folder), await readCopyFiles(join(shippedFolder(io), name))];
     const { text, outcome } = planSwitch(name, folder, present, shipped);
     const files = text === undefined ? present : new Map(present).set(BINDING, text);
     planned.push({ name, folder, shipped, files, present, outcome });
@@ -54,7 +61,7 @@ export async function enforcePolicies(options: Omit<AddOptions, 'deny'>, io: Io)
   });
 }
 
-function planSwitch(name: string, folder: string, copy: Files, shippedFiles: Files): Switch {
+function planSwitch(name: string, folder: string, copy: CopyFiles, shippedFiles: CopyFiles): Switch {
   const path = join(folder, BINDING);
   const current = copy.get(BINDING);
   const denying = copy.get(DENY_OFF) ?? shippedFiles.get(DENY_OFF);
@@ -73,7 +80,7 @@ function planSwitch(name: string, folder: string, copy: Files, shippedFiles: Fil
 
   const [base = null] = readYamlValues(shippedFiles.get(BINDING) ?? '');
   const text = withTargets(documents, [own], { base, file: path }, targets);
-  const warning = documents.filter((document) => document !== own && !denies(document)).map(nameOf);
+  const warning = documents.filter((document) => document !== own && !denies(document)).map(bindingDocumentName);
   const rest = warning.length > 0 ? `; your own bindings still only warn: ${warning.join(', ')}` : '';
   return { text: withLineEndsOf(current, text), outcome: `denies now, with your edits${rest}` };
 }
@@ -98,9 +105,10 @@ export function withNewBindings(name: string, versions: MergeVersions): string |
     const own = ownBinding(name, documents);
     const denying = own ? [own] : documents.filter(denies);
 
-    const suffixes = targets.map((target) => nameOf(target).slice(name.length));
+    const suffixes = targets.map((target) => bindingDocumentName(target).slice(name.length));
     const isSplit = (binding: Document): boolean =>
-      targets.length > 1 && suffixes.every((suffix) => documents.map(nameOf).includes(nameOf(binding) + suffix));
+      targets.length > 1 &&
+      suffixes.every((suffix) => documents.map(bindingDocumentName).includes(bindingDocumentName(binding) + suffix));
     if (denying.some(isSplit)) return versions[0];
 
     return withTargets(documents, denying, { base: readBinding(base), file: BINDING }, targets);
@@ -111,7 +119,7 @@ export function withNewBindings(name: string, versions: MergeVersions): string |
 }
 
 function ownBinding(name: string, documents: readonly Document[]): Document | undefined {
-  return documents.length === 1 ? documents[0] : documents.find((document) => nameOf(document) === name);
+  return documents.length === 1 ? documents[0] : documents.find((document) => bindingDocumentName(document) === name);
 }
 
 /** The text of the documents, in which each of `own` has become one binding for each target. Throws `InputError`. */

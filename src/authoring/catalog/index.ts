@@ -1,5 +1,5 @@
 export { addPolicies } from './add.ts';
-export { type ControlCoverage, coverageOf, type ProjectPolicies, policiesFor } from './coverage.ts';
+export { type ControlCoverage, coverageOf, type PoliciesOfProject, policiesFor } from './coverage.ts';
 export { enforcePolicies } from './enforce.ts';
 export { recordCopy } from './origin.ts';
 export { policiesPage } from './page.ts';

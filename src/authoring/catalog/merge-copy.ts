@@ -1,31 +1,31 @@
 /** Merges the changes of a release into the files of one copy, in memory. */
 
-import { compileSources, type Merged, mergeText } from '#authoring/files';
+import { compileSources, type MergedText, mergeText } from '#authoring/files';
 import { markDifferences } from '#authoring/files/conflict-markers.ts';
 import { keepsMergedValues } from '#authoring/files/merged-values.ts';
 import type { Io } from '#authoring/output';
 import { readYaml, readYamlValues } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { BINDING, DENY_OFF, type Files, POLICY, SETTINGS } from './copy-files.ts';
+import { BINDING, type CopyFiles, DENY_OFF, POLICY, SETTINGS } from './copy-files.ts';
 import { isDenying, withNewBindings } from './enforce.ts';
 import { withoutRepeatedKeys } from './repeated-keys.ts';
 import { withTouchingEdits } from './touching-edits.ts';
 
 export interface Versions {
-  readonly copy: Files;
-  readonly origin: Files;
-  readonly shipped: Files;
+  readonly copy: CopyFiles;
+  readonly origin: CopyFiles;
+  readonly shipped: CopyFiles;
 }
 
 /** One file that a release has changed, and that the copy lacks the change of. */
-export interface Outdated {
+export interface OutdatedFile {
   readonly name: string;
   /** The shipped file that it follows: a `binding.yaml` that denies follows `deny.yaml.off`. */
   readonly source: string;
 }
 
 /** A file that the team has deleted stays so, and its settings are its own. */
-export function outdatedFiles(policy: string, { copy, origin, shipped }: Versions): readonly Outdated[] {
+export function outdatedFiles(policy: string, { copy, origin, shipped }: Versions): readonly OutdatedFile[] {
   const denies = shipped.has(DENY_OFF) && isDenying(policy, copy.get(BINDING) ?? '');
 
   return [...shipped.keys()]
@@ -39,10 +39,10 @@ export function outdatedFiles(policy: string, { copy, origin, shipped }: Version
 /** Rejects with `InputError` if that needs Git, and Git fails. */
 export async function mergeFile(
   policy: string,
-  { name, source }: Outdated,
+  { name, source }: OutdatedFile,
   versions: Versions,
   io: Io,
-): Promise<Merged> {
+): Promise<MergedText> {
   const yours = versions.copy.get(name) ?? '';
   const [old, next] = [versions.origin.get(source) ?? '', versions.shipped.get(source) ?? ''];
 

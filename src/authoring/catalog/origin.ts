@@ -7,8 +7,8 @@ import * as v from 'valibot';
 import { filesAt, writeWhole } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { changesOf } from './changes.ts';
-import { type Files, filesOf, normalized, POLICY } from './copy-files.ts';
+import { listPolicyChanges } from './changes.ts';
+import { type CopyFiles, normalized, POLICY, readCopyFiles } from './copy-files.ts';
 import { shippedFolder } from './shipped.ts';
 
 /** It is JSON. With that extension, `kubectl apply -f` would read it. */
@@ -27,20 +27,23 @@ const RECORD = v.object({
 /** These releases kept no record, so the package has their policies: `deploy/policies-<release>.json.gz`. */
 const UNRECORDED = ['0.5.0', '0.6.0'];
 
-export interface Origin {
-  readonly files: Files;
-  /** How many of the policy's `changesOf` these files have. */
+export interface CopyOrigin {
+  readonly files: CopyFiles;
+  /** How many of the policy's `listPolicyChanges` these files have. */
   readonly changes: number;
   /** Those of an update that is not finished. */
   readonly conflicts?: readonly v.InferOutput<typeof CONFLICT>[] | undefined;
 }
 
-export async function shippedOrigin(name: string, io: Io): Promise<Origin> {
-  return { files: normalized(await filesOf(join(shippedFolder(io), name))), changes: changesOf(name).length };
+export async function shippedOrigin(name: string, io: Io): Promise<CopyOrigin> {
+  return {
+    files: normalized(await readCopyFiles(join(shippedFolder(io), name))),
+    changes: listPolicyChanges(name).length,
+  };
 }
 
 /** Rejects with `InputError`. */
-export function writeOrigin(folder: string, { files, changes, conflicts }: Origin): Promise<void> {
+export function writeOrigin(folder: string, { files, changes, conflicts }: CopyOrigin): Promise<void> {
   const record = { format: 1, changes, files: Object.fromEntries(files), conflicts };
   return writeWhole(join(folder, RECORD_FILE), `${JSON.stringify(record, null, 2)}\n`);
 }
@@ -53,15 +56,15 @@ export async function recordedFolders(to: string): Promise<readonly string[]> {
 
 /** For a new copy of the shipped policy that has the name of the folder. Rejects with `InputError`. */
 export async function recordCopy(folder: string, source: string): Promise<void> {
-  const changes = changesOf(basename(folder)).length;
-  await writeOrigin(folder, { files: normalized(await filesOf(source)), changes });
+  const changes = listPolicyChanges(basename(folder)).length;
+  await writeOrigin(folder, { files: normalized(await readCopyFiles(source)), changes });
 }
 
 /**
  * Gives a function that finds the origin of a copy: its record, or else the release that it differs least from. That
  * resolves to `undefined` for a team's own policy that only has the name of a shipped one, and rejects with `InputError`.
  */
-export function originFinder(io: Io): (folder: string, copy: Files) => Promise<Origin | undefined> {
+export function originFinder(io: Io): (folder: string, copy: CopyFiles) => Promise<CopyOrigin | undefined> {
   let archives: Promise<readonly Archive[]> | undefined;
 
   return async (folder, copy) => {
@@ -72,7 +75,7 @@ export function originFinder(io: Io): (folder: string, copy: Files) => Promise<O
     archives ??= Promise.all(UNRECORDED.map((release) => readArchive(release, io)));
     const older = (await archives).map(({ release, policies }) => ({
       files: new Map(Object.entries(policies[name] ?? {})),
-      changes: changesOf(name, release).length,
+      changes: listPolicyChanges(name, release).length,
     }));
 
     const candidates = [...older, await shippedOrigin(name, io)].filter(({ files }) => isCopyOf(files, copy));
@@ -80,7 +83,7 @@ export function originFinder(io: Io): (folder: string, copy: Files) => Promise<O
   };
 }
 
-async function readRecord(path: string): Promise<Origin> {
+async function readRecord(path: string): Promise<CopyOrigin> {
   const text = await readFile(path, 'utf8').catch(() => '');
   const result = v.safeParse(v.pipe(v.string(), v.parseJson(), RECORD), text.replace(/^\uFEFF/, ''));
   if (result.success) return { ...result.output, files: new Map(Object.entries(result.output.files)) };
@@ -101,13 +104,13 @@ async function readArchive(release: string, io: Io): Promise<Archive> {
 /** In characters. Any two policies share shorter lines, such as their kind and their rules. */
 const DISTINCTIVE_LENGTH = 60;
 
-function isCopyOf(shipped: Files, copy: Files): boolean {
+function isCopyOf(shipped: CopyFiles, copy: CopyFiles): boolean {
   const own = linesOf(copy, POLICY);
   return [...linesOf(shipped, POLICY)].some((line) => line.length > DISTINCTIVE_LENGTH && own.has(line));
 }
 
 /** The number of lines that only one of the two has, in the files of the copy. */
-function distance(shipped: Files, copy: Files): number {
+function distance(shipped: CopyFiles, copy: CopyFiles): number {
   let lines = 0;
   for (const name of copy.keys()) {
     const [original, own] = [linesOf(shipped, name), linesOf(copy, name)];
@@ -117,7 +120,7 @@ function distance(shipped: Files, copy: Files): number {
 }
 
 /** Without indentation, which a formatter may have changed. */
-function linesOf(files: Files, name: string): ReadonlySet<string> {
+function linesOf(files: CopyFiles, name: string): ReadonlySet<string> {
   return new Set(
     files
       .get(name)

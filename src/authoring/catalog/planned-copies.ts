@@ -1,21 +1,21 @@
 /** Takes the copies that `add` is about to write, extends them to workloads if asked, and checks them in the project. */
 import { join, resolve } from 'node:path';
-import { type Io, placeOf } from '#authoring/output';
+import { type Io, spanToFilePosition } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { BINDING, DENY_OFF, type Files, manifestsOf, POLICY } from './copy-files.ts';
+import { BINDING, type CopyFiles, copyManifests, DENY_OFF, POLICY } from './copy-files.ts';
 import { checkWorkloadEdit, requireNoNewError } from './edit-check/check-edit.ts';
-import { isBinding, loadFiles, type ProjectFiles, readProject, withEdits } from './project-files.ts';
+import { isBinding, loadFiles, type ProjectFiles, readPolicyFolders, withEdits } from './project-files.ts';
 import { allowingScaling, denyingWorkloads } from './workload-bindings.ts';
 
 export interface PlannedCopy {
   /** Of the shipped policy. */
   readonly name: string;
   readonly folder: string;
-  readonly shipped: Files;
+  readonly shipped: CopyFiles;
   /** What the folder will have. */
-  readonly files: Files;
+  readonly files: CopyFiles;
   /** What it has now, if it exists. */
-  readonly present?: Files;
+  readonly present?: CopyFiles;
 }
 
 interface Checked {
@@ -32,7 +32,7 @@ export async function checkedCopies<Copy extends PlannedCopy>(
   io: Io,
 ): Promise<readonly (Copy & Checked)[]> {
   // A project with a file that cannot be read does not compile anyway. Only the check of workloads needs all of it.
-  const project = await readProject(projectPaths, io).catch((error: unknown) => {
+  const project = await readPolicyFolders(projectPaths, io).catch((error: unknown) => {
     if (workloads || !(error instanceof InputError)) throw error;
     return [];
   });
@@ -65,12 +65,12 @@ export async function checkedCopies<Copy extends PlannedCopy>(
 function withCopies(project: ProjectFiles, copies: readonly PlannedCopy[]): ProjectFiles {
   return withEdits(
     project,
-    copies.flatMap(({ folder, files }) => manifestsOf(folder, files)),
+    copies.flatMap(({ folder, files }) => copyManifests(folder, files)),
   );
 }
 
 /** Whether the shipped policy has a binding that only warns, also once it denies. */
-function sparesWorkloads(shipped: Files): boolean {
+function sparesWorkloads(shipped: CopyFiles): boolean {
   return shipped.get(DENY_OFF)?.includes('"Warn"') ?? false;
 }
 
@@ -79,7 +79,9 @@ function withWorkloads<Copy extends PlannedCopy>(copy: Copy, project: ProjectFil
   const { name, folder, shipped, files } = copy;
   const ownFile = resolve(join(folder, BINDING));
   const others = loadFiles(project)
-    .documents.filter((document) => isBinding(document) && resolve(placeOf(document.span([])).file) !== ownFile)
+    .documents.filter(
+      (document) => isBinding(document) && resolve(spanToFilePosition(document.span([])).file) !== ownFile,
+    )
     .map(({ object }) => object);
 
   const present = files.get(BINDING) ?? '';

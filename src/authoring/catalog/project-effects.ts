@@ -1,14 +1,14 @@
 /** What the update of one copy does to the team's project, with its own bindings and exceptions. It compiles both states. */
 import type { Manifest } from '#compiler/manifest';
 import { type CompiledValidatingPolicy, checkOf, checksOf } from '#engine/policy';
-import { type Files, manifestsOf } from './copy-files.ts';
+import { type CopyFiles, copyManifests } from './copy-files.ts';
 import { denialChanges } from './denial-changes.ts';
 import {
   compileDocuments,
   documentsFor,
   errorText,
   isError,
-  isPolicy,
+  isPolicyManifest,
   loadFiles,
   type ProjectFiles,
   withEdits,
@@ -26,7 +26,12 @@ export interface ProjectEffects {
 }
 
 /** `project` has all manifests of the project. `before` and `after` are the files of the copy in `folder`. */
-export function projectEffects(project: ProjectFiles, folder: string, before: Files, after: Files): ProjectEffects {
+export function projectEffects(
+  project: ProjectFiles,
+  folder: string,
+  before: CopyFiles,
+  after: CopyFiles,
+): ProjectEffects {
   const [old, next] = [before, after].map((files) => compileCopy(project, folder, files)) as [Compiled, Compiled];
   if (old.error !== undefined) return { lines: [`its effect is not known, because it did not compile: ${old.error}`] };
   if (next.error !== undefined) return { lines: [], error: next.error };
@@ -53,10 +58,10 @@ interface Compiled {
 }
 
 /** Only the part of the project that concerns the copy, so that an unrelated draft does not hide the effects. */
-function compileCopy(project: ProjectFiles, folder: string, files: Files): Compiled {
-  const ownFiles = manifestsOf(folder, files);
+function compileCopy(project: ProjectFiles, folder: string, files: CopyFiles): Compiled {
+  const ownFiles = copyManifests(folder, files);
   const own = loadFiles(ownFiles);
-  const names = own.documents.filter(isPolicy).map(({ name }) => name);
+  const names = own.documents.filter(isPolicyManifest).map(({ name }) => name);
 
   const needed = documentsFor(names, loadFiles(withEdits(project, ownFiles)).documents);
   const exceptions = needed.filter(({ kind }) => kind === 'Exception');
@@ -78,7 +83,7 @@ function compileCopy(project: ProjectFiles, folder: string, files: Files): Compi
 }
 
 /** Why a copy does not compile with the team's bindings, params and exceptions; `undefined` if it does. */
-export function copyError(project: ProjectFiles, folder: string, files: Files): string | undefined {
+export function copyError(project: ProjectFiles, folder: string, files: CopyFiles): string | undefined {
   const { error, exceptionErrors } = compileCopy(project, folder, files);
   return error ?? [...exceptionErrors].map(([name, text]) => `the exception ${name}: ${text}`)[0];
 }

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { loadPolicyFiles, type ManifestFile, NoManifests, readManifests } from '#authoring/files';
-import { type Io, placeOf } from '#authoring/output';
+import { type Io, spanToFilePosition } from '#authoring/output';
 import { compilePolicies } from '#compiler/compile';
 import type { Loaded, Manifest } from '#compiler/manifest';
 import type { Diagnostic } from '#engine/diagnostics';
@@ -13,7 +13,7 @@ import { memoFor, stringAt, valueAt } from '#engine/values';
 export type ProjectFiles = readonly ManifestFile[];
 
 /** A folder can be empty, or not exist yet. Notes about skipped files are left to `lint`. Rejects with `InputError`. */
-export async function readProject(paths: readonly string[], io: Io): Promise<ProjectFiles> {
+export async function readPolicyFolders(paths: readonly string[], io: Io): Promise<ProjectFiles> {
   let project: ProjectFiles = [];
 
   for (const path of paths.filter((candidate) => existsSync(candidate) || candidate.includes('*'))) {
@@ -70,7 +70,7 @@ export function newError(before: ProjectFiles, after: ProjectFiles): Diagnostic 
 /** `<file>:<line>: <message>` */
 export function errorText({ message, span }: Diagnostic): string {
   if (!span) return message;
-  const { file, line } = placeOf(span);
+  const { file, line } = spanToFilePosition(span);
   return `${file}:${line}: ${message}`;
 }
 
@@ -83,13 +83,13 @@ export function documentsFor(policies: readonly string[], documents: readonly Ma
   const named = new Set([...policies, ...exceptions.flatMap(exceptedBy)]);
 
   return documents.filter((document) => {
-    if (isPolicy(document)) return named.has(document.name);
+    if (isPolicyManifest(document)) return named.has(document.name);
     if (isBinding(document)) return policies.includes(stringAt(document.object, 'spec', 'policyName'));
     return document.kind !== 'Exception' || exceptions.includes(document);
   });
 }
 
-export function isPolicy({ kind }: Manifest): boolean {
+export function isPolicyManifest({ kind }: Manifest): boolean {
   return kind.endsWith('AdmissionPolicy');
 }
 

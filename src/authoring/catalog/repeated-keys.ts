@@ -1,10 +1,10 @@
 /** A team and a release can add the same field in different lines. Merged by lines, the mapping then has it twice. */
 import { isNode, isScalar, type Pair, parseAllDocuments, visit } from 'yaml';
-import { applyChanges, type Change } from '#authoring/files';
+import { applyChanges, type TextChange } from '#authoring/files';
 
 /** Deletes the line of each field that repeats an earlier one of its mapping, with the same plain value. */
 export function withoutRepeatedKeys(text: string): string {
-  const deletions: Change[] = [];
+  const deletions: TextChange[] = [];
 
   for (const document of parseAllDocuments(text, { uniqueKeys: false })) {
     visit(document, {
@@ -22,7 +22,7 @@ function isSameField(first: Pair, second: Pair): boolean {
   return isEqual(first.key, second.key) && isEqual(first.value, second.value);
 }
 
-function linesOf({ key, value }: Pair, text: string): Change {
+function linesOf({ key, value }: Pair, text: string): TextChange {
   const [start = 0] = (isNode(key) && key.range) || [];
   const [, end = start] = (isNode(value) && value.range) || [];
   return { start: text.lastIndexOf('\n', start) + 1, end: text.indexOf('\n', end - 1) + 1, text: '' };

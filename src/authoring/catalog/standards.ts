@@ -5,7 +5,7 @@
 import { InputError } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
 
-export interface Control {
+export interface StandardControl {
   readonly id: string;
   readonly topic: string;
   /** Set where admission cannot enforce it: what decides it instead. */
@@ -19,7 +19,7 @@ export interface Standard {
   readonly prefix: string;
   /** Which of its controls are listed. */
   readonly scope: string;
-  readonly controls: readonly Control[];
+  readonly controls: readonly StandardControl[];
 }
 
 type Row = readonly [id: string, topic: string, elsewhere?: string];
@@ -116,7 +116,7 @@ const NIST: readonly Row[] = [
   ['SR-4', 'where software comes from'],
 ];
 
-function controlsOf(rows: readonly Row[]): readonly Control[] {
+function controlsOf(rows: readonly Row[]): readonly StandardControl[] {
   return rows.map(([id, topic, elsewhere]) => ({ id, topic, ...(elsewhere === undefined ? {} : { elsewhere }) }));
 }
 

@@ -5,27 +5,27 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { type Merged, withLineEndsOf, writeWhole } from '#authoring/files';
+import { type MergedText, withLineEndsOf, writeWhole } from '#authoring/files';
 import { type Io, oneLine, shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { requireShipped } from './add.ts';
-import { changesOf, changesText } from './changes.ts';
+import { formatPolicyChanges, listPolicyChanges } from './changes.ts';
 import { declinedFiles, withoutOutdatedConflicts } from './conflicts.ts';
 import {
   BINDING,
+  type CopyFiles,
+  copyManifests,
   DENY_OFF,
   FILES,
-  type Files,
-  filesOf,
-  manifestsOf,
   normalized,
   OLD_DENY,
   POLICY,
+  readCopyFiles,
 } from './copy-files.ts';
-import { mergeFile, type Outdated, outdatedFiles, type Versions } from './merge-copy.ts';
-import { type Origin, originFinder, recordedFolders, shippedOrigin, writeOrigin } from './origin.ts';
+import { mergeFile, type OutdatedFile, outdatedFiles, type Versions } from './merge-copy.ts';
+import { type CopyOrigin, originFinder, recordedFolders, shippedOrigin, writeOrigin } from './origin.ts';
 import { copyError, type ProjectEffects, projectEffects } from './project-effects.ts';
-import { errorsOf, errorText, newError, type ProjectFiles, readProject, withEdits } from './project-files.ts';
+import { errorsOf, errorText, newError, type ProjectFiles, readPolicyFolders, withEdits } from './project-files.ts';
 import { readShippedPolicies } from './shipped.ts';
 
 export interface Updated {
@@ -42,10 +42,10 @@ interface Copy {
   readonly name: string;
   readonly folder: string;
   /** As they are on the disk. */
-  readonly files: Files;
+  readonly files: CopyFiles;
   /** `undefined` for a team's own policy. */
-  readonly origin: Origin | undefined;
-  readonly shipped: Origin;
+  readonly origin: CopyOrigin | undefined;
+  readonly shipped: CopyOrigin;
 }
 
 /** The names of the shipped policies that have a folder in `to`. Rejects with `InputError`. */
@@ -82,7 +82,7 @@ export async function outdatedPolicies(to: string, io: Io): Promise<readonly str
   return copies.filter(isOutdated).map(({ name }) => name);
 }
 
-function hasUpdate(copy: Copy, origin: Origin): boolean {
+function hasUpdate(copy: Copy, origin: CopyOrigin): boolean {
   const versions = versionsOf(copy, origin);
   return declinedFiles(origin, versions.copy).length === 0 && outdatedFiles(copy.name, versions).length > 0;
 }
@@ -103,7 +103,7 @@ export async function* updatePolicies(
   if (missing !== undefined)
     throw new InputError(`${join(to, missing, POLICY)} does not exist; \`postern add ${missing}\` copies the policy`);
 
-  const project = await readProject(projectPaths, io);
+  const project = await readPolicyFolders(projectPaths, io);
   const outcomes: Updated[] = [];
   for (const copy of await readCopies([...new Set(names)], to, io)) {
     const outcome = { folder: copy.folder, ...(await update(copy, project, io)) };
@@ -112,7 +112,7 @@ export async function* updatePolicies(
   }
 
   if (!outcomes.some(({ state }) => state === 'stopped' || state === 'unfinished'))
-    yield* remainingErrors(outcomes, project, await readProject(projectPaths, io));
+    yield* remainingErrors(outcomes, project, await readPolicyFolders(projectPaths, io));
 }
 
 /**
@@ -127,8 +127,8 @@ async function* remainingErrors(
   if (errorsOf(after).length === 0) return;
 
   for (const { folder, state } of outcomes.filter((outcome) => outcome.state !== 'foreign')) {
-    const files = await filesOf(folder);
-    const added = state === 'updated' && newError(before, withEdits(before, manifestsOf(folder, files)));
+    const files = await readCopyFiles(folder);
+    const added = state === 'updated' && newError(before, withEdits(before, copyManifests(folder, files)));
     const error = added ? errorText(added) : copyError(after, folder, files);
     if (error !== undefined)
       yield { folder, state: 'unfinished', outcome: `does not compile in your project: ${oneLine(error)}` };
@@ -140,7 +140,7 @@ async function readCopies(names: readonly string[], to: string, io: Io): Promise
   const copies: Copy[] = [];
   for (const name of names) {
     const folder = join(to, name);
-    const files = await filesOf(folder);
+    const files = await readCopyFiles(folder);
     const [recorded, shipped] = [await originOf(folder, normalized(files)), await shippedOrigin(name, io)];
     const origin = recorded && withoutOutdatedConflicts(recorded, normalized(files), shipped.files);
     copies.push({ name, folder, files, origin, shipped });
@@ -181,21 +181,21 @@ async function update(copy: Copy, project: ProjectFiles, io: Io): Promise<Omit<U
   for (const { name: file, text } of merges) await write(folder, file, text, files.get(file));
   await writeOrigin(folder, shipped);
 
-  const changes = changesOf(name).slice(origin.changes);
+  const changes = listPolicyChanges(name).slice(origin.changes);
   if (merges.length + changes.length === 0) return { state: 'current', outcome: 'is up to date' };
   return {
     state: breaksException ? 'unfinished' : 'updated',
-    outcome: `is updated, ${changesText(changes)}`,
+    outcome: `is updated, ${formatPolicyChanges(changes)}`,
     effects: lines,
   };
 }
 
-type Merge = Outdated & Merged;
+type Merge = OutdatedFile & MergedText;
 
 /** The markers go into a file of their own, so that the project works until somebody has time for them. */
 async function writeConflicts(
   { folder, files, shipped }: Copy,
-  origin: Origin,
+  origin: CopyOrigin,
   merges: readonly Merge[],
 ): Promise<void> {
   for (const { name, text } of merges) await write(folder, `${name}.conflict`, text, files.get(name));
@@ -214,7 +214,7 @@ async function writeConflicts(
 /** What the team has resolved by hand is a part of the update, so the comparison begins before that. */
 function effectsOf(
   { folder, files, shipped }: Copy,
-  origin: Origin,
+  origin: CopyOrigin,
   merges: readonly Merge[],
   project: ProjectFiles,
 ): ProjectEffects {
@@ -254,7 +254,7 @@ function isNewer({ origin, shipped }: Copy): boolean {
   return origin !== undefined && origin.changes > shipped.changes;
 }
 
-function versionsOf({ files, shipped }: Copy, origin: Origin): Versions {
+function versionsOf({ files, shipped }: Copy, origin: CopyOrigin): Versions {
   return { copy: normalized(files), origin: origin.files, shipped: shipped.files };
 }
 

@@ -25,7 +25,7 @@ export function readBinding(document: Document): JsonObject {
 
 export const hasBinding = (document: Document): boolean => Object.keys(readBinding(document)).length > 0;
 
-export const nameOf = (binding: Document): string => stringAt(readBinding(binding), 'metadata', 'name');
+export const bindingDocumentName = (binding: Document): string => stringAt(readBinding(binding), 'metadata', 'name');
 
 export const denies = (binding: Document): boolean =>
   [valueAt(readBinding(binding), 'spec', 'validationActions')].flat().includes('Deny');
@@ -196,6 +196,6 @@ export function workloadNote(text: string): string {
 
   const rules = objectsAt(readBinding(binding), 'spec', 'matchResources', 'resourceRules');
   const isForUpdates = rules.length > 0 && rules.every(({ operations }) => String(operations) === 'UPDATE');
-  const updates = nameOf(binding).endsWith('-helm') ? 'updates by Helm' : 'updates of workloads';
+  const updates = bindingDocumentName(binding).endsWith('-helm') ? 'updates by Helm' : 'updates of workloads';
   return `; it denies, but ${isForUpdates ? updates : 'workloads'} only get a warning, unless you use --enforce --workloads`;
 }

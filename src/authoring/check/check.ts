@@ -7,7 +7,7 @@
 
 import { annotation, type ExitCode, type Io } from '#authoring/output';
 import { assumptionNote } from './judge/assumed-namespace.ts';
-import type { PolicySet } from './judge/judge.ts';
+import type { JudgePolicies } from './judge/judge.ts';
 import { judgeAll } from './judge/judge-all.ts';
 import { createErrorNote } from './reports/error-note.ts';
 import { inputAdvice } from './reports/input-advice.ts';
@@ -20,18 +20,23 @@ import {
   foundNothing,
   isSkipped,
   type ObjectResult,
+  type ResultStatus,
   reportCopy,
   resultStatus,
-  type Skipped,
-  type Status,
+  type SkippedInput,
 } from './results.ts';
 import type { Targets } from './targets.ts';
 
 /** Judges all objects, and writes the report in a format of `REPORTS`, or else as text. Rejects with `InputError`. */
-export async function checkObjects(targets: Targets, policies: PolicySet, format: string, io: Io): Promise<ExitCode> {
+export async function checkObjects(
+  targets: Targets,
+  policies: JudgePolicies,
+  format: string,
+  io: Io,
+): Promise<ExitCode> {
   const reporter = reporterFor(format, policies, io);
-  const statuses = new Set<Status>();
-  const failingSkips: Skipped[] = [];
+  const statuses = new Set<ResultStatus>();
+  const failingSkips: SkippedInput[] = [];
   const assumptions = assumptionNote(io);
   const errors = createErrorNote(policies, io);
 
@@ -59,7 +64,7 @@ export async function checkObjects(targets: Targets, policies: PolicySet, format
 }
 
 /** Text is printed as the results come. Any other format is one document, so its results are kept until the end. */
-function reporterFor(format: string, policies: PolicySet, io: Io): Reporter {
+function reporterFor(format: string, policies: JudgePolicies, io: Io): Reporter {
   if (!isFormat(format)) return textReporter(io, { showsChanges: !policies.withoutDetails });
   const results: ObjectResult[] = [];
   return {

@@ -1,12 +1,12 @@
 /** The operation of `postern diff`: which objects two sets of policies judge differently. */
 
-import { plural } from '#engine/values';
 import { type ExitCode, type Io, markdownCell, oneLine, paint, patchLines, wrap } from '#authoring/output';
 import { boundRules } from '#authoring/simulate';
 import { resourceCovers } from '#engine/kubernetes';
+import { plural } from '#engine/values';
 import { isSecret } from '#runtime/facts';
 import { assumptionNote } from './judge/assumed-namespace.ts';
-import { type PolicySet, setupFor } from './judge/judge.ts';
+import { type JudgePolicies, setupFor } from './judge/judge.ts';
 import { judgeBoth } from './judge/judge-both.ts';
 import { json, skippedRow } from './reports/reports.ts';
 import { nameWithPlace, skippedCount, skippedText } from './reports/text-report.ts';
@@ -16,9 +16,9 @@ import {
   isSkipped,
   type Judged,
   type ObjectToJudge,
+  type ResultStatus,
   reportCopy,
-  type Skipped,
-  type Status,
+  type SkippedInput,
 } from './results.ts';
 import type { Targets } from './targets.ts';
 
@@ -32,7 +32,7 @@ export interface SetComparison {
   readonly changes: readonly ChangedAnswer[];
   /** The number of objects that both sets judged. */
   readonly count: number;
-  readonly skips: readonly Skipped[];
+  readonly skips: readonly SkippedInput[];
   /** The exit code of `check` (see `exitCodeFor`), except that 1 means that some object's answer has changed. */
   readonly exitCode: ExitCode;
 }
@@ -40,14 +40,14 @@ export interface SetComparison {
 /** Judges each object with both sets of policies, and returns those whose answers differ. Rejects with `InputError`. */
 export async function comparePolicySets(
   targets: Targets,
-  before: PolicySet,
-  after: PolicySet,
+  before: JudgePolicies,
+  after: JudgePolicies,
   io: Io,
 ): Promise<SetComparison> {
   const judge = judgeBoth(await setupFor(targets, before), await setupFor(targets, after), io.err);
 
   const changes: ChangedAnswer[] = [];
-  const skips: Skipped[] = [];
+  const skips: SkippedInput[] = [];
   let count = 0;
   const assumptions = assumptionNote(io);
 
@@ -66,7 +66,7 @@ export async function comparePolicySets(
   assumptions.end();
 
   // A change counts as `denied` here only to get the exit code 1.
-  const statuses = new Set<Status>(skips.map(({ severity }) => severity));
+  const statuses = new Set<ResultStatus>(skips.map(({ severity }) => severity));
   if (count > 0) statuses.add(changes.length > 0 ? 'denied' : 'allowed');
   return { changes, count, skips, exitCode: exitCodeFor(statuses) };
 }
@@ -75,7 +75,7 @@ export async function comparePolicySets(
  * Hides values of patches if the report must not quote a cluster's objects: all in the patches of dependents, and those
  * in the object's own patch if they can come from a Secret.
  */
-function reportable(judged: Judged, subject: ObjectToJudge | Skipped, policies: PolicySet): Judged {
+function reportable(judged: Judged, subject: ObjectToJudge | SkippedInput, policies: JudgePolicies): Judged {
   if (!policies.withoutDetails) return judged;
 
   const hidden = reportCopy(judged, policies);
@@ -88,7 +88,7 @@ function reportable(judged: Judged, subject: ObjectToJudge | Skipped, policies: 
  * its param. That then holds for the whole patch, because a later mutation can copy the value to another field.
  * Look-ups do not count, since they cannot read Secrets.
  */
-function canCopySecret({ object, resource }: ObjectToJudge, { compiled }: PolicySet): boolean {
+function canCopySecret({ object, resource }: ObjectToJudge, { compiled }: JudgePolicies): boolean {
   const mutating = compiled.mutating.filter(({ paramKind }) => paramKind && isSecret(paramKind));
   // API groups are not compared, because a rule can match an object through an equivalent resource of another group.
   const resources = boundRules({ mutating }).flatMap((rule) => rule.resources ?? []);

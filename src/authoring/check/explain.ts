@@ -1,12 +1,12 @@
 /** `postern check --explain`: prints for each object what each policy did with it. */
 
 import { type ExitCode, type Io, oneLine, paint, plainStory, storyLines } from '#authoring/output';
-import { changesOf, formatChange } from '#authoring/output/object-changes.ts';
+import { diffAsYaml, formatChange } from '#authoring/output/object-changes.ts';
 import { type Admission, explainerOf, storyOf } from '#authoring/simulate';
 import type { Application } from '#compiler/explain';
 import { InputError } from '#engine/diagnostics';
 import { assumptionNote } from './judge/assumed-namespace.ts';
-import { judgeFor, type PolicySet, setupFor } from './judge/judge.ts';
+import { type JudgePolicies, judgeFor, setupFor } from './judge/judge.ts';
 import { compareReplay, comparisonLines, type Replay } from './replay.ts';
 import { createErrorNote } from './reports/error-note.ts';
 import { json, patchFields, skippedRow } from './reports/reports.ts';
@@ -16,9 +16,9 @@ import {
   isSkipped,
   type ObjectFinding,
   type ObjectResult,
+  type ResultStatus,
   reportCopy,
   resultStatus,
-  type Status,
   separateExcepted,
 } from './results.ts';
 import { believingRealPods } from './stored/real-pods.ts';
@@ -50,7 +50,7 @@ interface ExplainOptions {
 /** Judges each object, and prints what each policy did with it. Rejects with `InputError`. */
 export async function explainObjects(
   targets: Targets,
-  policies: PolicySet,
+  policies: JudgePolicies,
   { format, isWhole, replay }: ExplainOptions,
   io: Io,
 ): Promise<ExitCode> {
@@ -69,7 +69,7 @@ export async function explainObjects(
 
   const correctByRealPods = believingRealPods();
   const rows: object[] = [];
-  const statuses = new Set<Status>();
+  const statuses = new Set<ResultStatus>();
   const assumptions = assumptionNote(io);
   const errors = createErrorNote(policies, io);
 
@@ -139,7 +139,7 @@ function explanationLines(
 function changeLines({ original, mutated }: Admission, io: Io): readonly string[] {
   if (!original || !mutated?.object || mutated.patch.length === 0) return [];
 
-  const lines = changesOf(original, mutated.object).map((line) => `  ${formatChange(line, io)}`);
+  const lines = diffAsYaml(original, mutated.object).map((line) => `  ${formatChange(line, io)}`);
   return ['', paint(io, 'bold', 'All changes:'), ...lines];
 }
 

@@ -1,9 +1,10 @@
 /** `postern check --all`: runs a check in many clusters at once, and names each cluster that could not be checked. */
-import { plural } from '#engine/values';
+
 import pMap from 'p-map';
 import { type ExitCode, type Io, oneLine } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { exitCodeFor, type Status } from './results.ts';
+import { plural } from '#engine/values';
+import { exitCodeFor, type ResultStatus } from './results.ts';
 
 /** The result of one cluster, or why it has none. */
 export type InCluster<Found> =
@@ -49,7 +50,7 @@ export function failuresText(all: readonly InCluster<unknown>[]): string {
 }
 
 /** Returns the exit code for the results of all clusters together. A cluster without a result counts as unchecked. */
-export function fleetExitCode(all: readonly InCluster<{ readonly statuses: ReadonlySet<Status> }>[]): ExitCode {
+export function fleetExitCode(all: readonly InCluster<{ readonly statuses: ReadonlySet<ResultStatus> }>[]): ExitCode {
   return exitCodeFor(
     new Set(all.flatMap((outcome) => ('failure' in outcome ? ['unchecked' as const] : [...outcome.found.statuses]))),
   );

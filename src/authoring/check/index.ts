@@ -10,18 +10,18 @@ export { checkObjects } from './check.ts';
 export { COMPARISON_REPORTS, comparePolicySets } from './compare.ts';
 export { exceptionsOf } from './drafts/documents.ts';
 export {
-  type DraftOptions,
   draftExceptions,
   draftsFor,
   draftsOfViolators,
+  type ExceptionDraftOptions,
   requireExpiry,
 } from './drafts/draft-exceptions.ts';
 export { type DraftFiles, draftsText, writeDrafts } from './drafts/output.ts';
 export { explainObjects } from './explain.ts';
 export { failuresText, fleetExitCode, type InCluster, inClusters } from './fleet-check.ts';
-export { admission } from './judge/checked-admission.ts';
+export { admitAndCheckPatch } from './judge/checked-admission.ts';
 export { NOT_DECODED } from './judge/error-texts.ts';
-export { judgeFor, type PolicySet } from './judge/judge.ts';
+export { type JudgePolicies, judgeFor } from './judge/judge.ts';
 export { judgeBoth } from './judge/judge-both.ts';
 export { MISSING_FACTS } from './judge/missing-facts.ts';
 export {
@@ -60,11 +60,11 @@ export {
   pluginObjects,
 } from './stored/cluster-objects.ts';
 export { withoutFreeText } from './stored/free-text.ts';
-export { LEFT_OUT, refuseLeftOut, withoutPrivateValues } from './stored/left-out.ts';
+export { LEFT_OUT, refuseMissingInventoryField, withoutPrivateValues } from './stored/left-out.ts';
 export { leftOutEngine, refuseRead } from './stored/left-out-engine.ts';
 export { meantPath } from './stored/misspelt-path.ts';
 export { believingRealPods } from './stored/real-pods.ts';
 export { storedRules, unjudgedRequests } from './stored/stored-requests.ts';
-export { type Workload, workloadOf, workloadText } from './stored/workloads.ts';
+export { type StoredWorkload, workloadOf, workloadText } from './stored/workloads.ts';
 export { dependsOnWriter } from './stored/writers.ts';
 export { type LiveCluster, openTargets, requireTargetOptions, type TargetOptions, type Targets } from './targets.ts';

@@ -1,6 +1,6 @@
 /**
  * Says why an *outage*, a time in which the function does not answer, refuses an object that the function admits, and
- * what to do about it. outage.ts finds such objects, and collects the `Evidence` by judging them in other ways.
+ * what to do about it. outage.ts finds such objects, and collects the `RefusalEvidence` by judging them in other ways.
  */
 import { someOf } from '#authoring/output';
 import { compileExpression } from '#compiler/compile';
@@ -22,13 +22,13 @@ export const OLD_WEBHOOKS: Cause = {
 };
 
 /** Lists the bindings for which an outage refuses all requests, and not only violators. */
-export function unfilteredBindings(routing: Routing, compiled: CompiledPolicies): UnfilteredBindings {
+export function listUnfilteredBindings(routing: Routing, compiled: CompiledPolicies): UnfilteredBindings {
   const namesIn = (phase: Phase): readonly string[] => outageInPhase(phase, routing, compiled, []).refusesAll;
   return { mutate: namesIn('mutate'), validate: namesIn('validate') };
 }
 
 /** What `explainRefusal` needs to know of an object that an outage refuses. */
-export interface Evidence {
+export interface RefusalEvidence {
   /** The phase of the webhook that refuses it. `applying` and `unfiltered` are about that phase. */
   readonly phase: Phase;
   /** The finding that denies the object if no mutation runs, as in an outage. */
@@ -91,7 +91,7 @@ const TOO_LARGE = 'it is too large for the prefilter to judge';
 
 /** Explains why an outage refuses an object, and how to fix that. The first cause that fits wins. */
 export function explainRefusal(
-  { phase, violation, writerFinding, applying, unfiltered }: Evidence,
+  { phase, violation, writerFinding, applying, unfiltered }: RefusalEvidence,
   { hasPrefilter, ...allUnfiltered }: UnfilteredBindings & { readonly hasPrefilter: boolean },
 ): Cause {
   if (violation)

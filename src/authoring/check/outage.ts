@@ -14,13 +14,13 @@ import type { CompiledPolicies, Phase } from '#engine/policy';
 import { groupsOf, once } from '#engine/values';
 import { type Engine, loadEngine } from '#runtime/review';
 import { failuresText, type InCluster } from './fleet-check.ts';
-import { judgeFor, type PolicySet, setupFor } from './judge/judge.ts';
+import { type JudgePolicies, judgeFor, setupFor } from './judge/judge.ts';
 import {
   type Cause,
-  type Evidence,
   explainRefusal,
+  listUnfilteredBindings,
   OLD_WEBHOOKS,
-  unfilteredBindings,
+  type RefusalEvidence,
   warningOnEveryMatch,
 } from './outage-causes.ts';
 import { json } from './reports/reports.ts';
@@ -31,9 +31,9 @@ import {
   type ObjectFinding,
   type ObjectResult,
   type ObjectToJudge,
+  type ResultStatus,
   resultStatus,
-  type Skipped,
-  type Status,
+  type SkippedInput,
 } from './results.ts';
 import { restartOf } from './stored/stored-requests.ts';
 import type { Targets } from './targets.ts';
@@ -54,7 +54,7 @@ interface Refusals {
   /** The number of objects that were judged. */
   readonly checked: number;
   readonly refusals: readonly Refusal[];
-  readonly statuses: ReadonlySet<Status>;
+  readonly statuses: ReadonlySet<ResultStatus>;
 }
 
 /**
@@ -63,7 +63,7 @@ interface Refusals {
  */
 export async function checkOutage(
   targets: Targets,
-  policies: PolicySet,
+  policies: JudgePolicies,
   { options, isJson }: { readonly options: OutageOptions; readonly isJson: boolean },
   io: Io,
 ): Promise<ExitCode> {
@@ -97,7 +97,7 @@ export function printFleetOutage(all: readonly InCluster<Refusals>[], isJson: bo
  */
 export async function findRefusals(
   targets: Targets,
-  policies: PolicySet,
+  policies: JudgePolicies,
   { installed = [], ...options }: OutageOptions,
   io: Io,
 ): Promise<Refusals> {
@@ -116,12 +116,16 @@ export async function findRefusals(
   // These judges only help to explain a refusal.
   const unpatched = silentJudge(loadEngine({ ...compiled, mutating: [] }));
   // By phase, `closing` has the bindings for which an outage refuses every request, and not only violators.
-  const closing = { hasPrefilter: routing.prefilter !== undefined, ...unfilteredBindings(routing, compiled) };
+  const closing = { hasPrefilter: routing.prefilter !== undefined, ...listUnfilteredBindings(routing, compiled) };
   // A match judge gives a finding for each binding that fails closed and matches the object, violated or not.
   const matchJudge = (phase: Phase) =>
     once(() => silentJudge(loadEngine(warningOnEveryMatch(phase, routing, compiled))));
   const matchJudges = { mutate: matchJudge('mutate'), validate: matchJudge('validate') };
-  const evidenceOf = async (phase: Phase, subject: ObjectToJudge | Skipped, usual: Judged): Promise<Evidence> => {
+  const evidenceOf = async (
+    phase: Phase,
+    subject: ObjectToJudge | SkippedInput,
+    usual: Judged,
+  ): Promise<RefusalEvidence> => {
     const matches = await matchJudges[phase]()(subject);
     const findings = isSkipped(matches) ? [] : matches.findings;
     const unfiltered = closing[phase].filter((name) => findings.some(({ binding }) => binding === name));
@@ -137,7 +141,7 @@ export async function findRefusals(
   };
 
   const refusals: Refusal[] = [];
-  const statuses = new Set<Status>();
+  const statuses = new Set<ResultStatus>();
   let count = 0;
   for await (const given of targets.subjects()) {
     io.progress(`checked ${count} objects`);

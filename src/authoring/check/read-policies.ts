@@ -4,7 +4,7 @@ import { deadRules, fleetSlips } from '#authoring/lint';
 import { type Io, printDiagnostics, printWithoutEffect } from '#authoring/output';
 import { type ViewRequest, warnOfDrops } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
-import type { PolicySet } from './judge/judge.ts';
+import type { JudgePolicies } from './judge/judge.ts';
 
 interface PolicyFileOptions extends Pick<ViewRequest, 'declared'> {
   /** The patterns of `--exclude`. */
@@ -21,7 +21,7 @@ export async function readPolicies(
   paths: readonly string[],
   { exclude, kubernetes, declared }: PolicyFileOptions,
   io: Io,
-): Promise<PolicySet & { readonly source: string }> {
+): Promise<JudgePolicies & { readonly source: string }> {
   // `--exclude` may name the folder of the policies, to keep them out of the manifests. Ignore such a pattern here.
   const patterns = exclude.filter((pattern) => !paths.some(partMatcher(pattern)));
   const manifests = await readManifests(paths, io, patterns);

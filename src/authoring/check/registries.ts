@@ -3,7 +3,7 @@ import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { ImageSource } from '#runtime/facts';
 import { registryFetch } from '#runtime/http-client/registry-fetch.ts';
-import { type Credentials, createImageVerifier } from '#runtime/images';
+import { createImageVerifier, type RegistryCredentials } from '#runtime/images';
 import { readRegistryAuth } from '#runtime/settings';
 import { withRegistryIdentity } from '#runtime/settings/registry-identity.ts';
 import type { Targets } from './targets.ts';
@@ -25,7 +25,7 @@ export function withRegistries(targets: Targets, io: Io): Targets {
   return { ...targets, surroundings: async (compiled) => ({ ...(await targets.surroundings(compiled)), images }) };
 }
 
-function readCredentials({ env }: Io): Credentials {
+function readCredentials({ env }: Io): RegistryCredentials {
   try {
     return withRegistryIdentity(readRegistryAuth(env), env);
   } catch (error) {

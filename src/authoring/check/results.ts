@@ -28,7 +28,7 @@ export interface FileLine {
  * - `unused`: it is in the folder of a chart or a kustomization that does not use it.
  * - `unused-part`: the same, but it is less than a whole object, in a file that is named like a patch or like values.
  */
-export type Role = 'upgrade' | 'unused' | 'unused-part';
+export type UndeployedRole = 'upgrade' | 'unused' | 'unused-part';
 
 /** What is known of the object to which a manifest is applied. At least one field is set. */
 export interface Previous {
@@ -48,7 +48,7 @@ export interface ObjectToJudge {
   readonly isDeleted?: true;
   /** Placeholders for the Namespaces that the parser may have lost from its document. */
   readonly lostNamespaces?: readonly JsonObject[];
-  readonly role?: Role;
+  readonly role?: UndeployedRole;
   /** Where it is written; absent for objects of a cluster. */
   readonly place?: FileLine;
   /** For objects of a cluster: the resource that listed it. */
@@ -139,7 +139,7 @@ export interface ObjectFinding extends Partial<Pick<Decision, 'binding' | 'check
 }
 
 /** An object, a document, a file or a folder that was not judged. */
-export interface Skipped {
+export interface SkippedInput {
   readonly result: 'skipped';
   readonly name: string;
   readonly place?: FileLine | undefined;
@@ -153,30 +153,30 @@ export interface Skipped {
    * - `invalid`: kubectl would refuse it.
    */
   readonly severity: 'harmless' | 'warning' | 'unchecked' | 'invalid';
-  readonly role?: Role;
+  readonly role?: UndeployedRole;
   /** The namespace that the object names, if it is skipped because `--namespace` is another. */
   readonly otherNamespace?: string;
 }
 
-export type ObjectResult = Judged | Skipped;
+export type ObjectResult = Judged | SkippedInput;
 
 /** Builds a skip. Without `name`, it is named after its file. */
 export function skipped(
-  severity: Skipped['severity'],
+  severity: SkippedInput['severity'],
   reason: string,
   place: FileLine | undefined,
   name = place?.file ?? '',
-): Skipped {
+): SkippedInput {
   return { result: 'skipped', name, place, reason, severity };
 }
 
 /** Whether a skip keeps `check` from exiting with 0. */
-export function failsCheck({ severity }: Skipped): boolean {
+export function failsCheck({ severity }: SkippedInput): boolean {
   return severity === 'unchecked' || severity === 'invalid';
 }
 
 /** Tells a skip by its `reason`, so neither `Judged` nor `ObjectToJudge` may get a field of that name. */
-export function isSkipped(result: ObjectResult | ObjectToJudge): result is Skipped {
+export function isSkipped(result: ObjectResult | ObjectToJudge): result is SkippedInput {
   return 'reason' in result;
 }
 
@@ -251,9 +251,9 @@ export function formatObjectName(object: JsonObject): string {
   return `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 }
 
-export type Status = Judged['result'] | Skipped['severity'];
+export type ResultStatus = Judged['result'] | SkippedInput['severity'];
 
-export function resultStatus(result: ObjectResult): Status {
+export function resultStatus(result: ObjectResult): ResultStatus {
   return isSkipped(result) ? result.severity : result.result;
 }
 
@@ -261,7 +261,7 @@ export function resultStatus(result: ObjectResult): Status {
  * Returns the exit code of a run with these statuses. It is 0 only if something was judged, nothing was denied, and
  * nothing that matters was left out.
  */
-export function exitCodeFor(statuses: ReadonlySet<Status>): ExitCode {
+export function exitCodeFor(statuses: ReadonlySet<ResultStatus>): ExitCode {
   if (statuses.has('invalid')) return 2;
   if (statuses.has('denied')) return 1;
   if (statuses.has('undecided') || statuses.has('unchecked')) return 3;
@@ -269,7 +269,7 @@ export function exitCodeFor(statuses: ReadonlySet<Status>): ExitCode {
 }
 
 /** Whether a run has judged no object, and has no skip that fails it. */
-export function foundNothing(statuses: ReadonlySet<Status>): boolean {
+export function foundNothing(statuses: ReadonlySet<ResultStatus>): boolean {
   return [...statuses].every((status) => status === 'harmless' || status === 'warning');
 }
 

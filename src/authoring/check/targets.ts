@@ -6,21 +6,21 @@
  */
 
 import { type Io, oneLine } from '#authoring/output';
-import { boundRules, CONTEXT_KINDS, describeDrops, impersonate, kindsOf, typeOf } from '#authoring/simulate';
+import { boundRules, CONTEXT_KINDS, clusterKindsFor, describeDrops, impersonate, typeOf } from '#authoring/simulate';
 import type { ClusterClient, ClusterLister } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { dns1123Label, groupResourceText } from '#engine/kubernetes';
-import { type CompiledPolicies, loadPolicies, pluralsOf, type Requirements, requirements } from '#engine/policy';
+import { type CompiledPolicies, type FactRequirements, loadPolicies, pluralsOf, requirements } from '#engine/policy';
 import { editAt, type JsonObject, once, stringAt } from '#engine/values';
 import { type FactSource, type FactsScope, type ImageSource, scopeOf } from '#runtime/facts';
 import { appliedUpdate } from './judge/applied-update.ts';
 import type { MissingFacts } from './judge/missing-facts.ts';
-import { openRepository, type Repository } from './repository/repository.ts';
+import { type ManifestRepository, openRepository } from './repository/repository.ts';
 import type { RepositoryOptions } from './repository/survey.ts';
-import { failsCheck, isSkipped, type ObjectToJudge, type Previous, type Skipped, skipped } from './results.ts';
+import { failsCheck, isSkipped, type ObjectToJudge, type Previous, type SkippedInput, skipped } from './results.ts';
 import { type ClusterScope, needsDefaultsOf, objectsInCluster, pluginObjects } from './stored/cluster-objects.ts';
 import { storedRules } from './stored/stored-requests.ts';
-import type { Workload } from './stored/workloads.ts';
+import type { StoredWorkload } from './stored/workloads.ts';
 
 export interface TargetOptions extends RepositoryOptions {
   /** A cluster to read instead of `paths`. */
@@ -52,7 +52,7 @@ export interface LiveCluster extends Omit<ClusterScope, 'namespace'> {
  * What can change the results of the judged objects: other objects, and the facts of a running cluster. Without `facts`
  * and `images` it is plain data.
  */
-export interface Surroundings {
+export interface CheckSurroundings {
   readonly objects: readonly JsonObject[];
   /** Those of `objects` that come from `--cluster-objects`. */
   readonly clusterObjects?: readonly JsonObject[];
@@ -67,13 +67,13 @@ export interface Surroundings {
 /** The objects to judge, and what is known of the cluster around them. */
 export interface Targets {
   /** Yields each object to judge, and a skip for whatever cannot be judged. */
-  subjects(): AsyncIterable<ObjectToJudge | Skipped> | Iterable<ObjectToJudge | Skipped>;
+  subjects(): AsyncIterable<ObjectToJudge | SkippedInput> | Iterable<ObjectToJudge | SkippedInput>;
   /** Reads what these policies need besides the judged object. Rejects with `InputError`. */
-  surroundings(compiled: CompiledPolicies): Promise<Surroundings>;
+  surroundings(compiled: CompiledPolicies): Promise<CheckSurroundings>;
   /** The Namespaces of the files or of the cluster. Rejects with `InputError`. */
   namespaces(): Promise<readonly JsonObject[]>;
   /** An object of the cluster. `undefined` if it is not found. Rejects with `InputError`. */
-  storedObject(object: Omit<Workload, 'apiVersion'>): Promise<JsonObject | undefined>;
+  storedObject(object: Omit<StoredWorkload, 'apiVersion'>): Promise<JsonObject | undefined>;
   /** The user of `--as`: a name, or `{username, groups}`. Without one, requests come from the placeholder `tester`. */
   readonly user: string | JsonObject | undefined;
   /** Whether the flags are those with which the Action, GitLab's job and the hook check an application's repository. */
@@ -121,7 +121,7 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
   };
 
   /** A skip for each resource whose defaults `surroundings` could not read. `subjects` reports them at its end. */
-  const unread = new Map<string, Skipped>();
+  const unread = new Map<string, SkippedInput>();
   const resources = once(async () => cluster?.reader.resources());
 
   return {
@@ -195,7 +195,7 @@ async function* subjectsInCluster(
   namespace: string | undefined,
   sets: readonly CompiledPolicies[],
   io: Io,
-): AsyncGenerator<ObjectToJudge | Skipped> {
+): AsyncGenerator<ObjectToJudge | SkippedInput> {
   const rules = sets.flatMap(cluster.isInventory ? storedRules : boundRules);
   io.progress('reading the objects');
   for await (const listed of objectsInCluster(cluster.reader, rules, { ...cluster, namespace })) {
@@ -206,7 +206,10 @@ async function* subjectsInCluster(
 }
 
 /** A first pass over the files, which keeps only the objects that admission can read. */
-function contextIn(repository: Repository, { paramKinds, access, lookups = [] }: Requirements): readonly JsonObject[] {
+function contextIn(
+  repository: ManifestRepository,
+  { paramKinds, access, lookups = [] }: FactRequirements,
+): readonly JsonObject[] {
   const kinds = [
     ...CONTEXT_KINDS.definitions,
     ...CONTEXT_KINDS.plugins,
@@ -242,7 +245,7 @@ async function readClusterObjects(
   io: Io,
 ): Promise<readonly ObjectToJudge[]> {
   const repository = await openRepository({ paths, exclude: [], namespace }, io);
-  const kinds = kindsOf(sets[0] ?? {});
+  const kinds = clusterKindsFor(sets[0] ?? {});
   return [...repository()].flatMap((document) => {
     if (!isSkipped(document)) {
       for (const drop of describeDrops(document.object, kinds))
@@ -265,7 +268,7 @@ function inItsNamespace(subject: ObjectToJudge): JsonObject {
  * Indexes the objects of `--old` by `subjectIdentity`. One with a uid came from a cluster, and any other is a manifest.
  * Throws `InputError` for an invalid document.
  */
-function oldObjects(repository: Repository, io: Io): ReadonlyMap<string, Previous> {
+function oldObjects(repository: ManifestRepository, io: Io): ReadonlyMap<string, Previous> {
   const objects = new Map<string, Previous>();
   for (const document of repository()) {
     if (document.role) continue;

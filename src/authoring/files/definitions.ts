@@ -7,7 +7,7 @@ import { stringAt } from '#engine/values';
 import { readManifests } from './input.ts';
 
 /** Reads the definitions at some paths. It is silent about all that it cannot read, which `postern lint` reports. */
-export async function readDefinitions(
+export async function readDefinitionFiles(
   paths: readonly string[],
   io: Io,
   exclude: readonly string[] = [],

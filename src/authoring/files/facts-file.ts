@@ -20,7 +20,7 @@ export async function readFactsFile(path: string, io: Io): Promise<JsonObject> {
 }
 
 /** The source that answers from the facts of a document. */
-export function sourceOf(document: JsonObject): FactSource {
+export function factSourceOf(document: JsonObject): FactSource {
   const snapshot = readSnapshot(document);
   return { answer: async (needs) => answerFrom(snapshot, needs) };
 }

@@ -3,9 +3,9 @@ import { readdir, realpath, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { InputError } from '#engine/diagnostics';
 import { unreadable } from './file-fault.ts';
-import { folderOf, hasWildcard, partMatcher, pathMatcher } from './glob.ts';
+import { folderOf, isGlob, partMatcher, pathMatcher } from './glob.ts';
 
-export interface Search {
+export interface FileSearch {
   /** Matches the names of the wanted files. A file that is named itself may have any name. */
   readonly names: RegExp;
   /** Whether a file or folder is left out. */
@@ -38,7 +38,7 @@ export class NoManifests extends InputError {}
 export async function findManifests(
   paths: readonly string[],
   exclude: readonly string[],
-  ignores: Search['ignores'],
+  ignores: FileSearch['ignores'],
   names: RegExp = MANIFESTS,
 ): Promise<readonly FoundFile[]> {
   const isExcluded = excluding(exclude);
@@ -46,7 +46,7 @@ export async function findManifests(
   const found = new Map<string, FoundFile>();
   for (const given of paths.filter((path) => !isExcluded(basename(path)))) {
     const files = given === '-' ? ['-'] : await filesAt(given, search);
-    if (files.length === 0 && hasWildcard(given)) throw new NoManifests(`no file matches \`${given}\``);
+    if (files.length === 0 && isGlob(given)) throw new NoManifests(`no file matches \`${given}\``);
     if (files.length === 0) throw new NoManifests(`found no YAML or JSON file in \`${given}\``);
     for (const path of files) found.set(join(path), { path, isDiscovered: !paths.includes(path) });
   }
@@ -60,9 +60,9 @@ export function excluding(patterns: readonly string[]): (path: string) => boolea
 }
 
 /** Throws `InputError`. */
-export async function filesAt(path: string, search: Search): Promise<readonly string[]> {
+export async function filesAt(path: string, search: FileSearch): Promise<readonly string[]> {
   const found = await stat(path).catch((error: unknown) => {
-    if (hasWildcard(path)) return undefined;
+    if (isGlob(path)) return undefined;
     throw unreadable(path, error);
   });
   if (!found) {
@@ -73,7 +73,11 @@ export async function filesAt(path: string, search: Search): Promise<readonly st
 }
 
 /** `above` are the real paths of the folders around it: a link to one of them is not followed. */
-async function filesBelow(folder: string, search: Search, above: readonly string[] = []): Promise<readonly string[]> {
+async function filesBelow(
+  folder: string,
+  search: FileSearch,
+  above: readonly string[] = [],
+): Promise<readonly string[]> {
   const real = await realpath(folder).catch(() => folder);
   if (above.includes(real)) return [];
   const files: (readonly string[])[] = [];

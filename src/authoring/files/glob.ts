@@ -3,7 +3,7 @@ import { sep } from 'node:path';
 import picomatch from 'picomatch';
 import { InputError } from '#engine/diagnostics';
 
-export function hasWildcard(path: string): boolean {
+export function isGlob(path: string): boolean {
   return /[*?{[]/.test(path);
 }
 

@@ -1,7 +1,7 @@
 export { type CompiledSources, compileSources } from './compile-sources.ts';
-export { pickDefinitions, readDefinitions } from './definitions.ts';
-export { applyChanges, type Change, overlap } from './edits.ts';
-export { readFactsFile, sourceOf } from './facts-file.ts';
+export { pickDefinitions, readDefinitionFiles } from './definitions.ts';
+export { applyChanges, changesOverlap, type TextChange } from './edits.ts';
+export { factSourceOf, readFactsFile } from './facts-file.ts';
 export { reasonOf } from './file-fault.ts';
 export { excluding, type FoundFile, filesAt, findManifests, MANIFESTS, NoManifests } from './find-files.ts';
 export { partMatcher } from './glob.ts';
@@ -16,7 +16,7 @@ export {
 } from './input.ts';
 export { hasPackage, packageFolder } from './installation.ts';
 export { withLineEndsOf } from './line-ends.ts';
-export { type Merged, type MergeVersions, mergeText } from './merge-text.ts';
+export { type MergedText, type MergeVersions, mergeText } from './merge-text.ts';
 export { isOwnOutput, OWN_OUTPUT, ownOutputAmong } from './own-output.ts';
 export { findPackages, type Package, renderArguments, renderCommand, withParents } from './packages.ts';
 export { loadPolicyFiles } from './policy-files.ts';

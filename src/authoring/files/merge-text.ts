@@ -14,14 +14,14 @@ const LABELS = ['yours', 'old-template', 'new-template'];
 /** Git's exit code is the number of conflicts, up to this one. A higher one is an error. */
 const MOST_CONFLICTS = 127;
 
-export interface Merged {
+export interface MergedText {
   /** With Git's markers where both sides have changed the same lines. */
   readonly text: string;
   readonly hasConflict: boolean;
 }
 
 /** `undefined` if Git is needed, and fails or is not installed. */
-export async function mergeText(versions: MergeVersions, { env }: Io): Promise<Merged | undefined> {
+export async function mergeText(versions: MergeVersions, { env }: Io): Promise<MergedText | undefined> {
   const [yours, oldTemplate, newTemplate] = versions;
   if (yours === oldTemplate) return { text: newTemplate, hasConflict: false };
 

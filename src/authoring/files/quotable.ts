@@ -4,7 +4,7 @@
  */
 import { realpathSync } from 'node:fs';
 import { isAbsolute, relative, sep } from 'node:path';
-import { placeOf } from '#authoring/output';
+import { spanToFilePosition } from '#authoring/output';
 import type { Diagnostic } from '#engine/diagnostics';
 import { MANIFESTS_IN_ANY_CASE } from './find-files.ts';
 
@@ -39,7 +39,7 @@ function isManifestBelow(root: string, path: string): boolean {
 
 /** Only the path, the line and the name of the rule. */
 export function withoutQuotes({ severity, code, span }: Diagnostic): Diagnostic {
-  const place = span && placeOf(span);
+  const place = span && spanToFilePosition(span);
   const where = place ? ` in ${place.file}:${place.line}` : '';
   return { severity, code, message: `${code}${where}; ${NOT_QUOTED}`, help: SEE_DETAILS };
 }

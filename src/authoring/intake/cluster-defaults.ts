@@ -18,7 +18,7 @@ import {
 } from '#engine/values';
 
 /** The stored objects of a kind (`<apiVersion>/<kind>`) in a namespace, which is empty for cluster-scoped kinds. */
-export type Lookup = (kind: string, namespace: string) => readonly JsonObject[];
+export type FindStoredObjects = (kind: string, namespace: string) => readonly JsonObject[];
 
 /** The kinds that admission plugins read. */
 export const PLUGIN_KINDS = {
@@ -30,7 +30,7 @@ export const PLUGIN_KINDS = {
   ingressClasses: 'networking.k8s.io/v1/IngressClass',
 } as const;
 
-const PLUGINS: Readonly<Record<string, (object: JsonObject, lookup: Lookup) => JsonObject>> = {
+const PLUGINS: Readonly<Record<string, (object: JsonObject, lookup: FindStoredObjects) => JsonObject>> = {
   'v1/Pod': (pod, lookup) =>
     editAt(withLimitRanges(pod, lookup), ['spec'], (spec) => withRuntimeClass(withPriority(spec, lookup), lookup)),
   'v1/PersistentVolumeClaim': defaultClass(
@@ -46,12 +46,12 @@ const PLUGINS: Readonly<Record<string, (object: JsonObject, lookup: Lookup) => J
 };
 
 /** `name` is `<apiVersion>/<kind>`. */
-export function withClusterDefaults(name: string, object: JsonObject, lookup: Lookup): JsonObject {
+export function withClusterDefaults(name: string, object: JsonObject, lookup: FindStoredObjects): JsonObject {
   return PLUGINS[name]?.(object, lookup) ?? object;
 }
 
 /** The ServiceAccount of a Pod, if the cluster has it. */
-export function accountOf(pod: JsonObject, lookup: Lookup): JsonObject | undefined {
+export function accountOf(pod: JsonObject, lookup: FindStoredObjects): JsonObject | undefined {
   const accounts = lookup(PLUGIN_KINDS.serviceAccounts, stringAt(pod, 'metadata', 'namespace'));
   return named(accounts, stringAt(pod, 'spec', 'serviceAccountName') || 'default');
 }
@@ -60,7 +60,7 @@ function named(objects: readonly JsonObject[], name: string): JsonObject | undef
   return objects.find((object) => stringAt(object, 'metadata', 'name') === name);
 }
 
-export function withLimitRanges(pod: JsonObject, lookup: Lookup): JsonObject {
+export function withLimitRanges(pod: JsonObject, lookup: FindStoredObjects): JsonObject {
   return lookup(PLUGIN_KINDS.limitRanges, stringAt(pod, 'metadata', 'namespace')).reduce(withLimitRange, pod);
 }
 
@@ -94,7 +94,7 @@ function withLimitRange(pod: JsonObject, range: JsonObject): JsonObject {
   }));
 }
 
-function withPriority(spec: JsonObject, lookup: Lookup): JsonObject {
+function withPriority(spec: JsonObject, lookup: FindStoredObjects): JsonObject {
   const [classes, name] = [lookup(PLUGIN_KINDS.priorityClasses, ''), stringAt(spec, 'priorityClassName')];
   const chosen = name === '' ? classes.find((one) => own(one, 'globalDefault') === true) : named(classes, name);
   if (!chosen) return spec;
@@ -106,7 +106,7 @@ function withPriority(spec: JsonObject, lookup: Lookup): JsonObject {
   };
 }
 
-function withRuntimeClass(spec: JsonObject, lookup: Lookup): JsonObject {
+function withRuntimeClass(spec: JsonObject, lookup: FindStoredObjects): JsonObject {
   const chosen = named(lookup(PLUGIN_KINDS.runtimeClasses, ''), stringAt(spec, 'runtimeClassName'));
   if (!chosen) return spec;
   const [overhead, selector] = [
@@ -139,7 +139,7 @@ function defaultClass(
   kind: string,
   field: string,
   annotation: string,
-): (object: JsonObject, lookup: Lookup) => JsonObject {
+): (object: JsonObject, lookup: FindStoredObjects) => JsonObject {
   const of = (object: JsonObject, name: string): string => stringAt(object, 'metadata', name);
   return (object, lookup) => {
     const [chosen] = lookup(kind, '')

@@ -7,13 +7,13 @@ import {
   nativeStruct,
   parseApiVersion,
   readManifest,
-  rulesOf,
+  versionRulesOf,
   withApiDefaults,
 } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { editAt, type JsonObject, objectAt, own, stringAt, withMember } from '#engine/values';
 import { withPluginChanges, withServiceAccount } from './admission-plugins.ts';
-import { accountOf, type Lookup, withClusterDefaults, withLimitRanges } from './cluster-defaults.ts';
+import { accountOf, type FindStoredObjects, withClusterDefaults, withLimitRanges } from './cluster-defaults.ts';
 import { converted } from './conversions.ts';
 import { definedVersion, preparedCustom, takeInCustom, takeInUndefined } from './custom-resource.ts';
 import { madeUpUid } from './made-up-uid.ts';
@@ -24,7 +24,7 @@ export interface IntakeOptions {
   /** CustomResourceDefinitions. Of an object of an unknown kind, only the metadata is read. */
   readonly definitions?: readonly JsonObject[];
   /** The other objects of the cluster. Default: none. */
-  readonly lookup?: Lookup | undefined;
+  readonly lookup?: FindStoredObjects | undefined;
   readonly generated?: Generated;
   /** Whether Pods get their service account and the volume with its token. Default: true. */
   readonly hasServiceAccounts?: boolean;
@@ -44,7 +44,7 @@ export interface Intake {
   /**
    * What mutating admission gets when a manifest is created. `namespace` is that of the request. Kinds without namespaces have none.
    */
-  create(manifest: JsonObject, namespace: string): Taken | Refused;
+  create(manifest: JsonObject, namespace: string): Taken | ManifestRefusal;
   /** What validating admission gets: the object after the mutating policies, with what the API server generates. */
   prepare(object: JsonObject): JsonObject;
   /** The same for an update of `stored`. `subResource` is empty for one of the object itself. */
@@ -58,7 +58,7 @@ export interface Taken {
 }
 
 /** The API server refuses the manifest before admission. */
-export interface Refused {
+export interface ManifestRefusal {
   readonly error: string;
 }
 
@@ -66,7 +66,7 @@ export function createIntake(
   version: KnownVersion,
   { definitions = [], lookup = () => [], generated, hasServiceAccounts = true, keepsUnknownFields }: IntakeOptions = {},
 ): Intake {
-  const schema = linkNative(builtinNative(version), rulesOf({ kubernetes: version }));
+  const schema = linkNative(builtinNative(version), versionRulesOf({ kubernetes: version }));
   const withAccount = (pod: JsonObject): JsonObject =>
     hasServiceAccounts ? withServiceAccount(pod, (generated ?? GENERATED).suffix, accountOf(pod, lookup)) : pod;
   const versionOf = (kind: Parameters<typeof isOf>[1]): JsonObject | undefined => {

@@ -9,7 +9,7 @@ import { namespaceInConditions } from './traps/null-objects.ts';
 import { selectorWithoutLabels } from './traps/object-selectors.ts';
 import type { ParsedExpression } from './traps/readings.ts';
 import { mistypedShippedParam } from './traps/shipped-params.ts';
-import type { Found, Trap } from './traps/trap.ts';
+import type { Trap, TrapFinding } from './traps/trap.ts';
 
 /** Warnings of the compiler. An unknown field is among them, because `!has(object.spec.hostNetwrok)` always holds. */
 const COMPILER_CODES: ReadonlySet<string> = new Set([
@@ -64,6 +64,6 @@ function isAlways(value: boolean, { expr }: ParsedExpression): boolean {
   return expr.kind === 'const' && expr.value === value;
 }
 
-function constantAt(expression: ParsedExpression, message: string): Found {
+function constantAt(expression: ParsedExpression, message: string): TrapFinding {
   return { place: { expression, node: expression.expr }, message, help: 'write an expression that reads the request' };
 }

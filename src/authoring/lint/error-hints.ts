@@ -1,6 +1,6 @@
 /** Finds the warnings of `lint` that explain an error in the evaluation of a policy. */
 
-import { isPolicy, type PolicyDocument } from '#compiler/compile';
+import { isPolicyDocument, type PolicyDocument } from '#compiler/compile';
 import { helpForJavaScriptName } from '#compiler/compile/expressions/javascript-habits.ts';
 import { constantString, type Expr, partsOf } from '#engine/cel';
 import type { Diagnostic } from '#engine/diagnostics';
@@ -14,7 +14,7 @@ import { missingParent } from './traps/mutations.ts';
 import { nullObjects } from './traps/null-objects.ts';
 import { refusedVersion } from './traps/other-versions.ts';
 import { quantityOfInteger } from './traps/quantities.ts';
-import type { Found, Trap, TrapPolicy } from './traps/trap.ts';
+import type { Trap, TrapFinding, TrapPolicy } from './traps/trap.ts';
 
 export interface EvaluationError {
   readonly policy: string;
@@ -53,7 +53,7 @@ export function findErrorHints(
   errors: readonly EvaluationError[],
 ): readonly Diagnostic[] {
   return [...groupBy(errors, ({ policy }) => policy)].flatMap(([name, ofPolicy]) => {
-    const own = documents.filter((document) => !isPolicy(document) || document.name === name);
+    const own = documents.filter((document) => !isPolicyDocument(document) || document.name === name);
     const find = (traps: readonly Trap[]): readonly Diagnostic[] =>
       findTraps(own, traps).filter((hint) => ofPolicy.some((error) => explains(hint, error)));
 
@@ -69,7 +69,7 @@ function explains({ field = '', message }: Diagnostic, error: EvaluationError): 
 }
 
 /** Finds what can be right, so that `lint` does not warn of it, but is suspect in an expression that has failed. */
-function findLikelyCauses({ expressions }: TrapPolicy): readonly Found[] {
+function findLikelyCauses({ expressions }: TrapPolicy): readonly TrapFinding[] {
   return expressions.flatMap((expression) =>
     partsOf(expression.expr).flatMap((node) => {
       const cause = describeSuspect(node);
@@ -81,7 +81,7 @@ function findLikelyCauses({ expressions }: TrapPolicy): readonly Found[] {
 /** Such as `[0-9]*` or `\d*`. */
 const OPTIONAL_RUN = /^(?:\[[^\]]+\]|\\\w)\*$/;
 
-function describeSuspect(node: Expr): Pick<Found, 'message' | 'help'> | undefined {
+function describeSuspect(node: Expr): Pick<TrapFinding, 'message' | 'help'> | undefined {
   if (node.kind === 'select' && node.field === 'length')
     return { message: 'lists, maps and strings have no field `length`', help: helpForJavaScriptName('length') ?? '' };
 

@@ -3,7 +3,7 @@
  * exception with `allow` excused that too.
  */
 
-import { assumedCluster, buildRequest, kindsOf } from '#authoring/simulate';
+import { assumedCluster, buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { BARE_POD, listPodVariants, wrapTemplate } from '#authoring/simulate/samples';
 import { queryExpressions } from '#compiler/compile';
 import type { AdmissionRequest } from '#engine/kubernetes';
@@ -61,7 +61,7 @@ function tryCheck(compiled: CompiledPolicies, policy: CompiledValidatingPolicy, 
   const policies = loadPolicies(viewOf(rest, { now: 0 }), { lazy: true });
   if ('error' in policies) return { deniesBarePod: false, fields: [] };
 
-  const kinds = kindsOf({});
+  const kinds = clusterKindsFor({});
   // A policy can judge Pods, or only the workloads that make them.
   const requestsFor = [POD_KIND, ...WORKLOAD_KINDS].map((kind) => {
     const metadata = { name: 'trial', namespace: NAMESPACE };

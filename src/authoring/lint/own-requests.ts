@@ -15,7 +15,7 @@ export interface OwnRequest {
   readonly hasChosenLabels?: true;
 }
 
-export const OWN_NAMESPACE = 'shop';
+export const TEAM_NAMESPACE = 'shop';
 
 const GROUPS = ['system:serviceaccounts', 'system:serviceaccounts:kube-system', 'system:authenticated'];
 const controller = (name: string): JsonObject => ({
@@ -26,7 +26,7 @@ const KUBELET = { username: 'system:node:node-1', groups: ['system:nodes', 'syst
 const SCHEDULER = { username: 'system:kube-scheduler', groups: ['system:authenticated'] };
 
 function manifest(apiVersion: string, kind: string, metadata: JsonObject, fields: JsonObject = {}): JsonObject {
-  return { apiVersion, kind, metadata: { namespace: OWN_NAMESPACE, ...metadata }, ...fields };
+  return { apiVersion, kind, metadata: { namespace: TEAM_NAMESPACE, ...metadata }, ...fields };
 }
 
 function ownedBy(apiVersion: string, kind: string): JsonObject {

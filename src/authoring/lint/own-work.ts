@@ -3,7 +3,7 @@
  * test meets them, and a controller that is denied only retries in silence. The policies are run on each of them.
  */
 
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import type { PolicyDocument } from '#compiler/compile';
 import { queryExpressions } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
@@ -23,7 +23,7 @@ export function stoppedOwnWork(
 
   // A mutation can repair what a controller writes.
   const mutate = runnerOf({ ...view, validating: [] }, 'mutate');
-  const kinds = kindsOf({});
+  const kinds = clusterKindsFor({});
   const requests = OWN_REQUESTS.map((own) => {
     const request = buildRequest(own.request, kinds);
     return { own, request: { ...request, object: mutate(request)?.object ?? request.object ?? null } };

@@ -4,15 +4,15 @@
  * still depend on the patch.
  */
 
-import { allPolicies } from '#engine/policy';
 import { type AssumedCluster, buildRequest, type Kinds, type Simulation, simulate } from '#authoring/simulate';
 import { readTestObjects, type TestText } from '#authoring/simulate/samples';
 import type { PatchDependency } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 import { type JsonObject, memoFor, objectAt, stringifyJson } from '#engine/values';
-import { OWN_NAMESPACE } from './own-requests.ts';
+import { TEAM_NAMESPACE } from './own-requests.ts';
 import { podsPatchedBy, simpleObjects } from './simple-objects.ts';
 import { ANY_REGISTRY, inEveryNamespace, runnerOf } from './trial-runs.ts';
 
@@ -70,7 +70,7 @@ export function repairedObject(
   const toSample = (manifest: JsonObject): Sample =>
     simpleSamples(view, stringifyJson(manifest), () => ({
       manifest,
-      request: buildCreation({ object: manifest, namespace: OWN_NAMESPACE }, kinds),
+      request: buildCreation({ object: manifest, namespace: TEAM_NAMESPACE }, kinds),
     }));
   const special = (): readonly JsonObject[] =>
     specialPods(view, binding, () =>
@@ -86,11 +86,7 @@ export function repairedObject(
 }
 
 /** Parsing all tests would take longer than the rest of `status`. So one in the folder of a third policy must name ours. */
-function mayConcern(
-  { path, text }: TestText,
-  names: readonly string[],
-  compiled: CompiledPolicies,
-): boolean {
+function mayConcern({ path, text }: TestText, names: readonly string[], compiled: CompiledPolicies): boolean {
   const folders = path.split(/[\\/]/).slice(-3, -1);
   if (names.some((name) => folders.includes(name) || text.includes(name))) return true;
   return !allPolicies(compiled).some(({ name }) => folders.includes(name));

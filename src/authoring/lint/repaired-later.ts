@@ -3,7 +3,7 @@
  * the controller creates a Pod, which never happens for a denied workload. The policies are run on trial Pods.
  */
 
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { BARE_POD, listPodVariants, usualImages, wrapTemplate } from '#authoring/simulate/samples';
 import type { PolicyDocument } from '#compiler/compile';
 import { queryExpressions } from '#compiler/compile';
@@ -12,7 +12,7 @@ import type { AdmissionRequest } from '#engine/kubernetes';
 import { WORKLOAD_KINDS } from '#engine/kubernetes';
 import { type CompiledPolicies, type Decision, viewOf, withoutGroups } from '#engine/policy';
 import { groupsOf, type JsonObject, objectAt, once } from '#engine/values';
-import { OWN_NAMESPACE } from './own-requests.ts';
+import { TEAM_NAMESPACE } from './own-requests.ts';
 import { ANY_REGISTRY, denyingEverywhere, inEveryNamespace, runnerOf } from './trial-runs.ts';
 
 /** The `metadata` and `spec` of a Pod before and after one mutating policy. */
@@ -109,10 +109,10 @@ function usualPods(view: CompiledPolicies): readonly JsonObject[] {
   ];
 }
 
-const builtinKinds = once(() => kindsOf({}));
+const builtinKinds = once(() => clusterKindsFor({}));
 
 function requestOf(object: JsonObject): AdmissionRequest {
-  const metadata = { ...objectAt(object, 'metadata'), name: 'trial', namespace: OWN_NAMESPACE };
+  const metadata = { ...objectAt(object, 'metadata'), name: 'trial', namespace: TEAM_NAMESPACE };
   return buildRequest({ object: { ...object, metadata } }, builtinKinds());
 }
 

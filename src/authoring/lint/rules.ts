@@ -11,7 +11,7 @@ import { deniedBeforeRepair } from './repaired-later.ts';
 import { differingBindings } from './split-bindings.ts';
 import { staleRoots } from './stale-roots.ts';
 import { findTraps } from './traps/index.ts';
-import { type FilteringCluster, unfilteredBindings } from './unfiltered.ts';
+import { type FilteringCluster, lintUnfilteredBindings } from './unfiltered.ts';
 import { unselectedClusters } from './unselected-clusters.ts';
 import { lintWebhooks } from './webhooks/lint.ts';
 
@@ -40,7 +40,7 @@ export const RULES: readonly LintRule[] = [
   ({ ofCompiler }) => ofCompiler,
   ({ documents }) => findTraps(documents),
   ({ documents }) => documents.flatMap(forgottenContainers),
-  ifCompiled(({ documents, filtering, now }, compiled) => unfilteredBindings(documents, compiled, filtering, now)),
+  ifCompiled(({ documents, filtering, now }, compiled) => lintUnfilteredBindings(documents, compiled, filtering, now)),
   ifCompiled(({ documents }, compiled) => exceptionReach(documents, compiled)),
   ifCompiled(({ documents, now }, compiled) => stoppedOwnWork(documents, compiled, now)),
   ifCompiled(({ documents }, compiled) => deniedBeforeRepair(documents, compiled)),

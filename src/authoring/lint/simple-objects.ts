@@ -1,7 +1,6 @@
 /** Small objects that a mutation and a validation both match, and that lack what the mutation may write. */
 
-import { allPolicies } from '#engine/policy';
-import { withMetadata } from '#authoring/simulate';
+import { withAddedMetadata } from '#authoring/simulate';
 import { BARE_POD, listMirroredImages, listPodVariants, usualImages, wrapTemplate } from '#authoring/simulate/samples';
 import { queryExpressions } from '#compiler/compile';
 import {
@@ -13,6 +12,7 @@ import {
   WORKLOAD_KINDS,
 } from '#engine/kubernetes';
 import type { CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 import { editAt, isList, isObject, type Json, type JsonObject } from '#engine/values';
 import { requirementsOf } from '#engine/webhook';
 
@@ -76,13 +76,15 @@ export function* simpleObjects(
       const head = { apiVersion: apiVersionOf(row), kind: row.kind, metadata };
       const ofWorkload = kind ? wrapTemplate(kind, template, metadata) : head;
       const named = kind === POD_KIND ? { ...head, ...pod } : ofWorkload;
-      const object = Object.keys(labels).length > 0 ? withMetadata(named, 'labels', labels) : named;
+      const object = Object.keys(labels).length > 0 ? withAddedMetadata(named, 'labels', labels) : named;
 
       if (pod === HARDENED_POD) yield* withoutFields(object, fields);
       else yield object;
       // A JSON Patch that adds a label or an annotation needs the map.
       if (pod === BARE_POD)
-        yield withMetadata(withMetadata(object, 'labels', { app: 'trial' }), 'annotations', { note: 'trial' });
+        yield withAddedMetadata(withAddedMetadata(object, 'labels', { app: 'trial' }), 'annotations', {
+          note: 'trial',
+        });
     }
   }
 }

@@ -93,13 +93,13 @@ export function coverAllWorkloads(partners: readonly SplitBinding[]): boolean {
 }
 
 /** A binding for Pods and one for workloads that should apply to the same requests, and do not. */
-export interface Mismatch {
+export interface BindingMismatch {
   readonly forPods: SplitBinding;
   readonly forWorkloads: SplitBinding;
 }
 
 /** Bindings that deny workloads where no binding denies their Pods. */
-export function strayDenials(all: readonly SplitBinding[]): readonly Mismatch[] {
+export function strayDenials(all: readonly SplitBinding[]): readonly BindingMismatch[] {
   return all.flatMap((forWorkloads) => {
     const siblings = all.filter(({ policy, side }) => policy === forWorkloads.policy && side !== 'workloads');
     const forPods = siblings.find(({ side, denies }) => side === 'pods' && denies);
@@ -135,7 +135,7 @@ export function differingBindings(documents: readonly PolicyDocument[]): readonl
   );
 }
 
-export function mismatchText({ forPods, forWorkloads }: Mismatch): string {
+export function mismatchText({ forPods, forWorkloads }: BindingMismatch): string {
   const fields = differingFields(forPods, forWorkloads).map((field) => `\`${field}\``);
   return `the bindings \`${forPods.name}\` and \`${forWorkloads.name}\` differ in ${fields.join(' and ')}`;
 }

@@ -1,10 +1,11 @@
 /** Runs policies on requests that `lint` makes up. */
-import { type CompiledPolicy } from '#engine/policy';
+
 import { type AssumedCluster, assumedCluster } from '#authoring/simulate';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import {
   admit,
   type CompiledPolicies,
+  type CompiledPolicy,
   type CompiledValidatingPolicy,
   type Facts,
   loadPolicies,
@@ -13,7 +14,7 @@ import {
   type Phase,
 } from '#engine/policy';
 import { unbounded } from '#engine/values';
-import { OWN_NAMESPACE } from './own-requests.ts';
+import { TEAM_NAMESPACE } from './own-requests.ts';
 
 /** Each tag has a digest, so that a mutation can pin it. */
 export const ANY_REGISTRY = { images: () => ({ digest: `sha256:${'0'.repeat(64)}` }) };
@@ -25,9 +26,7 @@ export function denyingEverywhere(policy: CompiledValidatingPolicy): CompiledVal
 }
 
 /** A trial stands for a request in any namespace that the policy selects. */
-export function inEveryNamespace<Policy extends CompiledPolicy>(
-  policy: Policy,
-): Policy {
+export function inEveryNamespace<Policy extends CompiledPolicy>(policy: Policy): Policy {
   const anywhere = <Match extends object>(match: Match): Match => ({ ...match, namespaceSelector: {} });
   const bindings = policy.bindings.map((binding) => ({
     ...binding,
@@ -54,7 +53,7 @@ export function runnerOf(
 
   return (request, cluster = { params: new Map() }) => {
     const facts = {
-      ...(assumedCluster(cluster).atHand?.(request.namespace || OWN_NAMESPACE) ?? NO_FACTS),
+      ...(assumedCluster(cluster).atHand?.(request.namespace || TEAM_NAMESPACE) ?? NO_FACTS),
       ...moreFacts,
     };
     const answer = 'error' in policies ? undefined : admit(policies, phase, request, facts, unbounded());

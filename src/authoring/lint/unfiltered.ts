@@ -1,11 +1,11 @@
 /** Points at what keeps a binding from being filtered. It compiles the prefilter as `sync` does, so the room counts too. */
-import { allPolicies } from '#engine/policy';
-import { type PolicyDocument, placeOf } from '#compiler/compile';
+
+import { offsetToRange, type PolicyDocument } from '#compiler/compile';
 import { NO_ROOM } from '#compiler/prefilter';
 import { filterIn, PREFILTER_SINCE, planRouting, type RoutingOptions, subjectsOf } from '#compiler/webhook';
-import { at, type Diagnostic } from '#engine/diagnostics';
+import { type Diagnostic, spanAt } from '#engine/diagnostics';
 import { fieldText, minorOf } from '#engine/kubernetes';
-import { type CompiledPolicies, viewOf, withoutGroups } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, viewOf, withoutGroups } from '#engine/policy';
 import { groupsOf, stringifyJson } from '#engine/values';
 
 /** A cluster that gets a prefilter. Without `labels` it stands for any cluster, and has every binding. */
@@ -16,7 +16,7 @@ export interface FilteringCluster extends Pick<RoutingOptions, 'failClosed' | 'e
 }
 
 /** Each finding stands once, however many clusters have it. `now` decides which exceptions hold. */
-export function unfilteredBindings(
+export function lintUnfilteredBindings(
   documents: readonly PolicyDocument[],
   compiled: CompiledPolicies,
   clusters: readonly FilteringCluster[],
@@ -57,7 +57,7 @@ function unfilteredIn(
       if (reason === undefined || !document) return [];
       const { path = ['metadata', 'name'], offset } = obstacle?.place ?? {};
       const text = offset === undefined ? undefined : document.text(path);
-      const { start, end } = placeOf(text?.text ?? '', offset);
+      const { start, end } = offsetToRange(text?.text ?? '', offset);
       const hasOtherChecks = ('mutations' in policy ? policy.mutations : policy.validations).length > 1;
       const advice = obstacle && hasOtherChecks ? '; move this check into a policy of its own' : '';
       return [
@@ -67,7 +67,7 @@ function unfilteredIn(
           message: `the binding \`${binding.name}\` is not filtered, because ${reason}`,
           help: `compliant requests that get here call the function, and \`failClosed\` decides in an outage${advice}`,
           field: fieldText(path),
-          span: text ? at(text, start, end) : document.span(path),
+          span: text ? spanAt(text, start, end) : document.span(path),
         },
       ];
     });

@@ -1,9 +1,7 @@
 /** Diagnostics for terminals and for reports. */
 
-import { plural } from '#engine/values';
-import { DAY_MS } from '#engine/values';
 import { type Diagnostic, position, renderDiagnostic, type Span } from '#engine/diagnostics';
-import { groupsOf } from '#engine/values';
+import { DAY_MS, groupsOf, plural } from '#engine/values';
 import { type Io, paint } from './io.ts';
 import { shortMessage } from './short-lists.ts';
 
@@ -46,7 +44,6 @@ function findSharedWarnings(diagnostics: readonly Diagnostic[]): readonly (reado
   );
 }
 
-
 /** For `expires: 14d`, adds the date to write to the help. `now` is in milliseconds since the epoch. */
 export function withExpiryDate({ expiresInMs, ...diagnostic }: Diagnostic, now: number): Diagnostic {
   if (expiresInMs === undefined) return diagnostic;
@@ -83,11 +80,15 @@ export function printWithoutEffect(diagnostics: readonly Diagnostic[], io: Io, m
 
 /** A diagnostic for reports in JSON. */
 export function plain({ span, fix, lists: _, expiresInMs: __, ...rest }: Diagnostic): object {
-  return { ...rest, ...(span ? { place: placeOf(span) } : {}), ...(fix ? { fixable: true } : {}) };
+  return { ...rest, ...(span ? { place: spanToFilePosition(span) } : {}), ...(fix ? { fixable: true } : {}) };
 }
 
 /** File, line and column in the outermost source. */
-export function placeOf(span: Span): { readonly file: string; readonly line: number; readonly column: number } {
+export function spanToFilePosition(span: Span): {
+  readonly file: string;
+  readonly line: number;
+  readonly column: number;
+} {
   let outermost = span.source;
   while (outermost.parent) outermost = outermost.parent.source;
   const { line, column } = position(span.source, span.start);

@@ -1,9 +1,9 @@
 export {
   isWithoutEffect,
-  placeOf,
   plain,
   printDiagnostics,
   printWithoutEffect,
+  spanToFilePosition,
   withExpiryDate,
 } from './diagnostics.ts';
 export { markdownCell, oneLine, shellCommand, uriOfPath, withoutControls } from './escape.ts';
@@ -13,9 +13,9 @@ export { type JunitCase, junitText, xml } from './junit.ts';
 export { COLUMNS, wrap } from './layout.ts';
 export { patchLines } from './patch-text.ts';
 export { plainStory } from './plain-story.ts';
+export { allNamesHint, formatShortWarning } from './short-lists.ts';
 export { someOf } from './some-of.ts';
-export { allNamesHint, warningText } from './short-lists.ts';
-export { titleOf } from './step-text.ts';
+export { expressionTitle } from './step-text.ts';
 export { storyLines } from './story-text.ts';
 export { age, shortDigest, table } from './table.ts';
 export { version } from './version.ts';

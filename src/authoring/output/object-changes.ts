@@ -12,7 +12,7 @@ const FORMS = {
 } as const;
 
 /** The lines of YAML that differ, with some lines around them. */
-export function changesOf(before: JsonObject, after: JsonObject): readonly DiffLine[] {
+export function diffAsYaml(before: JsonObject, after: JsonObject): readonly DiffLine[] {
   return diffLines(yamlOf(before), yamlOf(after));
 }
 

@@ -1,5 +1,5 @@
 /** The story of a decision as plain JSON, with values as texts. */
-import { type Application, type Part, valueText } from '#compiler/explain';
+import { type Application, formatCelValue, type Part } from '#compiler/explain';
 
 /** The longest text of a value. */
 const MOST = 1_000;
@@ -11,7 +11,7 @@ export function plainStory({ steps, ...application }: Application): object {
       field,
       ...(name === undefined ? {} : { name }),
       cost,
-      value: valueText(result, MOST),
+      value: formatCelValue(result, MOST),
       ...(part ? { parts: part.parts.map(plainPart), turns: plainTurns(part) } : {}),
       ...(patch ? { patch } : {}),
     })),
@@ -22,7 +22,7 @@ function plainPart(part: Part): object {
   const { outline, result, cost, parts } = part;
   return {
     text: outline.text,
-    ...(result === undefined ? {} : { cost, value: valueText(result, MOST) }),
+    ...(result === undefined ? {} : { cost, value: formatCelValue(result, MOST) }),
     ...(parts.length > 0 ? { parts: parts.map(plainPart) } : {}),
     ...(part.turns.length > 0 ? { turns: plainTurns(part) } : {}),
   };
@@ -30,7 +30,7 @@ function plainPart(part: Part): object {
 
 function plainTurns({ turns }: Part): readonly object[] {
   return turns.map(({ variables, parts }) => ({
-    variables: Object.fromEntries(variables.map(([name, value]) => [name, valueText(value, MOST)])),
+    variables: Object.fromEntries(variables.map(([name, value]) => [name, formatCelValue(value, MOST)])),
     parts: parts.map(plainPart),
   }));
 }

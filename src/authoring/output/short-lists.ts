@@ -8,7 +8,7 @@ export function shortMessage({ message, lists = [] }: Diagnostic): string {
 }
 
 /** That message and the help, in one line. */
-export function warningText(diagnostic: Diagnostic): string {
+export function formatShortWarning(diagnostic: Diagnostic): string {
   return [shortMessage(diagnostic), ...(diagnostic.help ? [diagnostic.help] : [])].join('; ');
 }
 

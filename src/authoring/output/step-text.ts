@@ -1,5 +1,12 @@
 /** An expression for people: its value and cost, and below it those of its parts. */
-import { isSimple, type Part, type Step, type Turn, tellingTurns, valueText } from '#compiler/explain';
+import {
+  type ExpressionRun,
+  formatCelValue,
+  isSimple,
+  type LoopTurn,
+  type Part,
+  tellingTurns,
+} from '#compiler/explain';
 import { type Io, paint } from './io.ts';
 import { COLUMNS, wrap } from './layout.ts';
 import { patchLines } from './patch-text.ts';
@@ -7,15 +14,15 @@ import { patchLines } from './patch-text.ts';
 export type Style = Pick<Io, 'colours'>;
 
 /** The lines of what was evaluated, with a column for costs. */
-export function stepsLines(steps: readonly Step[], io: Style): readonly string[] {
+export function stepsLines(steps: readonly ExpressionRun[], io: Style): readonly string[] {
   return [paint(io, 'dim', 'cost'.padStart(COST)), ...withoutRepeated(steps).flatMap((step) => stepLines(step, io))];
 }
 
 /** Variables are evaluated again for messages and for each mutation, mostly with the same result. */
-function withoutRepeated(steps: readonly Step[]): readonly Step[] {
+function withoutRepeated(steps: readonly ExpressionRun[]): readonly ExpressionRun[] {
   const known = new Set<string>();
   return steps.filter(({ field, result }) => {
-    const key = `${field} ${valueText(result, Number.MAX_SAFE_INTEGER)}`;
+    const key = `${field} ${formatCelValue(result, Number.MAX_SAFE_INTEGER)}`;
     const isRepeated = known.has(key);
     known.add(key);
     return !isRepeated;
@@ -27,12 +34,15 @@ const COST = 6;
 /** The most lines of an expression. */
 const MOST_LINES = 3;
 
-function stepLines({ field, name, expression, part, result, cost, patch }: Step, io: Style): readonly string[] {
+function stepLines(
+  { field, name, expression, part, result, cost, patch }: ExpressionRun,
+  io: Style,
+): readonly string[] {
   const source = expression.source.trim().replace(/\s+/g, ' ');
   const lines = wrap(source, COLUMNS - COST - 4);
   const shown = lines.length > MOST_LINES ? [...lines.slice(0, MOST_LINES - 1), `${lines[MOST_LINES - 1]} …`] : lines;
   return [
-    row({ cost, depth: 0, text: titleOf(field, name), ...(patch ? {} : { result }) }, io, 'cyan'),
+    row({ cost, depth: 0, text: expressionTitle(field, name), ...(patch ? {} : { result }) }, io, 'cyan'),
     ...shown.map((text) => row({ depth: 1, text }, io, 'dim')),
     ...(part ? innerLines(part, 2, io) : []),
     ...patchLines(patch ?? [], io, COLUMNS - COST - 4).map((line) => `${' '.repeat(COST + 4)}${line}`),
@@ -40,7 +50,7 @@ function stepLines({ field, name, expression, part, result, cost, patch }: Step,
 }
 
 /** `spec.validations[0].expression` as people call it. */
-export function titleOf(field: string, name = ''): string {
+export function expressionTitle(field: string, name = ''): string {
   if (field.startsWith('spec.variables')) return `variables.${name}`;
   if (field.startsWith('spec.matchConditions')) return `matchCondition ${name}`;
   return field.replace(/^spec\.|(?:\.jsonPatch|\.applyConfiguration)?\.(?:valueE|e)xpression$/g, '');
@@ -60,8 +70,8 @@ function innerLines({ outline, parts, turns }: Part, depth: number, io: Style): 
 }
 
 /** `i = 0, c = {"name": "app", …} (item 1 of 2)` */
-function turnTitle(turn: Turn, turns: readonly Turn[]): string {
-  const variables = turn.variables.map(([name, value]) => `${name} = ${valueText(value, MOST_ITEM)}`).join(', ');
+function turnTitle(turn: LoopTurn, turns: readonly LoopTurn[]): string {
+  const variables = turn.variables.map(([name, value]) => `${name} = ${formatCelValue(value, MOST_ITEM)}`).join(', ');
   return turns.length > 1 ? `${variables} (item ${turns.indexOf(turn) + 1} of ${turns.length})` : variables;
 }
 
@@ -100,7 +110,7 @@ function row({ cost, depth, text, result, note = '' }: Row, io: Style, colour?: 
   const style = (shown: string): string => (colour ? paint(io, colour, shown) : shown);
   if (result === undefined && note === '') return `${start}${style(text)}`;
   const space = COLUMNS - start.length - ARROW.length - note.length;
-  const value = result === undefined ? '' : valueText(result, Math.max(space - text.length, space >> 1));
+  const value = result === undefined ? '' : formatCelValue(result, Math.max(space - text.length, space >> 1));
   const most = space - value.length;
   const shown = text.length > most ? `${text.slice(0, most - 1)}…` : text;
   const resultColour = result === true ? 'green' : result === false || value.startsWith('error: ') ? 'red' : 'dim';

@@ -6,7 +6,15 @@
 import { CREATES, HASH_LABELS, MAX_GENERATE_NAME } from '#engine/policy';
 import { editAt, goJson, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 import { impersonate, type User } from './impersonate.ts';
-import { daemonPod, jobPod, ownedBy, plainPod, REVISION_HASH, statefulPod, withMetadata } from './workload-pods.ts';
+import {
+  daemonPod,
+  jobPod,
+  ownedBy,
+  plainPod,
+  REVISION_HASH,
+  statefulPod,
+  withAddedMetadata,
+} from './workload-pods.ts';
 
 export interface Dependent {
   readonly object: JsonObject;
@@ -82,7 +90,7 @@ function rolloutSets(rollout: JsonObject): readonly JsonObject[] {
 
 function replicaSet(deployment: JsonObject, hashLabel = HASH_LABELS.Deployment): JsonObject {
   const hash = { [hashLabel]: REVISION_HASH };
-  const template = withMetadata(objectAt(deployment, 'spec', 'template') ?? {}, 'labels', hash);
+  const template = withAddedMetadata(objectAt(deployment, 'spec', 'template') ?? {}, 'labels', hash);
   const selector = objectAt(deployment, 'spec', 'selector');
   const replicas = Number(valueAt(deployment, 'spec', 'replicas') ?? 1);
   const { 'kubectl.kubernetes.io/last-applied-configuration': _, ...copied } =
@@ -115,7 +123,7 @@ function surgeOf(deployment: JsonObject, replicas: number): number {
 const SCHEDULED = '2026-01-01T00:00:00Z';
 
 function job(cronJob: JsonObject): JsonObject {
-  const template = withMetadata(objectAt(cronJob, 'spec', 'jobTemplate') ?? {}, 'annotations', {
+  const template = withAddedMetadata(objectAt(cronJob, 'spec', 'jobTemplate') ?? {}, 'annotations', {
     'batch.kubernetes.io/cronjob-scheduled-timestamp': SCHEDULED,
   });
   const name = `${stringAt(cronJob, 'metadata', 'name')}-${Date.parse(SCHEDULED) / 60_000}`;
@@ -128,7 +136,7 @@ function statefulClaims(set: JsonObject): readonly JsonObject[] {
   const pod = stringAt(statefulPod(set), 'metadata', 'name');
   const labels = objectAt(set, 'spec', 'selector', 'matchLabels') ?? {};
   return objectsAt(set, 'spec', 'volumeClaimTemplates').map((template) =>
-    editAt(withMetadata({ ...template, ...CLAIM }, 'labels', labels), ['metadata'], (metadata) => ({
+    editAt(withAddedMetadata({ ...template, ...CLAIM }, 'labels', labels), ['metadata'], (metadata) => ({
       ...metadata,
       name: `${stringAt(metadata, 'name')}-${pod}`,
       namespace: stringAt(set, 'metadata', 'namespace'),

@@ -1,10 +1,10 @@
 /** Says what a simulated cluster loses of its manifests: the objects that the API server refuses, and unknown fields. */
-import { allPolicies } from '#engine/policy';
+
 import type { Manifest } from '#compiler/manifest';
 import type { Diagnostic } from '#engine/diagnostics';
-import { type CompiledPolicies, clusterSelectorOf } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, clusterSelectorOf } from '#engine/policy';
 import { type JsonObject, stringAt, stringifyJson } from '#engine/values';
-import { type Kinds, kindsOf } from './kinds.ts';
+import { clusterKindsFor, type Kinds } from './kinds.ts';
 import { RequestError, resourceOfObject, storedObject } from './request.ts';
 import { CONTEXT_KINDS } from './simulation.ts';
 
@@ -46,7 +46,7 @@ export function warnOfDrops(compiled: CompiledPolicies, documents: readonly Mani
   );
   if (read.length === 0) return [];
 
-  const kinds = kindsOf(
+  const kinds = clusterKindsFor(
     compiled,
     documents.map(({ object }) => object),
   );

@@ -4,11 +4,11 @@ export { controllerUser, createsAnew, dependentsOf, podOf, WORKLOAD_RESOURCES } 
 export { describeDrops, warnOfDrops } from './dropped-objects.ts';
 export { explainerOf, storyOf } from './explained.ts';
 export { addImpliedGroups, impersonate, type User } from './impersonate.ts';
-export { type Kinds, kindsOf, typeOf } from './kinds.ts';
+export { clusterKindsFor, type Kinds, typeOf } from './kinds.ts';
 export { type PromiseCheck, promiseCheck } from './promises.ts';
 export { buildRequest, createdObject, RequestError, resourceOfObject, storedObject } from './request.ts';
 export { boundRules, couldMatch, replicaSetRules } from './resource-names.ts';
 export { CONTEXT_KINDS, type Simulation, type Submission, simulate, submit } from './simulation.ts';
-export { type Admission, type AdmissionOptions, admission, combined } from './whole-admission.ts';
-export { withMetadata } from './workload-pods.ts';
+export { type Admission, type AdmissionOptions, combinePhases, decideThroughPhases } from './whole-admission.ts';
+export { withAddedMetadata } from './workload-pods.ts';
 export { WRITTEN_IMAGES, type WrittenImages } from './written-images.ts';

@@ -1,5 +1,5 @@
 /** What is known of the kinds of objects: the built-in ones, and those of CustomResourceDefinitions. */
-import { createIntake, type Intake, type Lookup } from '#authoring/intake';
+import { createIntake, type FindStoredObjects, type Intake } from '#authoring/intake';
 import { DEFAULT_VERSION, type ExactVersion, minorOf } from '#engine/kubernetes';
 import { type CompiledPolicies, decidingVersion, statedVersion } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
@@ -30,10 +30,10 @@ function isDefinition(object: JsonObject): boolean {
 }
 
 /** The kinds that a cluster with some policies has. `objects` are manifests; the CustomResourceDefinitions among them count. */
-export function kindsOf(
+export function clusterKindsFor(
   compiled: Partial<CompiledPolicies>,
   objects: readonly JsonObject[] = [],
-  lookup?: Lookup,
+  lookup?: FindStoredObjects,
 ): Kinds {
   const { customResources, kubernetes = DEFAULT_VERSION } = compiled;
   const rules = boundRules(compiled);

@@ -6,7 +6,7 @@ import { type CompiledPolicies, clusterSelectorOf } from '#engine/policy';
 import { editAt, groupBy, type Json, type JsonObject, own, stringAt, valueAt } from '#engine/values';
 import { readRbac, type Snapshot } from '#runtime/facts';
 import type { AssumedCluster } from './assumed-cluster.ts';
-import { type Kinds, kindsOf, typeOf } from './kinds.ts';
+import { clusterKindsFor, type Kinds, typeOf } from './kinds.ts';
 import { buildRequest, RequestError, storedObject } from './request.ts';
 
 export interface Simulation {
@@ -28,7 +28,7 @@ export const CONTEXT_KINDS = {
 
 /** The cluster after `kubectl apply` of the manifests: of two with the same name the later counts, and a refused one is absent. */
 export function simulate(compiled: Partial<CompiledPolicies>, manifests: readonly JsonObject[]): Simulation {
-  const empty = { ...kindsOf(compiled, manifests), onUnknownField: () => undefined };
+  const empty = { ...clusterKindsFor(compiled, manifests), onUnknownField: () => undefined };
   const byName = new Map<string, JsonObject>();
   for (const manifest of manifests) {
     // A param for a group of clusters is in the view of the bundle, or is for other clusters.
@@ -43,7 +43,7 @@ export function simulate(compiled: Partial<CompiledPolicies>, manifests: readonl
     .filter((name) => !namespaces.has(name));
   const rbac = rbacDocument(params);
   return {
-    kinds: kindsOf(compiled, manifests, (kind, namespace) => byPlace.get(`${kind} ${namespace}`) ?? []),
+    kinds: clusterKindsFor(compiled, manifests, (kind, namespace) => byPlace.get(`${kind} ${namespace}`) ?? []),
     snapshot: { namespaces, droppedNamespaces, params, ...(rbac && { rbac: readRbac(rbac) }) },
   };
 }

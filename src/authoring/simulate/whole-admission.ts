@@ -28,7 +28,7 @@ export interface AdmissionOptions {
 }
 
 /** Decides a request through the given phases. */
-export async function admission(
+export async function decideThroughPhases(
   engine: Engine,
   request: AdmissionRequest,
   source: FactSource | undefined,
@@ -64,7 +64,7 @@ function result(outcome: Outcome, object: JsonObject | undefined): Omit<Admissio
 }
 
 /** Both phases as one outcome: the patch of the first, the verdict of the second, the warnings of both. */
-export function combined({ outcome, mutated }: Admission): Outcome {
+export function combinePhases({ outcome, mutated }: Admission): Outcome {
   if (!mutated || mutated === outcome) return outcome;
   const { verdict } = outcome;
   return {

@@ -30,7 +30,7 @@ export function ownedBy(owner: JsonObject, template: JsonObject): JsonObject {
   };
 }
 
-export function withMetadata(object: JsonObject, field: 'labels' | 'annotations', added: JsonObject): JsonObject {
+export function withAddedMetadata(object: JsonObject, field: 'labels' | 'annotations', added: JsonObject): JsonObject {
   const metadata = objectAt(object, 'metadata');
   return { ...object, metadata: { ...metadata, [field]: { ...objectAt(metadata, field), ...added } } };
 }
@@ -52,7 +52,7 @@ export function plainPod(owner: JsonObject, metadata: JsonObject = {}): JsonObje
 export function statefulPod(set: JsonObject): JsonObject {
   const index = String(valueAt(set, 'spec', 'ordinals', 'start') ?? 0);
   const name = `${stringAt(set, 'metadata', 'name')}-${index}`;
-  const pod = withMetadata(plainPod(set, { name }), 'labels', {
+  const pod = withAddedMetadata(plainPod(set, { name }), 'labels', {
     'apps.kubernetes.io/pod-index': index,
     'controller-revision-hash': `${stringAt(set, 'metadata', 'name')}-${REVISION_HASH}`,
     'statefulset.kubernetes.io/pod-name': name,
@@ -78,7 +78,7 @@ const ONE_NODE = { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', o
 
 export function daemonPod(set: JsonObject): JsonObject {
   const labels = { 'controller-revision-hash': REVISION_HASH, 'pod-template-generation': '1' };
-  return editAt(withMetadata(plainPod(set), 'labels', labels), ['spec'], (spec) => {
+  return editAt(withAddedMetadata(plainPod(set), 'labels', labels), ['spec'], (spec) => {
     const taints = { ...DAEMON_TAINTS, ...(own(spec, 'hostNetwork') ? { 'network-unavailable': 'NoSchedule' } : {}) };
     const added = Object.entries(taints).map(([name, effect]) => ({
       key: `node.kubernetes.io/${name}`,
@@ -112,8 +112,10 @@ export function jobPod(given: JsonObject): JsonObject {
     [INDEX]: '0',
     ...(countsFailures ? { 'batch.kubernetes.io/job-index-failure-count': '0' } : {}),
   };
-  const pod = withMetadata(plainPod(job, { finalizers, generateName: `${hostname}-` }), 'labels', { [INDEX]: '0' });
-  return editAt(withMetadata(pod, 'annotations', annotations), ['spec'], (spec) =>
+  const pod = withAddedMetadata(plainPod(job, { finalizers, generateName: `${hostname}-` }), 'labels', {
+    [INDEX]: '0',
+  });
+  return editAt(withAddedMetadata(pod, 'annotations', annotations), ['spec'], (spec) =>
     editItems(editItems({ ...spec, hostname }, 'containers', withIndex), 'initContainers', withIndex),
   );
 }

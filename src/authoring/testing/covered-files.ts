@@ -1,6 +1,6 @@
 /** The coverage of tests by file: each expression and each condition with its place. */
 import { relative } from 'node:path';
-import { titleOf } from '#authoring/output';
+import { expressionTitle } from '#authoring/output';
 import type { CoveredCondition, CoveredExpression } from '#compiler/explain';
 import type { Manifest } from '#compiler/manifest';
 import { lineOf, type Source } from '#engine/diagnostics';
@@ -70,7 +70,7 @@ function locate(
 ): LocatedExpression {
   return {
     policy,
-    title: titleOf(field, name),
+    title: expressionTitle(field, name),
     lines: [lineOf(source, outline.start), lineOf(source, outline.end)],
     count,
     conditions: conditions.map(({ isWhole, taken, outline: { text, start, end } }) => ({

@@ -3,7 +3,7 @@
 import { isSkipped, openRepository } from '#authoring/check';
 import { compileSources, loadPolicyFiles, pickDefinitions, readManifests } from '#authoring/files';
 import { type Io, oneLine, printDiagnostics } from '#authoring/output';
-import { type Admission, combined, podOf, RequestError, simulate } from '#authoring/simulate';
+import { type Admission, combinePhases, podOf, RequestError, simulate } from '#authoring/simulate';
 import { type Manifest, writeYaml } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import type { Undecided } from '#engine/policy';
@@ -13,7 +13,7 @@ import { observed } from './observed.ts';
 import { readTestCase, readTestFile } from './test-file.ts';
 import { admissionOf } from './test-run.ts';
 
-export interface DraftOptions {
+export interface TestDraftOptions {
   readonly policies: readonly string[];
   readonly manifests: readonly string[];
   /** The CustomResourceDefinitions of the whole project. */
@@ -24,7 +24,7 @@ export interface DraftOptions {
 
 /** The text of the test file, and the number of its tests. Throws `InputError`. */
 export async function draftTests(
-  { policies, manifests, definitions, exclude, kubernetes }: DraftOptions,
+  { policies, manifests, definitions, exclude, kubernetes }: TestDraftOptions,
   io: Io,
 ): Promise<{ readonly text: string; readonly count: number }> {
   const sources = await readManifests(policies, io, exclude);
@@ -71,7 +71,7 @@ const HEADER = '# Drafted from manifests. Each expectation says what happens now
 function verdictText(result: Admission | Undecided): string {
   if (result.kind === 'undecided') return 'cannot be decided';
   if (!result.allowed) return 'is denied';
-  return combined(result).verdict.warnings.length > 0 ? 'gets a warning' : 'is allowed';
+  return combinePhases(result).verdict.warnings.length > 0 ? 'gets a warning' : 'is allowed';
 }
 
 function nameOf(object: JsonObject): string {

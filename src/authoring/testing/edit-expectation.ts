@@ -1,6 +1,6 @@
 /** Writes the expectation of a test into its file. Comments, order and format of everything else stay as they are. */
 import { isCollection, isMap, isNode, stringify, type YAMLMap } from 'yaml';
-import type { Change } from '#authoring/files';
+import type { TextChange } from '#authoring/files';
 import { COLUMNS } from '#authoring/output';
 import { SAFE_STRINGS } from '#compiler/manifest';
 import { isObject, type Json, type JsonObject, own, stringifyJson } from '#engine/values';
@@ -15,7 +15,7 @@ export function editExpectation(
   test: YAMLMap,
   before: JsonObject | undefined,
   after: JsonObject,
-): readonly Change[] {
+): readonly TextChange[] {
   const node = pairOf(test, 'expect')?.value;
   if (!isNode(node) || !node.range) return [insertion(text, test, after)];
   const keys = Object.keys(after);
@@ -42,7 +42,7 @@ export function editExpectation(
   });
 }
 
-function insertion(text: string, test: YAMLMap, expect: JsonObject): Change {
+function insertion(text: string, test: YAMLMap, expect: JsonObject): TextChange {
   const [start = 0, end = 0] = test.range ?? [];
   if (test.flow) return { start: end - 1, end: end - 1, text: `, expect: ${inline(expect)}` };
   const lineBreak = text.charAt(end - 1) === '\n' ? '' : '\n';

@@ -2,7 +2,7 @@ export { coverageLines, coveragePage, lcovText } from './coverage-reports.ts';
 export { type CoveredPolicies, coveredFiles } from './covered-files.ts';
 export { coveringEngines } from './covering-engine.ts';
 export { draftTests } from './draft.ts';
-export { violationsOf } from './observed.ts';
+export { listViolationMessages } from './observed.ts';
 export { readTestCase, readTestFile } from './test-file.ts';
 export { TEST_REPORTS } from './test-reports.ts';
 export { admissionOf, regExp, runTest } from './test-run.ts';

@@ -1,6 +1,6 @@
 /** What happened to a request, written as the expectation of a test. */
 
-import { type Admission, combined } from '#authoring/simulate';
+import { type Admission, combinePhases } from '#authoring/simulate';
 import type { DiffOperation } from '#engine/jsonpatch';
 import type { Outcome, Undecided } from '#engine/policy';
 import { isList, isObject, type Json, type JsonObject, own } from '#engine/values';
@@ -28,7 +28,7 @@ export function observedMembers(
   given: JsonObject,
 ): { readonly [key: string]: Json | undefined } {
   if (result.kind === 'undecided') return { error: result.message };
-  const { verdict, patch } = combined(result);
+  const { verdict, patch } = combinePhases(result);
   const { allowed, status, warnings, auditAnnotations } = verdict;
   const wanted = own(given, 'patched');
   const kept = wanted === undefined ? undefined : projected(wanted, result.object);
@@ -36,7 +36,7 @@ export function observedMembers(
   return {
     allowed,
     warnings: warnings.map(withoutPolicy),
-    violations: violationsOf(combined(result)),
+    violations: listViolationMessages(combinePhases(result)),
     auditAnnotations: valuesOf(auditAnnotations, own(given, 'auditAnnotations')),
     ...(allowed
       ? { patched: kept ?? changed, object: result.object, ...(patch.length === 0 ? { unchanged: true } : {}) }
@@ -45,7 +45,7 @@ export function observedMembers(
 }
 
 /** The message of each validation that failed or had an error, once for all actions. */
-export function violationsOf({ decisions }: Outcome): readonly string[] {
+export function listViolationMessages({ decisions }: Outcome): readonly string[] {
   return [...new Set(decisions.map(({ message, detail = message }) => detail))];
 }
 

@@ -5,14 +5,14 @@ import { described } from '#engine/schema';
 import { isObject, type Json, type JsonObject } from '#engine/values';
 
 /** Passed on as it is: Valibot's own objects accept lists, and drop fields like `constructor`. */
-export const OBJECT = v.custom<JsonObject>((value) => isObject(value as Json), 'an object');
+export const ANY_OBJECT = v.custom<JsonObject>((value) => isObject(value as Json), 'an object');
 const STRINGS = v.array(v.string());
 const LOWER_CASE = v.pipe(v.string(), v.regex(/^[a-z0-9-]*$/, 'a name of lower-case letters, digits and dashes'));
 const USER = v.strictObject({
   username: v.nullish(v.string()),
   uid: v.nullish(v.string()),
   groups: v.nullish(STRINGS),
-  extra: v.nullish(OBJECT),
+  extra: v.nullish(ANY_OBJECT),
 });
 
 const optional = <Schema extends v.GenericSchema>(description: string, schema: Schema) =>
@@ -32,8 +32,8 @@ const EXPECTATION = v.strictObject({
   ),
   warnings: optional('All warnings in order, each as a part or a `/regular expression/`.', STRINGS),
   auditAnnotations: optional('These audit annotations, by `<policy>/<key>`.', v.record(v.string(), v.string())),
-  patched: optional('Fields that the final object must have. Lists must be complete.', OBJECT),
-  object: optional('The whole final object.', OBJECT),
+  patched: optional('Fields that the final object must have. Lists must be complete.', ANY_OBJECT),
+  object: optional('The whole final object.', ANY_OBJECT),
   unchanged: optional('The policies do not change the object.', v.literal(true)),
   idempotent: optional('`false`: a second run of the mutating policies may change the object again.', v.boolean()),
   error: optional('The request cannot be decided; a part of the reason.', v.string()),
@@ -42,19 +42,19 @@ export type Expectation = Readonly<v.InferOutput<typeof EXPECTATION>>;
 
 /** Those of a test replace those of its file. */
 const FACTS = {
-  namespaces: nullable('Namespace objects of the cluster.', v.array(OBJECT)),
+  namespaces: nullable('Namespace objects of the cluster.', v.array(ANY_OBJECT)),
   params: nullable(
     'Param objects: a list, or lists by `<apiVersion>/<Kind>`.',
-    v.union([v.array(OBJECT), OBJECT], 'a list of objects'),
+    v.union([v.array(ANY_OBJECT), ANY_OBJECT], 'a list of objects'),
   ),
-  access: nullable('What the authorizer answers, see docs/guides/facts.md.', OBJECT),
+  access: nullable('What the authorizer answers, see docs/guides/facts.md.', ANY_OBJECT),
   images: nullable('What registries answer, see docs/guides/images.md.', WRITTEN_IMAGES),
 };
 
 export const TEST = v.strictObject({
   name: described('What the test shows.', v.pipe(v.string(), v.nonEmpty('at least one character'))),
-  object: nullable('The object after the change, as a manifest.', OBJECT),
-  oldObject: nullable('The object before the change, as a manifest.', OBJECT),
+  object: nullable('The object after the change, as a manifest.', ANY_OBJECT),
+  oldObject: nullable('The object before the change, as a manifest.', ANY_OBJECT),
   operation: nullable(
     'By default CREATE with only `object`, UPDATE with both objects, DELETE with only `oldObject`.',
     v.picklist(['CREATE', 'UPDATE', 'DELETE', 'CONNECT'], 'CREATE, UPDATE, DELETE or CONNECT'),
@@ -70,9 +70,9 @@ export const TEST = v.strictObject({
     v.union([v.string(), USER], 'a name, or an object with `username` and `groups`'),
   ),
   dryRun: nullable('Whether the request is a dry run.', v.boolean()),
-  options: nullable('The options of the request, such as CreateOptions.', OBJECT),
+  options: nullable('The options of the request, such as CreateOptions.', ANY_OBJECT),
   raw: nullable('`true`: policies get the objects as they are written here, without defaults.', v.boolean()),
-  request: nullable('Instead of all these: an AdmissionRequest as the API server sends it.', OBJECT),
+  request: nullable('Instead of all these: an AdmissionRequest as the API server sends it.', ANY_OBJECT),
   expect: described(
     'What must happen. What is not written is not checked.',
     v.pipe(EXPECTATION, v.minEntries(1, 'an object with at least one field')),
@@ -94,6 +94,6 @@ export const TEST_FILE = v.strictObject({
       v.check((text) => !Number.isNaN(Date.parse(text)), 'like 2027-03-31'),
     ),
   ),
-  tests: v.array(OBJECT, 'a list of tests'),
+  tests: v.array(ANY_OBJECT, 'a list of tests'),
   ...FACTS,
 });

@@ -1,18 +1,18 @@
 /** Runs a test and describes how the result differs from the expectation. */
 
-import { admission } from '#authoring/check';
-import { type Admission, assumedCluster, combined, type PromiseCheck } from '#authoring/simulate';
+import { admitAndCheckPatch } from '#authoring/check';
+import { type Admission, assumedCluster, combinePhases, type PromiseCheck } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
 import type { Outcome, Undecided } from '#engine/policy';
 import { isObject, type Json, type JsonObject, own, stringifyJson } from '#engine/values';
 import type { Engine } from '#runtime/review';
-import { violationsOf } from './observed.ts';
+import { listViolationMessages } from './observed.ts';
 import type { Expectation } from './schema.ts';
 import type { TestCase } from './test-file.ts';
 
 /** What happens to the request of a test. */
 export function admissionOf(engine: Engine, { request, cluster, prepare }: TestCase): Promise<Admission | Undecided> {
-  return admission(engine, request, assumedCluster(cluster), prepare ? { prepare } : {});
+  return admitAndCheckPatch(engine, request, assumedCluster(cluster), prepare ? { prepare } : {});
 }
 
 /** Returns a string that is the same for two tests if their requests have the same verdict, patch and decisions. */
@@ -20,7 +20,7 @@ export async function summarizeResult(engine: Engine, test: TestCase): Promise<s
   const result = await admissionOf(engine, test);
   if (result.kind === 'undecided') return result.kind;
 
-  const { verdict, patch, decisions } = combined(result);
+  const { verdict, patch, decisions } = combinePhases(result);
   return stringifyJson([verdict.allowed, patch, decisions.map(({ policy, action }) => `${policy} ${action}`)]);
 }
 
@@ -37,17 +37,17 @@ export async function runTest(
     if (expect.error === undefined) return [`could not decide: ${result.message}`];
     return contains(result.message, expect.error) ? [] : [`error: expected ${expect.error}, got ${result.message}`];
   }
-  watch?.(combined(result));
+  watch?.(combinePhases(result));
   if (expect.error !== undefined)
     return [`expected an error, but the request was ${result.allowed ? 'allowed' : 'denied'}`];
   const broken = result.mutated?.patch.length ? await brokenPromises?.(request, assumedCluster(test.cluster)) : [];
   const differences = [
     ...(broken ?? []).map(({ message }) => message),
-    ...compareVerdict(combined(result), expect),
+    ...compareVerdict(combinePhases(result), expect),
     ...compareObject(result, request.object ?? undefined, expect),
     ...(expect.idempotent === false ? [] : await secondChange(engine, test, result)),
   ];
-  return differences.length > 0 ? [...differences, ...unmentionedErrors(combined(result), differences)] : [];
+  return differences.length > 0 ? [...differences, ...unmentionedErrors(combinePhases(result), differences)] : [];
 }
 
 /** An error is the likely cause of a failed test. One that its policy ignores shows nowhere else. */
@@ -67,7 +67,7 @@ async function secondChange(
   { mutated }: Admission,
 ): Promise<readonly string[]> {
   if (!mutated?.object || mutated.patch.length === 0) return [];
-  const again = await admission(engine, { ...request, object: mutated.object }, assumedCluster(cluster), {
+  const again = await admitAndCheckPatch(engine, { ...request, object: mutated.object }, assumedCluster(cluster), {
     phases: ['mutate'],
   });
   if (again.kind === 'undecided' || again.outcome.patch.length === 0) return [];
@@ -96,7 +96,7 @@ function compareVerdict(outcome: Outcome, expect: Expectation): readonly string[
   }
   for (const [field, found] of [
     ['warnings', warnings],
-    ['violations', violationsOf(outcome)],
+    ['violations', listViolationMessages(outcome)],
   ] as const) {
     const expected = expect[field];
     if (

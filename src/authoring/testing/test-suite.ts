@@ -18,9 +18,9 @@ import {
   isWithoutEffect,
   oneLine,
   paint,
-  placeOf,
   printDiagnostics,
   printWithoutEffect,
+  spanToFilePosition,
 } from '#authoring/output';
 import {
   clusterView,
@@ -202,7 +202,7 @@ export async function loadTests(
         shown([...ofContext, ...warnOfDrops(compiled, documents)]),
       );
 
-    const quotable = definitions.filter((definition) => mayQuote(placeOf(definition.span([])).file));
+    const quotable = definitions.filter((definition) => mayQuote(spanToFilePosition(definition.span([])).file));
     const added = pickDefinitions(quotable, documents, [text, ...sources.map((source) => source.text)]);
     const whole = added.length > 0 && prepare(await compileSources(sources, kubernetes, false, added), added, load);
     const ownFolderOnly = prepare(alone, [], whole ? (own) => loadEngine(own) : load);

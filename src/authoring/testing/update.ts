@@ -1,6 +1,6 @@
 /** `postern test --update`: writes what happened into the tests that fail, and into those without an expectation. */
 
-import { applyChanges, type Change, writeWhole } from '#authoring/files';
+import { applyChanges, type TextChange, writeWhole } from '#authoring/files';
 import { verifyEdit, withValueAt } from '#authoring/files/edit-yaml.ts';
 import type { Io } from '#authoring/output';
 import { RequestError } from '#authoring/simulate';
@@ -31,7 +31,7 @@ export async function updateTests(files: readonly string[], io: Io, options: Sui
 interface Update {
   readonly index: number;
   readonly expect: JsonObject;
-  readonly changes: readonly Change[];
+  readonly changes: readonly TextChange[];
 }
 
 /** Throws `InputError` if another test would change too, as one does that shares an expectation by an alias. */

@@ -2,7 +2,7 @@
  * Builds conditions, and folds what is constant or repeated. In CEL, `error || true` is true and `error && false` is false, in either
  * order. So a guard protects its neighbours wherever it stands. INVARIANT: a rule may turn an error into a value, and never changes a value.
  */
-import { type Nodes, type Tree, TreeMap } from './nodes.ts';
+import { type NodeAdapter, type Tree, TreeMap } from './nodes.ts';
 
 export type Junction = '&&' | '||';
 
@@ -27,7 +27,7 @@ export interface Negations<T> {
 }
 
 export function builderFor<T extends Tree<T>>(
-  nodes: Nodes<T>,
+  nodes: NodeAdapter<T>,
   negations: Negations<T> = new WeakMap<T, T>(),
 ): Builder<T> {
   const { bool, operatorOf, operation } = nodes;

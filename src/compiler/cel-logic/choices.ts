@@ -1,22 +1,22 @@
 /** Tests of one value against constants: `a == 1`, `a != 'x'`, `a in [1, 2]` and `!(a in [1, 2])`. */
-import type { Nodes, Tree } from './nodes.ts';
+import type { NodeAdapter, Tree } from './nodes.ts';
 
 /** Doubles are left out: `1.0` equals `1` in CEL, but is another constant here. */
-export type Scalar = string | number;
+export type ChoiceValue = string | number;
 
 /** It holds if `subject` is one of the values; or with `isAmong: false`, if it is none of them. */
 export interface Choice<T> {
   readonly subject: T;
-  readonly values: readonly Scalar[];
+  readonly values: readonly ChoiceValue[];
   readonly isAmong: boolean;
 }
 
-function isScalar(value: unknown): value is Scalar {
+function isScalar(value: unknown): value is ChoiceValue {
   return typeof value === 'string' || Number.isInteger(value);
 }
 
 /** `undefined` for any other tree. */
-export function choiceOf<T extends Tree<T>>(tree: T, nodes: Nodes<T>): Choice<T> | undefined {
+export function choiceOf<T extends Tree<T>>(tree: T, nodes: NodeAdapter<T>): Choice<T> | undefined {
   const symbol = nodes.operatorOf(tree);
   const [left, right] = tree.args;
   if (symbol === '!' && left) {

@@ -1,17 +1,17 @@
 /** What is known at one place of a condition. */
 import type { Builder } from './builder.ts';
 import { bothOf, type Choice, choiceOf, decided } from './choices.ts';
-import { type Nodes, type Tree, TreeMap } from './nodes.ts';
+import { type NodeAdapter, type Tree, TreeMap } from './nodes.ts';
 
-export class Facts<T extends Tree<T>> {
-  readonly #nodes: Nodes<T>;
+export class KnownConditions<T extends Tree<T>> {
+  readonly #nodes: NodeAdapter<T>;
   readonly #builder: Builder<T>;
   readonly #conditions: TreeMap<T, boolean>;
   /** By subject. */
   readonly #choices: TreeMap<T, Choice<T>>;
   readonly #undo: (() => void)[] = [];
 
-  constructor(nodes: Nodes<T>, builder: Builder<T>) {
+  constructor(nodes: NodeAdapter<T>, builder: Builder<T>) {
     this.#nodes = nodes;
     this.#builder = builder;
     this.#conditions = new TreeMap(nodes);

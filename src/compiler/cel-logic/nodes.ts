@@ -10,7 +10,7 @@ export interface Tree<T> {
   readonly value?: unknown;
 }
 
-export interface Nodes<T extends Tree<T>> {
+export interface NodeAdapter<T extends Tree<T>> {
   bool(value: boolean): T;
   /** The symbol of an operator, such as `&&`, `!`, `==` or `in`; `?` for `? :`. `undefined` for any other node. */
   operatorOf(tree: T): string | undefined;
@@ -37,11 +37,11 @@ const MOST_UNHASHED = 8;
 
 /** A map whose keys are trees. */
 export class TreeMap<T extends Tree<T>, V> {
-  readonly #nodes: Nodes<T>;
+  readonly #nodes: NodeAdapter<T>;
   readonly #first: Entry<T, V>[] = [];
   #buckets: Map<string, Entry<T, V>[]> | undefined;
 
-  constructor(nodes: Nodes<T>) {
+  constructor(nodes: NodeAdapter<T>) {
     this.#nodes = nodes;
   }
 

@@ -4,23 +4,27 @@
  * leave the rest to this.
  */
 import type { Builder, Junction } from './builder.ts';
-import { Facts } from './facts.ts';
-import type { Nodes, Tree } from './nodes.ts';
+import { KnownConditions } from './facts.ts';
+import type { NodeAdapter, Tree } from './nodes.ts';
 
 /** Simplifies a tree for the places where `fact` holds. */
 export type Simplifier<T> = (tree: T, fact?: T) => T;
 
-export interface Rules<T> {
+export interface SimplifierRules<T> {
   /** The node with each of its parts simplified by `inner`, and folded. It is not a chain of `&&` or `||`. */
   descend(tree: T, inner: Simplifier<T>): T;
   /** Operands of a chain that may decide the earlier ones too. Without it, an operand only decides those after it. */
   goesFirst?(term: T): boolean;
 }
 
-export function simplifierFor<T extends Tree<T>>(nodes: Nodes<T>, builder: Builder<T>, rules: Rules<T>): Simplifier<T> {
+export function simplifierFor<T extends Tree<T>>(
+  nodes: NodeAdapter<T>,
+  builder: Builder<T>,
+  rules: SimplifierRules<T>,
+): Simplifier<T> {
   return (whole, given) => {
     if (whole.value !== undefined) return whole;
-    const facts = new Facts(nodes, builder);
+    const facts = new KnownConditions(nodes, builder);
 
     const simplify: Simplifier<T> = (tree, fact) => {
       if (fact)

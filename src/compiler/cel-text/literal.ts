@@ -57,7 +57,7 @@ export const READABLE: LiteralStyle = {
 export const UNTYPED: LiteralStyle = { ...READABLE, wholeDouble: String, isUniform: () => false };
 
 /** The entries of a map; `undefined` for other values. */
-export function entriesOf(value: Value | undefined): readonly (readonly [Value, Value])[] | undefined {
+export function mapEntriesOf(value: Value | undefined): readonly (readonly [Value, Value])[] | undefined {
   return value instanceof CelMap || isObject(value) ? mapEntries(value) : undefined;
 }
 
@@ -67,7 +67,7 @@ export function literalDoc(value: Value, style: LiteralStyle): Doc {
   if (value instanceof Double) return style.wholeDouble(value.value);
   if (typeof value === 'bigint' && BigInt.asIntN(64, value) !== value) return style.wholeDouble(Number(value));
   if (Array.isArray(value)) return listDoc(itemDocs(value, style));
-  const entries = entriesOf(value);
+  const entries = mapEntriesOf(value);
   if (!entries) return String(value);
   const items = itemDocs(
     entries.map(([, item]) => item),

@@ -3,7 +3,6 @@
  * bindings.
  */
 
-import { allPolicies } from '#engine/policy';
 import type { Diagnostic } from '#engine/diagnostics';
 import {
   DEFAULT_VERSION,
@@ -24,13 +23,19 @@ import type {
   CompiledValidatingBinding,
   CompiledValidatingPolicy,
 } from '#engine/policy';
-import { clusterSelectorOf, decidingLike } from '#engine/policy';
+import { allPolicies, clusterSelectorOf, decidingLike } from '#engine/policy';
 import { groupBy, once, stringAt } from '#engine/values';
 import { annotationErrors, wantsNativeCopy } from './annotations/fleet-annotations.ts';
-import { helpOf } from './annotations/help.ts';
+import { readHelpAnnotations } from './annotations/help.ts';
 import { type Attestors, compileAttestors } from './attestors/attestors.ts';
 import { concernImages } from './attestors/image-calls.ts';
-import { paramsWithoutNamespace, policyNameOf, repeated, unbound, withoutParams } from './cross-document-checks.ts';
+import {
+  findRepeatedObjects,
+  paramsWithoutNamespace,
+  policyNameOf,
+  unbound,
+  withoutParams,
+} from './cross-document-checks.ts';
 import { DEFAULT_FAILURE_POLICY, withMatchDefaults } from './defaults.ts';
 import { compileExceptions } from './exceptions/exceptions.ts';
 import { type ExpressionCompiler, expressionCompiler } from './expressions/policy-expressions.ts';
@@ -38,7 +43,13 @@ import { bindingSchema } from './kinds/binding-schema.ts';
 import { customResource, isDefinition } from './kinds/custom-resources.ts';
 import { GATEWAY_RESOURCES } from './kinds/gateway-resources.ts';
 import { matchedKinds } from './kinds/matched-kinds.ts';
-import { mutatedKinds, renamedKinds, type Served, servedResources, subresourceKinds } from './kinds/mutated-kinds.ts';
+import {
+  mutatedKinds,
+  renamedKinds,
+  type ServedKind,
+  servedResources,
+  subresourceKinds,
+} from './kinds/mutated-kinds.ts';
 import { type ObjectTypes, objectTypes } from './kinds/object-types.ts';
 import { adviseOnParamKind, paramErrors, paramObjects, resolveParamKind } from './kinds/param-kinds.ts';
 import { callsResourceLibrary } from './lookups/library-calls.ts';
@@ -125,7 +136,7 @@ export function compilePolicies(given: readonly PolicyDocument[], options: Compi
   const { attestors, diagnostics: ofAttestors } = ofImages;
   diagnostics.push(...ofExceptions, ...ofAttestors, ...documents.flatMap(annotationErrors));
   if (validate) {
-    diagnostics.push(...unbound(ofKind, validating, mutating), ...repeated(documents));
+    diagnostics.push(...unbound(ofKind, validating, mutating), ...findRepeatedObjects(documents));
     for (const kind of ['ValidatingAdmissionPolicy', 'MutatingAdmissionPolicy'])
       diagnostics.push(...withoutParams(ofKind(kind), ofKind(`${kind}Binding`)));
     diagnostics.push(...paramErrors(documents, allPolicies({ validating, mutating }), goTypes));
@@ -198,7 +209,7 @@ interface Context {
   readonly diagnostics: Diagnostic[];
   readonly customResources: readonly CompiledCustomResource[];
   readonly kubernetes: ExactVersion;
-  readonly served: readonly Served[];
+  readonly served: readonly ServedKind[];
   readonly checkTypes: boolean;
   /** Made when they are first needed: that takes some time. */
   types(): ObjectTypes;
@@ -211,7 +222,7 @@ function compileValidating(document: PolicyDocument, bindings: Bindings, context
   const compiled: CompiledValidatingPolicy = {
     ...base,
     ...(wantsNativeCopy(document) ? { backstop: true } : {}),
-    ...helpOf(document),
+    ...readHelpAnnotations(document),
     bindings: bindingsOf(document, spec, bindings).map(compileValidatingBinding),
     validations: (spec.validations ?? []).map(({ expression, message, messageExpression, reason }, index) => ({
       expression: compiler.compile(expression ?? '', 'validation', ['spec', 'validations', index, 'expression']),

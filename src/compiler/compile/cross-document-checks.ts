@@ -1,12 +1,11 @@
 /** Checks across documents: policies without a binding, bindings without a policy, and repeated objects. */
 
-import { type CompiledPolicy } from '#engine/policy';
 import { type Diagnostic, position, type Span } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
 import type { CompiledMutatingPolicy, CompiledValidatingPolicy } from '#engine/policy';
-import { clusterSelectorOf } from '#engine/policy';
+import { type CompiledPolicy, clusterSelectorOf } from '#engine/policy';
 import { findComparison, queryExpressions, readPath } from './expressions/queries.ts';
-import { expressionsOf } from './expressions/written-expressions.ts';
+import { listWrittenExpressions } from './expressions/written-expressions.ts';
 import type { PolicyDocument } from './policy-document.ts';
 import { specOf } from './spec.ts';
 
@@ -72,7 +71,7 @@ export function paramsWithoutNamespace(
 }
 
 /** Objects with the same kind and name: a cluster can only have one of them. */
-export function repeated(documents: readonly PolicyDocument[]): readonly Diagnostic[] {
+export function findRepeatedObjects(documents: readonly PolicyDocument[]): readonly Diagnostic[] {
   const seen = new Map<string, readonly PolicyDocument[]>();
   return documents.flatMap((document): readonly Diagnostic[] => {
     const key = [document.apiVersion, document.kind, document.namespace, document.name].join(' ');
@@ -113,7 +112,7 @@ export function withoutParams(
   const needsParams = (policy: PolicyDocument): boolean => {
     if (!specOf<'ValidatingAdmissionPolicy'>(policy).paramKind) return false;
 
-    const { nodes } = queryExpressions(expressionsOf(policy));
+    const { nodes } = queryExpressions(listWrittenExpressions(policy));
     return (
       nodes.some((node) => readPath(node)?.startsWith('params.')) &&
       !nodes.some((node) => findComparison(node, 'params', null))

@@ -5,6 +5,6 @@ import { POLICY_GROUP } from '#engine/kubernetes';
 
 export type PolicyDocument = Manifest;
 
-export function isPolicy({ apiVersion, kind }: PolicyDocument): boolean {
+export function isPolicyDocument({ apiVersion, kind }: PolicyDocument): boolean {
   return apiVersion === `${POLICY_GROUP}/v1` && kind.endsWith('AdmissionPolicy');
 }

@@ -5,7 +5,7 @@ import { stringAt, stringifyJson } from '#engine/values';
 import { policyNameOf } from './cross-document-checks.ts';
 import { isDefinition } from './kinds/custom-resources.ts';
 import { groupsLookedUp } from './lookups/library-calls.ts';
-import { isPolicy, type PolicyDocument } from './policy-document.ts';
+import { isPolicyDocument, type PolicyDocument } from './policy-document.ts';
 import { specOf } from './spec.ts';
 
 export interface ParamReference extends ParamRef {
@@ -16,11 +16,11 @@ export interface ParamReference extends ParamRef {
 /** Policies, bindings, postern's own documents, the params that bindings refer to, and the definitions of the kinds that policies use. */
 export function usedDocuments(documents: readonly PolicyDocument[]): readonly PolicyDocument[] {
   const references = paramReferences(documents);
-  const specs = documents.filter(isPolicy).map((policy) => specOf<'ValidatingAdmissionPolicy'>(policy));
+  const specs = documents.filter(isPolicyDocument).map((policy) => specOf<'ValidatingAdmissionPolicy'>(policy));
   const rules = specs.flatMap(({ matchConstraints }) => matchConstraints?.resourceRules ?? []);
   const groups = new Set([
     ...rules.flatMap(({ apiGroups = [] }) => apiGroups),
-    ...documents.filter(isPolicy).flatMap(groupsLookedUp),
+    ...documents.filter(isPolicyDocument).flatMap(groupsLookedUp),
     ...specs.map(({ paramKind }) => paramKind?.apiVersion?.split('/')[0]),
   ]);
   const resources = new Set(rules.flatMap((rule) => rule.resources ?? []));
@@ -36,7 +36,7 @@ export function usedDocuments(documents: readonly PolicyDocument[]): readonly Po
   };
   return documents.filter(
     (document) =>
-      isPolicy(document) ||
+      isPolicyDocument(document) ||
       isBinding(document) ||
       document.apiVersion.startsWith('postern.dev/') ||
       references.some((reference) => refersTo(reference, document)) ||
@@ -46,7 +46,7 @@ export function usedDocuments(documents: readonly PolicyDocument[]): readonly Po
 
 /** The `paramRef` of each binding, with the `paramKind` of its policy. */
 export function paramReferences(documents: readonly PolicyDocument[]): readonly ParamReference[] {
-  const policies = new Map(documents.filter(isPolicy).map((one) => [`${one.kind}Binding ${one.name}`, one]));
+  const policies = new Map(documents.filter(isPolicyDocument).map((one) => [`${one.kind}Binding ${one.name}`, one]));
   return documents.filter(isBinding).flatMap((binding) => {
     const policy = policies.get(`${binding.kind} ${policyNameOf(binding)}`);
     const paramKind = policy && specOf<'ValidatingAdmissionPolicy'>(policy).paramKind;

@@ -2,8 +2,7 @@
  * The story of a decision: which policies apply to a request, why not the others, and what each expression and each of its parts gave.
  * It needs no server and no file, so that a browser can show it too.
  */
-import { type CompiledPolicy } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
+
 import { type Outline, outlineOf, partEvaluator } from '#engine/cel';
 import type { EncodedExpression } from '#engine/cel/runtime.ts';
 import { type AdmissionRequest, excludedFromPolicies, type Status } from '#engine/kubernetes';
@@ -19,8 +18,10 @@ import type {
 } from '#engine/policy';
 import {
   admit,
+  allPolicies,
   attributesOf,
   CannotDecide,
+  type CompiledPolicy,
   collectParams,
   type EvaluatedCode,
   factsReader,
@@ -34,7 +35,7 @@ import {
 } from '#engine/policy';
 import { type JsonObject, unbounded, type Work } from '#engine/values';
 import { expressionsIn, type PolicyExpression } from './expressions.ts';
-import { type Run, runsOf, type Step } from './runs.ts';
+import { type ExpressionRun, type Run, runsOf } from './runs.ts';
 import { type Reason, whyNoParams, whyNotMatched } from './why-not.ts';
 
 export interface Explainer {
@@ -61,7 +62,7 @@ export interface Application {
   /** Why the policy has no effect here. Absent when it applies. */
   readonly reason?: Reason;
   /** The evaluated expressions in order; a variable comes before what first reads it. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly ExpressionRun[];
   readonly decisions: readonly Decision[];
 }
 

@@ -1,10 +1,6 @@
 /** The expressions of a policy with their fields, in the order in which the API server uses them. */
-import { type CompiledPolicy } from '#engine/policy';
-import type {
-  CompiledExpression,
-  CompiledVariable,
-} from '#engine/policy';
 
+import type { CompiledExpression, CompiledPolicy, CompiledVariable } from '#engine/policy';
 
 export interface PolicyExpression {
   readonly policy: string;

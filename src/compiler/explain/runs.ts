@@ -7,7 +7,7 @@ import { SLOTS } from '#engine/policy';
 import { isObject, type JsonObject, unbounded } from '#engine/values';
 import type { PolicyExpression } from './expressions.ts';
 
-export interface Step extends PolicyExpression {
+export interface ExpressionRun extends PolicyExpression {
   readonly result: Value | CelError;
   /** As the API server counts it. */
   readonly cost: number;
@@ -19,16 +19,16 @@ export interface Step extends PolicyExpression {
 
 /** The expressions of one policy, for a binding, a param and a pass. */
 export interface Run extends Pick<DecisionRecord, 'policy' | 'binding' | 'param' | 'pass'> {
-  readonly steps: readonly Step[];
+  readonly steps: readonly ExpressionRun[];
 }
 
 /** INVARIANT: the records and `evaluated` have the expressions in the same order, that in which they ended. */
 export function runsOf(
   { records, object }: Outcome,
   evaluated: readonly EvaluatedCode[],
-  explain: (record: DecisionRecord, one: EvaluatedCode) => Step | undefined,
+  explain: (record: DecisionRecord, one: EvaluatedCode) => ExpressionRun | undefined,
 ): readonly Run[] {
-  const runs = new Map<string, Run & { readonly steps: Step[] }>();
+  const runs = new Map<string, Run & { readonly steps: ExpressionRun[] }>();
   let position = 0;
   // A copy, since the evaluation of parts can add records.
   for (const record of [...records]) {

@@ -6,7 +6,7 @@
 import type { Diagnostic } from '#engine/diagnostics';
 import { type FieldPath, fieldText, nearest } from '#engine/kubernetes';
 import { isList, isObject, type Json, type JsonObject } from '#engine/values';
-import type { FieldType } from './fields.ts';
+import type { ManifestFieldType } from './fields.ts';
 import type { Places } from './manifest.ts';
 
 export interface Decoded {
@@ -17,7 +17,7 @@ export interface Decoded {
 }
 
 /** Decodes an object of a known kind. Null fields are absent fields. */
-export function decode(object: JsonObject, type: FieldType, places: Places): Decoded {
+export function decode(object: JsonObject, type: ManifestFieldType, places: Places): Decoded {
   const context: Context = { places, diagnostics: [], mistyped: [] };
   const value = decodeValue(object, type, [], context);
   return { object: isObject(value) ? value : {}, diagnostics: context.diagnostics, mistyped: context.mistyped };
@@ -29,7 +29,7 @@ interface Context {
   readonly mistyped: FieldPath[];
 }
 
-function decodeValue(value: Json, type: FieldType, path: FieldPath, context: Context): Json | undefined {
+function decodeValue(value: Json, type: ManifestFieldType, path: FieldPath, context: Context): Json | undefined {
   if (value === null) return undefined;
   if (type === 'any') return value;
   if (typeof type === 'string') return decodeScalar(value, type, path, context);
@@ -62,7 +62,7 @@ function mapValues(object: JsonObject, replace: (value: Json, name: string) => J
 }
 
 /** What Go makes of a null in a list or a map: these hold only strings or objects. */
-function zeroValue(type: FieldType): Json {
+function zeroValue(type: ManifestFieldType): Json {
   return type === 'string' ? '' : {};
 }
 

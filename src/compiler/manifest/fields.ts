@@ -1,20 +1,20 @@
 /** The fields of policies and bindings, with their types. */
 
-export type FieldType =
+export type ManifestFieldType =
   | 'string'
   | 'boolean'
   | 'integer'
   /** Not checked. */
   | 'any'
-  | { readonly list: FieldType }
+  | { readonly list: ManifestFieldType }
   /** A map with any keys. */
-  | { readonly values: FieldType }
-  | { readonly fields: Readonly<Record<string, FieldType>> };
+  | { readonly values: ManifestFieldType }
+  | { readonly fields: Readonly<Record<string, ManifestFieldType>> };
 
-const strings: FieldType = { list: 'string' };
-const stringMap: FieldType = { values: 'string' };
-const object = (fields: Readonly<Record<string, FieldType>>): FieldType => ({ fields });
-const listOf = (list: FieldType): FieldType => ({ list });
+const strings: ManifestFieldType = { list: 'string' };
+const stringMap: ManifestFieldType = { values: 'string' };
+const object = (fields: Readonly<Record<string, ManifestFieldType>>): ManifestFieldType => ({ fields });
+const listOf = (list: ManifestFieldType): ManifestFieldType => ({ list });
 
 const metadata = object({
   name: 'string',
@@ -61,7 +61,7 @@ const matchResources = object({
 const named = listOf(object({ name: 'string', expression: 'string' }));
 const expression = object({ expression: 'string' });
 
-const policy: Readonly<Record<string, FieldType>> = {
+const policy: Readonly<Record<string, ManifestFieldType>> = {
   failurePolicy: 'string',
   paramKind: object({ apiVersion: 'string', kind: 'string' }),
   matchConstraints: matchResources,
@@ -69,7 +69,7 @@ const policy: Readonly<Record<string, FieldType>> = {
   variables: named,
 };
 
-const binding: Readonly<Record<string, FieldType>> = {
+const binding: Readonly<Record<string, ManifestFieldType>> = {
   policyName: 'string',
   paramRef: object({
     name: 'string',
@@ -80,11 +80,11 @@ const binding: Readonly<Record<string, FieldType>> = {
   matchResources,
 };
 
-function kind(spec: Readonly<Record<string, FieldType>>): FieldType {
+function kind(spec: Readonly<Record<string, ManifestFieldType>>): ManifestFieldType {
   return object({ apiVersion: 'string', kind: 'string', metadata, spec: object(spec), status: 'any' });
 }
 
-export const POLICY_KINDS: Readonly<Record<string, FieldType>> = {
+export const POLICY_KINDS: Readonly<Record<string, ManifestFieldType>> = {
   ValidatingAdmissionPolicy: kind({
     ...policy,
     validations: listOf(
@@ -103,7 +103,7 @@ export const POLICY_KINDS: Readonly<Record<string, FieldType>> = {
 
 export const POLICY_VERSIONS: readonly string[] = ['v1', 'v1beta1', 'v1alpha1'];
 
-function webhookConfiguration(more: Readonly<Record<string, FieldType>>): FieldType {
+function webhookConfiguration(more: Readonly<Record<string, ManifestFieldType>>): ManifestFieldType {
   const webhook = object({
     name: 'string',
     clientConfig: object({
@@ -128,7 +128,7 @@ function webhookConfiguration(more: Readonly<Record<string, FieldType>>): FieldT
 }
 
 /** Of v1. */
-export const WEBHOOK_KINDS: Readonly<Record<string, FieldType>> = {
+export const WEBHOOK_KINDS: Readonly<Record<string, ManifestFieldType>> = {
   ValidatingWebhookConfiguration: webhookConfiguration({}),
   MutatingWebhookConfiguration: webhookConfiguration({ reinvocationPolicy: 'string' }),
 };

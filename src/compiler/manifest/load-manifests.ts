@@ -1,6 +1,6 @@
 /** Reads files of manifests: all documents, the items of lists, policies converted to v1, and every fault. */
 
-import { at, type Diagnostic, type Source } from '#engine/diagnostics';
+import { type Diagnostic, type Source, spanAt } from '#engine/diagnostics';
 import { type FieldPath, fieldText, nearest, POLICY_GROUP, parseApiVersion } from '#engine/kubernetes';
 import { isObject, type Json, type JsonObject, own, stringAt } from '#engine/values';
 import { decode } from './decode-fields.ts';
@@ -127,7 +127,7 @@ function fault(code: string, message: string, places: Places, root: FieldPath, f
     severity: 'error',
     code,
     message,
-    span: at(source, start, end),
+    span: spanAt(source, start, end),
     ...(field === undefined ? {} : { field: fieldText(path) }),
     ...(help === undefined ? {} : { help }),
   };

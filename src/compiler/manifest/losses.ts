@@ -1,7 +1,7 @@
 /** Says what kubectl drops or misplaces of a document that it accepts, for readers that keep no places. */
-import { at } from '#engine/diagnostics';
+import { spanAt } from '#engine/diagnostics';
 import { isList, isObject, type Json, stringAt } from '#engine/values';
-import { type ParsedDocument, parseDocument } from './parse-document.ts';
+import { type ParsedDocument, parseManifestDocument } from './parse-document.ts';
 import type { DocumentText } from './split-documents.ts';
 import { explainRemark } from './yaml.ts';
 import { SyntaxFault } from './yaml-events.ts';
@@ -34,7 +34,7 @@ export function listLosses(text: string, { roots, remarks, offsetOf }: ParsedDoc
   // A pasted text has one in each line.
   const invisible = remarks
     .filter(({ code }) => code === 'invisible-character' || code === 'invisible-indent')
-    .flatMap((remark) => explainRemark(remark, at(source, offsetOf(remark.node.start), offsetOf(remark.node.end))))
+    .flatMap((remark) => explainRemark(remark, spanAt(source, offsetOf(remark.node.start), offsetOf(remark.node.end))))
     .map(({ message, help, span }, _, { length }) => ({
       offset: span?.start ?? 0,
       message: `${message}${length > 1 ? `, and of ${length - 1} more` : ''}: ${help}`,
@@ -64,7 +64,7 @@ function listEntries({ entries = [] }: YamlNode, name: string): NonNullable<Yaml
 export function listJsonLosses(text: string, { value, keys }: NonNullable<DocumentText['json']>): readonly Loss[] {
   if (countKeys(value) === keys) return [];
 
-  const parsed = parseDocument(text);
+  const parsed = parseManifestDocument(text);
   if (parsed instanceof SyntaxFault) return [{ offset: 0, message: 'a key is repeated, and only the last counts' }];
   return listLosses(text, parsed);
 }

@@ -1,6 +1,6 @@
 /** A Kubernetes object from a file, with the place of each of its values. */
 
-import { at, type Source, type Span } from '#engine/diagnostics';
+import { type Source, type Span, spanAt } from '#engine/diagnostics';
 import { builtinResource, type FieldPath, parseApiVersion } from '#engine/kubernetes';
 import { type JsonObject, stringAt } from '#engine/values';
 
@@ -43,7 +43,7 @@ export function manifest(object: JsonObject, places: Places, mistyped: readonly 
 /** The places of an object without a file: all are the start of an empty source. */
 export function noPlaces(name: string): Places {
   const source: Source = { name, text: '' };
-  return { span: () => at(source, 0), keySpan: () => at(source, 0), text: () => undefined };
+  return { span: () => spanAt(source, 0), keySpan: () => spanAt(source, 0), text: () => undefined };
 }
 
 /** The places of a value whose fields are written elsewhere, such as an item of a list. */

@@ -15,7 +15,7 @@ export interface ParsedDocument {
 }
 
 /** The values of a document, or its first fault. Broken JSON gets the fault that a JSON parser finds. */
-export function parseDocument(text: string): ParsedDocument | SyntaxFault {
+export function parseManifestDocument(text: string): ParsedDocument | SyntaxFault {
   const parsed = parseAsWritten(text);
   if (!(parsed instanceof SyntaxFault)) return parsed;
 

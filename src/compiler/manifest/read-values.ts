@@ -1,7 +1,7 @@
 /** The values that kubectl finds in a document, each with only its line: cheaper than `loadManifests`. */
 import { isList, isObject, type Json, stringAt, valueAt } from '#engine/values';
 import { type Loss, listJsonLosses, listLosses } from './losses.ts';
-import { parseDocument } from './parse-document.ts';
+import { parseManifestDocument } from './parse-document.ts';
 import { countLines, type DocumentText } from './split-documents.ts';
 import { SyntaxFault } from './yaml-events.ts';
 
@@ -21,7 +21,7 @@ export function readValues(document: DocumentText, onLoss?: (loss: Loss, line: n
     ];
   if (json && onLoss) for (const loss of listJsonLosses(text, json)) onLoss(loss, lineOfLoss(loss.offset));
   if (json) return valuesOf(json.value, text.indexOf('{'), json.items);
-  const parsed = parseDocument(text);
+  const parsed = parseManifestDocument(text);
   if (parsed instanceof SyntaxFault) {
     const { message, offset } = parsed;
     return [{ kind: 'fault', message, line: lineAt(offset), column: offset - text.slice(0, offset).lastIndexOf('\n') }];

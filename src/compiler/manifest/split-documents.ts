@@ -5,7 +5,7 @@
  * YAML is cut at lines that start with `---`, before it is parsed.
  */
 import { type Json, JsonError, parseJson, withBareNumbers } from '#engine/values';
-import { MAX_DEPTH } from './yaml-events.ts';
+import { MAX_YAML_DEPTH } from './yaml-events.ts';
 
 export interface DocumentText {
   readonly text: string;
@@ -121,7 +121,7 @@ function jsonObjectIn(
     } else if (character === ':') {
       keys++;
     } else if (character === '{' || character === '[') {
-      if (depth === MAX_DEPTH) return null;
+      if (depth === MAX_YAML_DEPTH) return null;
       if (depth++ === 2 && isInItems) items.push(at);
     } else if ((character === '}' || character === ']') && --depth === 0) return { end: at + 1, items, keys };
   }

@@ -29,7 +29,7 @@ interface Rewrite {
   readonly text: string;
 }
 
-export const MAX_DEPTH = 200;
+export const MAX_YAML_DEPTH = 200;
 /** Bounds the characters that are parsed again after rewrites. */
 const MAX_REPARSED = 200_000_000;
 
@@ -56,7 +56,7 @@ export function parseYaml(given: string): Parsed {
 
 function tryParse(text: string): readonly Event[] | SyntaxFault {
   try {
-    return parseEvents(text, { maxDepth: MAX_DEPTH });
+    return parseEvents(text, { maxDepth: MAX_YAML_DEPTH });
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
     const message = error.reason === 'deficient indentation' ? UNCLOSED : error.reason;

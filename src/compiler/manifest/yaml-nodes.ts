@@ -2,8 +2,8 @@
 import { EVENT_ID, type Event, getScalarValue, SCALAR_STYLE, type ScalarEvent } from 'js-yaml';
 import { INVISIBLE_CHARACTER } from '#engine/diagnostics';
 import { type Json, setOwn } from '#engine/values';
-import { MAX_DEPTH, type Parsed, SyntaxFault } from './yaml-events.ts';
-import { plainValue, type Scalar, taggedValue } from './yaml-scalars.ts';
+import { MAX_YAML_DEPTH, type Parsed, SyntaxFault } from './yaml-events.ts';
+import { plainValue, taggedValue, type YamlScalar } from './yaml-scalars.ts';
 
 /** A value with its offsets in `Parsed.text`. A collection has no extent, and an empty scalar has the offset -1. */
 export interface YamlNode {
@@ -88,7 +88,7 @@ class Builder {
   #alias(event: Event, anchor: string, start: number, depth: number): YamlNode {
     const target = this.#targets.get(event) ?? this.#anchors.get(anchor);
     if (target === undefined) this.#fail(`unknown anchor \`${anchor}\``, start);
-    if (depth > MAX_DEPTH) this.#fail(`values nest deeper than ${MAX_DEPTH} levels`, start);
+    if (depth > MAX_YAML_DEPTH) this.#fail(`values nest deeper than ${MAX_YAML_DEPTH} levels`, start);
     if (this.#repeated > MAX_REPEATED) this.#fail('aliases make the document too large', start);
     this.#targets.set(event, target);
     const next = this.#next;
@@ -165,7 +165,7 @@ class Builder {
     return node;
   }
 
-  #value(event: ScalarEvent, text: string): Scalar {
+  #value(event: ScalarEvent, text: string): YamlScalar {
     if (event.tagStart < 0) return event.style === SCALAR_STYLE.PLAIN ? plainValue(text) : text;
     const value = taggedValue(this.#tag(event), text);
     return value === undefined ? this.#fail(`the value is not a ${this.#tag(event)}`, event.tagStart) : value;

@@ -1,9 +1,9 @@
 /** The values of YAML scalars for kubectl: `yes` is true, `010` is 8, `1_000` is 1000 (go-yaml v2: resolve.go; sigs.k8s.io/yaml). */
 import { decodeUtf8Lossy, MAX_INT64, MAX_UINT64, MIN_INT64, normalizeInt } from '#engine/values';
 
-export type Scalar = null | boolean | number | bigint | string;
+export type YamlScalar = null | boolean | number | bigint | string;
 
-const WORDS: ReadonlyMap<string, Scalar> = new Map(
+const WORDS: ReadonlyMap<string, YamlScalar> = new Map(
   (
     [
       [true, 'y Y yes Yes YES on On ON true True TRUE'],
@@ -13,14 +13,14 @@ const WORDS: ReadonlyMap<string, Scalar> = new Map(
       [Number.POSITIVE_INFINITY, '.inf .Inf .INF +.inf +.Inf +.INF'],
       [Number.NEGATIVE_INFINITY, '-.inf -.Inf -.INF'],
     ] as const
-  ).flatMap(([value, words]) => words.split(' ').map((word): [string, Scalar] => [word, value])),
+  ).flatMap(([value, words]) => words.split(' ').map((word): [string, YamlScalar] => [word, value])),
 );
 
 const INTEGER = /^([-+]?)(0x[\da-f]{1,64}|0b[01]{1,128}|0o?[0-7]{1,64}|0|[1-9]\d{0,19})$/i;
 const FLOAT = /^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?$/i;
 
 /** The value of a scalar without quotes and without a tag. */
-export function plainValue(text: string): Scalar {
+export function plainValue(text: string): YamlScalar {
   const word = text.length <= 5 ? WORDS.get(text) : undefined;
   if (word !== undefined) return word;
   if (!/^[-+.\d]/.test(text)) return text;
@@ -38,7 +38,7 @@ function integerOf(text: string): bigint | undefined {
   return value >= MIN_INT64 && value <= (sign === '' ? MAX_UINT64 : MAX_INT64) ? value : undefined;
 }
 
-const TAGS: Readonly<Record<string, (value: Scalar) => boolean>> = {
+const TAGS: Readonly<Record<string, (value: YamlScalar) => boolean>> = {
   '!!null': (value) => value === null,
   '!!bool': (value) => typeof value === 'boolean',
   '!!int': (value) => typeof value === 'bigint' || Number.isInteger(value),
@@ -46,7 +46,7 @@ const TAGS: Readonly<Record<string, (value: Scalar) => boolean>> = {
 };
 
 /** The value of a scalar with a tag such as `!!int`; `undefined` when it does not fit. Unknown tags give strings. */
-export function taggedValue(tag: string, text: string): Scalar | undefined {
+export function taggedValue(tag: string, text: string): YamlScalar | undefined {
   if (tag === '!!binary') return decodeBase64(text.replace(/[\r\n]/g, ''));
   const fits = TAGS[tag];
   if (!fits) return text;

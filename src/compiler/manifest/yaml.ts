@@ -1,18 +1,18 @@
 /** Reads a YAML or JSON file as kubectl does, and keeps the place of every value. */
 
 import {
-  at,
   type Diagnostic,
   helpForInvisible,
   INVISIBLE_CHARACTER,
   nameOfInvisible,
   type Source,
   type Span,
+  spanAt,
 } from '#engine/diagnostics';
 import type { FieldPath } from '#engine/kubernetes';
 import type { Json } from '#engine/values';
 import type { Places } from './manifest.ts';
-import { parseDocument } from './parse-document.ts';
+import { parseManifestDocument } from './parse-document.ts';
 import { scalarOffsets } from './scalar-offsets.ts';
 import { type DocumentText, DocumentTooLarge, splitDocuments } from './split-documents.ts';
 import { UNQUOTED_NEGATION } from './unquoted-negation.ts';
@@ -38,7 +38,7 @@ export function readYaml(source: Source): YamlFile {
     const all = [...splitDocuments([source.text])].map((document) => readOne(document, source));
     return { documents: all.flatMap((one) => one.documents), diagnostics: all.flatMap((one) => one.diagnostics) };
   } catch (error) {
-    if (error instanceof DocumentTooLarge) return unreadable(error.message, at(source, 0));
+    if (error instanceof DocumentTooLarge) return unreadable(error.message, spanAt(source, 0));
     throw error;
   }
 }
@@ -52,15 +52,15 @@ export function readYamlValues(text: string): readonly Json[] {
 }
 
 function readOne({ text, offset, json }: DocumentText, source: Source): YamlFile {
-  const parsed = parseDocument(text);
+  const parsed = parseManifestDocument(text);
   if (parsed instanceof SyntaxFault) {
-    if (!json) return unreadable(parsed.message, at(source, offset + parsed.offset));
+    if (!json) return unreadable(parsed.message, spanAt(source, offset + parsed.offset));
     const { value } = json;
-    const places = placesOf({ value, start: 0, end: 0 }, () => at(source, offset));
+    const places = placesOf({ value, start: 0, end: 0 }, () => spanAt(source, offset));
     return { documents: [{ value, places, remarks: [] }], diagnostics: [] };
   }
   const spanOf = ({ start, end }: YamlNode): Span =>
-    at(source, offset + parsed.offsetOf(start), offset + parsed.offsetOf(end));
+    spanAt(source, offset + parsed.offsetOf(start), offset + parsed.offsetOf(end));
   const documents = parsed.roots.map((root, index) => ({
     value: json ? json.value : root.value,
     places: placesOf(root, spanOf),
@@ -93,7 +93,7 @@ function invisibleIn({ source, start, end }: Span, code: string): readonly Diagn
   if (!found) return [];
   const { 0: character, index } = found;
   const message = `${nameOfInvisible(character)} is part of this key or value`;
-  const span = at(source, start + index, start + index + character.length);
+  const span = spanAt(source, start + index, start + index + character.length);
   return [{ severity: 'warning', code, message, span, help: helpForInvisible(character) }];
 }
 

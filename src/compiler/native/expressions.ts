@@ -2,7 +2,7 @@
 import type { CompiledExpression } from '#engine/policy';
 
 /**
- * Wraps generated CEL as an expression without compiled code. `manifestsOf` can write it, but the engine cannot run it.
+ * Wraps generated CEL as an expression without compiled code. `nativeManifestsOf` can write it, but the engine cannot run it.
  */
 export function sourceOnly(source: string): CompiledExpression {
   return { source, code: undefined, type: 'dyn' };

@@ -25,7 +25,7 @@ const PARAMS_VARIABLE = 'posternParams';
  * Splits a policy into one copy for each bundled param that its bindings use, and one for the bindings that use none.
  * Where that makes several of a policy or a binding, the names of those with a param end in `.<namespace>.<param>`.
  *
- * The rewritten expressions have no valid compiled code, so the result is only fit for `manifestsOf`.
+ * The rewritten expressions have no valid compiled code, so the result is only fit for `nativeManifestsOf`.
  */
 export function withInlineParams(
   policy: CompiledValidatingPolicy,

@@ -12,7 +12,7 @@ import { defaultMessage } from './expressions.ts';
 type Policy = CompiledPolicies['validating'][number] | CompiledPolicies['mutating'][number];
 
 /** Returns the manifest of the policy, followed by those of its bindings. */
-export function manifestsOf(policy: Policy): readonly JsonObject[] {
+export function nativeManifestsOf(policy: Policy): readonly JsonObject[] {
   const { name, failurePolicy, paramKind, matchConstraints, matchConditions, variables, bindings } = policy;
   const kind = 'mutations' in policy ? 'MutatingAdmissionPolicy' : 'ValidatingAdmissionPolicy';
   const namedSources = (list: typeof variables) =>

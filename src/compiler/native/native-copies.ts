@@ -3,14 +3,13 @@
  * validating policy gets one if it is marked as a `backstop`, has a binding, and the cluster's version can run it.
  */
 
-import { type CompiledPolicy } from '#engine/policy';
 import { compileExpression, lowestVersion, whyNotNative } from '#compiler/compile';
 import { minorOf } from '#engine/kubernetes';
-import { type CompiledPolicies, isPattern } from '#engine/policy';
+import { type CompiledPolicies, type CompiledPolicy, isPattern } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import { outsideOfPatterns } from '#engine/webhook';
 import { byNamespace, withInlineParams } from './inline-params.ts';
-import { manifestsOf } from './manifests.ts';
+import { nativeManifestsOf } from './manifests.ts';
 import { type OwnRequests, withoutOwnRequests } from './own-requests.ts';
 import { paramWatches } from './param-watch.ts';
 import { withConditionsOf, withExceptions } from './with-exceptions.ts';
@@ -56,7 +55,11 @@ export function nativeCopiesOf(
 
   // Only a copy that still reads params from the cluster has a `paramKind`.
   const watches = paramWatches(copies.flatMap(({ paramKind }) => paramKind ?? []));
-  return { objects: [...watches, ...copies.flatMap(manifestsOf)], policies: policies.map(({ name }) => name), leftOut };
+  return {
+    objects: [...watches, ...copies.flatMap(nativeManifestsOf)],
+    policies: policies.map(({ name }) => name),
+    leftOut,
+  };
 }
 
 /**

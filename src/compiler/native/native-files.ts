@@ -3,13 +3,12 @@
  * native copies, they include mutating policies, and their params stay objects.
  */
 
-import { type CompiledPolicy } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
 import { lowestVersion, whyNotNative } from '#compiler/compile';
 import { minorOf } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
+import { allPolicies, type CompiledPolicy } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
-import { manifestsOf } from './manifests.ts';
+import { nativeManifestsOf } from './manifests.ts';
 import { mutationWithExceptions, withConditionsOf, withExceptions } from './with-exceptions.ts';
 
 export interface NativeFiles {
@@ -40,7 +39,7 @@ export function nativeFiles(
     const extensionReason = whyNotNative(policy);
     if (extensionReason) leftOut.push(`${policy.name}: ${extensionReason}`);
     else if (minor > minorOf(version)) leftOut.push(`${policy.name}: ${because} needs Kubernetes 1.${minor}`);
-    else add(policy.name, manifestsOf(withOwnExceptions(policy)));
+    else add(policy.name, nativeManifestsOf(withOwnExceptions(policy)));
   }
   if (params.length > 0) add('params', params);
   return { files: Object.fromEntries(files), leftOut };

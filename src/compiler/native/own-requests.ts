@@ -48,7 +48,7 @@ export interface OwnRequests {
 /**
  * Adds the match conditions that skip the probe and the writes of postern's webhooks and other objects. Each is added
  * only if the policy's rules can match such a request. They are not compiled, so the result is only fit for
- * `manifestsOf`.
+ * `nativeManifestsOf`.
  */
 export function withoutOwnRequests(
   policy: CompiledValidatingPolicy,

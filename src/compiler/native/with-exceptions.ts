@@ -25,7 +25,7 @@ import {
   exceptsCheck,
   expressionsOf,
   imageRegex,
-  isWhole,
+  isWholeException,
   namesPolicy,
   namesValues,
   OTHER_CHECKS,
@@ -34,7 +34,7 @@ import { type AllowedList, allowedLists, isForParts } from '#engine/policy/match
 import { groupsOf } from '#engine/values';
 import { conditionOf, regexOfNames, withRequestNames } from './exceptions.ts';
 import { defaultMessage, sourceOnly } from './expressions.ts';
-import { withoutParts } from './without-parts.ts';
+import { rewriterWithoutParts } from './without-parts.ts';
 
 type Validation = CompiledValidatingPolicy['validations'][number];
 
@@ -42,7 +42,7 @@ const EXCEPTIONS_VARIABLE = 'posternExceptions';
 
 /**
  * Rewrites a validating policy so that it admits what its exceptions cover. Exceptions for other policies are ignored.
- * The new expressions are not compiled, so the result is only fit for `manifestsOf`.
+ * The new expressions are not compiled, so the result is only fit for `nativeManifestsOf`.
  */
 export function withExceptions(
   policy: CompiledValidatingPolicy,
@@ -54,7 +54,8 @@ export function withExceptions(
   if (ownExceptions.length === 0) return policy;
 
   const narrowExceptions = ownExceptions.filter(
-    (exception) => !isWhole(exception) && checksOf(policy).some((check) => exceptsCheck(exception, policy.name, check)),
+    (exception) =>
+      !isWholeException(exception) && checksOf(policy).some((check) => exceptsCheck(exception, policy.name, check)),
   );
   const variants = variantsOf(narrowExceptions);
   const excepted = policy.validations.map((validation, index) =>
@@ -63,7 +64,7 @@ export function withExceptions(
 
   return {
     ...policy,
-    matchConditions: [...policy.matchConditions, ...skippingConditions(ownExceptions.filter(isWhole))],
+    matchConditions: [...policy.matchConditions, ...skippingConditions(ownExceptions.filter(isWholeException))],
     variables: [
       ...policy.variables,
       ...exceptionVariables(policy, variants),
@@ -239,7 +240,7 @@ function exceptedValidation(
   if (partialVariants.length === 0)
     return { validation: { ...validation, message, expression: sourceOnly(passes) }, variables: [] };
 
-  // The CEL from here on is for a container `c`, the name that `withoutParts` binds.
+  // The CEL from here on is for a container `c`, the name that `rewriterWithoutParts` binds.
   const coversContainer = (variant: Variant): string => {
     const isNamed = isExcepted(variant, (names) => `string(c.name).matches(${names})`);
     const regex = variant.images && literalText(imageRegex(variant.images));
@@ -257,7 +258,7 @@ function exceptedValidation(
     namesContainers: variant.exceptions.some(({ containers, images }) => containers ?? images),
   }));
 
-  const rewriter = withoutParts(policy, isLeftOut, allowances, `Postern${index}`);
+  const rewriter = rewriterWithoutParts(policy, isLeftOut, allowances, `Postern${index}`);
   const { messageExpression } = validation;
   const rewritten = rewriter.rewrite(source);
 

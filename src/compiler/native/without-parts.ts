@@ -23,7 +23,7 @@ export interface Rewriter {
  * Returns a rewriter for the expressions of a policy. `isLeftOut` is the CEL condition for a container `c` that has a
  * name, and empty if none is left out. The names of the copies end in `suffix`.
  */
-export function withoutParts(
+export function rewriterWithoutParts(
   policy: CompiledValidatingPolicy,
   isLeftOut: string,
   allowances: readonly Allowance[],

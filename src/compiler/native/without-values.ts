@@ -5,7 +5,7 @@
  *
  * Other conditions of the exception ensure that a list has only allowed values, so all of its values can go.
  */
-import { CONTAINERS } from '#compiler/compile/exceptions/allowed-values.ts';
+import { CONTAINERS_CEL } from '#compiler/compile/exceptions/allowed-values.ts';
 import { type AllowedList, POD_SPEC } from '#engine/policy/matching/allowed-lists.ts';
 
 /** Exceptions with the same `allow`. The conditions are CEL. */
@@ -88,7 +88,7 @@ export function isLeftOutOfPod(list: 'hostPaths' | 'sysctls', allowances: readon
 
   return anyAllowanceFor(list, allowances, ({ holds, coversContainer, namesContainers }) =>
     namesContainers
-      ? `${holds} && [${POD_SPEC}].all(spec, ${CONTAINERS}.all(c, ${unlessUnaffected}${coversContainer}))`
+      ? `${holds} && [${POD_SPEC}].all(spec, ${CONTAINERS_CEL}.all(c, ${unlessUnaffected}${coversContainer}))`
       : holds,
   );
 }

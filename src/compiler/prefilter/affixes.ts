@@ -11,13 +11,13 @@
  * passes make of it, and fills that in.
  */
 import { memo } from '#engine/values';
-import { type Roots, STRING } from './shapes.ts';
-import type { Test } from './tests.ts';
+import { type Roots, STRING_SHAPE } from './shapes.ts';
+import type { FilterTest } from './tests.ts';
 import { arg, ident, mapArgs, method, type Node, nodesOf } from './tree/node.ts';
 
 /** Tests with placeholders in place of their affixes. */
-export interface Template {
-  readonly tests: readonly Test[];
+export interface AffixTemplate {
+  readonly tests: readonly FilterTest[];
   /** The shape of each placeholder: a string with a `maxLength`, from which the size test bounds its cost. */
   readonly variables: Roots;
   /** Puts the literals back into CEL that was made of `tests`. */
@@ -37,7 +37,7 @@ const literals = memo<readonly Node[]>(500);
 const templates = memo<Node>(500);
 
 /** Replaces each affix in the tests' `objection` with a placeholder variable. */
-export function affixTemplate(tests: readonly Test[]): Template {
+export function affixTemplate(tests: readonly FilterTest[]): AffixTemplate {
   const trees = new Map(tests.map(({ objection }) => [objection.text, objection]));
   const affixes = new Map([...trees.values()].flatMap(affixesIn).map((affix) => [affix.text, affix]));
   const placeholders = [...affixes.values()].map(({ text, value }, index) => {
@@ -62,7 +62,7 @@ export function affixTemplate(tests: readonly Test[]): Template {
       const objection = templatesByText.get(test.objection.text);
       return objection ? { ...test, objection } : test;
     }),
-    variables: new Map(placeholders.map(({ name, maxLength }) => [name, { ...STRING, maxLength }])),
+    variables: new Map(placeholders.map(({ name, maxLength }) => [name, { ...STRING_SHAPE, maxLength }])),
     fill: (text) => text.replace(PLACEHOLDER, (name) => literalsByName.get(name) as string),
   };
 }

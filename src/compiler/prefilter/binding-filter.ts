@@ -12,7 +12,7 @@
 import { DEFAULT_VERSION, KNOWN_VERSIONS, minorOf } from '#engine/kubernetes';
 import { memo, OutOfWork } from '#engine/values';
 import type { Case } from './cases.ts';
-import { type Evaluator, evaluatorFor } from './constants.ts';
+import { type ConstantEvaluator, constantEvaluatorFor } from './constants.ts';
 import { CLAUSE_PASSES, runPasses } from './passes/index.ts';
 import { simplify } from './passes/simplify.ts';
 import { type PolicyTrees, policyTrees } from './policy-trees.ts';
@@ -22,7 +22,7 @@ import { isOfType } from './translate/lists.ts';
 import { comparison } from './translate/operators.ts';
 import type { Translations } from './translate/reuse.ts';
 import { translator } from './translate/translate.ts';
-import { asCondition, literal, sure, type Translated } from './translate/values.ts';
+import { asCondition, sure, symbolicConstant, type Translated } from './translate/values.ts';
 import { AND, and, junctionOf, not, OR, operands, or } from './tree/logic.ts';
 import { FALSE, findNode, ident, type Node, readsAny, TooComplex, TRUE, unknown } from './tree/node.ts';
 
@@ -42,11 +42,11 @@ export interface BindingFilter {
 export interface CaseFilter extends CaseSelection {
   /** The condition that none of the policy's match conditions is false. */
   readonly matches: Node;
-  readonly clauses: readonly Clause[];
+  readonly clauses: readonly FilterClause[];
 }
 
 /** One way in which a policy can object to a request, such as a validation that fails. */
-export interface Clause {
+export interface FilterClause {
   /** The condition under which the policy objects. */
   readonly objection: Node;
   /**
@@ -70,7 +70,7 @@ const NEEDS_PATCH_VARIABLE = `variables.${NEEDS_PATCH}`;
 const filters = memo<ReturnType<typeof memo<BindingFilter>>>(2_000);
 /** Enough for three environments in four versions of Kubernetes. */
 const FILTERS_PER_BINDING = 12;
-const evaluators = memo<Evaluator>(32);
+const evaluators = memo<ConstantEvaluator>(32);
 
 /**
  * Compiles the filter of a binding, or takes it from the cache. `cluster` is the minor version of the API server.
@@ -87,13 +87,13 @@ export function bindingFilter(subject: BindingSubject, cluster: string | undefin
  * Returns the evaluator of constants for a cluster's version. If that is not known, constants are evaluated as in
  * version `fallback`, and the filter is limited to the functions of the oldest known version.
  */
-export function evaluatorIn(cluster: string | undefined, fallback: string = DEFAULT_VERSION): Evaluator {
+export function evaluatorIn(cluster: string | undefined, fallback: string = DEFAULT_VERSION): ConstantEvaluator {
   const version = cluster ?? fallback;
-  return { ...evaluators(version, () => evaluatorFor(version)), minor: minorOf(cluster ?? KNOWN_VERSIONS[0]) };
+  return { ...evaluators(version, () => constantEvaluatorFor(version)), minor: minorOf(cluster ?? KNOWN_VERSIONS[0]) };
 }
 
 /** Translates the policy for each case and param. A filter that grows too large is replaced by `unfiltered`. */
-function compileFilter(subject: BindingSubject, evaluator: Evaluator): BindingFilter {
+function compileFilter(subject: BindingSubject, evaluator: ConstantEvaluator): BindingFilter {
   try {
     const treesByParam = subject.params.map((param) => ({
       ...policyTrees(subject, param, evaluator),
@@ -127,7 +127,7 @@ export function readsObject({ cases }: BindingFilter): boolean {
  */
 export function unfiltered(subject: BindingSubject, obstacle: Node | undefined): BindingFilter {
   const { validations = [] } = 'validations' in subject.policy ? subject.policy : {};
-  const clauses: readonly Clause[] = [
+  const clauses: readonly FilterClause[] = [
     { objection: TRUE, effect: 'actions' },
     ...(subject.mayFail ? [{ objection: TRUE, effect: 'denial' } as const] : []),
     ...validations.map((_, validation) => ({ objection: TRUE, effect: 'actions', validation }) as const),
@@ -144,7 +144,7 @@ function clausesOf(
   { policy }: BindingSubject,
   trees: PolicyTrees & { readonly earlier: Translations },
   { roots }: Case,
-  evaluator: Evaluator,
+  evaluator: ConstantEvaluator,
 ): Pick<CaseFilter, 'matches' | 'clauses'> {
   const translate = translator(roots, trees.variables, evaluator, trees.earlier);
   const conditions = trees.conditions.map(translate).map(asCondition);
@@ -152,7 +152,7 @@ function clausesOf(
   const matches = simplify(and(...conditions.map(({ isFalse }) => not(isFalse))));
   if (matches.value === false) return { matches, clauses: [] };
 
-  const matchError: Clause = { objection: not(and(...conditions.map(({ ok }) => ok))), effect: 'actions' };
+  const matchError: FilterClause = { objection: not(and(...conditions.map(({ ok }) => ok))), effect: 'actions' };
   if ('mutations' in policy) {
     const needsNoPatch = trees.variables.has(NEEDS_PATCH_VARIABLE)
       ? asCondition(translate(ident(NEEDS_PATCH_VARIABLE))).isFalse
@@ -161,7 +161,7 @@ function clausesOf(
   }
 
   const validations = trees.validations.map(
-    (tree, validation): Clause => ({
+    (tree, validation): FilterClause => ({
       objection: not(asCondition(translate(tree)).isTrue),
       effect: 'actions',
       validation,
@@ -181,8 +181,10 @@ function clausesOf(
  * k8s: an audit annotation is a string or null, and anything else is an error. Null and the empty string are not
  * recorded.
  */
-function annotationClauses(result: Translated): readonly Clause[] {
-  const isEmpty = ['', null].map((none) => asCondition(comparison('_==_', result, sure(literal(none)), TRUE)).isTrue);
+function annotationClauses(result: Translated): readonly FilterClause[] {
+  const isEmpty = ['', null].map(
+    (none) => asCondition(comparison('_==_', result, sure(symbolicConstant(none)), TRUE)).isTrue,
+  );
   return [
     { objection: not(and(result.ok, isOfType(result.value, 'string', 'null_type'))), effect: 'denial' },
     { objection: not(or(...isEmpty)), effect: 'annotation' },

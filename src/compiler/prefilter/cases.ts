@@ -26,22 +26,22 @@ import { builtinNative, subresourceKind } from '#engine/kubernetes/types/author.
 import { memo, once } from '#engine/values';
 import type { Rule } from '#engine/webhook';
 import {
-  ANY,
-  BOOL,
-  type Field,
-  listOf,
-  mapOf,
+  ANY_SHAPE,
+  BOOL_SHAPE,
+  listShape,
+  mapShape,
   NOTHING,
-  oneOf,
-  optional,
+  optionalField,
   orNull,
-  PLAIN,
+  PLAIN_SHAPE,
   type Roots,
-  required,
+  requiredField,
   type Shape,
-  STRING,
+  type ShapeField,
+  STRING_SHAPE,
   shapeOfType,
   shapeOfValue,
+  unionOfShapes,
   withFields,
 } from './shapes.ts';
 import { hasOneVersion } from './versions.ts';
@@ -82,13 +82,13 @@ export interface Case {
 }
 
 /** Pairs each object with the CEL variable for its Pod template. */
-export const TEMPLATE_NAMES = [
+export const TEMPLATE_VARIABLES = [
   ['object', 'pod'],
   ['oldObject', 'old'],
 ] as const;
 
 /** Whether a rule's groups or resources are not known one by one. Such a rule has one case for each operation. */
-export function hasWildcard({ apiGroups, resources }: Rule): boolean {
+export function isWildcardRule({ apiGroups, resources }: Rule): boolean {
   // Events are served in two groups.
   return [...apiGroups, ...resources].some((name) => name.includes('*') || name === 'events');
 }
@@ -107,8 +107,8 @@ export function operationsOf({ operations }: Rule): readonly string[] {
  */
 export function casesOf(rule: Rule): readonly Case[] {
   const operations = operationsOf(rule);
-  if (hasWildcard(rule))
-    return operations.map((operation) => untypedCase({ key: operation, operation, mayLackOwner: true }, ANY));
+  if (isWildcardRule(rule))
+    return operations.map((operation) => untypedCase({ key: operation, operation, mayLackOwner: true }, ANY_SHAPE));
 
   return operations.flatMap((operation) =>
     rule.apiGroups.flatMap((group) =>
@@ -124,7 +124,7 @@ const CLAIMS = ['persistentvolumeclaims', 'resourceclaims'];
 
 const schemas = once(() => EXACT_VERSIONS.map((version) => linkNative(builtinNative(version))));
 /** A field that is always present and has this value. */
-const fixed = (value: string): Field => required(shapeOfValue(value));
+const fixed = (value: string): ShapeField => requiredField(shapeOfValue(value));
 
 /**
  * Builds the case for one entry of a rule's `resources`, such as `pods/exec`. It has exact shapes only if the resource
@@ -135,8 +135,8 @@ function caseOf(operation: string, group: string, entry: string): Case {
   const key = `${operation} ${group}/${resource}/${subresource}`;
   const mayLackOwner = resource === 'pods' ? !POD_SUBRESOURCES.includes(subresource) : CLAIMS.includes(resource);
   const identity = { key, operation, group, resource, subresource, mayLackOwner };
-  // `PLAIN` is `ANY` for JSON that the API server never holds as a Go type.
-  if (!hasGoTypes(group)) return untypedCase(identity, subresource === 'scale' ? ANY : PLAIN);
+  // `PLAIN_SHAPE` is `ANY_SHAPE` for JSON that the API server never holds as a Go type.
+  if (!hasGoTypes(group)) return untypedCase(identity, subresource === 'scale' ? ANY_SHAPE : PLAIN_SHAPE);
 
   const rowsOfResource = BUILTIN_RESOURCES.filter((row) => row.resource === resource);
   const row = rowsOfResource.find((candidate) => candidate.group === group);
@@ -147,19 +147,19 @@ function caseOf(operation: string, group: string, entry: string): Case {
       : { apiVersion: apiVersionOf(row), kind: row.kind });
   const structs = schemas().flatMap((schema) => (kind && nativeStruct(schema, kind)) ?? []);
   if (!row || !hasOneVersion(group, resource) || !kind || structs.length < EXACT_VERSIONS.length)
-    return { ...untypedCase(identity, ANY), isUnserved: !row && rowsOfResource.length > 0 };
+    return { ...untypedCase(identity, ANY_SHAPE), isUnserved: !row && rowsOfResource.length > 0 };
 
   const template = findTemplateKind(kind.kind)?.templatePath;
-  const typed = withFields(oneOf(structs.map(shapeOfType)), {
+  const typed = withFields(unionOfShapes(structs.map(shapeOfType)), {
     kind: fixed(kind.kind),
     apiVersion: fixed(kind.apiVersion),
   });
   const object = template ? withTemplate(typed, template, template.length === 0 ? 'Pod' : 'PodTemplateSpec') : typed;
   const request = {
-    subResource: subresource ? fixed(subresource) : optional(NOTHING),
-    kind: required(withFields(KIND, { kind: fixed(kind.kind) })),
+    subResource: subresource ? fixed(subresource) : optionalField(NOTHING),
+    kind: requiredField(withFields(KIND, { kind: fixed(kind.kind) })),
     resource: resourceField(group, resource),
-    ...(row.namespaced ? { namespace: required(NAME) } : {}),
+    ...(row.namespaced ? { namespace: requiredField(NAME) } : {}),
   };
 
   const version = parseApiVersion(kind.apiVersion)?.version ?? '';
@@ -181,84 +181,88 @@ const templates = memo<Shape>(2);
 /** Marks the path to the Pod template as always present, and `spec.containers` inside of it too. */
 function withTemplate(shape: Shape, [name, ...rest]: readonly string[], type: string): Shape {
   if (name === undefined) return templates(type, () => assumingPresent(shape, ['spec', 'containers']));
-  return withFields(shape, { [name]: required(withTemplate(shape.field(name).shape, rest, type)) });
+  return withFields(shape, { [name]: requiredField(withTemplate(shape.field(name).shape, rest, type)) });
 }
 
 /** Marks a path as always present, and its end as a list that is never null. */
 function assumingPresent(shape: Shape, [name, ...rest]: readonly string[]): Shape {
-  if (name === undefined) return listOf(() => shape.item());
-  return withFields(shape, { [name]: required(assumingPresent(shape.field(name).shape, rest)) });
+  if (name === undefined) return listShape(() => shape.item());
+  return withFields(shape, { [name]: requiredField(assumingPresent(shape.field(name).shape, rest)) });
 }
 
 /**
  * The metadata of an object without a schema. The API server enforces these types for custom resources too, but a
  * server-side apply leaves each null where it is.
  */
-const METADATA = withFields(ANY, {
-  ...Object.fromEntries(['name', 'generateName', 'namespace'].map((name) => [name, optional(orNull(STRING))])),
-  ...Object.fromEntries(['labels', 'annotations'].map((name) => [name, optional(orNull(mapOf(orNull(STRING))))])),
+const METADATA = withFields(ANY_SHAPE, {
+  ...Object.fromEntries(
+    ['name', 'generateName', 'namespace'].map((name) => [name, optionalField(orNull(STRING_SHAPE))]),
+  ),
+  ...Object.fromEntries(
+    ['labels', 'annotations'].map((name) => [name, optionalField(orNull(mapShape(orNull(STRING_SHAPE))))]),
+  ),
 });
 
 /** Builds a case without a schema: only the types of `apiVersion`, `kind` and some of `metadata` are known. */
 function untypedCase(identity: Omit<Case, 'family' | 'roots'>, base: Shape): Case {
   const object = withFields(base, {
-    apiVersion: optional(STRING),
-    kind: optional(STRING),
-    metadata: optional(orNull(METADATA)),
+    apiVersion: optionalField(STRING_SHAPE),
+    kind: optionalField(STRING_SHAPE),
+    metadata: optionalField(orNull(METADATA)),
   });
   const { operation, group, resource } = identity;
   const request = group === undefined || resource === undefined ? {} : { resource: resourceField(group, resource) };
   return { ...identity, family: resource ? '' : '*', roots: operationRoots(operation, object, request, true) };
 }
 
-function resourceField(group: string, resource: string): Field {
-  return required(withFields(RESOURCE, { resource: fixed(resource), group: fixed(group) }));
+function resourceField(group: string, resource: string): ShapeField {
+  return requiredField(withFields(RESOURCE, { resource: fixed(resource), group: fixed(group) }));
 }
 
 /** The shape of a string with at most 253 characters, which a size test need not measure. */
-const NAME: Shape = { ...STRING, isSmall: true };
+const NAME: Shape = { ...STRING_SHAPE, isSmall: true };
 /** The shape of a struct whose fields are all short strings and always present. */
 const names = (...fields: string[]): Shape =>
-  withFields({ ...NOTHING, isSmall: true }, Object.fromEntries(fields.map((field) => [field, required(NAME)])));
+  withFields({ ...NOTHING, isSmall: true }, Object.fromEntries(fields.map((field) => [field, requiredField(NAME)])));
 const KIND = names('group', 'version', 'kind');
 const RESOURCE = names('group', 'version', 'resource');
-const STRINGS = listOf(() => STRING);
+const STRINGS = listShape(() => STRING_SHAPE);
 const NO_VALUE = shapeOfValue(null);
 
 /** The shape of `request` that holds in every case. `operationRoots` narrows it. */
-export const REQUEST: Shape = withFields(NOTHING, {
+export const REQUEST_SHAPE: Shape = withFields(NOTHING, {
   uid: fixed(''),
-  object: required(NO_VALUE),
-  oldObject: required(NO_VALUE),
-  operation: required(NAME),
-  kind: required(KIND),
-  requestKind: required(KIND),
-  resource: required(RESOURCE),
-  requestResource: required(RESOURCE),
-  subResource: optional(NAME),
-  requestSubResource: optional(NAME),
-  namespace: optional(NAME),
-  name: optional(STRING),
-  dryRun: required(BOOL),
-  options: required(ANY),
-  userInfo: required(
+  object: requiredField(NO_VALUE),
+  oldObject: requiredField(NO_VALUE),
+  operation: requiredField(NAME),
+  kind: requiredField(KIND),
+  requestKind: requiredField(KIND),
+  resource: requiredField(RESOURCE),
+  requestResource: requiredField(RESOURCE),
+  subResource: optionalField(NAME),
+  requestSubResource: optionalField(NAME),
+  namespace: optionalField(NAME),
+  name: optionalField(STRING_SHAPE),
+  dryRun: requiredField(BOOL_SHAPE),
+  options: requiredField(ANY_SHAPE),
+  userInfo: requiredField(
     withFields(NOTHING, {
-      username: optional(STRING),
-      uid: optional(STRING),
-      groups: optional(STRINGS),
-      extra: optional(mapOf(orNull(STRINGS))),
+      username: optionalField(STRING_SHAPE),
+      uid: optionalField(STRING_SHAPE),
+      groups: optionalField(STRINGS),
+      extra: optionalField(mapShape(orNull(STRINGS))),
     }),
   ),
 });
 
 /**
  * Returns the shapes of `object`, `oldObject` and `request` for an operation. `request` has the fields that the case
- * knows better than `REQUEST`. `mayLackOld` says that `oldObject` can be null in a DELETE.
+ * knows better than `REQUEST_SHAPE`. `mayLackOld` says that `oldObject` can be null in a DELETE.
  */
 function operationRoots(
   operation: string,
   object: Shape,
-  request: Readonly<Record<string, Field>>,
+  request: Readonly<Record<string, ShapeField>>,
   mayLackOld: boolean,
 ): Case['roots'] {
   const deleted = mayLackOld ? orNull(object) : object;
@@ -267,6 +271,6 @@ function operationRoots(
   return new Map([
     ['object', operation === 'DELETE' ? NO_VALUE : object],
     ['oldObject', oldObjects[operation] ?? NO_VALUE],
-    ['request', withFields(REQUEST, { operation: fixed(operation), ...request })],
+    ['request', withFields(REQUEST_SHAPE, { operation: fixed(operation), ...request })],
   ]);
 }

@@ -19,16 +19,16 @@ import type { Case } from './cases.ts';
 import { costOfNaming } from './cost/literals.ts';
 import type { LookUp } from './exceptions/lookup.ts';
 import { HAS_EXCEPTION } from './exceptions/marks.ts';
-import { type FamilyOptions, familyCondition, type IsCase, keysOf } from './family.ts';
+import { caseKeysOf, type FamilyOptions, familyCondition, type IsCase } from './family.ts';
 import { CASE, EXCEPTED } from './names.ts';
 import type { SizeContext } from './passes/guard-sizes.ts';
 import { CONDITION_PASSES, runPasses } from './passes/index.ts';
 import { joinChoices } from './passes/join-choices.ts';
 import { simplify } from './passes/simplify.ts';
 import type { Shard } from './shards.ts';
-import { keyOfTests, lengthOfTests, type Test } from './tests.ts';
+import { type FilterTest, keyOfTests, lengthOfTests } from './tests.ts';
 import { and, not, or } from './tree/logic.ts';
-import { among, binding, constant, finished, ident, type Node, select, source, TRUE } from './tree/node.ts';
+import { binding, constant, finished, ident, inList, type Node, select, source, TRUE } from './tree/node.ts';
 
 /** CEL that computes the `Case.key` of a request, such as `CREATE apps/deployments/`. */
 const CASE_KEY =
@@ -41,7 +41,7 @@ export interface ConditionOptions extends Omit<SizeContext, 'roots' | 'limit'> {
   /** A condition for further requests that the webhook gets. It never fails, and costs the same for any request. */
   readonly also: Node;
   /** Builds the CEL that computes `EXCEPTED` for these tests. */
-  lookUp(tests: readonly Test[]): LookUp;
+  lookUp(tests: readonly FilterTest[]): LookUp;
 }
 
 /** The finished CEL of one match condition. */
@@ -58,10 +58,10 @@ export interface WrittenCondition {
  * A long filter is split into several conditions. The API server's time to compile a condition grows with the square of
  * its length, because cel-go's checker copies its table of types at each call.
  */
-export function conditionsOf(shard: Shard, options: ConditionOptions): readonly WrittenCondition[] {
+export function buildMatchConditions(shard: Shard, options: ConditionOptions): readonly WrittenCondition[] {
   const { also } = options;
   const { cases, foreign = [] } = shard;
-  const isInGroups = cases ? among(GROUP, [...new Set(cases.flatMap(({ group }) => group ?? []))]) : TRUE;
+  const isInGroups = cases ? inList(GROUP, [...new Set(cases.flatMap(({ group }) => group ?? []))]) : TRUE;
   const tests = shard.tests.flatMap((test) => assumingFact(isInGroups, test));
   if (tests.length === 0 && also.value === false) return [];
 
@@ -70,7 +70,7 @@ export function conditionsOf(shard: Shard, options: ConditionOptions): readonly 
   if (foreign.length === 0) return conditions;
 
   // The first condition leaves out the cases that belong to other shards.
-  const { text } = not(among(source(CASE_KEY), keysOf(foreign)));
+  const { text } = not(inList(source(CASE_KEY), caseKeysOf(foreign)));
   return [{ text, pieces: [text] }, ...conditions];
 }
 
@@ -81,13 +81,13 @@ export function conditionsOf(shard: Shard, options: ConditionOptions): readonly 
  *   request.resource.resource != 'pods' || <tests for Pods>
  *   request.resource.resource == 'pods' || <tests for all other resources>
  */
-function byResources(tests: readonly Test[], options: ConditionOptions): readonly WrittenCondition[] {
+function byResources(tests: readonly FilterTest[], options: ConditionOptions): readonly WrittenCondition[] {
   const wildcards = tests.filter((candidate) => resourceOf(candidate) === '');
   const sets = resourceSets(tests).map((resources) => {
     const named = tests.filter((candidate) => resources.includes(resourceOf(candidate)));
     const groups = [...new Set(named.flatMap(({ of }) => of.group ?? []))];
-    const isInGroups = wildcards.length > 0 ? among(GROUP, groups) : TRUE;
-    return { resources, isInGroups, isInSet: and(among(RESOURCE, resources), isInGroups) };
+    const isInGroups = wildcards.length > 0 ? inList(GROUP, groups) : TRUE;
+    return { resources, isInGroups, isInSet: and(inList(RESOURCE, resources), isInGroups) };
   });
 
   return sets.map(({ resources, isInGroups, isInSet }, index) => {
@@ -106,7 +106,7 @@ function byResources(tests: readonly Test[], options: ConditionOptions): readonl
  * look-up is left out if no test reads `e`. `cases` lists the cases of all requests that get here, if they are known.
  */
 function conditionFor(
-  tests: readonly Test[],
+  tests: readonly FilterTest[],
   cases: Shard['cases'],
   { also, lookUp, ...sizes }: ConditionOptions,
 ): WrittenCondition {
@@ -121,7 +121,7 @@ function conditionFor(
     evaluator.minor,
     isTerse,
     limit,
-    cases && keysOf(cases),
+    cases && caseKeysOf(cases),
     keyOfTests(template.tests),
   ]);
   const body = bodies(key, () => {
@@ -161,14 +161,14 @@ const WILDCARD_SHARE = 0.3;
  * Simplifies a wildcard test for requests where `fact` holds, and drops it if it cannot hold for them. Other tests stay
  * as they are.
  */
-function assumingFact(fact: Node, test: Test): readonly Test[] {
+function assumingFact(fact: Node, test: FilterTest): readonly FilterTest[] {
   if (resourceOf(test) !== '') return [test];
   const when = simplify(test.when, fact);
   return when.value === false ? [] : [{ ...test, when }];
 }
 
 /** The resource of a test. It is empty for a wildcard. */
-const resourceOf = ({ of }: Test): string => of.resource ?? '';
+const resourceOf = ({ of }: FilterTest): string => of.resource ?? '';
 
 /** In characters. Up to this length a condition compiles within milliseconds, so it is not split. */
 const SHORT = 8_000;
@@ -182,8 +182,8 @@ const MOST_SETS = 4;
  * Divides the resources into sets that each get a condition. Short tests stay in one set. Otherwise the resources with
  * Pod templates come first, and the other sets keep a family together where they can.
  */
-function resourceSets(tests: readonly Test[]): readonly (readonly string[])[] {
-  const resources = (subset: readonly Test[]): string[] => [...new Set(subset.map(resourceOf))].filter(Boolean);
+function resourceSets(tests: readonly FilterTest[]): readonly (readonly string[])[] {
+  const resources = (subset: readonly FilterTest[]): string[] => [...new Set(subset.map(resourceOf))].filter(Boolean);
   const repeated = 2 * MOST_SETS * lengthOfTests(tests.filter((candidate) => resourceOf(candidate) === ''));
   if (lengthOfTests(tests) < SHORT + repeated) return [resources(tests)];
 
@@ -207,27 +207,27 @@ function resourceSets(tests: readonly Test[]): readonly (readonly string[])[] {
  * get here, if they are known.
  */
 function someHolds(
-  tests: readonly Test[],
+  tests: readonly FilterTest[],
   possible: Shard['cases'],
   { limit, ...sizes }: Omit<FamilyOptions, 'isAnyCase'>,
 ): Node {
   const families = groupsOf(tests, ({ of }) => of.family);
-  const casesOf = (subset: readonly Test[]): readonly Case[] => subset.map(({ of }) => of);
-  const keys = keysOf(casesOf(families.flat().filter(resourceOf)));
+  const casesOf = (subset: readonly FilterTest[]): readonly Case[] => subset.map(({ of }) => of);
+  const keys = caseKeysOf(casesOf(families.flat().filter(resourceOf)));
 
   const isAnyCase: IsCase = (cases) => {
-    const wanted = keysOf(cases);
+    const wanted = caseKeysOf(cases);
     if (possible?.every(({ key, operation }) => wanted.includes(key) || wanted.includes(operation))) return TRUE;
 
-    const numbers = keysOf(cases.filter(({ resource }) => resource)).map((key) => keys.indexOf(key));
+    const numbers = caseKeysOf(cases.filter(({ resource }) => resource)).map((key) => keys.indexOf(key));
     numbers.sort((a, b) => a - b);
-    const wildcardOperations = keysOf(cases.filter(({ resource }) => !resource)).toSorted();
-    return or(among(CASE, numbers), among(OPERATION, wildcardOperations));
+    const wildcardOperations = caseKeysOf(cases.filter(({ resource }) => !resource)).toSorted();
+    return or(inList(CASE, numbers), inList(OPERATION, wildcardOperations));
   };
 
   // A request is in at most one named family, but can match the wildcards too. Those two then share the cost limit.
   const isShared = families.length > 1 && !tests.every(resourceOf);
-  const limitOf = ([first]: Group<Test>): number => {
+  const limitOf = ([first]: Group<FilterTest>): number => {
     if (!isShared) return limit;
     return limit * (resourceOf(first) === '' ? WILDCARD_SHARE : 1 - WILDCARD_SHARE);
   };

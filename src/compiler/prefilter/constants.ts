@@ -9,14 +9,14 @@ import { compileIn } from '#compiler/compile/expressions/compile-expression.ts';
 import { wholeLanguage } from '#compiler/compile/versions/language-features.ts';
 import { type Env, types } from '#engine/cel';
 import { CelError, type Evaluation, type Program, planProgram, type Result, type Value } from '#engine/cel/runtime.ts';
-import { knownVersion, minorOf, rulesOf } from '#engine/kubernetes';
+import { knownVersion, minorOf, versionRulesOf } from '#engine/kubernetes';
 import { languageOf, PER_CALL_LIMIT } from '#engine/policy';
 import { simplify } from './passes/simplify.ts';
 import { constant, ident, mapArgs, type Node, node } from './tree/node.ts';
 import { hasLiteral } from './tree/text.ts';
 
 /** Evaluates constant CEL at compile time. Its functions can throw `OutOfWork`. */
-export interface Evaluator {
+export interface ConstantEvaluator {
   /** The Kubernetes version whose rules it evaluates by. */
   readonly version: string;
   /** The minor number of the cluster's Kubernetes version, such as 36. It limits the CEL that a filter may use. */
@@ -38,8 +38,8 @@ export interface Evaluator {
  * Creates an evaluator for a version such as `1.36`. It caches its compiled calls, so prefer the shared ones of
  * `evaluatorIn` in binding-filter.ts.
  */
-export function evaluatorFor(kubernetes: string): Evaluator {
-  const { typedData: _, ...language } = languageOf(rulesOf({ kubernetes: knownVersion(kubernetes) }));
+export function constantEvaluatorFor(kubernetes: string): ConstantEvaluator {
+  const { typedData: _, ...language } = languageOf(versionRulesOf({ kubernetes: knownVersion(kubernetes) }));
   const compileProgram = (text: string, env: Env, slots: readonly string[]): Program | undefined => {
     const compiled = compileIn(env, text, [], slots);
     const program = compiled.ok ? planProgram(compiled.code, { ...language, slots }) : undefined;

@@ -15,19 +15,19 @@ import type { CompiledException } from '#engine/policy';
 import { memo } from '#engine/values';
 import type { Rule } from '#engine/webhook';
 import { evaluatorIn, unfiltered } from './binding-filter.ts';
-import { type Case, hasWildcard } from './cases.ts';
-import { type ConditionOptions, conditionsOf, type WrittenCondition } from './conditions.ts';
-import { type EntryExceptions, exceptionsAt, PRECISIONS, type Precision } from './exceptions/precision.ts';
+import { type Case, isWildcardRule } from './cases.ts';
+import { buildMatchConditions, type ConditionOptions, type WrittenCondition } from './conditions.ts';
+import { type EntryExceptions, type ExceptionPrecision, exceptionsAt, PRECISIONS } from './exceptions/precision.ts';
 import { isOwnWrite, ownWriteCases } from './own-writes.ts';
 import { type Shard, SPLITS, type Split, shardsOf, type WholeWebhook } from './shards.ts';
 import {
   closedEffects,
   closedTests,
   type EntryMember,
-  isMutating,
+  type FilterTest,
+  isMutatingMember,
   lengthOfTests,
   openTests,
-  type Test,
 } from './tests.ts';
 import { FALSE, TooComplex, TRUE, unknown } from './tree/node.ts';
 
@@ -77,12 +77,12 @@ export function jsonBytes(text: string): number {
 
 /** How much text the conditions may spend on what no verdict depends on. */
 interface Detail {
-  readonly precision: Precision;
+  readonly precision: ExceptionPrecision;
   /** The open webhook does not measure large objects, and so gets more of them. */
   readonly isTerse: boolean;
 }
 
-const FULL_DETAIL: Detail = { precision: PRECISIONS[0] as Precision, isTerse: false };
+const FULL_DETAIL: Detail = { precision: PRECISIONS[0] as ExceptionPrecision, isTerse: false };
 
 /**
  * Builds the filter of an entry with the finest split into shards that fits. Returns `undefined` if none fits: it never
@@ -211,7 +211,7 @@ function attemptFilter<M extends EntryMember>(
     const wholeClosed = wholeWebhook(members, closedTests(members, excepted.marks), [], room);
     const wholeOpen = wholeWebhook(members, openTests(members, excepted.marks), ownWrites, room);
 
-    const lookUps = members.some(isMutating) ? sharedLookUp(excepted, wholeClosed.tests) : excepted;
+    const lookUps = members.some(isMutatingMember) ? sharedLookUp(excepted, wholeClosed.tests) : excepted;
     const closedOptions = { evaluator, also: FALSE, lookUp: lookUps.closed };
     const openOptions = { evaluator, also: isOwnWrite(ownWrites), lookUp: lookUps.open, isTerse: detail.isTerse };
 
@@ -241,7 +241,10 @@ function attemptFilter<M extends EntryMember>(
  * A request must not be sent to both (`withoutClosed` in tests.ts), so they must find the same exceptions for it. Each
  * condition that reads any exception gets the look-up for all `closed` tests.
  */
-function sharedLookUp(excepted: EntryExceptions, closed: readonly Test[]): Pick<EntryExceptions, 'closed' | 'open'> {
+function sharedLookUp(
+  excepted: EntryExceptions,
+  closed: readonly FilterTest[],
+): Pick<EntryExceptions, 'closed' | 'open'> {
   const lookUp: EntryExceptions['closed'] = (tests) =>
     excepted.closed(tests.some(({ excepts }) => excepts !== undefined) ? closed : []);
   return { closed: lookUp, open: lookUp };
@@ -267,11 +270,11 @@ function expectedBytes(shards: readonly Shard[]): number {
  */
 function wholeWebhook(
   members: readonly EntryMember[],
-  tests: readonly Test[],
+  tests: readonly FilterTest[],
   ownWrites: readonly Case[],
   { rules }: Room,
 ): WholeWebhook {
-  const wildcards = members.flatMap(({ subject }) => subject.selectors.map(({ rule }) => rule)).filter(hasWildcard);
+  const wildcards = members.flatMap(({ subject }) => subject.selectors.map(({ rule }) => rule)).filter(isWildcardRule);
   return { rules, tests, wildcards, cases: [...new Set([...tests.map(({ of }) => of), ...ownWrites])] };
 }
 
@@ -279,7 +282,7 @@ function wholeWebhook(
 function filtersOf(shards: readonly Shard[], options: ConditionOptions): readonly ShardFilter[] {
   return shards.flatMap((shard) => {
     const { name, rules } = shard;
-    const conditions = conditionsOf(shard, options);
+    const conditions = buildMatchConditions(shard, options);
     return conditions.length > 0 ? [{ ...(name && { name }), ...(rules && { rules }), conditions }] : [];
   });
 }

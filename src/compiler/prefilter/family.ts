@@ -7,14 +7,14 @@
  * result, and adds the size test that keeps it within the cost limit.
  */
 import { groupsOf } from '#engine/values';
-import { type Case, TEMPLATE_NAMES } from './cases.ts';
+import { type Case, TEMPLATE_VARIABLES } from './cases.ts';
 import { type Alternative, joinLoops } from './join-loops.ts';
 import { CASE, EXCEPTED } from './names.ts';
 import { factor } from './passes/factor.ts';
 import type { SizeContext } from './passes/guard-sizes.ts';
 import { FAMILY_PASSES, runPasses } from './passes/index.ts';
-import { NOTHING, oneOf, type Roots, type Shape, STRING, scalar } from './shapes.ts';
-import type { Test } from './tests.ts';
+import { NOTHING, type Roots, type Shape, STRING_SHAPE, scalarShape, unionOfShapes } from './shapes.ts';
+import type { FilterTest } from './tests.ts';
 import { AND, and, isExists, operands, or } from './tree/logic.ts';
 import {
   arg,
@@ -36,7 +36,7 @@ import {
 export type IsCase = (cases: readonly Case[]) => Node;
 
 /** Returns the distinct keys of these cases, in their order. */
-export const keysOf = (cases: readonly Case[]): readonly string[] => [...new Set(cases.map(({ key }) => key))];
+export const caseKeysOf = (cases: readonly Case[]): readonly string[] => [...new Set(cases.map(({ key }) => key))];
 
 export interface FamilyOptions extends Omit<SizeContext, 'roots'> {
   readonly isAnyCase: IsCase;
@@ -48,9 +48,9 @@ export interface FamilyOptions extends Omit<SizeContext, 'roots'> {
  * Builds the condition that at least one of the tests holds, for a request that is known to be in their family. The
  * condition never fails. Throws `TooComplex`.
  */
-export function familyCondition(tests: readonly Test[], { isAnyCase, variables, ...sizes }: FamilyOptions): Node {
+export function familyCondition(tests: readonly FilterTest[], { isAnyCase, variables, ...sizes }: FamilyOptions): Node {
   const cases = groupsOf(tests, ({ of }) => of.key).map(([{ of }]) => of);
-  const isCase: IsCase = (subset) => (keysOf(subset).length === cases.length ? TRUE : isAnyCase(subset));
+  const isCase: IsCase = (subset) => (caseKeysOf(subset).length === cases.length ? TRUE : isAnyCase(subset));
 
   // Merge equal tests, join their loops, and write each `when` once: `when && (objection || objection)`.
   const alternatives = groupsOf(joinLoops(sharedTests(tests, isCase)), ({ when }) => when.text).map((group) =>
@@ -66,7 +66,7 @@ export function familyCondition(tests: readonly Test[], { isAnyCase, variables, 
  * and its `objection` includes the check for exceptions. Tests with different exceptions merge only if their `when` is
  * equal.
  */
-function sharedTests(tests: readonly Test[], isCase: IsCase): readonly Alternative[] {
+function sharedTests(tests: readonly FilterTest[], isCase: IsCase): readonly Alternative[] {
   return groupsOf(tests, ({ objection }) => objection.text).flatMap((equalTests) => {
     const byException = groupsOf(equalTests, ({ unexcepted }) => unexcepted.text).map((group) => ({
       when: byCase(group, isCase),
@@ -98,7 +98,7 @@ function andInsideLoop(objection: Node, last: Node): Node {
  * Builds the condition that the request is in the case of one of the tests, and that this test's `when` holds. For two
  * cases with `a && b` and `a && d`, where `a` reads no object, that is `a && (c == 0 && b || c == 1 && d)`.
  */
-function byCase(tests: readonly Test[], isCase: IsCase): Node {
+function byCase(tests: readonly FilterTest[], isCase: IsCase): Node {
   const termsByTest = tests.map(({ of, when }) => ({ of, terms: operands(AND, when) }));
   const isIn = (terms: readonly Node[], { text }: Node): boolean => terms.some((term) => term.text === text);
 
@@ -128,13 +128,13 @@ function familyRoots(cases: readonly Case[]): Roots {
   const fieldShape = (parent: Shape, name: string): Shape =>
     parent.constant === null ? parent : parent.field(name).shape;
   const shape = (root: string, pathOf: (of: Case) => readonly string[] = () => []): Shape =>
-    oneOf(cases.map((of) => pathOf(of).reduce(fieldShape, of.roots.get(root) ?? NOTHING)));
+    unionOfShapes(cases.map((of) => pathOf(of).reduce(fieldShape, of.roots.get(root) ?? NOTHING)));
 
   return new Map([
-    [CASE.name, scalar('int')],
-    [EXCEPTED.name, STRING],
+    [CASE.name, scalarShape('int')],
+    [EXCEPTED.name, STRING_SHAPE],
     ...['object', 'oldObject', 'request'].map((root) => [root, shape(root)] as const),
-    ...TEMPLATE_NAMES.map(([root, name]) => [name, shape(root, (of) => of.template ?? [])] as const),
+    ...TEMPLATE_VARIABLES.map(([root, name]) => [name, shape(root, (of) => of.template ?? [])] as const),
   ]);
 }
 
@@ -151,7 +151,7 @@ function withTemplates(cases: readonly Case[], isCase: IsCase, body: Node): Node
   const optionalAt = (root: Node, fields: readonly string[]): Node => fieldOr(root, fields, dyn(NULL));
   const casesByPath = groupsOf(cases, ({ template }) => String(template));
 
-  return TEMPLATE_NAMES.reduceRight((inner, [root, name]) => {
+  return TEMPLATE_VARIABLES.reduceRight((inner, [root, name]) => {
     if (!readsAny(inner, name)) return inner;
     const values = casesByPath.map(([{ template = [] }]) =>
       template.length === 0 ? ident(root) : optionalAt(ident(root), template),

@@ -29,7 +29,7 @@
  * caller.
  */
 export { bindingFilter, NEEDS_PATCH, readsObject } from './binding-filter.ts';
-export { casesOf, hasWildcard } from './cases.ts';
+export { casesOf, isWildcardRule } from './cases.ts';
 export { compileTime } from './cost/compile-time.ts';
 export {
   type EntryFilter,

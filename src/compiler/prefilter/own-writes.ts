@@ -10,10 +10,10 @@ import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { memoFor, once } from '#engine/values';
 import { API_SERVER } from '#engine/webhook';
 import type { Case } from './cases.ts';
-import { evaluatorFor } from './constants.ts';
+import { constantEvaluatorFor } from './constants.ts';
 import { closedEffects, type EntryMember, termsOfRequest } from './tests.ts';
 import { and } from './tree/logic.ts';
-import { among, call, constant, has, ident, method, type Node, replaced, select, TRUE } from './tree/node.ts';
+import { call, constant, has, ident, inList, method, type Node, replaceNode, select, TRUE } from './tree/node.ts';
 
 const USER = select(ident('request'), 'userInfo');
 
@@ -27,7 +27,7 @@ export const IS_API_SERVER: Node = call(
   constant(API_SERVER),
 );
 
-const evaluator = once(() => evaluatorFor(DEFAULT_VERSION));
+const evaluator = once(() => constantEvaluatorFor(DEFAULT_VERSION));
 
 /**
  * Lists the cases in which the open webhook must send the API server's writes, because the closed one leaves them out.
@@ -47,8 +47,8 @@ const exemptions = memoFor<boolean>();
 function isExempt(matches: Node): boolean {
   return exemptions(matches, '', () => {
     // Put the user's name into the conditions that read no object, and see whether they fold to `false`.
-    const withUser = replaced(and(...termsOfRequest(matches)), has(USER, 'username'), TRUE);
-    const asApiServer = replaced(withUser, select(USER, 'username'), constant(API_SERVER));
+    const withUser = replaceNode(and(...termsOfRequest(matches)), has(USER, 'username'), TRUE);
+    const asApiServer = replaceNode(withUser, select(USER, 'username'), constant(API_SERVER));
     return evaluator().folded(asApiServer).value === false;
   });
 }
@@ -61,6 +61,6 @@ export function isOwnWrite(cases: readonly Case[]): Node {
   const resources = new Set(cases.map(({ resource }) => resource ?? '*'));
   const isMatched = resources.has('*')
     ? TRUE
-    : among(select(ident('request'), 'resource', 'resource'), [...resources].sort());
+    : inList(select(ident('request'), 'resource', 'resource'), [...resources].sort());
   return and(IS_API_SERVER, isMatched);
 }

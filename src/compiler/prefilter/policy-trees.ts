@@ -9,18 +9,18 @@ import type { CelType } from '#engine/cel';
 import { CelError, type Value } from '#engine/cel/runtime.ts';
 import { type CompiledExpression, isExtension } from '#engine/policy';
 import { memoFor } from '#engine/values';
-import type { Evaluator } from './constants.ts';
+import type { ConstantEvaluator } from './constants.ts';
 import type { BindingSubject } from './subject.ts';
 import {
   arg,
   constant,
   findNode,
   isCall,
-  isOpen,
   mapArgs,
   method,
   type Node,
   type PolicyLocation,
+  readsVariable,
   unknown,
 } from './tree/node.ts';
 import { readTree } from './tree/read.ts';
@@ -50,7 +50,7 @@ const unfolded = memoFor<ReturnType<typeof readTree>>();
 export function policyTrees(
   { policy, kubernetes, scopes }: BindingSubject,
   param: BindingSubject['params'][number],
-  evaluator: Evaluator,
+  evaluator: ConstantEvaluator,
 ): PolicyTrees {
   const declared: VariableDeclaration[] = [];
   const variables = new Map<string, Node>();
@@ -72,7 +72,7 @@ export function policyTrees(
       const scope = isCall(tree, 'images.inScope') ? scopes[String(tree.args[1]?.value ?? '')] : undefined;
       if (scope !== undefined) return method('matches', fold(arg(tree)), constant(scope));
 
-      const isConstant = !isOpen(tree) && !tree.hasUnknown && !findNode(tree, variesByRequest);
+      const isConstant = !readsVariable(tree) && !tree.hasUnknown && !findNode(tree, variesByRequest);
       const value = isConstant ? evaluator.evaluate(tree, env, names)?.value : undefined;
       const isFolded = value !== undefined && !(value instanceof CelError) && hasLiteral(value);
       return isFolded ? constant(value) : mapArgs(tree, fold);

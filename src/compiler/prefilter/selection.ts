@@ -11,7 +11,7 @@ import { memo } from '#engine/values';
 import type { Rule } from '#engine/webhook';
 import { type Case, casesOf } from './cases.ts';
 import { simplify } from './passes/simplify.ts';
-import type { BindingSubject, Selector } from './subject.ts';
+import type { BindingSubject, RequestSelector } from './subject.ts';
 import { and, not, or } from './tree/logic.ts';
 import { arg, call, constant, has, ident, mapArgs, type Node, NULL, select, TRUE } from './tree/node.ts';
 import { readTree } from './tree/read.ts';
@@ -44,7 +44,7 @@ export function selectedCases(subject: BindingSubject): readonly CaseSelection[]
     .filter(({ isSelected }) => isSelected.value !== false);
 }
 
-function selectCase(subject: BindingSubject, { rule, condition }: Selector, of: Case): CaseSelection {
+function selectCase(subject: BindingSubject, { rule, condition }: RequestSelector, of: Case): CaseSelection {
   const isSelected = selectorTree(condition, of);
   // No known cluster serves this resource. If one does, nothing is known of its objects, so all of them are sent.
   if (of.isUnserved) return { of, isSelected: TRUE, isForeign: TRUE };

@@ -9,7 +9,7 @@
  * Fields and items are functions, so that a shape is built only as deep as a policy reads.
  */
 
-import { entriesOf } from '#compiler/cel-text';
+import { mapEntriesOf } from '#compiler/cel-text';
 import { typeName, type Value } from '#engine/cel/runtime.ts';
 import { parseQuantity } from '#engine/kubernetes';
 import type { NativeField, NativeType, ScalarKind } from '#engine/kubernetes/types/go-types.ts';
@@ -17,12 +17,12 @@ import { memo, once } from '#engine/values';
 import { and, or } from './tree/logic.ts';
 import { call, dyn, FALSE, ident, type Node, NULL, TRUE } from './tree/node.ts';
 
-/** The keys of a map are always strings. A new property is lost in a union unless `oneOf` merges it. */
+/** The keys of a map are always strings. A new property is lost in a union unless `unionOfShapes` merges it. */
 export interface Shape {
   /** The CEL types that it can have. With none, there is no value. */
   readonly types: readonly string[];
   /** What is known of a field, if the value is a map. */
-  field(name: string): Field;
+  field(name: string): ShapeField;
   /** The items of a list, or the values of a map. */
   item(): Shape;
   /** Set if the value is always this one. */
@@ -42,44 +42,53 @@ export interface Shape {
 /** The shapes of the names that a condition reads, such as `object` and `request`. */
 export type Roots = ReadonlyMap<string, Shape>;
 
-export interface Field {
+export interface ShapeField {
   readonly shape: Shape;
   readonly isRequired: boolean;
 }
 
 /** The shape without any value. As the shape of an optional field, it says that the field is surely absent. */
-export const NOTHING: Shape = { types: [], field: () => optional(NOTHING), item: () => NOTHING };
-export const optional = (shape: Shape): Field => ({ shape, isRequired: false });
-export const required = (shape: Shape): Field => ({ shape, isRequired: true });
-export const scalar = (...types: readonly string[]): Shape => ({ ...NOTHING, types });
-export const STRING: Shape = scalar('string');
-export const BOOL: Shape = scalar('bool');
+export const NOTHING: Shape = { types: [], field: () => optionalField(NOTHING), item: () => NOTHING };
+export const optionalField = (shape: Shape): ShapeField => ({ shape, isRequired: false });
+export const requiredField = (shape: Shape): ShapeField => ({ shape, isRequired: true });
+export const scalarShape = (...types: readonly string[]): Shape => ({ ...NOTHING, types });
+export const STRING_SHAPE: Shape = scalarShape('string');
+export const BOOL_SHAPE: Shape = scalarShape('bool');
 
-export const listOf = (item: () => Shape): Shape => ({ ...scalar('list'), item: once(item) });
-export const mapOf = (item: Shape): Shape => ({ types: ['map'], field: () => optional(item), item: () => item });
+export const listShape = (item: () => Shape): Shape => ({ ...scalarShape('list'), item: once(item) });
+export const mapShape = (item: Shape): Shape => ({
+  types: ['map'],
+  field: () => optionalField(item),
+  item: () => item,
+});
 
 const JSON_TYPES = ['null_type', 'bool', 'int', 'double', 'string', 'list', 'map'];
 /** The shape of any JSON value. */
-export const ANY: Shape = { types: JSON_TYPES, field: () => optional(ANY), item: () => ANY };
+export const ANY_SHAPE: Shape = { types: JSON_TYPES, field: () => optionalField(ANY_SHAPE), item: () => ANY_SHAPE };
 /**
- * Like `ANY`, for JSON that is never held as a Go type, such as a custom resource. The translation recognises it by
+ * Like `ANY_SHAPE`, for JSON that is never held as a Go type, such as a custom resource. The translation recognises it by
  * identity too, so do not copy it.
  */
-export const PLAIN: Shape = { types: JSON_TYPES, field: () => optional(PLAIN), item: () => PLAIN, isPlain: true };
+export const PLAIN_SHAPE: Shape = {
+  types: JSON_TYPES,
+  field: () => optionalField(PLAIN_SHAPE),
+  item: () => PLAIN_SHAPE,
+  isPlain: true,
+};
 
 /** Builds the shape of a map with these fields. Any other field is as in `base`. */
-export function withFields(base: Shape, fields: Readonly<Record<string, Field>>): Shape {
+export function withFields(base: Shape, fields: Readonly<Record<string, ShapeField>>): Shape {
   const known = new Map(Object.entries(fields));
   return {
     types: ['map'],
     field: (name) => known.get(name) ?? base.field(name),
     isSmall: base.isSmall ?? false,
-    item: () => oneOf([base.item(), ...[...known.values()].map(({ shape }) => shape)]),
+    item: () => unionOfShapes([base.item(), ...[...known.values()].map(({ shape }) => shape)]),
   };
 }
 
 /** Builds the union of shapes: the shape of a value that has any one of them. */
-export function oneOf(all: readonly Shape[]): Shape {
+export function unionOfShapes(all: readonly Shape[]): Shape {
   const shapes = [...new Set(all)].filter(({ types }) => types.length > 0);
   if (shapes.length < 2) return shapes[0] ?? NOTHING;
 
@@ -89,9 +98,12 @@ export function oneOf(all: readonly Shape[]): Shape {
     types: [...new Set(shapes.flatMap(({ types }) => types))],
     field: byName((name) => {
       const fields = having('map').map((shape) => shape.field(name));
-      return { shape: oneOf(fields.map(({ shape }) => shape)), isRequired: fields.every((field) => field.isRequired) };
+      return {
+        shape: unionOfShapes(fields.map(({ shape }) => shape)),
+        isRequired: fields.every((field) => field.isRequired),
+      };
     }),
-    item: once(() => oneOf(shapes.map((shape) => shape.item()))),
+    item: once(() => unionOfShapes(shapes.map((shape) => shape.item()))),
     isQuantity: having('string').every((shape) => shape.isQuantity),
     isSmall: having('string', 'int', 'double', 'list', 'map').every((shape) => shape.isSmall),
     mayBeInfinite: shapes.some((shape) => shape.mayBeInfinite),
@@ -101,7 +113,7 @@ export function oneOf(all: readonly Shape[]): Shape {
 
 /** Caches the result of `field` for each name. */
 function byName(field: Shape['field']): Shape['field'] {
-  const fields = memo<Field>(256);
+  const fields = memo<ShapeField>(256);
   return (name) => fields(name, () => field(name));
 }
 
@@ -109,11 +121,12 @@ const NO_ENTRIES: ReadonlyMap<Value, Value> = new Map();
 
 /** Builds the exact shape of a constant. */
 export function shapeOfValue(value: Value): Shape {
-  const entries = typeof value === 'object' ? new Map(entriesOf(value)) : NO_ENTRIES;
+  const entries = typeof value === 'object' ? new Map(mapEntriesOf(value)) : NO_ENTRIES;
   return {
     types: [typeName(value)],
-    field: (name) => (entries.has(name) ? required(shapeOfValue(entries.get(name) ?? null)) : optional(NOTHING)),
-    item: once(() => oneOf((Array.isArray(value) ? value : [...entries.values()]).map(shapeOfValue))),
+    field: (name) =>
+      entries.has(name) ? requiredField(shapeOfValue(entries.get(name) ?? null)) : optionalField(NOTHING),
+    item: once(() => unionOfShapes((Array.isArray(value) ? value : [...entries.values()]).map(shapeOfValue))),
     constant: value,
     isQuantity: typeof value === 'string' && /^\d[\w.]{0,20}$/.test(value) && !('error' in parseQuantity(value)),
     isSmall: typeof value === 'string' ? value.length <= 253 : typeof value === 'number' && Math.abs(value) < 2 ** 31,
@@ -121,19 +134,19 @@ export function shapeOfValue(value: Value): Shape {
   };
 }
 
-const TIME = scalar('string', 'null_type');
+const TIME = scalarShape('string', 'null_type');
 /** The shape of each scalar Go type, in the form in which CEL sees it. */
 const SCALARS: Readonly<Record<ScalarKind, Shape>> = {
-  string: STRING,
-  bool: BOOL,
-  int32: { ...scalar('int'), isSmall: true },
-  int64: scalar('int'),
-  bytes: scalar('string', 'null_type'),
-  quantity: { ...STRING, isQuantity: true },
+  string: STRING_SHAPE,
+  bool: BOOL_SHAPE,
+  int32: { ...scalarShape('int'), isSmall: true },
+  int64: scalarShape('int'),
+  bytes: scalarShape('string', 'null_type'),
+  quantity: { ...STRING_SHAPE, isQuantity: true },
   time: TIME,
   microtime: TIME,
-  intorstring: scalar('int', 'string'),
-  raw: ANY,
+  intorstring: scalarShape('int', 'string'),
+  raw: ANY_SHAPE,
 };
 
 /**
@@ -152,20 +165,20 @@ const WORKLOAD_FIELDS = [
 
 /** Builds the shape of a built-in Go type, as the API server converts it for CEL. It holds before validation too. */
 export function shapeOfType(type: NativeType): Shape {
-  if (type.kind === 'list') return listOf(() => shapeOfType(type.item));
-  if (type.kind === 'map') return mapOf(nullable(type.item));
+  if (type.kind === 'list') return listShape(() => shapeOfType(type.item));
+  if (type.kind === 'map') return mapShape(nullable(type.item));
   if (type.kind !== 'struct') return SCALARS[type.kind];
-  const field = (name: string): Field => {
+  const field = (name: string): ShapeField => {
     const known = type.fields.get(name);
-    return known ? fieldOfSchema(known) : optional(WORKLOAD_FIELDS.includes(name) ? NOTHING : ANY);
+    return known ? fieldOfSchema(known) : optionalField(WORKLOAD_FIELDS.includes(name) ? NOTHING : ANY_SHAPE);
   };
-  return { types: ['map'], field: byName(field), item: () => ANY, isSmall: true };
+  return { types: ['map'], field: byName(field), item: () => ANY_SHAPE, isSmall: true };
 }
 
 /** Converts a field of a Go struct. It is required if Go always writes it, even as null. */
-function fieldOfSchema({ type, presence }: NativeField): Field {
-  if (presence === 'always') return required(nullable(type));
-  return presence === 'nullable' ? required(orNull(shapeOfType(type))) : optional(shapeOfType(type));
+function fieldOfSchema({ type, presence }: NativeField): ShapeField {
+  if (presence === 'always') return requiredField(nullable(type));
+  return presence === 'nullable' ? requiredField(orNull(shapeOfType(type))) : optionalField(shapeOfType(type));
 }
 
 /** Like `shapeOfType`, but a list or map can also be null, which is how Go writes a nil one. */
@@ -174,14 +187,14 @@ function nullable(type: NativeType): Shape {
 }
 
 export function orNull(shape: Shape): Shape {
-  return oneOf([shape, scalar('null_type')]);
+  return unionOfShapes([shape, scalarShape('null_type')]);
 }
 
 /**
  * Builds the condition that a value has one of the wanted types, such as `type(dyn(x)) == string`. It is a constant if
  * the shape decides. Where that is shorter, it rules out the other types: a string or null gives `dyn(x) != null`.
  */
-export function hasType(value: Node, { types }: Shape, ...wanted: readonly string[]): Node {
+export function typeCondition(value: Node, { types }: Shape, ...wanted: readonly string[]): Node {
   if (types.length === 1) return wanted.includes(types[0] as string) ? TRUE : FALSE;
   const test = (operator: string, type: string): Node =>
     type === 'null_type' ? call(operator, dyn(value), NULL) : call(operator, call('type', dyn(value)), ident(type));
@@ -197,7 +210,7 @@ export function hasType(value: Node, { types }: Shape, ...wanted: readonly strin
 export function keyShape(shape: Shape): Shape {
   const visitedIn = (type: string): Shape => {
     if (type === 'list') return shape.item();
-    return type === 'map' ? STRING : NOTHING;
+    return type === 'map' ? STRING_SHAPE : NOTHING;
   };
-  return oneOf(shape.types.map(visitedIn));
+  return unionOfShapes(shape.types.map(visitedIn));
 }

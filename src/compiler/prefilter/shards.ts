@@ -11,15 +11,15 @@
  */
 import { groupBy, groupsOf, memo } from '#engine/values';
 import { commonRule, mergeRules, type Rule } from '#engine/webhook';
-import { type Case, casesOf, hasWildcard, operationsOf } from './cases.ts';
-import { lengthOfTests, type Test } from './tests.ts';
+import { type Case, casesOf, isWildcardRule, operationsOf } from './cases.ts';
+import { type FilterTest, lengthOfTests } from './tests.ts';
 
 export interface Shard {
   /** A word for the webhook's name, such as `new-pods`. The shard for all other requests has none. */
   readonly name?: string;
   /** Absent if the webhook is not split. */
   readonly rules?: readonly Rule[];
-  readonly tests: readonly Test[];
+  readonly tests: readonly FilterTest[];
   /** Its rules match these cases and no others. Absent if that is not known. */
   readonly cases?: readonly Case[];
   /** Cases of other shards that its wildcards match too. Rules cannot exclude anything, so its conditions must. */
@@ -29,10 +29,10 @@ export interface Shard {
 /** A webhook before it is split. */
 export interface WholeWebhook {
   readonly rules: readonly Rule[];
-  readonly tests: readonly Test[];
+  readonly tests: readonly FilterTest[];
   /** The cases of all requests that it may send. */
   readonly cases: readonly Case[];
-  /** The rules of its bindings that have no case for each resource (`hasWildcard`). */
+  /** The rules of its bindings that have no case for each resource (`isWildcardRule`). */
   readonly wildcards: readonly Rule[];
 }
 
@@ -114,7 +114,7 @@ function groupsWorthAShard(webhook: WholeWebhook, split: Split): readonly CaseGr
  */
 function canMove(candidate: Case, { rules }: WholeWebhook): boolean {
   if (candidate.resource === undefined || candidate.isUnserved) return false;
-  return candidate.version !== undefined || !overlaps(rules.filter(hasWildcard), ruleOf(candidate));
+  return candidate.version !== undefined || !overlaps(rules.filter(isWildcardRule), ruleOf(candidate));
 }
 
 /**
@@ -163,7 +163,7 @@ function remainderShard({ rules, tests, cases, wildcards }: WholeWebhook, taken:
   const leftRules = cases.filter(({ key, resource }) => resource !== undefined && !takenKeys.has(key)).map(ruleOf);
 
   const isLeft = (single: Rule): boolean => {
-    const [named] = hasWildcard(single) ? [] : casesOf(single);
+    const [named] = isWildcardRule(single) ? [] : casesOf(single);
     if (named && sentKeys.has(named.key)) return !takenKeys.has(named.key);
     // A wildcard of the entry's other webhook can still decide the version of a case that is left.
     return overlaps(leftRules, single) || (sendsWildcards && overlaps(wildcards, single));
@@ -202,7 +202,7 @@ function overlaps(rules: readonly Rule[], other: Rule): boolean {
   return rules.some((rule) => commonRule(rule, other) !== undefined);
 }
 
-function testsFor(cases: readonly Case[], tests: readonly Test[]): readonly Test[] {
+function testsFor(cases: readonly Case[], tests: readonly FilterTest[]): readonly FilterTest[] {
   const keys = new Set(cases.map(({ key }) => key));
   return tests.filter(({ of }) => keys.has(of.key));
 }

@@ -6,24 +6,24 @@
  * were made for. So a new input of the filter must go into `digestOf`, or a stale filter would be used.
  */
 
-import { type CompiledPolicy } from '#engine/policy';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import type { ExactVersion } from '#engine/kubernetes';
 import {
   type CompiledBinding,
   type CompiledPolicies,
+  type CompiledPolicy,
   callsFunction,
   expressionsOf,
   scopePattern,
 } from '#engine/policy';
 import { bundledParams, exposedParam } from '#engine/policy/matching/params.ts';
 import { encodeUtf8, type Json, type JsonObject, memo, memoFor, stringifyJson } from '#engine/values';
-import { checksOf, type Rule } from '#engine/webhook';
+import { entryChecksOf, type Rule } from '#engine/webhook';
 import { type Node, unknown } from './tree/node.ts';
 
 /** The requests of a rule for which some CEL holds. That CEL never fails. */
-export interface Selector {
+export interface RequestSelector {
   readonly rule: Rule;
   readonly condition: string;
 }
@@ -33,7 +33,7 @@ export interface BindingSubject {
   readonly digest: string;
   readonly policy: CompiledPolicy;
   readonly binding: CompiledBinding;
-  readonly selectors: readonly Selector[];
+  readonly selectors: readonly RequestSelector[];
   /** The version whose checker compiled the policy. */
   readonly kubernetes: ExactVersion;
   /** The patterns of `images.inScope`, by the name of the attestor; without a name, for all. */
@@ -64,7 +64,7 @@ export function bindingSubject(
   compiled: CompiledPolicies,
   policy: CompiledPolicy,
   binding: CompiledBinding,
-  selectors: readonly Selector[],
+  selectors: readonly RequestSelector[],
 ): BindingSubject {
   const { kubernetes } = compiled;
   const params = paramsInBundle(compiled, policy, binding);
@@ -90,7 +90,7 @@ function bindingObstacle({ policy, binding, params }: SubjectInputs): Node | und
   if (params.length === 0) return unknown('its params are not in the bundle', { path: ['spec', 'paramKind'] });
 
   // The caller has removed the namespace selectors that the webhook matches. A condition cannot test those left.
-  const needsNamespaceLabels = checksOf(policy, binding).namespace.length > 0;
+  const needsNamespaceLabels = entryChecksOf(policy, binding).namespace.length > 0;
   return needsNamespaceLabels ? unknown(TOO_MANY_SELECTORS, { path: ['spec', 'matchConstraints'] }) : undefined;
 }
 

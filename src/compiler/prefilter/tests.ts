@@ -1,5 +1,5 @@
 /**
- * Divides the filters of bindings between the two webhooks of an entry, as lists of `Test`s. These are tests that a
+ * Divides the filters of bindings between the two webhooks of an entry, as lists of `FilterTest`s. These are tests that a
  * webhook makes on a request, not unit tests.
  *
  * The closed webhook gets exactly what an outage must refuse. The open one gets whatever else needs the function. It
@@ -10,7 +10,7 @@
  * the tests into CEL. For mutating policies, a request must not go to both (`withoutClosed`).
  */
 import { groupsOf, memo } from '#engine/values';
-import type { BindingFilter, CaseFilter, Clause } from './binding-filter.ts';
+import type { BindingFilter, CaseFilter, FilterClause } from './binding-filter.ts';
 import type { Case } from './cases.ts';
 import { HAS_EXCEPTION, type Marks } from './exceptions/marks.ts';
 import type { BindingSubject } from './subject.ts';
@@ -25,8 +25,8 @@ export interface EntryMember {
    * The effects for which an outage refuses a request: `closes` if the filter has an obstacle, and `closesIfFiltered`
    * if it is exact. Both are empty for a revision that does not decide.
    */
-  readonly closes: readonly Clause['effect'][];
-  readonly closesIfFiltered: readonly Clause['effect'][];
+  readonly closes: readonly FilterClause['effect'][];
+  readonly closesIfFiltered: readonly FilterClause['effect'][];
 }
 
 /** Returns the effects whose clauses go to the closed webhook. */
@@ -38,7 +38,7 @@ export function closedEffects({ filter, closes, closesIfFiltered }: EntryMember)
  * One reason to send a request: it is in the case `of`, and `when && objection && unexcepted` holds. The three
  * conditions are kept apart so that tests can share each of them.
  */
-export interface Test {
+export interface FilterTest {
   readonly of: Case;
   /** The binding applies to the request. */
   readonly when: Node;
@@ -51,13 +51,13 @@ export interface Test {
 }
 
 /** Estimates the length of the tests' CEL in characters. An `objection` that several tests share counts once. */
-export function lengthOfTests(tests: readonly Test[]): number {
+export function lengthOfTests(tests: readonly FilterTest[]): number {
   const texts = new Set(tests.map(({ objection }) => objection.text));
   return [...texts].reduce((sum, text) => sum + text.length, 0);
 }
 
 /** Returns a short cache key. Lists of tests that differ in a case or a condition never get the same one. */
-export function keyOfTests(tests: readonly Test[]): string {
+export function keyOfTests(tests: readonly FilterTest[]): string {
   return tests
     .map((test) => [test.of.key, test.when.text, test.objection.text, test.unexcepted.text].map(numberForText))
     .join();
@@ -78,11 +78,11 @@ function numberForText(text: string): number {
  * Lists the tests of the closed webhook. They do not leave out the API server's own writes: the webhook has a separate
  * condition for that (own-writes.ts).
  */
-export function closedTests(members: readonly EntryMember[], marks: Marks): readonly Test[] {
+export function closedTests(members: readonly EntryMember[], marks: Marks): readonly FilterTest[] {
   return members.flatMap((member) => {
     const effects = closedEffects(member);
     const { policy } = member.subject;
-    const exceptionFields = (clause: Clause, of: Case): Partial<Test> =>
+    const exceptionFields = (clause: FilterClause, of: Case): Partial<FilterTest> =>
       clause.effect === 'actions' && marks.isExcepted(policy.name)
         ? { ...marks.unlessExcepted(policy, clause, of), excepts: policy.name }
         : {};
@@ -96,7 +96,7 @@ export function closedTests(members: readonly EntryMember[], marks: Marks): read
 }
 
 /** Lists the tests of the open webhook: the clauses that do not fail closed, and the requests with an exception. */
-export function openTests(members: readonly EntryMember[], marks: Marks): readonly Test[] {
+export function openTests(members: readonly EntryMember[], marks: Marks): readonly FilterTest[] {
   const failingOpen = members.flatMap((member) => {
     const effects = closedEffects(member);
     return member.filter.cases.flatMap((requestCase) => [
@@ -109,18 +109,18 @@ export function openTests(members: readonly EntryMember[], marks: Marks): readon
 
   const closing = members.filter((member) => closedEffects(member).length > 0);
   const excepted = closing.flatMap((member) => exceptedTests(member, marks));
-  if (!closing.some(isMutating)) return [...failingOpen, ...excepted];
+  if (!closing.some(isMutatingMember)) return [...failingOpen, ...excepted];
 
   const closed = closedTests(closing, marks);
   return withoutClosed([...failingOpen, ...excepted.flatMap((test) => byNamedCases(test, closed))], closed);
 }
 
-export function isMutating({ subject }: EntryMember): boolean {
+export function isMutatingMember({ subject }: EntryMember): boolean {
   return 'mutations' in subject.policy;
 }
 
 /** Builds the test for one clause, without regard to exceptions. */
-function testOf({ of, isSelected, matches }: CaseFilter, { objection }: Clause): Test {
+function testOf({ of, isSelected, matches }: CaseFilter, { objection }: FilterClause): FilterTest {
   return { of, when: and(isSelected, matches), objection, unexcepted: TRUE };
 }
 
@@ -129,7 +129,7 @@ function testOf({ of, isSelected, matches }: CaseFilter, { objection }: Clause):
  * fail for such an object, because their guards assume the shapes of the case. This one is then true, so `||` absorbs
  * their errors.
  */
-function foreignTest({ of, isSelected, isForeign }: CaseFilter): readonly Test[] {
+function foreignTest({ of, isSelected, isForeign }: CaseFilter): readonly FilterTest[] {
   const when = and(isForeign, isSelected);
   return when.value === false ? [] : [{ of, when, objection: TRUE, unexcepted: TRUE }];
 }
@@ -138,7 +138,7 @@ function foreignTest({ of, isSelected, isForeign }: CaseFilter): readonly Test[]
  * Builds the tests that send requests with an exception. The closed webhook leaves those out, but the function still
  * decides them. They are sent without a look at the object, which saves a second copy of each filter.
  */
-function exceptedTests({ subject: { policy }, filter }: EntryMember, marks: Marks): readonly Test[] {
+function exceptedTests({ subject: { policy }, filter }: EntryMember, marks: Marks): readonly FilterTest[] {
   if (!marks.isExcepted(policy.name)) return [];
   return filter.cases.map(({ of, isSelected, matches }) => ({
     of,
@@ -165,7 +165,7 @@ export function termsOfRequest(matches: Node): readonly Node[] {
  * Each call of a mutating webhook applies all policies of the entry, and one that appends to a list must not run twice.
  * The open webhook comes first, so both test the same object.
  */
-function withoutClosed(open: readonly Test[], closed: readonly Test[]): readonly Test[] {
+function withoutClosed(open: readonly FilterTest[], closed: readonly FilterTest[]): readonly FilterTest[] {
   return open.map((test) => {
     const closedOfCase = closed.filter(({ of }) => of.key === test.of.key || of.key === test.of.operation);
     const isClosed = or(...closedOfCase.map(({ when, objection, unexcepted }) => and(when, objection, unexcepted)));
@@ -180,7 +180,7 @@ function withoutClosed(open: readonly Test[], closed: readonly Test[]): readonly
  * `withoutClosed` needs that: a wildcard test cannot include the negation of a test that reads the fields of one
  * resource. The new test of such a resource sends all its requests that have an exception.
  */
-function byNamedCases(test: Test, closed: readonly Test[]): readonly Test[] {
+function byNamedCases(test: FilterTest, closed: readonly FilterTest[]): readonly FilterTest[] {
   if (test.of.resource !== undefined) return [test];
 
   const named = closed.filter(({ of }) => of.resource !== undefined && of.operation === test.of.operation);

@@ -9,11 +9,10 @@
  * the versions can differ.
  */
 
-import { type CompiledPolicy } from '#engine/policy';
 import { servedResources } from '#compiler/compile';
 import { parse, partsOf } from '#engine/cel';
 import { BUILTIN_RESOURCES, type NamedRule, splitResource } from '#engine/kubernetes';
-import { type CompiledPolicies, expressionsOf } from '#engine/policy';
+import { type CompiledPolicies, type CompiledPolicy, expressionsOf } from '#engine/policy';
 import { commonRule, matchesOf, type Rule } from '#engine/webhook';
 import type { BindingSubject } from './subject.ts';
 import { fieldPathOf } from './tree/field-path.ts';

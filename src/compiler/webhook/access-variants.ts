@@ -17,7 +17,7 @@ import {
   type Lacking,
   NO_CHECKS,
 } from '#engine/webhook';
-import type { Bound, EntryPlan } from './entries.ts';
+import type { EntryPlan, PolicyWithBinding } from './entries.ts';
 
 /**
  * The most access checks in one webhook. In CEL's cost units, a check costs 350,000. All conditions of a webhook may
@@ -33,9 +33,9 @@ export const MOST_CHECKS = 4;
  * version cannot evaluate in a webhook.
  */
 export function planByAccess(
-  bound: readonly Bound[],
+  bound: readonly PolicyWithBinding[],
   lacks: Lacking | undefined,
-  plan: (bound: readonly Bound[]) => readonly EntryPlan[],
+  plan: (bound: readonly PolicyWithBinding[]) => readonly EntryPlan[],
 ): readonly EntryPlan[] {
   const digests = bound.map(({ policy }) => asksOf(policy, lacks));
   if (digests.every((digest) => digest === NO_CHECKS)) return plan(bound);

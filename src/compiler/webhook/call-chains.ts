@@ -8,14 +8,14 @@
 import { singleRules } from '#compiler/prefilter';
 import { groupsOf, memo } from '#engine/values';
 import { commonRule, coversRule, type Rule } from '#engine/webhook';
-import { isSatisfiable, type Requirements } from './label-sets.ts';
+import { isSatisfiable, type LabelRequirements } from './label-sets.ts';
 import { mayMatchClusterScoped } from './scopes.ts';
 
 /** A webhook, reduced to what the search needs. */
 export interface PossibleCall {
   readonly rules: readonly Rule[];
   /** The requirements of its namespace selector. */
-  readonly namespaces: Requirements;
+  readonly namespaces: LabelRequirements;
   /** What the call adds to a chain, such as its timeout. */
   readonly weight: number;
   /** A request meets at most one of the calls that have the same key and the same selector. */

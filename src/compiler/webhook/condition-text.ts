@@ -26,9 +26,9 @@ export function ruleText(rule: NamedRule, exactly: boolean): string {
   const isEvents = resources.includes('events') && apiGroups.some((group) => EVENT_GROUPS.includes(group));
   const groups = isEvents && !exactly ? [...new Set([...apiGroups, ...EVENT_GROUPS])] : apiGroups;
   return allOf([
-    ...among('request.operation', operations),
-    ...among('request.resource.group', groups),
-    ...(exactly ? among('request.resource.version', apiVersions) : []),
+    ...amongText('request.operation', operations),
+    ...amongText('request.resource.group', groups),
+    ...(exactly ? amongText('request.resource.version', apiVersions) : []),
     ...resourceTexts(resources),
     scopeText(scope),
     nameText(resourceNames),
@@ -55,9 +55,9 @@ function resourceTexts(resources: readonly string[]): readonly string[] {
     bySubresource.set(subresource, [...(bySubresource.get(subresource) ?? []), resource]);
   }
   const texts = [...bySubresource].map(([subresource, names]) =>
-    allOf([...among('request.resource.resource', names), ...subresourceText(subresource)]),
+    allOf([...amongText('request.resource.resource', names), ...subresourceText(subresource)]),
   );
-  return texts.includes('true') ? [] : [anyOf(texts)];
+  return texts.includes('true') ? [] : [anyOfText(texts)];
 }
 
 /** Writes the operands of `&&` that test the subresource. `''` requires that there is none, and `*` needs no test. */
@@ -82,14 +82,14 @@ export function nameText(names: readonly string[]): string {
  */
 export function namespaceText(requirements: readonly LabelSelectorRequirement[]): string {
   const texts = requirements.flatMap(({ operator, values = [] }) => {
-    const [isNamed = 'true'] = among('request.namespace', values);
+    const [isNamed = 'true'] = amongText('request.namespace', values);
     if (operator === 'In') return [isNamed];
     if (operator === 'NotIn') return [`!(${isNamed})`];
 
     // Every namespace has the label with its name, so `Exists` always holds, and `DoesNotExist` never does.
     return operator === 'Exists' ? [] : ['false'];
   });
-  return anyOf(['!has(request.namespace)', allOf(texts)]);
+  return anyOfText(['!has(request.namespace)', allOf(texts)]);
 }
 
 /**
@@ -104,20 +104,20 @@ export function objectLabelsCondition(requirements: readonly LabelSelectorRequir
     const isPresent = allOf(['has(o.metadata.labels)', `${singleQuoted(key)} in o.metadata.labels`]);
     if (operator === 'Exists') return isPresent;
     if (operator === 'DoesNotExist') return `!(${isPresent})`;
-    const matches = allOf([isPresent, ...among(label, values)]);
+    const matches = allOf([isPresent, ...amongText(label, values)]);
     return operator === 'In' ? matches : `!(${matches})`;
   });
   return `[object, oldObject].exists(o, ${allOf(['o != null', 'has(o.metadata)', ...texts])})`;
 }
 
 /** Joins texts with `&&` into one named match condition. Returns an empty list if that is just `true`. */
-export function condition(name: string, texts: readonly string[]): readonly MatchCondition[] {
+export function namedCondition(name: string, texts: readonly string[]): readonly MatchCondition[] {
   const expression = allOf(texts);
   return expression === 'true' ? [] : [{ name, expression }];
 }
 
 /** Writes `name == 'a'` or `name in ['a', 'b']`. Returns an empty list if `*` is among the values. */
-export function among(name: string, values: readonly string[]): readonly string[] {
+export function amongText(name: string, values: readonly string[]): readonly string[] {
   return values.includes('*') ? [] : [equalsOneOf(name, values)];
 }
 
@@ -141,7 +141,7 @@ export function allOf(texts: readonly string[]): string {
  * Joins conditions with `||`. It gives `true` if one of them is `true`, and `false` if there are none. It adds no
  * parentheses, so an operand must not be a bare `? :`.
  */
-export function anyOf(texts: readonly string[]): string {
+export function anyOfText(texts: readonly string[]): string {
   if (texts.includes('true')) return 'true';
   const [first = 'false', ...others] = texts;
   return others.length === 0 ? first : [first, ...others].join(' || ');

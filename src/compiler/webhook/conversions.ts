@@ -12,8 +12,8 @@ import { BUILTIN_RESOURCES, hasGoTypes, PRERELEASES, splitResource } from '#engi
 import type { CompiledPolicies } from '#engine/policy';
 import { groupBy, groupsOf } from '#engine/values';
 import { CONVERSION_WORDS, commonRule, coversRule, EVENT_GROUPS, type Rule } from '#engine/webhook';
-import type { Bound, EntryPlan } from './entries.ts';
-import type { Term } from './terms.ts';
+import type { EntryPlan, PolicyWithBinding } from './entries.ts';
+import type { MatchTerm } from './terms.ts';
 
 type CustomResources = CompiledPolicies['customResources'];
 
@@ -71,10 +71,10 @@ function onlyServerConverts(group: string, resource: string, customResources: Cu
  * versions of a custom resource. `planEntries` divides each group further.
  */
 export function planByConversions(
-  bound: readonly Bound[],
+  bound: readonly PolicyWithBinding[],
   customResources: CustomResources,
   mustDivide: boolean,
-  planEntries: (bound: readonly Bound[]) => readonly EntryPlan[],
+  planEntries: (bound: readonly PolicyWithBinding[]) => readonly EntryPlan[],
   words: typeof CONVERSION_WORDS = CONVERSION_WORDS,
 ): readonly EntryPlan[] {
   const plans = planEntries(bound);
@@ -97,10 +97,10 @@ export function planByConversions(
 }
 
 /** The bindings with one rule, and those with another that needs other conversions. */
-type Overlap = readonly [readonly Bound[], readonly Bound[]];
+type Overlap = readonly [readonly PolicyWithBinding[], readonly PolicyWithBinding[]];
 
 /** Finds each pair of rules among these bindings that need different conversions, and returns the bindings of both. */
-function overlapsIn(bound: readonly Bound[], customResources: CustomResources): readonly Overlap[] {
+function overlapsIn(bound: readonly PolicyWithBinding[], customResources: CustomResources): readonly Overlap[] {
   const uses = bound.flatMap((member) => member.terms.map(({ rule }) => ({ rule, member })));
   const rules = groupsOf(uses, ({ rule }) => JSON.stringify(rule)).map((group) => ({
     rule: group[0].rule,
@@ -123,7 +123,7 @@ function overlapsIn(bound: readonly Bound[], customResources: CustomResources): 
  */
 export function inPolicyOrder(
   merged: readonly Rule[],
-  bound: readonly Bound[],
+  bound: readonly PolicyWithBinding[],
   customResources: CustomResources,
 ): readonly Rule[] {
   const indexInMerged = (rule: Rule): number =>
@@ -132,7 +132,7 @@ export function inPolicyOrder(
     );
 
   // Whether the merged rules lack this rule, or put a later rule of the same binding, with another conversion, first.
-  const isOvertaken = ({ rule }: Term, index: number, terms: readonly Term[]): boolean => {
+  const isOvertaken = ({ rule }: MatchTerm, index: number, terms: readonly MatchTerm[]): boolean => {
     const laterTerms = terms.slice(index + 1);
     const conflicting = laterTerms.filter((later) => needOtherConversions(rule, later.rule, customResources));
     return conflicting.some((later) => indexInMerged(rule) < 0 || indexInMerged(later.rule) < indexInMerged(rule));

@@ -2,16 +2,17 @@
  * Checks whether a cluster's installed webhooks (a stored routing, see routing.ts) are sufficient for other policies
  * than those they were made for, such as a new revision. If they are not, the cluster needs a sync first.
  *
- * A `Bound` is a policy with one of its bindings. Its *terms* (terms.ts) describe the requests that it matches, and its
+ * A `PolicyWithBinding` is a policy with one of its bindings. Its *terms* (terms.ts) describe the requests that it matches, and its
  * *checks* (entries.ts) are its requirements on namespace labels and on the user's rights.
  *
  * In doubt a binding counts as not covered. A wrong "no" costs a sync, but a wrong "yes" lets requests bypass a policy.
  */
-import { allPolicies } from '#engine/policy';
+
 import type { CompiledPolicies, Phase } from '#engine/policy';
-import { coversRule, digestOf, mergeRules, policiesOfEntry } from '#engine/webhook';
+import { allPolicies } from '#engine/policy';
+import { coversRule, digestOfChecks, mergeRules, policiesOfEntry } from '#engine/webhook';
 import { needOtherConversions } from './conversions.ts';
-import { type Bound, boundIn } from './entries.ts';
+import { boundIn, type PolicyWithBinding } from './entries.ts';
 import { isCoveredBySelectors } from './label-sets.ts';
 import { misplacedIn } from './order/inversions.ts';
 import { termsOfShare } from './order/split-requests.ts';
@@ -19,7 +20,7 @@ import { PHASES, type Routing } from './routing.ts';
 import type { RoutingEntry, Share } from './routing-entry.ts';
 import { mayMatchNamespaces } from './scopes.ts';
 import { subjectsOf } from './subjects.ts';
-import type { Term } from './terms.ts';
+import type { MatchTerm } from './terms.ts';
 
 /**
  * Returns the names of the bindings that a routing does not cover. It covers a binding if every request that the
@@ -35,7 +36,7 @@ export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies):
   const misplaced = new Set(routing.keepsOrder && misplacedIn(routing, compiled));
 
   // Whether the entry's prefilter was made for the binding, and the entry sends the requests of each of its terms.
-  const getsRequests = (entry: RoutingEntry, { binding, terms }: Bound): boolean => {
+  const getsRequests = (entry: RoutingEntry, { binding, terms }: PolicyWithBinding): boolean => {
     if (filteredOut.get(entry)?.has(binding.name)) return false;
 
     const neededTerms = entry.share ? termsOfShare(terms, entry.share) : terms;
@@ -44,7 +45,7 @@ export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies):
     );
   };
 
-  const isCovered = (phase: Phase, bound: Bound): boolean => {
+  const isCovered = (phase: Phase, bound: PolicyWithBinding): boolean => {
     const entries = byBinding.get(`${phase} ${bound.binding.name}`) ?? [];
     const [first, second] = entries;
     if (!first || misplaced.has(bound)) return false;
@@ -93,10 +94,10 @@ function bindingsMissingFromFilter(
 }
 
 /** Whether an entry has the binding's failure policy and reinvocation policy, and either no checks or the same ones. */
-function suitsBinding({ checks, webhook }: RoutingEntry, bound: Bound): boolean {
+function suitsBinding({ checks, webhook }: RoutingEntry, bound: PolicyWithBinding): boolean {
   const { failurePolicy, reinvocationPolicy = 'Never' } = webhook;
   if (failurePolicy !== bound.failurePolicy || reinvocationPolicy !== bound.reinvocationPolicy) return false;
-  return digestOf(checks) === '' || comparableJson(checks) === comparableJson(bound.checks);
+  return digestOfChecks(checks) === '' || comparableJson(checks) === comparableJson(bound.checks);
 }
 
 /**
@@ -104,7 +105,7 @@ function suitsBinding({ checks, webhook }: RoutingEntry, bound: Bound): boolean 
  * to the same call, have the binding's failure policy, and together get all of its requests. Those with `IfNeeded` must
  * get all requests too if the binding has `IfNeeded`, and otherwise there must be none.
  */
-function fitsShares(entries: readonly RoutingEntry[], bound: Bound): boolean {
+function fitsShares(entries: readonly RoutingEntry[], bound: PolicyWithBinding): boolean {
   const call = entries[0]?.share?.call;
   const hasSameCallAndFailurePolicy = ({ share, webhook }: RoutingEntry): boolean =>
     share?.call === call && webhook.failurePolicy === bound.failurePolicy;
@@ -118,7 +119,7 @@ function fitsShares(entries: readonly RoutingEntry[], bound: Bound): boolean {
 }
 
 /** Whether the entries leave out no namespace of the binding, nor its objects without a namespace. */
-function reachAllRequests(entries: readonly RoutingEntry[], { terms, checks }: Bound): boolean {
+function reachAllRequests(entries: readonly RoutingEntry[], { terms, checks }: PolicyWithBinding): boolean {
   const entriesFor = (scope: Share['scope']): readonly RoutingEntry[] =>
     entries.filter(({ share }) => (share?.scope ?? scope) === scope);
   const hasTerms = (scope: 'Namespaced' | 'Cluster'): boolean => termsOfShare(terms, { scope }).length > 0;
@@ -132,7 +133,7 @@ function reachAllRequests(entries: readonly RoutingEntry[], { terms, checks }: B
 
   // With `checked-<digest>` in the entry's name, the function takes that namespace selector as matched. That is right
   // for every object without a namespace, except for a Namespace, which is matched by its own labels.
-  const isTakenAsMatched = entry.name.split('.').includes(`checked-${digestOf(checks)}`);
+  const isTakenAsMatched = entry.name.split('.').includes(`checked-${digestOfChecks(checks)}`);
   return !(isTakenAsMatched && terms.some(({ rule }) => mayMatchNamespaces(rule)));
 }
 
@@ -140,7 +141,7 @@ function reachAllRequests(entries: readonly RoutingEntry[], { terms, checks }: B
  * Whether an entry sends a term's requests, converted as they would be for that term alone. A rule for `v1` of all
  * groups sends an Event of `events.k8s.io`, but does not convert it for a policy of core Events.
  */
-function sendsWithSameConversion(entry: RoutingEntry, term: Term, { customResources }: CompiledPolicies): boolean {
+function sendsWithSameConversion(entry: RoutingEntry, term: MatchTerm, { customResources }: CompiledPolicies): boolean {
   return sends(entry, term) && !entry.terms.some(({ rule }) => needOtherConversions(rule, term.rule, customResources));
 }
 
@@ -148,8 +149,8 @@ function sendsWithSameConversion(entry: RoutingEntry, term: Term, { customResour
  * Whether an entry sends all requests of a term: its own terms that require no more than this one must together cover
  * the rule.
  */
-function sends({ terms }: RoutingEntry, { rule, namespaces, objects, conditions }: Term): boolean {
-  const expressions = (list: Term['conditions']): readonly string[] => list.map(({ expression }) => expression);
+function sends({ terms }: RoutingEntry, { rule, namespaces, objects, conditions }: MatchTerm): boolean {
+  const expressions = (list: MatchTerm['conditions']): readonly string[] => list.map(({ expression }) => expression);
   const wider = terms.filter(
     (term) =>
       // Under `*` the API server does not convert the object to the version that the policy names.

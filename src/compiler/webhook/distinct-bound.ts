@@ -4,7 +4,7 @@
  */
 import { memoFor, order } from '#engine/values';
 import { asksOf, CONVERSION_WORDS } from '#engine/webhook';
-import type { Bound } from './entries.ts';
+import type { PolicyWithBinding } from './entries.ts';
 import { footprintOf } from './order/footprint.ts';
 
 const keys = memoFor<string>();
@@ -16,8 +16,8 @@ const keys = memoFor<string>();
  *
  * Of equal copies, the last one is kept. The order of the result reaches the stored routing, and so its id.
  */
-export function distinctBound(bound: readonly Bound[], isOrdered: boolean): readonly Bound[] {
-  const identify = (member: Bound): string =>
+export function distinctBound(bound: readonly PolicyWithBinding[], isOrdered: boolean): readonly PolicyWithBinding[] {
+  const identify = (member: PolicyWithBinding): string =>
     isOrdered ? `${webhookKey(member)} ${JSON.stringify(footprintOf(member.policy))}` : webhookKey(member);
 
   const byKey = new Map(bound.map((member) => [identify(member), member]));
@@ -25,11 +25,11 @@ export function distinctBound(bound: readonly Bound[], isOrdered: boolean): read
 }
 
 /**
- * Returns a key that is equal for bindings that need the same webhook. It has the names, all other fields of `Bound`,
+ * Returns a key that is equal for bindings that need the same webhook. It has the names, all other fields of `PolicyWithBinding`,
  * and the digests by which entries are divided for conversions and access checks. It is also the sort key, so the names
  * must come first.
  */
-function webhookKey(bound: Bound): string {
+function webhookKey(bound: PolicyWithBinding): string {
   return keys(bound, '', () => {
     const { policy, binding, ...webhookFields } = bound;
     const [versions, ...finer] = CONVERSION_WORDS.map(([, digestOf]) => digestOf(policy));

@@ -7,18 +7,18 @@
  * API server can check for a separate entry (`Checks`).
  *
  * A binding's *checks* are those two things: its requirements on the labels of the namespace, and its match conditions
- * that ask `authorizer`. They are not the glossary's named validations. `digestOf` gives `''` if there are none.
+ * that ask `authorizer`. They are not the glossary's named validations. `digestOfChecks` gives `''` if there are none.
  *
  * layout.ts calls `planEntries`, and plain-entry.ts turns each plan into a webhook. The function never sees a plan: it
  * selects the bindings again from the entry's name in the URL (`policiesOfEntry` in src/engine/webhook/entry.ts). So a
  * plan's `scope` must describe the bindings in its `bound`, and no binding of another entry.
  */
-import { type CompiledPolicy } from '#engine/policy';
-import type { CompiledBinding, CompiledPolicies, Phase } from '#engine/policy';
+
+import type { CompiledBinding, CompiledPolicies, CompiledPolicy, Phase } from '#engine/policy';
 import { groupBy, memoFor } from '#engine/values';
-import { type Checks, checksOf, classOf, digestOf, type EntryScope, type Lacking } from '#engine/webhook';
+import { type Checks, classOf, digestOfChecks, type EntryScope, entryChecksOf, type Lacking } from '#engine/webhook';
 import type { Share } from './routing-entry.ts';
-import { bindingTerms, namesOnlyExcluded, type Term } from './terms.ts';
+import { bindingTerms, type MatchTerm, namesOnlyExcluded } from './terms.ts';
 
 /** An entry before it becomes a webhook. */
 export interface EntryPlan {
@@ -28,7 +28,7 @@ export interface EntryPlan {
   readonly reinvocationPolicy: 'Never' | 'IfNeeded';
   /** What the entry checks for all its policies. */
   readonly checks: Checks;
-  readonly bound: readonly Bound[];
+  readonly bound: readonly PolicyWithBinding[];
   /** Set for a joined entry (order/join-entries.ts): the namespace selectors by which to split its requests later. */
   readonly splitBy?: readonly Checks[];
   /** Set for each of the entries that such a split produces. */
@@ -36,11 +36,11 @@ export interface EntryPlan {
 }
 
 /** A policy with one of its bindings. */
-export interface Bound {
+export interface PolicyWithBinding {
   readonly policy: CompiledPolicy;
   readonly binding: CompiledBinding;
   /** The requests that both match, apart from `checks`. Empty if there are none. */
-  readonly terms: readonly Term[];
+  readonly terms: readonly MatchTerm[];
   /** Whether they name only excluded namespaces. Any terms are then for objects without a namespace. */
   readonly isOnlyForExcluded: boolean;
   readonly checks: Checks;
@@ -79,27 +79,31 @@ export const UNCHECKED: Checks = { namespace: [], access: [] };
 const FAILURE_POLICIES = ['Fail', 'Ignore'] as const;
 const REINVOCATION_POLICIES = ['Never', 'IfNeeded'] as const;
 
-const boundSets = memoFor<readonly Bound[]>();
+const boundSets = memoFor<readonly PolicyWithBinding[]>();
 
 /** Pairs each policy of a phase with each of its bindings. */
-export function boundIn(compiled: CompiledPolicies, phase: Phase, settings: EntrySettings): readonly Bound[] {
+export function boundIn(
+  compiled: CompiledPolicies,
+  phase: Phase,
+  settings: EntrySettings,
+): readonly PolicyWithBinding[] {
   const policies = phase === 'validate' ? compiled.validating : compiled.mutating;
   const { excluded, failClosed, lacks } = settings;
   return boundSets(policies, JSON.stringify([excluded, failClosed, lacks]), () => boundPolicies(policies, settings));
 }
 
-/** Builds a `Bound` for each binding of these policies, for requests outside of the excluded namespaces. */
+/** Builds a `PolicyWithBinding` for each binding of these policies, for requests outside of the excluded namespaces. */
 function boundPolicies(
   policies: readonly CompiledPolicy[],
   { excluded, failClosed, lacks }: EntrySettings,
-): readonly Bound[] {
+): readonly PolicyWithBinding[] {
   return policies.flatMap((policy) =>
     policy.bindings.map((binding) => ({
       policy,
       binding,
       terms: bindingTerms(policy, binding, excluded),
       isOnlyForExcluded: namesOnlyExcluded(policy, binding, excluded),
-      checks: checksOf(policy, binding, lacks),
+      checks: entryChecksOf(policy, binding, lacks),
       // `classOf` gives the failure policy and the reinvocation policy.
       ...classOf(policy, lacks),
       ...(!failClosed && { failurePolicy: 'Ignore' as const }),
@@ -114,7 +118,10 @@ function boundPolicies(
  * Take two bindings without checks, and one with a namespace selector whose digest is `d`. If they have the same
  * failure policy, that gives two entries, with the scopes `{ not: [d] }` and `{ only: d }`.
  */
-export function planEntries(bound: readonly Bound[], preferred: readonly string[] = []): readonly EntryPlan[] {
+export function planEntries(
+  bound: readonly PolicyWithBinding[],
+  preferred: readonly string[] = [],
+): readonly EntryPlan[] {
   const classes = REINVOCATION_POLICIES.flatMap((reinvocationPolicy) =>
     FAILURE_POLICIES.map((failurePolicy) => ({ reinvocationPolicy, failurePolicy })),
   );
@@ -151,15 +158,15 @@ type PartialPlan = Pick<EntryPlan, 'scope' | 'checks' | 'bound'>;
 /** Bindings with the same checks. */
 interface CheckGroup {
   readonly digest: string;
-  readonly members: readonly Bound[];
+  readonly members: readonly PolicyWithBinding[];
 }
 
 /**
  * Makes one entry for each group that `separateGroups` chooses, and before them one for the rest. The API server makes
  * the checks of the rest only if that is a single group.
  */
-function planByChecks(bound: readonly Bound[], preferred: readonly string[]): readonly PartialPlan[] {
-  const groups = [...groupBy(bound, ({ checks }) => digestOf(checks))]
+function planByChecks(bound: readonly PolicyWithBinding[], preferred: readonly string[]): readonly PartialPlan[] {
+  const groups = [...groupBy(bound, ({ checks }) => digestOfChecks(checks))]
     .map(([digest, members]): CheckGroup => ({ digest, members }))
     .sort(uncheckedThenLargest);
   const separate = separateGroups(groups, preferred).toSorted(byDigest);
@@ -209,6 +216,6 @@ function byDigest(a: CheckGroup, b: CheckGroup): number {
 }
 
 /** Returns the checks of bindings that all have the same. */
-function sharedChecks([first]: readonly Bound[]): Checks {
+function sharedChecks([first]: readonly PolicyWithBinding[]): Checks {
   return first?.checks ?? UNCHECKED;
 }

@@ -83,14 +83,14 @@ export function explainWebhooks(
 }
 
 /** The fields of an entry that decide which requests it gets. In a file, any of them can be missing. */
-export interface Selection extends Partial<Pick<Webhook, 'matchPolicy' | 'namespaceSelector' | 'objectSelector'>> {
+export interface EntrySelection extends Partial<Pick<Webhook, 'matchPolicy' | 'namespaceSelector' | 'objectSelector'>> {
   readonly rules?: readonly NamedRule[];
   readonly matchConditions?: readonly Partial<MatchCondition>[];
   readonly failurePolicy?: FailurePolicy;
 }
 
 /** Whether the API server may call a webhook for a request in a namespace that has no labels but its name. */
-export function mayBeCalled(webhook: Selection, request: AdmissionRequest): boolean {
+export function mayBeCalled(webhook: EntrySelection, request: AdmissionRequest): boolean {
   const { outcome } = neverSent(request) ?? explainWebhook(webhook, { request, namespace: {}, equivalents: [] });
   return outcome !== 'skipped';
 }
@@ -117,7 +117,7 @@ interface MatchContext {
 }
 
 /** Decides the outcome for one webhook. It tests the rules, then the selectors, and then the match conditions. */
-function explainWebhook(webhook: Selection, context: MatchContext): EntryOutcome {
+function explainWebhook(webhook: EntrySelection, context: MatchContext): EntryOutcome {
   const { rules = [] } = webhook;
   if (rules.length === 0) return skippedBy('rules', 'a webhook without rules is never called');
 
@@ -137,7 +137,11 @@ interface MatchStep {
 }
 
 /** Lists selections that each test one more field of the webhook. The first that does not match names the reason. */
-function stepsOf(webhook: Selection, rules: readonly NamedRule[], request: AdmissionRequest): readonly MatchStep[] {
+function stepsOf(
+  webhook: EntrySelection,
+  rules: readonly NamedRule[],
+  request: AdmissionRequest,
+): readonly MatchStep[] {
   const { matchPolicy = 'Equivalent', namespaceSelector = {}, objectSelector = {} } = webhook;
   const { resource, subResource, requestResource = resource, operation, namespace } = request;
   const name = `\`${requestResource.resource}${subResource ? `/${subResource}` : ''}\` of \`${apiVersionOf(requestResource)}\``;
@@ -170,7 +174,10 @@ function stepsOf(webhook: Selection, rules: readonly NamedRule[], request: Admis
  * Evaluates a webhook's match conditions. k8s: a condition that is false counts more than the errors of others
  * (plugin/webhook/matchconditions/matcher.go).
  */
-function explainConditions({ failurePolicy, matchConditions = [] }: Selection, context: MatchContext): EntryOutcome {
+function explainConditions(
+  { failurePolicy, matchConditions = [] }: EntrySelection,
+  context: MatchContext,
+): EntryOutcome {
   const results = matchConditions.map(({ name, expression = '' }, index) => ({
     field: `matchConditions[${index}]`,
     name,

@@ -9,9 +9,9 @@
 import type { LabelSelectorRequirement, MatchCondition } from '#engine/kubernetes';
 import { groupsOf, memo } from '#engine/values';
 import { coversRule, mergeRules, type Rule, restOfRule } from '#engine/webhook';
-import { allOf, anyOf, condition, namespaceText, objectLabelsCondition, ruleText } from './condition-text.ts';
+import { allOf, anyOfText, namedCondition, namespaceText, objectLabelsCondition, ruleText } from './condition-text.ts';
 import { sendingNulls } from './null-metadata.ts';
-import type { Term } from './terms.ts';
+import type { MatchTerm } from './terms.ts';
 
 interface Selectors {
   /** The requirements of the `namespaceSelector`. */
@@ -20,7 +20,7 @@ interface Selectors {
   readonly object: readonly LabelSelectorRequirement[];
 }
 
-export interface Filter extends Selectors {
+export interface WebhookFilter extends Selectors {
   readonly rules: readonly Rule[];
   readonly conditions: readonly MatchCondition[];
 }
@@ -32,10 +32,10 @@ interface ConditionalRule {
 }
 
 /** Caches `filterOf`. Clusters that differ only in their params or exceptions have the same terms. */
-const filters = memo<Filter>(64);
+const filters = memo<WebhookFilter>(64);
 
 /** Builds the rules, selectors and match conditions of a webhook that gets the requests of these terms. */
-export function filterOf(terms: readonly Term[]): Filter {
+export function filterOf(terms: readonly MatchTerm[]): WebhookFilter {
   return filters(JSON.stringify(terms), () => {
     const selectors = sharedSelectors(terms);
     const rules = mergeRules(terms.map(({ rule }) => rule));
@@ -45,7 +45,7 @@ export function filterOf(terms: readonly Term[]): Filter {
 }
 
 /** The requirements on namespaces that all terms have, and one object selector that all of them have. */
-function sharedSelectors(terms: readonly Term[]): Selectors {
+function sharedSelectors(terms: readonly MatchTerm[]): Selectors {
   const { namespaces = [], objects = [] } = terms[0] ?? {};
   return {
     namespaces: namespaces.filter((requirement) => terms.every((term) => includesEqual(term.namespaces, requirement))),
@@ -54,14 +54,14 @@ function sharedSelectors(terms: readonly Term[]): Selectors {
 }
 
 /** Turns what the webhook's selectors do not test for a term into match conditions. */
-function conditionalRuleOf(term: Term, shared: Selectors): ConditionalRule {
+function conditionalRuleOf(term: MatchTerm, shared: Selectors): ConditionalRule {
   const namespaces = term.namespaces.filter((requirement) => !includesEqual(shared.namespaces, requirement));
   const objects = term.objects.filter((selector) => !includesEqual([shared.object], selector));
 
   const conditions = [
     ...term.conditions,
-    ...condition('namespace-name', [namespaceText(namespaces)]),
-    ...condition('object-labels', objects.map(objectLabelsCondition)),
+    ...namedCondition('namespace-name', [namespaceText(namespaces)]),
+    ...namedCondition('object-labels', objects.map(objectLabelsCondition)),
   ];
   return { rule: term.rule, conditions: conditions.map(sendingNulls) };
 }
@@ -88,7 +88,7 @@ function conditionsForAny(all: readonly ConditionalRule[]): readonly MatchCondit
   // An alternative need not test what holds for every request of the webhook, such as their common API group.
   const everyRequest = enclosingRule(all.map(({ rule }) => rule));
   const matchesAnyOf = (rules: readonly Rule[]): string =>
-    anyOf(rules.map((rule) => ruleText(restOfRule(rule, everyRequest), false)));
+    anyOfText(rules.map((rule) => ruleText(restOfRule(rule, everyRequest), false)));
 
   const alternatives = [
     ...(unconditionalRules.length > 0 ? [matchesAnyOf(unconditionalRules)] : []),

@@ -5,10 +5,11 @@
  *
  * The webhooks keep the order of the routing's entries, because the API server calls mutating ones in that order.
  */
-import { allPolicies } from '#engine/policy';
+
 import type { Diagnostic } from '#engine/diagnostics';
 import type { FieldPath } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 import { encodeBase64, encodeUtf8, memo, memoFor } from '#engine/values';
 import type { ClientConfig, ServiceReference, Webhook, WebhookConfiguration } from '#engine/webhook';
 import { CACHED_ENTRIES, type Caller, callerText, policiesOfEntry } from '#engine/webhook';
@@ -192,7 +193,9 @@ function commentOf({ phase, name, webhook, parts }: RoutingEntry, compiled: Comp
   const { validating, mutating } = policiesByEntry(compiled, `${phase} ${name}`, () =>
     policiesOfEntry(compiled, phase, name),
   );
-  const names = allPolicies({ validating, mutating }).map((policy) => policy.name).sort();
+  const names = allPolicies({ validating, mutating })
+    .map((policy) => policy.name)
+    .sort();
   const purpose = names.length > 0 ? `Policies: ${names.join(', ')}.` : 'For the previous revision or the canary only.';
 
   const requests = parts ? 'requests that its conditions send here' : 'requests';

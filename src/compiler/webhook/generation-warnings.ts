@@ -9,11 +9,11 @@ import type { Diagnostic } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES, type NamedRule, POLICY_GROUP, splitResource } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { commonRule, EVERYTHING, type Rule } from '#engine/webhook';
-import type { Bound } from './entries.ts';
+import type { PolicyWithBinding } from './entries.ts';
 import type { ProviderFacts } from './providers.ts';
 
 /** Warns of a binding that gets no requests, or not all that its policy names. */
-export function unreachable({ policy, binding, terms, isOnlyForExcluded }: Bound): readonly Diagnostic[] {
+export function unreachable({ policy, binding, terms, isOnlyForExcluded }: PolicyWithBinding): readonly Diagnostic[] {
   const name = `\`${policy.name}\` with binding \`${binding.name}\``;
   if (terms.length === 0 || isOnlyForExcluded) {
     const rest = terms.length > 0 ? ', except for any objects without a namespace' : '';
@@ -32,7 +32,7 @@ export function unreachable({ policy, binding, terms, isOnlyForExcluded }: Bound
 }
 
 /** Warns of a binding whose entry fails open although its policy says `Fail`. It is for clusters that fail closed. */
-export function leftOpen({ policy, failurePolicy }: Bound): readonly Diagnostic[] {
+export function leftOpen({ policy, failurePolicy }: PolicyWithBinding): readonly Diagnostic[] {
   if (failurePolicy === 'Fail' || policy.failurePolicy === 'Ignore') return [];
   return warning(
     'fails-open',
@@ -45,7 +45,7 @@ export function leftOpen({ policy, failurePolicy }: Bound): readonly Diagnostic[
  * Warns of policies that share an entry, and name different versions of a custom resource. The API server converts an
  * object once for each call. If it picks the version of one policy, the other cannot read the object.
  */
-export function mixedVersions(bound: readonly Bound[], compiled: CompiledPolicies): readonly Diagnostic[] {
+export function mixedVersions(bound: readonly PolicyWithBinding[], compiled: CompiledPolicies): readonly Diagnostic[] {
   const rules = bound.flatMap(({ policy, terms }) => terms.map(({ rule }) => ({ policy: policy.name, rule })));
   const namedResources = rules.flatMap(({ rule }) => groupResourcePairs(rule));
   const named = new Map(namedResources.map(([group, resource]) => [`${resource}.${group}`, { group, resource }]));
@@ -106,7 +106,11 @@ export function tooOldForPrefilter(kubernetes: string): readonly Diagnostic[] {
  * Warns of what the cluster's provider does not allow. `bound` has all bindings that the webhooks are for, including
  * those of a canary or a rollback.
  */
-export function refusals(facts: ProviderFacts, isUrl: boolean, bound: readonly Bound[]): readonly Diagnostic[] {
+export function refusals(
+  facts: ProviderFacts,
+  isUrl: boolean,
+  bound: readonly PolicyWithBinding[],
+): readonly Diagnostic[] {
   const ruleWarnings = bound.flatMap((binding) => refusedRules(facts, binding));
   const distinct = [...new Map(ruleWarnings.map((diagnostic) => [diagnostic.message, diagnostic])).values()];
   if (!isUrl || facts.callsUrls) return distinct;
@@ -123,7 +127,10 @@ export function refusals(facts: ProviderFacts, isUrl: boolean, bound: readonly B
  * Warns of each pair of a group and a resource in a binding's rules that the provider refuses. Only GKE has such
  * resources (providers.ts), so the messages name it.
  */
-function refusedRules({ refusedResources }: ProviderFacts, { policy, terms }: Bound): readonly Diagnostic[] {
+function refusedRules(
+  { refusedResources }: ProviderFacts,
+  { policy, terms }: PolicyWithBinding,
+): readonly Diagnostic[] {
   const pairs = terms.flatMap(({ rule }) => groupResourcePairs(rule));
   return pairs.flatMap((pair) => {
     const matched = refusedResources.filter((refused) =>

@@ -36,14 +36,14 @@ export {
 } from './generate.ts';
 export { PREFILTER_SINCE } from './generation-warnings.ts';
 export { type MissedResource, missedByRules } from './missed-rules.ts';
-export { footprintOf, overlap } from './order/footprint.ts';
+export { footprintOf, pathsOverlap } from './order/footprint.ts';
 export { inversionsIn, lateNamespaceSelectorsIn } from './order/inversions.ts';
 export { inWebhookOrder } from './order/webhook-order.ts';
 export { type DenyCount, denyBindingsIn, type Outage, outageInPhase, outageOf, WIDENED } from './outage.ts';
 export { keptConditions, part } from './parts.ts';
 export { type PatchDependency, patchDependencies } from './patch-dependencies.ts';
 export { PROBE_WEBHOOK, type ProbeKind, probeObject, probeWebhook } from './probe-entry.ts';
-export { AKS_LABEL, NO_AKS_EXEMPTIONS, PROVIDERS, type Provider } from './providers.ts';
+export { AKS_LABEL, NO_AKS_EXEMPTIONS, PROVIDER_FACTS, type Provider } from './providers.ts';
 export { replacementBy } from './replacement.ts';
 export { caBundleLengthOf } from './room.ts';
 export {

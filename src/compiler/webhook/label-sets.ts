@@ -7,7 +7,7 @@
 import { type LabelSelectorRequirement, type Selector, selectorMatches } from '#engine/kubernetes';
 import { groupsOf } from '#engine/values';
 
-export type Requirements = readonly LabelSelectorRequirement[];
+export type LabelRequirements = readonly LabelSelectorRequirement[];
 
 /** k8s: `NotIn` also holds where the label is missing, so each operator is the exact opposite of its partner. */
 const OPPOSITES: Readonly<Record<string, string>> = {
@@ -25,7 +25,7 @@ const OTHER_VALUE = ' ';
  *
  * Keys are independent of each other. For each key it tries no label, each value that is named, and one other value.
  */
-export function isSatisfiable(requirements: Requirements): boolean {
+export function isSatisfiable(requirements: LabelRequirements): boolean {
   return groupsOf(requirements, ({ key }) => key).every((ofKey) => {
     const [{ key }] = ofKey;
     const values = [OTHER_VALUE, ...ofKey.flatMap((requirement) => requirement.values ?? [])];
@@ -39,7 +39,7 @@ export function isSatisfiable(requirements: Requirements): boolean {
  * Returns disjoint selectors for what `whole` selects and `removed` does not. A selector has no "or", so there is one
  * for each requirement that can be the first to fail. Removing `a, b` from everything leaves `not a` and `a, not b`.
  */
-export function subtractSelector(whole: Requirements, removed: Requirements): readonly Requirements[] {
+export function subtractSelector(whole: LabelRequirements, removed: LabelRequirements): readonly LabelRequirements[] {
   if (!isSatisfiable([...whole, ...removed])) return [whole];
 
   return removed
@@ -48,7 +48,7 @@ export function subtractSelector(whole: Requirements, removed: Requirements): re
 }
 
 /** Whether each namespace that `wanted` selects is selected by one of `selectors`. */
-export function isCoveredBySelectors(wanted: Requirements, selectors: readonly Requirements[]): boolean {
+export function isCoveredBySelectors(wanted: LabelRequirements, selectors: readonly LabelRequirements[]): boolean {
   let remaining = [wanted].filter(isSatisfiable);
   for (const selector of selectors) remaining = remaining.flatMap((part) => subtractSelector(part, selector));
   return remaining.length === 0;

@@ -2,7 +2,7 @@
  * Chooses which bindings of a phase share an entry. More entries can save calls, and keep more `Deny` bindings in
  * force during an outage, but a configuration has a size limit. So the best layout that fits is taken.
  *
- * An entry is a set of bindings that the function evaluates in one call (entries.ts). routing.ts calls `layoutOf` once
+ * An entry is a set of bindings that the function evaluates in one call (entries.ts). routing.ts calls `layOutEntries` once
  * for each phase, and adds the prefilters afterwards. The bindings are divided by access checks, then by API versions,
  * and then by `planEntries`. With `mutateFirst`, the files in order/ also join and sort the mutating entries.
  *
@@ -11,12 +11,19 @@
  */
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { groupsOf, order } from '#engine/values';
-import { digestOf } from '#engine/webhook';
+import { digestOfChecks } from '#engine/webhook';
 import { planByAccess } from './access-variants.ts';
 import { heaviestChains } from './call-chains.ts';
 import { planByConversions } from './conversions.ts';
 import { distinctBound } from './distinct-bound.ts';
-import { type Bound, boundIn, type EntryPlan, MOST_CHECKED, MOST_DENY_SELECTORS, planEntries } from './entries.ts';
+import {
+  boundIn,
+  type EntryPlan,
+  MOST_CHECKED,
+  MOST_DENY_SELECTORS,
+  type PolicyWithBinding,
+  planEntries,
+} from './entries.ts';
 import { mixedVersions } from './generation-warnings.ts';
 import { joinEntries } from './order/join-entries.ts';
 import { sortEntries } from './order/sort-entries.ts';
@@ -37,7 +44,7 @@ export interface LayoutOptions extends WebhookSettings, AddressLimits {
 }
 
 /** The entries of one phase, in the order of their webhooks. */
-export interface Layout {
+export interface EntryLayout {
   readonly plans: readonly EntryPlan[];
   /** One for each plan. */
   readonly entries: readonly RoutingEntry[];
@@ -50,7 +57,7 @@ export interface Layout {
 type Views = readonly [CompiledPolicies, ...CompiledPolicies[]];
 
 /** Divides bindings that need the same conversions and access checks. */
-type Grouping = (bound: readonly Bound[]) => readonly EntryPlan[];
+type Grouping = (bound: readonly PolicyWithBinding[]) => readonly EntryPlan[];
 
 /**
  * With a prefilter, how many namespace selectors of `Deny` bindings get a webhook. The first number that fits is taken,
@@ -68,7 +75,7 @@ const SPLIT_LIMITS = [16, 8, 4, 2];
  * Chooses the entries of a phase. With `mutateFirst`, mutating entries are joined if a request could otherwise make too
  * many calls, and if the joined layout fits and makes fewer.
  */
-export function layoutOf(phase: Phase, views: Views, options: LayoutOptions): Layout {
+export function layOutEntries(phase: Phase, views: Views, options: LayoutOptions): EntryLayout {
   const layOut = layoutMaker(phase, views, options);
   if (phase === 'validate') return validatingLayout(layOut, views[0], options);
 
@@ -90,12 +97,13 @@ export function layoutOf(phase: Phase, views: Views, options: LayoutOptions): La
  * `MOST_CHECKED - 1` selectors are preferred.
  */
 function validatingLayout(
-  layOut: (grouping: Grouping) => Layout,
+  layOut: (grouping: Grouping) => EntryLayout,
   main: CompiledPolicies,
   options: LayoutOptions,
-): Layout {
+): EntryLayout {
   const selectors = denySelectors(main, options);
-  const layoutPreferring = (count: number): Layout => layOut((bound) => planEntries(bound, selectors.slice(0, count)));
+  const layoutPreferring = (count: number): EntryLayout =>
+    layOut((bound) => planEntries(bound, selectors.slice(0, count)));
 
   const fewest = MOST_CHECKED - 1;
   const limits = options.isFiltered && selectors.length > fewest ? DENY_SELECTOR_LIMITS : [];
@@ -112,12 +120,12 @@ function validatingLayout(
  */
 function denySelectors(main: CompiledPolicies, settings: WebhookSettings): readonly string[] {
   const denying = boundIn(main, 'validate', settings).filter(
-    ({ binding, terms, checks }) => isEnforcing(binding) && terms.length > 0 && digestOf(checks) !== '',
+    ({ binding, terms, checks }) => isEnforcing(binding) && terms.length > 0 && digestOfChecks(checks) !== '',
   );
 
-  return groupsOf(denying, ({ checks }) => digestOf(checks))
+  return groupsOf(denying, ({ checks }) => digestOfChecks(checks))
     .map((members) => ({
-      digest: digestOf(members[0].checks),
+      digest: digestOfChecks(members[0].checks),
       closing: members.filter(({ policy }) => policy.failurePolicy !== 'Ignore').length,
     }))
     .sort((a, b) => b.closing - a.closing || order(a.digest, b.digest))
@@ -128,7 +136,7 @@ function denySelectors(main: CompiledPolicies, settings: WebhookSettings): reado
  * Returns a function that lays out the bindings of all views with a given grouping. It first separates them by access
  * checks and by conversions, so the grouping only divides further.
  */
-function layoutMaker(phase: Phase, views: Views, options: LayoutOptions): (grouping: Grouping) => Layout {
+function layoutMaker(phase: Phase, views: Views, options: LayoutOptions): (grouping: Grouping) => EntryLayout {
   const [main] = views;
   const isSorted = phase === 'mutate' && options.mutateFirst;
   const matching = views.flatMap((view) => boundIn(view, phase, options)).filter(({ terms }) => terms.length > 0);
@@ -151,7 +159,7 @@ function layoutMaker(phase: Phase, views: Views, options: LayoutOptions): (group
  * Counts the most calls that one request can make. With a prefilter, an entry with `IfNeeded` counts twice, since it is
  * in the late configuration too.
  */
-function mostCalls({ entries }: Layout, { isFiltered }: LayoutOptions): number {
+function mostCalls({ entries }: EntryLayout, { isFiltered }: LayoutOptions): number {
   const calls = entries.map(({ webhook }, index) => ({
     rules: scopedRules(webhook),
     namespaces: webhook.namespaceSelector?.matchExpressions ?? [],

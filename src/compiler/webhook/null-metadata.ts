@@ -12,7 +12,7 @@ import { singleQuoted } from '#compiler/cel-text';
 import { fieldPathOf } from '#compiler/prefilter';
 import { parse, partsOf } from '#engine/cel';
 import type { MatchCondition } from '#engine/kubernetes';
-import { anyOf } from './condition-text.ts';
+import { anyOfText } from './condition-text.ts';
 
 /**
  * Makes a condition true also where a field of the metadata that it reads is null. In CEL, `error || true` is true. A
@@ -32,6 +32,6 @@ export function sendingNulls({ name, expression }: MatchCondition): MatchConditi
   );
   if (fields.length === 0) return { name, expression };
 
-  const isNull = anyOf([...new Set(fields)].map((field) => `${field}.orValue(dyn(0)) == null`));
+  const isNull = anyOfText([...new Set(fields)].map((field) => `${field}.orValue(dyn(0)) == null`));
   return { name, expression: `${expression} || [object, oldObject].exists(o, ${isNull})` };
 }

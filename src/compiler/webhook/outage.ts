@@ -10,7 +10,7 @@ import { type BindingSubject, NEEDS_PATCH, NO_ROOM, TOO_MANY_SELECTORS } from '#
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CompiledPolicies, exceptionsInPhase, namesPolicy, type Phase } from '#engine/policy';
 import { orNew } from '#engine/values';
-import { digestOf } from '#engine/webhook';
+import { digestOfChecks } from '#engine/webhook';
 import { MOST_CHECKED, MOST_DENY_SELECTORS } from './entries.ts';
 import { exceptionDigests } from './prefilter.ts';
 import { reachesWebhooks } from './reaches-webhooks.ts';
@@ -41,7 +41,7 @@ export interface Outage {
   /**
    * Set if the webhooks were made for other policies or exceptions than those that decide now. The next sync ends that.
    */
-  readonly outdated?: Outdated;
+  readonly outdated?: OutdatedPrefilter;
   /**
    * Set if more passes than the exceptions say: the other `containers` and values of excepted workloads, their whole
    * `namespaces`, or all violators of their `policies`.
@@ -49,7 +49,7 @@ export interface Outage {
   readonly widened?: Exactness['widened'];
 }
 
-export interface Outdated {
+export interface OutdatedPrefilter {
   /** Bindings whose violators are still refused, though they no longer deny them. */
   readonly stillRefused: readonly string[];
   /**
@@ -78,7 +78,7 @@ export function outageOf(
     skips: [],
   };
 
-  const outdated: Outdated[] = [];
+  const outdated: OutdatedPrefilter[] = [];
   for (const entry of entries) {
     const subjects = subjectsOf(entry, compiled, excluded);
     const enforcing = subjects.filter(({ binding }) => isEnforcing(binding));
@@ -92,7 +92,7 @@ export function outageOf(
   }
 
   // Merge the findings of all entries. A name can occur in several.
-  const namesUnder = (key: keyof Outdated): string[] =>
+  const namesUnder = (key: keyof OutdatedPrefilter): string[] =>
     [...new Set(outdated.flatMap((webhooks) => webhooks[key]))].sort();
   const joined = {
     stillRefused: namesUnder('stillRefused'),
@@ -209,7 +209,11 @@ function isExact({ prefilter, phase }: RoutingEntry, { digest, policy }: Binding
  * Compares what an entry's closed webhook was made for with what decides now. `enforcing` has the entry's bindings that
  * deny or patch now.
  */
-function outdatedIn(entry: RoutingEntry, enforcing: readonly BindingSubject[], compiled: CompiledPolicies): Outdated {
+function outdatedIn(
+  entry: RoutingEntry,
+  enforcing: readonly BindingSubject[],
+  compiled: CompiledPolicies,
+): OutdatedPrefilter {
   const exact = entry.prefilter?.exact;
   if (!exact) return { stillRefused: [], notYetRefused: [], newExceptions: [], endedExceptions: [] };
 
@@ -292,6 +296,6 @@ const UNFILTERED_EFFECT = 'compliant requests can call the function too, and `fa
 /** Writes the help for `TOO_MANY_SELECTORS`. */
 function selectorLimitText(entries: readonly RoutingEntry[]): string {
   const unshared = entries.filter(({ share }) => !share);
-  const selectors = new Set(unshared.flatMap(({ checks }) => digestOf(checks) || []));
+  const selectors = new Set(unshared.flatMap(({ checks }) => digestOfChecks(checks) || []));
   return `The limit is up to ${MOST_DENY_SELECTORS} selectors for \`Deny\` bindings, and others count only while there are fewer than ${MOST_CHECKED}; these webhooks have ${selectors.size}. Let bindings share selectors (docs/reference/limits.md#the-prefilter)`;
 }

@@ -7,7 +7,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import type { MatchCondition } from '#engine/kubernetes';
 import { MOST_CHECKS } from './access-variants.ts';
 import { type AddressLimits, countConditionBytes, countSpareBytes } from './room.ts';
-import { copiesOf, type EntryShard, type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
+import { countWebhookCopies, type EntryShard, type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
 
 /** Whoever passes this check can switch all validations off. */
 const MAY_EDIT_WEBHOOKS =
@@ -34,7 +34,7 @@ export function addOwnObjectConditions(
     if (!condition || !allowsAnotherCheck(webhook, entry)) return webhook;
 
     const configuration = webhook.isLate ? 'late' : 'main';
-    const bytes = copiesOf(entry) * countConditionBytes(condition);
+    const bytes = countWebhookCopies(entry) * countConditionBytes(condition);
     if (bytes > spareBytes[configuration]) return webhook;
 
     spareBytes[configuration] -= bytes;

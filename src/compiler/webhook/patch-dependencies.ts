@@ -5,17 +5,18 @@
  * An outage is a time in which the function does not answer (outage.ts). The result only feeds a warning, and changes
  * no webhook.
  */
-import { type CompiledPolicy } from '#engine/policy';
+
 import { type KnownParams, repairableFields } from '#compiler/compile';
 import type {
   CompiledBinding,
   CompiledMutatingPolicy,
   CompiledPolicies,
+  CompiledPolicy,
   CompiledValidatingPolicy,
 } from '#engine/policy';
 import { bundledParams } from '#engine/policy/matching/params.ts';
 import type { JsonObject } from '#engine/values';
-import { type Bound, boundIn, type EntrySettings } from './entries.ts';
+import { boundIn, type EntrySettings, type PolicyWithBinding } from './entries.ts';
 import { isSatisfiable } from './label-sets.ts';
 import { canMeet } from './order/dependencies.ts';
 import { outageInPhase } from './outage.ts';
@@ -61,12 +62,19 @@ export function patchDependencies(
  * Whether some namespace can match both bindings. All terms of a binding have the same requirements on the namespace's
  * name, so the first stands for all.
  */
-function shareNamespace(first: Bound, second: Bound): boolean {
-  const requirementsOf = ({ checks, terms }: Bound) => [...checks.namespace, ...(terms[0]?.namespaces ?? [])];
+function shareNamespace(first: PolicyWithBinding, second: PolicyWithBinding): boolean {
+  const requirementsOf = ({ checks, terms }: PolicyWithBinding) => [
+    ...checks.namespace,
+    ...(terms[0]?.namespaces ?? []),
+  ];
   return isSatisfiable([...requirementsOf(first), ...requirementsOf(second)]);
 }
 
-function dependencyOf(writer: Bound, denial: Bound, { params }: CompiledPolicies): PatchDependency | undefined {
+function dependencyOf(
+  writer: PolicyWithBinding,
+  denial: PolicyWithBinding,
+  { params }: CompiledPolicies,
+): PatchDependency | undefined {
   // INVARIANT: `boundIn` gives each phase the policies of its kind.
   const mutation = narrowedToBinding(writer) as CompiledMutatingPolicy;
   const validation = narrowedToBinding(denial) as CompiledValidatingPolicy;
@@ -75,7 +83,7 @@ function dependencyOf(writer: Bound, denial: Bound, { params }: CompiledPolicies
   const fields = repairableFields(mutation, validation, undefined, known);
   if (fields.length === 0) return undefined;
 
-  const isBinding = (bound: Bound) => (binding: CompiledBinding) => binding.name === bound.binding.name;
+  const isBinding = (bound: PolicyWithBinding) => (binding: CompiledBinding) => binding.name === bound.binding.name;
   return {
     mutation: { ...mutation, bindings: mutation.bindings.filter(isBinding(writer)) },
     validation: { ...validation, bindings: validation.bindings.filter(isBinding(denial)) },
@@ -84,7 +92,10 @@ function dependencyOf(writer: Bound, denial: Bound, { params }: CompiledPolicies
 }
 
 /** The params that a binding has for every request. `undefined` if they come from the cluster. */
-function paramsOf({ policy: { paramKind }, binding: { paramRef } }: Bound, all: readonly JsonObject[]): KnownParams {
+function paramsOf(
+  { policy: { paramKind }, binding: { paramRef } }: PolicyWithBinding,
+  all: readonly JsonObject[],
+): KnownParams {
   if (!paramKind || !paramRef) return [];
 
   const ofKind = all.filter(({ apiVersion, kind }) => apiVersion === paramKind.apiVersion && kind === paramKind.kind);
@@ -93,7 +104,7 @@ function paramsOf({ policy: { paramKind }, binding: { paramRef } }: Bound, all: 
 }
 
 /** Returns the policy with its rules narrowed to those that its binding matches too. */
-function narrowedToBinding({ policy, binding, terms }: Bound): CompiledPolicy {
+function narrowedToBinding({ policy, binding, terms }: PolicyWithBinding): CompiledPolicy {
   if (!policy.matchConstraints || !binding.matchResources?.resourceRules?.length) return policy;
 
   return { ...policy, matchConstraints: { ...policy.matchConstraints, resourceRules: terms.map(({ rule }) => rule) } };

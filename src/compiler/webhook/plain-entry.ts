@@ -25,7 +25,7 @@ import { inPolicyOrder } from './conversions.ts';
 import type { EntryPlan, EntrySettings } from './entries.ts';
 import { filterOf } from './filter.ts';
 import type { RoutingEntry } from './routing-entry.ts';
-import { NOT_SYSTEM_TRAFFIC, type Term } from './terms.ts';
+import { type MatchTerm, NOT_SYSTEM_TRAFFIC } from './terms.ts';
 
 export interface WebhookSettings extends EntrySettings {
   readonly timeoutSeconds: number;
@@ -115,7 +115,7 @@ export function acceptsExpression(kubernetes: string | undefined, expression: st
  * too long or not supported, all but the rules, the shared selectors and `NOT_SYSTEM_TRAFFIC`. The entry then gets more
  * requests, and the function matches them.
  */
-function checkableTerms(all: readonly Term[], { lacks, kubernetes }: WebhookSettings): readonly Term[] {
+function checkableTerms(all: readonly MatchTerm[], { lacks, kubernetes }: WebhookSettings): readonly MatchTerm[] {
   const terms = uniqueTerms(all).map((term) => ({
     ...term,
     conditions: term.conditions.filter(({ expression }) => acceptsExpression(kubernetes, expression)),
@@ -136,7 +136,7 @@ function checkableTerms(all: readonly Term[], { lacks, kubernetes }: WebhookSett
   );
 }
 
-function uniqueTerms(terms: readonly Term[]): readonly Term[] {
+function uniqueTerms(terms: readonly MatchTerm[]): readonly MatchTerm[] {
   return [...new Map(terms.map((term) => [JSON.stringify(term), term])).values()];
 }
 
@@ -146,7 +146,7 @@ function uniqueTerms(terms: readonly Term[]): readonly Term[] {
  */
 function selectionOf(
   { checks, bound }: EntryPlan,
-  terms: readonly Term[],
+  terms: readonly MatchTerm[],
   carriedCount: number,
   settings: WebhookSettings,
 ): Pick<Webhook, 'rules' | 'matchPolicy' | 'namespaceSelector' | 'objectSelector' | 'matchConditions'> {

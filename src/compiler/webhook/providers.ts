@@ -20,7 +20,7 @@ export interface ProviderFacts {
 /** A provider without restrictions. */
 const PLAIN: ProviderFacts = { callsUrls: true, refusedResources: [] };
 
-export const PROVIDERS: Readonly<Record<Provider, ProviderFacts>> = {
+export const PROVIDER_FACTS: Readonly<Record<Provider, ProviderFacts>> = {
   eks: PLAIN,
   // https://cloud.google.com/kubernetes-engine/docs/concepts/autopilot-security#built-in-security
   gke: {

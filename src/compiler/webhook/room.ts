@@ -21,7 +21,7 @@ import type { MatchCondition } from '#engine/kubernetes';
 import type { CompiledException } from '#engine/policy';
 import { MOST_CHECKED } from './entries.ts';
 import { keptConditions } from './parts.ts';
-import { copiesOf, type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
+import { countWebhookCopies, type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
 
 /**
  * The room for all entries. `kubectl apply` keeps a whole configuration in an annotation of 256 KiB, and the rest of
@@ -79,7 +79,10 @@ export function leavesRoomForFilters(entries: readonly RoutingEntry[], options: 
   if (options.callsService && entries.some(({ name }) => name.length > LONGEST_NAME_IN_SERVICE_PATH)) return false;
 
   const room = { ...options, entries };
-  return entries.reduce((sum, entry) => sum + copiesOf(entry) * unfilteredBytes(entry, room), 0) <= UNFILTERED_BYTES;
+  return (
+    entries.reduce((sum, entry) => sum + countWebhookCopies(entry) * unfilteredBytes(entry, room), 0) <=
+    UNFILTERED_BYTES
+  );
 }
 
 /**
@@ -120,7 +123,7 @@ export function countSpareBytes(entries: readonly RoutingEntry[], isLate: boolea
 
     return webhooks.map(({ matchConditions = [], ...fields }) => {
       const conditionBytes = matchConditions.reduce((sum, condition) => sum + countConditionBytes(condition), 0);
-      return copiesOf(entry) * (JSON.stringify(fields).length + conditionBytes + addedBytes);
+      return countWebhookCopies(entry) * (JSON.stringify(fields).length + conditionBytes + addedBytes);
     });
   });
   return sizes.reduce((left, size) => left - size, CONFIGURATION_BYTES);
@@ -195,15 +198,18 @@ function unshardedFilters(wanted: readonly WantedFilter[], room: SharedRoom): Fi
   return filters;
 }
 
-/** Computes the room that the other entries leave for each copy (`copiesOf`) of this one. */
+/** Computes the room that the other entries leave for each copy (`countWebhookCopies`) of this one. */
 function roomFor(entry: RoutingEntry, filters: Filters, room: SharedRoom): Room {
   const taken = room.entries
     .filter((other) => other !== entry)
-    .reduce((sum, other) => sum + copiesOf(other) * (filters.get(other)?.bytes ?? unfilteredBytes(other, room)), 0);
+    .reduce(
+      (sum, other) => sum + countWebhookCopies(other) * (filters.get(other)?.bytes ?? unfilteredBytes(other, room)),
+      0,
+    );
   const { rules: _, ...fields } = entry.webhook;
 
   return {
-    bytes: (CONFIGURATION_BYTES - taken) / copiesOf(entry),
+    bytes: (CONFIGURATION_BYTES - taken) / countWebhookCopies(entry),
     bytesPerShard: webhookBytes({ ...entry, webhook: { ...fields, matchConditions: keptConditions(entry) } }, room),
     rules: scopedRules(entry.webhook),
     kubernetes: room.kubernetes,

@@ -8,7 +8,7 @@
  */
 import type { Phase } from '#engine/policy';
 import type { Checks, Pair, Rule, Webhook, WebhookRule } from '#engine/webhook';
-import type { Term } from './terms.ts';
+import type { MatchTerm } from './terms.ts';
 
 export interface RoutingEntry {
   readonly phase: Phase;
@@ -20,7 +20,7 @@ export interface RoutingEntry {
    * rule for resources and operations, with its selectors and conditions (terms.ts).
    */
   readonly checks: Checks;
-  readonly terms: readonly Term[];
+  readonly terms: readonly MatchTerm[];
   /** The plain webhook, without a prefilter and without the address. Use `webhooksOf` for what is really installed. */
   readonly webhook: Omit<Webhook, 'clientConfig'>;
   /** If set, these webhooks are installed in place of `webhook`. Each takes the fields that it lacks from there. */
@@ -95,7 +95,7 @@ export interface Exactness {
 /**
  * Counts how often each webhook of an entry is installed: once for each combination of answers to its access checks.
  */
-export function copiesOf({ carried = [] }: RoutingEntry): number {
+export function countWebhookCopies({ carried = [] }: RoutingEntry): number {
   return 2 ** carried.length;
 }
 
@@ -106,7 +106,7 @@ export function scopedRules({ rules = [] }: Pick<Webhook, 'rules'>): readonly Ru
 
 /**
  * Returns the webhooks of an entry: its parts if it has any, and otherwise its plain webhook. generate.ts installs each
- * of them `copiesOf` times.
+ * of them `countWebhookCopies` times.
  */
 export function webhooksOf({
   webhook,

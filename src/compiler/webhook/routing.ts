@@ -23,14 +23,14 @@ import {
   tooOldForPrefilter,
   unreachable,
 } from './generation-warnings.ts';
-import { type LayoutOptions, layoutOf } from './layout.ts';
+import { type LayoutOptions, layOutEntries } from './layout.ts';
 import { dependenciesIn, misplacedIn } from './order/inversions.ts';
 import { unfilteredWarnings, widenedWarnings } from './outage.ts';
 import { addOwnObjectConditions, warnOfUnsparedObjects } from './own-object-conditions.ts';
 import { sparingApiServer } from './parts.ts';
 import { acceptsExpression } from './plain-entry.ts';
 import { withPrefilters } from './prefilter.ts';
-import { PROVIDERS, type Provider } from './providers.ts';
+import { PROVIDER_FACTS, type Provider } from './providers.ts';
 import type { RoutingEntry } from './routing-entry.ts';
 import { stallWarnings } from './stall-warning.ts';
 import { timeoutWarnings } from './timeouts.ts';
@@ -121,7 +121,7 @@ export function planRouting(
   const { prefilter, mutateFirst, skipsFilters } = options;
   const settings = settingsOf(options);
   const layoutOptions = layoutOptionsOf(main, settings, options);
-  const layouts = PHASES.map((phase) => layoutOf(phase, sets, layoutOptions));
+  const layouts = PHASES.map((phase) => layOutEntries(phase, sets, layoutOptions));
 
   const unfiltered = { ...settings, entries: layouts.flatMap((layout) => layout.entries) };
   const keepsOrder = mutateFirst && sets.every((set) => misplacedIn(unfiltered, set).length === 0);
@@ -194,7 +194,7 @@ function diagnosticsOf(
     ...timeoutWarnings(routing),
     ...(routing.failClosed ? enforced.flatMap(leftOpen) : []),
     ...plans.flatMap((plan) => mixedVersions(plan.bound, main)),
-    ...refusals(PROVIDERS[provider], !service, planned),
+    ...refusals(PROVIDER_FACTS[provider], !service, planned),
   ];
 }
 

@@ -10,7 +10,7 @@
  * accepted types.
  */
 import { type Expr, parse, unparse } from '#engine/cel';
-import { anyOf } from './condition-text.ts';
+import { anyOfText } from './condition-text.ts';
 
 /**
  * Returns a condition that never fails, and is false only if `source` is. Returns `undefined` if it cannot build one.
@@ -30,7 +30,7 @@ export function safeCondition(source: string, operations: readonly string[]): st
   const withParents = typed.needs.flatMap((path) => [...parentsOf(path), path]);
   const tested = possiblyAbsent(withParents, present);
   const paths = [...new Set(tested)].sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
-  return anyOf([...paths.map(absenceText), unparse(result.parsed)]);
+  return anyOfText([...paths.map(absenceText), unparse(result.parsed)]);
 }
 
 /**

@@ -10,7 +10,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import type { Rule } from '#engine/webhook';
 import { heaviestChains } from './call-chains.ts';
-import { copiesOf, type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
+import { countWebhookCopies, type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
 import { subjectsOf } from './subjects.ts';
 
 /** Half of the second that Kubernetes' own objective for the latency of a write allows. */
@@ -65,7 +65,7 @@ function longestStall(entries: readonly RoutingEntry[]): Stall | undefined {
       rules: scopedRules(webhook),
       namespaces: entry.checks.namespace,
       // A webhook is installed once for each combination of answers to its access checks.
-      weight: copiesOf(entry) * sum(matchConditions.map(({ expression }) => compileTime(expression))),
+      weight: countWebhookCopies(entry) * sum(matchConditions.map(({ expression }) => compileTime(expression))),
       key: `${index} ${part}`,
     })),
   );

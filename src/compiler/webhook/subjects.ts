@@ -7,17 +7,16 @@
  * stable.
  */
 
-import { type CompiledPolicy } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
 import {
   type BindingSubject,
   bindingFilter,
   bindingSubject,
   type EntryMember,
-  hasWildcard,
+  isWildcardRule,
   versionObstacle,
 } from '#compiler/prefilter';
 import type { CompiledBinding, CompiledPolicies, CompiledValidatingBinding } from '#engine/policy';
+import { allPolicies, type CompiledPolicy } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { CACHED_ENTRIES, EVERYTHING, policiesOfEntry } from '#engine/webhook';
 import { allOf, namespaceText, objectLabelsCondition, ruleText } from './condition-text.ts';
@@ -70,7 +69,7 @@ function selectorsOf(
   return terms.map(({ rule, namespaces, objects, conditions }) => {
     // The prefilter is compiled separately for each operation and resource (../prefilter/cases.ts). So the condition
     // need not test the operation nor, without wildcards, the group and resource.
-    const leftToTest = hasWildcard(rule) ? { ...rule, operations: ['*'] } : { ...EVERYTHING, scope: rule.scope };
+    const leftToTest = isWildcardRule(rule) ? { ...rule, operations: ['*'] } : { ...EVERYTHING, scope: rule.scope };
     const texts = [
       ruleText(leftToTest, false),
       ...conditions.map(({ expression }) => expression),

@@ -8,7 +8,7 @@
  * Terms are also stored in routings, and covers.ts compares them as JSON with those of later policies. So keep the
  * order of their fields and the text of their conditions stable.
  */
-import { type CompiledPolicy } from '#engine/policy';
+
 import {
   BUILTIN_RESOURCES,
   type LabelSelectorRequirement,
@@ -17,17 +17,25 @@ import {
   type NamedRule,
   splitResource,
 } from '#engine/kubernetes';
-import type { CompiledBinding } from '#engine/policy';
+import type { CompiledBinding, CompiledPolicy } from '#engine/policy';
 import { memo } from '#engine/values';
-import { commonRule, EVERYTHING, matchesOf, type Rule, requirementsOf, restOfRule, systemTraffic } from '#engine/webhook';
-import { among, anyOf, condition, nameText, ruleText } from './condition-text.ts';
+import {
+  commonRule,
+  EVERYTHING,
+  matchesOf,
+  type Rule,
+  requirementsOf,
+  restOfRule,
+  systemTraffic,
+} from '#engine/webhook';
+import { amongText, anyOfText, namedCondition, nameText, ruleText } from './condition-text.ts';
 import { safeCondition } from './safe-condition.ts';
 import { mayPassEverySelector } from './scopes.ts';
 
 /** The name of the one condition that an entry must not drop: the function does not check it again. */
 export const NOT_SYSTEM_TRAFFIC = 'not-system-traffic';
 
-export interface Term {
+export interface MatchTerm {
   readonly rule: Rule;
   /** Requirements on the name of the namespace. */
   readonly namespaces: readonly LabelSelectorRequirement[];
@@ -39,7 +47,7 @@ export interface Term {
 
 /**
  * Returns the terms of a policy and one of its bindings, for requests outside of the excluded namespaces. They leave
- * out what `checksOf` returns, because an entry checks that once for all its policies.
+ * out what `entryChecksOf` returns, because an entry checks that once for all its policies.
  *
  * For example, a policy for CREATE and UPDATE of Pods and Services, with a binding for CREATE of the Pod `web`, has one
  * term. Its rule is CREATE of `pods`, and its condition `object-name` tests for `web`, which a webhook's rule cannot.
@@ -48,7 +56,7 @@ export function bindingTerms(
   policy: CompiledPolicy,
   binding: CompiledBinding,
   excluded: readonly string[],
-): readonly Term[] {
+): readonly MatchTerm[] {
   const conditions = policy.matchConditions.map(({ name, expression }) => [
     name,
     expression.source,
@@ -62,10 +70,10 @@ export function bindingTerms(
 }
 
 /** Caches terms by content, since each cluster with its own exceptions or params has its own copy of every policy. */
-const knownTerms = memo<readonly Term[]>(1_000);
+const knownTerms = memo<readonly MatchTerm[]>(1_000);
 
 /** Builds one term for each pair of a policy's rule and a binding's rule that have requests in common. */
-function newTerms(policy: CompiledPolicy, binding: CompiledBinding, excluded: readonly string[]): readonly Term[] {
+function newTerms(policy: CompiledPolicy, binding: CompiledBinding, excluded: readonly string[]): readonly MatchTerm[] {
   const matches = matchesOf(policy, binding);
   // A binding for excluded namespaces still matches objects without a namespace. Its terms keep the excluded names, so
   // that they match no other Namespace.
@@ -86,7 +94,7 @@ function newTerms(policy: CompiledPolicy, binding: CompiledBinding, excluded: re
     resourceRules.length === 0 ? [EVERYTHING] : resourceRules,
   );
   return policyRules.flatMap((policyRule) =>
-    bindingRules.flatMap((bindingRule): readonly Term[] => {
+    bindingRules.flatMap((bindingRule): readonly MatchTerm[] => {
       const both = commonRule(policyRule, bindingRule);
       const matched = both && 'mutations' in policy ? commonRule(both, MUTATED) : both;
       const rule = matched && isOnlyForExcluded ? clusterScopedPart(matched) : matched;
@@ -113,7 +121,7 @@ function ruleConditions(
   const names = sources.map(({ resourceNames = [] }) => nameText(resourceNames));
 
   const exact = sources.filter((_, index) => matches[index]?.matchPolicy === 'Exact');
-  const versions = exact.flatMap(({ apiVersions = [] }) => among('request.resource.version', apiVersions));
+  const versions = exact.flatMap(({ apiVersions = [] }) => amongText('request.resource.version', apiVersions));
 
   const exclusions = matches.flatMap(({ excludeResourceRules = [], matchPolicy }) =>
     excludeResourceRules
@@ -123,15 +131,19 @@ function ruleConditions(
   const spared = systemTraffic(rule, sources).map((traffic) => ruleText(restOfRule(traffic, rule), false));
 
   return [
-    ...condition('object-name', names),
-    ...condition('api-version', versions),
-    ...condition('not-excluded', [noneOf(exclusions)]),
-    ...condition(NOT_SYSTEM_TRAFFIC, [noneOf(spared)]),
+    ...namedCondition('object-name', names),
+    ...namedCondition('api-version', versions),
+    ...namedCondition('not-excluded', [noneOf(exclusions)]),
+    ...namedCondition(NOT_SYSTEM_TRAFFIC, [noneOf(spared)]),
   ];
 }
 
 /** Whether the namespace selector of a policy or of its binding lists namespaces by name, and all are excluded. */
-export function namesOnlyExcluded(policy: CompiledPolicy, binding: CompiledBinding, excluded: readonly string[]): boolean {
+export function namesOnlyExcluded(
+  policy: CompiledPolicy,
+  binding: CompiledBinding,
+  excluded: readonly string[],
+): boolean {
   return nameRequirementsOf(policy, binding).some(
     ({ operator, values }) => operator === 'In' && values?.every((name) => excluded.includes(name)),
   );
@@ -167,7 +179,7 @@ function exclusionText(excluded: NamedRule, isExact: boolean, rule: Rule): strin
 
 /** Writes the condition that none of these holds: `!(a || b)`. */
 function noneOf(texts: readonly string[]): string {
-  return texts.length === 0 ? 'true' : `!(${anyOf(texts)})`;
+  return texts.length === 0 ? 'true' : `!(${anyOfText(texts)})`;
 }
 
 /**
@@ -193,6 +205,6 @@ function liftedConditions(policy: CompiledPolicy, rule: Rule): readonly MatchCon
   return policy.matchConditions.flatMap(({ name, expression: compiled }) => {
     if ('error' in compiled) return [];
     const expression = safeCondition(compiled.source, rule.operations);
-    return expression === undefined ? [] : condition(name, [expression]);
+    return expression === undefined ? [] : namedCondition(name, [expression]);
   });
 }

@@ -1,14 +1,14 @@
 /** The language for authors: from the text of an expression to a checked tree and its stored code. */
 
-export { check, qualifiedName } from './check/checker.ts';
+export { checkExpression, dottedNameOf } from './check/checker.ts';
 export { encode } from './check/encode.ts';
 export { createEnv, type Env, type StructTypes } from './check/env.ts';
-export { isValidPattern, validate } from './check/validators.ts';
+export { isValidPattern, runValidators } from './check/validators.ts';
 export { wellKnown } from './check/well-known-types.ts';
 export { type Outline, outlineOf } from './explain/outline.ts';
-export { type Part, partEvaluator, type Turn } from './explain/parts.ts';
+export { type LoopTurn, type Part, partEvaluator } from './explain/parts.ts';
 export { rangesIn } from './explain/spans.ts';
-export { valueText } from './explain/value-text.ts';
+export { formatCelValue } from './explain/value-text.ts';
 export { callText, displayIssues, type Issue } from './issues.ts';
 export {
   children,

@@ -2,7 +2,7 @@
  * What can be wrong with an expression. A row of `TEXTS` is a code, its arguments, and the API server's own text made
  * of them: no other file words these texts.
  */
-import { FORMAT_RULES, type Verb } from './library/string-format.ts';
+import { FORMAT_RULES, type FormatVerb } from './library/string-format.ts';
 import { TOKEN_KINDS, type Token, type TokenKind } from './syntax/tokens.ts';
 import { type CelType, runtimeTypeText, typeText } from './values/types.ts';
 
@@ -63,7 +63,7 @@ const TEXTS = {
   'mixed-types': ({ expected, found }: Mismatch) => mismatch(expected, found),
   'invalid-argument': ({ name }: { name: 'duration' | 'timestamp' | 'matches' }) => `invalid ${name} argument`,
   'invalid-format': ({ reason }: { reason: string }) => reason,
-  'format-argument': ({ verb, found }: { verb: Verb; found: CelType }) =>
+  'format-argument': ({ verb, found }: { verb: FormatVerb; found: CelType }) =>
     `error during formatting: ${FORMAT_RULES[verb]}, was given ${runtimeTypeText(found)}`,
   'unused-format-arguments': ({ used, given }: { used: number; given: number }) =>
     `too many arguments supplied to string.format (expected ${used}, got ${given})`,

@@ -8,7 +8,7 @@ export { type CallCost, comparing, type Library, type Overload } from './library
 export { isComparable } from './library/lists.ts';
 export { cachingRegexpCompiler, compileRegexp, type Regexp } from './library/regexp.ts';
 
-export { add as addValues } from './plan/arithmetic.ts';
+export { addOperator as addValues } from './plan/arithmetic.ts';
 export { type FunctionTable, functionTable } from './plan/calls.ts';
 export { type EncodedExpression, hasCall, hasIdentifier } from './plan/code.ts';
 export type { ProgramOptions } from './plan/planner.ts';

@@ -1,4 +1,4 @@
 export { type Diagnostic, type Edit, renderDiagnostic } from './diagnostic.ts';
 export { InputError } from './input-error.ts';
 export { helpForInvisible, INVISIBLE_CHARACTER, meantByInvisible, nameOfInvisible } from './invisible.ts';
-export { at, lineOf, position, type Source, type Span } from './source.ts';
+export { lineOf, position, type Source, type Span, spanAt } from './source.ts';

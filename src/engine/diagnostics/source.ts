@@ -24,7 +24,7 @@ export interface Position {
 }
 
 /** The span of a range, or of a single offset. */
-export function at(source: Source, start: number, end: number = start): Span {
+export function spanAt(source: Source, start: number, end: number = start): Span {
   return { source, start, end };
 }
 

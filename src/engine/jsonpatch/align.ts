@@ -8,7 +8,7 @@ import { countJson, isObject, type Json, stringifyJson, type Work } from '#engin
 import { jsonEquals } from './json-equality.ts';
 
 /** One step from the old list to the new one, in order. */
-export type Step =
+export type AlignmentStep =
   | { readonly kind: 'keep' }
   /** `before` becomes `after`. `same`: both have the same identity, so that only what is different inside has to change. */
   | { readonly kind: 'change'; readonly before: Json; readonly after: Json; readonly same: boolean }
@@ -31,7 +31,7 @@ const IDENTITIES: readonly string[] = [
 /** The steps of aligning one item, without those of comparing it. */
 const ITEM_STEPS = 20;
 
-export function align(before: readonly Json[], after: readonly Json[], work: Work): readonly Step[] {
+export function align(before: readonly Json[], after: readonly Json[], work: Work): readonly AlignmentStep[] {
   work.spend(ITEM_STEPS * (before.length + after.length));
   const shorter = Math.min(before.length, after.length);
   const equalAt = (left: number, right: number): boolean => jsonEquals(before[left], after[right], work);
@@ -44,15 +44,15 @@ export function align(before: readonly Json[], after: readonly Json[], work: Wor
   return [...keep(head), ...middle(left, right, work), ...keep(tail)];
 }
 
-function keep(count: number): readonly Step[] {
+function keep(count: number): readonly AlignmentStep[] {
   return Array.from({ length: count }, () => ({ kind: 'keep' }));
 }
 
-function middle(left: readonly Json[], right: readonly Json[], work: Work): readonly Step[] {
+function middle(left: readonly Json[], right: readonly Json[], work: Work): readonly AlignmentStep[] {
   const isIdentity = (field: string): boolean =>
     [left, right].every((items) => items.every((item) => identityOf(item, field) !== undefined));
   const identity = IDENTITIES.find(isIdentity);
-  const steps: Step[] = [];
+  const steps: AlignmentStep[] = [];
   let l = 0;
   let r = 0;
   /** The items up to the next match: they change in pairs, and those that are left over are added or removed. */

@@ -19,7 +19,7 @@ import {
   type Work,
 } from '#engine/values';
 import { existingIndex, insertionIndex } from './array-index.ts';
-import type { Operation } from './operation.ts';
+import type { JsonPatchOperation } from './operation.ts';
 import {
   type Container,
   child,
@@ -62,7 +62,11 @@ interface Patching {
  * Applies all operations or none. The document itself is not changed; the result shares what the patch does not change.
  * Throws `OutOfWork`.
  */
-export function applyPatch(document: unknown, operations: readonly Operation[], work: Work = unbounded()): PatchResult {
+export function applyPatch(
+  document: unknown,
+  operations: readonly JsonPatchOperation[],
+  work: Work = unbounded(),
+): PatchResult {
   const patching: Patching = { document: openDocument(document, work), work, copiedBytes: 0 };
   try {
     for (const operation of operations) {
@@ -79,7 +83,7 @@ export function applyPatch(document: unknown, operations: readonly Operation[], 
   return { kind: 'patched', document: (operations.some(storesNull) ? withoutStoredNulls(root, work) : root) as Json };
 }
 
-function applyOperation(patching: Patching, operation: Operation): Failure {
+function applyOperation(patching: Patching, operation: JsonPatchOperation): Failure {
   patching.work.spend(STEPS + operation.path.length + (operation.from?.length ?? 0));
   const op = isDecodable(operation.op) ? operation.op : 'unknown';
   switch (op) {
@@ -99,7 +103,7 @@ function applyOperation(patching: Patching, operation: Operation): Failure {
 
 const DIRECT = { add, remove, replace, test: testValue };
 
-function add(patching: Patching, operation: Operation): Failure {
+function add(patching: Patching, operation: JsonPatchOperation): Failure {
   const { path } = operation;
   const tokens = pointerTokens(path);
   const container = tokens === undefined ? undefined : patching.document.container(tokens);
@@ -110,7 +114,7 @@ function add(patching: Patching, operation: Operation): Failure {
   return error === undefined ? undefined : { error: `error in add for path: '${path}': ${error}` };
 }
 
-function remove(patching: Patching, { path }: Operation): Failure {
+function remove(patching: Patching, { path }: JsonPatchOperation): Failure {
   const tokens = pointerTokens(path);
   const container = tokens === undefined ? undefined : patching.document.container(tokens);
   if (tokens === undefined || container === undefined) {
@@ -120,7 +124,7 @@ function remove(patching: Patching, { path }: Operation): Failure {
   return error === undefined ? undefined : { error: `error in remove for path: '${path}': ${error}` };
 }
 
-function replace(patching: Patching, operation: Operation): Failure {
+function replace(patching: Patching, operation: JsonPatchOperation): Failure {
   const { document, work } = patching;
   const { path } = operation;
   if (path === '') return replaceAll(patching, operation);
@@ -142,7 +146,7 @@ function replace(patching: Patching, operation: Operation): Failure {
   return undefined;
 }
 
-function replaceAll({ document, work }: Patching, operation: Operation): Failure {
+function replaceAll({ document, work }: Patching, operation: JsonPatchOperation): Failure {
   const node = givenNode(operation);
   if (!Object.hasOwn(operation, 'value')) throw new UpstreamPanic('replace of all without a value');
   if (!isList(node) && !isObject(node) && node !== STORED_NULL) {
@@ -153,7 +157,7 @@ function replaceAll({ document, work }: Patching, operation: Operation): Failure
   return undefined;
 }
 
-function testValue({ document, work }: Patching, operation: Operation): Failure {
+function testValue({ document, work }: Patching, operation: JsonPatchOperation): Failure {
   const { path } = operation;
   const given = Object.hasOwn(operation, 'value');
   if (path === '') {
@@ -172,7 +176,7 @@ function testValue({ document, work }: Patching, operation: Operation): Failure 
   return nodeEquals(node, operation.value, work) ? undefined : 'test-failed';
 }
 
-function transfer(patching: Patching, operation: Operation, op: 'move' | 'copy'): Failure {
+function transfer(patching: Patching, operation: JsonPatchOperation, op: 'move' | 'copy'): Failure {
   const { document } = patching;
   const { path } = operation;
   const from = operation.from ?? '';
@@ -221,12 +225,12 @@ function countCopy(patching: Patching, node: unknown): Failure {
   return { error: `Unable to complete the copy, the accumulated size increase of copy is ${size}` };
 }
 
-function storesNull(operation: Operation): boolean {
+function storesNull(operation: JsonPatchOperation): boolean {
   return Object.hasOwn(operation, 'value') && operation.value === null;
 }
 
 /** The node of an operation's value: null when there is no value, a stored null when the value is null. */
-function givenNode(operation: Operation): unknown {
+function givenNode(operation: JsonPatchOperation): unknown {
   if (!Object.hasOwn(operation, 'value')) return null;
   return operation.value === null ? STORED_NULL : operation.value;
 }

@@ -2,7 +2,7 @@
 import type { Json } from '#engine/values';
 
 /** An operation that a policy's expression returns. An operation without `value` differs from one whose value is null. */
-export interface Operation {
+export interface JsonPatchOperation {
   readonly op: string;
   readonly path: string;
   /** An empty string is the same as an absent one. */

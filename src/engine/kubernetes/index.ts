@@ -41,7 +41,7 @@ export type {
   MatchResources,
   MutatingAdmissionPolicy,
   MutatingAdmissionPolicyBinding,
-  Mutation,
+  MutationSpec,
   NamedRule,
   ParamKind,
   ParamRef,
@@ -50,7 +50,7 @@ export type {
   ValidatingAdmissionPolicy,
   ValidatingAdmissionPolicyBinding,
   Validation,
-  Variable,
+  VariableSpec,
 } from './policy-types.ts';
 export { POLICY_GROUP } from './policy-types.ts';
 export { PRERELEASES, prereleaseOf } from './prereleases.ts';
@@ -102,9 +102,9 @@ export {
   knownVersion,
   minorOf,
   NEWEST_VERSION,
-  type Rules,
-  rulesOf,
   SUPPORTED_VERSIONS,
+  type VersionRules,
+  versionRulesOf,
 } from './versions.ts';
 export {
   findTemplateKind,

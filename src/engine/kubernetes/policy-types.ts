@@ -55,7 +55,7 @@ export interface MatchCondition {
   readonly expression: string;
 }
 
-export interface Variable {
+export interface VariableSpec {
   readonly name: string;
   readonly expression: string;
 }
@@ -72,7 +72,7 @@ export interface AuditAnnotation {
   readonly valueExpression: string;
 }
 
-export interface Mutation {
+export interface MutationSpec {
   readonly patchType: PatchType;
   readonly applyConfiguration?: { readonly expression: string };
   readonly jsonPatch?: { readonly expression: string };
@@ -91,7 +91,7 @@ export interface ValidatingAdmissionPolicy {
     readonly paramKind?: ParamKind;
     readonly matchConstraints?: MatchResources;
     readonly matchConditions?: readonly MatchCondition[];
-    readonly variables?: readonly Variable[];
+    readonly variables?: readonly VariableSpec[];
     readonly validations?: readonly Validation[];
     readonly auditAnnotations?: readonly AuditAnnotation[];
   };
@@ -119,8 +119,8 @@ export interface MutatingAdmissionPolicy {
     readonly paramKind?: ParamKind;
     readonly matchConstraints?: MatchResources;
     readonly matchConditions?: readonly MatchCondition[];
-    readonly variables?: readonly Variable[];
-    readonly mutations?: readonly Mutation[];
+    readonly variables?: readonly VariableSpec[];
+    readonly mutations?: readonly MutationSpec[];
   };
 }
 

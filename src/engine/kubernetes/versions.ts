@@ -70,7 +70,7 @@ export const DIFFERENCES = {
 } as const satisfies Readonly<Record<string, Difference>>;
 
 /** Which rules apply. */
-export type Rules = Readonly<Record<keyof typeof DIFFERENCES, boolean>>;
+export type VersionRules = Readonly<Record<keyof typeof DIFFERENCES, boolean>>;
 
 /** What a cluster runs. */
 export interface ClusterVersion {
@@ -79,12 +79,12 @@ export interface ClusterVersion {
   readonly celCosts?: KnownVersion;
 }
 
-export function rulesOf({ kubernetes, celCosts = kubernetes }: ClusterVersion): Rules {
+export function versionRulesOf({ kubernetes, celCosts = kubernetes }: ClusterVersion): VersionRules {
   const applies = ([name, { since = 0, before = Infinity, changes }]: readonly [string, Difference]) => {
     const minor = minorOf(changes === 'costs' ? celCosts : kubernetes);
     return [name, since <= minor && minor < before];
   };
-  return Object.fromEntries(Object.entries(DIFFERENCES).map(applies)) as Rules;
+  return Object.fromEntries(Object.entries(DIFFERENCES).map(applies)) as VersionRules;
 }
 
 /** The types of `1.33` and the like: those of the newest exact version that is not newer, or else of the oldest. */

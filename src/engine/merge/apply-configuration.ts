@@ -17,7 +17,7 @@ import {
 import { atomicPaths } from './atomics.ts';
 import { merge } from './merge-values.ts';
 import { lookup, type MergeSchema } from './schema.ts';
-import { validate } from './validate.ts';
+import { findSchemaFaults } from './validate.ts';
 import { EMPTY_LITERAL } from './value-shape.ts';
 
 /** The merged object, or the API server's text that follows `error applying patch: `. */
@@ -53,7 +53,7 @@ export function applyConfiguration(
   const { node } = found;
   const applied: Record<string, unknown> = { apiVersion: kind.apiVersion, kind: kind.kind };
   for (const name of Object.keys(patch)) if (!Object.hasOwn(applied, name)) setOwn(applied, name, patch[name]);
-  const patchFaults = validate(node, applied, { duplicates: false, work });
+  const patchFaults = findSchemaFaults(node, applied, { duplicates: false, work });
   if (patchFaults !== undefined) return { error: `failed to convert patch object to typed object: ${patchFaults}` };
   const atomics = atomicPaths(node, applied, work);
   if (atomics.length > 0) {
@@ -61,11 +61,11 @@ export function applyConfiguration(
       error: `invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomics.join(', ')}`,
     };
   }
-  let liveFaults = validate(node, live, { duplicates: true, known, work });
+  let liveFaults = findSchemaFaults(node, live, { duplicates: true, known, work });
   if (liveFaults !== undefined && received) {
     const fields = receivedFields();
-    validate(node, received, { duplicates: true, keeps: fields.add, work });
-    liveFaults = validate(node, live, { duplicates: true, keeps: fields.has, known, work });
+    findSchemaFaults(node, received, { duplicates: true, keeps: fields.add, work });
+    liveFaults = findSchemaFaults(node, live, { duplicates: true, keeps: fields.has, known, work });
   }
   if (liveFaults !== undefined) return { error: `failed to convert original object to typed object: ${liveFaults}` };
   // INVARIANT: two objects are merged to an object, and the schema allows only JSON in the patch.

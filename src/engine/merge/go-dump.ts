@@ -39,7 +39,7 @@ function goNumber(value: number | bigint): string {
 }
 
 /** `%T` */
-export function goType(value: unknown): string {
+export function goTypeName(value: unknown): string {
   return value instanceof Foreign ? value.goType : (goJsonType(value) ?? 'ref.Val');
 }
 

@@ -6,7 +6,7 @@
 import { goQuote, isList, isObject, numberOf } from '#engine/values';
 import { goText } from './go-dump.ts';
 import type { ListShape } from './schema.ts';
-import { shapeOf } from './value-shape.ts';
+import { valueShapeOf } from './value-shape.ts';
 
 /** The API server's error for an item without a key, without the item's position. */
 export interface NoKey {
@@ -16,7 +16,7 @@ export interface NoKey {
 /** The key of an item as a text. Two texts are equal exactly when the keys are equal. */
 export function itemKey(list: ListShape, item: unknown): string | NoKey {
   if (list.keys === 'set') return setKey(item);
-  const shape = shapeOf(item);
+  const shape = valueShapeOf(item);
   if (shape === 'null') return { error: 'associative list with keys may not have a null element' };
   if (!isObject(item)) return { error: 'associative list with keys may not have non-map elements' };
   const keys = list.keys === 'atomic' ? [] : list.keys;
@@ -36,7 +36,7 @@ export function itemKey(list: ListShape, item: unknown): string | NoKey {
 }
 
 function setKey(item: unknown): string | NoKey {
-  switch (shapeOf(item)) {
+  switch (valueShapeOf(item)) {
     case 'map':
       return { error: "associative list without keys has an element that's a map type" };
     case 'list':

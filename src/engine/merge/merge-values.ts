@@ -7,12 +7,12 @@
 import { copyMap, isList, isObject, type PlainObject, setOwn, type Work } from '#engine/values';
 import { itemKey } from './item-key.ts';
 import type { ListShape, MapShape, MergeNode } from './schema.ts';
-import { handler, KEY_STEPS } from './validate.ts';
-import { shapeOf } from './value-shape.ts';
+import { handler, STEPS_PER_KEY } from './validate.ts';
+import { valueShapeOf } from './value-shape.ts';
 
 /** The merged value. A key is never removed. Scalars and atomic lists and maps are replaced by those of the patch. */
 export function merge(node: MergeNode, live: unknown, patch: unknown, work: Work): unknown {
-  switch (handler(node, shapeOf(patch))) {
+  switch (handler(node, valueShapeOf(patch))) {
     case 'map':
       return node.map === undefined ? patch : mergeMaps(node.map, live, patch, work);
     case 'list':
@@ -123,7 +123,7 @@ function index(shape: ListShape, list: readonly unknown[], work: Work): Index {
   const keys = list.map((item) => {
     const key = itemKey(shape, item);
     const text = typeof key === 'string' ? key : ''; // INVARIANT: validated lists have a key for every item
-    work.spend(2 * KEY_STEPS + text.length);
+    work.spend(2 * STEPS_PER_KEY + text.length);
     items.set(text, items.has(text) ? null : item);
     return text;
   });

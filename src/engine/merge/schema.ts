@@ -71,7 +71,7 @@ export interface MergeSchema {
 export const ANY_CUSTOM_RESOURCE = { apiVersion: '*/*', kind: '*' } as const;
 
 /** The result of looking up a kind. */
-export type Lookup =
+export type SchemaLookup =
   | { readonly kind: 'found'; readonly node: MergeNode }
   /** The API server has a document for the group and version, but it does not have the kind. */
   | { readonly kind: 'no-type' }
@@ -79,7 +79,7 @@ export type Lookup =
   | { readonly kind: 'no-document' };
 
 /** Looks up the node of a kind (API server: managedfields TypeConverter). */
-export function lookup(schema: MergeSchema, apiVersion: string, kind: string): Lookup {
+export function lookup(schema: MergeSchema, apiVersion: string, kind: string): SchemaLookup {
   const document = schema.kinds.get(apiVersion);
   if (document === undefined) return { kind: 'no-document' };
   const node = document.get(kind);

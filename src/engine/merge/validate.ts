@@ -5,10 +5,10 @@
  * keyed list or a set. Atomic lists and maps are validated inside too.
  */
 import { isList, isObject, type PlainObject, type Work } from '#engine/values';
-import { goDump, goSyntaxDump, goType } from './go-dump.ts';
+import { goDump, goSyntaxDump, goTypeName } from './go-dump.ts';
 import { itemKey, itemPlace } from './item-key.ts';
 import type { ListShape, MapShape, MergeNode, ScalarClass } from './schema.ts';
-import { type Shape, shapeOf } from './value-shape.ts';
+import { type ValueShape, valueShapeOf } from './value-shape.ts';
 
 export interface ValidateOptions {
   /** Whether the items of a list may have equal keys: true for live objects, false for patches. */
@@ -21,7 +21,7 @@ export interface ValidateOptions {
 }
 
 /** The steps that the key of an item takes, without those of its characters. */
-export const KEY_STEPS = 10;
+export const STEPS_PER_KEY = 10;
 
 interface Fault {
   path: string;
@@ -29,7 +29,7 @@ interface Fault {
 }
 
 /** The text of all faults, or `undefined` when there are none. */
-export function validate(node: MergeNode, value: unknown, options: ValidateOptions): string | undefined {
+export function findSchemaFaults(node: MergeNode, value: unknown, options: ValidateOptions): string | undefined {
   const faults: Fault[] = [];
   walk(node, value, options.known, options, faults);
   if (faults.length === 0) return undefined;
@@ -39,7 +39,7 @@ export function validate(node: MergeNode, value: unknown, options: ValidateOptio
 }
 
 /** The shape of a node that a value is validated against: the value's own if the node allows it, else map, scalar or list. */
-export function handler(node: MergeNode, shape: Shape): 'map' | 'scalar' | 'list' {
+export function handler(node: MergeNode, shape: ValueShape): 'map' | 'scalar' | 'list' {
   if (shape === 'list' && node.list !== undefined) return 'list';
   const scalar = shape === 'string' || shape === 'numeric' || shape === 'boolean';
   if (scalar && node.scalar !== undefined) return 'scalar';
@@ -50,7 +50,7 @@ export function handler(node: MergeNode, shape: Shape): 'map' | 'scalar' | 'list
 function walk(node: MergeNode, value: unknown, known: unknown, options: ValidateOptions, faults: Fault[]): void {
   if (value === null || (value === known && typeof value === 'object')) return;
   if (typeof value === 'string' && (node.scalar === 'string' || node.scalar === 'untyped')) return;
-  const shape = shapeOf(value);
+  const shape = valueShapeOf(value);
   switch (handler(node, shape)) {
     case 'map':
       if (node.map !== undefined && isObject(value)) walkMap(node.map, value, known, options, faults);
@@ -67,11 +67,16 @@ function walk(node: MergeNode, value: unknown, known: unknown, options: Validate
   }
 }
 
-function scalarFault(scalar: ScalarClass | undefined, shape: Shape, value: unknown, work: Work): string | undefined {
+function scalarFault(
+  scalar: ScalarClass | undefined,
+  shape: ValueShape,
+  value: unknown,
+  work: Work,
+): string | undefined {
   if (shape === scalar) return undefined;
   switch (scalar) {
     case 'numeric':
-      return `expected numeric (int or float), got ${goType(value)}`;
+      return `expected numeric (int or float), got ${goTypeName(value)}`;
     case 'string':
       return `expected string, got ${goSyntaxDump(value, work)}`;
     case 'boolean':
@@ -118,7 +123,7 @@ function walkList(
         faults.push({ path: '', text: `element ${index}: ${key.error}` });
         return; // k8s: an item without a key ends the scan of its list
       }
-      options.work.spend(KEY_STEPS + key.length);
+      options.work.spend(STEPS_PER_KEY + key.length);
       if (seen.has(key) && !options.duplicates) {
         faults.push({ path: '', text: `duplicate entries for key ${itemPlace(shape, item)}` });
       }

@@ -5,7 +5,7 @@
  */
 import { Boxed, isList, isObject, numberOf } from '#engine/values';
 
-export type Shape = 'null' | 'string' | 'numeric' | 'boolean' | 'list' | 'map' | 'foreign';
+export type ValueShape = 'null' | 'string' | 'numeric' | 'boolean' | 'list' | 'map' | 'foreign';
 
 /** A value that is not JSON, such as a timestamp. No schema allows it. Errors print it as Go does. */
 export abstract class Foreign extends Boxed {
@@ -23,7 +23,7 @@ export abstract class Foreign extends Boxed {
  */
 export const EMPTY_LITERAL: readonly never[] = Object.freeze([]);
 
-export function shapeOf(value: unknown): Shape {
+export function valueShapeOf(value: unknown): ValueShape {
   switch (typeof value) {
     case 'string':
       return 'string';

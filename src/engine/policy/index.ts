@@ -1,4 +1,5 @@
 export { admit } from './admit.ts';
+export { allPolicies } from './compiled/all-policies.ts';
 export { decidingLike, decidingVersion, statedVersion } from './compiled/deciding-version.ts';
 export { callsFunction, expressionsOf, readsName } from './compiled/expressions.ts';
 export type {
@@ -11,6 +12,7 @@ export type {
   CompiledMutatingPolicy,
   CompiledParamKind,
   CompiledPolicies,
+  CompiledPolicy,
   CompiledValidatingBinding,
   CompiledValidatingPolicy,
   CompiledValidation,
@@ -29,6 +31,7 @@ export {
   paramConflicts,
   paramsOfOthers,
   type Viewpoint,
+  viewExpiresAt,
   viewKey,
   viewOf,
   withoutGroups,
@@ -41,6 +44,7 @@ export {
   type AccessNeed,
   type AccessResource,
   type Fact,
+  type FactRequirements,
   type Facts,
   type ImageAnswer,
   type ImageFact,
@@ -49,7 +53,6 @@ export {
   NO_FACTS,
   type ObjectNeed,
   type ParamNeed,
-  type Requirements,
   type ValueFilter,
 } from './facts/facts.ts';
 export { factsReader } from './facts/facts-reader.ts';
@@ -59,12 +62,12 @@ export { isImageWarning, UnaskedRegistry } from './images/image-facts.ts';
 export { readsNewestAttestations } from './images/newest-calls.ts';
 export { canonicalHost, isImageGlob, parseImage, splitHost } from './images/reference.ts';
 export { DEFAULT_ROOT, rootOriginOf, withoutRootOrigin, withRootOrigin } from './images/root-origin.ts';
-export { isInScope, registriesOf, scopePattern } from './images/scope.ts';
+export { coversImage, registriesOf, scopePattern } from './images/scope.ts';
 export { serviceAccountUser } from './library/authorizer.ts';
 export { extensionLibraries, isExtension } from './library/extensions.ts';
 export { jsonPatch, kubernetesLibraries } from './library/index.ts';
 export { parseUrl } from './library/url-parse.ts';
-export { looksUpByValue, parseFieldPath, valueText } from './lookups/by-value.ts';
+export { comparedTextOf, looksUpByValue, parseFieldPath } from './lookups/by-value.ts';
 export { attributesOf } from './matching/attributes.ts';
 export type { ServedResource } from './matching/equivalents.ts';
 export { exceptionsInPhase, namesPolicy } from './matching/exception-phases.ts';
@@ -75,7 +78,7 @@ export {
   GENERATED_NAMES,
   hasNarrowExceptions,
   isNamedAfter,
-  isWhole,
+  isWholeException,
   keepingNote,
   namesValues,
   notedExceptions,
@@ -113,6 +116,3 @@ export { CONTAINER_LISTS, containerNames, containersIn, withoutContainers } from
 export { canDeny } from './validating/dispatch-validating.ts';
 export { helpText } from './validating/help.ts';
 export { deliverableWarning, isDroppedWarning, warningText } from './validating/warnings.ts';
-export { allPolicies } from './compiled/all-policies.ts';
-export type { CompiledPolicy } from './compiled/format.ts';
-export { viewExpiresAt } from './compiled/view.ts';

@@ -5,8 +5,9 @@
  *
  * INVARIANT: installed URLs have these digests. To divide policies in another way, add a word.
  */
-import { type CompiledPolicy } from '#engine/policy';
+
 import { splitResource } from '#engine/kubernetes';
+import type { CompiledPolicy } from '#engine/policy';
 import { hashOf } from './hash.ts';
 import { EVENT_GROUPS } from './rules.ts';
 

@@ -7,9 +7,9 @@
  *
  * This module is for the function as well: it needs neither a parser nor YAML.
  */
-import { type CompiledPolicy } from '#engine/policy';
+
 import { type LabelSelectorRequirement, type MatchResources, NAMESPACE_NAME, type NamedRule } from '#engine/kubernetes';
-import type { CompiledBinding, CompiledPolicies, Phase } from '#engine/policy';
+import type { CompiledBinding, CompiledPolicies, CompiledPolicy, Phase } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { CONVERSION_WORDS, type ConversionWord } from './conversions.ts';
 import { hashOf } from './hash.ts';
@@ -91,7 +91,7 @@ function selectedBy(name: string, policies: readonly CompiledPolicy[]): readonly
     if (CONVERSION_WORDS.some(([word, of]) => digests(word).some((digest) => digest !== of(policy)))) return [];
     if (digests('asks').some((digest) => digest !== asksOf(policy, lacks))) return [];
 
-    const checksDigest = (binding: CompiledBinding): string => digestOf(checksOf(policy, binding, lacks));
+    const checksDigest = (binding: CompiledBinding): string => digestOfChecks(entryChecksOf(policy, binding, lacks));
     const kept = policy.bindings.filter((binding) => takes(checksDigest(binding)));
     if (kept.length === 0) return [];
 
@@ -141,7 +141,7 @@ export interface Checks {
   readonly access: readonly string[];
 }
 
-export function checksOf(policy: CompiledPolicy, binding: CompiledBinding, lacks?: Lacking): Checks {
+export function entryChecksOf(policy: CompiledPolicy, binding: CompiledBinding, lacks?: Lacking): Checks {
   const selectors = matchesOf(policy, binding).map(({ namespaceSelector }) => namespaceSelector);
   return {
     namespace: requirementsOf(...selectors).filter(({ key }) => key !== NAMESPACE_NAME),
@@ -161,7 +161,7 @@ export function asksOf(policy: CompiledPolicy, lacks: Lacking | undefined): stri
 }
 
 /** Equal checks have equal digests. Empty when there is nothing to check. */
-export function digestOf({ namespace, access }: Checks): string {
+export function digestOfChecks({ namespace, access }: Checks): string {
   return namespace.length + access.length === 0 ? '' : hashOf([namespace, access]);
 }
 
@@ -183,7 +183,7 @@ function withoutSystemTraffic(policy: CompiledPolicy, binding: CompiledBinding):
 }
 
 function withoutChecks<Policy extends CompiledPolicy>(policy: Policy, lacks: Lacking | undefined): Policy {
-  const access = new Set(policy.bindings.flatMap((binding) => checksOf(policy, binding, lacks).access));
+  const access = new Set(policy.bindings.flatMap((binding) => entryChecksOf(policy, binding, lacks).access));
   return {
     ...policy,
     ...(policy.matchConstraints ? { matchConstraints: byNameOnly(policy.matchConstraints) } : {}),

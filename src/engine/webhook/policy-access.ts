@@ -1,8 +1,6 @@
 /** Which access checks of a policy the API server makes before it calls the function. */
-import { type CompiledPolicy } from '#engine/policy';
-import { expressionsOf, type Phase } from '#engine/policy';
+import { type CompiledPolicy, expressionsOf, type Phase } from '#engine/policy';
 import { type AccessCheck, accessChecksIn } from './access-checks.ts';
-
 
 /**
  * What the API server of an old cluster cannot check in a webhook: any `matchConditions`, or selectors in access
@@ -29,7 +27,7 @@ const MOST_CARRIED = 3;
 const READS_DETAILS = /\.\s*(?:reason|error|errored)\(/;
 
 /**
- * The access checks of a policy whose answers its webhooks can carry, apart from whole match conditions (`checksOf`).
+ * The access checks of a policy whose answers its webhooks can carry, apart from whole match conditions (`entryChecksOf`).
  */
 export function carriedChecksOf(policy: CompiledPolicy, lacks: Lacking | undefined): readonly AccessCheck[] {
   const conditions = policy.paramKind ? [] : policy.matchConditions.map(({ expression }) => expression);

@@ -12,14 +12,14 @@ import { InputError } from '#engine/diagnostics';
 import { once } from '#engine/values';
 import {
   type Checkout,
+  type CheckoutOrigin,
   callFromHere,
   checkoutOf,
   findSigner,
   hasPresentSignature,
-  type Origin,
   openProjectStore,
-  originOf,
   type Project,
+  readCheckoutOrigin,
   readStatusToken,
   trustOf,
 } from '#fleet/project';
@@ -65,7 +65,7 @@ export interface Fleet {
    */
   hasPresentSignature(key: string): Promise<boolean>;
   /** Returns the author and the Git commit that a new revision, a lease or a suspension records. */
-  origin(): Promise<Origin>;
+  origin(): Promise<CheckoutOrigin>;
   /**
    * Reads the project's Git checkout. `undefined` for a project without Git. Rejects with `InputError` when Git fails.
    */
@@ -168,7 +168,7 @@ export async function openFleet(
       ),
     certificate: async () => (await trust()).certificate,
     hasPresentSignature: (key) => hasPresentSignature(project, io, signer, key),
-    origin: once(() => originOf(project, io)),
+    origin: once(() => readCheckoutOrigin(project, io)),
     checkout: () => checkoutOf(project, io),
     testedObjects: once(() => readTestFiles(project.policies, io)),
     requireLease: async () => undefined,

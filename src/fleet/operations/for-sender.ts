@@ -2,7 +2,7 @@
  * Exports the operations that the sender uses: it reads documents, observes its cluster, and sends facts and audits.
  * The sender does not import `index.ts`, which would load the code of plans and deliveries into its Pod.
  */
-export { auditViews, type EnforcedView, policiesIn } from './audit/audit-views.ts';
+export { auditViews, type EnforcedView, loadViewPolicies } from './audit/audit-views.ts';
 export { AUDIT_INTERVAL_MS, type Audit, readAudit, storeAudit } from './audit/document.ts';
 export { type AuditFinding, type AuditGap, asFinding, firstEndOfExceptions } from './audit/findings.ts';
 export { isComplete, nextHistory } from './audit/history.ts';
@@ -23,11 +23,11 @@ export { existingCluster } from './documents/clusters.ts';
 export { connectionOf, contextOf, DEFAULT_OWNER_LABEL, isAudited, senderKeyOf } from './documents/connection.ts';
 export { readCopyNotice, readReport } from './documents/reports.ts';
 export { formatsOf } from './facts/readers.ts';
-export { GRACE_MS, type SendOptions, type Sent, sendFacts, sendFactsOnce } from './facts/send.ts';
+export { GRACE_MS, type SendOptions, type SentFacts, sendFacts, sendFactsOnce } from './facts/send.ts';
 export { type Fleet, openFleet, requireSigner, urlOf } from './fleet.ts';
 export { rebuiltFix } from './hints.ts';
 export { foreignPolicies } from './objects/foreign-policies.ts';
-export { asObject, type Installed, nativeObjectsIn, WEBHOOK_RESOURCES } from './objects/installed.ts';
+export { configurationAsJson, type Installed, nativeObjectsIn, WEBHOOK_RESOURCES } from './objects/installed.ts';
 export { defaultingLimitRanges, seesFreshSidecars } from './objects/neighbours.ts';
 export { isRecent, olderCopyIn } from './observe/by-sender.ts';
 export { observe, uidOf } from './observe/directly.ts';

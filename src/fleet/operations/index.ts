@@ -1,7 +1,7 @@
 /** Exports the operations on a fleet that commands use. The sender imports `for-sender.ts` instead. */
 
-export { policiesIn } from './audit/audit-views.ts';
-export type { Effect } from './audit/changes.ts';
+export { loadViewPolicies } from './audit/audit-views.ts';
+export type { ChangeEffect } from './audit/changes.ts';
 export type { Audit } from './audit/document.ts';
 export type { AuditFinding, AuditGap } from './audit/findings.ts';
 export { isComplete } from './audit/history.ts';
@@ -22,10 +22,10 @@ export {
   readClusters,
   type StoredClusters,
 } from './documents/clusters.ts';
-export { contextOf, declaredIn, labelsOf } from './documents/connection.ts';
+export { contextOf, declaredIn, wantedLabelsOf } from './documents/connection.ts';
 export { connectionSummary } from './documents/connection-summary.ts';
 export { refuseOlderFunction } from './documents/deployed.ts';
-export { type Sent, sendFacts } from './facts/send.ts';
+export { type SentFacts, sendFacts } from './facts/send.ts';
 export { type Fleet, openFleet } from './fleet.ts';
 export { suspendExports } from './gitops/suspend.ts';
 export type { HealthFinding } from './health/checks.ts';

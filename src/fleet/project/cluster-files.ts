@@ -84,7 +84,7 @@ async function readClusterFile(path: string): Promise<DeclaredCluster> {
 }
 
 /** A cluster's own field wins over the default. Labels are merged one by one. */
-export function withDefaults(clusters: Clusters, defaults: DeclaredCluster = {}): Clusters {
+export function withDefaultSettings(clusters: Clusters, defaults: DeclaredCluster = {}): Clusters {
   return Object.fromEntries(
     Object.entries(clusters).map(([name, own]) => [
       name,

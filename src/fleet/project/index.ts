@@ -1,6 +1,6 @@
 export { refuseBroken } from './broken.ts';
 export { type Checkout, COMMIT, type Commit, checkoutOf } from './checkout.ts';
-export { withDefaults } from './cluster-files.ts';
+export { withDefaultSettings } from './cluster-files.ts';
 export { type ClusterCredential, generationIn, tokenVariable } from './credentials.ts';
 export { declareClusters, declareFields, declareLabel, declareTimeout, declareUrl } from './declare.ts';
 export { callFromHere } from './function-url.ts';
@@ -20,21 +20,21 @@ export {
   type SyncDelivery,
 } from './mode.ts';
 export { namesOf, PROJECT_NAME, PROJECT_NAME_RULE, type ProjectNames } from './names.ts';
-export { type Origin, originOf } from './origin.ts';
+export { type CheckoutOrigin, readCheckoutOrigin } from './origin.ts';
 export { portablePath } from './portable-path.ts';
 export {
   findProject,
   findSigner,
   hasPresentSignature,
   isAddress,
-  KEY_STEPS,
+  KEY_CHANGE_GUIDE,
   loadProject,
   openProjectStore,
   openRawStore,
   PROJECT_FILE,
   type Project,
+  readProjectUnsealingKey,
   readStatusToken,
-  readUnsealingKey,
   SECRETS,
   trustOf,
 } from './project.ts';

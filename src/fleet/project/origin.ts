@@ -5,14 +5,14 @@ import type { Io } from '#authoring/output';
 import { gitIn } from './git.ts';
 import type { Project } from './project.ts';
 
-export interface Origin {
+export interface CheckoutOrigin {
   readonly author?: string;
   /** Ends in `-dirty` when the policies have changes that are not committed. */
   readonly commit?: string;
 }
 
 /** What cannot be found out is absent: a project needs no Git. */
-export async function originOf({ folder, policies }: Project, io: Io): Promise<Origin> {
+export async function readCheckoutOrigin({ folder, policies }: Project, io: Io): Promise<CheckoutOrigin> {
   const [git, { env }] = [gitIn(folder, io), io];
   const [email, head, changes] = await Promise.all([
     git('config', 'user.email'),

@@ -11,7 +11,7 @@ import { type Read, readBy } from '#engine/schema';
 import { type BundleStore, readSigningKey, type Signer, StoreError, signedStore, withHead } from '#runtime/bundle';
 import { openStore } from '#runtime/settings/open-store.ts';
 import { type BrokenClusters, type Emergency, usableSettings } from './broken.ts';
-import { withClusterFiles, withDefaults } from './cluster-files.ts';
+import { withClusterFiles, withDefaultSettings } from './cluster-files.ts';
 import { describeFault } from './describe-fault.ts';
 import { releasedImage } from './released-image.ts';
 import { PROJECT_SCHEMA } from './schema.ts';
@@ -26,7 +26,7 @@ export interface Project extends Read<typeof PROJECT_SCHEMA> {
 
 export const PROJECT_FILE = 'postern.yaml';
 /** Where the manual has the steps that change the signing key. */
-export const KEY_STEPS = 'docs/operate/security.md#keys';
+export const KEY_CHANGE_GUIDE = 'docs/operate/security.md#keys';
 /** The folder of the project for keys and tokens. Git ignores it. */
 export const SECRETS = '.postern';
 
@@ -66,7 +66,7 @@ export async function loadProject(given: string | undefined, emergency?: Emergen
     : clusters;
   // Of two declarations of a cluster, either may be the wrong one. Only an emergency goes by the first.
   const usable = Object.entries(declared).filter(([name]) => emergency || !broken.has(name));
-  const all = withDefaults(Object.fromEntries(usable), clusterDefaults);
+  const all = withDefaultSettings(Object.fromEntries(usable), clusterDefaults);
   // With an image, `sync` deploys Pods and needs more rights. So that of the release counts only once a cluster asks for a Pod.
   const wantsPod = Object.values(all).some(({ sender, localCopy }) => sender || localCopy);
   const image = read.value.image ?? (wantsPod ? await releasedImage(folder) : undefined);
@@ -125,7 +125,7 @@ export function readStatusToken(project: Project, io: Io): Promise<string> {
 }
 
 /** The private key for what was encrypted with `sealingKey`; empty when there is none. */
-export function readUnsealingKey(project: Project, io: Io): Promise<string> {
+export function readProjectUnsealingKey(project: Project, io: Io): Promise<string> {
   return readSecret(project, io, 'POSTERN_UNSEALING_KEY', 'unsealing-key.pem');
 }
 
@@ -186,7 +186,7 @@ export async function findSigner(
   });
   if (anyKey || publicKeys.includes(signer.publicKey)) return signer;
   throw new InputError(
-    `the signing key is not one of \`publicKeys\` in ${PROJECT_FILE}. If you are changing the key, keep this order (${KEY_STEPS}):
+    `the signing key is not one of \`publicKeys\` in ${PROJECT_FILE}. If you are changing the key, keep this order (${KEY_CHANGE_GUIDE}):
   1. add ${signer.publicKey} to \`publicKeys\`, and to POSTERN_PUBLIC_KEYS in the function's settings
   2. deploy the function; if clusters have postern's Pods, also sync with the old key
   3. publish or sync with the new key, until \`postern doctor\` names nothing that has only the old signature

@@ -2,9 +2,10 @@
  * Makes self-signed certificates (ECDSA P-256) for demonstrations, tests and a first try with a cluster. The webhook of
  * the cluster then has the certificate itself as its `caBundle`.
  */
-import { DAY_MS } from '#engine/values';
+
 import { createPrivateKey, createPublicKey, generateKeyPairSync, randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
+import { DAY_MS } from '#engine/values';
 
 export interface Certificate {
   /** PEM. */

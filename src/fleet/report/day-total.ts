@@ -3,7 +3,7 @@
  * small part of the time to read. Older releases do not look for it.
  */
 import type { BundleStore } from '#runtime/bundle';
-import { createMerger } from './merge-batches.ts';
+import { createBatchMerger } from './merge-batches.ts';
 import { type Rollup, readRollup, rollupKey, writeRollup } from './rollup.ts';
 
 const totalKey = (cluster: string, day: string): string => rollupKey(cluster, `${day}.total`);
@@ -15,7 +15,7 @@ export function readTotal(store: BundleStore, cluster: string, day: string): Pro
 
 /** Rejects with `StoreError`. */
 export async function writeTotal(store: BundleStore, cluster: string, day: string, complete: Rollup): Promise<void> {
-  const merger = createMerger(true);
+  const merger = createBatchMerger(true);
   for (const { batch } of complete.hours.values()) merger.add(batch);
   const hours = new Map(complete.hours.size === 0 ? [] : [[`${day}t00`, { files: [], batch: merger.result() }]]);
 

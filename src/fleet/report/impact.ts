@@ -1,11 +1,11 @@
 /** The changes of many clusters as rows: one workload in many clusters is one row. */
-import { plural } from '#engine/values';
+
 import { someOf } from '#authoring/output/some-of.ts';
-import { groupsOf, order } from '#engine/values';
-import type { AuditGap, ClusterImpact, Effect } from '#fleet/operations';
+import { groupsOf, order, plural } from '#engine/values';
+import type { AuditGap, ChangeEffect, ClusterImpact } from '#fleet/operations';
 
 export interface ImpactRow {
-  readonly effect: Effect | 'audits';
+  readonly effect: ChangeEffect | 'audits';
   readonly kind: string;
   /** Empty for a cluster-scoped object. */
   readonly namespace: string;

@@ -26,7 +26,10 @@ export interface BatchMerger {
  * Without it, violations lose their revision, workload and `deniedByError`, so that a day has one for each object and
  * message. The Jobs of a CronJob count together too, and equal patches of all days and revisions are one.
  */
-export function createMerger(isDetailed = false, isKept: (record: RequestRecord) => boolean = () => true): BatchMerger {
+export function createBatchMerger(
+  isDetailed = false,
+  isKept: (record: RequestRecord) => boolean = () => true,
+): BatchMerger {
   const violations = new Map<string, Violation>();
   const patches = new Map<string, PatchRecord>();
   const matched = new Map<string, number>();

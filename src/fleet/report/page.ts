@@ -1,7 +1,6 @@
 /** A report as one HTML file, without scripts: charts are bars of SVG, and all texts around them are HTML. */
 
-import { plural } from '#engine/values';
-import { DAY_MS } from '#engine/values';
+import { DAY_MS, plural } from '#engine/values';
 import { html, Markup } from './markup.ts';
 import { patchesSection } from './patches-page.ts';
 import { countExceptedApart, type ShownActions, type ShownCount, showAction } from './shown-action.ts';

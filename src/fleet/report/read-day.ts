@@ -1,8 +1,8 @@
 /** Reads one day of a cluster's records: its roll-up, and the files that are not in it yet. */
-import { DAY_MS } from '#engine/values';
+
 import { gunzipSync } from 'node:zlib';
 import { pMapIterable } from 'p-map';
-import { groupBy } from '#engine/values';
+import { DAY_MS, groupBy } from '#engine/values';
 import {
   BundleError,
   type BundleStore,
@@ -14,7 +14,7 @@ import {
   violationsKey,
 } from '#runtime/bundle';
 import { readTotal } from './day-total.ts';
-import { createMerger } from './merge-batches.ts';
+import { createBatchMerger } from './merge-batches.ts';
 import { type Hour, type Rollup, readRollup, rollupKey } from './rollup.ts';
 
 /** So many clusters are read at the same time, and so many files of each. That is about twice the 50 connections of the AWS SDK. */
@@ -28,7 +28,7 @@ export interface Period {
   readonly onProgress: (text: string) => void;
 }
 
-export interface Day {
+export interface RecordedDay {
   /** With the files of the period that the stored one lacks. */
   readonly rollup: Rollup;
   readonly addedFiles: number;
@@ -50,7 +50,7 @@ export function daysOf({ since, now }: Pick<Period, 'since' | 'now'>): readonly 
 }
 
 /** Writes nothing. Rejects with `StoreError`. */
-export async function readDay(store: BundleStore, cluster: string, day: string, period: Period): Promise<Day> {
+export async function readDay(store: BundleStore, cluster: string, day: string, period: Period): Promise<RecordedDay> {
   const { since, now, onProgress } = period;
   onProgress(`${cluster}: ${day}`);
 
@@ -94,7 +94,7 @@ function keysNotIn(hour: Hour | undefined, keys: readonly string[]): readonly st
 /** Adds those of the files that can be read. */
 async function withFiles(store: BundleStore, hour: Hour | undefined, keys: readonly string[]): Promise<Hour> {
   const files = [...(hour?.files ?? [])];
-  const merger = createMerger(true);
+  const merger = createBatchMerger(true);
   if (hour) merger.add(hour.batch);
 
   const read = async (key: string) => ({ key, batch: await readBatch(store, key) });

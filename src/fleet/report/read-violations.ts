@@ -15,12 +15,12 @@ import {
 } from '#runtime/bundle';
 import { mayBeDeniedNow } from './denied-now.ts';
 import { policiesSince } from './earlier-policies.ts';
-import { createMerger, inOrderOfTime } from './merge-batches.ts';
+import { createBatchMerger, inOrderOfTime } from './merge-batches.ts';
 import { CLUSTERS_AT_ONCE, daysOf, hourAt, type Period, readDay } from './read-day.ts';
 import { type Rollup, rollupKey, writeRollup } from './rollup.ts';
 import type { ClusterViolations } from './summary.ts';
 
-export interface ReadOptions extends Period {
+export interface ViolationReadOptions extends Period {
   /** Empty for all clusters. */
   readonly names: readonly string[];
   /** Keeps the revisions, workloads and last times of violations. */
@@ -34,14 +34,17 @@ export interface ReadOptions extends Period {
 type RollupCache = (key: string, rollup: Rollup, addedFiles: number) => Promise<void>;
 
 /** The clusters that have files in the period. Brings their roll-ups up to date. Throws `InputError` for an unknown cluster. */
-export async function readViolations(store: BundleStore, options: ReadOptions): Promise<readonly ClusterViolations[]> {
+export async function readViolations(
+  store: BundleStore,
+  options: ViolationReadOptions,
+): Promise<readonly ClusterViolations[]> {
   const cache = rollupCache(store, options);
   const read = async (cluster: string) => ({
     cluster,
     records: await readPeriod(store, cluster, options, cache),
     document: await readCluster(store, cluster),
   });
-  const clusters = await pMap(await chosenClusters(store, options.names), read, { concurrency: CLUSTERS_AT_ONCE });
+  const clusters = await pMap(await resolveClusterNames(store, options.names), read, { concurrency: CLUSTERS_AT_ONCE });
 
   // Also by a cluster without files: with a prefilter, it has none while all its requests comply.
   const isFiltered = clusters.some(({ document }) => document?.connection?.['prefilter'] === true);
@@ -82,7 +85,7 @@ export async function readViolations(store: BundleStore, options: ReadOptions): 
 }
 
 /** Without `names`, all. Throws `InputError` for an unknown cluster. */
-export async function chosenClusters(store: BundleStore, names: readonly string[]): Promise<readonly string[]> {
+export async function resolveClusterNames(store: BundleStore, names: readonly string[]): Promise<readonly string[]> {
   const known = await clusterNames(store);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined)
@@ -95,10 +98,10 @@ export async function chosenClusters(store: BundleStore, names: readonly string[
 async function readPeriod(
   store: BundleStore,
   cluster: string,
-  options: ReadOptions,
+  options: ViolationReadOptions,
   cache: RollupCache,
 ): Promise<Pick<ClusterViolations, 'batch' | 'unreadable'> | undefined> {
-  const merger = createMerger(options.isDetailed, options.isKept);
+  const merger = createBatchMerger(options.isDetailed, options.isKept);
   const firstHour = hourAt(options.since);
   let [hours, unreadable] = [0, 0];
 
@@ -118,8 +121,8 @@ async function readPeriod(
  * Adds up the hours of a day as its stored total does, so that the answer is the same with and without that. Whether a
  * record with a generated name concerns an object depends on its count, so `isKept` gets those only after the addition.
  */
-function totalOf(hours: readonly ViolationBatch[], { isKept, isDetailed }: ReadOptions): ViolationBatch {
-  const merger = createMerger(true, (record) => hasGeneratedName(record) || (isKept?.(record) ?? true));
+function totalOf(hours: readonly ViolationBatch[], { isKept, isDetailed }: ViolationReadOptions): ViolationBatch {
+  const merger = createBatchMerger(true, (record) => hasGeneratedName(record) || (isKept?.(record) ?? true));
   for (const batch of hours) merger.add(batch);
 
   // A report names a workload after its first Pod. Its other rows keep the order of the files.
@@ -127,7 +130,7 @@ function totalOf(hours: readonly ViolationBatch[], { isKept, isDetailed }: ReadO
 }
 
 /** A reader without the right to write tries once, and not for each day of each cluster. */
-function rollupCache(store: BundleStore, { onUncached }: ReadOptions): RollupCache {
+function rollupCache(store: BundleStore, { onUncached }: ViolationReadOptions): RollupCache {
   let denial: string | undefined;
 
   return async (key, rollup, addedFiles) => {

@@ -1,8 +1,8 @@
 /** The standing violations as rows of text, which the terminal and the page both show. */
-import { plural } from '#engine/values';
+
 import { someOf } from '#authoring/output/some-of.ts';
 import { age } from '#authoring/output/table.ts';
-import { groupsOf } from '#engine/values';
+import { groupsOf, plural } from '#engine/values';
 import { gapTexts, impactSentences, omittedAuditsTexts } from './impact.ts';
 import { type ResultCount, type Results, type Standing, violationsIn } from './standing.ts';
 

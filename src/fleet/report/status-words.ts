@@ -1,9 +1,9 @@
 /** The words for the state of clusters, which `postern status` and the console share. It runs in the browser too. */
-import { plural } from '#engine/values';
+
+import { formatShortWarning } from '#authoring/output/short-lists.ts';
 import { someOf } from '#authoring/output/some-of.ts';
-import { warningText } from '#authoring/output/short-lists.ts';
 import { age } from '#authoring/output/table.ts';
-import { groupBy } from '#engine/values';
+import { groupBy, plural } from '#engine/values';
 import type { FleetStatus } from '#fleet/operations';
 
 type Cluster = FleetStatus['clusters'][number];
@@ -94,7 +94,7 @@ export function outageLines(clusters: readonly Cluster[]): readonly string[] {
 /** The warnings about timeouts, and about denials that depend on a patch. One that several clusters share stands once. */
 export function outageWarningLines(clusters: readonly Cluster[]): readonly string[] {
   const warnings = clusters.flatMap(({ name, outageWarnings = [] }) =>
-    outageWarnings.map((warning) => ({ name, text: warningText(warning) })),
+    outageWarnings.map((warning) => ({ name, text: formatShortWarning(warning) })),
   );
   return [...groupBy(warnings, ({ text }) => text)].map(([text, some]) => {
     const names = some.map(({ name }) => name);

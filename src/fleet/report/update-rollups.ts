@@ -1,6 +1,7 @@
 /** Keeps the roll-ups of a fleet up to date, for the readers that may not write. */
-import { DAY_MS } from '#engine/values';
+
 import pMap from 'p-map';
+import { DAY_MS } from '#engine/values';
 import { type BundleStore, StoreError } from '#runtime/bundle';
 import { writeTotal } from './day-total.ts';
 import { CLUSTERS_AT_ONCE, daysOf, type Period, readDay } from './read-day.ts';

@@ -8,8 +8,8 @@ import { shellCommand } from '#authoring/output';
 import { readYamlValues } from '#compiler/manifest';
 import { type Json, listAt, valueAt } from '#engine/values';
 import { namesOf } from '#fleet/project';
-import { readPackaged, readText, replaceText } from './disk.ts';
-import { filled, fromRoot, type ProjectValues, subfolderOf } from './values.ts';
+import { readPackaged, readTextIfPresent, replaceText } from './disk.ts';
+import { fillTemplate, fromRoot, type ProjectValues, subfolderOf } from './values.ts';
 
 const FOLDER = 'postern/check';
 
@@ -31,7 +31,7 @@ export async function writeApplicationCheck(source: string, folder: string, valu
   if (values.ci === 'github') await copy('action.yml');
   else
     await copy('gitlab.yml', (template) =>
-      filled(template, [
+      fillTemplate(template, [
         [/(?<=default: )main/, JSON.stringify(values.defaultBranch)],
         [/postern\/check\/job\.sh/, fromRepository('job.sh')],
       ]),
@@ -46,7 +46,7 @@ export async function writeApplicationCheck(source: string, folder: string, valu
 
 /** The file can have the user's own hooks and edits. So a hook is only ever added, and only to a list that a new item can follow. */
 async function addHook(path: string, id: string, entry: string): Promise<void> {
-  const before = (await readText(path)) ?? '';
+  const before = (await readTextIfPresent(path)) ?? '';
   const hook = `- id: ${id}
   name: postern check
   description: Checks manifests, kustomizations and Helm charts by the admission policies of a cluster.

@@ -3,7 +3,7 @@ import { basename, join, resolve } from 'node:path';
 import { InputError } from '#engine/diagnostics';
 import { PROJECT_NAME, PROJECT_NAME_RULE } from '#fleet/project';
 import { CI_SYSTEMS, workflowPath } from './ci/systems.ts';
-import { readText } from './disk.ts';
+import { readTextIfPresent } from './disk.ts';
 import type { CiName } from './values.ts';
 
 /** The `given` name; else none if the usual workflow is free, and otherwise that of the folder. Throws `InputError`. */
@@ -28,6 +28,6 @@ export async function chooseName(
 
 /** A workflow that runs in this project's folder is from an `init` that was interrupted. */
 async function isFree(workflow: string, ci: CiName, subfolder = '.'): Promise<boolean> {
-  const text = await readText(workflow);
+  const text = await readTextIfPresent(workflow);
   return text === undefined || CI_SYSTEMS[ci].projectOf(text) === subfolder;
 }

@@ -12,13 +12,20 @@ import { detectCi } from './ci/systems.ts';
 import { writeNew } from './disk.ts';
 import { copyBuilt, renderTemplates, WRANGLER_VERSION } from './files.ts';
 import { CLUSTERS_README, clusterFolderBeside, DENYING_POLICY, FIRST_BINDING, gitOpsSteps, OUT } from './gitops.ts';
-import { hostsOf, writeKeys } from './keys.ts';
-import type { Platform, PlatformName } from './platforms/platform.ts';
+import { requiredHostsOf, writeKeys } from './keys.ts';
+import type { PlatformName, PlatformScaffold } from './platforms/platform.ts';
 import { platformOf } from './platforms/platforms.ts';
 import { projectText } from './project-file.ts';
 import { writeRecord } from './record.ts';
 import { refuseSiblingStore } from './siblings.ts';
-import { type CiName, type ProjectValues, type Step, subfolderOf, type Target, targetOf } from './values.ts';
+import {
+  type CiName,
+  type DeploymentTarget,
+  deploymentTargetOf,
+  type ProjectValues,
+  type SetupStep,
+  subfolderOf,
+} from './values.ts';
 
 export interface CreateOptions {
   /** The folder of the package. */
@@ -46,7 +53,7 @@ export interface CreateOptions {
 
 export interface Created {
   /** What to type next, in the folder. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly SetupStep[];
   /** Files that were there already, with other content than the template. */
   readonly kept: readonly string[];
   /** The root of a Git repository above the folder, if the workflow must be moved there. */
@@ -58,7 +65,7 @@ const FIRST_POLICY = 'policies/latest-tag';
 /** Throws `InputError`. */
 export async function createProject(folder: string, options: CreateOptions): Promise<Created> {
   const { source, store, contexts, detected, isGitOps = false, out = isGitOps ? OUT : undefined } = options;
-  const target = targetOf(store ?? 'store', options.url);
+  const target = deploymentTargetOf(store ?? 'store', options.url);
   const platform = platformOf(target, options.platform);
   await checkOptions(folder, options, target, platform);
 
@@ -76,7 +83,7 @@ export async function createProject(folder: string, options: CreateOptions): Pro
   const keys = await writeKeys(folder, unseals);
   const url = options.url ?? platform.defaultUrl;
   if (platform.hasCertificate && url !== undefined) {
-    const { cert, key } = await options.certify(hostsOf(url));
+    const { cert, key } = await options.certify(requiredHostsOf(url));
     await Promise.all([writeNew(folder, `${SECRETS}/tls.crt`, cert), writeNew(folder, `${SECRETS}/tls.key`, key)]);
   }
 
@@ -111,8 +118,8 @@ export async function createProject(folder: string, options: CreateOptions): Pro
 async function checkOptions(
   folder: string,
   { store, out, isGitOps }: CreateOptions,
-  target: Target,
-  platform: Platform,
+  target: DeploymentTarget,
+  platform: PlatformScaffold,
 ): Promise<void> {
   if (store !== undefined) checkBucket(target);
   if (out !== undefined && !/^\w[\w.-]*(?:\/\w[\w.-]*)*$/.test(out))
@@ -135,7 +142,7 @@ async function checkOptions(
 async function writeTemplates(
   source: string,
   folder: string,
-  platform: Platform,
+  platform: PlatformScaffold,
   values: ProjectValues,
 ): Promise<readonly string[]> {
   const templates = await renderTemplates(source, platform, values);
@@ -161,7 +168,7 @@ async function writeFirstPolicies(source: string, folder: string, clusterFolder:
 }
 
 /** How a CI system gets the signing key and the branch of the manifests. */
-const CI_SETUP: Readonly<Record<CiName, Step>> = {
+const CI_SETUP: Readonly<Record<CiName, SetupStep>> = {
   github: [
     'bash postern/setup/github.sh',
     'gives the workflow the signing key, and protects the branch of the manifests',
@@ -172,7 +179,7 @@ const CI_SETUP: Readonly<Record<CiName, Step>> = {
   ],
 };
 
-function setupSteps(platform: Platform, values: ProjectValues, clustersJoin: boolean): readonly Step[] {
+function setupSteps(platform: PlatformScaffold, values: ProjectValues, clustersJoin: boolean): readonly SetupStep[] {
   if (!clustersJoin) return platform.steps(values);
 
   const byOneScript = values.ci === 'github' ? platform.setup?.(values) : undefined;
@@ -180,7 +187,7 @@ function setupSteps(platform: Platform, values: ProjectValues, clustersJoin: boo
 }
 
 /** A project with neither an address nor a cluster gets both from `connect`, so that nobody has to edit a file. */
-function firstClusterSteps(options: CreateOptions, url: string | undefined): readonly Step[] {
+function firstClusterSteps(options: CreateOptions, url: string | undefined): readonly SetupStep[] {
   if (url !== undefined || options.contexts.length > 0 || options.out !== undefined) return [syncStep(options)];
 
   return [
@@ -190,14 +197,14 @@ function firstClusterSteps(options: CreateOptions, url: string | undefined): rea
   ];
 }
 
-function syncStep({ contexts, out }: CreateOptions): Step {
+function syncStep({ contexts, out }: CreateOptions): SetupStep {
   const condition = contexts.length === 0 ? `after you list your clusters in ${PROJECT_FILE}: ` : '';
   const delivery = out ? `writes the manifests into ${out}/` : 'connects the clusters';
   return ['postern sync', `${condition}publishes the policies and ${delivery}`];
 }
 
 /** Its parts go into IAM patterns, the name of a secret, and shell commands. */
-function checkBucket({ store, address: { bucket, prefix } }: Target): void {
+function checkBucket({ store, address: { bucket, prefix } }: DeploymentTarget): void {
   if (bucket === '') throw new InputError(`--store must be ${BUCKET_FORMS}, not \`${store}\``);
   if (!/^[\w.-]+(?:\/[\w.+=@-]+)*$/.test(prefix ? `${bucket}/${prefix}` : bucket))
     throw new InputError(

@@ -15,8 +15,8 @@ import { gitLabRolesText } from './ci/gitlab-roles.ts';
 import { HOOK_TEXT, projectScript } from './ci/scripts.ts';
 import { CI_SYSTEMS, workflowPath } from './ci/systems.ts';
 import { HOOK, readPackaged } from './disk.ts';
-import { APPLICATION_SET, type Platform } from './platforms/platform.ts';
-import { filled, type ProjectValues } from './values.ts';
+import { APPLICATION_SET, type PlatformScaffold } from './platforms/platform.ts';
+import { fillTemplate, type ProjectValues } from './values.ts';
 
 /** The version of Wrangler for new projects. It needs Node 22, so postern's own package.json has an older one. */
 export const WRANGLER_VERSION = '4.173.1';
@@ -41,7 +41,7 @@ node_modules/
  */
 export async function renderTemplates(
   source: string,
-  { files, tool, deployment }: Platform,
+  { files, tool, deployment }: PlatformScaffold,
   values: ProjectValues,
 ): Promise<Readonly<Record<string, string>>> {
   const read = (name: string): Promise<string> => readPackaged(join(source, name));
@@ -66,7 +66,7 @@ export async function renderTemplates(
   return { ...texts, 'package.json': `${JSON.stringify({ private: true, devDependencies }, null, 2)}\n` };
 }
 
-/** The paths of the package that every project has in `postern/`. `Platform.copies` adds to them. */
+/** The paths of the package that every project has in `postern/`. `PlatformScaffold.copies` adds to them. */
 const COMMON_COPIES = [
   'dist/postern.mjs',
   'dist/THIRD_PARTY_NOTICES.txt',
@@ -174,9 +174,9 @@ function withUserFields(rendered: string, existing: string, { branch }: ProjectV
  * and their folder. Throws if a pattern no longer fits the template.
  */
 function applicationSetText(template: string, { name, branch, out }: ProjectValues): string {
-  const named = filled(template, [[/(?<=\{name: '?)postern|postern(?=\/cluster)/g, namesOf(name).id]]);
+  const named = fillTemplate(template, [[/(?<=\{name: '?)postern|postern(?=\/cluster)/g, namesOf(name).id]]);
   if (branch === undefined || out === undefined) return named;
-  return filled(named, [
+  return fillTemplate(named, [
     [/(?<=targetRevision: ).*/, JSON.stringify(branch)],
     [/(?<=path: ')[^/]+/, out],
   ]);

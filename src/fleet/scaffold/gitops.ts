@@ -4,8 +4,8 @@ import { namesOf } from '#fleet/project';
 import { HOOKS_FILE } from './application-check.ts';
 import { ROOT_PIPELINE } from './ci/gitlab-root.ts';
 import { CI_SYSTEMS, workflowPath } from './ci/systems.ts';
-import { clusterName } from './project-file.ts';
-import { fromRoot, type ProjectValues, type Step } from './values.ts';
+import { clusterNameForContext } from './project-file.ts';
+import { fromRoot, type ProjectValues, type SetupStep } from './values.ts';
 
 /** Not `clusters`: that is where `flux bootstrap` usually keeps a team's own manifests. */
 export const OUT = 'postern-clusters';
@@ -38,14 +38,14 @@ spec:
 `;
 
 /** The steps after those of the platform. `isInRepository` is false for a folder that the setup makes a repository of. */
-export function gitOpsSteps(values: ProjectValues, isInRepository: boolean, context = 'prod'): readonly Step[] {
+export function gitOpsSteps(values: ProjectValues, isInRepository: boolean, context = 'prod'): readonly SetupStep[] {
   const { ci, subfolder } = values;
   const rootFiles = [...(ci === 'gitlab' ? [ROOT_PIPELINE] : []), HOOKS_FILE];
   const outerFiles = [workflowPath(values), ...rootFiles.map((name) => fromRoot(subfolder, name))];
   // An API server of AKS calls only webhooks inside its cluster.
   const joinFlags = values.address.scheme === 'azblob' ? ['--local-copy'] : [];
 
-  const published: readonly Step[] = isInRepository
+  const published: readonly SetupStep[] = isInRepository
     ? [
         [`git push origin HEAD:refs/heads/add-${namesOf(values.name).id}`, ''],
         [undefined, `open a ${CI_SYSTEMS[ci].proposal} for that branch, and merge it: the workflow syncs`],
@@ -54,7 +54,7 @@ export function gitOpsSteps(values: ProjectValues, isInRepository: boolean, cont
 
   return [
     [
-      shellCommand(['postern', 'join', clusterName(context), '--context', context, ...joinFlags]),
+      shellCommand(['postern', 'join', clusterNameForContext(context), '--context', context, ...joinFlags]),
       'for each cluster, with its name and its context in your kubeconfig',
     ],
     [shellCommand(['git', 'add', '.', ...(subfolder ? outerFiles : [])]), 'Git gets no private key'],

@@ -27,7 +27,7 @@ export async function writeKeys(folder: string, unseals: boolean): Promise<Publi
 }
 
 /** The names that the certificate of a server at `url` must have. */
-export function hostsOf(url: string): readonly string[] {
+export function requiredHostsOf(url: string): readonly string[] {
   const host = new URL(url).hostname.replace(/^\[|\]$/g, '');
   // The API server expects the short name of a Service.
   return [...new Set([host, host.replace(/\.svc\..*/, '.svc'), 'localhost', '127.0.0.1'])];

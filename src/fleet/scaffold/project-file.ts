@@ -80,7 +80,7 @@ function clustersText({ contexts, service }: Fields): string {
   if (contexts.length === 0) return `# clusters:\n# ${row('prod', 'prod')}`;
   const rows = new Map<string, string>();
   for (const context of new Set(contexts)) {
-    const base = clusterName(context);
+    const base = clusterNameForContext(context);
     let name = base;
     for (let count = 2; rows.has(name); count++) name = `${base}-${count}`;
     rows.set(name, row(name, context));
@@ -99,7 +99,7 @@ const CONTEXT_FORMS = [
 const LONGEST_NAME = 58;
 
 /** A valid name for the cluster of a context. Throws `InputError` for an empty context. */
-export function clusterName(context: string): string {
+export function clusterNameForContext(context: string): string {
   if (context.trim() === '') throw new InputError('--context is empty; `kubectl config get-contexts` lists yours');
   const [own = context] = CONTEXT_FORMS.flatMap((form) => form.exec(context)?.[1] ?? []);
   const name = own

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { InputError } from '#engine/diagnostics';
-import { readText, replaceText } from './disk.ts';
+import { readTextIfPresent, replaceText } from './disk.ts';
 import { PLATFORM_NAMES } from './platforms/platform.ts';
 import { CI_NAMES } from './values.ts';
 
@@ -42,9 +42,9 @@ const RECORD = v.object({
 export type TemplateRecord = Omit<v.InferOutput<typeof RECORD>, 'format'>;
 
 /** `undefined` for a project from before 0.6.0. Throws `InputError`. */
-export async function readRecord(folder: string): Promise<TemplateRecord | undefined> {
+export async function readTemplateRecord(folder: string): Promise<TemplateRecord | undefined> {
   const path = join(folder, RECORD_FILE);
-  const text = await readText(path);
+  const text = await readTextIfPresent(path);
   if (text === undefined) return undefined;
 
   const result = v.safeParse(v.pipe(v.string(), v.parseJson(), RECORD), text);

@@ -9,7 +9,7 @@ import { InputError } from '#engine/diagnostics';
 import { stringAt } from '#engine/values';
 import { PROJECT_FILE, repositoryOf } from '#fleet/project';
 import { CI_SYSTEMS } from './ci/systems.ts';
-import { readText } from './disk.ts';
+import { readTextIfPresent } from './disk.ts';
 
 /** `store` is the address of a bucket. Throws `InputError`. */
 export async function refuseSiblingStore(folder: string, store: string): Promise<void> {
@@ -33,7 +33,7 @@ async function siblingFolders(folder: string): Promise<readonly string[]> {
   const folders = [root, ...(await pathsIn(root === folder ? root : dirname(folder)))];
   for (const system of Object.values(CI_SYSTEMS))
     for (const workflow of await pathsIn(join(root, system.folder)))
-      folders.push(join(root, system.projectOf((await readText(workflow)) ?? '')));
+      folders.push(join(root, system.projectOf((await readTextIfPresent(workflow)) ?? '')));
   return folders;
 }
 
@@ -44,6 +44,6 @@ async function pathsIn(folder: string): Promise<readonly string[]> {
 
 /** Empty if the folder has no project. */
 async function storeOf(folder: string): Promise<string> {
-  const text = await readText(join(folder, PROJECT_FILE));
+  const text = await readTextIfPresent(join(folder, PROJECT_FILE));
   return stringAt(readYamlValues(text ?? '')[0], 'store');
 }

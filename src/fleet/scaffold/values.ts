@@ -8,7 +8,7 @@ export const CI_NAMES = ['github', 'gitlab'] as const;
 export type CiName = (typeof CI_NAMES)[number];
 
 /** Where the bundles and the function are. This decides the platform. */
-export interface Target {
+export interface DeploymentTarget {
   readonly store: string;
   /** All parts are empty for a folder. */
   readonly address: StoreAddress;
@@ -34,7 +34,7 @@ export interface CentralChart {
   readonly hasFullReach: boolean;
 }
 
-export interface ProjectValues extends Target {
+export interface ProjectValues extends DeploymentTarget {
   /** Only for an upgrade. A new project derives it from the other values. */
   readonly centralChart?: CentralChart | undefined;
   readonly ci: CiName;
@@ -71,7 +71,7 @@ export interface ProjectValues extends Target {
 }
 
 /** A command to type, and what it is for. A step without a command is done by hand. */
-export type Step = readonly [command: string | undefined, why: string];
+export type SetupStep = readonly [command: string | undefined, why: string];
 
 const FOLDER: StoreAddress = { scheme: '', bucket: '', prefix: '', account: '', jurisdiction: '' };
 
@@ -79,7 +79,7 @@ const FOLDER: StoreAddress = { scheme: '', bucket: '', prefix: '', account: '', 
 const PLATFORM_HOST = /\.(?:lambda-url\.[\w-]+\.on\.aws|workers\.dev|run\.app)$/;
 
 /** Throws `InputError`. */
-export function targetOf(store: string, url: string | undefined): Target {
+export function deploymentTargetOf(store: string, url: string | undefined): DeploymentTarget {
   if (url !== undefined && !(/^https?:\/\//.test(url) && URL.canParse(url)))
     throw new InputError(`--url must be a URL with https://, not \`${url}\``);
   const [, name, namespace] = /^([^.]+)\.([^.]+)\.svc(?:\.|$)/.exec(url ? new URL(url).hostname : '') ?? [];
@@ -107,7 +107,7 @@ export function fromRoot(subfolder: string | undefined, path: string): string {
 }
 
 /** A template of the package with other values. Throws when a pattern no longer fits it. */
-export function filled(template: string, replacements: readonly (readonly [RegExp, string])[]): string {
+export function fillTemplate(template: string, replacements: readonly (readonly [RegExp, string])[]): string {
   return replacements.reduce((text, [pattern, value]) => {
     if (text.search(pattern) < 0) throw new Error(`the template has nothing like ${pattern}`);
     return text.replace(pattern, () => value);

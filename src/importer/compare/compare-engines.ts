@@ -7,16 +7,16 @@
  * must need no further change.
  */
 
-import { type LiveCluster, objectsInCluster, type PolicySet, type Targets } from '#authoring/check';
+import { type JudgePolicies, type LiveCluster, objectsInCluster, type Targets } from '#authoring/check';
 import type { Io } from '#authoring/output';
-import { boundRules, kindsOf } from '#authoring/simulate';
+import { boundRules, clusterKindsFor } from '#authoring/simulate';
 import type { ClusterLister } from '#cluster-client';
 import { type NamedRule, parseApiVersion } from '#engine/kubernetes';
 import { type CompiledPolicies, pluralsOf } from '#engine/policy';
 import { editAt, groupsOf, type JsonObject, once, stringAt, withMember } from '#engine/values';
 import { readEngines } from '../cluster.ts';
 import { type ImportedPolicy, importedPolicies, originalKey } from '../originals/original.ts';
-import { inventoryOf } from '../translate.ts';
+import { collectInventory } from '../translate.ts';
 import { constraintReport } from './gatekeeper-audit.ts';
 import { kyvernoReports } from './kyverno-reports.ts';
 import { lastChange, type OriginalRule, originalRules } from './original-rules.ts';
@@ -41,13 +41,13 @@ interface Mutation extends Pair {
 }
 
 /**
- * Returns a comparison for each original rule, and for each imported policy whose original is gone. The `PolicySet` has
+ * Returns a comparison for each original rule, and for each imported policy whose original is gone. The `JudgePolicies` has
  * the policies that the cluster gets, with the objects of their files. Throws `InputError`.
  */
 export async function compareEngines(
   { context, reader: client }: Pick<LiveCluster, 'context' | 'reader'>,
   targets: Pick<Targets, 'surroundings'>,
-  { compiled: all, objects = [] }: PolicySet,
+  { compiled: all, objects = [] }: JudgePolicies,
   io: Io,
 ): Promise<readonly RuleComparison[]> {
   const resources = once(() => client.resources());
@@ -63,7 +63,7 @@ export async function compareEngines(
 
   // Read what the old engines have found.
   io.progress('reading the reports of the old engine');
-  const inventory = inventoryOf(manifests, true, io.now());
+  const inventory = collectInventory(manifests, true, io.now());
   const ofEngine = (engine: string): readonly Pair[] =>
     paired.filter(({ original, isMutating }) => !isMutating && original.engine === engine);
   const reports = await kyvernoReports(ofEngine('Kyverno'), inventory, reader, served);
@@ -80,7 +80,11 @@ export async function compareEngines(
   // Judge the stored objects.
   const compiled = onlyPoliciesOf(paired, all);
   const { facts, images } = await targets.surroundings(compiled);
-  const judge = ownJudge(compiled, kindsOf(compiled, objects), facts && { ...facts, ...(images && { images }) });
+  const judge = ownJudge(
+    compiled,
+    clusterKindsFor(compiled, objects),
+    facts && { ...facts, ...(images && { images }) },
+  );
   await scan(reader, { compiled, judge, validations, mutations }, io);
 
   return [...pairs.map(comparisonOf), ...withoutOriginal(imported, pairs)];

@@ -1,10 +1,10 @@
 /** Prints the result of `postern check --compare`, and gives its exit code. */
 
-import { plural } from '#engine/values';
 import { failuresText, type InCluster } from '#authoring/check';
 import { type ExitCode, type Io, oneLine, paint } from '#authoring/output';
+import { plural } from '#engine/values';
 import { originalTitle } from '../originals/original.ts';
-import type { Difference, RuleComparison } from './tally.ts';
+import type { ResultDifference, RuleComparison } from './tally.ts';
 
 export interface ReportOptions {
   readonly isJson: boolean;
@@ -71,7 +71,7 @@ function detailsOf({ differences, causes, isMutating }: RuleComparison, isVerbos
   const listed = isVerbose ? differences : differences.slice(0, MAX_LISTED);
   const more = differences.length - listed.length;
 
-  const differenceText = ({ object, foundBy, message }: Difference): string =>
+  const differenceText = ({ object, foundBy, message }: ResultDifference): string =>
     `${objectText(object)}: ${isMutating ? 'postern would still change it' : `only ${foundBy} finds a violation`}: ${message}`;
   return [
     ...listed.map(differenceText),
@@ -82,6 +82,6 @@ function detailsOf({ differences, causes, isMutating }: RuleComparison, isVerbos
   ];
 }
 
-function objectText({ kind, namespace, name }: Difference['object']): string {
+function objectText({ kind, namespace, name }: ResultDifference['object']): string {
   return `${kind} ${namespace ? `${namespace}/` : ''}${name}`;
 }

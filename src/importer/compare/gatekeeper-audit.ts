@@ -2,7 +2,7 @@
 
 import type { Manifest } from '#compiler/manifest';
 import { type JsonObject, objectsAt, stringAt, stringifyJson, valueAt } from '#engine/values';
-import { documentsOf, type Inventory } from '../entry.ts';
+import { documentsOf, type ImportInventory } from '../entry.ts';
 import { constraintKind } from '../gatekeeper/constraint.ts';
 import { configuredExemptions, exemptNamespaces } from '../gatekeeper/match.ts';
 import { attempt } from '../input.ts';
@@ -17,7 +17,7 @@ const READS_REQUEST = /userInfo|\bCREATE\b/;
 const EXPANDED = '[Implied by ';
 
 /** Builds the report for a constraint from its last audit. If that cannot be used, the report's `flaw` says why. */
-export function constraintReport(constraint: Manifest, inventory: Inventory): RuleReport {
+export function constraintReport(constraint: Manifest, inventory: ImportInventory): RuleReport {
   return attempt(
     () => readAudit(constraint, inventory),
     ({ message }) => noReport(`Gatekeeper's Config cannot be read: ${message}`),
@@ -25,7 +25,7 @@ export function constraintReport(constraint: Manifest, inventory: Inventory): Ru
 }
 
 /** Throws `Unsupported` for a Config whose exemptions cannot be read. */
-function readAudit(constraint: Manifest, inventory: Inventory): RuleReport {
+function readAudit(constraint: Manifest, inventory: ImportInventory): RuleReport {
   const { object, kind } = constraint;
   const templates = documentsOf(inventory, 'templates.gatekeeper.sh/ConstraintTemplate')
     .filter((template) => constraintKind(template) === kind)

@@ -1,9 +1,9 @@
 /** Decides what Kyverno's reports prove about each of its validating rules. */
 
-import type { ClusterClient, ClusterLister, ServedResource } from '#cluster-client';
+import type { ClusterClient, ClusterLister, DiscoveredResource } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectsAt, stringAt, stringifyJson, valueAt } from '#engine/values';
-import type { Inventory } from '../entry.ts';
+import type { ImportInventory } from '../entry.ts';
 import { hasGeneratedPolicy } from '../originals/original.ts';
 import { kyvernoExemptions } from './kyverno-exemptions.ts';
 import { type KyvernoResults, readKyvernoResults } from './kyverno-results.ts';
@@ -13,9 +13,9 @@ import { MAX_AGE_MS, noReport, type ReportedResult, type RuleReport, type Stored
 /** Returns a report for each of the rules, in their order. Throws `InputError` if the namespaces cannot be listed. */
 export async function kyvernoReports(
   rules: readonly OriginalRule[],
-  inventory: Inventory,
+  inventory: ImportInventory,
   reader: ClusterLister & Pick<ClusterClient, 'list'>,
-  served: readonly ServedResource[],
+  served: readonly DiscoveredResource[],
 ): Promise<readonly RuleReport[]> {
   if (rules.length === 0) return [];
 
@@ -74,7 +74,7 @@ function isScanned(policy: JsonObject): boolean {
 }
 
 /** Finds the PolicyExceptions that name a policy, in either of their two forms. */
-function exceptionsFor(policy: string, { documents }: Inventory): readonly JsonObject[] {
+function exceptionsFor(policy: string, { documents }: ImportInventory): readonly JsonObject[] {
   const named = (exception: JsonObject): readonly string[] => [
     ...objectsAt(exception, 'spec', 'exceptions').map((item) => stringAt(item, 'policyName')),
     ...objectsAt(exception, 'spec', 'policyRefs').map((item) => stringAt(item, 'name')),

@@ -1,7 +1,7 @@
 /** Reads Kyverno's reports a page at a time, and keeps only the verdict and the time of each result. */
 
 import { listInPages } from '#authoring/check';
-import type { ClusterLister, ServedResource } from '#cluster-client';
+import type { ClusterLister, DiscoveredResource } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { groupResourceText, parseApiVersion } from '#engine/kubernetes';
 import { cutUtf8, type JsonObject, objectAt, objectsAt, orNew, stringAt, valueAt } from '#engine/values';
@@ -53,7 +53,7 @@ const MAX_MESSAGE_BYTES = 200;
 /** Reads the results for `rules`. Of two for one rule and object, the newer counts. Throws `InputError`. */
 export async function readKyvernoResults(
   reader: ClusterLister,
-  served: readonly ServedResource[],
+  served: readonly DiscoveredResource[],
   rules: readonly Original[],
 ): Promise<KyvernoResults> {
   const indexOf = ruleFinder(rules);

@@ -3,7 +3,7 @@
  * it is stored: with its status, and without running mutations before validations.
  */
 
-import { admission, type Kinds, submit } from '#authoring/simulate';
+import { decideThroughPhases, type Kinds, submit } from '#authoring/simulate';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { type CompiledPolicies, notedExceptions, type Outcome, type Phase } from '#engine/policy';
 import { type JsonObject, orNew } from '#engine/values';
@@ -52,7 +52,7 @@ export function ownJudge(compiled: CompiledPolicies, kinds: Kinds, facts: FactSo
     request: AdmissionRequest,
     names: readonly string[],
   ): Promise<Run> => {
-    const answer = await admission(engine, request, facts, { phases: [phase] });
+    const answer = await decideThroughPhases(engine, request, facts, { phases: [phase] });
     if (answer.kind === 'admission') return { outcome: answer.outcome, results: resultsOf(answer.outcome) };
 
     // Without a `partial` outcome, no policy has a verdict.

@@ -3,8 +3,8 @@
  * (gatekeeper-audit.ts).
  */
 
-import { HOUR_MS } from '#engine/values';
 import type { JsonObject } from '#engine/values';
+import { HOUR_MS } from '#engine/values';
 
 /** A stored object, with what the comparison needs of its metadata. */
 export interface StoredObject {

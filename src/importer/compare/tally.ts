@@ -15,7 +15,7 @@ export interface RuleComparison extends Original {
   readonly equal: number;
   /** How many of those violate the rule. */
   readonly violators: number;
-  readonly differences: readonly Difference[];
+  readonly differences: readonly ResultDifference[];
   /** Why the rule, or a part of the objects, cannot be compared. */
   readonly causes: readonly Cause[];
 }
@@ -27,7 +27,7 @@ interface ObjectName {
   readonly name: string;
 }
 
-export interface Difference {
+export interface ResultDifference {
   readonly object: ObjectName;
   /** Who finds a violation, or for a mutation, has something to change. */
   readonly foundBy: 'postern' | Original['engine'];
@@ -48,7 +48,7 @@ const MAX_MESSAGE_BYTES = 200;
 /** Counts each object as equal, as a difference, or as a doubt, which is an object that proves nothing either way. */
 export class Tally {
   readonly #original: Original;
-  readonly #differences: Difference[] = [];
+  readonly #differences: ResultDifference[] = [];
   readonly #causes = new Map<string, { count: number; objects: ObjectName[] }>();
   #equal = 0;
   #violators = 0;
@@ -124,7 +124,7 @@ export class Tally {
     if (isViolation) this.#violators++;
   }
 
-  #differ(stored: StoredObject, foundBy: Difference['foundBy'], message = ''): void {
+  #differ(stored: StoredObject, foundBy: ResultDifference['foundBy'], message = ''): void {
     this.#differences.push({
       object: nameOf(stored),
       foundBy,

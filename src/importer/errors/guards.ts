@@ -10,10 +10,10 @@ import { type JsonObject, objectsAt, once, stringsAt } from '#engine/values';
 import { attempt, refuse } from '../input.ts';
 import { printCel } from '../ir/print.ts';
 import { commonType, DYN, type Type } from '../ir/types.ts';
-import { compact, type Draft, isAuthored } from '../native.ts';
+import { isAuthored, type PolicyDraft, withoutEmptyFields } from '../native.ts';
 import { parsedCel } from '../patches/operations.ts';
 import { REQUEST } from '../request.ts';
-import { builtinType, objectType, withMetadata } from '../schemas.ts';
+import { builtinType, objectType, typeWithMetadata } from '../schemas.ts';
 import { assume, isJunction, loopOf, type Names, operandText, type ReadingScope, readPresence } from './presence.ts';
 
 /** Returns the tests under which an expression cannot fail, or `undefined` if there are no such tests. */
@@ -80,8 +80,15 @@ function afterTests(tests: readonly string[], text: string, fallback: boolean): 
 }
 
 /** Returns what the expressions of a draft can rely on: the types of the request and its objects, and its variables. */
-export function namesIn({ spec, variables = [], mutations }: Pick<Draft, 'spec' | 'variables' | 'mutations'>): Names {
-  const roots = rootTypes(objectsAt(compact(spec), 'matchConstraints', 'resourceRules'), mutations !== undefined);
+export function knownNamesOf({
+  spec,
+  variables = [],
+  mutations,
+}: Pick<PolicyDraft, 'spec' | 'variables' | 'mutations'>): Names {
+  const roots = rootTypes(
+    objectsAt(withoutEmptyFields(spec), 'matchConstraints', 'resourceRules'),
+    mutations !== undefined,
+  );
   const ofRoots: Names = (name) => ({ tests: [], type: roots.get(name) ?? DYN });
   // Autogen's variables for the Pod fail only if their object is null.
   const nullTests = (cel: string): readonly string[] =>
@@ -111,7 +118,7 @@ function rootTypes(rules: readonly JsonObject[], isMutating: boolean): ReadonlyM
   // The API server generates names between mutation and validation.
   const certain = [...(isMutating ? [] : ['name']), ...(isNamespaced ? ['namespace'] : [])];
   const types = resources.map((found) => (found ? builtinType(apiVersionOf(found), found.kind) : objectType(DYN)));
-  const object = withMetadata(commonType(types) ?? DYN, certain);
+  const object = typeWithMetadata(commonType(types) ?? DYN, certain);
 
   const operations = rules.flatMap((rule) => stringsAt(rule, 'operations'));
   const nullExceptIn = (...present: readonly string[]): Type => ({
@@ -125,6 +132,6 @@ function rootTypes(rules: readonly JsonObject[], isMutating: boolean): ReadonlyM
     ['object', nullExceptIn('CREATE', 'UPDATE', 'CONNECT')],
     ['oldObject', nullExceptIn('UPDATE', 'DELETE')],
     ['request', { kind: 'map', field: ofRequest }],
-    ['namespaceObject', { ...withMetadata(builtinType('v1', 'Namespace'), ['name']), isNullable: !isNamespaced }],
+    ['namespaceObject', { ...typeWithMetadata(builtinType('v1', 'Namespace'), ['name']), isNullable: !isNamespaced }],
   ]);
 }

@@ -12,10 +12,10 @@
 
 import { type JsonObject, stringAt } from '#engine/values';
 import { authored, authoredList } from '../authored.ts';
-import type { Input, Note } from '../input.ts';
+import type { Input, NoteDifference } from '../input.ts';
 import { printCel } from '../ir/print.ts';
-import { type Condition, type Draft, hasAction, isAuthored, needsNamespace } from '../native.ts';
-import { canFail, failingAsFalse, namesIn, presenceTests } from './guards.ts';
+import { hasAction, isAuthored, type NamedCondition, needsNamespace, type PolicyDraft } from '../native.ts';
+import { canFail, failingAsFalse, knownNamesOf, presenceTests } from './guards.ts';
 
 const DIFFERENCES = {
   validation:
@@ -34,31 +34,31 @@ const DIFFERENCES = {
     'under `failurePolicy: Ignore` an error in one mutation drops all of them in Kyverno, and only that one in postern. Join them, or set `Fail`',
 };
 
-function differIf(differs: boolean, cause: keyof typeof DIFFERENCES, draft: Draft): Draft {
+function differIf(differs: boolean, cause: keyof typeof DIFFERENCES, draft: PolicyDraft): PolicyDraft {
   return differs ? { ...draft, differences: [...(draft.differences ?? []), { text: DIFFERENCES[cause] }] } : draft;
 }
 
-function ignoresErrors({ spec }: Draft): boolean {
+function ignoresErrors({ spec }: PolicyDraft): boolean {
   return spec['failurePolicy'] === 'Ignore';
 }
 
 /** Whether the user learns of a violation. A policy that only audits answers each request alike in both engines. */
-function answers({ bindings, mutations }: Draft): boolean {
+function answers({ bindings, mutations }: PolicyDraft): boolean {
   return (
     mutations !== undefined || bindings.some((binding) => hasAction(binding, 'Deny') || hasAction(binding, 'Warn'))
   );
 }
 
-function alwaysDenies({ bindings }: Draft): boolean {
+function alwaysDenies({ bindings }: PolicyDraft): boolean {
   return bindings.every((binding) => hasAction(binding, 'Deny'));
 }
 
-function someCanFail(conditions: readonly Condition[], draft: Pick<Draft, 'spec' | 'mutations'>): boolean {
-  return conditions.some(({ expression }) => canFail(printCel(expression), namesIn(draft)));
+function someCanFail(conditions: readonly NamedCondition[], draft: Pick<PolicyDraft, 'spec' | 'mutations'>): boolean {
+  return conditions.some(({ expression }) => canFail(printCel(expression), knownNamesOf(draft)));
 }
 
 /** Adapts the draft of a ValidatingPolicy or an ImageValidatingPolicy, whose original has this `spec`. */
-export function withValidatingErrors(given: Draft, spec: Input, note: Note): Draft {
+export function withValidatingErrors(given: PolicyDraft, spec: Input, note: NoteDifference): PolicyDraft {
   // Kyverno keeps the conditions that need its own names out of its webhook.
   const ofWebhook = authoredList(spec.at('matchConditions')).filter(
     ({ expression }) => !/(?<![\w.])(?:resource\.|variables\.|params\b|namespaceObject\b)/.test(expression.name),
@@ -68,12 +68,16 @@ export function withValidatingErrors(given: Draft, spec: Input, note: Note): Dra
   if (alwaysDenies(draft) && !ignoresErrors(draft)) return draft;
 
   const values = (draft.auditAnnotations ?? []).map((annotation) => stringAt(annotation, 'valueExpression'));
-  const differs = answers(draft) && values.some((cel) => canFail(cel, namesIn(draft)));
+  const differs = answers(draft) && values.some((cel) => canFail(cel, knownNamesOf(draft)));
   return differIf(differs, 'annotation', withGuardedAnnotations(draft, note));
 }
 
 /** Adapts the draft of a rule with `validate.cel`. */
-export function withCelRuleErrors(given: Draft, celPreconditions: readonly Condition[], note: Note): Draft {
+export function withCelRuleErrors(
+  given: PolicyDraft,
+  celPreconditions: readonly NamedCondition[],
+  note: NoteDifference,
+): PolicyDraft {
   const draft = withGuardedAnnotations(withGuardedValidations(given, note), note);
   return differIf(
     ignoresErrors(draft) && answers(draft) && someCanFail(celPreconditions, draft),
@@ -83,17 +87,21 @@ export function withCelRuleErrors(given: Draft, celPreconditions: readonly Condi
 }
 
 /** Adapts the draft of a MutatingPolicy. A patch can also fail when it is applied, which its CEL does not show. */
-export function withMutatingErrors(draft: Draft): Draft {
+export function withMutatingErrors(draft: PolicyDraft): PolicyDraft {
   return differIf(ignoresErrors(draft) && (draft.mutations?.length ?? 0) > 1, 'mutation', withExceptionErrors(draft));
 }
 
 /** Adapts the draft of a rule for the `conditions` with which its policy gets a webhook of its own. */
-export function withOwnWebhook(draft: Draft, conditions: readonly Condition[]): Draft {
+export function withOwnWebhook(draft: PolicyDraft, conditions: readonly NamedCondition[]): PolicyDraft {
   return differIf(conditions.length > 0 && !answers(draft), 'ownWebhook', withWebhookErrors(draft, conditions, draft));
 }
 
 /** Adapts a draft for the `conditions` of Kyverno's webhook, which read the requests that `matched` matches. */
-function withWebhookErrors(draft: Draft, conditions: readonly Condition[], matched: Pick<Draft, 'spec'>): Draft {
+function withWebhookErrors(
+  draft: PolicyDraft,
+  conditions: readonly NamedCondition[],
+  matched: Pick<PolicyDraft, 'spec'>,
+): PolicyDraft {
   const admitsErrors = !draft.mutations && !ignoresErrors(draft) && !alwaysDenies(draft);
   return differIf(admitsErrors && someCanFail(conditions, matched), 'webhook', draft);
 }
@@ -102,16 +110,16 @@ function withWebhookErrors(draft: Draft, conditions: readonly Condition[], match
  * An Exception that ends just does not apply if it fails. The error of any other quotes its lines, and the API server
  * drops a warning with a line break. Under `Ignore`, the exceptions of a validation have their guards already.
  */
-function withExceptionErrors(draft: Draft): Draft {
+function withExceptionErrors(draft: PolicyDraft): PolicyDraft {
   const warns = draft.bindings.some((binding) => hasAction(binding, 'Warn'));
   const silent = (draft.conditions ?? []).filter(({ ending, scope }) => ending || (scope && warns));
   return differIf(answers(draft) && someCanFail(silent, draft), 'exception', draft);
 }
 
-function withGuardedValidations(draft: Draft, note: Note): Draft {
+function withGuardedValidations(draft: PolicyDraft, note: NoteDifference): PolicyDraft {
   if (!ignoresErrors(draft)) return draft;
 
-  const names = namesIn(draft);
+  const names = knownNamesOf(draft);
   let isExact = true;
   const validations = (draft.validations ?? []).map((check) => {
     const cel = printCel(check.expression);
@@ -129,10 +137,10 @@ function withGuardedValidations(draft: Draft, note: Note): Draft {
 }
 
 /** Keeps an error in an audit annotation from denying the request. */
-function withGuardedAnnotations(draft: Draft, note: Note): Draft {
+function withGuardedAnnotations(draft: PolicyDraft, note: NoteDifference): PolicyDraft {
   if (ignoresErrors(draft)) return draft;
 
-  const names = namesIn(draft);
+  const names = knownNamesOf(draft);
   // Such conditions become a part of each annotation (../native.ts).
   const late = (draft.conditions ?? []).filter(
     ({ expression }) => needsNamespace(expression) && isAuthored(expression),

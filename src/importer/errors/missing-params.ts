@@ -6,27 +6,34 @@
 
 import { objectAt, stringAt } from '#engine/values';
 import { simplify } from '../ir/simplify.ts';
-import { type Condition, compact, type Draft, type Fields, hasAction } from '../native.ts';
+import {
+  hasAction,
+  type ManifestFields,
+  type NamedCondition,
+  type PolicyDraft,
+  withoutEmptyFields,
+} from '../native.ts';
 
 /** How the original comes to read its param. */
 export interface ParamUse {
   /** What it tests before that. */
-  readonly conditions: readonly Pick<Condition, 'expression'>[];
+  readonly conditions: readonly Pick<NamedCondition, 'expression'>[];
   /** For each request that meets the conditions, a missing param is an error, and the failure policy decides. */
   readonly alwaysFails: boolean;
 }
 
 /** Lets a missing param deny only if the original denies too, and records the difference that remains. */
-export function withMissingParams(draft: Draft, { conditions, alwaysFails }: ParamUse): Draft {
-  const paramRef = objectAt(compact(draft.bindings[0] ?? {}), 'paramRef');
+export function withMissingParams(draft: PolicyDraft, { conditions, alwaysFails }: ParamUse): PolicyDraft {
+  const paramRef = objectAt(withoutEmptyFields(draft.bindings[0] ?? {}), 'paramRef');
   const isAllowed = stringAt(paramRef, 'parameterNotFoundAction') !== 'Deny';
   // Kyverno honours `Allow` only with a selector. A param with a name must exist.
   if (isAllowed && stringAt(paramRef, 'name') === '') return draft;
 
   const ignoresErrors = draft.spec['failurePolicy'] === 'Ignore';
   const skipsSome = conditions.some(({ expression }) => simplify(expression).value !== true);
-  const denies = (binding: Fields): boolean => draft.mutations !== undefined || hasAction(binding, 'Deny');
-  const mustAllow = (binding: Fields): boolean => !ignoresErrors && (isAllowed || skipsSome || !denies(binding));
+  const denies = (binding: ManifestFields): boolean => draft.mutations !== undefined || hasAction(binding, 'Deny');
+  const mustAllow = (binding: ManifestFields): boolean =>
+    !ignoresErrors && (isAllowed || skipsSome || !denies(binding));
   const bindings = draft.bindings.map((binding) =>
     mustAllow(binding) ? { ...binding, paramRef: { ...paramRef, parameterNotFoundAction: 'Allow' } } : binding,
   );
@@ -34,7 +41,7 @@ export function withMissingParams(draft: Draft, { conditions, alwaysFails }: Par
   const answering = draft.bindings.filter((binding) => denies(binding) || hasAction(binding, 'Warn'));
   if (answering.every((binding) => alwaysFails && !mustAllow(binding))) return { ...draft, bindings };
 
-  const kind = stringAt(compact(draft.spec), 'paramKind', 'kind');
+  const kind = stringAt(withoutEmptyFields(draft.spec), 'paramKind', 'kind');
   const param = `${kind} ${stringAt(paramRef, 'name')}`.trim();
   const effect = ignoresErrors || answering.some(mustAllow) ? 'skips the policy' : 'denies all requests for its kinds';
   const text = `while the ${param} is missing, postern ${effect}, and Kyverno fails just the requests that need it. Copy it among your policies`;

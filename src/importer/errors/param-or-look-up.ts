@@ -5,7 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/values';
-import type { Entry } from '../entry.ts';
+import type { ImportEntry } from '../entry.ts';
 import { importedPolicies, originalKey, originalOf } from '../originals/original.ts';
 
 /** What a project has already. */
@@ -36,10 +36,10 @@ const LOOK_UP = /resource\.(?:Find|Get)\((?:\\n|\W)+v1(?:\\n|\W)+configmaps/;
  * translated so. One that keeps a param without a copy gets a warning.
  */
 export function preferLookUps(
-  entries: readonly Entry[],
+  entries: readonly ImportEntry[],
   { copies, hasParam }: ParamChoices,
-  withLookUps: () => readonly Entry[],
-): readonly Entry[] {
+  withLookUps: () => readonly ImportEntry[],
+): readonly ImportEntry[] {
   return entries.map((entry) => {
     const configMap = entry.differences?.find(({ skippedWithout }) => skippedWithout)?.skippedWithout;
     const original = originalOf(entry.source.manifest, entry.rule);

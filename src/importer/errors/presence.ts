@@ -8,10 +8,10 @@
 
 import { children, constantString, type Expr, type ParsedExpr } from '#engine/cel';
 import { refuse } from '../input.ts';
-import { BOOL, commonType, DYN, listType, required, STRING, structType, type Type } from '../ir/types.ts';
+import { BOOL, commonType, DYN, listType, requiredType, STRING, structType, type Type } from '../ir/types.ts';
 import { sourceTextOf } from '../patches/operations.ts';
 
-export interface Reading {
+export interface PresenceReading {
   /** CEL conditions, of which each may rely on those before it. The expression fails unless all hold. */
   readonly tests: readonly string[];
   readonly type: Type;
@@ -20,7 +20,7 @@ export interface Reading {
 }
 
 /** Returns what is known of a name such as `object` or `variables.pod`. Throws `Unsupported`. */
-export type Names = (name: string) => Reading;
+export type Names = (name: string) => PresenceReading;
 
 export interface ReadingScope {
   readonly parsed: ParsedExpr;
@@ -41,17 +41,17 @@ const TOTAL_FUNCTIONS: readonly (readonly [RegExp, Type])[] = [
   [/^split$/, listType(STRING)],
   [/^(?:size|type|flatten|distinct|_[-*]_|-_)$/, DYN],
   [/^Find$/, { ...DYN, isNullable: true }],
-  [/^List$/, structType({ items: required(listType(DYN)) })],
-  [/^verify$/, structType({ verified: required(BOOL) })],
+  [/^List$/, structType({ items: requiredType(listType(DYN)) })],
+  [/^verify$/, structType({ verified: requiredType(BOOL) })],
 ];
 
 /** Returns the tests and the type of an expression. Throws `Unsupported` if no tests can say where it fails. */
-export function readPresence(expr: Expr, scope: ReadingScope): Reading {
+export function readPresence(expr: Expr, scope: ReadingScope): PresenceReading {
   const reading = readNode(expr, scope);
   return { ...reading, tests: [...new Set(reading.tests)].filter((test) => !scope.tested.includes(test)) };
 }
 
-function readNode(expr: Expr, scope: ReadingScope): Reading {
+function readNode(expr: Expr, scope: ReadingScope): PresenceReading {
   switch (expr.kind) {
     case 'const':
       return { tests: [], type: typeof expr.value === 'string' ? STRING : DYN };
@@ -72,7 +72,7 @@ function readNode(expr: Expr, scope: ReadingScope): Reading {
 }
 
 /** Reads a field, key or item of `parent`. `test` says that it is there, and `field` is its name if that is constant. */
-function readMember(parent: Expr, field: string | undefined, test: string, scope: ReadingScope): Reading {
+function readMember(parent: Expr, field: string | undefined, test: string, scope: ReadingScope): PresenceReading {
   const { tests, type: parentType, isOptional } = readPresence(parent, scope);
   const declared = field === undefined ? undefined : parentType.field?.(field);
   const type = declared ?? parentType.item ?? DYN;
@@ -82,7 +82,7 @@ function readMember(parent: Expr, field: string | undefined, test: string, scope
   return { tests: [...tests, ...isNotNull, ...(declared?.isRequired ? [] : [test])], type };
 }
 
-function readCall(call: Call, scope: ReadingScope): Reading {
+function readCall(call: Call, scope: ReadingScope): PresenceReading {
   const [first, second, third] = children(call);
   if (first && second && third && call.name === '_?_:_') return readChoice(first, second, third, scope);
   if (first && second && call.name === '_[_]') return readIndex(first, second, scope);
@@ -105,7 +105,7 @@ function readCall(call: Call, scope: ReadingScope): Reading {
   return { tests, type: result };
 }
 
-function readIndex(parent: Expr, index: Expr, scope: ReadingScope): Reading {
+function readIndex(parent: Expr, index: Expr, scope: ReadingScope): PresenceReading {
   const key = readPresence(index, scope);
   const isPosition = index.kind === 'const' && typeof index.value === 'number';
   if (!isPosition && key.type.kind !== 'string' && readPresence(parent, scope).type.kind !== 'map')
@@ -117,7 +117,7 @@ function readIndex(parent: Expr, index: Expr, scope: ReadingScope): Reading {
   return { ...member, tests: [...key.tests, ...member.tests] };
 }
 
-function readChoice(condition: Expr, ifTrue: Expr, ifFalse: Expr, scope: ReadingScope): Reading {
+function readChoice(condition: Expr, ifTrue: Expr, ifFalse: Expr, scope: ReadingScope): PresenceReading {
   const yes = readPresence(ifTrue, assume(condition, true, scope));
   const no = readPresence(ifFalse, assume(condition, false, scope));
   const text = operandText(condition, scope);
@@ -131,7 +131,7 @@ function readChoice(condition: Expr, ifTrue: Expr, ifFalse: Expr, scope: Reading
   };
 }
 
-function readLoop(expr: Expr, scope: ReadingScope): Reading {
+function readLoop(expr: Expr, scope: ReadingScope): PresenceReading {
   const { macro, range, variable, bodies, inside } = loopOf(expr, scope);
   const list = readPresence(range, scope);
   const readings = bodies.map((body) => readPresence(body, inside));
@@ -144,7 +144,7 @@ function readLoop(expr: Expr, scope: ReadingScope): Reading {
 }
 
 /** `&&`, `||`, `all` and `exists` can have a result although a part of them fails, so tests would be too strict. */
-function requireNoTests(tests: readonly string[]): Reading {
+function requireNoTests(tests: readonly string[]): PresenceReading {
   return tests.length === 0 ? { tests, type: BOOL } : refuse(`it can fail unless \`${tests[0]}\``);
 }
 

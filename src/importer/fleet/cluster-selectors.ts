@@ -55,7 +55,7 @@ export function clusterSelectors(
   };
 }
 
-export function isInScope(scope: string, labels: Labels = {}): boolean {
+export function scopeSelectsLabels(scope: string, labels: Labels = {}): boolean {
   const selector = parseSelectorText(scope);
   return scope === '' || (!('error' in selector) && selectorMatches(selector, labels));
 }
@@ -78,7 +78,7 @@ export function widenScope(earlier: string, given: string, clusters: readonly La
   const values = unique(requirements.flatMap((requirement) => requirement.values));
   const candidates = [earlier, ...(isOneKey ? [`${first?.key} in (${values.toSorted()})`] : []), given];
 
-  const scope = candidates.find((candidate) => clusters.every((labels) => isInScope(candidate, labels)));
+  const scope = candidates.find((candidate) => clusters.every((labels) => scopeSelectsLabels(candidate, labels)));
   if (scope !== undefined) return scope;
   throw new InputError(
     `the folder was imported for \`${earlier}\`: give --all, or a selector for its clusters and the new ones`,

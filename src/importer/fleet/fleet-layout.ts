@@ -4,24 +4,24 @@ import type { Manifest } from '#compiler/manifest';
 import type { Labels } from '#engine/kubernetes';
 import { groupBy, groupsOf, listAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
-import type { Entry } from '../entry.ts';
+import type { ImportEntry } from '../entry.ts';
 import { earlierImport } from '../folder/import-folder.ts';
 import { placementsOf } from '../folder/placements.ts';
-import type { Layout } from '../folder/plan-folder.ts';
-import type { Source } from '../folder/source.ts';
-import { entryKey, type Translation } from '../plan-import.ts';
+import type { PolicyFiles } from '../folder/plan-folder.ts';
+import type { ImportSource } from '../folder/source.ts';
+import { entryKey, type ImportTranslation } from '../plan-import.ts';
 import { definitionsFor } from '../verify.ts';
 import { policyFiles } from '../write.ts';
 import { type ClusterSelectors, clusterSelectors, LATER_CLUSTER } from './cluster-selectors.ts';
 import type { FleetInput } from './fleet-sources.ts';
 import { entriesForLaterCluster } from './later-cluster.ts';
-import { type ClusterPolicies, type Merged, mergeClusters } from './merge-clusters.ts';
+import { type ClusterPolicies, type MergedClusters, mergeClusters } from './merge-clusters.ts';
 
-interface FleetLayout extends Layout, Merged {
+interface FleetLayout extends PolicyFiles, MergedClusters {
   /** Of all sources. */
-  readonly saved: readonly Translation[];
+  readonly saved: readonly ImportTranslation[];
   /** Of the clusters that are still declared. */
-  readonly translations: readonly Translation[];
+  readonly translations: readonly ImportTranslation[];
   readonly labels: ReadonlyMap<string, Labels>;
   readonly selectors: ClusterSelectors;
   readonly definitionNotes: readonly string[];
@@ -29,9 +29,9 @@ interface FleetLayout extends Layout, Merged {
 
 /** `scope` is the selector within which the policies are bound. Throws `InputError`. */
 export function layOutFleet(
-  sources: readonly Source[],
+  sources: readonly ImportSource[],
   scope: string,
-  translate: (source: Source) => Translation,
+  translate: (source: ImportSource) => ImportTranslation,
   { folder, declared }: FleetInput,
 ): FleetLayout {
   const saved = sources.map(translate);
@@ -51,10 +51,10 @@ export function layOutFleet(
 
 /** A cluster that has joined later keeps what it got then, for each rule of which it has no version of its own. */
 function policiesByCluster(
-  translations: readonly Translation[],
-  forLater: readonly Entry[],
+  translations: readonly ImportTranslation[],
+  forLater: readonly ImportEntry[],
 ): readonly ClusterPolicies[] {
-  const policiesOf = (entries: readonly Entry[]) => entries.flatMap(({ policies }) => policies);
+  const policiesOf = (entries: readonly ImportEntry[]) => entries.flatMap(({ policies }) => policies);
   const imported = translations.map(({ source, entries }) => {
     const own = new Set(entries.map(entryKey));
     const inherited = source.joinedLater ? forLater.filter((entry) => !own.has(entryKey(entry))) : [];
@@ -67,7 +67,7 @@ function policiesByCluster(
  * Takes the most common version of each CustomResourceDefinition, and notes the others. A project has one for all its
  * clusters.
  */
-function chooseDefinitions(translations: readonly Translation[]): {
+function chooseDefinitions(translations: readonly ImportTranslation[]): {
   chosen: readonly Manifest[];
   notes: readonly string[];
 } {

@@ -8,9 +8,9 @@ import type { KnownObjects } from '../cluster.ts';
 import { addReading } from '../folder/add-reading.ts';
 import type { FolderState } from '../folder/folder-state.ts';
 import { earlierImport, type ImportFolder, requireWholeRecord } from '../folder/import-folder.ts';
-import { type Source, sourceOf } from '../folder/source.ts';
+import { firstImportSource, type ImportSource } from '../folder/source.ts';
 import type { TargetCluster } from '../plan-import.ts';
-import { isInScope, widenScope } from './cluster-selectors.ts';
+import { scopeSelectsLabels, widenScope } from './cluster-selectors.ts';
 
 export interface FleetInput {
   readonly folder: ImportFolder;
@@ -26,7 +26,7 @@ export interface FleetInput {
 
 interface FleetSources {
   /** They include clusters that are no longer declared, whose originals stay saved. */
-  readonly sources: readonly Source[];
+  readonly sources: readonly ImportSource[];
   /** The selector within which the policies are bound. */
   readonly scope: string;
 }
@@ -44,7 +44,9 @@ export async function readFleetSources(
     earlier.sources.map((source) => withClusterName(source, input)).map((source) => [source.cluster, source]),
   );
 
-  const chosen = [...declared.keys()].filter((name) => selector !== undefined && isInScope(selector, labelsOf(name)));
+  const chosen = [...declared.keys()].filter(
+    (name) => selector !== undefined && scopeSelectsLabels(selector, labelsOf(name)),
+  );
   const unread = [...sources.keys()].filter((name) => declared.has(name) && !chosen.includes(name));
   if (unread.length > 0) requireWholeRecord(folder, `--all, or a selector for ${unread.join(', ')} too`);
 
@@ -54,7 +56,7 @@ export async function readFleetSources(
 
   for (const read of await readEach(chosen, sources, input, io)) {
     const isFounder = earlier.sources.length === 0;
-    const joinedLater = !isFounder && isInScope(earlier.selector, labelsOf(read.cluster));
+    const joinedLater = !isFounder && scopeSelectsLabels(earlier.selector, labelsOf(read.cluster));
     const targets = [declared.get(read.cluster)?.target ?? {}];
     const source = addReading(sources.get(read.cluster), { ...read, joinedLater, isFounder }, state, targets);
     sources.set(read.cluster, source);
@@ -63,7 +65,7 @@ export async function readFleetSources(
 }
 
 /** Lets the import of one cluster grow into that of a fleet. */
-function withClusterName(source: Source, { folder, declared }: FleetInput): Source {
+function withClusterName(source: ImportSource, { folder, declared }: FleetInput): ImportSource {
   if (source.cluster !== '') return source;
 
   const [cluster] = [...declared].find(([, { context }]) => source.isCluster && context === source.context) ?? [];
@@ -75,15 +77,15 @@ function withClusterName(source: Source, { folder, declared }: FleetInput): Sour
 
 async function readEach(
   clusters: readonly string[],
-  earlier: ReadonlyMap<string, Source>,
+  earlier: ReadonlyMap<string, ImportSource>,
   { declared, params, readCluster }: FleetInput,
   io: Io,
-): Promise<readonly Source[]> {
-  const readOne = async (cluster: string, clusterIo: Io): Promise<Source> => {
+): Promise<readonly ImportSource[]> {
+  const readOne = async (cluster: string, clusterIo: Io): Promise<ImportSource> => {
     const context = declared.get(cluster)?.context ?? cluster;
     clusterIo.progress('reading the policies');
     const known = { saved: earlier.get(cluster)?.saved ?? [], copies: params.map(({ object }) => object) };
-    return sourceOf({ cluster, context, isCluster: true }, await readCluster(clusterIo, context, known));
+    return firstImportSource({ cluster, context, isCluster: true }, await readCluster(clusterIo, context, known));
   };
 
   const outcomes = await inClusters(clusters, readOne, io);

@@ -3,19 +3,19 @@
 import type { Manifest } from '#compiler/manifest';
 import { groupsOf, stringifyJson } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
-import type { Entry } from '../entry.ts';
-import { identityOf, isExemption, type Source } from '../folder/source.ts';
-import { documentsIn } from '../native.ts';
-import { entryKey, type Translation } from '../plan-import.ts';
+import type { ImportEntry } from '../entry.ts';
+import { type ImportSource, identityOf, isExemption } from '../folder/source.ts';
+import { policyDocumentsOf } from '../native.ts';
+import { entryKey, type ImportTranslation } from '../plan-import.ts';
 
 /**
  * Returns the most common version of each rule that all clusters have, with only the exceptions that all have too. Of
  * equally common versions, one that denies wins. A cluster that a later run has added has no say.
  */
 export function entriesForLaterCluster(
-  translations: readonly Translation[],
-  translate: (source: Source) => Translation,
-): readonly Entry[] {
+  translations: readonly ImportTranslation[],
+  translate: (source: ImportSource) => ImportTranslation,
+): readonly ImportEntry[] {
   const founders = translations.filter(({ source }) => source.isFounder);
   const exemptions = founders.map(({ source }) => new Set(source.saved.filter(isExemption).map(exemptionKey)));
   const isShared = (manifest: Manifest): boolean =>
@@ -41,10 +41,10 @@ function exemptionKey(manifest: Manifest): string {
   return `${identityOf(manifest)} ${canonicalJson(manifest.object['spec'] ?? null)}`;
 }
 
-function mostCommonVersion(copies: readonly Entry[]): readonly Entry[] {
-  const contentOf = ({ policies }: Entry): string =>
-    canonicalJson(policies.flatMap(documentsIn).map(({ metadata: _, ...content }) => content));
-  const denies = ({ policies }: Entry): number =>
+function mostCommonVersion(copies: readonly ImportEntry[]): readonly ImportEntry[] {
+  const contentOf = ({ policies }: ImportEntry): string =>
+    canonicalJson(policies.flatMap(policyDocumentsOf).map(({ metadata: _, ...content }) => content));
+  const denies = ({ policies }: ImportEntry): number =>
     Number(policies.some(({ bindings }) => stringifyJson(bindings).includes('["Deny"')));
 
   const [usual = []] = groupsOf(copies, contentOf).toSorted(

@@ -18,7 +18,7 @@ import {
 } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 import { replaceAttestor } from '../kyverno/images/attestors.ts';
-import { documentsIn, isMutatingPolicy, type NativePolicy } from '../native.ts';
+import { isMutatingPolicy, type NativePolicy, policyDocumentsOf } from '../native.ts';
 import { importedPolicies } from '../originals/original.ts';
 import { LATER_CLUSTER } from './cluster-selectors.ts';
 import { kindAndName, type NameGiver, nameGiver, type VersionNames } from './version-names.ts';
@@ -47,7 +47,7 @@ interface InCluster<Value> {
   readonly value: Value;
 }
 
-export interface Merged {
+export interface MergedClusters {
   /** The versions of each policy, the usual one first. */
   readonly versions: readonly (readonly PolicyVersion[])[];
   readonly names: VersionNames;
@@ -61,10 +61,10 @@ export function mergeClusters(
   imports: readonly ClusterPolicies[],
   selectorOf: SelectorOf,
   earlier: VersionNames,
-): Merged {
+): MergedClusters {
   const given = imports.flatMap(({ cluster, policies }) => policies.map((value) => ({ cluster, value })));
   const { nameOf: newName, given: names } = nameGiver(
-    given.flatMap(({ value }) => documentsIn(value)),
+    given.flatMap(({ value }) => policyDocumentsOf(value)),
     earlier,
   );
   const policies = withAttestorVersions(given, newName);

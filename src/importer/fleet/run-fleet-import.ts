@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { type Io, oneLine, someOf, table } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { groupBy, groupsOf } from '#engine/values';
-import type { Entry } from '../entry.ts';
+import type { ImportEntry } from '../entry.ts';
 import { paramChoicesIn } from '../folder/folder-state.ts';
 import { readEarlierFiles } from '../folder/import-folder.ts';
-import { originOf } from '../folder/placements.ts';
+import { originKeyOf } from '../folder/placements.ts';
 import { documentsAfter, type FolderPlan, planFolder } from '../folder/plan-folder.ts';
 import { saveImport } from '../folder/save-import.ts';
-import type { Source } from '../folder/source.ts';
+import type { ImportSource } from '../folder/source.ts';
 import { asWritten } from '../folder/update-report.ts';
 import { coverageGaps } from '../gatekeeper/coverage.ts';
 import { imageTimeoutOf } from '../kyverno/images/image-timeout.ts';
@@ -21,8 +21,8 @@ import { settingsAmong } from '../kyverno/settings.ts';
 import { type HandOver, handOverFiles, handOverText } from '../originals/hand-over.ts';
 import { ENGINES } from '../originals/original.ts';
 import { STEPS_FOLDER } from '../originals/saved.ts';
-import type { Step } from '../originals/steps.ts';
-import { stepPlanner, type Translation, translateSource } from '../plan-import.ts';
+import type { OriginalStep } from '../originals/steps.ts';
+import { type ImportTranslation, stepPlanner, translateSource } from '../plan-import.ts';
 import {
   conclusion,
   entryTitle,
@@ -47,9 +47,9 @@ export interface FleetImportOptions extends FleetInput, Pick<ImportOptions, 'war
   addLabel(cluster: string, key: string): Promise<void>;
 }
 
-interface ClusterImport extends Translation {
+interface ClusterImport extends ImportTranslation {
   readonly cluster: string;
-  readonly steps: readonly Step[];
+  readonly steps: readonly OriginalStep[];
 }
 
 /**
@@ -63,7 +63,8 @@ export async function runFleetImport(options: FleetImportOptions, io: Io): Promi
   const { sources, scope } = await readFleetSources(options, state, io);
 
   // Translate and merge.
-  const translator = (isTrial: boolean) => (source: Source) => translateSource(source, isTrial, io.now(), choices);
+  const translator = (isTrial: boolean) => (source: ImportSource) =>
+    translateSource(source, isTrial, io.now(), choices);
   const layout = layOutFleet(sources, scope, translator(warn), options);
   const { saved, translations, labels, selectors, versions, names } = layout;
   const clusters = translations.map(({ source }) => source.cluster);
@@ -150,7 +151,7 @@ function printDifferences(
   io: Io,
 ): void {
   const changed = new Set(differing.map(({ origin }) => origin));
-  const compared = versions.filter((group) => group.every(({ value }) => !changed.has(originOf(value.policy))));
+  const compared = versions.filter((group) => group.every(({ value }) => !changed.has(originKeyOf(value.policy))));
   const clusters = imports.map(({ cluster }) => cluster);
   if (compared.length > 0) io.err(differencesText(compared, clusters));
 
@@ -162,8 +163,9 @@ function printDifferences(
 }
 
 /** Returns the entries of all clusters. Those that the report would print alike count once. */
-function distinctEntries(imports: readonly ClusterImport[]): readonly Entry[] {
-  const printed = (entry: Entry): string => JSON.stringify([entryTitle(entry), entry.notes, entry.refusal?.message]);
+function distinctEntries(imports: readonly ClusterImport[]): readonly ImportEntry[] {
+  const printed = (entry: ImportEntry): string =>
+    JSON.stringify([entryTitle(entry), entry.notes, entry.refusal?.message]);
   return groupsOf(
     imports.flatMap(({ entries }) => entries),
     printed,

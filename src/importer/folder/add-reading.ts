@@ -6,16 +6,16 @@ import { memoFor, stringAt } from '#engine/values';
 import { importedPolicies, originalKey, originalOf } from '../originals/original.ts';
 import type { TargetCluster } from '../plan-import.ts';
 import { findTurnDowns, undoTurnDowns } from '../turn-down/undo-turn-down.ts';
-import { enforcingBindingsIn, type FolderState, isChanged, policiesIn } from './folder-state.ts';
-import { identityOf, mergeSources, type Source } from './source.ts';
+import { enforcingBindingsIn, type FolderState, isChanged, policiesInFolder } from './folder-state.ts';
+import { type ImportSource, identityOf, mergeSources } from './source.ts';
 
 /** `targets` are the clusters that will run the policies. Throws `InputError`. */
 export function addReading(
-  earlier: Source | undefined,
-  read: Source,
+  earlier: ImportSource | undefined,
+  read: ImportSource,
   folder: FolderState | undefined,
   targets: readonly TargetCluster[],
-): Source {
+): ImportSource {
   if (!earlier || !folder) return read;
 
   const raised = enforcedByEdits(folder);
@@ -51,7 +51,7 @@ function enforcedByEdits(folder: FolderState): ReadonlySet<string> {
       .flatMap((path) => enforcingBindingsIn(folder, path))
       .map(({ object }) => stringAt(object, 'spec', 'policyName'));
 
-    const enforcing = importedPolicies(policiesIn(folder)).filter(({ name }) => names.includes(name));
+    const enforcing = importedPolicies(policiesInFolder(folder)).filter(({ name }) => names.includes(name));
     return new Set(enforcing.map(({ original }) => originalKey(original)));
   });
 }

@@ -11,13 +11,13 @@ import { ORIGINALS_FOLDER } from '../originals/saved.ts';
 import { type Digests, digestOfContent, digestOfText } from './digests.ts';
 
 /** Texts by their paths below the folder. */
-export type Files = ReadonlyMap<string, string>;
+export type FolderTexts = ReadonlyMap<string, string>;
 
 export interface FolderState {
   readonly path: string;
   readonly digests: Digests;
   /** The files that were there when it was read. */
-  readonly texts: Files;
+  readonly texts: FolderTexts;
 }
 
 /** Reads the recorded files, each policy and binding, and those at the `further` paths. Throws `InputError`. */
@@ -66,12 +66,12 @@ export function enforcingBindingsIn({ texts }: FolderState, path: string): reado
   );
 }
 
-export function policiesIn({ texts }: FolderState): readonly JsonObject[] {
+export function policiesInFolder({ texts }: FolderState): readonly JsonObject[] {
   return documentsInFiles([...texts].filter(([path]) => path.endsWith('/policy.yaml'))).map(({ object }) => object);
 }
 
 /** `folder` is absent for a first import. `params` are the ConfigMaps among the project's policies. */
 export function paramChoicesIn(folder: FolderState | undefined, params: readonly Manifest[]): ParamChoices {
   const copies = params.map(({ object }) => object);
-  return paramChoicesOf(folder ? policiesIn(folder) : [], copies);
+  return paramChoicesOf(folder ? policiesInFolder(folder) : [], copies);
 }

@@ -11,12 +11,17 @@ import type { Manifest } from '#compiler/manifest';
 import { canonicalJson } from '#runtime/bundle';
 import { asApplied, ORIGINALS_FOLDER, SAVED_FILE, SAVED_HEADER, savedOriginals } from '../originals/saved.ts';
 import { originalsAmong } from '../originals/steps.ts';
-import { besideEarlierOriginals, yamlOf } from '../write.ts';
+import { besideEarlierOriginals, formatImportedYaml } from '../write.ts';
 import { type ImportRecord, readOriginals } from './record.ts';
-import type { Source } from './source.ts';
+import type { ImportSource } from './source.ts';
 
 /** Saves each original of a source that neither the `earlier` record nor the files have so. Throws `InputError`. */
-export async function saveFurtherOriginals(root: string, earlier: ImportRecord, source: Source, io: Io): Promise<void> {
+export async function saveFurtherOriginals(
+  root: string,
+  earlier: ImportRecord,
+  source: ImportSource,
+  io: Io,
+): Promise<void> {
   const folder = join(root, ORIGINALS_FOLDER, source.cluster);
   const contentOf = (manifest: Manifest): string => canonicalJson(asApplied(manifest));
   const recorded = earlier.sources.filter(({ cluster }) => cluster === source.cluster).flatMap(({ saved }) => saved);
@@ -28,6 +33,6 @@ export async function saveFurtherOriginals(root: string, earlier: ImportRecord, 
 
   const file = join(folder, besideEarlierOriginals(folder, SAVED_FILE));
   await mkdir(folder, { recursive: true });
-  await writeWhole(file, SAVED_HEADER + yamlOf(savedOriginals(lacking)));
+  await writeWhole(file, SAVED_HEADER + formatImportedYaml(savedOriginals(lacking)));
   io.out(`wrote ${file}\n`);
 }

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import type { Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { type FolderState, readFolderState } from './folder-state.ts';
-import { type ImportRecord, NO_RECORD, RECORD_FILE, readRecord } from './record.ts';
-import { identityOf, type Source } from './source.ts';
+import { type ImportRecord, NO_RECORD, RECORD_FILE, readImportRecord } from './record.ts';
+import { type ImportSource, identityOf } from './source.ts';
 
 export interface ImportFolder {
   readonly path: string;
@@ -13,7 +13,7 @@ export interface ImportFolder {
 
 /** Throws `InputError`. */
 export async function openFolder(path: string, isUpdate: boolean): Promise<ImportFolder> {
-  return { path, isUpdate, record: await readRecord(path) };
+  return { path, isUpdate, record: await readImportRecord(path) };
 }
 
 /** Returns the record that a run goes on from. Several imports into one folder count as one source. */
@@ -23,7 +23,7 @@ export function earlierImport(folder: ImportFolder | undefined): ImportRecord {
   const distinct = (manifests: readonly Manifest[]): readonly Manifest[] => [
     ...new Map(manifests.map((manifest) => [identityOf(manifest), manifest])).values(),
   ];
-  const sources = new Map<string, Source>();
+  const sources = new Map<string, ImportSource>();
   for (const source of folder.record.sources) {
     const { saved = [], present = [], enforced = [] } = sources.get(source.cluster) ?? {};
     sources.set(source.cluster, {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { someOf } from '#authoring/output';
 import { groupsOf } from '#engine/values';
 import { LATER_CLUSTER } from '../fleet/cluster-selectors.ts';
-import { entryKey, type Translation } from '../plan-import.ts';
+import { entryKey, type ImportTranslation } from '../plan-import.ts';
 import { enforcingBindingsIn, type FolderState } from './folder-state.ts';
 import { isMadeOf, type Placement } from './placements.ts';
 
@@ -18,7 +18,7 @@ interface LeftOutRule extends Pick<Placement, 'origin' | 'folder'> {
 
 export function findLeftOutRules(
   before: readonly Placement[],
-  translations: readonly Translation[],
+  translations: readonly ImportTranslation[],
   state: FolderState,
 ): readonly LeftOutRule[] {
   const wasBoundToAll = before.every(({ clusters }) => clusters.every((name) => name === LATER_CLUSTER));

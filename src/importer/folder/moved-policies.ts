@@ -2,15 +2,15 @@
 
 import { join } from 'node:path';
 import type { ManifestFile } from '#authoring/files';
-import { placeOf } from '#authoring/output';
-import { exceptionOfCondition, isPolicy } from '#compiler/compile';
+import { spanToFilePosition } from '#authoring/output';
+import { exceptionOfCondition, isPolicyDocument } from '#compiler/compile';
 import type { Manifest } from '#compiler/manifest';
 import { objectAt, objectsAt, stringAt, stringsAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 import { unique } from '../kinds.ts';
 import { IMPORTED_REASON } from '../timed-exceptions.ts';
-import { documentsInFiles, type Files, type FolderState, topFolderOf } from './folder-state.ts';
-import { originOf, type Placement } from './placements.ts';
+import { documentsInFiles, type FolderState, type FolderTexts, topFolderOf } from './folder-state.ts';
+import { originKeyOf, type Placement } from './placements.ts';
 import { identityOf } from './source.ts';
 
 export interface MovedPolicy {
@@ -27,9 +27,9 @@ export interface MovedPolicy {
 /** What the import's folder has and is to have. */
 interface Layouts {
   readonly state: FolderState;
-  readonly wanted: Files;
+  readonly wanted: FolderTexts;
   /** The files as they will be. A policy that is among them was not moved. */
-  readonly result: Files;
+  readonly result: FolderTexts;
 }
 
 /** Searches the project's files and the import's own folder for the policies of the placements that are `gone`. */
@@ -47,23 +47,23 @@ export function findMovedPolicies(
     ...projectFiles.map(({ name, text }) => [name, text] as const),
     ...[...state.texts].map(([path, text]) => [join(state.path, path), text] as const),
   ]);
-  const strays = all.filter((document) => isPolicy(document) && !inPlace.has(identityOf(document)));
+  const strays = all.filter((document) => isPolicyDocument(document) && !inPlace.has(identityOf(document)));
 
   return gone.flatMap(({ folder, origin }) => {
     const expected = documentsInFiles([...wanted].filter(([path]) => topFolderOf(path) === folder));
     const identities = expected.map(identityOf);
     // The versions of a fleet share their origin, and a renumbered mutation has another name by now.
-    const candidates = strays.filter(({ object }) => originOf(object) === origin);
+    const candidates = strays.filter(({ object }) => originKeyOf(object) === origin);
     const policy = candidates.find((one) => identities.includes(identityOf(one))) ?? candidates[0];
     if (!policy) return [];
 
     const related = all.filter(
-      (one) => belongsTo(one, policy) || (!isPolicy(one) && identities.includes(identityOf(one))),
+      (one) => belongsTo(one, policy) || (!isPolicyDocument(one) && identities.includes(identityOf(one))),
     );
     const documents = [...new Map([policy, ...related].map((one) => [identityOf(one), one])).values()];
     return {
       folder,
-      file: placeOf(policy.span([])).file,
+      file: spanToFilePosition(policy.span([])).file,
       documents,
       missed: expected.length > 0 ? listMissedChanges(documents, expected) : [],
     };

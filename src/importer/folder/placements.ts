@@ -4,18 +4,18 @@
  */
 
 import { groupBy, type JsonObject, stringAt } from '#engine/values';
-import type { Entry } from '../entry.ts';
+import type { ImportEntry } from '../entry.ts';
 import { LATER_CLUSTER } from '../fleet/cluster-selectors.ts';
 import { unique } from '../kinds.ts';
 import type { NativePolicy } from '../native.ts';
 import { importedPolicies, originalOf, originalTitle } from '../originals/original.ts';
 import { folderAmong } from '../write.ts';
 import { topFolderOf } from './folder-state.ts';
-import type { Source } from './source.ts';
+import type { ImportSource } from './source.ts';
 
 export interface Placement {
   readonly folder: string;
-  /** The result of `originOf`. */
+  /** The result of `originKeyOf`. */
   readonly origin: string;
   /** An import of one cluster, or of files, binds to all, and has only `LATER_CLUSTER`. */
   readonly clusters: readonly string[];
@@ -31,12 +31,12 @@ export function ruleOf(policy: JsonObject): string {
 }
 
 /** Like `ruleOf`, but tells apart the validation and the mutation of a rule that verifies images. */
-export function originOf(policy: JsonObject): string {
+export function originKeyOf(policy: JsonObject): string {
   return (policy['kind'] === 'MutatingAdmissionPolicy' ? MUTATION_OF : '') + ruleOf(policy);
 }
 
 /** Whether a placement has a policy of an entry's rule. The entry may be left out by now. */
-export function isMadeOf({ origin }: Placement, { source: { manifest }, rule }: Entry): boolean {
+export function isMadeOf({ origin }: Placement, { source: { manifest }, rule }: ImportEntry): boolean {
   const original = originalOf(manifest, rule);
   const title = original ? originalTitle(original) : ruleOf(manifest.object);
   return origin === title || origin === MUTATION_OF + title;
@@ -48,7 +48,7 @@ export function placementsOf(
   const all = versions.map(({ value }) => value);
   return versions.map(({ value, clusters = [LATER_CLUSTER] }) => ({
     folder: folderAmong(all, value),
-    origin: originOf(value.policy),
+    origin: originKeyOf(value.policy),
     clusters,
   }));
 }
@@ -64,7 +64,7 @@ export interface PathChange {
 export function findPathChanges(
   before: readonly Placement[],
   after: readonly Placement[],
-  sources: readonly Source[],
+  sources: readonly ImportSource[],
 ): readonly PathChange[] {
   const earlier = groupBy(before, ({ origin }) => origin);
   // These were outside of the import's selector, so they never had the policies of a later cluster.

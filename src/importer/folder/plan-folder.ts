@@ -8,13 +8,13 @@ import { type Group, groupsOf } from '#engine/values';
 import { LATER_CLUSTER } from '../fleet/cluster-selectors.ts';
 import { unique } from '../kinds.ts';
 import { handOverFiles } from '../originals/hand-over.ts';
-import type { Translation } from '../plan-import.ts';
+import type { ImportTranslation } from '../plan-import.ts';
 import { type Digests, digestOfContent, withContentDigests } from './digests.ts';
 import {
   describeChange,
   documentsInFiles,
-  type Files,
   type FolderState,
+  type FolderTexts,
   isChanged,
   readFolderState,
   topFolderOf,
@@ -23,15 +23,15 @@ import { earlierImport, type ImportFolder } from './import-folder.ts';
 import { describeLeftOutRules, findLeftOutRules } from './left-out-rules.ts';
 import { findMovedPolicies, type MovedPolicy } from './moved-policies.ts';
 import { findPathChanges, isWithin, MUTATION_OF, type PathChange, type Placement } from './placements.ts';
-import { identityOf, type Source } from './source.ts';
+import { type ImportSource, identityOf } from './source.ts';
 
 /** The files of some policies. */
-export interface Layout {
-  readonly files: Files;
+export interface PolicyFiles {
+  readonly files: FolderTexts;
   readonly placements: readonly Placement[];
 }
 
-export interface FolderPlan extends Layout {
+export interface FolderPlan extends PolicyFiles {
   /** Those of the record, in its newest format. */
   readonly digests: Digests;
   /** The policies that stay as they are, because a new path would lose an edit, or their rule is now left out. */
@@ -43,12 +43,12 @@ export interface FolderPlan extends Layout {
   /** Those of them that are elsewhere in the project. */
   readonly moved: readonly MovedPolicy[];
   /** The policies' files as they will be. */
-  readonly result: Files;
+  readonly result: FolderTexts;
   readonly warnings: readonly string[];
 }
 
 /** Translates sources, with or without `--warn`. */
-type LayOut = (sources: readonly Source[], warn: boolean) => Layout;
+type LayOut = (sources: readonly ImportSource[], warn: boolean) => PolicyFiles;
 
 const isTest = (path: string): boolean => basename(path).startsWith('tests.');
 
@@ -58,8 +58,8 @@ const isTest = (path: string): boolean => basename(path).startsWith('tests.');
  */
 export async function planFolder(
   folder: ImportFolder | undefined,
-  wanted: Layout,
-  translations: readonly Translation[],
+  wanted: PolicyFiles,
+  translations: readonly ImportTranslation[],
   projectFiles: readonly ManifestFile[],
   layOutSaved: LayOut,
 ): Promise<FolderPlan> {
@@ -135,11 +135,11 @@ function isGone({ digests, texts }: FolderState, path: string): boolean {
   return digests.has(path) && !texts.has(path);
 }
 
-function isWrittenAhead(state: FolderState, files: Files, path: string): boolean {
+function isWrittenAhead(state: FolderState, files: FolderTexts, path: string): boolean {
   return isChanged(state, path) && hasWantedContent(state, files, path);
 }
 
-function hasWantedContent({ texts }: FolderState, files: Files, path: string): boolean {
+function hasWantedContent({ texts }: FolderState, files: FolderTexts, path: string): boolean {
   const [text, wanted] = [texts.get(path), files.get(path)];
   return text !== undefined && wanted !== undefined && digestOfContent(path, text) === digestOfContent(path, wanted);
 }

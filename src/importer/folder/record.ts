@@ -24,10 +24,10 @@ import {
 } from '#engine/values';
 import { unique } from '../kinds.ts';
 import { ORIGINALS_FOLDER } from '../originals/saved.ts';
-import { entriesPastTrial, entryKey, type Translation } from '../plan-import.ts';
+import { entriesPastTrial, entryKey, type ImportTranslation } from '../plan-import.ts';
 import { type Digests, digestOfText } from './digests.ts';
 import type { Placement } from './placements.ts';
-import { mergeSources, type Source, sourceOf } from './source.ts';
+import { firstImportSource, type ImportSource, mergeSources } from './source.ts';
 import { objectsToSave } from './worth-saving.ts';
 
 export const RECORD_FILE = `${ORIGINALS_FOLDER}/import.lock`;
@@ -45,7 +45,7 @@ interface Header {
 }
 
 export interface ImportRecord extends Header {
-  readonly sources: readonly Source[];
+  readonly sources: readonly ImportSource[];
   /** False for a folder without the file, as 0.10.0 wrote it. Its sources have the saved originals, and no settings. */
   readonly isWhole: boolean;
 }
@@ -61,7 +61,7 @@ export const NO_RECORD: ImportRecord = {
 
 export function formatRecord(
   { digests, placements, selector, names }: Header,
-  translations: readonly Translation[],
+  translations: readonly ImportTranslation[],
   now: number,
 ): string {
   const lines = new Map<string, string>();
@@ -93,7 +93,7 @@ export function formatRecord(
 }
 
 /** Reads what earlier imports have left in a folder, which may be nothing. Throws `InputError`. */
-export async function readRecord(folder: string): Promise<ImportRecord> {
+export async function readImportRecord(folder: string): Promise<ImportRecord> {
   const path = join(folder, RECORD_FILE);
   if (!existsSync(path)) return recordOfOriginals(folder);
 
@@ -158,13 +158,13 @@ async function recordOfOriginals(folder: string): Promise<ImportRecord> {
 
   const folders = (await readdir(root, { withFileTypes: true })).filter((entry) => entry.isDirectory());
   const digests = new Map<string, readonly string[]>();
-  const sources: Source[] = [];
+  const sources: ImportSource[] = [];
   for (const cluster of ['', ...folders.map(({ name }) => name)]) {
     const { texts, manifests } = await readOriginals(join(root, cluster));
     for (const [name, text] of texts)
       digests.set([ORIGINALS_FOLDER, cluster, name].filter(Boolean).join('/'), [digestOfText(text)]);
     if (manifests.length > 0)
-      sources.push(sourceOf({ cluster, context: undefined, isCluster: cluster !== '' }, manifests));
+      sources.push(firstImportSource({ cluster, context: undefined, isCluster: cluster !== '' }, manifests));
   }
   return { ...NO_RECORD, digests, placements: undefined, sources, isWhole: false };
 }
@@ -179,7 +179,7 @@ interface OriginalFiles {
 export async function readOriginals(folder: string): Promise<OriginalFiles> {
   const names = existsSync(folder) ? await readdir(folder) : [];
   const texts = new Map<string, string>();
-  let all: Source | undefined;
+  let all: ImportSource | undefined;
 
   for (const name of names.filter((file) => /^policies(?:_\d+)?\.yaml$/.test(file)).sort()) {
     const path = join(folder, name);
@@ -189,7 +189,7 @@ export async function readOriginals(folder: string): Promise<OriginalFiles> {
     if (fault) throw new InputError(`\`${path}\` cannot be read: ${fault.message}`);
 
     texts.set(name, text);
-    all = mergeSources(all, sourceOf({ cluster: '', context: undefined, isCluster: false }, documents));
+    all = mergeSources(all, firstImportSource({ cluster: '', context: undefined, isCluster: false }, documents));
   }
   return { texts, manifests: all?.saved ?? [] };
 }

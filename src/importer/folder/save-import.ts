@@ -6,14 +6,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { writeWhole } from '#authoring/files';
 import { type Io, oneLine } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type Translation, translateSource } from '../plan-import.ts';
-import { besideEarlierOriginals, writeFiles } from '../write.ts';
+import { type ImportTranslation, translateSource } from '../plan-import.ts';
+import { besideEarlierOriginals, writeImportFiles } from '../write.ts';
 import { digestOfContent } from './digests.ts';
 import { saveFurtherOriginals } from './further-originals.ts';
 import type { ImportFolder } from './import-folder.ts';
 import { describeMove } from './moved-policies.ts';
 import type { FolderPlan } from './plan-folder.ts';
-import { formatRecord, type ImportRecord, RECORD_FILE, readRecord } from './record.ts';
+import { formatRecord, type ImportRecord, RECORD_FILE, readImportRecord } from './record.ts';
 import { updateFiles } from './update-files.ts';
 import { printEndedExemptions, printRestorableExemptions, printTurnDowns } from './update-report.ts';
 
@@ -21,19 +21,19 @@ import { printEndedExemptions, printRestorableExemptions, printTurnDowns } from 
 export async function saveImport(
   folder: ImportFolder,
   plan: FolderPlan,
-  translations: readonly Translation[],
+  translations: readonly ImportTranslation[],
   binding: Pick<ImportRecord, 'selector' | 'names'>,
   io: Io,
 ): Promise<void> {
   const { path, isUpdate, record } = folder;
   const placements = isUpdate ? plan.placements : record.placements?.concat(plan.placements);
-  const writeRecord = async (digests: ImportRecord['digests'], all: readonly Translation[]): Promise<void> => {
+  const writeRecord = async (digests: ImportRecord['digests'], all: readonly ImportTranslation[]): Promise<void> => {
     await mkdir(dirname(join(path, RECORD_FILE)), { recursive: true });
     await writeWhole(join(path, RECORD_FILE), formatRecord({ ...binding, digests, placements }, all, io.now()));
   };
 
   // Reading clusters can take minutes. This run's record would lack what another run has added in that time.
-  if (!isDeepStrictEqual((await readRecord(path)).digests, record.digests))
+  if (!isDeepStrictEqual((await readImportRecord(path)).digests, record.digests))
     throw new InputError(`nothing was written, because another import has changed \`${path}\`: run this one again`);
 
   // The record comes last. After a kill, the next run finds the files equal to what it wants to write.
@@ -55,7 +55,7 @@ export async function saveImport(
   }
 
   const placed = new Map([...plan.files].map(([file, text]) => [besideEarlierOriginals(path, file), text]));
-  await writeFiles(path, placed, io);
+  await writeImportFiles(path, placed, io);
   // A record of only the last import would hide that the settings of the earlier ones are not known.
   if (!record.isWhole) return;
 

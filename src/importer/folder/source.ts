@@ -8,10 +8,10 @@ import { editAt, groupBy, stringAt, valueAt } from '#engine/values';
 import { Input } from '../input.ts';
 import { exceptedPolicies } from '../kyverno/exceptions/exceptions.ts';
 import { isSettings } from '../kyverno/settings.ts';
-import { engineOf, isSupporting, namespaceOf, originalOf } from '../originals/original.ts';
+import { engineOf, isSupporting, originalNamespaceOf, originalOf } from '../originals/original.ts';
 import { withFormerRules } from './former-rules.ts';
 
-export interface Source {
+export interface ImportSource {
   /** In an import of several clusters, the name of this one. Otherwise empty. */
   readonly cluster: string;
   readonly context: string | undefined;
@@ -31,9 +31,12 @@ export interface Source {
 
 export function identityOf(manifest: Manifest): string {
   const { apiVersion, kind, name } = manifest;
-  return [apiVersion.split('/')[0], kind, engineOf(apiVersion) ? namespaceOf(manifest) : manifest.namespace, name].join(
-    '/',
-  );
+  return [
+    apiVersion.split('/')[0],
+    kind,
+    engineOf(apiVersion) ? originalNamespaceOf(manifest) : manifest.namespace,
+    name,
+  ].join('/');
 }
 
 /** Whether a document exempts requests in its cluster. Gatekeeper exempts a Namespace by a label. */
@@ -42,12 +45,15 @@ export function isExemption({ kind }: Manifest): boolean {
 }
 
 /** Returns the source of a first reading. */
-export function sourceOf(place: Pick<Source, 'cluster' | 'context' | 'isCluster'>, read: readonly Manifest[]): Source {
+export function firstImportSource(
+  place: Pick<ImportSource, 'cluster' | 'context' | 'isCluster'>,
+  read: readonly Manifest[],
+): ImportSource {
   return { ...place, joinedLater: false, isFounder: true, enforced: [], saved: read, present: read };
 }
 
 /** Adds a new reading to an earlier source. No policy and no rule is lost by that. */
-export function mergeSources(earlier: Source | undefined, read: Source): Source {
+export function mergeSources(earlier: ImportSource | undefined, read: ImportSource): ImportSource {
   if (!earlier) return read;
 
   const present = groupBy(read.present, identityOf);
@@ -67,7 +73,7 @@ export function mergeSources(earlier: Source | undefined, read: Source): Source 
 }
 
 /** Whether a document that is gone was removed for its own sake, and not along with its policy or its engine. */
-function isWithdrawn(gone: Manifest, { present, isCluster }: Source): boolean {
+function isWithdrawn(gone: Manifest, { present, isCluster }: ImportSource): boolean {
   if (isSettings(gone)) return present.some(isSettings);
   if (gone.kind.endsWith('AdmissionPolicyBinding'))
     return present.some(

@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import { type Io, oneLine, someOf } from '#authoring/output';
 import type { Manifest } from '#compiler/manifest';
 import { groupBy } from '#engine/values';
-import type { Entry } from '../entry.ts';
+import type { ImportEntry } from '../entry.ts';
 import { LATER_CLUSTER } from '../fleet/cluster-selectors.ts';
 import { Input } from '../input.ts';
 import { exceptedPolicies } from '../kyverno/exceptions/exceptions.ts';
 import { originalOf } from '../originals/original.ts';
 import { ORIGINALS_FOLDER } from '../originals/saved.ts';
-import type { Translation } from '../plan-import.ts';
+import type { ImportTranslation } from '../plan-import.ts';
 import { findTurnDowns, wholeBaseline } from '../turn-down/undo-turn-down.ts';
 import type { ImportFolder } from './import-folder.ts';
-import { isMadeOf, originOf, type Placement } from './placements.ts';
+import { isMadeOf, originKeyOf, type Placement } from './placements.ts';
 import type { FolderPlan } from './plan-folder.ts';
 import { readOriginals } from './record.ts';
 import { identityOf, isExemption } from './source.ts';
@@ -25,7 +25,7 @@ function titleOf({ kind, namespace, name }: Manifest): string {
 const ALSO_STRICTER = ', also where that change is stricter. Add that part by hand';
 
 /** Names each lower action and new exclusion that the old engine has, and the folder has not. */
-export function printTurnDowns(translations: readonly Translation[], io: Io): void {
+export function printTurnDowns(translations: readonly ImportTranslation[], io: Io): void {
   const rows = translations.flatMap(({ source: { cluster, saved, present } }) =>
     findTurnDowns(wholeBaseline(saved), present).map(({ found, undone, losesDenials }) => ({
       cluster,
@@ -42,14 +42,18 @@ export function printTurnDowns(translations: readonly Translation[], io: Io): vo
 }
 
 /** Picks the placements that give a cluster the policies of these entries. */
-function placementsFor(entries: readonly Entry[], cluster: string, all: readonly Placement[]): readonly Placement[] {
+function placementsFor(
+  entries: readonly ImportEntry[],
+  cluster: string,
+  all: readonly Placement[],
+): readonly Placement[] {
   return all
     .filter(({ clusters }) => clusters.includes(cluster || LATER_CLUSTER))
     .filter((placement) => entries.some((entry) => isMadeOf(placement, entry)));
 }
 
 /** Names the folders of the policies that an exemption is for, and that differ from their translation. */
-function differingFolders(exemption: Manifest, { whole, source }: Translation, plan: FolderPlan): string {
+function differingFolders(exemption: Manifest, { whole, source }: ImportTranslation, plan: FolderPlan): string {
   const names = exceptedPolicies(new Input(exemption));
   const exempted = whole.filter(({ source: { manifest } }) => {
     const original = originalOf(manifest);
@@ -64,13 +68,18 @@ function differingFolders(exemption: Manifest, { whole, source }: Translation, p
 }
 
 /** Returns each saved exemption that the source has lost. The user may just have left its file out. */
-function endedExemptions({ record }: ImportFolder, { source }: Translation): readonly Manifest[] {
+function endedExemptions({ record }: ImportFolder, { source }: ImportTranslation): readonly Manifest[] {
   const remaining = new Set(source.saved.map(identityOf));
   const earlier = record.sources.filter(({ cluster }) => cluster === source.cluster).flatMap(({ saved }) => saved);
   return earlier.filter((manifest) => isExemption(manifest) && !remaining.has(identityOf(manifest)));
 }
 
-export function printEndedExemptions(folder: ImportFolder, translation: Translation, plan: FolderPlan, io: Io): void {
+export function printEndedExemptions(
+  folder: ImportFolder,
+  translation: ImportTranslation,
+  plan: FolderPlan,
+  io: Io,
+): void {
   const cause = `${translation.source.cluster || 'the source'} has its policy without it`;
   for (const exemption of endedExemptions(folder, translation)) {
     const folders = differingFolders(exemption, translation, plan);
@@ -83,7 +92,11 @@ export function printEndedExemptions(folder: ImportFolder, translation: Translat
 }
 
 /** Names each ended exemption that an edited file of originals still has. Call it after the files are written. */
-export async function printRestorableExemptions(folder: ImportFolder, translation: Translation, io: Io): Promise<void> {
+export async function printRestorableExemptions(
+  folder: ImportFolder,
+  translation: ImportTranslation,
+  io: Io,
+): Promise<void> {
   const ended = endedExemptions(folder, translation).map(identityOf);
   if (ended.length === 0) return;
 
@@ -94,14 +107,14 @@ export async function printRestorableExemptions(folder: ImportFolder, translatio
 }
 
 /** Returns a translation for the report. It has no policy that is not written, and no note on one. */
-export function asWritten(translation: Translation, plan: FolderPlan): Translation {
+export function asWritten(translation: ImportTranslation, plan: FolderPlan): ImportTranslation {
   if (plan.differing.length === 0) return translation;
 
   const gone = plan.differing.filter(({ folder }) => !plan.result.get(`${folder}/policy.yaml`));
-  const isFrozen = ({ policies }: Entry): boolean =>
-    policies.some(({ policy }) => plan.frozen.some(({ origin }) => origin === originOf(policy)));
+  const isFrozen = ({ policies }: ImportEntry): boolean =>
+    policies.some(({ policy }) => plan.frozen.some(({ origin }) => origin === originKeyOf(policy)));
 
-  const describe = (entry: Entry): Entry => {
+  const describe = (entry: ImportEntry): ImportEntry => {
     if (isFrozen(entry) || placementsFor([entry], translation.source.cluster, gone).length > 0)
       return { ...entry, policies: [], notes: [] };
 

@@ -11,15 +11,18 @@ import { IGNORE_LABEL } from '../gatekeeper/match.ts';
 import { Input } from '../input.ts';
 import { unique } from '../kinds.ts';
 import { isSettings } from '../kyverno/settings.ts';
-import { compact } from '../native.ts';
+import { withoutEmptyFields } from '../native.ts';
 import { engineOf, hasGeneratedPolicy } from '../originals/original.ts';
 import { asApplied } from '../originals/saved.ts';
-import type { Translation } from '../plan-import.ts';
+import type { ImportTranslation } from '../plan-import.ts';
 import { NO_POLICY } from '../translate.ts';
 import { definitionsFor } from '../verify.ts';
 
 /** Returns the objects to save for the two lists of a source. `now` is in milliseconds since the epoch. */
-export function objectsToSave({ source, whole }: Translation, now: number): Record<'saved' | 'present', JsonObject[]> {
+export function objectsToSave(
+  { source, whole }: ImportTranslation,
+  now: number,
+): Record<'saved' | 'present', JsonObject[]> {
   const policies = whole.flatMap((entry) => entry.policies);
   const used = definitionsFor(policies, source.saved).map(({ name }) => name);
   // A later release may translate what this one leaves out, and then needs the schemas for it.
@@ -62,7 +65,7 @@ function reduceDefinition({ apiVersion, kind, name, object }: Manifest, needsSch
     apiVersion,
     kind,
     metadata: { name },
-    spec: needsSchema ? spec : compact({ ...spec, versions, conversion: undefined }),
+    spec: needsSchema ? spec : withoutEmptyFields({ ...spec, versions, conversion: undefined }),
   };
 }
 
@@ -73,7 +76,7 @@ function reduceObject(manifest: Manifest, now: number): JsonObject {
   const createdAt = stringAt(object, 'metadata', 'creationTimestamp') || new Date(now).toISOString();
 
   const applied = editAt(asApplied(manifest), ['metadata'], (metadata) =>
-    compact({
+    withoutEmptyFields({
       ...metadata,
       namespace: namespace || undefined,
       creationTimestamp: kind === 'PolicyException' ? createdAt : undefined,
@@ -81,7 +84,7 @@ function reduceObject(manifest: Manifest, now: number): JsonObject {
       managedFields: managers.map((manager) => ({ manager })),
     }),
   );
-  return compact({
+  return withoutEmptyFields({
     ...applied,
     data: object['data'],
     status: hasGeneratedPolicy(object) ? { generated: true } : undefined,

@@ -5,23 +5,23 @@
  */
 import { type Json, stringAt, stringifyJson } from '#engine/values';
 import { authoredChecks, authoredConditions, authoredList } from '../authored.ts';
-import { documentsOf, type Inventory, onlyVersion, specOf } from '../entry.ts';
-import { attempt, type Input, type Note, refuse } from '../input.ts';
+import { documentsOf, type ImportInventory, onlyVersion, readSpec } from '../entry.ts';
+import { attempt, type Input, type NoteDifference, refuse } from '../input.ts';
 import { call, literal } from '../ir/expr.ts';
 import { DYN } from '../ir/types.ts';
 import { noteUnresolved, unique } from '../kinds.ts';
-import type { Draft, Logic } from '../native.ts';
+import type { Logic, PolicyDraft } from '../native.ts';
 import { packageMetadata, withoutComments } from '../rego/comments.ts';
 import { fromRego, type RegoSource } from '../rego/index.ts';
 import { reachesString } from '../rego/reached-strings.ts';
 import type { MatchedRequest } from '../request.ts';
 import { describedBy } from './description.ts';
 import {
+  expandKinds,
   gatekeeperSelection,
   leavingNamespaces,
-  matchedKinds,
   noteSystemNamespaces,
-  type Selection,
+  type RequestSelection,
   subjectFor,
 } from './match.ts';
 import { nearestPolicy } from './nearest.ts';
@@ -40,7 +40,11 @@ export function constraintKind({ manifest }: Input): string {
  * Translates a constraint to one draft, or to two if updates of Namespaces need their own (`leavingNamespaces`). Throws
  * `Unsupported`.
  */
-export function fromConstraint(constraint: Input, inventory: Inventory, note: Note): readonly Draft[] {
+export function fromConstraint(
+  constraint: Input,
+  inventory: ImportInventory,
+  note: NoteDifference,
+): readonly PolicyDraft[] {
   const { kind, name } = constraint.manifest;
   const templates = documentsOf(inventory, 'templates.gatekeeper.sh/ConstraintTemplate');
   const template =
@@ -48,14 +52,14 @@ export function fromConstraint(constraint: Input, inventory: Inventory, note: No
       templates.filter((candidate) => constraintKind(candidate) === kind),
       'spec',
     ) ?? refuse('its ConstraintTemplate is not among the files');
-  const { crd, targets } = specOf(template).fields(['crd', 'targets']);
+  const { crd, targets } = readSpec(template).fields(['crd', 'targets']);
   const [target, second] = targets.items();
   if (!target || second) return targets.refuse('expected one target');
   const fields = target.fields(['code', 'operations', 'rego', 'libs'], ['target']);
 
   const engineNamed = (wantedName: string): Input | undefined =>
     fields.code.items().find((item) => item.at('engine').value === wantedName);
-  const spec = specOf(constraint).fields(['match', 'parameters', 'enforcementAction', 'scopedEnforcementActions']);
+  const spec = readSpec(constraint).fields(['match', 'parameters', 'enforcementAction', 'scopedEnforcementActions']);
   // As in Gatekeeper, the CEL of a template that has both is what judges.
   const cel = engineNamed('K8sNativeValidation');
   const rego = cel ? undefined : regoSource(engineNamed('Rego'), fields, target);
@@ -65,7 +69,7 @@ export function fromConstraint(constraint: Input, inventory: Inventory, note: No
 
   // Find the resources and the operations to match. Both depend on the template's code too.
   const selectors = spec.match.within(() =>
-    matchedKinds(spec.match)
+    expandKinds(spec.match)
       .flatMap(withSubresources)
       .flatMap((selector) => withFieldUpdates(selector, code)),
   );
@@ -82,7 +86,7 @@ export function fromConstraint(constraint: Input, inventory: Inventory, note: No
     ? withNearestPolicy(kind, () => fromRego(rego, subject, parameters ?? {}, inventory, note))
     : fromCel(cel ?? target, subject, parameters, note);
 
-  const draftOf = (suffix: string, { matchConstraints, conditions }: Selection): Draft => ({
+  const draftOf = (suffix: string, { matchConstraints, conditions }: RequestSelection): PolicyDraft => ({
     ...logic,
     name: `${kind}-${name}${suffix}`,
     annotations: describedBy([constraint, template], rego && packageMetadata(rego.rego)),
@@ -100,7 +104,7 @@ type Translated = Logic & { readonly failurePolicy?: Json };
  * Copies the CEL of a template. Gatekeeper provides `variables.anyObject` and `variables.params`, so each is defined
  * here if the CEL mentions it. The parameters become a literal.
  */
-function fromCel(engine: Input, subject: MatchedRequest, parameters: Json, note: Note): Translated {
+function fromCel(engine: Input, subject: MatchedRequest, parameters: Json, note: NoteDifference): Translated {
   const source = engine
     .fields(['source'], ['engine'])
     .source.fields(['validations', 'variables', 'matchConditions', 'matchCondition', 'failurePolicy'], ['generateVAP']);
@@ -140,7 +144,7 @@ function regoSource(engine: Input | undefined, fields: Record<'rego' | 'libs', I
  * decides whether DELETE arrives, and by default it does not. Rego that names DELETE in a reachable rule expects it,
  * and so gets it too.
  */
-function operationsOf(operations: Input, rego: RegoSource | undefined, note: Note): readonly string[] {
+function operationsOf(operations: Input, rego: RegoSource | undefined, note: NoteDifference): readonly string[] {
   if (!operations.isEmpty)
     return operations
       .strings()

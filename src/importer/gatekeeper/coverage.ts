@@ -5,7 +5,7 @@
 
 import { NAMESPACE_NAME } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, valueAt } from '#engine/values';
-import type { Entry } from '../entry.ts';
+import type { ImportEntry } from '../entry.ts';
 import { unique } from '../kinds.ts';
 import { SYSTEM_NAMESPACES } from './match.ts';
 
@@ -26,7 +26,7 @@ function systemNamespacesOf(policy: JsonObject): readonly string[] {
  * Returns a sentence for each gap that concerns the imported policies. They hold for a whole import, so the report
  * prints them once.
  */
-export function coverageGaps(entries: readonly Entry[]): readonly string[] {
+export function coverageGaps(entries: readonly ImportEntry[]): readonly string[] {
   const taken = entries.filter(
     ({ source, policies }) => source.manifest.apiVersion.includes('gatekeeper.sh/') && policies.length > 0,
   );

@@ -2,7 +2,7 @@
 
 import { type JsonObject, stringAt } from '#engine/values';
 import type { Input } from '../input.ts';
-import { compact } from '../native.ts';
+import { withoutEmptyFields } from '../native.ts';
 
 /** The keys of Gatekeeper's library. */
 const TITLE = 'metadata.gatekeeper.sh/title';
@@ -20,5 +20,8 @@ export function describedBy(documents: readonly Input[], metadata: JsonObject = 
     ]
       .map((text) => text.trim())
       .find(Boolean);
-  return compact({ [TITLE]: firstText(TITLE, 'title'), [DESCRIPTION]: firstText(DESCRIPTION, 'description') });
+  return withoutEmptyFields({
+    [TITLE]: firstText(TITLE, 'title'),
+    [DESCRIPTION]: firstText(DESCRIPTION, 'description'),
+  });
 }

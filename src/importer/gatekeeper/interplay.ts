@@ -8,25 +8,25 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { order } from '#engine/values';
-import { type Entry, leftOut } from '../entry.ts';
+import { type ImportEntry, leftOut } from '../entry.ts';
 import type { Input } from '../input.ts';
 import { hasWildcard } from '../ir/strings.ts';
-import { type Mutation, mutationsOf } from '../kyverno/mutate/defaulting.ts';
+import { type ImportedMutation, mutationsOf } from '../kyverno/mutate/defaulting.ts';
 import { isMutatingPolicy } from '../native.ts';
-import { pathTestsOf, type Segment, segmentsOf, type Walk } from './location.ts';
+import { type LocationSegment, type LocationWalk, parseLocation, pathTestsOf } from './location.ts';
 import { appliedKinds, selectedLabels } from './mutator.ts';
 import { isDropped } from './stored-value.ts';
 
-interface Mutator extends Mutation, Pick<Walk, 'segments' | 'tests'> {
+interface Mutator extends ImportedMutation, Pick<LocationWalk, 'segments' | 'tests'> {
   readonly name: string;
   readonly spec: Input;
   /** How many of its segments must exist before it changes anything. It creates the later ones itself. */
   readonly needed: number;
 }
 
-function mutatorOf(mutation: Mutation): Mutator {
+function mutatorOf(mutation: ImportedMutation): Mutator {
   const spec = mutation.entry.source.at('spec');
-  const segments = segmentsOf(spec.at('location'));
+  const segments = parseLocation(spec.at('location'));
   const tests = pathTestsOf(spec.at('parameters', 'pathTests'), segments);
   const prunes = spec.at('parameters', 'operation').value === 'prune';
   const needed = 1 + segments.findLastIndex(({ key }, index) => prunes || key === null || tests.get(index));
@@ -57,7 +57,7 @@ function mayMeet(a: Mutator, b: Mutator): boolean {
 }
 
 /** Whether one path can begin with the other. */
-function overlap(a: readonly Segment[], b: readonly Segment[]): boolean {
+function overlap(a: readonly LocationSegment[], b: readonly LocationSegment[]): boolean {
   return a.every(({ field, key }, index) => {
     const other = b[index];
     return !other || (other.field === field && (key === null || other.key === null || key === other.key));
@@ -202,7 +202,7 @@ const CONFLICTS = [
 ];
 
 /** Leaves out each mutator whose policy would change an object in another way beside the others. */
-export function withInterplayChecked(entries: readonly Entry[]): readonly Entry[] {
+export function withInterplayChecked(entries: readonly ImportEntry[]): readonly ImportEntry[] {
   const mutators = entries
     .filter(({ source }) => source.manifest.apiVersion.startsWith('mutations.gatekeeper.sh/'))
     .flatMap((entry) => entry.policies.filter(isMutatingPolicy).flatMap((policy) => mutationsOf(entry, policy)))

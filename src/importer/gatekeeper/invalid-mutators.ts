@@ -5,7 +5,7 @@
 
 import { isObject, own } from '#engine/values';
 import type { Input } from '../input.ts';
-import type { Segment } from './location.ts';
+import type { LocationSegment } from './location.ts';
 
 const LONGEST_NAME = 63;
 
@@ -17,13 +17,13 @@ const IMAGE_PARTS: readonly (readonly [string, RegExp, string])[] = [
 ];
 
 /** Throws `Unsupported` for such a mutator. `segments` are those of its `location`. */
-export function refuseInvalid(mutator: Input, segments: readonly Segment[]): void {
+export function refuseInvalid(mutator: Input, segments: readonly LocationSegment[]): void {
   const fault = faultOf(mutator, segments);
   if (fault !== undefined) mutator.refuse(`Gatekeeper refuses it, so it has no effect there: ${fault}`);
 }
 
 /** Returns the first reason for which Gatekeeper refuses a mutator, or `undefined`. */
-function faultOf(mutator: Input, segments: readonly Segment[]): string | undefined {
+function faultOf(mutator: Input, segments: readonly LocationSegment[]): string | undefined {
   const { kind, name } = mutator.manifest;
   const parameters = mutator.at('spec', 'parameters');
   const [last, parent] = segments.toReversed();
@@ -37,7 +37,7 @@ function faultOf(mutator: Input, segments: readonly Segment[]): string | undefin
   return kind === 'AssignImage' ? imageFault(parameters) : undefined;
 }
 
-function metadataFault(segments: readonly Segment[], value: Input): string | undefined {
+function metadataFault(segments: readonly LocationSegment[], value: Input): string | undefined {
   const [root, map] = segments.map(({ field }) => field);
   const isEntry = segments.length === 3 && segments.every(({ key }) => key === undefined);
   if (!isEntry || root !== 'metadata' || (map !== 'labels' && map !== 'annotations'))
@@ -49,7 +49,7 @@ function metadataFault(segments: readonly Segment[], value: Input): string | und
  * Checks an Assign whose `location` ends with an item of a list, such as `spec.volumes[name: ca]`. Its value must keep
  * that key.
  */
-function itemFault({ field, key }: Segment, { value }: Input): string | undefined {
+function itemFault({ field, key }: LocationSegment, { value }: Input): string | undefined {
   if (key === null) return '`location` must not end with `*`';
   return isObject(value) && own(value, field) === key
     ? undefined

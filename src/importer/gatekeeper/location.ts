@@ -7,23 +7,23 @@
 
 import type { Input } from '../input.ts';
 import { listOf, mapOf, TRUE } from '../ir/expr.ts';
-import { compare, concat, not } from '../ir/logic.ts';
+import { buildComparison, concat, not } from '../ir/logic.ts';
 import {
   childOf,
+  guardSteps,
   inSomeTurn,
   itemTarget,
   iterationOver,
-  onlyIf,
+  type PatchStep,
+  type PatchTarget,
   patchStep,
-  repeated,
-  type Step,
-  type Target,
+  repeatSteps,
 } from '../ir/patch.ts';
-import type { Expr } from '../ir/types.ts';
-import { fieldOf, known, satisfies } from '../ir/value.ts';
+import type { IrExpr } from '../ir/types.ts';
+import { alwaysPresent, optionalFieldOf, satisfies } from '../ir/value.ts';
 
 /** `.field`, or `[field: key]` for the items of a list; `key` is null for `*`. */
-export interface Segment {
+export interface LocationSegment {
   readonly field: string;
   readonly key?: string | number | null;
 }
@@ -37,7 +37,7 @@ const SEGMENT = new RegExp(String.raw`(?:^|\.)\s*(${WORD})\s*|\[\s*(${WORD})\s*:
  *
  * `waitsForLabel` in mutator.ts compares locations as text, so a new spelling must be handled there too.
  */
-export function segmentsOf(input: Input): readonly Segment[] {
+export function parseLocation(input: Input): readonly LocationSegment[] {
   const found = [...input.string().matchAll(SEGMENT)];
   if (found.length === 0 || found.map(([text]) => text).join('') !== input.string())
     input.refuse('expected a path such as `spec.containers[name: *].image`');
@@ -50,21 +50,21 @@ export function segmentsOf(input: Input): readonly Segment[] {
   );
 }
 
-export interface Walk {
-  readonly segments: readonly Segment[];
+export interface LocationWalk {
+  readonly segments: readonly LocationSegment[];
   /** By the index of a segment: true if it must exist, and false if it must not. */
   readonly tests: ReadonlyMap<number, boolean>;
   /** Builds the steps for the end of the path, where that is there. */
-  readonly update: (target: Target) => readonly Step[];
+  readonly update: (target: PatchTarget) => readonly PatchStep[];
   /** The value for the end of the path, where that is missing. Without it, nothing is created. */
-  readonly fresh: Expr | undefined;
+  readonly fresh: IrExpr | undefined;
 }
 
 /** Reads `pathTests`. Each must be a prefix of the location, and must not contradict another. */
-export function pathTestsOf(list: Input, segments: readonly Segment[]): Walk['tests'] {
+export function pathTestsOf(list: Input, segments: readonly LocationSegment[]): LocationWalk['tests'] {
   const tests = list.items().map((item) => {
     const { subPath, condition } = item.fields(['subPath', 'condition']);
-    const prefix = segmentsOf(subPath);
+    const prefix = parseLocation(subPath);
     if (JSON.stringify(prefix) !== JSON.stringify(segments.slice(0, prefix.length)))
       subPath.refuse('expected a prefix of `location`');
     return [prefix.length - 1, condition.choice(['MustExist', 'MustNotExist']) === 'MustExist'] as const;
@@ -80,10 +80,10 @@ export function pathTestsOf(list: Input, segments: readonly Segment[]): Walk['te
  * Builds the steps for the segments from `depth` on. `parent` is the place that those before it lead to, and must be
  * present.
  */
-export function walkSteps(walk: Walk, parent: Target, depth = 0): readonly Step[] {
+export function walkSteps(walk: LocationWalk, parent: PatchTarget, depth = 0): readonly PatchStep[] {
   const segment = walk.segments[depth];
   if (!segment) return walk.update(parent);
-  const inside = (target: Target): readonly Step[] =>
+  const inside = (target: PatchTarget): readonly PatchStep[] =>
     walk.tests.get(depth) === false ? [] : walkSteps(walk, { ...target, present: TRUE }, depth + 1);
   const value = valueToCreate(walk, depth);
   const { field, key } = segment;
@@ -91,26 +91,27 @@ export function walkSteps(walk: Walk, parent: Target, depth = 0): readonly Step[
   if (key === undefined) {
     const child = childOf(parent, field);
     return [
-      ...onlyIf(child.present, inside(child)),
+      ...guardSteps(child.present, inside(child)),
       ...(value ? [patchStep('add', child.pointer, value, not(child.present))] : []),
     ];
   }
 
   // A list: go into each item that has the key, and append one if none has.
   const iteration = iterationOver(parent.expr);
-  const item = itemTarget(parent, iteration.index, known(iteration.item));
-  const hasKey = key === null ? TRUE : satisfies(fieldOf(item, field), (itemKey) => compare(itemKey, '==', key));
+  const item = itemTarget(parent, iteration.index, alwaysPresent(iteration.item));
+  const hasKey =
+    key === null ? TRUE : satisfies(optionalFieldOf(item, field), (itemKey) => buildComparison(itemKey, '==', key));
   const appended = value
     ? [patchStep('add', concat(parent.pointer, '/-'), value, not(inSomeTurn(iteration, hasKey)))]
     : [];
-  return [repeated(iteration, hasKey, inside(item)), ...appended];
+  return [repeatSteps(iteration, hasKey, inside(item)), ...appended];
 }
 
 /**
  * Builds the value for a missing segment, with all that is below it. Returns `undefined` if nothing may be created:
  * this segment or a later one has the key `*` or must exist, or the mutator has no `fresh` value.
  */
-function valueToCreate(walk: Walk, depth: number): Expr | undefined {
+function valueToCreate(walk: LocationWalk, depth: number): IrExpr | undefined {
   const [segment, next] = walk.segments.slice(depth);
   if (!segment || segment.key === null || walk.tests.get(depth)) return undefined;
   if (!next) return walk.fresh;

@@ -9,16 +9,16 @@
 
 import { BUILTIN_RESOURCES, NAMESPACE_NAME } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
-import { documentsOf, type Inventory, onlyVersion, specOf } from '../entry.ts';
-import type { Input, Note } from '../input.ts';
+import { documentsOf, type ImportInventory, onlyVersion, readSpec } from '../entry.ts';
+import type { Input, NoteDifference } from '../input.ts';
 import { FALSE, identifier, TRUE } from '../ir/expr.ts';
-import { and, compare, not, or } from '../ir/logic.ts';
+import { and, buildComparison, not, or } from '../ir/logic.ts';
 import { hasWildcard, like, likeAny } from '../ir/strings.ts';
-import { DYN, type Expr } from '../ir/types.ts';
-import { fieldOf, known, satisfies } from '../ir/value.ts';
+import { DYN, type IrExpr } from '../ir/types.ts';
+import { alwaysPresent, optionalFieldOf, satisfies } from '../ir/value.ts';
 import { kindTest } from '../kind-test.ts';
 import { isUnresolved, type KindSelector, type Resource, resourceRules, resourcesFor, unique } from '../kinds.ts';
-import { type Condition, compact, namespaceRequirement } from '../native.ts';
+import { type NamedCondition, namespaceRequirement, withoutEmptyFields } from '../native.ts';
 import { type MatchedRequest, metadataOf, namespaceName, selects, subjectOf } from '../request.ts';
 import { objectType } from '../schemas.ts';
 import { withOpenShiftKind } from './openshift.ts';
@@ -36,7 +36,7 @@ const MATCH_FIELDS = [
 ] as const;
 
 /** Expands `match.kinds` to a selector for each pair of a group and a kind. An empty list means all. */
-export function matchedKinds(match: Input): readonly KindSelector[] {
+export function expandKinds(match: Input): readonly KindSelector[] {
   const orAll = (list: Input): readonly string[] => (list.isEmpty ? ['*'] : list.strings());
   if (match.at('kinds').isEmpty) return [{ group: '*', version: '*', kind: '*', subresource: '' }];
   return match
@@ -60,8 +60,8 @@ export function matchedKinds(match: Input): readonly KindSelector[] {
 export function subjectFor(
   selectors: readonly KindSelector[],
   operations: readonly string[],
-  inventory: Inventory,
-  note: Note,
+  inventory: ImportInventory,
+  note: NoteDifference,
 ): MatchedRequest {
   const found = selectors.flatMap((selector) => resourcesFor(selector, inventory.definitions)).map(withOpenShiftKind);
   const resolved = found.filter((resource) => !isUnresolved(resource));
@@ -89,9 +89,9 @@ export function subjectFor(
 }
 
 /** The part of a policy that chooses its requests. ../native.ts drops a condition that is always true. */
-export interface Selection {
+export interface RequestSelection {
   readonly matchConstraints: JsonObject;
-  readonly conditions: readonly Condition[];
+  readonly conditions: readonly NamedCondition[];
 }
 
 /**
@@ -103,9 +103,9 @@ export function gatekeeperSelection(
   input: Input,
   subject: MatchedRequest,
   process: 'webhook' | 'mutation-webhook',
-  inventory: Inventory,
-  selectors = matchedKinds(input),
-): Selection {
+  inventory: ImportInventory,
+  selectors = expandKinds(input),
+): RequestSelection {
   const match = input.fields(MATCH_FIELDS);
   if (match.source.choice(['All', 'Original', 'Generated'], 'All') === 'Generated')
     match.source.refuse('it only matches what Gatekeeper generates');
@@ -124,12 +124,12 @@ export function gatekeeperSelection(
     ...(included.length > 0 && !includesPattern ? [namespaceRequirement('In', included)] : []),
     ...(excludedNames.length > 0 ? [namespaceRequirement('NotIn', excludedNames)] : []),
   ];
-  const namespaceSelector = compact({ ...match.namespaceSelector.object(), matchExpressions });
+  const namespaceSelector = withoutEmptyFields({ ...match.namespaceSelector.object(), matchExpressions });
 
   const namespace = namespaceName(subject);
   const isClusterScoped = subject.resources.every(({ namespaced }) => namespaced)
     ? FALSE
-    : compare(namespace, '==', '');
+    : buildComparison(namespace, '==', '');
   const passesPatterns = and(
     includesPattern ? likeAny(namespace, included) : TRUE,
     not(likeAny(namespace, excluded.filter(hasWildcard))),
@@ -139,7 +139,7 @@ export function gatekeeperSelection(
   const withEphemeral =
     isValidating || stringAt(input.manifest.object, 'spec', 'location').includes('ephemeralContainers');
   return {
-    matchConstraints: compact({
+    matchConstraints: withoutEmptyFields({
       resourceRules: resourceRules(subject.resources, withEphemeral).map((rule) =>
         scope === '*' ? rule : { ...rule, scope },
       ),
@@ -156,11 +156,11 @@ export function gatekeeperSelection(
 }
 
 /** Translates `match.name`. A pattern that ends in `*` also matches an object's `generateName`. */
-function nameTest(pattern: Input, subject: MatchedRequest): Expr {
+function nameTest(pattern: Input, subject: MatchedRequest): IrExpr {
   if (pattern.isEmpty) return TRUE;
 
   const glob = pattern.string();
-  const matches = (field: string): Expr => satisfies(metadataOf(subject, field), (name) => like(name, glob));
+  const matches = (field: string): IrExpr => satisfies(metadataOf(subject, field), (name) => like(name, glob));
   return or(matches('name'), glob.endsWith('*') ? matches('generateName') : FALSE);
 }
 
@@ -174,8 +174,8 @@ function nameTest(pattern: Input, subject: MatchedRequest): Expr {
 export function leavingNamespaces(
   input: Input,
   { resources }: MatchedRequest,
-  selection: Selection,
-): Selection | undefined {
+  selection: RequestSelection,
+): RequestSelection | undefined {
   const { namespaceSelector, scope } = input.fields(MATCH_FIELDS);
   const isJudged = resources.some(
     ({ group, kind, operations }) =>
@@ -183,14 +183,17 @@ export function leavingNamespaces(
   );
   if (!isJudged || namespaceSelector.isEmpty || scope.value === 'Namespaced') return undefined;
 
-  const isSelected = (object: string): Expr =>
-    selects(namespaceSelector, fieldOf(known(identifier(object, objectType(DYN))), 'metadata', 'labels'));
+  const isSelected = (object: string): IrExpr =>
+    selects(
+      namespaceSelector,
+      optionalFieldOf(alwaysPresent(identifier(object, objectType(DYN))), 'metadata', 'labels'),
+    );
   const byName = objectsAt(objectAt(selection.matchConstraints, 'namespaceSelector'), 'matchExpressions').filter(
     ({ key }) => key === NAMESPACE_NAME,
   );
 
   return {
-    matchConstraints: compact({
+    matchConstraints: withoutEmptyFields({
       ...selection.matchConstraints,
       resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['UPDATE'], resources: ['namespaces'] }],
       namespaceSelector: byName.length > 0 ? { matchExpressions: byName } : undefined,
@@ -206,7 +209,7 @@ export function leavingNamespaces(
 export const SYSTEM_NAMESPACES: readonly string[] = ['kube-system', 'kube-node-lease'];
 
 /** Adds a note if `match.namespaces` asks for one of `SYSTEM_NAMESPACES`. */
-export function noteSystemNamespaces(match: Input, note: Note): void {
+export function noteSystemNamespaces(match: Input, note: NoteDifference): void {
   const patterns = match
     .at('namespaces')
     .strings()
@@ -222,7 +225,7 @@ export function noteSystemNamespaces(match: Input, note: Note): void {
 }
 
 /** Returns the namespaces that a Config exempts from the webhook, and that Gatekeeper still audits. */
-export function auditedExemptions(inventory: Inventory): readonly string[] {
+export function auditedExemptions(inventory: ImportInventory): readonly string[] {
   const [ofWebhook = [], ofAudit = []] = ['webhook', 'audit'].map((process) => exemptNamespaces(process, inventory));
   return ofWebhook.filter((name) => !ofAudit.includes(name));
 }
@@ -230,7 +233,7 @@ export function auditedExemptions(inventory: Inventory): readonly string[] {
 /**
  * Returns the names and patterns that the Config exempts from a process, and the Namespaces that have `IGNORE_LABEL`.
  */
-export function exemptNamespaces(process: string, inventory: Inventory): readonly string[] {
+export function exemptNamespaces(process: string, inventory: ImportInventory): readonly string[] {
   // By name, not by the label: without Gatekeeper, nothing controls who sets it.
   const labelled = documentsOf(inventory, 'v1/Namespace').filter(
     (namespace) => namespace.at('metadata', 'labels', IGNORE_LABEL).isGiven,
@@ -242,7 +245,7 @@ export function exemptNamespaces(process: string, inventory: Inventory): readonl
  * Returns the names and patterns that the Config exempts from a process. Gatekeeper only reads the Config named
  * `config`. Throws `Unsupported` if the files have several versions of its `match`.
  */
-export function configuredExemptions(process: string, inventory: Inventory): readonly string[] {
+export function configuredExemptions(process: string, inventory: ImportInventory): readonly string[] {
   const configs = documentsOf(inventory, 'config.gatekeeper.sh/Config').filter(
     ({ manifest }) => manifest.name === 'config',
   );
@@ -250,7 +253,7 @@ export function configuredExemptions(process: string, inventory: Inventory): rea
   // gatekeeper-library has a Config with only `sync` beside each template that needs one.
   const withMatch = configs.filter((config) => config.at('spec', 'match').isGiven);
   const config = onlyVersion(withMatch, 'spec', 'match');
-  const entries = config ? specOf(config).fields(['match'], ['sync', 'validation', 'readiness']).match.items() : [];
+  const entries = config ? readSpec(config).fields(['match'], ['sync', 'validation', 'readiness']).match.items() : [];
 
   return entries.flatMap((entry) => {
     const { excludedNamespaces, processes } = entry.fields(['excludedNamespaces', 'processes']);

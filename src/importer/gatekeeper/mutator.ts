@@ -8,31 +8,31 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { isList, type Json, stringAt } from '#engine/values';
-import { documentsOf, type Inventory, specOf } from '../entry.ts';
-import { type Input, type Note, refuse } from '../input.ts';
-import { EMPTY, listOf, literal, method, same, TRUE } from '../ir/expr.ts';
-import { and, choose, concat, isIn, not, or, sizeOf } from '../ir/logic.ts';
+import { documentsOf, type ImportInventory, readSpec } from '../entry.ts';
+import { type Input, type NoteDifference, refuse } from '../input.ts';
+import { EMPTY_LIST, listOf, literal, method, same, TRUE } from '../ir/expr.ts';
+import { and, choose, concat, isIn, not, or, sizeExpr } from '../ir/logic.ts';
 import {
+  guardSteps,
   itemTarget,
   iterationOver,
-  onlyIf,
+  type PatchStep,
+  type PatchTarget,
   patchOf,
   patchStep,
-  repeated,
-  type Step,
-  type Target,
+  repeatSteps,
 } from '../ir/patch.ts';
 import { simplify } from '../ir/simplify.ts';
-import { type Expr, STRING } from '../ir/types.ts';
-import { known, orElse } from '../ir/value.ts';
+import { type IrExpr, STRING } from '../ir/types.ts';
+import { alwaysPresent, valueOrElse } from '../ir/value.ts';
 import { kindTest } from '../kind-test.ts';
 import { type KindSelector, noteUnresolved } from '../kinds.ts';
-import type { Draft } from '../native.ts';
+import type { PolicyDraft } from '../native.ts';
 import { isOneOf, type MatchedRequest, metadataOf } from '../request.ts';
 import { describedBy } from './description.ts';
 import { refuseInvalid } from './invalid-mutators.ts';
-import { pathTestsOf, segmentsOf, type Walk, walkSteps } from './location.ts';
-import { gatekeeperSelection, matchedKinds, subjectFor } from './match.ts';
+import { type LocationWalk, parseLocation, pathTestsOf, walkSteps } from './location.ts';
+import { expandKinds, gatekeeperSelection, subjectFor } from './match.ts';
 import { storedValue, typeFault } from './stored-value.ts';
 
 /** Gatekeeper's chart gives its webhook `reinvocationPolicy: Never` by default. */
@@ -47,7 +47,7 @@ type Setter = (
   parameters: Input,
   subject: MatchedRequest,
   stored: (value: Json) => readonly Json[],
-) => Pick<Walk, 'update' | 'fresh'>;
+) => Pick<LocationWalk, 'update' | 'fresh'>;
 
 const SETTERS: ReadonlyMap<string, Setter> = new Map<string, Setter>([
   ['Assign', assign],
@@ -60,10 +60,10 @@ const SETTERS: ReadonlyMap<string, Setter> = new Map<string, Setter>([
 const MUTATED: readonly string[] = ['CREATE', 'UPDATE'];
 
 /** Translates a mutator to one draft, or to none if it has no effect. Throws `Unsupported`. */
-export function fromMutator(mutator: Input, inventory: Inventory, note: Note): readonly Draft[] {
+export function fromMutator(mutator: Input, inventory: ImportInventory, note: NoteDifference): readonly PolicyDraft[] {
   const { kind, name } = mutator.manifest;
   const setter = SETTERS.get(kind) ?? refuse(`the kind \`${kind}\` is not known`);
-  const { applyTo, match, location, parameters } = specOf(mutator).fields([
+  const { applyTo, match, location, parameters } = readSpec(mutator).fields([
     'applyTo',
     'match',
     'location',
@@ -71,7 +71,7 @@ export function fromMutator(mutator: Input, inventory: Inventory, note: Note): r
   ]);
   const isMetadata = kind === 'AssignMetadata';
   if (applyTo.isEmpty !== isMetadata) applyTo.refuse(isMetadata ? 'unknown field `applyTo`' : 'expected `applyTo`');
-  const selectors = isMetadata ? matchedKinds(match) : applyTo.items().flatMap(appliedKinds);
+  const selectors = isMetadata ? expandKinds(match) : applyTo.items().flatMap(appliedKinds);
   const operations = MUTATED.filter((operation) => isMetadata || kindsFor(operation, applyTo).length > 0);
   if (operations.length === 0) {
     note('it has no effect: Gatekeeper mutates only on CREATE and UPDATE');
@@ -82,7 +82,7 @@ export function fromMutator(mutator: Input, inventory: Inventory, note: Note): r
   noteUnresolved(subject.resources, note);
   const { matchConstraints, conditions } = gatekeeperSelection(match, subject, 'mutation-webhook', inventory);
 
-  const segments = segmentsOf(location);
+  const segments = parseLocation(location);
   refuseInvalid(mutator, segments);
   const stored = (value: Json): readonly Json[] => {
     for (const fault of selectors.flatMap((selector) => typeFault(selector, segments, value) ?? []))
@@ -100,9 +100,9 @@ export function fromMutator(mutator: Input, inventory: Inventory, note: Note): r
   const lateConditions = waitsForLabel(match, inventory)
     ? conditions.filter((condition) => condition.name === 'labels')
     : [];
-  const steps = walkSteps(walk, { ...known(subject.object), pointer: literal('') });
-  const patch = patchOf(onlyIf(and(...lateConditions.map(({ expression }) => expression)), steps));
-  if (same(simplify(patch), EMPTY)) {
+  const steps = walkSteps(walk, { ...alwaysPresent(subject.object), pointer: literal('') });
+  const patch = patchOf(guardSteps(and(...lateConditions.map(({ expression }) => expression)), steps));
+  if (same(simplify(patch), EMPTY_LIST)) {
     note('it has no effect: no object passes its `match` and `pathTests` and still needs the change');
     return [];
   }
@@ -137,7 +137,7 @@ function kindsFor(operation: string, applyTo: Input): readonly KindSelector[] {
 }
 
 /** Builds the test of `applyTo`, whose kinds can differ between CREATE and UPDATE. */
-function appliesTo(applyTo: Input, operations: readonly string[], subject: MatchedRequest): Expr {
+function appliesTo(applyTo: Input, operations: readonly string[], subject: MatchedRequest): IrExpr {
   const [first = TRUE, second = first] = operations.map((operation) => kindTest(kindsFor(operation, applyTo), subject));
   return same(first, second) ? first : choose(isOneOf(subject.operation, ['CREATE']), first, second);
 }
@@ -154,7 +154,7 @@ export function selectedLabels(selector: Input): readonly string[] {
 }
 
 /** Whether a mutator selects objects by a label that an AssignMetadata adds. */
-function waitsForLabel(match: Input, inventory: Inventory): boolean {
+function waitsForLabel(match: Input, inventory: ImportInventory): boolean {
   const locations = documentsOf(inventory, 'mutations.gatekeeper.sh/AssignMetadata').map(({ manifest }) =>
     stringAt(manifest.object, 'spec', 'location').replace(/["']/g, ''),
   );
@@ -186,7 +186,7 @@ function assign(...[parameters, subject, stored]: Parameters<Setter>): ReturnTyp
   stored(value.value ?? '');
   const fresh = value.isGiven
     ? literal(value.value)
-    : orElse(metadataOf(subject, fromMetadata.fields(['field']).field.choice(['name', 'namespace'])), '');
+    : valueOrElse(metadataOf(subject, fromMetadata.fields(['field']).field.choice(['name', 'namespace'])), '');
   return { fresh, update: ({ pointer }) => [patchStep('replace', pointer, fresh)] };
 }
 
@@ -194,12 +194,12 @@ function assign(...[parameters, subject, stored]: Parameters<Setter>): ReturnTyp
 function modifySet(...[parameters, , stored]: Parameters<Setter>): ReturnType<Setter> {
   const { operation, values } = parameters.fields(['operation', 'values'], ['pathTests']);
   const given = values.fields(['fromList']).fromList.items();
-  const distinct = (all: readonly Expr[]): readonly Expr[] =>
+  const distinct = (all: readonly IrExpr[]): readonly IrExpr[] =>
     all.filter((item, index) => all.findIndex((other) => same(other, item)) === index);
   const items = distinct(given.map(({ value }) => literal(value)));
 
   // An item that was added has its defaults by the next run, and must not be added again.
-  const isListed = (item: Expr, list: Expr): Expr => {
+  const isListed = (item: IrExpr, list: IrExpr): IrExpr => {
     const { value = null } = given.find((input) => same(literal(input.value), item)) ?? {};
     const forms = stored([value]).flatMap((storedList) => (isList(storedList) ? storedList.slice(0, 1) : []));
     const defaulted = forms.filter((form) => !isDeepStrictEqual(form, value));
@@ -213,13 +213,13 @@ function modifySet(...[parameters, , stored]: Parameters<Setter>): ReturnType<Se
         items.map((item) => patchStep('add', concat(pointer, '/-'), item, not(isListed(item, expr)))),
     };
 
-  const update = (list: Target): readonly Step[] => {
+  const update = (list: PatchTarget): readonly PatchStep[] => {
     const iteration = iterationOver(list.expr);
     const isPruned = isIn(iteration.item, listOf(items));
     const removal = patchStep('remove', itemTarget(list, iteration.index).pointer);
 
     // From the last item to the first, so that a removal does not shift the indexes of the others.
-    return [repeated(iteration, isPruned, [removal], true)];
+    return [repeatSteps(iteration, isPruned, [removal], true)];
   };
   return { fresh: undefined, update };
 }
@@ -233,9 +233,9 @@ function assignImage(parameters: Input): ReturnType<Setter> {
     ['assignDomain', 'assignPath', 'assignTag'],
     ['pathTests'],
   );
-  const changed = (image: Expr): Expr => {
+  const changed = (image: IrExpr): IrExpr => {
     const domain = method(image, 'find', STRING, '^([^/]*[.:][^/]*|localhost)/');
-    const afterDomain = method(image, 'substring', STRING, sizeOf(domain));
+    const afterDomain = method(image, 'substring', STRING, sizeExpr(domain));
     return concat(
       assignDomain.isEmpty ? domain : `${assignDomain.string()}/`,
       assignPath.string() || method(afterDomain, 'find', STRING, '^[^:@]*'),

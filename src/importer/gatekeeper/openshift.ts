@@ -3,7 +3,7 @@
  * (github.com/openshift/api).
  */
 
-import { DYN, required, structType, type Type } from '../ir/types.ts';
+import { DYN, requiredType, structType, type Type } from '../ir/types.ts';
 import type { Resource } from '../kinds.ts';
 import { builtinType, objectType } from '../schemas.ts';
 
@@ -27,7 +27,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
 function typeOf({ fields }: Kind): Type {
   const template = builtinType('v1', 'ReplicationController').field?.('spec')?.field?.('template') ?? DYN;
   const spec = Object.fromEntries(fields.split(' ').map((name) => [name, name === 'template' ? template : DYN]));
-  return objectType(structType({ spec: required(structType(spec)), status: DYN }));
+  return objectType(structType({ spec: requiredType(structType(spec)), status: DYN }));
 }
 
 /** Fills in what is known of such a kind. Any other resource is returned as it is. */

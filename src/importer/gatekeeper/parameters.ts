@@ -1,20 +1,22 @@
 /** Reads the parameters of a constraint, as a cluster would store them under the schema of its template. */
 import { withDefaults } from '#engine/kubernetes';
 import { isList, isObject, type Json, objectAt, own, stringAt } from '#engine/values';
-import type { Input, Note } from '../input.ts';
-import { compact } from '../native.ts';
+import type { Input, NoteDifference } from '../input.ts';
+import { withoutEmptyFields } from '../native.ts';
 
 /**
  * Returns the parameters with the schema's defaults, or `null` for a constraint without any. A value of the wrong type
  * only gets a note. The API server only fills in defaults below a field that is there, or has a default itself.
  */
-export function parametersOf(parameters: Input, crd: Input, note: Note): Json {
+export function parametersOf(parameters: Input, crd: Input, note: NoteDifference): Json {
   const schema = crd.at('spec', 'validation', 'openAPIV3Schema').object();
   const [typeError] = typeErrorsIn(parameters.value, schema, 'parameters');
   if (typeError !== undefined)
     note(`${typeError}. A cluster refuses this constraint, so correct it before you enforce the policy`);
 
-  const spec = withDefaults(compact({ parameters: parameters.value }), { properties: { parameters: schema } });
+  const spec = withDefaults(withoutEmptyFields({ parameters: parameters.value }), {
+    properties: { parameters: schema },
+  });
   return own(spec, 'parameters') ?? null;
 }
 

@@ -4,13 +4,13 @@
  * through the simulated API server.
  */
 import type { Intake } from '#authoring/intake';
-import { kindsOf } from '#authoring/simulate';
+import { clusterKindsFor } from '#authoring/simulate';
 import { isList, isObject, type Json, once, own } from '#engine/values';
 import { refuse } from '../input.ts';
 import type { KindSelector } from '../kinds.ts';
-import type { Segment } from './location.ts';
+import type { LocationSegment } from './location.ts';
 
-const builtinKinds = once(() => kindsOf({}));
+const builtinKinds = once(() => clusterKindsFor({}));
 
 /**
  * Returns the value with the defaults that it gets at this location. It is unchanged for a custom kind, and if the API
@@ -19,12 +19,12 @@ const builtinKinds = once(() => kindsOf({}));
  * Throws `Unsupported` for a field that the kind lacks: behind Gatekeeper the API server drops that, and after a native
  * mutation it refuses the object.
  */
-export function storedValue(kind: KindSelector, segments: readonly Segment[], value: Json): Json {
+export function storedValue(kind: KindSelector, segments: readonly LocationSegment[], value: Json): Json {
   return decoded(kind, segments, value) ?? value;
 }
 
 /** Whether the stored object lacks the field, as it does for `tty: false`. */
-export function isDropped(kind: KindSelector, segments: readonly Segment[], value: Json): boolean {
+export function isDropped(kind: KindSelector, segments: readonly LocationSegment[], value: Json): boolean {
   return decoded(kind, segments, value) === undefined;
 }
 
@@ -32,7 +32,7 @@ export function isDropped(kind: KindSelector, segments: readonly Segment[], valu
  * Returns the API server's error for a value of the wrong type. It is `undefined` if the object fails with `null` too,
  * because the keys of the location are then at fault.
  */
-export function typeFault(kind: KindSelector, segments: readonly Segment[], value: Json): string | undefined {
+export function typeFault(kind: KindSelector, segments: readonly LocationSegment[], value: Json): string | undefined {
   const created = createWithValue(kind, segments, value);
   return 'error' in created && !('error' in createWithValue(kind, segments, null)) ? created.error : undefined;
 }
@@ -40,7 +40,7 @@ export function typeFault(kind: KindSelector, segments: readonly Segment[], valu
 /** Creates an object with only this value in the simulated API server. A key `*` becomes `any`. */
 function createWithValue(
   { group, version, kind }: KindSelector,
-  segments: readonly Segment[],
+  segments: readonly LocationSegment[],
   value: Json,
 ): ReturnType<Intake['create']> {
   const content = segments.reduceRight(
@@ -59,7 +59,7 @@ function createWithValue(
  * Reads the value back from the created object. Returns `undefined` if it was dropped, and `value` if the object was
  * rejected.
  */
-function decoded(selector: KindSelector, segments: readonly Segment[], value: Json): Json | undefined {
+function decoded(selector: KindSelector, segments: readonly LocationSegment[], value: Json): Json | undefined {
   const created = createWithValue(selector, segments, value);
   if ('error' in created) return value;
 

@@ -14,9 +14,8 @@
 import {
   arg,
   call,
-  constant,
   declaredBy,
-  EMPTY,
+  EMPTY_LIST,
   isClosed,
   isOperator,
   listOf,
@@ -25,13 +24,14 @@ import {
   node,
   same,
   select,
+  stringLiteralOf,
   TRUE,
   unnamed,
 } from './expr.ts';
-import { and, choose, compare, not, or, substitute, termsOf } from './logic.ts';
-import { every, flattened, loop, some } from './loops.ts';
+import { and, buildComparison, choose, not, or, replacePart, termsOf } from './logic.ts';
+import { every, flattenLists, loop, some } from './loops.ts';
 import { comparedByLike, like } from './strings.ts';
-import { BOOL, type Expr, listType } from './types.ts';
+import { BOOL, type IrExpr, listType } from './types.ts';
 
 /** A fact for each of some loop variables, by the variable's `id`. */
 type Known<Fact> = ReadonlyMap<symbol | undefined, Fact>;
@@ -41,7 +41,7 @@ interface Demand {
   /** A path such as `spec.rules[*].host`. */
   readonly field: string;
   /** An expression for a list of strings. It reads no loop variable. */
-  readonly values: Expr;
+  readonly values: IrExpr;
   readonly match: keyof typeof LOOK_UPS;
 }
 
@@ -56,21 +56,21 @@ const LOOK_UPS = {
 } as const;
 
 /** Replaces each `resource.List` with a look-up by value, where the loop over its items allows that. */
-export function withLookUpsByValue(expr: Expr): Expr {
+export function withLookUpsByValue(expr: IrExpr): IrExpr {
   return hasListing(expr) ? narrowed(expr, new Map()) : expr;
 }
 
 /** Whether the node is `resource.List(apiVersion, resource, namespace)`. */
-function isListing({ kind, name, args }: Expr): boolean {
+function isListing({ kind, name, args }: IrExpr): boolean {
   return kind === 'call' && name === 'resource.List' && args.length === 3;
 }
 
-export function hasListing(expr: Expr): boolean {
+export function hasListing(expr: IrExpr): boolean {
   return isListing(expr) || expr.args.some(hasListing);
 }
 
 /** Narrows the listings in an expression. `lists` has the list that each variable of the enclosing loops runs over. */
-function narrowed(expr: Expr, lists: Known<Expr>): Expr {
+function narrowed(expr: IrExpr, lists: Known<IrExpr>): IrExpr {
   if (!hasListing(expr)) return expr;
   // Fusing changes how the CEL reads, so it is kept only if it removes all listings.
   const fused = fusedTest(expr);
@@ -100,45 +100,45 @@ function narrowed(expr: Expr, lists: Known<Expr>): Expr {
  * Rewrites a test of a list that is computed from a listing, such as `host in items.map(…)`, as a loop over the listed
  * objects themselves. Returns `undefined` for any other expression.
  */
-function fusedTest(expr: Expr): Expr | undefined {
+function fusedTest(expr: IrExpr): IrExpr | undefined {
   const isSearch = expr.kind === 'loop' && expr.arity === 1 && expr.type.kind === 'bool';
   const list = arg(expr, isSearch ? 0 : 1);
   if (!(isSearch || isOperator(expr, 'in')) || !isStep(unnamed(list)) || !hasListing(list)) return undefined;
-  if (!isSearch) return some(pipeline(list), (item) => compare(item, '==', arg(expr, 0)));
+  if (!isSearch) return some(pipeline(list), (item) => buildComparison(item, '==', arg(expr, 0)));
   const quantifier = expr.name === 'all' ? every : some;
-  return quantifier(pipeline(list), (item) => substitute(arg(expr, 2), arg(expr, 1), item));
+  return quantifier(pipeline(list), (item) => replacePart(arg(expr, 2), arg(expr, 1), item));
 }
 
 /** Whether the node is a loop with one variable, or `flatten`: a step that `some` can fuse. */
-function isStep({ kind, name, arity }: Expr): boolean {
+function isStep({ kind, name, arity }: IrExpr): boolean {
   return (kind === 'loop' && arity === 1) || (kind === 'method' && name === 'flatten');
 }
 
 /** Removes the `named` wrappers from the steps that compute a list. They would keep `some` from fusing the steps. */
-function pipeline(given: Expr): Expr {
+function pipeline(given: IrExpr): IrExpr {
   const list = unnamed(given);
   return isStep(list) ? { ...list, args: list.args.with(0, pipeline(arg(list, 0))) } : list;
 }
 
 /** Removes an `.orValue([])`, which adds no items to a list. */
-function withoutDefault(list: Expr): Expr {
-  return list.kind === 'method' && list.name === 'orValue' && same(arg(list, 1), EMPTY) ? arg(list, 0) : list;
+function withoutDefault(list: IrExpr): IrExpr {
+  return list.kind === 'method' && list.name === 'orValue' && same(arg(list, 1), EMPTY_LIST) ? arg(list, 0) : list;
 }
 
 /**
  * Returns the path in the listed object that an expression reads, such as `.spec.rules[*].host`, or `undefined` for
  * any other expression. `fields` has the path of each loop variable, which is empty for the object itself.
  */
-function fieldRead(expr: Expr, fields: Known<string>): string | undefined {
+function fieldRead(expr: IrExpr, fields: Known<string>): string | undefined {
   if (expr.id) return fields.get(expr.id);
-  const key = expr.kind === 'select' || expr.kind === 'optional' ? constant(arg(expr, 1)) : undefined;
+  const key = expr.kind === 'select' || expr.kind === 'optional' ? stringLiteralOf(arg(expr, 1)) : undefined;
   const parent = key === undefined || /["\\]/.test(key) ? undefined : fieldRead(arg(expr, 0), fields);
   if (parent === undefined) return undefined;
   return /^[A-Za-z]\w*$/.test(key ?? '') ? `${parent}.${key}` : `${parent}["${key}"]`;
 }
 
 /** Returns the two values that a term compares, and how: for equality, or with one or each of them as a glob. */
-function comparisonIn(term: Expr): readonly [Expr, Expr, Demand['match']] | undefined {
+function comparisonIn(term: IrExpr): readonly [IrExpr, IrExpr, Demand['match']] | undefined {
   if (isOperator(term, '==')) return [arg(term, 0), arg(term, 1), 'equal'];
   const [text, pattern] = comparedByLike(termsOf(term, '||')[0] ?? term) ?? [];
   if (!text || !pattern) return undefined;
@@ -154,18 +154,23 @@ function comparisonIn(term: Expr): readonly [Expr, Expr, Demand['match']] | unde
  * `before` has the terms of the enclosing tests that read no loop variable. The value moves out of the loop, so it
  * takes along such terms, which may guard it.
  */
-function demandOf(test: Expr, fields: Known<string>, lists: Known<Expr>, before: Expr = TRUE): Demand | undefined {
+function demandOf(
+  test: IrExpr,
+  fields: Known<string>,
+  lists: Known<IrExpr>,
+  before: IrExpr = TRUE,
+): Demand | undefined {
   const terms = termsOf(test, '&&');
   const guard = and(before, ...terms.filter((term) => isClosed(term) && !hasListing(term)));
 
-  const demand = (field: string | undefined, value: Expr, match: Demand['match'] = 'equal'): Demand | undefined => {
+  const demand = (field: string | undefined, value: IrExpr, match: Demand['match'] = 'equal'): Demand | undefined => {
     const isText = value.type.kind === 'string' && !value.type.isNullable;
     // A look-up by namespace would return all objects of that namespace, which can still be too many.
     if (!field?.startsWith('.') || field === '.metadata.namespace' || !isText) return undefined;
     const values = allValues(value, lists) ?? computedValue(value, guard);
     return values && { field: field.slice(1), values, match };
   };
-  const demandOfTerm = (term: Expr): Demand | undefined => {
+  const demandOfTerm = (term: IrExpr): Demand | undefined => {
     const [first, second, match] = comparisonIn(term) ?? [];
     if (first && second)
       return demand(fieldRead(first, fields), second, match) ?? demand(fieldRead(second, fields), first, match);
@@ -191,14 +196,14 @@ function demandOf(test: Expr, fields: Known<string>, lists: Known<Expr>, before:
  * Builds `guard ? [value] : []` for a value that is computed from the request alone. Returns `undefined` for any other,
  * also for a constant: one such as a phase can be that of most objects.
  */
-function computedValue(value: Expr, guard: Expr): Expr | undefined {
+function computedValue(value: IrExpr, guard: IrExpr): IrExpr | undefined {
   return value.kind !== 'literal' && isClosed(value) && !hasListing(value)
-    ? choose(guard, listOf([value]), EMPTY)
+    ? choose(guard, listOf([value]), EMPTY_LIST)
     : undefined;
 }
 
 /** Drops the outer filters of a list while it depends on a listing. The result has at least the same items. */
-function unfiltered(list: Expr): Expr {
+function unfiltered(list: IrExpr): IrExpr {
   const inner = unnamed(list);
   return hasListing(list) && inner.kind === 'loop' && inner.name === 'filter' ? unfiltered(arg(inner, 0)) : list;
 }
@@ -208,10 +213,10 @@ function unfiltered(list: Expr): Expr {
  * them all. For `rule.host` in a loop over `rules`, that is `rules.filter(rule, has(rule.host)).map(rule, rule.host)`.
  * Returns `undefined` if the value is not such a field.
  */
-function allValues(given: Expr, lists: Known<Expr>): Expr | undefined {
+function allValues(given: IrExpr, lists: Known<IrExpr>): IrExpr | undefined {
   // Write the path with plain selections, and collect the `has` that each needs.
-  const guards: Expr[] = [];
-  const plainPath = (expr: Expr): Expr => {
+  const guards: IrExpr[] = [];
+  const plainPath = (expr: IrExpr): IrExpr => {
     if (expr.kind !== 'select' && expr.kind !== 'optional') return expr;
     const parent = plainPath(unnamed(arg(expr, 0)));
     if (!expr.type.isRequired) guards.push(node('has', '', [parent, arg(expr, 1)], BOOL));
@@ -221,18 +226,18 @@ function allValues(given: Expr, lists: Known<Expr>): Expr | undefined {
 
   // Find where the path begins. All of its keys must be constant.
   let root = value;
-  for (; root.kind === 'select'; root = arg(root, 0)) if (constant(arg(root, 1)) === undefined) return undefined;
+  for (; root.kind === 'select'; root = arg(root, 0)) if (stringLiteralOf(arg(root, 1)) === undefined) return undefined;
   const isPresent = and(...guards);
 
   // A policy that matches DELETE chooses between `object` and `oldObject`.
   const objects = isOperator(root, '?') ? root.args.slice(1) : [root];
-  if (objects.every(({ kind }) => kind === 'name')) return choose(isPresent, listOf([value]), EMPTY);
+  if (objects.every(({ kind }) => kind === 'name')) return choose(isPresent, listOf([value]), EMPTY_LIST);
 
   // Otherwise it must begin at a loop variable. The list of that loop can in turn be a field of an outer loop's item.
-  const over = root.id && unfiltered(lists.get(root.id) ?? EMPTY);
+  const over = root.id && unfiltered(lists.get(root.id) ?? EMPTY_LIST);
   if (!over || !lists.has(root.id) || over.type.kind !== 'list' || hasListing(over)) return undefined;
   const nested = isClosed(over) ? undefined : allValues(over, lists);
-  const items = nested ? flattened(nested) : over;
+  const items = nested ? flattenLists(nested) : over;
   if (!isClosed(items)) return undefined;
 
   const present = mentions(isPresent, root) ? loop('filter', items, [root], [isPresent], items.type) : items;

@@ -5,8 +5,8 @@
  */
 
 import { isList } from '#engine/values';
-import { arg, constant, isOperator } from './expr.ts';
-import type { Expr } from './types.ts';
+import { arg, isOperator, stringLiteralOf } from './expr.ts';
+import type { IrExpr } from './types.ts';
 
 /** The API server's cost limit for one expression (k8s.io/apiserver, `PerCallLimit`). */
 const COST_LIMIT = 1_000_000;
@@ -29,11 +29,11 @@ const OTHER_LENGTH = 10;
 const [IN_NAMESPACE, IN_CLUSTER] = [500, 3_000];
 
 /** The policy's variables by name, without `variables.` in front. */
-type Variables = ReadonlyMap<string, Expr>;
+type Variables = ReadonlyMap<string, IrExpr>;
 
 /** Estimates the number of items in a list. */
-function lengthOf(list: Expr, variables: Variables): number {
-  const lengthOfPart = (part: Expr): number => lengthOf(part, variables);
+function lengthOf(list: IrExpr, variables: Variables): number {
+  const lengthOfPart = (part: IrExpr): number => lengthOf(part, variables);
   if (isList(list.value)) return list.value.length;
   if (list.kind === 'list') return list.args.length;
 
@@ -46,7 +46,7 @@ function lengthOf(list: Expr, variables: Variables): number {
   if (isOperator(list, '?')) return Math.max(...list.args.slice(1).map(lengthOfPart));
   if (list.kind === 'select' || list.kind === 'optional') {
     const parent = arg(list, 0);
-    const field = constant(arg(list, 1)) ?? '';
+    const field = stringLiteralOf(arg(list, 1)) ?? '';
     // The third argument of a look-up is the namespace.
     if (parent.name === 'resource.List') return arg(parent, 2).value === '' ? IN_CLUSTER : IN_NAMESPACE;
     return (Object.hasOwn(LENGTHS, field) && LENGTHS[field]) || OTHER_LENGTH;
@@ -61,9 +61,9 @@ function lengthOf(list: Expr, variables: Variables): number {
  * Whether the expression, or a `named` part of it, would exceed the limit. Such a part becomes a variable of the
  * policy, which has a limit of its own.
  */
-export function exceedsCostLimit(whole: Expr, variables: Variables): boolean {
-  const variableCosts = new Map<Expr, number>();
-  const costOf = (expr: Expr): number => {
+export function exceedsCostLimit(whole: IrExpr, variables: Variables): boolean {
+  const variableCosts = new Map<IrExpr, number>();
+  const costOf = (expr: IrExpr): number => {
     if (expr.kind === 'named') {
       if (!variableCosts.has(expr)) variableCosts.set(expr, costOf(arg(expr, 0)));
       return 1;

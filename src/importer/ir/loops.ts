@@ -6,8 +6,7 @@
 import { refuse } from '../input.ts';
 import {
   arg,
-  constant,
-  EMPTY,
+  EMPTY_LIST,
   isOperator,
   itemsOf,
   local,
@@ -16,19 +15,20 @@ import {
   node,
   same,
   select,
+  stringLiteralOf,
   typed,
 } from './expr.ts';
-import { and, choose, isIn, not, or, rebuild, substitute } from './logic.ts';
-import { BOOL, DYN, type Expr, listType, PLAIN, type Type } from './types.ts';
+import { and, choose, isIn, not, or, rebuild, replacePart } from './logic.ts';
+import { BOOL, DYN, type IrExpr, listType, PLAIN, type Type } from './types.ts';
 
-type Body = (item: Expr) => Expr;
+type Body = (item: IrExpr) => IrExpr;
 
 /** Names that a loop variable must not get, because they mean something else in CEL or in a policy. */
 const RESERVED =
   /^(?:object|param|request|variable|namespace|type|list|map|string|int|bool|var|function|import|package|loop|const)$/;
 
 /** Builds a new variable for the items of a list, or for the keys of a map. */
-export function itemVariable(list: Expr): Expr {
+export function itemVariable(list: IrExpr): IrExpr {
   return list.type.kind === 'map' ? local('key', PLAIN) : local(itemName(list), list.type.item ?? DYN);
 }
 
@@ -36,7 +36,7 @@ export function itemVariable(list: Expr): Expr {
  * Proposes a name for an item: the singular of the last word of the list's field or variable, such as `container` for
  * `initContainers`, or else `item`.
  */
-function itemName(list: Expr): string {
+function itemName(list: IrExpr): string {
   const isField = list.kind === 'select' || list.kind === 'optional';
   if (!isField && list.kind !== 'named') {
     // A list that is derived from another, as by `filter`, has the same items. That does not hold for `map`.
@@ -44,7 +44,7 @@ function itemName(list: Expr): string {
     return source && list.name !== 'map' ? itemName(source) : 'item';
   }
 
-  const [word = ''] = /[A-Z]?[a-z]{3,}s$/.exec(constant(arg(list, 1)) ?? list.name) ?? [];
+  const [word = ''] = /[A-Z]?[a-z]{3,}s$/.exec(stringLiteralOf(arg(list, 1)) ?? list.name) ?? [];
   const name = word
     .toLowerCase()
     .replace(/ies$/, 'y')
@@ -54,7 +54,13 @@ function itemName(list: Expr): string {
 }
 
 /** Builds the macro `list.<name>(variables…, bodies…)`, whose result has this type, and folds it. */
-export function loop(name: string, list: Expr, variables: readonly Expr[], bodies: readonly Expr[], type: Type): Expr {
+export function loop(
+  name: string,
+  list: IrExpr,
+  variables: readonly IrExpr[],
+  bodies: readonly IrExpr[],
+  type: Type,
+): IrExpr {
   const made = { ...node('loop', name, [list, ...variables, ...bodies], type), arity: variables.length };
   return rebuild(made, made.args);
 }
@@ -65,7 +71,7 @@ export function loop(name: string, list: Expr, variables: readonly Expr[], bodie
  * The test is fused with the loops that compute the list, so that the list is not built: over `l.filter(x, x.on)` it is
  * `l.exists(x, x.on && body)`. A body `item == value` gives `value in list`.
  */
-export function some(list: Expr, body: Body): Expr {
+export function some(list: IrExpr, body: Body): IrExpr {
   const items = itemsOf(list);
   if (items && items.length < 2) return or(...items.map(body));
   if (isOperator(list, '?')) return choose(arg(list, 0), some(arg(list, 1), body), some(arg(list, 2), body));
@@ -73,7 +79,7 @@ export function some(list: Expr, body: Body): Expr {
 
   if (list.kind === 'loop' && list.arity === 1) {
     return some(arg(list, 0), (item) => {
-      const inner = substitute(arg(list, 2), arg(list, 1), item);
+      const inner = replacePart(arg(list, 2), arg(list, 1), item);
       const type = list.type.item ?? DYN;
       return list.name === 'filter' ? and(inner, body(typed(item, type))) : body(typed(inner, type));
     });
@@ -87,23 +93,24 @@ export function some(list: Expr, body: Body): Expr {
 }
 
 /** Builds `list.all(item, body)`, fused as in `some`. */
-export function every(list: Expr, body: Body): Expr {
+export function every(list: IrExpr, body: Body): IrExpr {
   return not(some(list, (item) => not(body(item))));
 }
 
 /** Builds `list.filter(item, body)`. */
-export function filtered(list: Expr, body: Body): Expr {
+export function filtered(list: IrExpr, body: Body): IrExpr {
   const item = itemVariable(list);
   const test = body(item);
-  if (test.value === true || same(list, EMPTY)) return list;
+  if (test.value === true || same(list, EMPTY_LIST)) return list;
   return loop('filter', list, [item], [test], listType(item.type));
 }
 
 /** Builds `list.map(item, body)`. For a map, the body gets the keys. */
-export function mapped(list: Expr, body: Body): Expr {
+export function mapped(list: IrExpr, body: Body): IrExpr {
   const item = itemVariable(list);
   const result = body(item);
-  if (same(list, EMPTY) || (same(result, item) && list.type.kind !== 'map')) return typed(list, listType(result.type));
+  if (same(list, EMPTY_LIST) || (same(result, item) && list.type.kind !== 'map'))
+    return typed(list, listType(result.type));
   return loop('map', list, [item], [result], listType(result.type));
 }
 
@@ -111,23 +118,23 @@ export function mapped(list: Expr, body: Body): Expr {
  * Makes a list fit for `slice` and `reverse`, by copying it with `.map(x, x)` if it can be a field that holds objects.
  * From Kubernetes 1.38 on, reading an item of their result fails for such a field of a built-in kind.
  */
-export function sliceable(list: Expr): Expr {
+export function sliceable(list: IrExpr): IrExpr {
   const item = itemVariable(list);
   const canHoldObjects = item.type.kind === 'map' || item.type.kind === 'dyn';
   if (!canHoldObjects || list.kind === 'loop' || itemsOf(list)) return list;
   return loop('map', list, [item], [item], list.type);
 }
 
-export function flattened(lists: Expr): Expr {
-  return same(lists, EMPTY) ? EMPTY : method(lists, 'flatten', listType(lists.type.item?.item ?? DYN));
+export function flattenLists(lists: IrExpr): IrExpr {
+  return same(lists, EMPTY_LIST) ? EMPTY_LIST : method(lists, 'flatten', listType(lists.type.item?.item ?? DYN));
 }
 
-export function keysOf(map: Expr): Expr {
+export function keysOfMap(map: IrExpr): IrExpr {
   return mapped(typed(map, { kind: 'map' }), (key) => key);
 }
 
 /** Builds the list of a map's values. Refuses a virtual object that cannot list them. */
-export function valuesOf(map: Expr): Expr {
+export function valuesOfMap(map: IrExpr): IrExpr {
   if (map.type.kind === 'virtual') return map.type.values?.(map) ?? refuse('this variable can only be read by field');
   return mapped(typed(map, { kind: 'map' }), (key) => select(map, key));
 }

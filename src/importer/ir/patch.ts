@@ -11,8 +11,7 @@ import type { Json } from '#engine/values';
 import {
   arg,
   call,
-  constant,
-  EMPTY,
+  EMPTY_LIST,
   exprOf,
   FALSE,
   itemsOf,
@@ -24,25 +23,26 @@ import {
   method,
   type Operand,
   same,
+  stringLiteralOf,
   TRUE,
 } from './expr.ts';
-import { and, choose, compare, concat, not, sizeOf, substitute, termsOf } from './logic.ts';
-import { flattened, itemVariable, loop, some } from './loops.ts';
+import { and, buildComparison, choose, concat, not, replacePart, sizeExpr, termsOf } from './logic.ts';
+import { flattenLists, itemVariable, loop, some } from './loops.ts';
 import { assuming } from './simplify.ts';
 import { stringOf } from './strings.ts';
-import { BOOL, DYN, type Expr, listType, NUMBER, STRING, type Value } from './types.ts';
-import { fieldOf, itemAt, orElse } from './value.ts';
+import { BOOL, DYN, type IrExpr, listType, NUMBER, type OptionalValue, STRING } from './types.ts';
+import { itemAt, optionalFieldOf, valueOrElse } from './value.ts';
 
 /** A place in the object: its value, and its JSON pointer. */
-export interface Target extends Value {
-  readonly pointer: Expr;
+export interface PatchTarget extends OptionalValue {
+  readonly pointer: IrExpr;
 }
 
-export interface Step {
+export interface PatchStep {
   /** The guard: the operations are applied only where it is true. */
-  readonly when: Expr;
+  readonly when: IrExpr;
   /** An expression for a list of `JSONPatch`. */
-  readonly operations: Expr;
+  readonly operations: IrExpr;
   /** It creates an empty parent, so it must not run again after the parent is filled. */
   readonly isSetup?: boolean;
   /** It shifts the indexes of a list, so it must run after the steps that use them. */
@@ -50,19 +50,19 @@ export interface Step {
 }
 
 /** Returns the place of a field or key below `parent`. The key is escaped for the pointer. */
-export function childOf(parent: Target, key: Operand): Target {
-  const name = constant(exprOf(key));
+export function childOf(parent: PatchTarget, key: Operand): PatchTarget {
+  const name = stringLiteralOf(exprOf(key));
   const token = name === undefined ? call('jsonpatch.escapeKey', STRING, key) : escapeToken(name);
-  return { ...fieldOf(parent, key), pointer: concat(parent.pointer, '/', token) };
+  return { ...optionalFieldOf(parent, key), pointer: concat(parent.pointer, '/', token) };
 }
 
 /** Returns the place of an item of a list. In a loop, pass the loop's variable as `item`. */
-export function itemTarget(list: Target, index: Expr, item: Value = itemAt(list, index)): Target {
+export function itemTarget(list: PatchTarget, index: IrExpr, item: OptionalValue = itemAt(list, index)): PatchTarget {
   return { ...item, pointer: concat(list.pointer, '/', stringOf(index)) };
 }
 
 /** Builds a step with one operation, such as `JSONPatch{op: "add", path: pointer, value: value}`. */
-export function patchStep(op: string, pointer: Expr, value?: Expr, when: Expr = TRUE): Step {
+export function patchStep(op: string, pointer: IrExpr, value?: IrExpr, when: IrExpr = TRUE): PatchStep {
   const entries: (readonly [string, Operand])[] = [
     ['op', op],
     ['path', pointer],
@@ -71,12 +71,12 @@ export function patchStep(op: string, pointer: Expr, value?: Expr, when: Expr = 
 }
 
 /** Builds the step that creates a map or list, as `empty`, if it is missing. */
-export function ensure(target: Target, empty: Json): Step {
+export function ensure(target: PatchTarget, empty: Json): PatchStep {
   return { ...patchStep('add', target.pointer, literal(empty), not(target.present)), isSetup: true };
 }
 
 /** Adds a condition in front of the guard of each step. */
-export function onlyIf(condition: Expr, steps: readonly Step[]): readonly Step[] {
+export function guardSteps(condition: IrExpr, steps: readonly PatchStep[]): readonly PatchStep[] {
   return steps.map((step) => ({ ...step, when: and(condition, step.when) }));
 }
 
@@ -84,48 +84,48 @@ export function onlyIf(condition: Expr, steps: readonly Step[]): readonly Step[]
  * Joins steps into one expression for a list of operations, in their order. Neighbours whose guards begin with the
  * same term share their common terms. Steps `x` if `a && b` and `y` if `a` give `a ? (b ? [x] : []) + [y] : []`.
  */
-export function patchOf(given: readonly Step[]): Expr {
+export function patchOf(given: readonly PatchStep[]): IrExpr {
   const steps = given.filter(({ when }) => when.value !== false);
   const [first] = steps;
-  if (!first) return EMPTY;
+  if (!first) return EMPTY_LIST;
 
-  const leadingTerm = ({ when }: Step): Expr => termsOf(when, '&&')[0] ?? TRUE;
+  const leadingTerm = ({ when }: PatchStep): IrExpr => termsOf(when, '&&')[0] ?? TRUE;
   const guard = leadingTerm(first);
   const groupEnd = steps.findIndex((step) => !same(leadingTerm(step), guard));
   const group = groupEnd < 0 ? steps : steps.slice(0, groupEnd);
 
   const shared = and(...termsOf(first.when, '&&').filter((term) => group.every(({ when }) => hasTerm(when, term))));
-  const withoutShared = (step: Step): Step => ({
+  const withoutShared = (step: PatchStep): PatchStep => ({
     ...step,
     when: and(...termsOf(step.when, '&&').filter((term) => !hasTerm(shared, term))),
   });
 
   const body =
     guard.value === true ? concat(...group.map(({ operations }) => operations)) : patchOf(group.map(withoutShared));
-  return concat(choose(shared, body, EMPTY), patchOf(steps.slice(group.length)));
+  return concat(choose(shared, body, EMPTY_LIST), patchOf(steps.slice(group.length)));
 }
 
-function hasTerm(conjunction: Expr, term: Expr): boolean {
+function hasTerm(conjunction: IrExpr, term: IrExpr): boolean {
   return termsOf(conjunction, '&&').some((candidate) => same(candidate, term));
 }
 
 /** A list, and the variables of a loop over it. Steps are built with these first, and put into the loop afterwards. */
-export interface Iteration {
-  readonly list: Expr;
-  readonly index: Expr;
-  readonly item: Expr;
+export interface PatchIteration {
+  readonly list: IrExpr;
+  readonly index: IrExpr;
+  readonly item: IrExpr;
 }
 
-export function iterationOver(list: Expr): Iteration {
+export function iterationOver(list: IrExpr): PatchIteration {
   return { list, index: local('i', NUMBER), item: { ...itemVariable(list), over: list } };
 }
 
 /** Builds the condition that `test`, which reads the iteration's variables, holds for at least one item. */
-export function inSomeTurn({ list, index, item }: Iteration, test: Expr): Expr {
-  if (test.value === true) return compare(sizeOf(list), '>', 0);
+export function inSomeTurn({ list, index, item }: PatchIteration, test: IrExpr): IrExpr {
+  if (test.value === true) return buildComparison(sizeExpr(list), '>', 0);
   return mentions(test, index)
     ? loop('exists', list, [index, item], [test], BOOL)
-    : some(list, (element) => substitute(test, item, element));
+    : some(list, (element) => replacePart(test, item, element));
 }
 
 /**
@@ -133,56 +133,56 @@ export function inSomeTurn({ list, index, item }: Iteration, test: Expr): Expr {
  * `list.transformList(i, item, filter, <patch>)`. With `isDescending` the last item comes first, so that a removal does
  * not shift the indexes of those still to come.
  */
-export function repeated(
-  { list, index, item }: Iteration,
-  filter: Expr,
-  steps: readonly Step[],
+export function repeatSteps(
+  { list, index, item }: PatchIteration,
+  filter: IrExpr,
+  steps: readonly PatchStep[],
   isDescending = false,
-): Step {
+): PatchStep {
   const patch = assuming(filter, patchOf(steps));
-  if (same(patch, EMPTY) || same(list, EMPTY)) return { when: FALSE, operations: EMPTY };
+  if (same(patch, EMPTY_LIST) || same(list, EMPTY_LIST)) return { when: FALSE, operations: EMPTY_LIST };
   const isSingle = itemsOf(patch)?.length === 1;
   const bodies = [...(filter.value === true ? [] : [filter]), isSingle ? arg(patch, 0) : patch];
   const patches = loop('transformList', list, [index, item], bodies, listType(DYN));
   const ordered = isDescending ? method(patches, 'reverse', patches.type) : patches;
-  return { when: TRUE, operations: isSingle ? ordered : flattened(ordered) };
+  return { when: TRUE, operations: isSingle ? ordered : flattenLists(ordered) };
 }
 
 /** Whether a loop variable runs over this very field. */
-export function runsOver({ over }: Expr, list: Value): boolean {
-  return over !== undefined && (same(over, list.expr) || same(over, orElse(list, EMPTY)));
+export function runsOver({ over }: IrExpr, list: OptionalValue): boolean {
+  return over !== undefined && (same(over, list.expr) || same(over, valueOrElse(list, EMPTY_LIST)));
 }
 
-export interface Turns {
-  readonly iteration: Iteration;
-  readonly filter: Expr;
+export interface PatchTurns {
+  readonly iteration: PatchIteration;
+  readonly filter: IrExpr;
   readonly isDescending: boolean;
   /** Whether a step that is the same for all items only needs to run once. */
   readonly isIdempotent: boolean;
 }
 
 /**
- * Like `repeated`, for steps that can also patch places outside of the item. A step whose operations read neither the
+ * Like `repeatSteps`, for steps that can also patch places outside of the item. A step whose operations read neither the
  * index nor the item runs only once, if any item needs it, provided that it is a setup step or `isIdempotent` is set.
  *
  * The result has those setup steps first, then the steps that shift no indexes, and last those that do.
  */
 export function inEachTurn(
-  steps: readonly Step[],
-  { iteration, filter, isDescending, isIdempotent }: Turns,
-): readonly Step[] {
-  const usesIndex = ({ operations }: Step): boolean => mentions(operations, iteration.index);
+  steps: readonly PatchStep[],
+  { iteration, filter, isDescending, isIdempotent }: PatchTurns,
+): readonly PatchStep[] {
+  const usesIndex = ({ operations }: PatchStep): boolean => mentions(operations, iteration.index);
   const shared = steps.filter(
     (step) => (step.isSetup || isIdempotent) && !usesIndex(step) && !mentions(step.operations, iteration.item),
   );
-  const runOnce = (step: Step): Step => ({ ...step, when: inSomeTurn(iteration, and(filter, step.when)) });
+  const runOnce = (step: PatchStep): PatchStep => ({ ...step, when: inSomeTurn(iteration, and(filter, step.when)) });
 
-  const phase = (shifts: boolean): readonly Step[] => {
+  const phase = (shifts: boolean): readonly PatchStep[] => {
     const due = steps.filter((step) => (step.shifts ?? false) === shifts);
     const perItem = due.filter((step) => !shared.includes(step));
     const orderMatters = !isIdempotent || !perItem.every(usesIndex);
     return [
-      { ...repeated(iteration, filter, perItem, isDescending && orderMatters), shifts },
+      { ...repeatSteps(iteration, filter, perItem, isDescending && orderMatters), shifts },
       ...due.filter((step) => shared.includes(step) && !step.isSetup).map(runOnce),
     ];
   };

@@ -27,14 +27,25 @@ import {
   READABLE,
 } from '#compiler/cel-text';
 import { Double } from '#engine/values';
-import { arg, call, constant, declaredBy, EMPTY, identifier, isClosed, isOperator, NULL, same } from './expr.ts';
-import { DYN, type Expr } from './types.ts';
+import {
+  arg,
+  call,
+  declaredBy,
+  EMPTY_LIST,
+  identifier,
+  isClosed,
+  isOperator,
+  NULL,
+  same,
+  stringLiteralOf,
+} from './expr.ts';
+import { DYN, type IrExpr } from './types.ts';
 
 /** The names of the loop variables in scope. */
 type Locals = ReadonlyMap<symbol | undefined, string>;
 
-/** Writes an expression as CEL. `named` parts are written in place, unless `hoist` has made variables of them first. */
-export function printCel(expr: Expr): string {
+/** Writes an expression as CEL. `named` parts are written in place, unless `hoistVariables` has made variables of them first. */
+export function printCel(expr: IrExpr): string {
   return layOut(docOf(expr, new Map()));
 }
 
@@ -42,8 +53,8 @@ export function printCel(expr: Expr): string {
  * Replaces each `named` part with `variables.<name>`, and adds its value to `variables`, after those that it reads.
  * Equal values with the same name share a variable. A part that reads a loop variable stays in place.
  */
-export function hoist(expr: Expr, variables: Map<string, Expr>): Expr {
-  const inner = { ...expr, args: expr.args.map((child) => hoist(child, variables)) };
+export function hoistVariables(expr: IrExpr, variables: Map<string, IrExpr>): IrExpr {
+  const inner = { ...expr, args: expr.args.map((child) => hoistVariables(child, variables)) };
   if (expr.kind !== 'named') return inner;
 
   const value = arg(inner, 0);
@@ -60,7 +71,7 @@ export function hoist(expr: Expr, variables: Map<string, Expr>): Expr {
  * Finds a name for `value` if the variable `holder` has the proposed one already. It adds a word that tells the two
  * values apart, as in `limit_memory`, or else falls back to `other_limit`.
  */
-function otherName(name: string, value: Expr, holder: Expr, isFree: (name: string) => boolean): string {
+function otherName(name: string, value: IrExpr, holder: IrExpr, isFree: (name: string) => boolean): string {
   const common = new Set([name, ...wordsOf(holder)]);
   const proposals = wordsOf(value).flatMap((word) => (common.has(word) ? [] : [`${name}_${word}`]));
   return proposals.find(isFree) ?? freeName(`other_${name}`, isFree);
@@ -70,8 +81,8 @@ function otherName(name: string, value: Expr, holder: Expr, isFree: (name: strin
  * Collects words from which to make a name: the last word of each field, key, variable and string without spaces, from
  * left to right.
  */
-export function wordsOf(expr: Expr): readonly string[] {
-  const text = expr.kind === 'name' || expr.kind === 'local' ? expr.name : (constant(expr) ?? '');
+export function wordsOf(expr: IrExpr): readonly string[] {
+  const text = expr.kind === 'name' || expr.kind === 'local' ? expr.name : (stringLiteralOf(expr) ?? '');
   const word = /\s/.test(text) ? undefined : /[A-Za-z]\w{2,30}$/.exec(text.slice(-40))?.[0];
   return word === undefined ? expr.args.flatMap(wordsOf) : [word];
 }
@@ -89,7 +100,7 @@ const KEYWORDS =
 /**
  * Returns how tightly an expression binds. Nothing is known of an author's CEL (`source`), so it has the lowest level.
  */
-function levelOf(expr: Expr): number {
+function levelOf(expr: IrExpr): number {
   if (expr.kind === 'named') return levelOf(arg(expr, 0));
   if (expr.kind === 'source') return 0;
   if (expr.kind === 'has' && !fieldName(expr)) return LEVELS.relation;
@@ -101,23 +112,23 @@ function levelOf(expr: Expr): number {
 /**
  * Returns the key of a `select`, `optional` or `has` node if it can be written after a dot, and otherwise `undefined`.
  */
-function fieldName(expr: Expr): string | undefined {
-  const name = constant(arg(expr, 1)) ?? '';
+function fieldName(expr: IrExpr): string | undefined {
+  const name = stringLiteralOf(arg(expr, 1)) ?? '';
   return /^[A-Za-z]\w*$/.test(name) && !KEYWORDS.test(name) ? name : undefined;
 }
 
 /** Writes an operand, in parentheses unless it binds more tightly than `level`. */
-function operandDoc(expr: Expr, level: number, locals: Locals): Doc {
+function operandDoc(expr: IrExpr, level: number, locals: Locals): Doc {
   if (levelOf(expr) > level) return docOf(expr, locals);
   // `(test ? [] : [` stays together, so that only the items of the list break into lines.
-  if (isOperator(expr, '?') && same(arg(expr, 1), EMPTY) && arg(expr, 2).kind === 'list')
+  if (isOperator(expr, '?') && same(arg(expr, 1), EMPTY_LIST) && arg(expr, 2).kind === 'list')
     return ['(', operandDoc(arg(expr, 0), LEVELS.choice, locals), ' ? [] : ', docOf(arg(expr, 2), locals), ')'];
   const endsInComment = expr.kind === 'source' && /\/\/.*$/.test(expr.name);
   return parenthesisedDoc([docOf(expr, locals), endsInComment ? '\n' : '']);
 }
 
-function docOf(expr: Expr, locals: Locals): Doc {
-  const doc = (child: Expr): Doc => docOf(child, locals);
+function docOf(expr: IrExpr, locals: Locals): Doc {
+  const doc = (child: IrExpr): Doc => docOf(child, locals);
   const target = (): Doc => operandDoc(arg(expr, 0), LEVELS.unary, locals);
   const field = fieldName(expr);
 
@@ -158,7 +169,7 @@ function docOf(expr: Expr, locals: Locals): Doc {
 }
 
 /** Writes a loop. A variable whose name is taken by an enclosing loop becomes `other_<name>`. */
-function macroDoc(range: Doc, expr: Expr, outer: Locals): Doc {
+function macroDoc(range: Doc, expr: IrExpr, outer: Locals): Doc {
   const locals = new Map(outer);
   const names = declaredBy(expr).map(({ id, name }) => {
     const isFree = (candidate: string): boolean => ![...locals.values()].includes(candidate);
@@ -172,14 +183,14 @@ function macroDoc(range: Doc, expr: Expr, outer: Locals): Doc {
 }
 
 /** Writes an operator with its operands. */
-function operationDoc(expr: Expr, locals: Locals): Doc {
+function operationDoc(expr: IrExpr, locals: Locals): Doc {
   const isChoice = expr.name === '?';
   // The checker refuses a choice between different types, unless one side is `dyn`.
   const isMixed = isChoice && expr.type.kind === 'dyn' && arg(expr, 2).name !== 'dyn';
   const args = isMixed ? expr.args.with(2, call('dyn', DYN, arg(expr, 2))) : expr.args;
 
   // A choice in the last operand continues the chain, without parentheses.
-  const continues = (operand: Expr, index: number): boolean => isChoice && index === 2 && isOperator(operand, '?');
+  const continues = (operand: IrExpr, index: number): boolean => isChoice && index === 2 && isOperator(operand, '?');
   const operands = args.map((operand, index) =>
     operandDoc(operand, continues(operand, index) ? 0 : levelOf(expr), locals),
   );
@@ -205,7 +216,7 @@ function packed(items: readonly Doc[]): readonly Doc[] {
 const PATCH_WIDTH = 125;
 
 /** Writes a map, or a message such as `JSONPatch{…}` if the node has a name. Its `args` alternate keys and values. */
-function entriesDoc({ name, args }: Expr, locals: Locals): Doc {
+function entriesDoc({ name, args }: IrExpr, locals: Locals): Doc {
   const values = args.filter((_, index) => index % 2 === 1);
   const entries = (name ? values : homogeneous(values)).map((value, index): readonly [Doc, Doc] => {
     const key = args[2 * index] ?? NULL;
@@ -222,7 +233,7 @@ function entriesDoc({ name, args }: Expr, locals: Locals): Doc {
  * Wraps the members of a list or map in `dyn`, unless they certainly have the same type. Kubernetes refuses a literal
  * whose members have different types.
  */
-function homogeneous(members: readonly Expr[]): readonly Expr[] {
+function homogeneous(members: readonly IrExpr[]): readonly IrExpr[] {
   const types = new Set(members.map((member) => checkedType(member) ?? member));
   return types.size > 1
     ? members.map((member) => (member.name === 'dyn' ? member : call('dyn', DYN, member)))
@@ -230,7 +241,7 @@ function homogeneous(members: readonly Expr[]): readonly Expr[] {
 }
 
 /** Returns a name for the type that CEL's checker gives the expression, or `undefined` if that is not certain. */
-function checkedType({ kind, name, type, value }: Expr): string | undefined {
+function checkedType({ kind, name, type, value }: IrExpr): string | undefined {
   if (kind === 'map' && name) return name;
   if (kind === 'name' && /^(object|oldObject)$/.test(name)) return 'object';
   if (type.kind === 'bool' && ['literal', 'operator', 'loop', 'has'].includes(kind)) return 'bool';

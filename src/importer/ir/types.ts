@@ -29,9 +29,9 @@ export interface Type {
   /** All strings that it can be. */
   readonly choices?: readonly string[];
   /** Translates a read of a field, in place of a plain selection. `of` is the expression that has this type. */
-  readonly select?: (of: Expr, key: Expr) => Value;
+  readonly select?: (of: IrExpr, key: IrExpr) => OptionalValue;
   /** Builds the list of the values of a `virtual` map. */
-  readonly values?: (of: Expr) => Expr;
+  readonly values?: (of: IrExpr) => IrExpr;
 }
 
 export const DYN: Type = { kind: 'dyn' };
@@ -51,7 +51,7 @@ export function structType(fields: Readonly<Record<string, Type>>): Type {
   return { kind: 'map', field: (name) => new Map(Object.entries(fields)).get(name) };
 }
 
-export function required(type: Type): Type {
+export function requiredType(type: Type): Type {
   return { ...type, isRequired: true };
 }
 
@@ -90,7 +90,7 @@ export function commonType(given: readonly (Type | undefined)[]): Type | undefin
   };
 }
 
-export interface Expr {
+export interface IrExpr {
   /**
    * What the node is, which also gives the layout of `args`:
    *
@@ -121,22 +121,22 @@ export interface Expr {
    * The function, macro, operator or identifier. For `source` it is the CEL text, and for `map` the type of a message.
    */
   readonly name: string;
-  readonly args: readonly Expr[];
+  readonly args: readonly IrExpr[];
   readonly type: Type;
   /** The value, if this is a literal. */
   readonly value?: Json;
   /** The identity of a loop variable; its name is only a proposal. */
   readonly id?: symbol;
   /** The list that a loop variable runs over. */
-  readonly over?: Expr;
+  readonly over?: IrExpr;
   /** The number of variables that a loop declares. */
   readonly arity?: number;
 }
 
 /** A value that may be absent (value.ts). */
-export interface Value {
+export interface OptionalValue {
   /** Can only be evaluated where `present` holds. */
-  readonly expr: Expr;
+  readonly expr: IrExpr;
   /** The condition that it is there, and not null. */
-  readonly present: Expr;
+  readonly present: IrExpr;
 }

@@ -3,7 +3,7 @@
  * and pkg/cel/autogen).
  *
  * Kyverno generates a copy of the rule for workloads. Here one policy matches both, and reads the Pod through
- * `podTemplate`: a rule's `spec.hostNetwork` becomes `variables.pod.spec.hostNetwork`.
+ * `podTemplateExpr`: a rule's `spec.hostNetwork` becomes `variables.pod.spec.hostNetwork`.
  */
 
 import { findTemplateKind, guessTemplatePath, parseApiVersion, WORKLOAD_KINDS } from '#engine/kubernetes';
@@ -15,18 +15,18 @@ import {
   type Rewrite,
   replaceInCode,
 } from '../authored.ts';
-import { type Input, type Note, refuse } from '../input.ts';
+import { type Input, type NoteDifference, refuse } from '../input.ts';
 import { call, identifier, listOf, literal, named, same, select, typed } from '../ir/expr.ts';
-import { choose, compare } from '../ir/logic.ts';
+import { buildComparison, choose } from '../ir/logic.ts';
 import { filtered, mapped } from '../ir/loops.ts';
 import { freeName, printCel } from '../ir/print.ts';
-import { DYN, type Expr } from '../ir/types.ts';
-import { fieldOf, known, orElse } from '../ir/value.ts';
+import { DYN, type IrExpr } from '../ir/types.ts';
+import { alwaysPresent, optionalFieldOf, valueOrElse } from '../ir/value.ts';
 import { type Matched, resourcesFor } from '../kinds.ts';
-import type { Condition, Logic } from '../native.ts';
+import type { Logic, NamedCondition } from '../native.ts';
 import { kindIsOneOf, type MatchedRequest } from '../request.ts';
 import { builtinType } from '../schemas.ts';
-import { type Filter, filtersOf } from './match.ts';
+import { filtersOf, type MatchFilter } from './match.ts';
 
 function groupOf(kind: string): string {
   return parseApiVersion(findTemplateKind(kind)?.apiVersion ?? '')?.group ?? '';
@@ -43,7 +43,7 @@ export const WORKLOADS: readonly string[] = WORKLOAD_KINDS.map(({ kind }) => kin
 
 export const AUTOGEN_ANNOTATION = 'pod-policies.kyverno.io/autogen-controllers';
 
-function hasPod({ kinds }: Filter): boolean {
+function hasPod({ kinds }: MatchFilter): boolean {
   return kinds.strings().some((kind) => /(^|\/)Pod$/.test(kind));
 }
 
@@ -51,7 +51,7 @@ function hasPod({ kinds }: Filter): boolean {
  * Returns the kinds of workloads that a rule also applies to, or none if it gets no autogen. Any rule of the policy can
  * turn autogen off for all, and the annotation can limit its kinds.
  */
-export function workloadsOf(policy: Input, rule: Input, note: Note): readonly string[] {
+export function autogenKindsOf(policy: Input, rule: Input, note: NoteDifference): readonly string[] {
   const match = filtersOf(rule.at('match')).filters;
   const exclude = filtersOf(rule.at('exclude')).filters;
   const excludesOthers = exclude.some(({ kinds }) => !kinds.isEmpty) && !exclude.some(hasPod);
@@ -104,11 +104,11 @@ export function workloadResources(kinds: readonly string[], operations: readonly
  * Builds the Pod template of a CronJob or of another workload, or the object itself if it has none. The result has the
  * type of a Pod.
  */
-export function podTemplate(object: Expr): Expr {
-  const spec = known(select(call('dyn', DYN, object), 'spec'));
-  const template = orElse(
-    fieldOf(spec, 'jobTemplate', 'spec', 'template'),
-    orElse(fieldOf(spec, 'template'), typed(object, DYN)),
+export function podTemplateExpr(object: IrExpr): IrExpr {
+  const spec = alwaysPresent(select(call('dyn', DYN, object), 'spec'));
+  const template = valueOrElse(
+    optionalFieldOf(spec, 'jobTemplate', 'spec', 'template'),
+    valueOrElse(optionalFieldOf(spec, 'template'), typed(object, DYN)),
   );
   return typed(template, builtinType('v1', 'Pod'));
 }
@@ -117,17 +117,17 @@ export function podTemplate(object: Expr): Expr {
  * Builds the list of the request's objects that are not null: the new one first, then the old one. With `asPods` it has
  * their Pod templates.
  */
-export function newAndOld(asPods: boolean): Expr {
+export function newAndOld(asPods: boolean): IrExpr {
   const objects = named(
     'newAndOld',
-    filtered(listOf([identifier('object'), identifier('oldObject')]), (object) => compare(object, '!=', null)),
+    filtered(listOf([identifier('object'), identifier('oldObject')]), (object) => buildComparison(object, '!=', null)),
   );
-  return asPods ? named('pods', mapped(objects, podTemplate)) : objects;
+  return asPods ? named('pods', mapped(objects, podTemplateExpr)) : objects;
 }
 
 /** Builds the JSON pointer of the Pod template in the request's object, which is empty for a Pod. */
-export function podPointer(subject: MatchedRequest): Expr {
-  const pointer = (kind: string): Expr => literal(`/${guessTemplatePath(kind).join('/')}`);
+export function podPointer(subject: MatchedRequest): IrExpr {
+  const pointer = (kind: string): IrExpr => literal(`/${guessTemplatePath(kind).join('/')}`);
   const ofWorkload = choose(kindIsOneOf(subject, ['CronJob']), pointer('CronJob'), pointer('Job'));
   return named('podPath', choose(kindIsOneOf(subject, ['Pod']), literal(''), ofWorkload));
 }
@@ -136,10 +136,12 @@ export function podPointer(subject: MatchedRequest): Expr {
  * Returns the Pod of a request for `images` and `podSecurity`, which find it in a workload with or without autogen.
  * Refuses a rule for other kinds.
  */
-export function podIn({ resources, pod, object }: View): Expr {
+export function podIn({ resources, pod, object }: RuleView): IrExpr {
   if (!resources.every(({ kind }) => kind === 'Pod' || WORKLOADS.includes(kind)))
     refuse('expected a rule for Pods or workloads only');
-  return !same(pod, object) || resources.every(({ kind }) => kind === 'Pod') ? pod : named('pod', podTemplate(object));
+  return !same(pod, object) || resources.every(({ kind }) => kind === 'Pod')
+    ? pod
+    : named('pod', podTemplateExpr(object));
 }
 
 /**
@@ -157,7 +159,7 @@ export interface CelRule {
   /** The message for the validations that have none. */
   readonly message?: string;
   /** Further variables, from the rule's exceptions. Autogen does not rewrite those. */
-  readonly lists?: readonly Condition[];
+  readonly lists?: readonly NamedCondition[];
 }
 
 /**
@@ -166,16 +168,16 @@ export interface CelRule {
  */
 export function celLogic(rule: CelRule, isAutogen: boolean): Logic {
   const taken = authoredList(rule.variables).map(({ name }) => name);
-  const added = new Map<string, Expr>();
+  const added = new Map<string, IrExpr>();
   const redirect = (object: string): string => {
     const name = freeName(object === 'object' ? 'pod' : 'oldPod', (proposal) => !taken.includes(proposal));
-    added.set(name, podTemplate(identifier(object)));
+    added.set(name, podTemplateExpr(identifier(object)));
     return `variables.${name}`;
   };
 
   const rewrite: Rewrite = (cel) => (isAutogen ? replaceInCode(cel, POD_FIELD, redirect) : cel);
   const inPlace: Rewrite = (cel) =>
-    isAutogen ? replaceInCode(cel, POD_FIELD, (object) => printCel(podTemplate(identifier(object)))) : cel;
+    isAutogen ? replaceInCode(cel, POD_FIELD, (object) => printCel(podTemplateExpr(identifier(object)))) : cel;
   const { lists = [] } = rule;
   const variables = [...lists, ...authoredList(rule.variables, rewrite)];
 
@@ -189,9 +191,9 @@ export function celLogic(rule: CelRule, isAutogen: boolean): Logic {
 }
 
 /** A request as a rule sees it. Code that reads the Pod uses `pod`, and so works with and without autogen. */
-export interface View extends MatchedRequest {
+export interface RuleView extends MatchedRequest {
   /** The Pod template if autogen applies, else the object. */
-  readonly pod: Expr;
-  readonly oldObject: Expr;
-  readonly oldPod: Expr;
+  readonly pod: IrExpr;
+  readonly oldObject: IrExpr;
+  readonly oldPod: IrExpr;
 }

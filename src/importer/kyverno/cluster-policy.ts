@@ -8,7 +8,7 @@
 
 import { isList, type Json, stringAt, stringifyJson } from '#engine/values';
 import { authoredList } from '../authored.ts';
-import { type Entry, entryOf, type Inventory } from '../entry.ts';
+import { entryOf, type ImportEntry, type ImportInventory } from '../entry.ts';
 import { withCelRuleErrors, withOwnWebhook } from '../errors/kyverno-errors.ts';
 import { withMissingParams } from '../errors/missing-params.ts';
 import { type Input, refuse } from '../input.ts';
@@ -16,7 +16,7 @@ import { literal, TRUE } from '../ir/expr.ts';
 import { and, implies, not } from '../ir/logic.ts';
 import { assuming } from '../ir/simplify.ts';
 import { noteUnresolved, resourceRules, unique } from '../kinds.ts';
-import { type Condition, compact, type Draft } from '../native.ts';
+import { type NamedCondition, type PolicyDraft, withoutEmptyFields } from '../native.ts';
 import { listEarlierRules } from './earlier-rules.ts';
 import { exceptionConditions } from './exceptions/exceptions.ts';
 import { withExemptions } from './exceptions/exemptions.ts';
@@ -24,26 +24,35 @@ import { fromVerifyImages } from './images/verify-images.ts';
 import { mutationLogic, precondition } from './mutate/mutate.ts';
 import { rulesReinvocation } from './mutate/reinvocation.ts';
 import { annotationsOf, bindingMatch, configMapParams, namespacesOf } from './policy-metadata.ts';
-import { allHold, mutates, narrowed, type Rule, readRule, scopeOf, selectionOf, viewOf } from './rule.ts';
+import {
+  allHold,
+  isMutatingRule,
+  type KyvernoRule,
+  narrowToOperations,
+  readRule,
+  ruleScopeOf,
+  ruleViewOf,
+  selectionConditionsOf,
+} from './rule.ts';
 import { variantsOf } from './validate/actions.ts';
 import { withParamLookedUp } from './validate/cel-params.ts';
 import { isExistingViolation, ruleVerdict, validationLogic } from './validate/validate.ts';
 
 /** Returns an entry for each rule. Throws `Unsupported` for a policy without rules. */
-export function fromClusterPolicy(policy: Input, inventory: Inventory): readonly Entry[] {
+export function fromClusterPolicy(policy: Input, inventory: ImportInventory): readonly ImportEntry[] {
   const rules = policy.at('spec', 'rules').items();
   if (rules.length === 0) refuse('it has no rules');
   return rules.map((input) => ({
     rule: stringAt(input.value, 'name'),
     ...entryOf(input, (note) => {
-      const exempt = (draft: Draft): Draft => withExemptions(draft, inventory, note);
+      const exempt = (draft: PolicyDraft): PolicyDraft => withExemptions(draft, inventory, note);
       const read = readRule(policy, inventory.looksUpConfigMaps ? withParamLookedUp(input) : input, inventory, note);
       const prefix = [...namespacesOf(policy), policy.manifest.name];
       if (!read.fields.verifyImages.isEmpty)
         return fromVerifyImages(read, [...prefix, read.fields.name.string()].join('-')).map(exempt);
 
       const rule = withoutIdleOperations(read);
-      const peers = rules.filter((other) => mutates(other) === mutates(input));
+      const peers = rules.filter((other) => isMutatingRule(other) === isMutatingRule(input));
       const position = peers.indexOf(input);
       // This refuses an unknown value.
       rule.spec.applyRules.choice(['All', 'One'], 'All');
@@ -52,7 +61,7 @@ export function fromClusterPolicy(policy: Input, inventory: Inventory): readonly
         .filter((other) => earlierNames.includes(stringAt(other.value, 'name')))
         .map((other) => notApplied(readRule(policy, other, inventory, note), rule));
 
-      const isOrdered = mutates(input) && peers.length > 1;
+      const isOrdered = isMutatingRule(input) && peers.length > 1;
       if (isOrdered && position > 0)
         note('its name is numbered to keep the order of the rules; Kubernetes promises no order between policies');
       const number = isOrdered ? [String(position + 1).padStart(String(peers.length).length, '0')] : [];
@@ -65,23 +74,25 @@ export function fromClusterPolicy(policy: Input, inventory: Inventory): readonly
  * Drops the operations for which the rule can have no effect, such as DELETE for a pattern. It finds them by
  * translating the rule for each operation alone. If that would leave none, all stay.
  */
-function withoutIdleOperations(rule: Rule): Rule {
+function withoutIdleOperations(rule: KyvernoRule): KyvernoRule {
   const active = unique(rule.resources.flatMap(({ operations }) => operations)).filter((operation) => {
-    const forOperation = { ...narrowed(rule, (candidate) => candidate === operation), note: () => undefined };
+    const forOperation = { ...narrowToOperations(rule, (candidate) => candidate === operation), note: () => undefined };
     if (rule.isMutating)
-      return operation !== 'DELETE' && precondition(rule.fields.preconditions, scopeOf(forOperation)).value !== false;
+      return (
+        operation !== 'DELETE' && precondition(rule.fields.preconditions, ruleScopeOf(forOperation)).value !== false
+      );
     const { valid, allows } = ruleVerdict(forOperation);
     return assuming(TRUE, and(valid, allows)).value !== true;
   });
   if (active.length === 0) rule.note('it allows every request, also in Kyverno');
-  return narrowed(rule, (operation) => (active.length > 0 ? active.includes(operation) : true));
+  return narrowToOperations(rule, (operation) => (active.length > 0 ? active.includes(operation) : true));
 }
 
 /**
  * Builds the condition that an earlier rule does not apply, for `applyRules: One`, where a rule that passes or fails
  * ends the policy. Refuses an earlier rule for which that cannot be written.
  */
-function notApplied(earlier: Rule, rule: Rule): Condition {
+function notApplied(earlier: KyvernoRule, rule: KyvernoRule): NamedCondition {
   const { validate, name } = earlier.fields;
   if (
     rule.isMutating ||
@@ -92,9 +103,9 @@ function notApplied(earlier: Rule, rule: Rule): Condition {
     rule.spec.applyRules.refuse(`whether the earlier rule ${name.string()} applies has no translation`);
 
   const other = { ...earlier, resources: rule.resources, namespaceSelector: undefined, configMaps: rule.configMaps };
-  const view = viewOf(other);
+  const view = ruleViewOf(other);
   const { valid, allows, skips } = ruleVerdict(other);
-  const selected = allHold([...selectionOf(other, view), ...exceptionConditions(other, view)]);
+  const selected = allHold([...selectionConditionsOf(other, view), ...exceptionConditions(other, view)]);
 
   return {
     name: `after-${name.string()}`,
@@ -106,13 +117,18 @@ function notApplied(earlier: Rule, rule: Rule): Condition {
  * Builds the drafts of a rule: one, or two if its failure action needs that (`variantsOf`). `earlier` has the
  * conditions from `notApplied`.
  */
-function draftsOf(rule: Rule, name: string, earlier: readonly Condition[]): readonly Draft[] {
+function draftsOf(rule: KyvernoRule, name: string, earlier: readonly NamedCondition[]): readonly PolicyDraft[] {
   const { policy, isMutating } = rule;
-  const view = viewOf(rule);
+  const view = ruleViewOf(rule);
   const logic = isMutating ? mutationLogic(rule) : validationLogic(rule);
 
   const ofWebhook = authoredList(rule.spec.webhookConfiguration.at('matchConditions'));
-  const selection = [...ofWebhook, ...selectionOf(rule, view), ...exceptionConditions(rule, view), ...earlier];
+  const selection = [
+    ...ofWebhook,
+    ...selectionConditionsOf(rule, view),
+    ...exceptionConditions(rule, view),
+    ...earlier,
+  ];
 
   noteUnresolved(rule.resources, rule.note);
   // This must follow the translation of the logic, which fills `rule.configMaps`.
@@ -123,7 +139,7 @@ function draftsOf(rule: Rule, name: string, earlier: readonly Condition[]): read
 
   const withEphemeral = !isMutating || stringifyJson(rule.fields.mutate.value).includes('ephemeralContainers');
 
-  const matchConstraints = compact({
+  const matchConstraints = withoutEmptyFields({
     resourceRules: resourceRules(rule.resources, withEphemeral),
     namespaceSelector: rule.namespaceSelector?.value,
   });
@@ -133,14 +149,14 @@ function draftsOf(rule: Rule, name: string, earlier: readonly Condition[]): read
     : variantsOf(rule, view);
 
   const drafts = variants.map(
-    ({ suffix, condition, bindings }): Draft => ({
+    ({ suffix, condition, bindings }): PolicyDraft => ({
       ...logic,
       name: name + suffix,
       annotations: annotationsOf(policy),
       spec: {
         failurePolicy: rule.failurePolicy,
         reinvocationPolicy: isMutating
-          ? rulesReinvocation(rule.spec.rules.items().filter(mutates), rule.note)
+          ? rulesReinvocation(rule.spec.rules.items().filter(isMutatingRule), rule.note)
           : undefined,
         paramKind,
         matchConstraints,
@@ -165,7 +181,7 @@ function draftsOf(rule: Rule, name: string, earlier: readonly Condition[]): read
  * Whether a rule that applies is sure to fail without its ConfigMap. Kyverno loads that only when a variable needs it,
  * which an empty loop or an earlier condition can prevent. A `default` hides the error, and so does a message.
  */
-function alwaysReadsContext({ fields: { validate, mutate, context } }: Rule): boolean {
+function alwaysReadsContext({ fields: { validate, mutate, context } }: KyvernoRule): boolean {
   if (validate.at('cel').isGiven) return true;
   if (context.items().some((entry) => entry.at('variable', 'default').isGiven)) return false;
 
@@ -188,7 +204,7 @@ function alwaysReadsContext({ fields: { validate, mutate, context } }: Rule): bo
  * Returns the params of a rule: the ConfigMap of its `context`, or else those of `validate.cel`, which are null if it
  * has none.
  */
-function paramsOf({ fields, configMaps }: Rule): Record<'paramKind' | 'paramRef', Json> {
+function paramsOf({ fields, configMaps }: KyvernoRule): Record<'paramKind' | 'paramRef', Json> {
   const cel = fields.validate.at('cel');
   const [configMap] = configMaps.values();
   if (!configMap) return { paramKind: cel.at('paramKind').value, paramRef: cel.at('paramRef').value };

@@ -12,27 +12,27 @@ import type { Input } from '../input.ts';
 import { literal, TRUE } from '../ir/expr.ts';
 import { and, choose, concat, implies, junction, not, or } from '../ir/logic.ts';
 import { assuming } from '../ir/simplify.ts';
-import type { Expr } from '../ir/types.ts';
+import type { IrExpr } from '../ir/types.ts';
 import { perBranch, satisfies } from '../ir/value.ts';
-import { oneLine } from '../native.ts';
+import { messageOnOneLine } from '../native.ts';
 import { isOneOf } from '../request.ts';
-import { OPERATORS } from './operators.ts';
-import type { Scope } from './variables/scope.ts';
-import { substituted, valueIn } from './variables/variables.ts';
+import { CONDITION_OPERATORS } from './operators.ts';
+import type { VariableScope } from './variables/scope.ts';
+import { substituted, substitutedIn } from './variables/variables.ts';
 
-export interface Test {
+export interface ConditionTest {
   /** True if no variable fails in the conditions that Kyverno evaluates. */
-  readonly valid: Expr;
+  readonly valid: IrExpr;
   /** True if the conditions are valid and true. */
-  readonly holds: Expr;
+  readonly holds: IrExpr;
 }
 
 /**
  * Translates a list of conditions, which must all hold, or a map with `any` and `all`. Absent conditions hold. Throws
  * `Unsupported`.
  */
-export function conditionsOf(input: Input, scope: Scope): Test {
-  const tests = (list: Input): readonly Test[] =>
+export function translateConditions(input: Input, scope: VariableScope): ConditionTest {
+  const tests = (list: Input): readonly ConditionTest[] =>
     list.items().map((item) => item.within(() => conditionOf(item, scope)));
   if (isList(input.value)) return inOrder('&&', tests(input));
   const { any, all } = input.fields(['any', 'all']);
@@ -45,7 +45,7 @@ export function conditionsOf(input: Input, scope: Scope): Test {
  * Joins tests. Kyverno stops at the first condition that decides, so a variable that fails in a later one does not
  * count.
  */
-function inOrder(operator: '&&' | '||', tests: readonly Test[]): Test {
+function inOrder(operator: '&&' | '||', tests: readonly ConditionTest[]): ConditionTest {
   return {
     valid: tests.reduceRight(
       (later, { valid, holds }) => and(valid, or(assuming(valid, later), operator === '&&' ? not(holds) : holds)),
@@ -59,16 +59,16 @@ function inOrder(operator: '&&' | '||', tests: readonly Test[]): Test {
 }
 
 /** Translates one condition. Its `holds` may only be evaluated where it is valid, which `inOrder` ensures. */
-function conditionOf(input: Input, scope: Scope): Test {
+function conditionOf(input: Input, scope: VariableScope): ConditionTest {
   const fields = input.fields(['key', 'operator', 'value', 'message']);
-  const name = fields.operator.choice(Object.keys(OPERATORS) as (keyof typeof OPERATORS)[]);
+  const name = fields.operator.choice(Object.keys(CONDITION_OPERATORS) as (keyof typeof CONDITION_OPERATORS)[]);
   const isForSets = name.endsWith('In');
-  const key = valueIn(fields.key, scope, isForSets);
-  const value = valueIn(fields.value, scope, isForSets);
+  const key = substitutedIn(fields.key, scope, isForSets);
+  const value = substitutedIn(fields.value, scope, isForSets);
 
   // The operators take no null. With a null `value` only `NotEquals` holds.
-  const test = (left: Expr): Expr => {
-    const compared = satisfies(value, (whole) => perBranch(whole, (right) => OPERATORS[name](left, right)));
+  const test = (left: IrExpr): IrExpr => {
+    const compared = satisfies(value, (whole) => perBranch(whole, (right) => CONDITION_OPERATORS[name](left, right)));
     return name.startsWith('NotEqual') ? implies(value.present, compared) : compared;
   };
 
@@ -87,10 +87,10 @@ function conditionOf(input: Input, scope: Scope): Test {
  * Builds what Kyverno appends to the message of a denial: `; <message>` for the first condition of `any` that holds,
  * and for each of `all`.
  */
-export function conditionMessages(input: Input, scope: Scope): Expr {
+export function conditionMessages(input: Input, scope: VariableScope): IrExpr {
   const [any, all] = isList(input.value) ? [[], input.items()] : [input.at('any').items(), input.at('all').items()];
-  const suffix = (item: Input): Expr => {
-    const message = oneLine(item.at('message').string());
+  const suffix = (item: Input): IrExpr => {
+    const message = messageOnOneLine(item.at('message').string());
     return message ? substituted(`; ${message}`, scope).expr : literal('');
   };
 

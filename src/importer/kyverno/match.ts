@@ -8,13 +8,13 @@
  */
 
 import type { JsonObject } from '#engine/values';
-import { type Input, type Note, refuse } from '../input.ts';
-import { EMPTY, FALSE, literal, TRUE } from '../ir/expr.ts';
+import { type Input, type NoteDifference, refuse } from '../input.ts';
+import { EMPTY_LIST, FALSE, literal, TRUE } from '../ir/expr.ts';
 import { and, choose, junction, not, or } from '../ir/logic.ts';
 import { some } from '../ir/loops.ts';
 import { like, likeAny } from '../ir/strings.ts';
-import type { Expr } from '../ir/types.ts';
-import { fieldOf, orElse } from '../ir/value.ts';
+import type { IrExpr } from '../ir/types.ts';
+import { optionalFieldOf, valueOrElse } from '../ir/value.ts';
 import { coversObject, kindTest } from '../kind-test.ts';
 import { type KindSelector, type Matched, resourcesFor } from '../kinds.ts';
 import {
@@ -43,11 +43,11 @@ const RESOURCE_FIELDS = [
 const FILTER_FIELDS = ['resources', 'subjects', 'roles', 'clusterRoles'] as const;
 
 /** One filter, with the fields of its `resources` beside its own. A request must meet all that are given. */
-export type Filter = Record<(typeof RESOURCE_FIELDS | typeof FILTER_FIELDS)[number], Input>;
+export type MatchFilter = Record<(typeof RESOURCE_FIELDS | typeof FILTER_FIELDS)[number], Input>;
 
 export interface Filters {
   readonly operator: '&&' | '||';
-  readonly filters: readonly Filter[];
+  readonly filters: readonly MatchFilter[];
 }
 
 /**
@@ -141,7 +141,7 @@ export interface MatchOptions {
   /** The kinds that `Pod` also stands for. */
   readonly workloads: readonly string[];
   /** What a filter on roles is taken to say. Without it such a filter is refused. */
-  readonly onRoles?: (roles: readonly string[]) => Expr;
+  readonly onRoles?: (roles: readonly string[]) => IrExpr;
   /**
    * Kyverno matches the old object of an update without its user and its subresource (handlers/validation/utils.go).
    */
@@ -151,7 +151,7 @@ export interface MatchOptions {
 }
 
 /** Builds the condition that the filters match the request. It is false if there are none. */
-export function filtersMatch({ filters, operator }: Filters, subject: MatchedRequest, options: MatchOptions): Expr {
+export function filtersMatch({ filters, operator }: Filters, subject: MatchedRequest, options: MatchOptions): IrExpr {
   return junction(
     operator,
     filters.map((filter) => filterMatches(filter, subject, options)),
@@ -159,7 +159,7 @@ export function filtersMatch({ filters, operator }: Filters, subject: MatchedReq
 }
 
 /** Builds the condition for one filter. A filter without any field matches nothing. */
-function filterMatches(filter: Filter, subject: MatchedRequest, options: MatchOptions): Expr {
+function filterMatches(filter: MatchFilter, subject: MatchedRequest, options: MatchOptions): IrExpr {
   if (
     FILTER_FIELDS.every((field) => filter[field].isEmpty) &&
     !filter.selector.isGiven &&
@@ -167,10 +167,10 @@ function filterMatches(filter: Filter, subject: MatchedRequest, options: MatchOp
   )
     return FALSE;
 
-  const ifGiven = (input: Input, test: (input: Input) => Expr): Expr =>
+  const ifGiven = (input: Input, test: (input: Input) => IrExpr): IrExpr =>
     input.isEmpty ? TRUE : input.within(() => test(input));
   const name = objectName(subject);
-  const roles = (input: Input): Expr =>
+  const roles = (input: Input): IrExpr =>
     options.onRoles?.(input.strings()) ??
     refuse('a request does not name the roles of its user: match `subjects` instead');
 
@@ -195,14 +195,18 @@ function filterMatches(filter: Filter, subject: MatchedRequest, options: MatchOp
  * Builds the name that filters are compared with. Kyverno reads it from the object, and the options of a CONNECT have
  * none.
  */
-function objectName(subject: MatchedRequest): Expr {
+function objectName(subject: MatchedRequest): IrExpr {
   if (subject.resources.every(({ subresource }) => subresource === ''))
-    return orElse(metadataOf(subject, 'name'), orElse(metadataOf(subject, 'generateName'), ''));
+    return valueOrElse(metadataOf(subject, 'name'), valueOrElse(metadataOf(subject, 'generateName'), ''));
   return choose(isOneOf(subject.operation, ['CONNECT']), literal(''), requestString('name'));
 }
 
 /** Adds a note for filters that cannot see the Pod of an exec or a similar request. */
-export function noteConnectFilters(filters: readonly Filter[], resources: readonly Matched[], note: Note): void {
+export function noteConnectFilters(
+  filters: readonly MatchFilter[],
+  resources: readonly Matched[],
+  note: NoteDifference,
+): void {
   const readsMetadata = filters.some((filter) =>
     [filter.name, filter.names, filter.annotations, filter.selector].some((field) => !field.isEmpty),
   );
@@ -213,7 +217,7 @@ export function noteConnectFilters(filters: readonly Filter[], resources: readon
 }
 
 /** Builds the condition that the request is for one of the kinds. With autogen, `Pod` also stands for the workloads. */
-function kindsMatch(given: readonly KindSelector[], subject: MatchedRequest, options: MatchOptions): Expr {
+function kindsMatch(given: readonly KindSelector[], subject: MatchedRequest, options: MatchOptions): IrExpr {
   const { workloads, isOldObject } = options;
   const selectors = given.flatMap((selector) =>
     selector.kind === 'Pod' && selector.subresource === '' ? [selector, ...workloads.map(kindSelector)] : [selector],
@@ -222,11 +226,13 @@ function kindsMatch(given: readonly KindSelector[], subject: MatchedRequest, opt
 }
 
 /** Builds the condition for one item of `subjects`, whose name may have wildcards. */
-function userMatches(input: Input): Expr {
+function userMatches(input: Input): IrExpr {
   const { kind, name, namespace } = input.fields(['kind', 'name', 'namespace'], ['apiGroup']);
   const chosen = kind.choice(['User', 'Group', 'ServiceAccount']);
   if (chosen === 'Group')
-    return some(orElse(fieldOf(REQUEST, 'userInfo', 'groups'), EMPTY), (group) => like(group, name.string()));
+    return some(valueOrElse(optionalFieldOf(REQUEST, 'userInfo', 'groups'), EMPTY_LIST), (group) =>
+      like(group, name.string()),
+    );
   const prefix = chosen === 'User' ? '' : `system:serviceaccount:${namespace.string()}:`;
   return like(requestString('userInfo', 'username'), prefix + name.string());
 }

@@ -10,8 +10,8 @@
 import { isList } from '#engine/values';
 import { refuse } from '../input.ts';
 import { hasListing } from '../ir/by-value.ts';
-import { call, constant, FALSE, listOf, literal, method, named, TRUE, typed } from '../ir/expr.ts';
-import { and, choose, compare, concat, isIn, not, or } from '../ir/logic.ts';
+import { call, FALSE, listOf, literal, method, named, stringLiteralOf, TRUE, typed } from '../ir/expr.ts';
+import { and, buildComparison, choose, concat, isIn, not, or } from '../ir/logic.ts';
 import { every, mapped, some } from '../ir/loops.ts';
 import {
   compareAmounts,
@@ -20,21 +20,21 @@ import {
   isQuantity,
   like,
   likeAny,
-  numberIn,
-  replaced,
+  numberInLiteral,
+  replaceAllPairs,
   stringOf,
 } from '../ir/strings.ts';
-import { BOOL, DYN, type Expr, listType, NUMBER, STRING } from '../ir/types.ts';
-import { asList, hasType, known } from '../ir/value.ts';
-import { isNumeric } from './jmespath/functions.ts';
+import { BOOL, DYN, type IrExpr, listType, NUMBER, STRING } from '../ir/types.ts';
+import { alwaysPresent, asList, hasType } from '../ir/value.ts';
+import { isDecimalText } from './jmespath/functions.ts';
 import { deepEqual } from './jmespath/result.ts';
 import { RANGE, stringPattern } from './validate/scalar-pattern.ts';
 
-type Operator = (key: Expr, value: Expr) => Expr;
+type Operator = (key: IrExpr, value: IrExpr) => IrExpr;
 
 const differs: Operator = (key, value) => not(equals(key, value));
 
-export const OPERATORS = {
+export const CONDITION_OPERATORS = {
   Equals: equals,
   Equal: equals,
   NotEquals: differs,
@@ -52,19 +52,19 @@ export const OPERATORS = {
 } satisfies Record<string, Operator>;
 
 /** Builds a choice by whether a value is a string. If its type is known, only that side is built. */
-function ifString(expr: Expr, yes: (text: Expr) => Expr, no: () => Expr): Expr {
+function ifString(expr: IrExpr, yes: (text: IrExpr) => IrExpr, no: () => IrExpr): IrExpr {
   const test = hasType(expr, 'string');
   if (test.kind === 'literal') return test.value ? yes(expr) : no();
   return choose(test, yes(typed(expr, STRING)), no());
 }
 
 /** Translates `Equals`. A string as `value` is a pattern or an amount. Any other value is compared as it is. */
-function equals(key: Expr, value: Expr): Expr {
+function equals(key: IrExpr, value: IrExpr): IrExpr {
   const isWord = value.type.isPlain && or(isQuantity(value), isDuration(value)).value === false;
   if (isWord) return deepEqual(key, value);
 
   const canBeNumber = /number|scalar|dyn/.test(key.type.kind);
-  const equalsString = (pattern: Expr): Expr =>
+  const equalsString = (pattern: IrExpr): IrExpr =>
     ifString(
       key,
       (text) => stringsEqual(text, pattern),
@@ -77,7 +77,7 @@ function equals(key: Expr, value: Expr): Expr {
  * Compares two strings: as amounts if one is a constant or a quantity field and both read as such, and otherwise as a
  * text and a glob.
  */
-function stringsEqual(text: Expr, pattern: Expr): Expr {
+function stringsEqual(text: IrExpr, pattern: IrExpr): IrExpr {
   const mayBeAmounts = [text, pattern].some(({ kind, type }) => kind === 'literal' || type.isQuantity);
   // Kyverno never matches a string that reads as a quantity with a wildcard.
   const matches = and(
@@ -88,8 +88,8 @@ function stringsEqual(text: Expr, pattern: Expr): Expr {
 }
 
 /** Whether a constant glob could match a quantity, as `1*` does. */
-function mayBeNumber(pattern: Expr): boolean {
-  return /^[-+*?\d.]+[a-zA-Z]{0,2}$/.test(constant(pattern) ?? '');
+function mayBeNumber(pattern: IrExpr): boolean {
+  return /^[-+*?\d.]+[a-zA-Z]{0,2}$/.test(stringLiteralOf(pattern) ?? '');
 }
 
 /**
@@ -99,13 +99,13 @@ function mayBeNumber(pattern: Expr): boolean {
 const FLOAT = '(?i)^[-+]?(([0-9]+[.]?|[0-9]*[.][0-9]+)(e[-+]?[0-9]+)?|inf|infinity)$';
 
 /** Builds a comparison of a number with the number in a string. It is false if the string holds none. */
-function compareNumber(number: Expr, operator: string, text: Expr): Expr {
+function compareNumber(number: IrExpr, operator: string, text: IrExpr): IrExpr {
   return and(
-    text.kind === 'literal' ? isNumeric(text) : method(text, 'matches', BOOL, FLOAT),
-    compare(
+    text.kind === 'literal' ? isDecimalText(text) : method(text, 'matches', BOOL, FLOAT),
+    buildComparison(
       text.kind === 'literal' ? number : call('double', NUMBER, number),
       operator,
-      numberIn(text) ?? call('double', NUMBER, text),
+      numberInLiteral(text) ?? call('double', NUMBER, text),
     ),
   );
 }
@@ -116,7 +116,7 @@ function compareNumber(number: Expr, operator: string, text: Expr): Expr {
  */
 function ordering(operator: string): Operator {
   const mirrored = operator.replace(/[<>]/, (sign) => (sign === '<' ? '>' : '<'));
-  const compareWithString = (number: Expr, sign: string, text: Expr): Expr =>
+  const compareWithString = (number: IrExpr, sign: string, text: IrExpr): IrExpr =>
     choose(
       isDuration(text),
       compareAsDurations(concat(stringOf(number), 's'), sign, text),
@@ -136,22 +136,22 @@ function ordering(operator: string): Operator {
         ifString(
           value,
           (other) => compareWithString(key, operator, other),
-          () => compare(key, operator, value),
+          () => buildComparison(key, operator, value),
         ),
     );
   };
 }
 
 /** Builds a comparison of two semantic versions. It is false unless both strings are one. */
-function compareVersions(left: Expr, operator: string, right: Expr): Expr {
-  const isVersion = (text: Expr): Expr =>
+function compareVersions(left: IrExpr, operator: string, right: IrExpr): IrExpr {
+  const isVersion = (text: IrExpr): IrExpr =>
     text.kind === 'literal' || text.type.isQuantity
-      ? literal(/^\d+\.\d+\.\d+/.test(constant(text) ?? ''))
+      ? literal(/^\d+\.\d+\.\d+/.test(stringLiteralOf(text) ?? ''))
       : call('isSemver', BOOL, text);
   return and(
     isVersion(left),
     isVersion(right),
-    compare(method(call('semver', DYN, left), 'compareTo', NUMBER, call('semver', DYN, right)), operator, 0),
+    buildComparison(method(call('semver', DYN, left), 'compareTo', NUMBER, call('semver', DYN, right)), operator, 0),
   );
 }
 
@@ -161,10 +161,10 @@ function compareVersions(left: Expr, operator: string, right: Expr): Expr {
  */
 function membership(quantifier: typeof some, isWanted: boolean): Operator {
   return (key, value) => {
-    const test = (isMember: (item: Expr) => Expr): Expr =>
+    const test = (isMember: (item: IrExpr) => IrExpr): IrExpr =>
       quantifier(asList(key), (item) => (isWanted ? isMember(item) : not(isMember(item))));
     if (key.type.kind === 'map' || value.type.kind === 'map') return FALSE;
-    if (/number|bool/.test(value.type.kind) || /^(\d+|true|false|null)$/.test(constant(value) ?? ''))
+    if (/number|bool/.test(value.type.kind) || /^(\d+|true|false|null)$/.test(stringLiteralOf(value) ?? ''))
       refuse('the value of a set operator must be a list here');
 
     return ifString(
@@ -178,7 +178,7 @@ function membership(quantifier: typeof some, isWanted: boolean): Operator {
 /**
  * Builds the condition that an item is in a list. Wildcards count on both sides: the verb `*` of a Role is in `[get]`.
  */
-function inList(item: Expr, list: Expr): Expr {
+function inList(item: IrExpr, list: IrExpr): IrExpr {
   const { kind } = item.type;
   if ((kind === 'number' || kind === 'bool') && kind === list.type.item?.kind) return isIn(item, list);
 
@@ -189,7 +189,7 @@ function inList(item: Expr, list: Expr): Expr {
       or(like(text, stringOf(member)), text.type.isPlain ? FALSE : like(stringOf(member), text)),
     );
 
-  const globs = list.value.map((member) => constant(stringOf(literal(member))) ?? '');
+  const globs = list.value.map((member) => stringLiteralOf(stringOf(literal(member))) ?? '');
   if (text.type.isPlain) return likeAny(text, globs);
 
   const isPattern = text.kind === 'literal' ? TRUE : method(text, 'matches', BOOL, '[*?]');
@@ -206,20 +206,20 @@ function inList(item: Expr, list: Expr): Expr {
  * Builds the condition that an item is in a `value` which is a string: a range such as `1-10`, a JSON list of strings,
  * or one pattern.
  */
-function inString(item: Expr, value: Expr, isKeyList: boolean): Expr {
-  const text = constant(value);
-  if (text !== undefined && RANGE.test(text) && !text.includes('!')) return stringPattern(known(item), text);
-  const inJson = (list: Expr): Expr => (isKeyList ? inList(item, list) : isIn(stringOf(item), list));
+function inString(item: IrExpr, value: IrExpr, isKeyList: boolean): IrExpr {
+  const text = stringLiteralOf(value);
+  if (text !== undefined && RANGE.test(text) && !text.includes('!')) return stringPattern(alwaysPresent(item), text);
+  const inJson = (list: IrExpr): IrExpr => (isKeyList ? inList(item, list) : isIn(stringOf(item), list));
   const single = isKeyList ? inList(item, listOf([value])) : like(stringOf(item), value);
   if (text === undefined && value.type.isPlain) return single;
   const quoted = method(value, 'findAll', listType(STRING), '"[^"]*"');
-  return choose(like(value, '[*'), inJson(mapped(quoted, (member) => replaced(member, ['"', '']))), single);
+  return choose(like(value, '[*'), inJson(mapped(quoted, (member) => replaceAllPairs(member, ['"', '']))), single);
 }
 
 /** Makes the deprecated `In` or `NotIn`. A list as key must be a subset of the value, without wildcards. */
 function legacyMembership(isWanted: boolean): Operator {
   return (key, value) => {
-    const signed = (test: Expr): Expr => (isWanted ? test : not(test));
+    const signed = (test: IrExpr): IrExpr => (isWanted ? test : not(test));
     if (value.type.kind === 'string' && key.type.kind === 'string')
       return and(isWanted ? TRUE : like(value, '[*'), signed(inString(key, value, false)));
     if (value.type.kind !== 'list') refuse('`In` and `NotIn` are deprecated: write `AllIn` or `AnyNotIn`');

@@ -4,7 +4,7 @@
 
 import type { Json, JsonObject } from '#engine/values';
 import type { Input } from '../input.ts';
-import { compact, namespaceRequirement } from '../native.ts';
+import { namespaceRequirement, withoutEmptyFields } from '../native.ts';
 
 /** The reasons for work that no native policy can do. `categoryOf` in ../entry.ts reads the words before the colon. */
 export const STAYS = {
@@ -53,7 +53,7 @@ export function bindingMatch(policy: Input, requirements: readonly JsonObject[] 
     scope: 'Namespaced',
   };
 
-  return compact({
+  return withoutEmptyFields({
     namespaceSelector: { matchExpressions: [...home, ...requirements] },
     resourceRules: home.map(() => namespaced),
   });

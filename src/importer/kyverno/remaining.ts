@@ -2,7 +2,7 @@
 import type { Manifest } from '#compiler/manifest';
 import { escapeToken } from '#engine/jsonpatch';
 import { editAt, type JsonObject, objectAt, stringAt } from '#engine/values';
-import { categoryOf, type Entry } from '../entry.ts';
+import { categoryOf, type ImportEntry } from '../entry.ts';
 import { attempt, Input } from '../input.ts';
 import { asApplied } from '../originals/saved.ts';
 import { AUTOGEN_ANNOTATION, preventsAutogen } from './autogen.ts';
@@ -10,7 +10,7 @@ import { AUTOGEN_ANNOTATION, preventsAutogen } from './autogen.ts';
 export const REMAINING_FOLDER = 'stays-in-kyverno';
 
 /** Whether an entry generates, cleans up or mutates existing objects, so that no rewrite can move it to postern. */
-export function needsKyverno({ refusal }: Entry): boolean {
+export function needsKyverno({ refusal }: ImportEntry): boolean {
   return refusal !== undefined && ['generate', 'cleanup', 'mutate existing'].includes(categoryOf(refusal));
 }
 
@@ -23,7 +23,7 @@ export interface Reduction {
 }
 
 /** Takes the `moved` entries out of a ClusterPolicy or a Policy, or the work at admission out of a MutatingPolicy. */
-export function reductionOf(source: Manifest, moved: readonly Entry[]): Reduction {
+export function reductionOf(source: Manifest, moved: readonly ImportEntry[]): Reduction {
   const whole = asApplied(source);
   if (source.kind.endsWith('MutatingPolicy')) {
     const admission = { enabled: false };

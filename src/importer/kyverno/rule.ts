@@ -1,25 +1,25 @@
 /**
- * Reads a rule of a ClusterPolicy or a Policy into a `Rule`: its fields, and the requests that it matches.
+ * Reads a rule of a ClusterPolicy or a Policy into a `KyvernoRule`: its fields, and the requests that it matches.
  * cluster-policy.ts and the code for `validate`, `mutate` and `verifyImages` all work from that.
  */
 
 import { stringifyJson } from '#engine/values';
-import { type Inventory, specOf } from '../entry.ts';
-import { type Input, type Note, refuse } from '../input.ts';
+import { type ImportInventory, readSpec } from '../entry.ts';
+import { type Input, type NoteDifference, refuse } from '../input.ts';
 import { FALSE, identifier, named } from '../ir/expr.ts';
 import { and, not } from '../ir/logic.ts';
 import { hasWildcard } from '../ir/strings.ts';
-import type { Expr } from '../ir/types.ts';
+import type { IrExpr } from '../ir/types.ts';
 import { type Matched, unique } from '../kinds.ts';
-import type { Condition } from '../native.ts';
+import type { NamedCondition } from '../native.ts';
 import { type MatchedRequest, subjectOf } from '../request.ts';
-import { withMetadata } from '../schemas.ts';
-import { podTemplate, type View, workloadResources, workloadsOf } from './autogen.ts';
+import { typeWithMetadata } from '../schemas.ts';
+import { autogenKindsOf, podTemplateExpr, type RuleView, workloadResources } from './autogen.ts';
 import { type Filters, filtersMatch, filtersOf, matchedResources, noteConnectFilters } from './match.ts';
 import { STAYS } from './policy-metadata.ts';
 import { noteTemplateGaps } from './template-gaps.ts';
 import { withContext } from './variables/context.ts';
-import { builtinNames, type Scope } from './variables/scope.ts';
+import { builtinNames, type VariableScope } from './variables/scope.ts';
 
 const SPEC_FIELDS = [
   'rules',
@@ -54,7 +54,7 @@ const RULE_FIELDS = [
   'imageExtractors',
 ] as const;
 
-export interface Rule {
+export interface KyvernoRule {
   readonly policy: Input;
   readonly spec: Record<(typeof SPEC_FIELDS)[number], Input>;
   readonly fields: Record<(typeof RULE_FIELDS)[number], Input>;
@@ -67,18 +67,18 @@ export interface Rule {
   /** The selector of `match`, if a native one means the same. */
   readonly namespaceSelector: Input | undefined;
   readonly failurePolicy: string;
-  readonly inventory: Inventory;
+  readonly inventory: ImportInventory;
   /** The ConfigMap that becomes the params. Translating the rule's variables fills it, so read it only afterwards. */
-  readonly configMaps: Scope['configMaps'];
-  readonly note: Note;
+  readonly configMaps: VariableScope['configMaps'];
+  readonly note: NoteDifference;
 }
 
 /**
  * Reads the rule `input` of a policy. Throws `Unsupported` for a field that is unknown or has no translation, and for a
  * rule that does not act at admission.
  */
-export function readRule(policy: Input, input: Input, inventory: Inventory, note: Note): Rule {
-  const spec = specOf(policy).fields(SPEC_FIELDS, SPEC_WITHOUT_EFFECT);
+export function readRule(policy: Input, input: Input, inventory: ImportInventory, note: NoteDifference): KyvernoRule {
+  const spec = readSpec(policy).fields(SPEC_FIELDS, SPEC_WITHOUT_EFFECT);
   const fields = input.fields(RULE_FIELDS, ['skipBackgroundRequests', 'reportProperties']);
   const webhook = spec.webhookConfiguration.fields(['failurePolicy', 'matchConditions'], ['timeoutSeconds']);
   if (!fields.generate.isEmpty) fields.generate.refuse(STAYS.generate);
@@ -86,7 +86,7 @@ export function readRule(policy: Input, input: Input, inventory: Inventory, note
   if (!spec.admission.boolean(true)) spec.admission.refuse(STAYS.scans);
   if (!fields.imageExtractors.isEmpty) fields.imageExtractors.refuse('`imageExtractors` have no translation');
 
-  const isMutating = mutates(input);
+  const isMutating = isMutatingRule(input);
   const verifies = !fields.verifyImages.isEmpty;
   if (!verifies && isMutating === Object.keys(fields.validate.object()).length > 0)
     refuse('expected either `validate` or `mutate`');
@@ -96,7 +96,7 @@ export function readRule(policy: Input, input: Input, inventory: Inventory, note
   const match = filtersOf(fields.match);
   const direct = matchedResources(match, isMutating ? ['CREATE', 'UPDATE'] : ['CREATE', 'UPDATE', 'DELETE'], inventory);
   noteConnectFilters([...match.filters, ...filtersOf(fields.exclude).filters], direct, note);
-  const workloads = verifies ? [] : workloadsOf(policy, input, note);
+  const workloads = verifies ? [] : autogenKindsOf(policy, input, note);
   if (workloads.length > 0) noteTemplateGaps(input, note);
 
   // A native selector has no wildcards, and lets objects without a namespace through.
@@ -120,13 +120,13 @@ export function readRule(policy: Input, input: Input, inventory: Inventory, note
 }
 
 /** Returns the rule for only the operations that `keep` accepts. */
-export function narrowed(rule: Rule, keep: (operation: string) => boolean): Rule {
+export function narrowToOperations(rule: KyvernoRule, keep: (operation: string) => boolean): KyvernoRule {
   const resources = rule.resources.map((resource) => ({ ...resource, operations: resource.operations.filter(keep) }));
   return { ...rule, resources: resources.filter(({ operations }) => operations.length > 0) };
 }
 
 /** Builds what a rule sees of a request: its objects with their static types, and their Pods. */
-export function viewOf({ resources, workloads, isMutating, fields }: Rule): View {
+export function ruleViewOf({ resources, workloads, isMutating, fields }: KyvernoRule): RuleView {
   // The API server generates names between mutation and validation. A rule that verifies images has a mutation too.
   const canLackName = isMutating || !fields.verifyImages.isEmpty;
   const certainMetadata = ({ namespaced }: Matched): readonly string[] => {
@@ -134,16 +134,17 @@ export function viewOf({ resources, workloads, isMutating, fields }: Rule): View
     return namespaced ? ['name', 'namespace'] : ['name'];
   };
   const subject = subjectOf(
-    resources.map((resource) => ({ ...resource, type: withMetadata(resource.type, certainMetadata(resource)) })),
+    resources.map((resource) => ({ ...resource, type: typeWithMetadata(resource.type, certainMetadata(resource)) })),
   );
 
   const oldObject = identifier('oldObject', subject.object.type);
-  const pod = (name: string, object: Expr): Expr => (workloads.length > 0 ? named(name, podTemplate(object)) : object);
+  const pod = (name: string, object: IrExpr): IrExpr =>
+    workloads.length > 0 ? named(name, podTemplateExpr(object)) : object;
   return { ...subject, pod: pod('pod', subject.object), oldObject, oldPod: pod('oldPod', oldObject) };
 }
 
 /** Builds the scope in which a rule's variables are translated: the built-in ones, and those of its `context`. */
-export function scopeOf(rule: Rule, view: View = viewOf(rule)): Scope {
+export function ruleScopeOf(rule: KyvernoRule, view: RuleView = ruleViewOf(rule)): VariableScope {
   const { configMaps, note } = rule;
   const scope = {
     ...view,
@@ -162,9 +163,13 @@ export function scopeOf(rule: Rule, view: View = viewOf(rule)): Scope {
  * Builds the conditions for what `match` and `exclude` say beyond the resource rules. Roles are refused in `match`. In
  * `exclude` they exempt nobody, with a note. `isOldObject` is as in `MatchOptions`.
  */
-export function selectionOf(rule: Rule, subject: MatchedRequest, isOldObject = false): readonly Condition[] {
+export function selectionConditionsOf(
+  rule: KyvernoRule,
+  subject: MatchedRequest,
+  isOldObject = false,
+): readonly NamedCondition[] {
   const options = { workloads: rule.workloads, isOldObject, native: rule.namespaceSelector };
-  const onRoles = (roles: readonly string[]): Expr => {
+  const onRoles = (roles: readonly string[]): IrExpr => {
     rule.note(
       `users with the excluded roles (${roles.join(', ')}) are no longer exempt, because a request does not name roles: exclude their groups`,
     );
@@ -179,10 +184,10 @@ export function selectionOf(rule: Rule, subject: MatchedRequest, isOldObject = f
   ];
 }
 
-export function allHold(conditions: readonly Condition[]): Expr {
+export function allHold(conditions: readonly NamedCondition[]): IrExpr {
   return and(...conditions.map(({ expression }) => expression));
 }
 
-export function mutates(rule: Input): boolean {
+export function isMutatingRule(rule: Input): boolean {
   return Object.keys(rule.at('mutate').object()).length > 0;
 }

@@ -3,7 +3,7 @@
  * lacks some fields that every Pod has.
  */
 import { stringifyJson } from '#engine/values';
-import type { Input, Note } from '../input.ts';
+import type { Input, NoteDifference } from '../input.ts';
 
 /** The API server and its admission plugins set these in each new Pod, and in no template. */
 const ONLY_IN_PODS: readonly string[] = [
@@ -23,7 +23,7 @@ const ONLY_IN_PODS: readonly string[] = [
 const MESSAGE = /"message(?:Expression)?":"(?:[^"\\]|\\.)*"/g;
 
 /** Notes each such field that a rule reads without `has(…)` in CEL, or without a default after `||` in JMESPath. */
-export function noteTemplateGaps(rule: Input, note: Note): void {
+export function noteTemplateGaps(rule: Input, note: NoteDifference): void {
   const text = stringifyJson(rule.value).replace(MESSAGE, '');
   for (const field of ONLY_IN_PODS) {
     const isRead = new RegExp(`\\bobject\\.${field}\\b(?![\\w.[\\]*]*\\s*\\|\\|)`).test(text);

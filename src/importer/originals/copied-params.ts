@@ -3,14 +3,18 @@
 import { bundledParams } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
-import { documentsOf, type Entry, type Inventory } from '../entry.ts';
-import { copiesOf, type Enforcement } from './enforced.ts';
+import { documentsOf, type ImportEntry, type ImportInventory } from '../entry.ts';
+import { type Enforcement, findImportedCopies } from './enforced.ts';
 import { originalOf } from './original.ts';
 
 /** Says why a copy that an entry's policies read may not be the cluster's ConfigMap. `undefined` if all are equal. */
-export function whyCopyDiffers(entry: Entry, inventory: Inventory, enforcement: Enforcement): string | undefined {
+export function whyCopyDiffers(
+  entry: ImportEntry,
+  inventory: ImportInventory,
+  enforcement: Enforcement,
+): string | undefined {
   const configMaps = enforcement.view.params.filter((param) => param['kind'] === 'ConfigMap');
-  const copies = copiesOf(originalOf(entry.source.manifest, entry.rule), enforcement).flatMap(
+  const copies = findImportedCopies(originalOf(entry.source.manifest, entry.rule), enforcement).flatMap(
     ({ policy: { paramKind, bindings } }) =>
       bindings.flatMap(({ paramRef }) =>
         paramKind?.kind === 'ConfigMap' && paramRef ? bundledParams(paramKind, paramRef, configMaps) : [],

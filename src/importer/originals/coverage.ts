@@ -3,7 +3,6 @@
  * is told to remove the original, so a wrong yes loses enforcement. It compares texts, and in doubt says no.
  */
 
-import { type CompiledPolicy } from '#engine/policy';
 import { exceptionOfCondition, withoutScopeComment } from '#compiler/compile';
 import { type LabelSelector, type MatchResources, NAMESPACE_NAME } from '#engine/kubernetes';
 import type {
@@ -11,6 +10,7 @@ import type {
   CompiledException,
   CompiledExpression,
   CompiledPolicies,
+  CompiledPolicy,
   CompiledValidatingBinding,
 } from '#engine/policy';
 import { canonicalJson } from '#runtime/bundle';
@@ -60,7 +60,7 @@ export function shortfallOf(served: PolicyInSet, wanted: PolicyInSet): string | 
  * Like `shortfallOf`, but `served` must also exempt just what `wanted` does. Otherwise the removal of the original would
  * lose an exception that was made since the import.
  */
-export function differenceOf(served: PolicyInSet, wanted: PolicyInSet): string | undefined {
+export function findCoverageDifference(served: PolicyInSet, wanted: PolicyInSet): string | undefined {
   const shortfall = shortfallOf(served, wanted);
   if (shortfall !== undefined) return shortfall;
 
@@ -144,15 +144,15 @@ function matchesAll(served: MatchResources = {}, wanted: MatchResources = {}): b
     (servedRules.length === 0 || (wantedRules.length > 0 && isSubset(wantedRules, servedRules))) &&
     (served.matchPolicy !== 'Exact' || wanted.matchPolicy === 'Exact') &&
     isSubset(texts(served.excludeResourceRules), texts(wanted.excludeResourceRules)) &&
-    isSubset(requirementsOf(served.namespaceSelector), requirementsOf(wanted.namespaceSelector)) &&
-    isSubset(requirementsOf(served.objectSelector), requirementsOf(wanted.objectSelector))
+    isSubset(requirementTextsOf(served.namespaceSelector), requirementTextsOf(wanted.namespaceSelector)) &&
+    isSubset(requirementTextsOf(served.objectSelector), requirementTextsOf(wanted.objectSelector))
   );
 }
 
 /**
  * Returns a text for each requirement of a selector. Each excluded namespace gets its own, however they were listed.
  */
-export function requirementsOf({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): readonly string[] {
+export function requirementTextsOf({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): readonly string[] {
   return [
     ...Object.entries(matchLabels).map(([key, value]) => `${key} In ${value}`),
     ...matchExpressions.flatMap(({ key, operator, values = [] }) =>

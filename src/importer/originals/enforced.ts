@@ -5,7 +5,7 @@
 
 import { type CompiledPolicies, isAlwaysBundled } from '#engine/policy';
 import { stringAt } from '#engine/values';
-import type { Entry, Inventory } from '../entry.ts';
+import type { ImportEntry, ImportInventory } from '../entry.ts';
 import { NO_CHOICES, type ParamChoices } from '../errors/param-or-look-up.ts';
 import { isMutatingPolicy, type NativePolicy } from '../native.ts';
 import type { PolicyInSet } from './coverage.ts';
@@ -34,7 +34,7 @@ type Copy = ImportedPolicy & Pick<PolicyInSet, 'policy'>;
 const NOT_ENFORCED = 'postern does not enforce it in this cluster';
 
 /** Finds the policies that name an original, and that have a binding in the view. */
-export function copiesOf(
+export function findImportedCopies(
   original: Original | undefined,
   { view, imported }: Pick<Enforcement, 'view' | 'imported'>,
 ): readonly Copy[] {
@@ -50,7 +50,7 @@ export function servedChoices(enforcement: Pick<Enforcement, 'view' | 'imported'
   if (!enforcement) return NO_CHOICES;
 
   const { view, imported } = enforcement;
-  const served = imported.flatMap((copy) => copiesOf(copy.original, { view, imported: [copy] }));
+  const served = imported.flatMap((copy) => findImportedCopies(copy.original, { view, imported: [copy] }));
   const rows = served.map(({ original, policy }) => [originalKey(original), Boolean(policy.paramKind)] as const);
   return { copies: view.params, hasParam: new Map(rows) };
 }
@@ -61,15 +61,15 @@ export function servedChoices(enforcement: Pick<Enforcement, 'view' | 'imported'
  * (unsent.ts).
  */
 export function whyNotEnforced(
-  entry: Entry,
-  inventory: Inventory,
+  entry: ImportEntry,
+  inventory: ImportInventory,
   enforcement: Enforcement | undefined,
   compare: Comparison,
 ): string | undefined {
   const { compiled } = entry;
   if (!enforcement || !compiled) return NOT_ENFORCED;
   const { view, excluded } = enforcement;
-  const copies = copiesOf(originalOf(entry.source.manifest, entry.rule), enforcement);
+  const copies = findImportedCopies(originalOf(entry.source.manifest, entry.rule), enforcement);
 
   const covering = new Map<NativePolicy, Copy>();
   for (const native of entry.policies) {

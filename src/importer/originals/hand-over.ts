@@ -2,17 +2,17 @@
 
 import { join, posix } from 'node:path';
 import { oneLine, wrap } from '#authoring/output';
-import type { Source } from '../folder/source.ts';
+import type { ImportSource } from '../folder/source.ts';
 import { needsKyverno, REMAINING_FOLDER, remainingFileName } from '../kyverno/remaining.ts';
-import { yamlOf } from '../write.ts';
+import { formatImportedYaml } from '../write.ts';
 import { asApplied, ORIGINALS_FOLDER, SAVED_FILE, SAVED_HEADER, savedOriginals } from './saved.ts';
 import { cutOverText, stepTexts } from './step-text.ts';
-import { originalsAmong, type Step } from './steps.ts';
+import { type OriginalStep, originalsAmong } from './steps.ts';
 
 export interface HandOver {
-  readonly steps: readonly Step[];
+  readonly steps: readonly OriginalStep[];
   /** The commands name its context. In an import of several clusters, its files get folders of their own. */
-  readonly source: Source;
+  readonly source: ImportSource;
 }
 
 /**
@@ -24,15 +24,16 @@ export function handOverFiles({ steps, source }: HandOver): ReadonlyMap<string, 
   const files = new Map<string, string>();
   for (const step of steps) {
     if (step.reduction || step.entries.some(needsKyverno))
-      files.set(remainingPath(step, cluster), yamlOf([step.reduction?.object ?? asApplied(step.source)]));
+      files.set(remainingPath(step, cluster), formatImportedYaml([step.reduction?.object ?? asApplied(step.source)]));
   }
 
   const saved = savedOriginals(originalsAmong(source.saved).map(([first]) => first.source));
-  if (saved.length > 0) files.set(posix.join(ORIGINALS_FOLDER, cluster, SAVED_FILE), SAVED_HEADER + yamlOf(saved));
+  if (saved.length > 0)
+    files.set(posix.join(ORIGINALS_FOLDER, cluster, SAVED_FILE), SAVED_HEADER + formatImportedYaml(saved));
   return files;
 }
 
-function remainingPath({ source }: Step, cluster: string): string {
+function remainingPath({ source }: OriginalStep, cluster: string): string {
   return posix.join(REMAINING_FOLDER, cluster, remainingFileName(source));
 }
 
@@ -42,7 +43,7 @@ const WAIT_FOR_SYNC = 'These steps hold once `postern sync` confirms them: only 
 export function handOverText({ steps, source: { context, cluster } }: HandOver, out: string | undefined): string {
   if (steps.length === 0) return '';
 
-  const place = { context, ...(out && { fileOf: (step: Step) => join(out, remainingPath(step, cluster)) }) };
+  const place = { context, ...(out && { fileOf: (step: OriginalStep) => join(out, remainingPath(step, cluster)) }) };
   const removesSome = steps.some(({ action }) => action !== 'keep');
   const sentences = [
     ...(removesSome ? [WAIT_FOR_SYNC] : []),

@@ -8,14 +8,14 @@ import type { Manifest } from '#compiler/manifest';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupBy } from '#engine/values';
 import { originalRules } from '../compare/original-rules.ts';
-import type { Entry } from '../entry.ts';
+import type { ImportEntry } from '../entry.ts';
 import { unique } from '../kinds.ts';
 import { needsKyverno } from '../kyverno/remaining.ts';
-import { inventoryOf, translate } from '../translate.ts';
-import { copiesOf, type Enforcement, servedChoices } from './enforced.ts';
+import { collectInventory, translate } from '../translate.ts';
+import { type Enforcement, findImportedCopies, servedChoices } from './enforced.ts';
 import { type EngineName, type ImportedPolicy, isSupporting, originalTitle } from './original.ts';
 import { cutOverText, kubectlCommand, type StepText, stepText, stepTexts } from './step-text.ts';
-import { type Step, stepsFor } from './steps.ts';
+import { type OriginalStep, stepsFor } from './steps.ts';
 import { findUnenforced, type SavedOriginals } from './unenforced.ts';
 import { uninstallAdvice } from './uninstall.ts';
 
@@ -62,7 +62,7 @@ const NOT_PROVED = 'is not proved to run in this cluster: `postern doctor` probe
 /** Throws `InputError`. */
 export function leftToDo(state: MoveState): LeftToDo {
   const { manifests, context, engines, enforcement, imported, isProved, now } = state;
-  const inventory = inventoryOf(manifests, true, now);
+  const inventory = collectInventory(manifests, true, now);
   const entries = translate(manifests, true, now, servedChoices(enforcement && { ...enforcement, imported }));
   const proved = enforcement && {
     ...enforcement,
@@ -86,7 +86,7 @@ export function leftToDo(state: MoveState): LeftToDo {
 
 function unenforcedWarnings(
   saved: SavedOriginals,
-  present: readonly Entry[],
+  present: readonly ImportEntry[],
   state: MoveState,
 ): readonly MoveWarning[] {
   const { enforcement, imported, planned, context, engines, now } = state;
@@ -110,7 +110,7 @@ function unenforcedWarnings(
 }
 
 function stepWarnings(
-  steps: readonly Step[],
+  steps: readonly OriginalStep[],
   { context, enforcement, planned, imported }: MoveState,
 ): readonly MoveWarning[] {
   const twice = steps.filter((step) => mutatesTwice(step, enforcement?.view, imported));
@@ -118,7 +118,7 @@ function stepWarnings(
   const others = steps.filter((step) => !twice.includes(step) && !soon.includes(step));
   const isSettled = steps.every(({ entries }) => entries.every(needsKyverno));
 
-  const bothMutate = (prefix: string, { original }: Step, { sentence, command }: StepText): MoveWarning => ({
+  const bothMutate = (prefix: string, { original }: OriginalStep, { sentence, command }: StepText): MoveWarning => ({
     code: 'mutates-twice',
     message: `${prefix}postern and ${original.engine} both run the mutation of ${originalTitle(original)}, ${DOUBLE_PATCH}; ${sentence}`,
     command,
@@ -139,12 +139,13 @@ function stepWarnings(
  * also has a mutation, but pinning a digest twice changes nothing. So it does not count.
  */
 function mutatesTwice(
-  { source }: Step,
+  { source }: OriginalStep,
   view: CompiledPolicies | undefined,
   imported: readonly ImportedPolicy[],
 ): boolean {
   if (!view) return false;
   return originalRules([source]).some(
-    ({ original, isMutating }) => isMutating && copiesOf(original, { view, imported }).some((copy) => copy.isMutating),
+    ({ original, isMutating }) =>
+      isMutating && findImportedCopies(original, { view, imported }).some((copy) => copy.isMutating),
   );
 }

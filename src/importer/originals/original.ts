@@ -2,7 +2,7 @@
 
 import type { Manifest } from '#compiler/manifest';
 import { editAt, type JsonObject, objectAt, stringAt, valueAt } from '#engine/values';
-import type { Entry } from '../entry.ts';
+import type { ImportEntry } from '../entry.ts';
 
 export const ENGINES = ['Kyverno', 'Gatekeeper'] as const;
 export type EngineName = (typeof ENGINES)[number];
@@ -50,14 +50,14 @@ export function hasGeneratedPolicy(object: JsonObject): boolean {
 }
 
 /** Returns the namespace of an engine's object. It is empty for a cluster-scoped kind. */
-export function namespaceOf(manifest: Manifest): string {
+export function originalNamespaceOf(manifest: Manifest): string {
   return NAMESPACED_KIND.test(manifest.kind) && !isConstraint(manifest) ? manifest.namespace : '';
 }
 
 /** Identifies a document, or one of its rules. Returns `undefined` for a document of neither engine. */
 export function originalOf(manifest: Manifest, rule?: string): Original | undefined {
   const engine = engineOf(manifest.apiVersion);
-  const name = [namespaceOf(manifest), manifest.name].filter(Boolean).join('/');
+  const name = [originalNamespaceOf(manifest), manifest.name].filter(Boolean).join('/');
   return engine && { engine, kind: manifest.kind, name, ...(rule && { rule }) };
 }
 
@@ -74,7 +74,7 @@ export function originalKey({ engine, kind, name, rule = '' }: Original): string
  * Adds the annotations that name the original to each policy of an entry. `importedPolicies` reads them back, which is
  * how `sync` and `check --compare` pair a policy with its original.
  */
-export function withOriginalNamed(entry: Entry): Entry {
+export function withOriginalNamed(entry: ImportEntry): ImportEntry {
   const original = originalOf(entry.source.manifest, entry.rule);
   if (!original) return entry;
 

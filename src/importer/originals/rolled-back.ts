@@ -4,7 +4,7 @@ import { someOf } from '#authoring/output';
 import type { CompiledPolicies } from '#engine/policy';
 import { unique } from '../kinds.ts';
 import { shortfallOf } from './coverage.ts';
-import { copiesOf } from './enforced.ts';
+import { findImportedCopies } from './enforced.ts';
 import { type ImportedPolicy, originalTitle } from './original.ts';
 
 /** The view of one cluster before and after a rollback. */
@@ -41,7 +41,7 @@ function losesDenials(
   if (!policy || bindings.length === 0) return false;
 
   const wanted = { policy: { ...policy, bindings }, set: before };
-  return copiesOf(original, { view: after, imported }).every(
+  return findImportedCopies(original, { view: after, imported }).every(
     (copy) => copy.isMutating || shortfallOf({ policy: copy.policy, set: after }, wanted) !== undefined,
   );
 }

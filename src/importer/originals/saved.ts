@@ -6,8 +6,8 @@
 import { SAVED_ORIGINALS_HEADER } from '#authoring/files';
 import type { Manifest } from '#compiler/manifest';
 import { type JsonObject, objectAt } from '#engine/values';
-import { compact } from '../native.ts';
-import { isSupporting, namespaceOf } from './original.ts';
+import { withoutEmptyFields } from '../native.ts';
+import { isSupporting, originalNamespaceOf } from './original.ts';
 
 export const ORIGINALS_FOLDER = 'originals';
 export const STEPS_FOLDER = 'steps';
@@ -30,12 +30,12 @@ export function asApplied(source: Manifest): JsonObject {
   const { 'kubectl.kubernetes.io/last-applied-configuration': _, ...annotations } =
     objectAt(object, 'metadata', 'annotations') ?? {};
 
-  const metadata = compact({
+  const metadata = withoutEmptyFields({
     name,
-    namespace: namespaceOf(source) || undefined,
+    namespace: originalNamespaceOf(source) || undefined,
     labels: objectAt(object, 'metadata', 'labels'),
     annotations: Object.keys(annotations).length > 0 ? annotations : undefined,
   });
 
-  return compact({ apiVersion, kind, metadata, spec: object['spec'] });
+  return withoutEmptyFields({ apiVersion, kind, metadata, spec: object['spec'] });
 }

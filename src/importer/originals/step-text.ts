@@ -3,9 +3,9 @@
 import { shellCommand } from '#authoring/output';
 import { type Group, groupsOf, stringifyJson } from '#engine/values';
 import { unique } from '../kinds.ts';
-import { namespaceOf, originalTitle } from './original.ts';
+import { originalNamespaceOf, originalTitle } from './original.ts';
 import { whereToChange } from './owner.ts';
-import { mutates, type Step } from './steps.ts';
+import { hasMutatingEntry, type OriginalStep } from './steps.ts';
 
 export interface StepText {
   /** `delete ClusterPolicy a: postern takes over all of it`. */
@@ -18,11 +18,11 @@ export interface StepPlace {
   /** The context of the kubeconfig, if it is known. */
   readonly context: string | undefined;
   /** The file that has the replacement of an original. Without it, the command patches the original. */
-  fileOf?(step: Step): string;
+  fileOf?(step: OriginalStep): string;
 }
 
 /** Writes a text for each step. Originals that are kept for the same reason share one, and those come last. */
-export function stepTexts(steps: readonly Step[], place: StepPlace): readonly StepText[] {
+export function stepTexts(steps: readonly OriginalStep[], place: StepPlace): readonly StepText[] {
   const kept = groupsOf(
     steps.filter(({ action }) => action === 'keep'),
     ({ reason }) => reason,
@@ -36,7 +36,7 @@ export function stepTexts(steps: readonly Step[], place: StepPlace): readonly St
 }
 
 /** Writes the text for one step. Only `replace` has a `reduction`, so that field tells it from `delete`. */
-export function stepText(step: Step, place: StepPlace): StepText {
+export function stepText(step: OriginalStep, place: StepPlace): StepText {
   const { action, original, source, reason, reduction } = step;
   const sentence = `${action} ${originalTitle(original)}: ${reason}`;
   if (action === 'keep') return { sentence };
@@ -52,11 +52,11 @@ export function stepText(step: Step, place: StepPlace): StepText {
 }
 
 /** Writes the command for steps with the same `batchOf`. */
-function commandFor(steps: Group<Step>, { context, fileOf }: StepPlace): string {
+function commandFor(steps: Group<OriginalStep>, { context, fileOf }: StepPlace): string {
   const [{ source, reduction }] = steps;
   if (reduction && fileOf) return kubectlCommand(context, ['apply', ...steps.flatMap((step) => ['-f', fileOf(step)])]);
 
-  const namespace = namespaceOf(source);
+  const namespace = originalNamespaceOf(source);
   const targets = [
     ...steps.map((step) => `${resourceOf(step)}/${step.source.name}`),
     ...(namespace ? ['-n', namespace] : []),
@@ -65,21 +65,21 @@ function commandFor(steps: Group<Step>, { context, fileOf }: StepPlace): string 
   return kubectlCommand(context, ['patch', ...targets, '--type=json', '-p', stringifyJson(reduction.patch)]);
 }
 
-function resourceOf({ source }: Step): string {
+function resourceOf({ source }: OriginalStep): string {
   return `${source.kind.toLowerCase()}.${source.apiVersion.split('/')[0]}`;
 }
 
 /** Returns a key that is equal for the steps that one command can take. Each patch needs its own. */
-function batchOf(step: Step, { fileOf }: StepPlace): string {
-  if (!step.reduction) return `${mutates(step)} delete ${namespaceOf(step.source)}`;
-  return `${mutates(step)} replace ${fileOf ? '' : originalTitle(step.original)}`;
+function batchOf(step: OriginalStep, { fileOf }: StepPlace): string {
+  if (!step.reduction) return `${hasMutatingEntry(step)} delete ${originalNamespaceOf(step.source)}`;
+  return `${hasMutatingEntry(step)} replace ${fileOf ? '' : originalTitle(step.original)}`;
 }
 
 /**
  * Writes the commands for all steps as one indented block, and those for the way back as another. `saved` has the
  * folders with the cluster's originals. The text is empty if no step has a command.
  */
-export function cutOverText(steps: readonly Step[], place: StepPlace, saved: readonly string[]): string {
+export function cutOverText(steps: readonly OriginalStep[], place: StepPlace, saved: readonly string[]): string {
   const due = steps.filter((step) => stepText(step, place).command !== undefined);
   if (due.length === 0) return '';
 
@@ -101,7 +101,7 @@ const READY: readonly (readonly [group: string, condition: string])[] = [
   ['gatekeeper.sh', 'jsonpath={.status.byPod[0].enforced}=true'],
 ];
 
-function waitArguments(steps: readonly Step[]): readonly (readonly string[])[] {
+function waitArguments(steps: readonly OriginalStep[]): readonly (readonly string[])[] {
   const conditionOf = (resource: string): string => READY.find(([group]) => resource.endsWith(`.${group}`))?.[1] ?? '';
   return groupsOf(unique(steps.map(resourceOf)), conditionOf).map((resources) => [
     'wait',

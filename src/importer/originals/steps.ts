@@ -6,49 +6,49 @@
 
 import type { Manifest } from '#compiler/manifest';
 import { type Group, groupBy, groupsOf } from '#engine/values';
-import { categoryOf, type Entry, groupKind, type Inventory } from '../entry.ts';
+import { categoryOf, groupKind, type ImportEntry, type ImportInventory } from '../entry.ts';
 import { identityOf } from '../folder/source.ts';
 import { Input } from '../input.ts';
 import { appliesOneRule } from '../kyverno/earlier-rules.ts';
 import { type Reduction, reductionOf } from '../kyverno/remaining.ts';
 import { isMutatingPolicy } from '../native.ts';
-import { inventoryOf, NO_POLICY, translate } from '../translate.ts';
+import { collectInventory, NO_POLICY, translate } from '../translate.ts';
 import { findTurnDowns, undoTurnDowns, wholeBaseline } from '../turn-down/undo-turn-down.ts';
 import { whyCopyDiffers } from './copied-params.ts';
-import { differenceOf } from './coverage.ts';
+import { findCoverageDifference } from './coverage.ts';
 import { type Enforcement, servedChoices, whyNotEnforced } from './enforced.ts';
 import { isSupporting, type Original, originalOf } from './original.ts';
 
-export interface Step {
+export interface OriginalStep {
   readonly original: Original;
   readonly source: Manifest;
   readonly action: 'delete' | 'replace' | 'keep';
   readonly reason: string;
   /** What the import has made of the original: one entry for each rule. */
-  readonly entries: readonly Entry[];
+  readonly entries: readonly ImportEntry[];
   /** Set for `replace`. */
   readonly reduction?: Reduction;
 }
 
 /** Says why postern does not enforce a rule as strictly as the old engine. `undefined` if it does. */
-type Shortfall = (entry: Entry) => string | undefined;
+type Shortfall = (entry: ImportEntry) => string | undefined;
 
 /**
  * Returns a step for each object of the two engines. Those with mutations come first, because these must not run twice.
  * `saved` has the originals as they were imported.
  */
 export function stepsFor(
-  entries: readonly Entry[],
-  inventory: Inventory,
+  entries: readonly ImportEntry[],
+  inventory: ImportInventory,
   enforcement: Enforcement | undefined,
   saved: readonly Manifest[],
-): readonly Step[] {
+): readonly OriginalStep[] {
   const covered = coveredBeforeTurnDown(saved, inventory, enforcement);
   const shortfallOf: Shortfall = (entry) =>
     covered.has(positionOf(entry)) ? undefined : whyMustStay(entry, inventory, enforcement);
   const originals = originalsAmong(inventory.documents.map(({ manifest }) => manifest));
 
-  const steps = originals.map(([first, second]): Step => {
+  const steps = originals.map(([first, second]): OriginalStep => {
     const subject = { ...first, entries: entries.filter(({ source }) => source.manifest === first.source) };
     const { engine } = first.original;
     if (isSupporting(first.source))
@@ -57,13 +57,17 @@ export function stepsFor(
     return { ...subject, ...decide(subject, shortfallOf) };
   });
 
-  return [...steps.filter(mutates), ...steps.filter((step) => !mutates(step))];
+  return [...steps.filter(hasMutatingEntry), ...steps.filter((step) => !hasMutatingEntry(step))];
 }
 
-function whyMustStay(entry: Entry, inventory: Inventory, enforcement: Enforcement | undefined): string | undefined {
+function whyMustStay(
+  entry: ImportEntry,
+  inventory: ImportInventory,
+  enforcement: Enforcement | undefined,
+): string | undefined {
   return (
     whyUntranslated(entry) ??
-    whyNotEnforced(entry, inventory, enforcement, differenceOf) ??
+    whyNotEnforced(entry, inventory, enforcement, findCoverageDifference) ??
     (enforcement && whyCopyDiffers(entry, inventory, enforcement))
   );
 }
@@ -74,7 +78,7 @@ function whyMustStay(entry: Entry, inventory: Inventory, enforcement: Enforcemen
  */
 function coveredBeforeTurnDown(
   saved: readonly Manifest[],
-  { documents, isComplete, now }: Inventory,
+  { documents, isComplete, now }: ImportInventory,
   enforcement: Enforcement | undefined,
 ): ReadonlySet<string> {
   const present = documents.map(({ manifest }) => manifest);
@@ -82,17 +86,19 @@ function coveredBeforeTurnDown(
   if (turnDowns.length === 0) return new Set();
 
   const restored = undoTurnDowns(present, turnDowns);
-  const inventory = inventoryOf(restored, isComplete, now);
+  const inventory = collectInventory(restored, isComplete, now);
   const entries = translate(restored, isComplete, now, servedChoices(enforcement));
   return new Set(entries.filter((entry) => whyMustStay(entry, inventory, enforcement) === undefined).map(positionOf));
 }
 
-function positionOf({ source }: Entry): string {
+function positionOf({ source }: ImportEntry): string {
   return `${identityOf(source.manifest)} ${source.path.join('.')}`;
 }
 
 /** Finds the objects of the two engines. Each has a group with its copies, because files can have one twice. */
-export function originalsAmong(manifests: readonly Manifest[]): readonly Group<Pick<Step, 'original' | 'source'>>[] {
+export function originalsAmong(
+  manifests: readonly Manifest[],
+): readonly Group<Pick<OriginalStep, 'original' | 'source'>>[] {
   const originals = manifests.flatMap((source) => {
     const original = NO_POLICY.test(groupKind(new Input(source))) ? undefined : originalOf(source);
     return original ? { original, source } : [];
@@ -100,7 +106,7 @@ export function originalsAmong(manifests: readonly Manifest[]): readonly Group<P
   return groupsOf(originals, ({ source }) => identityOf(source));
 }
 
-export function mutates({ entries }: Step): boolean {
+export function hasMutatingEntry({ entries }: OriginalStep): boolean {
   return entries.some(({ policies }) => policies.some(isMutatingPolicy));
 }
 
@@ -109,9 +115,9 @@ export function mutates({ entries }: Step): boolean {
  * `replace` if its rules can be separated.
  */
 function decide(
-  { source, entries }: Pick<Step, 'source' | 'entries'>,
+  { source, entries }: Pick<OriginalStep, 'source' | 'entries'>,
   shortfallOf: Shortfall,
-): Pick<Step, 'action' | 'reason' | 'reduction'> {
+): Pick<OriginalStep, 'action' | 'reason' | 'reduction'> {
   const verdicts = entries.map((entry) => ({ entry, reason: shortfallOf(entry) }));
   const moved = verdicts.flatMap(({ entry, reason }) => (reason === undefined ? entry : []));
   const kept = verdicts.filter(({ reason }) => reason !== undefined);
@@ -134,7 +140,7 @@ function decide(
   return { action: 'replace', reason: [takenOver, ...reasons].join('; '), reduction: reductionOf(source, moved) };
 }
 
-function whyUntranslated({ refusal, policies }: Entry): string | undefined {
+function whyUntranslated({ refusal, policies }: ImportEntry): string | undefined {
   if (refusal) return `the import leaves it out (${categoryOf(refusal)})`;
   return policies.length === 0 ? 'the import has made no policy of it' : undefined;
 }
@@ -143,7 +149,7 @@ function whyUntranslated({ refusal, policies }: Entry): string | undefined {
  * Names entries in a sentence: `the rule a`, `the rules a, b`. A MutatingPolicy has no rules, but an entry of its own
  * for `mutateExisting`.
  */
-function rulesText(entries: readonly Entry[]): string {
+function rulesText(entries: readonly ImportEntry[]): string {
   const names = entries.flatMap(({ rule }) => rule ?? []);
   if (names.length > 0) return `the ${names.length === 1 ? 'rule' : 'rules'} ${names.join(', ')}`;
   return entries.some(({ source }) => source.path.length === 0)

@@ -1,8 +1,8 @@
 /** Finds the saved originals that neither the old engine nor postern enforces, as after a rollback. */
 
 import type { Manifest } from '#compiler/manifest';
-import type { Entry } from '../entry.ts';
-import { inventoryOf, translate } from '../translate.ts';
+import type { ImportEntry } from '../entry.ts';
+import { collectInventory, translate } from '../translate.ts';
 import { shortfallOf, strictness } from './coverage.ts';
 import { type Enforcement, servedChoices, whyNotEnforced } from './enforced.ts';
 import { isSupporting, type Original, originalKey, originalOf } from './original.ts';
@@ -29,11 +29,11 @@ export interface Unenforced {
  */
 export function findUnenforced(
   { manifests, isOwn }: SavedOriginals,
-  present: readonly Entry[],
+  present: readonly ImportEntry[],
   enforcement: Enforcement,
   now: number,
 ): readonly Unenforced[] {
-  const inventory = inventoryOf(manifests, true, now);
+  const inventory = collectInventory(manifests, true, now);
   return translate(manifests, true, now, servedChoices(enforcement)).flatMap((entry) => {
     const original = originalOf(entry.source.manifest, entry.rule);
     if (!original || isSupporting(entry.source.manifest) || (entry.refusal && !isOwn)) return [];
@@ -44,13 +44,13 @@ export function findUnenforced(
   });
 }
 
-function stillEnforces(present: Entry, original: Original, saved: Entry): boolean {
+function stillEnforces(present: ImportEntry, original: Original, saved: ImportEntry): boolean {
   const other = originalOf(present.source.manifest, present.rule);
   return other !== undefined && originalKey(other) === originalKey(original) && strictest(present) >= strictest(saved);
 }
 
 /** Ranks the strictest action of an entry. One that is left out ranks lowest, because nothing is known of it. */
-function strictest({ compiled }: Entry): number {
+function strictest({ compiled }: ImportEntry): number {
   const policies = [...(compiled?.validating ?? []), ...(compiled?.mutating ?? [])];
   return Math.max(-1, ...policies.flatMap(({ bindings }) => bindings.map(strictness)));
 }

@@ -1,13 +1,13 @@
 /** Says whether an old engine can be uninstalled. */
 
-import { allPolicies } from '#engine/policy';
 import { someOf } from '#authoring/output';
 import type { CompiledPolicies } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 import { unique } from '../kinds.ts';
 import type { Settings } from '../kyverno/settings.ts';
 import { type ReadObject, unbundledParams } from './enforced.ts';
 import { type EngineName, engineOf } from './original.ts';
-import type { Step } from './steps.ts';
+import type { OriginalStep } from './steps.ts';
 
 /** Where the charts of the engines are usually installed. */
 const NAMESPACES: Readonly<Record<EngineName, string>> = { Kyverno: 'kyverno', Gatekeeper: 'gatekeeper-system' };
@@ -20,7 +20,7 @@ const REPORT_GROUP = /^(?:wgpolicyk8s|openreports)\.io\//;
  */
 export function uninstallAdvice(
   engine: EngineName,
-  steps: readonly Step[],
+  steps: readonly OriginalStep[],
   view: CompiledPolicies | undefined,
   { origin = '' }: Settings,
 ): string | undefined {

@@ -2,7 +2,7 @@
 
 import { BUILTIN_RESOURCES, NAMESPACE_NAME, POLICY_GROUP, splitResource } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringAt, stringsAt } from '#engine/values';
-import { documentsOf, type Entry, type Inventory } from '../entry.ts';
+import { documentsOf, type ImportEntry, type ImportInventory } from '../entry.ts';
 import { exemptNamespaces } from '../gatekeeper/match.ts';
 import { globMatches, hasWildcard } from '../ir/strings.ts';
 import { filtersOf } from '../kyverno/match.ts';
@@ -18,7 +18,11 @@ interface WebhookLimits {
 }
 
 /** Describes the first such gap of a translated rule, with its fix. `undefined` if there is none. */
-export function unsentRequests(entry: Entry, inventory: Inventory, limits: WebhookLimits): string | undefined {
+export function unsentRequests(
+  entry: ImportEntry,
+  inventory: ImportInventory,
+  limits: WebhookLimits,
+): string | undefined {
   const rules = entry.policies.flatMap(({ policy }) => objectsAt(policy, 'spec', 'matchConstraints', 'resourceRules'));
   if (rules.some((rule) => stringsAt(rule, 'apiGroups').includes(POLICY_GROUP)))
     return 'the API server does not call postern for policies and webhook configurations';
@@ -111,7 +115,7 @@ function mayInclude(globs: readonly string[], namespace: string): boolean {
  * Whether the original, or the configuration of its engine, skips a whole namespace. The translation has most such
  * exclusions in match conditions, where `selects` does not see them.
  */
-function skips({ source }: Entry, inventory: Inventory, namespace: string): boolean {
+function skips({ source }: ImportEntry, inventory: ImportInventory, namespace: string): boolean {
   const covers = (globs: readonly string[]): boolean => globs.some((glob) => globMatches(glob, namespace));
   const omits = (globs: readonly string[]): boolean => globs.length > 0 && !mayInclude(globs, namespace);
 
@@ -140,7 +144,7 @@ function skips({ source }: Entry, inventory: Inventory, namespace: string): bool
 }
 
 /** Returns the name of an ExpansionTemplate that generates a kind which the constraint matches, or `undefined`. */
-function expansionOf({ source: { manifest } }: Entry, inventory: Inventory): string | undefined {
+function expansionOf({ source: { manifest } }: ImportEntry, inventory: ImportInventory): string | undefined {
   const match = objectAt(manifest.object, 'spec', 'match');
   if (!isConstraint(manifest) || stringAt(match, 'source') === 'Original') return undefined;
 

@@ -12,10 +12,10 @@ import { builtinSchema } from '#engine/merge/builtin-schema.ts';
 import { type JsonObject, objectAt, objectsAt, once, valueAt } from '#engine/values';
 import { FALSE, local, node, TRUE } from '../ir/expr.ts';
 import { or } from '../ir/logic.ts';
-import { BOOL, DYN, type Expr } from '../ir/types.ts';
-import { branchesOf, copied, differsFrom, ifThen, isAbsent, plainPath } from './differences.ts';
+import { BOOL, DYN, type IrExpr } from '../ir/types.ts';
+import { copied, differsFrom, ifThen, isAbsentText, plainPath, ternaryPartsOf } from './differences.ts';
 import { sourceTextOf } from './operations.ts';
-import { keyStep, type Surroundings } from './paths.ts';
+import { keyStep, type PathSurroundings } from './paths.ts';
 
 const mergeSchema = once(() => link(builtinSchema()));
 
@@ -32,7 +32,7 @@ interface Place {
 }
 
 /** `spec` is that of the policy. */
-export function configurationChanges(configuration: Cel, spec: JsonObject, context: Surroundings): Expr {
+export function configurationChanges(configuration: Cel, spec: JsonObject, context: PathSurroundings): IrExpr {
   return changesAt({ field: 'dyn(object)', typeName: 'Object', schemas: matchedSchemas(spec) }, configuration, context);
 }
 
@@ -61,13 +61,13 @@ function schemasOf(group: string, entry: string): Place['schemas'] {
   return [pod?.map && { ...pod, map: { ...pod.map, fields } }];
 }
 
-function changesAt(place: Place, given: Cel, context: Surroundings): Expr {
+function changesAt(place: Place, given: Cel, context: PathSurroundings): IrExpr {
   const { field, schemas } = place;
   if (schemas.every((schema) => schema?.scalar && !schema.list && !schema.map))
     return differsFrom(field, given, context);
 
   const value = context.parsed.macros.get(given.id) ?? given;
-  const branches = branchesOf(value);
+  const branches = ternaryPartsOf(value);
   if (branches) {
     const [test, yes, no] = branches;
     return ifThen(copied(test, context), changesAt(place, yes, context), changesAt(place, no, context));
@@ -81,7 +81,7 @@ function changesAt(place: Place, given: Cel, context: Surroundings): Expr {
     : TRUE;
 }
 
-function someFieldChanges({ field, typeName, schemas }: Place, value: Cel, context: Surroundings): Expr {
+function someFieldChanges({ field, typeName, schemas }: Place, value: Cel, context: PathSurroundings): IrExpr {
   const members = membersOf(value);
   // An empty one adds itself where it is missing.
   if (members.length === 0) return TRUE;
@@ -120,8 +120,8 @@ const HAS_UNIQUE_NAMES = /\.(?:containers|initContainers|volumes)$/;
  * For an empty list, which only adds its parent, and for a loop over the list itself:
  * `object.spec.containers.map(c, Object.spec.containers{name: c.name, …})`.
  */
-function someItemChanges({ field, parent, typeName, schemas }: Place, value: Cel, context: Surroundings): Expr {
-  if (value.kind === 'list' && value.elements.length === 0 && parent) return isAbsent(parent);
+function someItemChanges({ field, parent, typeName, schemas }: Place, value: Cel, context: PathSurroundings): IrExpr {
+  if (value.kind === 'list' && value.elements.length === 0 && parent) return isAbsentText(parent);
   if (value.kind !== 'call' || value.name !== 'map' || !value.target) return TRUE;
 
   const [variable, item, rest] = value.args;

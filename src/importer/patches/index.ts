@@ -2,7 +2,7 @@
 import { compilePolicies } from '#compiler/compile';
 import { manifestOf } from '#compiler/manifest';
 import { type JsonObject, objectAt, objectsAt } from '#engine/values';
-import type { Entry } from '../entry.ts';
+import type { ImportEntry } from '../entry.ts';
 import { unique } from '../kinds.ts';
 import { isMutatingPolicy } from '../native.ts';
 import { withNeedsPatch } from './needs-patch.ts';
@@ -12,7 +12,7 @@ import { withoutVainPatches } from './vain-patches.ts';
 /**
  * Gives each mutating policy of an entry its versions and `posternNeedsPatch`, and skips its patches of missing fields.
  */
-export function withPatchesChecked(entry: Entry): Entry {
+export function withPatchesChecked(entry: ImportEntry): ImportEntry {
   const notes = [...entry.notes];
   const note = (text: string): void => void notes.push(text);
   const isGatekeeper = entry.source.manifest.apiVersion.startsWith('mutations.gatekeeper.sh/');

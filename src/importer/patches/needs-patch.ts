@@ -11,12 +11,12 @@ import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { FALSE, identifier, local, node, TRUE } from '../ir/expr.ts';
 import { or } from '../ir/logic.ts';
 import { printCel } from '../ir/print.ts';
-import { BOOL, DYN, type Expr } from '../ir/types.ts';
-import { podTemplate } from '../kyverno/autogen.ts';
+import { BOOL, DYN, type IrExpr } from '../ir/types.ts';
+import { podTemplateExpr } from '../kyverno/autogen.ts';
 import { configurationChanges } from './configurations.ts';
-import { branchesOf, copied, differsFrom, ifThen } from './differences.ts';
-import { fieldOf, isOperation, parsedCel, type Struct, sourceTextOf } from './operations.ts';
-import { type Surroundings, valueAtPath } from './paths.ts';
+import { copied, differsFrom, ifThen, ternaryPartsOf } from './differences.ts';
+import { isOperation, type PatchLiteral, parsedCel, patchFieldOf, sourceTextOf } from './operations.ts';
+import { type PathSurroundings, valueAtPath } from './paths.ts';
 
 /** Returns the `spec` of a mutating policy with the variable, unless that would always be true. */
 export function withNeedsPatch(spec: JsonObject): JsonObject {
@@ -30,7 +30,7 @@ export function withNeedsPatch(spec: JsonObject): JsonObject {
   return { ...rest, variables: [...variables, { name: NEEDS_PATCH, expression: printCel(needed) }], mutations };
 }
 
-function mutationChanges(mutation: JsonObject, spec: JsonObject): Expr {
+function mutationChanges(mutation: JsonObject, spec: JsonObject): IrExpr {
   const isJsonPatch = stringAt(mutation, 'patchType') === 'JSONPatch';
   const parsed = parsedCel(stringAt(mutation, isJsonPatch ? 'jsonPatch' : 'applyConfiguration', 'expression'));
   if (!parsed) return TRUE;
@@ -49,19 +49,19 @@ function podAmong(variables: readonly JsonObject[]): string | undefined {
   if (!expressionOf('podPath').startsWith('request.kind.kind=="Pod"?"":')) return undefined;
 
   // A rule that reads nothing of the Pod has no variable for it.
-  const template = printCel(podTemplate(identifier('object'))).replace(/\s/g, '');
+  const template = printCel(podTemplateExpr(identifier('object'))).replace(/\s/g, '');
   return expressionOf('pod') === template ? 'variables.pod' : template;
 }
 
 /** Whether an operation of a JSON Patch, or a list of them, can change the object. */
-function patchChanges(given: Cel, context: Surroundings): Expr {
+function patchChanges(given: Cel, context: PathSurroundings): IrExpr {
   const expr = context.parsed.macros.get(given.id) ?? given;
-  const changes = (part: Cel): Expr => patchChanges(part, context);
+  const changes = (part: Cel): IrExpr => patchChanges(part, context);
   if (isOperation(expr)) return setsAnotherValue(expr, context);
   if (expr.kind === 'list') return or(...expr.elements.map(changes));
   if (expr.kind !== 'call') return TRUE;
 
-  const branches = branchesOf(expr);
+  const branches = ternaryPartsOf(expr);
   if (branches) return ifThen(copied(branches[0], context), changes(branches[1]), changes(branches[2]));
 
   const { name, target, args } = expr;
@@ -75,7 +75,7 @@ function patchChanges(given: Cel, context: Surroundings): Expr {
 const KNOWN_LIST = /(?:ontainers|\.env|volumes|\.ports|\.rules|olumeMounts)(?:\.orValue\(\[\]\))?$/;
 
 /** For `range.map(item[, filter], result)` and `range.transformList(index, item[, filter], result)`. */
-function someItemChanges(macro: string, range: Cel, args: readonly Cel[], context: Surroundings): Expr {
+function someItemChanges(macro: string, range: Cel, args: readonly Cel[], context: PathSurroundings): IrExpr {
   const { parsed, loops } = context;
   const variableCount = macro === 'map' ? 1 : 2;
   const names = args.slice(0, variableCount).map((variable) => sourceTextOf(parsed, variable));
@@ -100,9 +100,9 @@ function someItemChanges(macro: string, range: Cel, args: readonly Cel[], contex
 }
 
 /** Only `add` and `replace` can be told to change nothing. */
-function setsAnotherValue(operation: Struct, context: Surroundings): Expr {
-  const [path, value] = [fieldOf(operation, 'path'), fieldOf(operation, 'value')];
-  const isSetting = ['add', 'replace'].includes(constantString(fieldOf(operation, 'op')) ?? '');
+function setsAnotherValue(operation: PatchLiteral, context: PathSurroundings): IrExpr {
+  const [path, value] = [patchFieldOf(operation, 'path'), patchFieldOf(operation, 'value')];
+  const isSetting = ['add', 'replace'].includes(constantString(patchFieldOf(operation, 'op')) ?? '');
   const field = isSetting && path && valueAtPath(path, context);
   return field && value ? differsFrom(field, value, context) : TRUE;
 }

@@ -1,7 +1,7 @@
 /** Reads the operations of a JSON Patch out of its CEL, whether the import or an author wrote that. */
 import { type Expr, type ParsedExpr, parse, unparse } from '#engine/cel';
 
-export type Struct = Extract<Expr, { readonly kind: 'struct' }>;
+export type PatchLiteral = Extract<Expr, { readonly kind: 'struct' }>;
 
 /** Parses CEL. Returns `undefined` if that fails, which the last pass of the import (../verify.ts) reports. */
 export function parsedCel(source: string): ParsedExpr | undefined {
@@ -15,10 +15,10 @@ export function sourceTextOf(parsed: ParsedExpr, expr: Expr): string {
 }
 
 /** Whether the node is a `JSONPatch{…}`. */
-export function isOperation(expr: Expr): expr is Struct {
+export function isOperation(expr: Expr): expr is PatchLiteral {
   return expr.kind === 'struct' && expr.type === 'JSONPatch';
 }
 
-export function fieldOf({ fields }: Struct, name: 'op' | 'path' | 'value'): Expr | undefined {
+export function patchFieldOf({ fields }: PatchLiteral, name: 'op' | 'path' | 'value'): Expr | undefined {
   return fields.find((field) => field.name === name)?.value;
 }

@@ -6,13 +6,13 @@ import { unnamedVersions } from '#authoring/lint';
 import { BUILTIN_GROUPS } from '#compiler/compile';
 import { apiVersionOf, type MatchResources } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringifyJson } from '#engine/values';
-import type { Note } from '../input.ts';
+import type { NoteDifference } from '../input.ts';
 
 /**
  * Returns the `spec` of a mutating policy. One that uses only metadata, which all versions share, gets rules for the
  * other versions. Any other leaves those versions alone.
  */
-export function withOtherVersions(spec: JsonObject, note: Note): JsonObject {
+export function withOtherVersions(spec: JsonObject, note: NoteDifference): JsonObject {
   const constraints = objectAt(spec, 'matchConstraints') ?? {};
   // INVARIANT: the import has written these rules.
   const unnamed = unnamedVersions(constraints as MatchResources);

@@ -3,7 +3,7 @@ import { constantString, type Expr, type ParsedExpr, RESERVED } from '#engine/ce
 import { pointerTokens } from '#engine/jsonpatch';
 import { sourceTextOf } from './operations.ts';
 
-export interface Surroundings {
+export interface PathSurroundings {
   readonly parsed: ParsedExpr;
   /** CEL for the Pod template at `variables.podPath`; `undefined` in a policy without that variable. */
   readonly pod: string | undefined;
@@ -21,7 +21,7 @@ const INDEX = /^(?:\d+|-)$/;
  * read an index. `undefined` for a path that is computed in another way, and for one that ends in an index, where `add`
  * inserts.
  */
-export function valueAtPath(path: Expr, { parsed, pod, loops }: Surroundings): string | undefined {
+export function valueAtPath(path: Expr, { parsed, pod, loops }: PathSurroundings): string | undefined {
   const allTerms = termsOf(path);
   const isInPod =
     pod !== undefined && allTerms[0] !== undefined && sourceTextOf(parsed, allTerms[0]) === 'variables.podPath';

@@ -7,11 +7,11 @@ import { constantString, partsOf } from '#engine/cel';
 import { pointerTokens } from '#engine/jsonpatch';
 import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
-import type { Note } from '../input.ts';
+import type { NoteDifference } from '../input.ts';
 import type { Type } from '../ir/types.ts';
 import { unique } from '../kinds.ts';
 import { builtinType } from '../schemas.ts';
-import { fieldOf, isOperation, parsedCel } from './operations.ts';
+import { isOperation, parsedCel, patchFieldOf } from './operations.ts';
 
 /** A built-in kind in one version. */
 interface MatchedKind {
@@ -21,7 +21,7 @@ interface MatchedKind {
 }
 
 /** Returns the `spec` of a mutating policy, whose JSON Patches leave out the fields that a built-in kind lacks. */
-export function withoutVainPatches(spec: JsonObject, note: Note): JsonObject {
+export function withoutVainPatches(spec: JsonObject, note: NoteDifference): JsonObject {
   const kinds = matchedKinds(spec);
   const mutations = objectsAt(spec, 'mutations').map((mutation) => {
     const expression = stringAt(mutation, 'jsonPatch', 'expression');
@@ -35,7 +35,7 @@ export function withoutVainPatches(spec: JsonObject, note: Note): JsonObject {
 }
 
 /** CEL that is false for a `patch` at or below the path, in the kinds that lack it. `undefined` if all have it. */
-function filterFor(path: string, kinds: readonly MatchedKind[], note: Note): string | undefined {
+function filterFor(path: string, kinds: readonly MatchedKind[], note: NoteDifference): string | undefined {
   const lacking = kinds.filter(({ type }) => lacksLastKey(type, pointerTokens(path) ?? []));
   if (lacking.length === 0) return undefined;
 
@@ -70,8 +70,8 @@ function matchedKinds(spec: JsonObject): readonly MatchedKind[] {
 function addedPaths(expression: string): readonly string[] {
   const parsed = parsedCel(expression);
   const operations = parsed ? partsOf(parsed.expr).filter(isOperation) : [];
-  const additions = operations.filter((operation) => constantString(fieldOf(operation, 'op')) === 'add');
-  return unique(additions.flatMap((operation) => constantString(fieldOf(operation, 'path')) || []));
+  const additions = operations.filter((operation) => constantString(patchFieldOf(operation, 'op')) === 'add');
+  return unique(additions.flatMap((operation) => constantString(patchFieldOf(operation, 'path')) || []));
 }
 
 /** Whether the path leads to a struct that lacks its last key. */

@@ -6,10 +6,10 @@
 import { isList, type Json, stringifyJson } from '#engine/values';
 import { arg, identifier, isOperator } from '../ir/expr.ts';
 import { freeName, wordsOf } from '../ir/print.ts';
-import type { Expr } from '../ir/types.ts';
-import type { Check, Condition } from '../native.ts';
+import type { IrExpr } from '../ir/types.ts';
+import type { DraftValidation, NamedCondition } from '../native.ts';
 import { celName, loopVariable } from './flow/flow.ts';
-import type { Value } from './values/value.ts';
+import type { RegoValue } from './values/value.ts';
 
 /** In characters. A shorter list that has no name stays where it is used. */
 const MIN_NAMED_LENGTH = 60;
@@ -20,7 +20,7 @@ function listKey(list: readonly Json[]): string {
 }
 
 /** Finds the lists of two or more scalars in a value, as `[key, name]`. One in a field has the name of that field. */
-function listsIn(value: Value, name: string): readonly (readonly [string, string])[] {
+function listsIn(value: RegoValue, name: string): readonly (readonly [string, string])[] {
   if (value.kind === 'struct') return [...value.fields].flatMap(([key, field]) => listsIn(field.value, key));
   if (value.kind === 'computed') return [];
 
@@ -33,9 +33,9 @@ function listsIn(value: Value, name: string): readonly (readonly [string, string
 const ROLES: Readonly<Record<string, string>> = { startsWith: 'prefixes', endsWith: 'suffixes', matches: 'patterns' };
 
 /** Proposes a name for a list from its use in `parent`, such as `kinds` for `object.kind in […]`. */
-function nameByUse(parent: Expr): string | undefined {
+function nameByUse(parent: IrExpr): string | undefined {
   // If `parent` is a loop over the list, the use is the first node that reads the loop's variable.
-  const uses = (expr: Expr): readonly Expr[] =>
+  const uses = (expr: IrExpr): readonly IrExpr[] =>
     expr.args.some(({ id }) => id && id === arg(parent, 1).id) ? [expr] : expr.args.flatMap(uses);
   const [use = parent] = parent.kind === 'loop' ? uses(arg(parent, 2)) : [];
   if (use.kind === 'method' && Object.hasOwn(ROLES, use.name)) return ROLES[use.name];
@@ -51,13 +51,13 @@ function nameByUse(parent: Expr): string | undefined {
  * variables of the policy.
  */
 export function withNamedLists(
-  checks: readonly Check[],
-  constants: readonly (readonly [Value, string])[],
-  taken: readonly Condition[],
-): { readonly variables: readonly Condition[]; readonly validations: readonly Check[] } {
+  checks: readonly DraftValidation[],
+  constants: readonly (readonly [RegoValue, string])[],
+  taken: readonly NamedCondition[],
+): { readonly variables: readonly NamedCondition[]; readonly validations: readonly DraftValidation[] } {
   const names = new Map(constants.flatMap(([value, name]) => listsIn(value, name)).reverse());
-  const variables = new Map<string, Condition>();
-  const replaceLists = (expr: Expr, parent = expr): Expr => {
+  const variables = new Map<string, NamedCondition>();
+  const replaceLists = (expr: IrExpr, parent = expr): IrExpr => {
     if (!isList(expr.value)) return withItemName({ ...expr, args: expr.args.map((part) => replaceLists(part, expr)) });
 
     const text = stringifyJson(expr.value);
@@ -87,7 +87,7 @@ export function withNamedLists(
  * Names a loop's variable after the list that has just got a name: `variables.registries.all(item, …)` becomes
  * `variables.registries.all(registry, …)`. The printer takes the name from the declaration.
  */
-function withItemName(expr: Expr): Expr {
+function withItemName(expr: IrExpr): IrExpr {
   const list = arg(expr, 0);
   const item = arg(expr, 1);
   if (expr.arity !== 1 || item.name !== 'item' || list.kind !== 'name') return expr;

@@ -11,31 +11,31 @@
  */
 
 import type { Json } from '#engine/values';
-import type { Inventory } from '../entry.ts';
-import type { Input, Note } from '../input.ts';
+import type { ImportInventory } from '../entry.ts';
+import type { Input, NoteDifference } from '../input.ts';
 import { withLookUpsByValue } from '../ir/by-value.ts';
 import { TRUE } from '../ir/expr.ts';
-import { hoist, printCel } from '../ir/print.ts';
+import { hoistVariables, printCel } from '../ir/print.ts';
 import { simplify } from '../ir/simplify.ts';
-import type { Expr } from '../ir/types.ts';
+import type { IrExpr } from '../ir/types.ts';
 import { unique } from '../kinds.ts';
-import type { Check, Comment, Condition, Logic } from '../native.ts';
+import type { Comment, DraftValidation, Logic, NamedCondition } from '../native.ts';
 import type { MatchedRequest } from '../request.ts';
 import { withExactCase } from './builtins/letter-case.ts';
 import { commentReader } from './comments.ts';
 import { withNamedLists } from './constants.ts';
-import { entriesOfClause, evaluatorFor } from './evaluate/rules.ts';
+import { createRegoEvaluator, entriesOfClause } from './evaluate/rules.ts';
 import type { UsedRule } from './evaluate/scope.ts';
 import { mapLeaves } from './flow/flow.ts';
-import { inventoryOf } from './inventory.ts';
+import { readSyncedKinds } from './inventory.ts';
 import { withoutNeedlessTests } from './needless-tests.ts';
 import { withOwnNamespace } from './own-namespace.ts';
-import { type Parameter, parametersValue, type Translation, withVariables } from './parameters.ts';
+import { type Parameter, type ParameterTranslation, parametersValue, withVariables } from './parameters.ts';
 import { inputOf } from './review.ts';
-import { at, type RegoLine } from './syntax/ast.ts';
-import { type Program, programOf } from './syntax/program.ts';
-import { fromJson, type Value } from './values/value.ts';
-import { checksOf, messagesOf } from './violations.ts';
+import { type RegoLine, withRegoLine } from './syntax/ast.ts';
+import { programOf, type RegoProgram } from './syntax/program.ts';
+import { fromJson, type RegoValue } from './values/value.ts';
+import { buildValidations, messagesOf } from './violations.ts';
 
 export interface RegoSource {
   readonly rego: Input;
@@ -52,11 +52,11 @@ export function fromRego(
   { rego, libs }: RegoSource,
   subject: MatchedRequest,
   parameters: Json,
-  given: Inventory,
-  note: Note,
+  given: ImportInventory,
+  note: NoteDifference,
 ): Logic {
   const program = programOf(rego, libs);
-  const rules = at({ source: rego, line: 1 }, () => program.rules(program.entry));
+  const rules = withRegoLine({ source: rego, line: 1 }, () => program.rules(program.entry));
   if (rules.length === 0 || rules.some(({ form }) => form !== 'set' && form !== 'object'))
     rego.refuse('Rego: `violation` must be a rule like `violation contains {"msg": msg} if { … }`');
   const translate = (variables: readonly Parameter[]): Translated =>
@@ -85,9 +85,9 @@ export function fromRego(
  */
 const MAX_CHARACTERS = 20_000;
 
-interface Translated extends Translation {
+interface Translated extends ParameterTranslation {
   /** The lists of constants that have got a name. */
-  readonly variables: readonly Condition[];
+  readonly variables: readonly NamedCondition[];
   /** For each validation, the bodies of `violation` that it comes from. */
   readonly bodies: readonly (readonly Body[])[];
 }
@@ -103,26 +103,29 @@ interface Body {
  * instead of reported, because the caller may discard this attempt.
  */
 function translateProgram(
-  program: Program,
-  input: Value,
-  given: Inventory,
+  program: RegoProgram,
+  input: RegoValue,
+  given: ImportInventory,
   parameters: Json,
   variables: readonly Parameter[],
 ): Translated {
   const notes: string[] = [];
-  const note: Note = (text) => notes.push(text);
-  const evaluator = evaluatorFor(program, input, inventoryOf(given, note), note);
+  const note: NoteDifference = (text) => notes.push(text);
+  const evaluator = createRegoEvaluator(program, input, readSyncedKinds(given, note), note);
 
   const branches = program.rules(program.entry).flatMap(({ clauses: [clause] }) => {
     // `usedRules` keeps its order, so what is added after this point was first used by this body.
     const { size } = evaluator.usedRules;
-    const flows = at(clause.place, () => messagesOf(mapLeaves(entriesOfClause(clause, evaluator), ({ key }) => key)));
+    const flows = withRegoLine(clause.place, () =>
+      messagesOf(mapLeaves(entriesOfClause(clause, evaluator), ({ key }) => key)),
+    );
     const body = { place: clause.place, rules: [...evaluator.usedRules.values()].slice(size) };
     return flows.map((flow) => ({ flow, body }));
   });
 
-  const checksWithBranches = checksOf(branches.map(({ flow }) => flow));
-  const shortened = (expr: Expr): Expr => simplify(withoutNeedlessTests(withExactCase(withOwnNamespace(expr), note)));
+  const checksWithBranches = buildValidations(branches.map(({ flow }) => flow));
+  const shortened = (expr: IrExpr): IrExpr =>
+    simplify(withoutNeedlessTests(withExactCase(withOwnNamespace(expr), note)));
   const checks = checksWithBranches.map(([check]) => ({
     ...check,
     expression: shortened(check.expression),
@@ -136,11 +139,11 @@ function translateProgram(
 }
 
 /** Prints the CEL of the checks and of the variables that they define, to measure and compare translations. */
-function printChecks(checks: readonly Check[]): string {
-  const variables = new Map<string, Expr>();
+function printChecks(checks: readonly DraftValidation[]): string {
+  const variables = new Map<string, IrExpr>();
   const expressions = checks
     .flatMap(({ expression, messageExpression }) => [expression, ...(messageExpression ? [messageExpression] : [])])
-    .map((expr) => hoist(withLookUpsByValue(expr), variables));
+    .map((expr) => hoistVariables(withLookUpsByValue(expr), variables));
   return [...expressions, ...variables.values()].map(printCel).join('\n');
 }
 

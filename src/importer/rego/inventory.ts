@@ -11,48 +11,48 @@
 
 import { apiVersionOf, BUILTIN_RESOURCES, parseApiVersion } from '#engine/kubernetes';
 import { objectAt, objectsAt, order, stringAt } from '#engine/values';
-import { documentsOf, type Inventory as Given } from '../entry.ts';
-import { type Note, refuse } from '../input.ts';
+import { documentsOf, type ImportInventory as Given } from '../entry.ts';
+import { type NoteDifference, refuse } from '../input.ts';
 import { call, literal, local, named, select, typed, unnamed } from '../ir/expr.ts';
-import { and, compare, concat } from '../ir/logic.ts';
+import { and, buildComparison, concat } from '../ir/logic.ts';
 import { loop } from '../ir/loops.ts';
-import { type Expr, listType, required, STRING, structType, type Type } from '../ir/types.ts';
+import { type IrExpr, listType, requiredType, STRING, structType, type Type } from '../ir/types.ts';
 import { resourcesFor } from '../kinds.ts';
-import { builtinType, withMetadata } from '../schemas.ts';
+import { builtinType, typeWithMetadata } from '../schemas.ts';
 import {
   all,
   bind,
   binder,
   celName,
   type Flow,
+  type FlowPrecision,
   loopVariable,
   mapLeaves,
-  NONE,
-  type Precision,
+  NO_SOLUTION,
   provided,
   single,
   when,
 } from './flow/flow.ts';
-import { isOpen } from './flow/measure.ts';
-import { exists } from './flow/tidy.ts';
+import { readsLoopVariable } from './flow/measure.ts';
+import { solutionExists } from './flow/tidy.ts';
 import { asKind } from './values/access.ts';
-import { equal } from './values/equality.ts';
-import { computed, type Entry, fromJson, isConstant, stringIn, type Value } from './values/value.ts';
+import { regoEquals } from './values/equality.ts';
+import { computed, fromJson, isConstant, type RegoValue, stringIn, type ValueEntry } from './values/value.ts';
 
 interface VersionKind {
   readonly apiVersion: string;
   readonly kind: string;
 }
 
-export interface Inventory {
+export interface SyncedKinds {
   /** What Gatekeeper copies. Empty if no `Config` or `SyncSet` says so. */
   readonly synced: readonly VersionKind[];
   readonly given: Given;
-  readonly note: Note;
+  readonly note: NoteDifference;
 }
 
 /** Reads which kinds Gatekeeper syncs from its `Config` and `SyncSet` documents, sorted and without repeats. */
-export function inventoryOf(given: Given, note: Note): Inventory {
+export function readSyncedKinds(given: Given, note: NoteDifference): SyncedKinds {
   const configs = documentsOf(given, 'config.gatekeeper.sh/Config').filter(
     ({ manifest }) => manifest.name === 'config',
   );
@@ -70,17 +70,17 @@ export function inventoryOf(given: Given, note: Note): Inventory {
 }
 
 /** A key of a reference, or `undefined` for an unbound variable, which loops over all keys. */
-export type InventoryStep = Value | undefined;
+export type InventoryStep = RegoValue | undefined;
 
-export interface Found {
+export interface InventoryLookup {
   /** The key under which the value was found, for each step. The caller binds its variables to them. */
-  readonly keys: readonly Value[];
-  readonly value: Value;
+  readonly keys: readonly RegoValue[];
+  readonly value: RegoValue;
 }
 
 /** How to go through the objects. */
 interface LoopOptions {
-  readonly precision: Precision;
+  readonly precision: FlowPrecision;
   /** The author's name for one of them. */
   readonly variable?: string | undefined;
 }
@@ -99,18 +99,18 @@ interface Listable extends VersionKind {
  * name, which is defined only if there is one. Throws `Unsupported`.
  */
 export function inventoryObjects(
-  inventory: Inventory,
+  inventory: SyncedKinds,
   isNamespaced: boolean,
   steps: readonly InventoryStep[],
   loopOptions: LoopOptions,
-): Flow<Found> {
+): Flow<InventoryLookup> {
   const [namespace, version, kind, ...nameSteps] = isNamespaced ? steps : [fromJson(''), ...steps];
-  const fits = (step: InventoryStep, text: string): Expr => (step ? equal(step, fromJson(text)) : literal(true));
+  const fits = (step: InventoryStep, text: string): IrExpr => (step ? regoEquals(step, fromJson(text)) : literal(true));
 
   const branches = candidateKinds(inventory, stringIn(version), stringIn(kind)).map((candidate) =>
     provided(and(fits(version, candidate.apiVersion), fits(kind, candidate.kind)), () => {
       const target = listable(candidate, inventory);
-      if (target?.namespaced !== isNamespaced) return NONE;
+      if (target?.namespaced !== isNamespaced) return NO_SOLUTION;
 
       if (target.resource === 'secrets') refuse('Secrets cannot be looked up');
       // The function would get the right to read each custom resource that Gatekeeper syncs, whether the rule is about
@@ -134,7 +134,7 @@ function eachObject(
   namespace: InventoryStep,
   name: InventoryStep,
   options: LoopOptions,
-): Flow<Found> {
+): Flow<InventoryLookup> {
   return mapLeaves(objectsIn(target, namespace, name, options), (object) => ({
     keys: [...keysToKind(target, metadataField(object, 'namespace')), metadataField(object, 'name')],
     value: computed(object),
@@ -142,23 +142,28 @@ function eachObject(
 }
 
 /** Builds the map of a kind's objects by name, under the test that there is one. */
-function objectsByName(target: Listable, namespace: InventoryStep): Flow<Found> {
-  const objects = (name: InventoryStep): Flow<Expr> => objectsIn(target, namespace, name, { precision: 'members' });
-  const entries = (): Flow<Entry> =>
+function objectsByName(target: Listable, namespace: InventoryStep): Flow<InventoryLookup> {
+  const objects = (name: InventoryStep): Flow<IrExpr> => objectsIn(target, namespace, name, { precision: 'members' });
+  const entries = (): Flow<ValueEntry> =>
     mapLeaves(objects(undefined), (object) => ({ key: metadataField(object, 'name'), value: computed(object) }));
-  const lookUp = (name: Value): Flow<Value> => mapLeaves(objects(name), computed);
+  const lookUp = (name: RegoValue): Flow<RegoValue> => mapLeaves(objects(name), computed);
 
-  const value: Value = { kind: 'collection', shape: 'object', entries, lookUp };
-  return when(exists(entries()), single({ keys: keysToKind(target, namespace ?? fromJson('')), value }));
+  const value: RegoValue = { kind: 'collection', shape: 'object', entries, lookUp };
+  return when(solutionExists(entries()), single({ keys: keysToKind(target, namespace ?? fromJson('')), value }));
 }
 
 /** Returns the keys that lead to a kind. Those of a cluster-scoped one have no namespace. */
-function keysToKind({ namespaced, apiVersion, kind }: Listable, namespace: Value): readonly Value[] {
+function keysToKind({ namespaced, apiVersion, kind }: Listable, namespace: RegoValue): readonly RegoValue[] {
   return [...(namespaced ? [namespace] : []), fromJson(apiVersion), fromJson(kind)];
 }
 
 /** Like `objectsOf`, for a namespace that is still a step of the reference. */
-function objectsIn(target: Listable, namespace: InventoryStep, name: InventoryStep, options: LoopOptions): Flow<Expr> {
+function objectsIn(
+  target: Listable,
+  namespace: InventoryStep,
+  name: InventoryStep,
+  options: LoopOptions,
+): Flow<IrExpr> {
   return bind(namespaceOf(namespace, target.namespaced), (where) => objectsOf(target, where, name, options));
 }
 
@@ -167,14 +172,14 @@ function objectsIn(target: Listable, namespace: InventoryStep, name: InventorySt
  * `keys` begin with `namespace` or `cluster`. The part is defined if it has an object, and can only be read by key.
  * Throws `Unsupported`.
  */
-export function inventoryPart(inventory: Inventory, keys: readonly Value[]): Flow<Value> {
+export function inventoryPart(inventory: SyncedKinds, keys: readonly RegoValue[]): Flow<RegoValue> {
   const [area, ...steps] = keys;
   const isNamespaced = stringIn(area) === 'namespace';
   const stepsToKind = isNamespaced ? 3 : 2;
-  const objects = (wanted: readonly InventoryStep[]): Flow<Value> =>
+  const objects = (wanted: readonly InventoryStep[]): Flow<RegoValue> =>
     mapLeaves(inventoryObjects(inventory, isNamespaced, wanted, { precision: 'members' }), ({ value }) => value);
 
-  const value: Value = {
+  const value: RegoValue = {
     kind: 'collection',
     shape: 'object',
     inventoryKeys: keys,
@@ -183,12 +188,12 @@ export function inventoryPart(inventory: Inventory, keys: readonly Value[]): Flo
       steps.length + 1 < stepsToKind ? inventoryPart(inventory, [...keys, key]) : objects([...steps, key]),
   };
 
-  return when(exists(objects(Array.from({ length: stepsToKind }, (_, index) => steps[index]))), single(value));
+  return when(solutionExists(objects(Array.from({ length: stepsToKind }, (_, index) => steps[index]))), single(value));
 }
 
 /** Returns the kinds that a reference can mean: the named one, or all synced ones if it does not name both parts. */
 function candidateKinds(
-  { synced, note }: Inventory,
+  { synced, note }: SyncedKinds,
   apiVersion: string | undefined,
   kind: string | undefined,
 ): readonly VersionKind[] {
@@ -208,7 +213,7 @@ function candidateKinds(
  * Finds the resource and the type of a kind. Returns `undefined` if the cluster cannot have such objects, and refuses a
  * kind of which that is not known.
  */
-function listable({ apiVersion, kind }: VersionKind, { given }: Inventory): Listable | undefined {
+function listable({ apiVersion, kind }: VersionKind, { given }: SyncedKinds): Listable | undefined {
   const { group = '', version = '' } = parseApiVersion(apiVersion) ?? {};
   const builtin = BUILTIN_RESOURCES.find((row) => apiVersionOf(row) === apiVersion && row.kind === kind);
   const isDefined = given.definitions.some(
@@ -221,7 +226,7 @@ function listable({ apiVersion, kind }: VersionKind, { given }: Inventory): List
   const [custom] = isDefined ? resourcesFor({ group, version, kind, subresource: '' }, given.definitions) : [];
   const row = builtin ? { ...builtin, type: builtinType(apiVersion, kind) } : custom;
   if (row) {
-    const type = withMetadata(row.type, row.namespaced ? ['name', 'namespace'] : ['name']);
+    const type = typeWithMetadata(row.type, row.namespaced ? ['name', 'namespace'] : ['name']);
     return { apiVersion, kind, resource: row.resource, namespaced: row.namespaced ?? false, isCustom: !builtin, type };
   }
 
@@ -238,15 +243,15 @@ function listable({ apiVersion, kind }: VersionKind, { given }: Inventory): List
  * Builds the namespace for a look-up, or `undefined` for all. An empty string finds nothing in the inventory, but would
  * list all namespaces in a look-up, so it gets a guard. A required `namespace` field needs none.
  */
-function namespaceOf(step: InventoryStep, isNamespaced: boolean): Flow<Expr | undefined> {
+function namespaceOf(step: InventoryStep, isNamespaced: boolean): Flow<IrExpr | undefined> {
   if (!step) return single(undefined);
   return bind(asKind(step, 'string'), (text) => {
     const isNamespace = unnamed(text).args[1]?.value === 'namespace' && text.type.isRequired;
-    return isNamespaced && !isNamespace ? when(compare(text, '!=', ''), single(text)) : single(text);
+    return isNamespaced && !isNamespace ? when(buildComparison(text, '!=', ''), single(text)) : single(text);
   });
 }
 
-function metadataField(object: Expr, name: string): Value {
+function metadataField(object: IrExpr, name: string): RegoValue {
   const metadata = select(object, 'metadata', object.type.field?.('metadata'));
   return computed(select(metadata, name, metadata.type.field?.(name)));
 }
@@ -257,30 +262,30 @@ function metadataField(object: Expr, name: string): Value {
  */
 function objectsOf(
   target: Listable,
-  namespace: Expr | undefined,
+  namespace: IrExpr | undefined,
   name: InventoryStep,
   { precision, variable }: LoopOptions,
-): Flow<Expr> {
+): Flow<IrExpr> {
   const { apiVersion, resource, kind, type } = target;
   if (namespace && name)
     return bind(asKind(name, 'string'), (text) => {
       const found = call('resource.Find', { ...type, isNullable: true }, apiVersion, resource, namespace, text);
-      const stored = isOpen(found) ? found : named(`stored${kind}`, found);
-      return when(compare(stored, '!=', null), single(typed(stored, type)));
+      const stored = readsLoopVariable(found) ? found : named(`stored${kind}`, found);
+      return when(buildComparison(stored, '!=', null), single(typed(stored, type)));
     });
 
   const list = call(
     'resource.List',
-    structType({ items: required(listType(type)) }),
+    structType({ items: requiredType(listType(type)) }),
     apiVersion,
     resource,
     namespace ?? '',
   );
 
   const items = select(list, 'items', listType(type));
-  const source = isOpen(items) ? items : named(celName(resource) ?? 'stored', items);
+  const source = readsLoopVariable(items) ? items : named(celName(resource) ?? 'stored', items);
   const item = loopVariable(source, variable ?? 'other');
-  const hasName = name ? equal(metadataField(item, 'name'), name) : literal(true);
+  const hasName = name ? regoEquals(metadataField(item, 'name'), name) : literal(true);
 
   return binder(
     { kind: 'each', source: precision === 'order' ? sortedByName(source, target) : source, item },
@@ -292,9 +297,9 @@ function objectsOf(
  * Sorts objects as Rego goes through the inventory: by namespace, then by name. The key is `<namespace> <name>`, since
  * a space sorts before every character of a namespace.
  */
-function sortedByName(objects: Expr, { namespaced, type }: Listable): Expr {
+function sortedByName(objects: IrExpr, { namespaced, type }: Listable): IrExpr {
   const item = local('other', type);
-  const field = (name: string): Expr => select(select(item, 'metadata'), name, STRING);
+  const field = (name: string): IrExpr => select(select(item, 'metadata'), name, STRING);
 
   const sortKey = namespaced ? concat(field('namespace'), ' ', field('name')) : field('name');
   return loop('sortBy', objects, [item], [sortKey], objects.type);

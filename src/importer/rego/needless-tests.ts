@@ -5,26 +5,26 @@
 
 import { arg, isOperator, same } from '../ir/expr.ts';
 import { and, not, or } from '../ir/logic.ts';
-import type { Expr } from '../ir/types.ts';
+import type { IrExpr } from '../ir/types.ts';
 
 /**
  * Drops and reorders terms of `&&` and `||`. The result is the same for every request: in CEL, the order of these terms
  * does not count, even where one fails.
  */
-export function withoutNeedlessTests(expr: Expr): Expr {
+export function withoutNeedlessTests(expr: IrExpr): IrExpr {
   const args = expr.args.map(withoutNeedlessTests);
   const isConjunction = isOperator(expr, '&&');
   if (!isConjunction && !isOperator(expr, '||')) return { ...expr, args };
 
   // `a || b` is `!(!a && !b)`, so the rule for `&&` also serves the negated terms of `||`.
-  const asDemand = (term: Expr): Expr => (isConjunction ? term : not(term));
+  const asDemand = (term: IrExpr): IrExpr => (isConjunction ? term : not(term));
   const demands = args.map(asDemand);
   const kept = args.filter((term) => !demands.some((other) => excludesFalse(other, asDemand(term))));
   return isConjunction ? and(...withDecidingFirst(kept, '||')) : or(...withDecidingFirst(kept, '&&'));
 }
 
 /** Whether `test` implies `other`, in the one way that is looked for: `type(a) == map` implies `a != false`. */
-function excludesFalse(test: Expr, other: Expr): boolean {
+function excludesFalse(test: IrExpr, other: IrExpr): boolean {
   if (!isOperator(other, '!=') || arg(other, 1).value !== false || !isOperator(test, '==')) return false;
   const typeOf = arg(test, 0);
   const type = arg(test, 1);
@@ -37,8 +37,8 @@ function excludesFalse(test: Expr, other: Expr): boolean {
  * `(!has(a.b) || a.b == 1) && has(a.b)` becomes `has(a.b) && (!has(a.b) || a.b == 1)`, from which `simplify` removes
  * the second test.
  */
-function withDecidingFirst(terms: readonly Expr[], inner: string): readonly Expr[] {
-  const result: Expr[] = [];
+function withDecidingFirst(terms: readonly IrExpr[], inner: string): readonly IrExpr[] {
+  const result: IrExpr[] = [];
   for (const term of terms) {
     const opposite = not(term);
     const position = result.findIndex(

@@ -4,9 +4,9 @@
  * `namespaceObject.metadata.labels`.
  */
 
-import { arg, constant, isOperator, TRUE, typed, unnamed } from '../ir/expr.ts';
+import { arg, isOperator, stringLiteralOf, TRUE, typed, unnamed } from '../ir/expr.ts';
 import { not, rebuild } from '../ir/logic.ts';
-import type { Expr } from '../ir/types.ts';
+import type { IrExpr } from '../ir/types.ts';
 import { NAMESPACE_OBJECT } from '../request.ts';
 
 /**
@@ -21,29 +21,29 @@ const READABLE = ['name', 'labels', 'annotations'];
 const OWN_NAMESPACE = /^(?:request|(?:object|oldObject)\.metadata)\.namespace$/;
 
 /** Writes a chain of field selections as text, such as `object.metadata.namespace`. */
-function pathOf(expr: Expr): string {
+function pathOf(expr: IrExpr): string {
   // On DELETE, the object is a choice between the old and the new one.
   const isEither = isOperator(expr, '?') && arg(expr, 1).name === 'oldObject' && arg(expr, 2).name === 'object';
   if (isEither) return 'object';
-  if (expr.kind === 'select') return `${pathOf(unnamed(arg(expr, 0)))}.${constant(arg(expr, 1))}`;
+  if (expr.kind === 'select') return `${pathOf(unnamed(arg(expr, 0)))}.${stringLiteralOf(arg(expr, 1))}`;
   return expr.kind === 'name' ? expr.name : '';
 }
 
 /** Whether the expression is `resource.Find("v1", "namespaces", …, <the request's namespace>)`. */
-function isOwnNamespace(given: Expr): boolean {
+function isOwnNamespace(given: IrExpr): boolean {
   const expr = unnamed(given);
-  const isFound = expr.name === 'resource.Find' && constant(arg(expr, 1)) === 'namespaces';
-  return isFound && constant(arg(expr, 0)) === 'v1' && OWN_NAMESPACE.test(pathOf(unnamed(arg(expr, 3))));
+  const isFound = expr.name === 'resource.Find' && stringLiteralOf(arg(expr, 1)) === 'namespaces';
+  return isFound && stringLiteralOf(arg(expr, 0)) === 'v1' && OWN_NAMESPACE.test(pathOf(unnamed(arg(expr, 3))));
 }
 
-function readsField(expr: Expr, names: readonly string[]): boolean {
-  return ['select', 'optional', 'has'].includes(expr.kind) && names.includes(constant(arg(expr, 1)) ?? '');
+function readsField(expr: IrExpr, names: readonly string[]): boolean {
+  return ['select', 'optional', 'has'].includes(expr.kind) && names.includes(stringLiteralOf(arg(expr, 1)) ?? '');
 }
 
 /**
  * Rewrites the reads of `READABLE` fields, and folds the test that the Namespace exists. Any other use stays a look-up.
  */
-export function withOwnNamespace(expr: Expr): Expr {
+export function withOwnNamespace(expr: IrExpr): IrExpr {
   const first = arg(expr, 0);
   const isNullTest = (isOperator(expr, '!=') || isOperator(expr, '==')) && arg(expr, 1).value === null;
   if (isNullTest && isOwnNamespace(first)) return expr.name === '!=' ? TRUE : not(TRUE);

@@ -10,23 +10,23 @@ import { isList, isObject, type Json, type JsonObject } from '#engine/values';
 import { attempt } from '../input.ts';
 import { arg, identifier } from '../ir/expr.ts';
 import { freeName } from '../ir/print.ts';
-import type { Expr } from '../ir/types.ts';
-import type { Check, Condition } from '../native.ts';
+import type { IrExpr } from '../ir/types.ts';
+import type { DraftValidation, NamedCondition } from '../native.ts';
 import { COMPUTED_PATTERN, INVALID_PATTERN } from './builtins/patterns.ts';
 import { celName } from './flow/flow.ts';
 import { constantExpr } from './values/types.ts';
-import { computed, fromJson, struct, type Value } from './values/value.ts';
+import { computed, fromJson, type RegoValue, struct } from './values/value.ts';
 
-export interface Parameter extends Condition {
+export interface Parameter extends NamedCondition {
   /** Below `parameters`. */
   readonly path: readonly string[];
 }
 
-export interface Translation {
+export interface ParameterTranslation {
   /** All its CEL, without the lists of constants. */
   readonly text: string;
   readonly notes: readonly string[];
-  readonly validations: readonly Check[];
+  readonly validations: readonly DraftValidation[];
 }
 
 /**
@@ -61,7 +61,7 @@ function candidatesIn(parameters: Json): readonly Parameter[] {
  * Builds `input.parameters`, with references to the variables in place of their values. In the recursion, `value` is
  * `depth` levels down, and `variables` are those at or below it.
  */
-export function parametersValue(value: Json, variables: readonly Parameter[], depth = 0): Value {
+export function parametersValue(value: Json, variables: readonly Parameter[], depth = 0): RegoValue {
   const [first] = variables;
   if (first?.path.length === depth) return computed(identifier(`variables.${first.name}`, first.expression.type));
   if (!first || !isObject(value)) return fromJson(value);
@@ -83,12 +83,12 @@ const ALLOWED_GROWTH = 250;
 const MAX_TRIED_ALONE = 8;
 
 /** Whether a loop matches a pattern that is not a constant, which CEL compiles again for each item. */
-function hasPatternInLoop(expr: Expr, isInLoop = false): boolean {
+function hasPatternInLoop(expr: IrExpr, isInLoop = false): boolean {
   if (isInLoop && expr.kind === 'method' && expr.name === 'matches' && arg(expr, 1).kind !== 'literal') return true;
   return expr.args.some((part, index) => hasPatternInLoop(part, isInLoop || (expr.kind === 'loop' && index > 0)));
 }
 
-function isSlow({ validations }: Translation): boolean {
+function isSlow({ validations }: ParameterTranslation): boolean {
   return validations.some(({ expression, messageExpression = expression }) =>
     [expression, messageExpression].some((expr) => hasPatternInLoop(expr)),
   );
@@ -98,7 +98,7 @@ function isSlow({ validations }: Translation): boolean {
  * Whether a translation with variables can replace the `folded` one: it is not much longer, and adds no pattern in a
  * loop, no note and no costly call.
  */
-function isAsGood(next: Translation, folded: Translation): boolean {
+function isAsGood(next: ParameterTranslation, folded: ParameterTranslation): boolean {
   const { text, notes } = next;
   // A pattern in a variable counts as computed. It is valid if the translation with constants met no invalid one.
   const hasValidPatterns = !folded.notes.some((note) => note.startsWith(INVALID_PATTERN));
@@ -123,7 +123,7 @@ export interface Chosen<Result> {
  * `folded` is the translation without any variable. `translate` may throw `Unsupported`, which only rejects that
  * attempt.
  */
-export function withVariables<Result extends Translation>(
+export function withVariables<Result extends ParameterTranslation>(
   parameters: Json,
   folded: Result,
   translate: (variables: readonly Parameter[]) => Result,

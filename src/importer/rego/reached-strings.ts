@@ -4,7 +4,7 @@
  */
 import { attempt } from '../input.ts';
 import type { RegoSource } from './index.ts';
-import { type Body, partsOf, type Statement, stringIn, type Term } from './syntax/ast.ts';
+import { type RegoBody, type RegoTerm, type Statement, stringInTerm, subtermsOf } from './syntax/ast.ts';
 import { programOf } from './syntax/program.ts';
 
 /**
@@ -19,7 +19,7 @@ export function reachesString({ rego, libs }: RegoSource, wanted: string): boole
     for (const name of names)
       for (const { parameters, key, value, body } of program.rules(name).flatMap(({ clauses }) => clauses))
         for (const term of [...parameters, key, value, ...termsIn(body)].flatMap(withInnerTerms)) {
-          if (stringIn(term) === wanted) return true;
+          if (stringInTerm(term) === wanted) return true;
           for (const used of ruleNamesIn(term)) names.add(used);
         }
 
@@ -29,8 +29,8 @@ export function reachesString({ rego, libs }: RegoSource, wanted: string): boole
 }
 
 /** Returns the outermost terms of a body whose names are resolved (syntax/resolve.ts). */
-function termsIn(body: Body | readonly Statement[]): readonly Term[] {
-  return body.flatMap((statement: Statement): readonly Term[] => {
+function termsIn(body: RegoBody | readonly Statement[]): readonly RegoTerm[] {
+  return body.flatMap((statement: Statement): readonly RegoTerm[] => {
     if (statement.kind === 'term') return [statement.term];
     if (statement.kind === 'not') return termsIn([statement.statement]);
     if (statement.kind === 'every') return [statement.domain, ...termsIn(statement.body)];
@@ -38,8 +38,8 @@ function termsIn(body: Body | readonly Statement[]): readonly Term[] {
   });
 }
 
-function withInnerTerms(term: Term): readonly Term[] {
-  const inner = term.kind === 'comprehension' ? [term.key, term.value, ...termsIn(term.body)] : partsOf(term);
+function withInnerTerms(term: RegoTerm): readonly RegoTerm[] {
+  const inner = term.kind === 'comprehension' ? [term.key, term.value, ...termsIn(term.body)] : subtermsOf(term);
   return [term, ...inner.flatMap(withInnerTerms)];
 }
 
@@ -47,9 +47,9 @@ function withInnerTerms(term: Term): readonly Term[] {
  * Returns the names of the rules that a term may refer to. Any prefix of `data.lib.core.operation[0]` can be the name
  * of the rule.
  */
-function ruleNamesIn(term: Term): readonly string[] {
+function ruleNamesIn(term: RegoTerm): readonly string[] {
   if (term.kind === 'call') return [term.name];
   if (term.kind !== 'reference' || term.head.kind !== 'root' || term.head.name !== 'data') return [];
-  const path = term.path.map(stringIn);
+  const path = term.path.map(stringInTerm);
   return path.map((_, index) => ['data', ...path.slice(0, index + 1)].join('.'));
 }

@@ -10,14 +10,14 @@ import { apiVersionOf } from '#engine/kubernetes';
 import { SUBRESOURCES } from '../gatekeeper/subresources.ts';
 import { identifier, NULL, typed } from '../ir/expr.ts';
 import { and, not } from '../ir/logic.ts';
-import { DYN, type Expr, PLAIN, required, structType, type Type } from '../ir/types.ts';
-import { fieldOf } from '../ir/value.ts';
+import { DYN, type IrExpr, PLAIN, requiredType, structType, type Type } from '../ir/types.ts';
+import { optionalFieldOf } from '../ir/value.ts';
 import { type Matched, unique } from '../kinds.ts';
 import { isOneOf, type MatchedRequest, REQUEST, requestNamespace } from '../request.ts';
-import { builtinType, objectType, withMetadata } from '../schemas.ts';
-import { equal } from './values/equality.ts';
+import { builtinType, objectType, typeWithMetadata } from '../schemas.ts';
+import { regoEquals } from './values/equality.ts';
 import { unionOf } from './values/types.ts';
-import { computed, type Field, fromJson, type Struct, struct, type Value } from './values/value.ts';
+import { computed, fromJson, type RegoField, type RegoStruct, type RegoValue, struct } from './values/value.ts';
 
 /** The fields of `input.review` that a template is refused for, each with the reason. */
 const UNAVAILABLE = new Map([
@@ -49,7 +49,7 @@ function sentKind({ group, kind, subresource, type }: Matched): {
  * Builds the value of a string that is known to be one of `given`. With one choice it is a constant, and with a
  * wildcard nothing is known.
  */
-function stringAmong(expr: Expr, given: readonly string[]): Value {
+function stringAmong(expr: IrExpr, given: readonly string[]): RegoValue {
   const choices = unique(given);
   if (choices.some((choice) => /[*?]/.test(choice))) return computed(expr);
   return choices.length === 1 ? fromJson(choices[0] ?? '') : computed(typed(expr, { ...expr.type, choices }));
@@ -62,26 +62,26 @@ function typeOfObject(resources: readonly Matched[]): Type {
     // The API server has named a stored object before it is validated. A review, such as a TokenReview, is not stored.
     const isStored = resource.resource !== '*' && !kind.endsWith('Review') && type !== DYN;
     if (!isStored) return type === DYN ? { ...objectType(DYN), field: () => DYN } : type;
-    return withMetadata(type, resource.namespaced ? ['name', 'namespace'] : ['name']);
+    return typeWithMetadata(type, resource.namespaced ? ['name', 'namespace'] : ['name']);
   });
 
   const union = unionOf(types);
   const choices = unique(resources.map((resource) => sentKind(resource).kind));
-  const kind = required(choices.includes('*') ? PLAIN : { ...PLAIN, choices });
-  const known = structType({ kind, apiVersion: required({ ...PLAIN, isAscii: true }) });
+  const kind = requiredType(choices.includes('*') ? PLAIN : { ...PLAIN, choices });
+  const known = structType({ kind, apiVersion: requiredType({ ...PLAIN, isAscii: true }) });
   return { ...union, field: (name) => known.field?.(name) ?? union.field?.(name) };
 }
 
-function requestField(...path: readonly string[]): Field {
-  const { expr, present } = fieldOf(REQUEST, ...path);
+function requestField(...path: readonly string[]): RegoField {
+  const { expr, present } = optionalFieldOf(REQUEST, ...path);
   return { present, value: computed(expr) };
 }
 
-function reviewOf(subject: MatchedRequest): Struct {
+function reviewOf(subject: MatchedRequest): RegoStruct {
   const { resources, operation } = subject;
   const type = typeOfObject(resources);
   const sent = resources.map(sentKind);
-  const kindField = (name: string): Expr => fieldOf(REQUEST, 'kind', name).expr;
+  const kindField = (name: string): IrExpr => optionalFieldOf(REQUEST, 'kind', name).expr;
   const group = stringAmong(
     kindField('group'),
     sent.map((row) => row.group),
@@ -107,7 +107,7 @@ function reviewOf(subject: MatchedRequest): Struct {
     ['operation', stringAmong(operation, operation.type.choices ?? ['*'])],
     ['object', computed(typed(subject.object, type))],
     ['oldObject', computed(hasOld.value === false ? NULL : oldObject)],
-    ['options', computed(typed(fieldOf(REQUEST, 'options').expr, DYN))],
+    ['options', computed(typed(optionalFieldOf(REQUEST, 'options').expr, DYN))],
   ]);
 
   const copiedFields = [
@@ -122,13 +122,13 @@ function reviewOf(subject: MatchedRequest): Struct {
   ];
 
   // Gatekeeper removes the namespace from the request for a Namespace.
-  const hasNamespace = and(namespace.present, not(equal(kind, fromJson('Namespace'))));
-  const fields = new Map<string, Field>([
+  const hasNamespace = and(namespace.present, not(regoEquals(kind, fromJson('Namespace'))));
+  const fields = new Map<string, RegoField>([
     ...alwaysPresent.fields,
     ...copiedFields.map((name) => [name, requestField(name)] as const),
     [
       'namespace',
-      { present: hasNamespace, value: computed(typed(namespace.expr, isNamespaced ? required(PLAIN) : PLAIN)) },
+      { present: hasNamespace, value: computed(typed(namespace.expr, isNamespaced ? requiredType(PLAIN) : PLAIN)) },
     ],
   ]);
 
@@ -136,7 +136,7 @@ function reviewOf(subject: MatchedRequest): Struct {
 }
 
 /** Builds `input`, with `review` for the matched requests, and these `parameters`. */
-export function inputOf(subject: MatchedRequest, parameters: Value): Value {
+export function inputOf(subject: MatchedRequest, parameters: RegoValue): RegoValue {
   return struct([
     ['review', reviewOf(subject)],
     ['parameters', parameters],

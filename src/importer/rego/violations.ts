@@ -8,20 +8,20 @@
 
 import { refuse } from '../input.ts';
 import { hasListing } from '../ir/by-value.ts';
-import { arg, call, constant, literal, method, named, same, TRUE, unnamed } from '../ir/expr.ts';
-import { and, compare, not, sizeOf } from '../ir/logic.ts';
+import { arg, call, literal, method, named, same, stringLiteralOf, TRUE, unnamed } from '../ir/expr.ts';
+import { and, buildComparison, not, sizeExpr } from '../ir/logic.ts';
 import { assuming } from '../ir/simplify.ts';
-import { type Expr, STRING } from '../ir/types.ts';
-import type { Check } from '../native.ts';
+import { type IrExpr, STRING } from '../ir/types.ts';
+import type { DraftValidation } from '../native.ts';
 import { limitedCall } from './builtins/letter-case.ts';
 import { isApproximate, withConstants } from './builtins/text.ts';
-import { collected, mappedOver, matching, valueIn } from './flow/collect.ts';
-import { all, type Binder, bind, branchesOf, celName, type Flow, single, when } from './flow/flow.ts';
+import { collected, firstValueOf, mappedOver, matching } from './flow/collect.ts';
+import { all, type Binder, bind, celName, type Flow, flowBranchesOf, single, when } from './flow/flow.ts';
 import { weightOf } from './flow/measure.ts';
 import { withSharedBodies } from './flow/share.ts';
-import { exists, tidy } from './flow/tidy.ts';
+import { solutionExists, tidy } from './flow/tidy.ts';
 import { asKind, member } from './values/access.ts';
-import { fromJson, type Value } from './values/value.ts';
+import { fromJson, type RegoValue } from './values/value.ts';
 
 const SEPARATOR = '; ';
 
@@ -29,15 +29,16 @@ const SEPARATOR = '; ';
  * Takes the `msg` of each result that one body adds to `violation`. Returns them in branches, which each become a
  * validation. Throws `Unsupported`.
  */
-export function messagesOf(results: Flow<Value>): readonly Flow<Expr>[] {
+export function messagesOf(results: Flow<RegoValue>): readonly Flow<IrExpr>[] {
   const messages = bind(results, (result) => {
     const text = bind(member(result, fromJson('msg')), (value) => asKind(value, 'string'));
-    if (exists(text).value !== true) refuse('a violation may have no string as `msg`, which is an error in Gatekeeper');
+    if (solutionExists(text).value !== true)
+      refuse('a violation may have no string as `msg`, which is an error in Gatekeeper');
     return text;
   });
-  if (hasApproximate(exists(messages)))
+  if (hasApproximate(solutionExists(messages)))
     refuse('the verdict depends on a text of `sprintf` or `json.marshal` that CEL cannot write exactly');
-  return branchesOf(tidy(messages, 'members'));
+  return flowBranchesOf(tidy(messages, 'members'));
 }
 
 /**
@@ -45,7 +46,9 @@ export function messagesOf(results: Flow<Value>): readonly Flow<Expr>[] {
  * such as `containers` and `initContainers`, share one. Each comes with the indexes of the branches that it may stand
  * for.
  */
-export function checksOf(branches: readonly Flow<Expr>[]): readonly (readonly [Check, readonly number[]])[] {
+export function buildValidations(
+  branches: readonly Flow<IrExpr>[],
+): readonly (readonly [DraftValidation, readonly number[]])[] {
   const shared = withSharedBodies(branches);
   const joined = branches.flatMap((branch, index) => (shared.includes(branch) ? [] : [index]));
   return shared.flatMap((flow) =>
@@ -63,18 +66,18 @@ const MAX_REPEATED = 250;
  * Builds the validation for one branch, or none if it can never have a solution. A constant text becomes `message`, and
  * any other `messageExpression`.
  */
-function checkOf(flow: Flow<Expr>): readonly Check[] {
+function checkOf(flow: Flow<IrExpr>): readonly DraftValidation[] {
   const guard = flow.kind === 'when' ? flow.test : TRUE;
   const guardedFlow = flow.kind === 'when' ? flow.child : flow;
-  if (assuming(TRUE, exists(flow)).value === false) return [];
+  if (assuming(TRUE, solutionExists(flow)).value === false) return [];
 
   const { isFound, text } =
     guardedFlow.kind === 'each'
       ? overLoop(guardedFlow)
-      : { isFound: exists(guardedFlow), text: joinedMessages(guardedFlow) };
+      : { isFound: solutionExists(guardedFlow), text: joinedMessages(guardedFlow) };
   const isViolated = and(guard, isFound);
   const message = asMessage(assuming(isViolated, text));
-  const known = constant(message);
+  const known = stringLiteralOf(message);
   if (known === undefined) return [{ expression: not(isViolated), messageExpression: asString(message) }];
   return [{ expression: not(isViolated), fields: { message: known.trim() || undefined } }];
 }
@@ -83,7 +86,7 @@ function checkOf(flow: Flow<Expr>): readonly Check[] {
  * Wraps a message in `string()`, unless it certainly is one. CEL's checker requires that type, and takes a field of the
  * object for `dyn`.
  */
-function asString(text: Expr): Expr {
+function asString(text: IrExpr): IrExpr {
   const { kind, name } = unnamed(text);
   return kind === 'method' && ['format', 'join'].includes(name) ? text : call('string', STRING, text);
 }
@@ -92,7 +95,7 @@ function asString(text: Expr): Expr {
  * Builds the test and the message for a loop, which share a variable. That is the list of the offending items, or the
  * list of the messages if this makes long CEL at least a fifth shorter.
  */
-function overLoop(flow: Binder<Expr>): { readonly isFound: Expr; readonly text: Expr } {
+function overLoop(flow: Binder<IrExpr>): { readonly isFound: IrExpr; readonly text: IrExpr } {
   const name = listName(flow.source);
   const items = matching(flow);
   const offenders = same(items, flow.source) ? items : named(`offending_${name}`, items);
@@ -101,21 +104,22 @@ function overLoop(flow: Binder<Expr>): { readonly isFound: Expr; readonly text: 
   // Only a loop that filters its objects can be narrowed to a look-up by value.
   const messages = weightOf(text) > MAX_REPEATED && !hasListing(items) ? collected(flow, 'members') : undefined;
   if (!messages || weightOf(messages) > (weightOf(items) + weightOf(text)) * 0.8)
-    return { isFound: compare(sizeOf(offenders), '>', 0), text };
+    return { isFound: buildComparison(sizeExpr(offenders), '>', 0), text };
 
   const shared = named(`messages_of_${name}`, asMessage(messages));
-  return { isFound: compare(sizeOf(shared), '>', 0), text: method(shared, 'join', STRING, SEPARATOR) };
+  return { isFound: buildComparison(sizeExpr(shared), '>', 0), text: method(shared, 'join', STRING, SEPARATOR) };
 }
 
 /** Returns the name of the rule or field that a list comes from, or `items`. */
-function listName(list: Expr): string {
+function listName(list: IrExpr): string {
   if (list.kind === 'named') return list.name.replace(/^(?:get|input)_/, '');
   if (list.kind === 'name') return celName(list.name.replace('variables.', '')) ?? 'items';
-  if (list.kind === 'select' || list.kind === 'optional') return celName(constant(arg(list, 1)) ?? '') ?? 'items';
+  if (list.kind === 'select' || list.kind === 'optional')
+    return celName(stringLiteralOf(arg(list, 1)) ?? '') ?? 'items';
   return list.kind === 'method' || list.kind === 'operator' ? listName(arg(list, 0)) : 'items';
 }
 
-function hasApproximate(expr: Expr): boolean {
+function hasApproximate(expr: IrExpr): boolean {
   return isApproximate(expr) || expr.args.some(hasApproximate);
 }
 
@@ -123,14 +127,14 @@ function hasApproximate(expr: Expr): boolean {
  * Builds one string with all messages of a flow. It may only be evaluated where the flow has a solution. `offenders`
  * are the items of its loop that have one, if the caller has that list already.
  */
-function joinedMessages(flow: Flow<Expr>, offenders?: Expr): Expr {
+function joinedMessages(flow: Flow<IrExpr>, offenders?: IrExpr): IrExpr {
   switch (flow.kind) {
     case 'single':
       return flow.leaf.name === 'msg' ? unnamed(flow.leaf) : flow.leaf;
     case 'when':
       return assuming(flow.test, joinedMessages(flow.child));
     case 'let':
-      return valueIn({ ...flow, child: single(joinedMessages(flow.child)) });
+      return firstValueOf({ ...flow, child: single(joinedMessages(flow.child)) });
     case 'each':
       return method(
         mappedOver(flow, offenders ?? matching(flow), joinedMessages(flow.child)),
@@ -139,7 +143,7 @@ function joinedMessages(flow: Flow<Expr>, offenders?: Expr): Expr {
         SEPARATOR,
       );
     case 'all': {
-      const texts = flow.branches.map((branch) => when(exists(branch), single(joinedMessages(branch))));
+      const texts = flow.branches.map((branch) => when(solutionExists(branch), single(joinedMessages(branch))));
       return method(collected(all(texts), 'order'), 'join', STRING, SEPARATOR);
     }
   }
@@ -149,31 +153,31 @@ function joinedMessages(flow: Flow<Expr>, offenders?: Expr): Expr {
  * Prepares the text of a message for printing. It removes the marks of approximate texts (builtins/text.ts), writes
  * constants into formats, and replaces line breaks, because the API server discards a message that has one.
  */
-function asMessage(expr: Expr): Expr {
+function asMessage(expr: IrExpr): IrExpr {
   if (isApproximate(expr) || (expr.kind === 'named' && expr.name === 'msg')) return asMessage(arg(expr, 0));
   // A letter in the wrong case is better than no message.
   const changeOfCase = limitedCall(expr);
   if (changeOfCase) return withoutMarks(changeOfCase);
 
-  const text = constant(expr);
+  const text = stringLiteralOf(expr);
   if (text !== undefined) return literal(text.replace(/[ \t]*[\r\n]\s*/g, ' '));
   const isText = expr.kind === 'method' && ['format', 'join', 'flatten'].includes(expr.name);
   const args = expr.args.map((part, index) =>
     isText || carriesText(expr, index) ? asMessage(part) : withoutMarks(part),
   );
   if (expr.kind === 'method' && expr.name === 'format')
-    return withConstants(constant(args[0] ?? expr) ?? '', args[1]?.args ?? []);
+    return withConstants(stringLiteralOf(args[0] ?? expr) ?? '', args[1]?.args ?? []);
   return { ...expr, args };
 }
 
 /** Whether this argument becomes part of the text, and is not compared with something. */
-function carriesText({ kind, name, args }: Expr, index: number): boolean {
+function carriesText({ kind, name, args }: IrExpr, index: number): boolean {
   if (kind === 'operator') return name === '+' || (name === '?' && index > 0);
   if (kind === 'loop') return name === 'map' && index === args.length - 1;
   return kind === 'list' || kind === 'named' || (kind === 'select' && index === 0);
 }
 
 /** Removes the marks of approximate texts, and changes nothing else. */
-function withoutMarks(expr: Expr): Expr {
+function withoutMarks(expr: IrExpr): IrExpr {
   return isApproximate(expr) ? withoutMarks(arg(expr, 0)) : { ...expr, args: expr.args.map(withoutMarks) };
 }

@@ -7,14 +7,14 @@ import { readYaml } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { NAMESPACE_NAME } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
-import type { Entry } from '../entry.ts';
-import { Input, type Note } from '../input.ts';
+import type { ImportEntry } from '../entry.ts';
+import { Input, type NoteDifference } from '../input.ts';
 import type { Settings } from '../kyverno/settings.ts';
 import type { MessageAssertion } from './messages.ts';
 
 export interface ImportedCase {
   /** The rule or constraint that it tests. */
-  readonly entry: Entry;
+  readonly entry: ImportEntry;
   /** An item of `tests` in `tests.yaml`. */
   readonly test: JsonObject;
   /** The trial run turns these into `expect.violations`. */
@@ -26,13 +26,13 @@ export interface ImportedCase {
 /** What the converter of a test file gets besides that file. */
 export interface Suite {
   /** All entries of the import. */
-  readonly entries: readonly Entry[];
+  readonly entries: readonly ImportEntry[];
   /** Kyverno's PolicyExceptions and settings, which are part of the imported policies. */
   readonly exceptions: readonly Input[];
   readonly settings: Settings;
   /** The documents of the file that a field names. */
   readonly read: (path: Input) => Promise<readonly Input[]>;
-  readonly note: Note;
+  readonly note: NoteDifference;
 }
 
 /**

@@ -3,11 +3,11 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { readManifests } from '#authoring/files';
-import { type Io, placeOf, printDiagnostics } from '#authoring/output';
+import { type Io, printDiagnostics, spanToFilePosition } from '#authoring/output';
 import { loadManifests, type Manifest } from '#compiler/manifest';
 import { fieldText } from '#engine/kubernetes';
-import { type Entry, groupKind } from '../entry.ts';
-import { Input, type Note, Unsupported } from '../input.ts';
+import { groupKind, type ImportEntry } from '../entry.ts';
+import { Input, type NoteDifference, Unsupported } from '../input.ts';
 import { unique } from '../kinds.ts';
 import { settingsAmong } from '../kyverno/settings.ts';
 import { fileReader, type ImportedCase } from './cases.ts';
@@ -23,7 +23,7 @@ const CONVERTERS = new Map([
 export interface Converted {
   readonly cases: readonly ImportedCase[];
   /** An entry for each test file, whose notes say what was not converted. */
-  readonly remarks: readonly Entry[];
+  readonly remarks: readonly ImportEntry[];
 }
 
 export function isSuite(manifest: Manifest): boolean {
@@ -37,7 +37,7 @@ export function isSuite(manifest: Manifest): boolean {
 const HIDDEN_TEST = '.kyverno-test/kyverno-test.yaml';
 
 function fileOf(manifest: Manifest): string {
-  return placeOf(manifest.span([])).file;
+  return spanToFilePosition(manifest.span([])).file;
 }
 
 /** Loads the `HIDDEN_TEST` beside each file of Kyverno, unless it is among the documents already. */
@@ -59,14 +59,14 @@ async function hiddenSuites(documents: readonly Manifest[], io: Io): Promise<rea
 export async function convertSuites(
   documents: readonly Manifest[],
   manifests: readonly Manifest[],
-  entries: readonly Entry[],
+  entries: readonly ImportEntry[],
   io: Io,
 ): Promise<Converted> {
   const cases: ImportedCase[] = [];
-  const remarks: Entry[] = [];
+  const remarks: ImportEntry[] = [];
   const exceptions = manifests.filter(({ kind }) => kind === 'PolicyException').map((manifest) => new Input(manifest));
   const settings = settingsAmong(manifests);
-  const trialRuns = new Map<Entry, TrialRun>();
+  const trialRuns = new Map<ImportEntry, TrialRun>();
 
   for (const source of [...documents, ...(await hiddenSuites(documents, io))].map((manifest) => new Input(manifest))) {
     const convert = CONVERTERS.get(groupKind(source));
@@ -74,7 +74,7 @@ export async function convertSuites(
 
     const notes: string[] = [];
     try {
-      const note: Note = (text) => notes.push(text);
+      const note: NoteDifference = (text) => notes.push(text);
       const read = fileReader(fileOf(source.manifest), io);
       for (const testCase of await convert(source, { entries, exceptions, settings, read, note })) {
         if (testCase.entry.policies.some(({ attestors }) => attestors.length > 0)) {

@@ -4,10 +4,10 @@
  */
 
 import { stringifyJson } from '#engine/values';
-import type { Input, Note } from '../input.ts';
-import { compact, type Fields } from '../native.ts';
+import type { Input, NoteDifference } from '../input.ts';
+import { type ManifestFields, withoutEmptyFields } from '../native.ts';
 import { type ImportedCase, isNamespace, namespaceFrom, type Suite } from './cases.ts';
-import { type MessageAssertion, patternOf } from './messages.ts';
+import { goPatternToRegExp, type MessageAssertion } from './messages.ts';
 
 /**
  * Converts the cases that are not skipped. A test belongs to the entry whose source equals its constraint file. A
@@ -50,11 +50,11 @@ export async function gatorCases(document: Input, { entries, read, note }: Suite
         raw: true,
         namespaces,
         params,
-        expect: compact({ allowed }),
+        expect: withoutEmptyFields({ allowed }),
       };
       if (allowed === undefined && messages.length === 0)
         note(`the case ${name.string()} is not converted: it asserts nothing`);
-      else cases.push({ entry, test: compact(test), messages: allowed ? [] : messages });
+      else cases.push({ entry, test: withoutEmptyFields(test), messages: allowed ? [] : messages });
     }
   }
 
@@ -72,17 +72,17 @@ function verdictOf(assertions: readonly Input[]): boolean | undefined {
   return assertions.some((assertion) => assertion.at('message').isEmpty) ? true : undefined;
 }
 
-function messageAssertion(assertion: Input, name: string, note: Note): readonly MessageAssertion[] {
+function messageAssertion(assertion: Input, name: string, note: NoteDifference): readonly MessageAssertion[] {
   const message = assertion.at('message');
   if (message.isEmpty) return [];
-  const pattern = patternOf(message);
+  const pattern = goPatternToRegExp(message);
   if (pattern !== undefined) return [{ pattern, isWanted: wantsViolations(assertion) }];
   note(`the case ${name} does not test its message: JavaScript cannot read the pattern \`${message.string()}\``);
   return [];
 }
 
 /** Returns the fields of a test for its object file, which holds either an object or a whole AdmissionReview. */
-function requestIn(document: Input): Fields {
+function requestIn(document: Input): ManifestFields {
   if (document.at('kind').value !== 'AdmissionReview') return { object: document.value };
   const { operation, object, oldObject, userInfo } = document.at('request').object();
   return { operation, object, oldObject: oldObject ?? (operation === 'UPDATE' ? object : undefined), user: userInfo };

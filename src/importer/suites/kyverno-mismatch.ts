@@ -4,7 +4,7 @@
  */
 
 import { objectAt, stringAt, stringifyJson } from '#engine/values';
-import type { Entry } from '../entry.ts';
+import type { ImportEntry } from '../entry.ts';
 import type { Input } from '../input.ts';
 import { globMatches } from '../ir/strings.ts';
 import type { Settings } from '../kyverno/settings.ts';
@@ -13,10 +13,10 @@ import { isMutatingPolicy } from '../native.ts';
 export interface KyvernoCase {
   /** The document of the kind Test. */
   readonly suite: Input;
-  readonly entry: Entry;
+  readonly entry: ImportEntry;
   readonly object: Input;
   /** The imported rules of all policies that the suite runs. */
-  readonly tested: readonly Entry[];
+  readonly tested: readonly ImportEntry[];
   readonly hasOtherExceptions: boolean;
   readonly settings: Settings;
 }
@@ -57,6 +57,6 @@ function isFiltered({ value }: Input, { filters }: Settings): boolean {
 }
 
 /** Whether a rule matches or excludes by `subjects`. The source of a rule's entry is the rule. */
-function hasSubjects({ source }: Entry): boolean {
+function hasSubjects({ source }: ImportEntry): boolean {
   return ['match', 'exclude'].some((field) => stringifyJson(source.at(field).value).includes('"subjects":'));
 }

@@ -4,11 +4,11 @@
  */
 
 import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
-import type { Entry } from '../entry.ts';
+import type { ImportEntry } from '../entry.ts';
 import type { Input } from '../input.ts';
 import { exceptedPolicies } from '../kyverno/exceptions/exceptions.ts';
-import { OWN_NAMESPACE } from '../kyverno/variables/context.ts';
-import { compact, type Fields, isMutatingPolicy } from '../native.ts';
+import { REQUEST_NAMESPACE_VARIABLE } from '../kyverno/variables/context.ts';
+import { isMutatingPolicy, type ManifestFields, withoutEmptyFields } from '../native.ts';
 import { type ImportedCase, isNamespace, namespaceFrom, namespaceObject, type Suite } from './cases.ts';
 import { mismatchOf } from './kyverno-mismatch.ts';
 
@@ -88,7 +88,7 @@ export async function kyvernoCases(
       if (request && expect)
         cases.push({
           entry,
-          test: compact({
+          test: withoutEmptyFields({
             name,
             ...request,
             user: user?.at('userInfo').value,
@@ -112,7 +112,7 @@ function nameOf(object: Input): string {
 }
 
 /** Returns the names of the PolicyExceptions for a policy, as one string to compare. */
-function exceptionNames({ source: { manifest } }: Entry, exceptions: readonly Input[]): string {
+function exceptionNames({ source: { manifest } }: ImportEntry, exceptions: readonly Input[]): string {
   const names = [manifest.name, `${manifest.namespace}/${manifest.name}`];
   const ofPolicy = exceptions.filter((exception) => exceptedPolicies(exception).some((name) => names.includes(name)));
   return ofPolicy.map(fullName).sort().join();
@@ -127,7 +127,7 @@ function hasName(object: Input, name: string): boolean {
 }
 
 /** Whether an item of `results` is about an imported entry. A rule that autogen has made counts as its origin. */
-function isAbout(result: Input, { source: { manifest }, rule, policies }: Entry): boolean {
+function isAbout(result: Input, { source: { manifest }, rule, policies }: ImportEntry): boolean {
   const isPolicy = [manifest.name, `${manifest.namespace}/${manifest.name}`].includes(result.at('policy').string());
   if (policies.length === 0 || !isPolicy) return false;
   if (rule === undefined) return true;
@@ -140,7 +140,7 @@ function isAbout(result: Input, { source: { manifest }, rule, policies }: Entry)
  * Collects the variables that the `values` of a test mock for a rule and an object. Those for the object win over those
  * for the rule, and both over the global ones.
  */
-function mockedValues(values: Input, entry: Entry, object: string): JsonObject {
+function mockedValues(values: Input, entry: ImportEntry, object: string): JsonObject {
   const withName = (list: Input, name: string | undefined): readonly Input[] =>
     list.items().filter((item) => item.at('name').value === name);
   const parts = withName(values.at('policies'), entry.source.manifest.name).flatMap((policy) => [
@@ -156,7 +156,12 @@ function mockedValues(values: Input, entry: Entry, object: string): JsonObject {
  * Only the operation, the namespace and the data of the policy's ConfigMap (`<name>.data.<key>`) can be mocked. Returns
  * `undefined` for any other mock, and if the policy needs a param and the test gives none.
  */
-function requestOf({ value }: Input, mocked: JsonObject, entry: Entry, stored: readonly Input[]): Fields | undefined {
+function requestOf(
+  { value }: Input,
+  mocked: JsonObject,
+  entry: ImportEntry,
+  stored: readonly Input[],
+): ManifestFields | undefined {
   const { 'request.operation': operation = 'CREATE', 'request.namespace': namespace, ...others } = mocked;
   const reference =
     objectAt(entry.policies[0]?.bindings[0], 'spec', 'paramRef') ?? entry.configMap ?? localConfigMap(entry);
@@ -179,9 +184,9 @@ function requestOf({ value }: Input, mocked: JsonObject, entry: Entry, stored: r
 }
 
 /** Returns the name of the ConfigMap that a rule looks up in the namespace of the request, if it has one. */
-function localConfigMap({ source }: Entry): JsonObject | undefined {
+function localConfigMap({ source }: ImportEntry): JsonObject | undefined {
   const local = objectsAt(source.value, 'context').find((entry) =>
-    OWN_NAMESPACE.test(stringAt(entry, 'configMap', 'namespace')),
+    REQUEST_NAMESPACE_VARIABLE.test(stringAt(entry, 'configMap', 'namespace')),
   );
   const name = stringAt(local, 'configMap', 'name');
   return local && !name.includes('{{') ? { name } : undefined;
@@ -193,9 +198,9 @@ function localConfigMap({ source }: Entry): JsonObject | undefined {
  */
 function expectationOf(
   result: Input,
-  entry: Entry,
+  entry: ImportEntry,
   patched: Input | undefined,
-  entries: readonly Entry[],
+  entries: readonly ImportEntry[],
 ): JsonObject | undefined {
   const outcome = result.choice(['pass', 'skip', 'fail', 'warn', 'error']);
   if (!entry.policies.some(isMutatingPolicy)) return { allowed: outcome === 'pass' || outcome === 'skip' };

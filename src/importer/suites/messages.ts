@@ -13,7 +13,7 @@ export interface MessageAssertion {
  * Converts a regular expression of Go to one of JavaScript, or returns `undefined` if JavaScript cannot read it. One
  * validation joins its messages with `; `, so an anchor also fits there.
  */
-export function patternOf(message: Input): string | undefined {
+export function goPatternToRegExp(message: Input): string | undefined {
   const pattern = message
     .string()
     // Go allows a backslash before any punctuation, and braces that are not a repetition.

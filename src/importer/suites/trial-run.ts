@@ -1,14 +1,14 @@
 /** Runs the converted cases once, so that the report can say which of them `postern test` cannot run, or will fail. */
 
-import { clusterView, combined, simulate } from '#authoring/simulate';
-import { admissionOf, readTestCase, readTestFile, runTest, violationsOf } from '#authoring/testing';
+import { clusterView, combinePhases, simulate } from '#authoring/simulate';
+import { admissionOf, listViolationMessages, readTestCase, readTestFile, runTest } from '#authoring/testing';
 import { compilePolicies } from '#compiler/compile';
 import { type Manifest, manifestOf } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectAt, stringAt, valueAt } from '#engine/values';
 import { loadEngine } from '#runtime/review';
-import type { Entry } from '../entry.ts';
-import type { Note } from '../input.ts';
+import type { ImportEntry } from '../entry.ts';
+import type { NoteDifference } from '../input.ts';
 import { isMutatingPolicy } from '../native.ts';
 import { definitionsFor } from '../verify.ts';
 import { testedPolicies, timeOfTests, withActions } from '../write.ts';
@@ -20,10 +20,14 @@ import { withoutPlugins } from './without-plugins.ts';
  * Runs a case. Resolves to the form in which to write it, which may be `raw`, or to `undefined` if it cannot be run or
  * fails for a known `mismatch`. A case that fails for no known reason is kept, with a note.
  */
-export type TrialRun = (testCase: ImportedCase, note: Note) => Promise<ImportedCase | undefined>;
+export type TrialRun = (testCase: ImportedCase, note: NoteDifference) => Promise<ImportedCase | undefined>;
 
 /** Makes the trial run for the test cases of `entry`. */
-export function trialRunFor(entry: Entry, entries: readonly Entry[], manifests: readonly Manifest[]): TrialRun {
+export function trialRunFor(
+  entry: ImportEntry,
+  entries: readonly ImportEntry[],
+  manifests: readonly Manifest[],
+): TrialRun {
   const policies = testedPolicies(entry, entries);
   const objects = policies.flatMap((native) => [
     native.policy,
@@ -53,7 +57,7 @@ export function trialRunFor(entry: Entry, entries: readonly Entry[], manifests: 
       const trial = read({ ...test, expect: { allowed: true } });
       const result = await admissionOf(engine, trial);
       if (result.kind === 'undecided') throw new InputError(result.message);
-      const violations = expectedViolations(messages, violationsOf(combined(result)));
+      const violations = expectedViolations(messages, listViolationMessages(combinePhases(result)));
       const written = messages.length > 0 ? { ...test, expect: { ...objectAt(test, 'expect'), violations } } : test;
 
       const passes = async (candidate: JsonObject): Promise<boolean> =>

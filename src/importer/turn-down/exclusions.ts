@@ -9,8 +9,8 @@ import { canonicalJson } from '#runtime/bundle';
 import { globMatches } from '../ir/strings.ts';
 import { unique } from '../kinds.ts';
 import { type Settings, settingsAmong } from '../kyverno/settings.ts';
-import { compact } from '../native.ts';
-import { requirementsOf } from '../originals/coverage.ts';
+import { withoutEmptyFields } from '../native.ts';
+import { requirementTextsOf } from '../originals/coverage.ts';
 import type { Restored } from './restored.ts';
 
 /**
@@ -94,7 +94,7 @@ function compareRequirements(saved: readonly string[], found: readonly string[],
 function selectorsIn({ webhook }: Settings): readonly string[] {
   return ['namespaceSelector', 'objectSelector'].flatMap((name) => {
     const selector = objectAt(webhook.value, name);
-    return requirementsOf(selector && compact(selector)).map((requirement) => `${name} ${requirement}`);
+    return requirementTextsOf(selector && withoutEmptyFields(selector)).map((requirement) => `${name} ${requirement}`);
   });
 }
 

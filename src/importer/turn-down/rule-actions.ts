@@ -3,7 +3,7 @@
 import { editAt, type JsonObject, objectAt, objectsAt, stringAt, stringsAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 import { globMatches } from '../ir/strings.ts';
-import { compact } from '../native.ts';
+import { withoutEmptyFields } from '../native.ts';
 
 /** The action of a `validate`, or of one item of `verifyImages`. The first override for a namespace counts. */
 export interface Action {
@@ -55,7 +55,7 @@ export function withRuleActions(rule: JsonObject, spec: JsonObject, actions: rea
 function withActionFields(rule: JsonObject, fieldsAt: (index: number) => JsonObject): JsonObject {
   const edit = (check: JsonObject, index = 0): JsonObject => {
     const { failureAction: _action, failureActionOverrides: _overrides, ...others } = check;
-    return { ...others, ...compact(fieldsAt(index)) };
+    return { ...others, ...withoutEmptyFields(fieldsAt(index)) };
   };
   const images = objectsAt(rule, 'verifyImages');
   return images.length > 0 ? { ...rule, verifyImages: images.map(edit) } : editAt(rule, ['validate'], edit);

@@ -5,9 +5,9 @@
  * policies always give the same bytes. Signatures cover the channel, which names the digest.
  */
 
-import { allPolicies } from '#engine/policy';
 import { EXACT_VERSIONS, type ExactVersion, exactVersion } from '#engine/kubernetes';
 import {
+  allPolicies,
   type CompiledPolicies,
   hasGroups,
   hasNarrowExceptions,

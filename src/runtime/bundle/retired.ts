@@ -2,9 +2,10 @@
  * A routing that has left its cluster's document. A backup or a paused GitOps tool can bring it back, so its last pin stays in a signed
  * document of its own, which a function reads when that routing calls.
  */
-import { FIRST_FORMAT } from './capabilities.ts';
+
 import * as v from 'valibot';
 import type { Read } from '#engine/schema';
+import { FIRST_FORMAT } from './capabilities.ts';
 import { CLUSTER_ROUTING } from './cluster.ts';
 import { DOCUMENT_FORMAT, parseDocument, readFields, toBytes } from './document.ts';
 

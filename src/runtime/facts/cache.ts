@@ -4,7 +4,7 @@
  */
 import { timeSince } from '#engine/values';
 
-export interface Cache<T> {
+export interface BoundedCache<T> {
   /** Returns a value unless it has expired. A read does not make it last longer. */
   get(key: string): T | undefined;
   /**
@@ -26,7 +26,7 @@ interface FactCacheEntry<T> {
 const ENTRY_BYTES = 400;
 
 /** Creates a cache of about `maxBytes`, which evicts in the order of insertion. `now` gives milliseconds. */
-export function createCache<T>(maxBytes: number, now: () => number): Cache<T> {
+export function createBoundedCache<T>(maxBytes: number, now: () => number): BoundedCache<T> {
   const entries = new Map<string, FactCacheEntry<T>>();
   const isFresh = ({ since, lifetimeMs }: FactCacheEntry<T>): boolean => timeSince(since, now()) < lifetimeMs;
   let usedBytes = 0;

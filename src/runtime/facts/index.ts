@@ -7,7 +7,7 @@
 
 export { type ApiCall, type CallApi, collectionPath, ReplyTooLong, versionPath } from './api-client.ts';
 export { readBeginning, type SnapshotBeginning } from './beginning.ts';
-export { type Cache, createCache, type SingleFlight, singleFlight } from './cache.ts';
+export { type BoundedCache, createBoundedCache, type SingleFlight, singleFlight } from './cache.ts';
 export {
   type BaseReference,
   isChangesDocument,

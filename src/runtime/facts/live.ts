@@ -27,13 +27,13 @@ import {
   parseBody,
   refused,
 } from './api-client.ts';
-import { type Cache, createCache } from './cache.ts';
+import { type BoundedCache, createBoundedCache } from './cache.ts';
 import { FactError, type FactSource, unknownFact } from './fact-source.ts';
 import { lookUpAll } from './live-lookups.ts';
 import { unservedKind } from './presence.ts';
 
 /** The recent facts of one cluster, which its reviews share. Never share one between clusters: no key names them. */
-export type LiveCache = Cache<Fact<unknown>>;
+export type LiveCache = BoundedCache<Fact<unknown>>;
 
 const CACHE_BYTES = 32_000_000;
 /** How long an answer is used. The API server itself follows changes with a delay of this order. */
@@ -48,7 +48,7 @@ function cacheKey(kind: CachedKind, key: string): string {
 }
 
 export function createLiveCache(now: () => number): LiveCache {
-  return createCache(CACHE_BYTES, now);
+  return createBoundedCache(CACHE_BYTES, now);
 }
 
 /**

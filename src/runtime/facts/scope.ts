@@ -6,9 +6,9 @@
  * One scope "holds" another if its facts can answer all that the other asks for.
  */
 
-import { allPolicies } from '#engine/policy';
 import { type ParamRef, parseSelector, parseSelectorText, selectorText } from '#engine/kubernetes';
 import {
+  allPolicies,
   type CompiledLookup,
   type CompiledParamKind,
   type CompiledPolicies,
@@ -50,10 +50,7 @@ function findScope(compiled: CompiledPolicies): FactsScope {
  * Up to 0.10.0, a function and a sender take each such word in a policy for a read, also in a string or a comment. That
  * function then needs the namespace for its verdict, and that sender lists roles for its audit.
  */
-export function isReadByOlderRelease(
-  compiled: CompiledPolicies,
-  name: 'namespaceObject' | 'authorizer',
-): boolean {
+export function isReadByOlderRelease(compiled: CompiledPolicies, name: 'namespaceObject' | 'authorizer'): boolean {
   const bound = allPolicies(compiled).filter(({ bindings }) => bindings.length > 0);
   return bound.flatMap(expressionsOf).some(({ source }) => source.includes(name));
 }

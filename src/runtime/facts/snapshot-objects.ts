@@ -45,7 +45,7 @@ export function oversizedEntry({ apiVersion, resource }: CompiledLookup): JsonOb
 }
 
 /** Answers one look-up. Throws `FactError` if the snapshot has not looked for its objects, or they exceed a limit. */
-export function objectsIn(snapshot: Sections, need: ObjectNeed): Fact<readonly JsonObject[]> {
+export function answerLookup(snapshot: Sections, need: ObjectNeed): Fact<readonly JsonObject[]> {
   const fits = (object: JsonObject, field: 'name' | 'namespace'): boolean =>
     need[field] === undefined || stringAt(object, 'metadata', field) === need[field];
 

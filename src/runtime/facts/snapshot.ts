@@ -42,7 +42,7 @@ import { type FactsScope, type ParamScope, paramNeedOf, scopesFor } from './scop
 import { FACTS_SCOPE } from './scope-schema.ts';
 import { type NameMap, paramsSection, type SectionChanges, type ShardedList, selectWithChanges } from './sections.ts';
 import { SENDER_NOTE, SENDER_NOTE_KEY, type SenderNote } from './sender-note.ts';
-import { objectsIn } from './snapshot-objects.ts';
+import { answerLookup } from './snapshot-objects.ts';
 import { NAMESPACES_SOURCE, paramSource, RBAC_SOURCE, refuseLeftOut, stateOfSource } from './sources.ts';
 import { objectsWhere } from './value-index.ts';
 
@@ -141,7 +141,7 @@ export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
   return {
     namespaces: new Map(needs.namespaces.map((name) => [name, namespaceFact(snapshot, name)])),
     params: new Map(needs.params.map((need) => [need.key, paramFact(snapshot, need)])),
-    ...(needs.objects && { objects: new Map(needs.objects.map((need) => [need.key, objectsIn(snapshot, need)])) }),
+    ...(needs.objects && { objects: new Map(needs.objects.map((need) => [need.key, answerLookup(snapshot, need)])) }),
     access: new Map(needs.access.map((need) => [need.key, accessFact(snapshot, need)])),
   };
 }

@@ -5,7 +5,7 @@
  * A list is indexed at its first look-up, so later ones do not scan it. The index is cached by the array's identity:
  * pass the same array each time, and never change it. `namespace-index.ts` must agree with the rules for hosts here.
  */
-import { type ValueFilter, valueText } from '#engine/policy';
+import { comparedTextOf, type ValueFilter } from '#engine/policy';
 import { groupBy, isList, isObject, type Json, type JsonObject, own } from '#engine/values';
 
 /** The index of one field. */
@@ -73,7 +73,7 @@ function positionsOf(objects: readonly JsonObject[], path: readonly string[]): F
 export function textsAt(object: JsonObject, path: readonly string[]): readonly string[] {
   let values: readonly Json[] = [object];
   for (const step of path) values = values.flatMap((value) => childrenOf(value, step));
-  return values.flatMap((value) => (isList(value) ? value : [value])).flatMap((value) => valueText(value) ?? []);
+  return values.flatMap((value) => (isList(value) ? value : [value])).flatMap((value) => comparedTextOf(value) ?? []);
 }
 
 function childrenOf(value: Json, step: string): readonly Json[] {

@@ -1,7 +1,7 @@
 /** Requests whose whole response is read at once: to API servers, to the function, and to its store routes. */
 import type { IncomingMessage } from 'node:http';
 import { ReplyTooLong } from '#runtime/facts';
-import type { StoreCall } from '#runtime/store/function.ts';
+import type { RouteCall } from '#runtime/store/function.ts';
 import { type HttpRequest, headersOf, openResponse, readWhole } from './client.ts';
 
 export interface RequestOptions extends Pick<HttpRequest, 'headers' | 'certificate' | 'agent'> {
@@ -41,7 +41,7 @@ export async function sendRequest(url: string, { onData, ...options }: RequestOp
 }
 
 /** Calls a store route like `fetch`. `certificate` is PEM; without it, the authorities that Node trusts count. */
-export async function fetchTrusting(certificate: string | undefined, url: string, call: StoreCall): Promise<Response> {
+export async function fetchTrusting(certificate: string | undefined, url: string, call: RouteCall): Promise<Response> {
   const response = await openResponse(url, { ...call, certificate, timeoutMs: STORE_TIMEOUT_MS });
   const bytes = await readReply(response);
 

@@ -5,7 +5,7 @@ import { isObject, objectAt, objectsAt, stringAt, unbounded } from '#engine/valu
 import { SIGNATURE_TYPE } from './evidence.ts';
 import { excerpt } from './failure.ts';
 import { jsonOf } from './http.ts';
-import type { Signed, Signer } from './sigstore.ts';
+import type { CertifiedSigner, Signed } from './sigstore.ts';
 
 /** Why a valid signature does not count; `undefined` when it does. */
 export function objection(
@@ -35,7 +35,7 @@ export function objection(
   return missing && `it lacks the annotation ${missing.join('=')}`;
 }
 
-export function isTrusted(signer: Signer, { identities }: Pick<CompiledAttestor, 'identities'>): boolean {
+export function isTrusted(signer: CertifiedSigner, { identities }: Pick<CompiledAttestor, 'identities'>): boolean {
   return identities.some(
     (one) =>
       fits(signer.issuer, one.issuer, one.issuerRegExp) &&

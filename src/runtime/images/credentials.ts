@@ -5,7 +5,7 @@ import { toBytes } from '#runtime/bundle';
 import { excerpt, ImageFailure } from './failure.ts';
 import { jsonOf } from './http.ts';
 
-export interface Credentials {
+export interface RegistryCredentials {
   /** `<user>:<password>` in base64 for a canonical host; `undefined` for none. Rejects with `ImageFailure`. */
   (host: string, signal: AbortSignal): Promise<string | undefined>;
   /** Changes when the logins were renewed, so that no token of an earlier login is used any longer. */
@@ -17,7 +17,7 @@ export interface Credentials {
 }
 
 /** A config that cannot be read fails each login, and not the start: most reviews need no registry. */
-export function dockerCredentials(config: string): Credentials {
+export function dockerCredentials(config: string): RegistryCredentials {
   return async (host) => {
     if (config.trim() === '') return undefined;
     const entry = Object.entries(authsOf(config)).find(

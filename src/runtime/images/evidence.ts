@@ -19,7 +19,7 @@ export type Evidence =
 export interface Postponed {
   readonly kind: 'postponed';
   readonly until: 'beginnings' | 'downloads';
-  readonly read: Candidate;
+  readonly read: EvidenceCandidate;
 }
 
 /** A step towards something whose manifest says when it was filed. That date is not signed. */
@@ -27,11 +27,11 @@ export interface Dated {
   readonly kind: 'dated';
   /** Milliseconds since the epoch. */
   readonly filedAt: number;
-  readonly read: Candidate;
+  readonly read: EvidenceCandidate;
 }
 
 /** Fetches one piece, or a manifest that lists further ones. `undefined` when it is something else. Rejects with `ImageFailure`. */
-export type Candidate = () => Promise<Evidence | Postponed | Dated | (Candidate | Dated)[] | undefined>;
+export type EvidenceCandidate = () => Promise<Evidence | Postponed | Dated | (EvidenceCandidate | Dated)[] | undefined>;
 
 /** In the bundle format, a signature is a statement of this type. */
 export const SIGNATURE_TYPE = 'https://sigstore.dev/cosign/sign/v1';
@@ -55,7 +55,7 @@ const DELETED: Evidence = {
 };
 
 /** The places where statements of a type can be: the referrers of the image, and its legacy tag. */
-export function candidatesFor(registry: Registry, digest: string, predicateType: string): Candidate[] {
+export function candidatesFor(registry: Registry, digest: string, predicateType: string): EvidenceCandidate[] {
   return [
     () => referrersOf(registry, digest, predicateType),
     async () => {
@@ -65,7 +65,7 @@ export function candidatesFor(registry: Registry, digest: string, predicateType:
   ];
 }
 
-async function referrersOf(registry: Registry, digest: string, predicateType: string): ReturnType<Candidate> {
+async function referrersOf(registry: Registry, digest: string, predicateType: string): ReturnType<EvidenceCandidate> {
   const canFit = (one: Json): boolean => {
     const type = stringAt(one, 'artifactType');
     // cosign 3.0 labels its attestations as signatures.
@@ -80,7 +80,7 @@ async function referrersOf(registry: Registry, digest: string, predicateType: st
     return type === NO_SIGNATURE ? predicateType === SIGNATURE_TYPE : type !== undefined && type !== predicateType;
   };
 
-  const readManifest = async (name: string): ReturnType<Candidate> => {
+  const readManifest = async (name: string): ReturnType<EvidenceCandidate> => {
     const bytes = await registry.content('manifests', name);
     if (!bytes) return DELETED;
     const manifest = jsonOf(bytes);
@@ -90,7 +90,7 @@ async function referrersOf(registry: Registry, digest: string, predicateType: st
 
     const layer = objectsAt(manifest, 'layers').find((one) => stringAt(one, 'mediaType').startsWith(BUNDLE));
     if (!layer) return undefined;
-    const read: Candidate = () =>
+    const read: EvidenceCandidate = () =>
       readLayer(registry, layer, predicateType, {
         toEvidence: (content) => ({ kind: 'bundle', bundle: jsonOf(content) }),
         onType: (type) => registry.note(name, { type }),
@@ -103,10 +103,10 @@ async function referrersOf(registry: Registry, digest: string, predicateType: st
   };
 
   // Under the fallback tag, cosign lists no annotations. The date is then known only once the manifest was read.
-  const stepOf = (referrer: JsonObject): Candidate | Dated => {
+  const stepOf = (referrer: JsonObject): EvidenceCandidate | Dated => {
     if (referrer['artifactType'] === NOTATION) return async () => ({ kind: 'notation' });
     const name = stringAt(referrer, 'digest');
-    const read: Candidate = () => readManifest(name);
+    const read: EvidenceCandidate = () => readManifest(name);
     const filedAt = filingDateOf(referrer) ?? registry.known(name).filedAt;
     return filedAt === undefined ? read : { kind: 'dated', filedAt, read };
   };
@@ -130,7 +130,7 @@ function fromBothEnds(descriptors: readonly JsonObject[]): readonly JsonObject[]
 }
 
 /** The layers of a manifest in the legacy format that can have a statement of this type. */
-function layersOf(registry: Registry, manifest: JsonObject | undefined, predicateType: string): Candidate[] {
+function layersOf(registry: Registry, manifest: JsonObject | undefined, predicateType: string): EvidenceCandidate[] {
   const kind = legacyKind(predicateType);
   const layers = objectsAt(manifest, 'layers').filter((layer) =>
     ['', predicateType].includes(stringAt(layer, 'annotations', 'predicateType')),
@@ -154,7 +154,7 @@ async function readLayer(
   layer: JsonObject,
   predicateType: string,
   { toEvidence, onType }: LayerReader,
-): ReturnType<Candidate> {
+): ReturnType<EvidenceCandidate> {
   const [digest, size] = [stringAt(layer, 'digest'), Number(layer['size'])];
   const typeIn = (beginning: Uint8Array | undefined): string | undefined => {
     const stated = beginning && statedType(beginning);
@@ -162,13 +162,13 @@ async function readLayer(
     return stated;
   };
 
-  const download: Candidate = async () => {
+  const download: EvidenceCandidate = async () => {
     const content = await registry.content('blobs', digest);
     typeIn(content?.subarray(0, BEGINNING_BYTES));
     return content ? toEvidence(content) : DELETED;
   };
 
-  const peek: Candidate = async () => {
+  const peek: EvidenceCandidate = async () => {
     const stated =
       typeIn(await registry.beginning(digest, SMALL_BLOB_BYTES)) ??
       typeIn(await registry.beginning(digest, BEGINNING_BYTES));

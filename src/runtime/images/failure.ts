@@ -13,7 +13,7 @@ export class TimedOut extends Unavailable {}
 export class LimitExceeded extends ImageFailure {}
 
 /** A host does not accept the login, or demands one. */
-export class Refused extends ImageFailure {
+export class LoginRefused extends ImageFailure {
   readonly status: number;
 
   constructor(message: string, status: number) {
@@ -47,13 +47,16 @@ export function timeoutFailure(host: string, connections: Connections): ImageFai
 export function statusFailure(host: string, status: number): ImageFailure {
   if (isOutageStatus(status)) return new Unavailable(`${host} answers ${status}`);
   if (TLS_STATUSES.includes(status)) return untrustedFailure(host, String(status));
-  if (!isRefusal(status)) return new ImageFailure(`${host} answers ${status}`);
+  if (!isLoginRefusal(status)) return new ImageFailure(`${host} answers ${status}`);
 
   const identity = "or, for a cloud's registry, POSTERN_REGISTRY_IDENTITY and the rights of that identity";
-  return new Refused(`${host} answers ${status}: check its credentials in POSTERN_REGISTRY_AUTH ${identity}`, status);
+  return new LoginRefused(
+    `${host} answers ${status}: check its credentials in POSTERN_REGISTRY_AUTH ${identity}`,
+    status,
+  );
 }
 
-export function isRefusal(status: number): boolean {
+export function isLoginRefusal(status: number): boolean {
   return status === 401 || status === 403;
 }
 

@@ -57,7 +57,7 @@ const KNOWN: readonly (readonly [RegExp, Hosts])[] = [
 ];
 
 /** As for Docker, only a registry on loopback speaks plain HTTP. */
-export function originOf(host: string): string {
+export function registryOriginOf(host: string): string {
   const scheme = /^(?:localhost|127\.0\.0\.1)(?::\d+)?$/.test(host) ? 'http' : 'https';
   return new URL(`${scheme}://${host === 'docker.io' ? 'registry-1.docker.io' : host}`).origin;
 }
@@ -65,13 +65,13 @@ export function originOf(host: string): string {
 /** The URL that a registry has named, if it is the registry's own or a listed one. Throws `ImageFailure`. */
 export function allowedUrl(location: string, from: URL, registry: string, list: keyof Hosts, attestor: Hosts): URL {
   const url = URL.canParse(location, from.href) ? new URL(location, from) : undefined;
-  if (!url?.host || url.username || url.password || url.origin !== originOf(url.host))
+  if (!url?.host || url.username || url.password || url.origin !== registryOriginOf(url.host))
     throw new ImageFailure(`${registry} refers to an address that is not plain HTTPS`);
   const known = KNOWN.flatMap(([pattern, hosts]) =>
     pattern.test(registry) ? (hosts[list] ?? []).map((host) => registry.replace(pattern, host)) : [],
   );
   const fits = (listed: string): boolean => isListed(url.host, listed);
-  if (url.origin === originOf(registry) || [...known, ...(attestor[list] ?? [])].some(fits)) return url;
+  if (url.origin === registryOriginOf(registry) || [...known, ...(attestor[list] ?? [])].some(fits)) return url;
   throw new UnlistedHost(`${registry} refers to ${excerpt(url.host)}, which is not in the attestor's \`${list}\``);
 }
 

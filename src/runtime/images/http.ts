@@ -22,14 +22,14 @@ export interface Bounds {
   timeLeft(): number;
 }
 
-export interface Sent {
+export interface RegistryRequest {
   readonly method?: 'HEAD';
   readonly headers?: Readonly<Record<string, string>>;
   /** Reads only so many bytes of the body, and drops the rest. */
   readonly firstBytes?: number;
 }
 
-export interface Reply {
+export interface RegistryReply {
   readonly status: number;
   readonly headers: Headers;
   readonly body: Uint8Array<ArrayBuffer>;
@@ -39,7 +39,7 @@ export interface Reply {
 export const HEDGE_MS = 1_000;
 
 /** The last response, whatever its status. It follows no redirect. Rejects with `ImageFailure`. */
-export function send(url: URL, sent: Sent, bounds: Bounds): Promise<Reply> {
+export function send(url: URL, sent: RegistryRequest, bounds: Bounds): Promise<RegistryReply> {
   return withRetries(() => sendOnce(url, sent, bounds), {
     afterReply: ({ status, headers }) => retryForStatus(status, headers.get('retry-after'), RETRIES.fault),
     afterError: (error) => (error instanceof Unavailable ? { schedule: RETRIES.fault } : undefined),
@@ -47,7 +47,7 @@ export function send(url: URL, sent: Sent, bounds: Bounds): Promise<Reply> {
   });
 }
 
-async function sendOnce(url: URL, sent: Sent, bounds: Bounds): Promise<Reply> {
+async function sendOnce(url: URL, sent: RegistryRequest, bounds: Bounds): Promise<RegistryReply> {
   const { signal, spend, connections } = bounds;
   const start = async (): Promise<Response> => {
     spend('requests');

@@ -1,28 +1,28 @@
 /** Requests to a registry with its authentication (Docker's token protocol, or Basic) and its redirects. */
 import type { CompiledAttestor } from '#engine/policy';
 import { stringAt } from '#engine/values';
-import type { Cache, SingleFlight } from '#runtime/facts';
-import type { Credentials } from './credentials.ts';
-import { ImageFailure, isRefusal, statusFailure } from './failure.ts';
-import { allowedUrl, originOf } from './hosts.ts';
-import { type Bounds, jsonOf, type Reply, type Sent, send } from './http.ts';
+import type { BoundedCache, SingleFlight } from '#runtime/facts';
+import type { RegistryCredentials } from './credentials.ts';
+import { ImageFailure, isLoginRefusal, statusFailure } from './failure.ts';
+import { allowedUrl, registryOriginOf } from './hosts.ts';
+import { type Bounds, jsonOf, type RegistryReply, type RegistryRequest, send } from './http.ts';
 import { MAX_REDIRECTS } from './limits.ts';
 
 /** What the requests for one image share. */
 export interface Session extends Bounds {
   readonly attestor: CompiledAttestor;
-  readonly credentials: Credentials;
+  readonly credentials: RegistryCredentials;
   /** Values of `Authorization`, by repository. */
-  readonly tokens: Cache<string>;
+  readonly tokens: BoundedCache<string>;
   /** By host: whether its referrers had to be taken from the fallback tag. */
-  readonly withoutApi: Cache<boolean>;
+  readonly withoutApi: BoundedCache<boolean>;
   readonly once: SingleFlight;
   /** What this review has read by digest, so that its questions about one image share the requests. */
   readonly reads: Map<string, Promise<Uint8Array<ArrayBuffer> | undefined>>;
   /** What referrers have turned out to be (`evidence.ts`). They are named by digest, so that never changes. */
-  readonly referrerNotes: Cache<ReferrerNote>;
+  readonly referrerNotes: BoundedCache<ReferrerNote>;
   /** By digest: how many signatures and attestations a recent search had before it, if they were more than a few. */
-  readonly piles: Cache<number>;
+  readonly piles: BoundedCache<number>;
 }
 
 export interface ReferrerNote {
@@ -32,7 +32,7 @@ export interface ReferrerNote {
   readonly filedAt?: number;
 }
 
-export interface Repository {
+export interface ImageRepository {
   readonly host: string;
   /** Empty for the registry as a whole. */
   readonly repository: string;
@@ -43,14 +43,19 @@ const TOKEN_MS = 240_000;
 const REDIRECTS = [301, 302, 303, 307, 308];
 
 /** The last response, whatever its status. Rejects with `ImageFailure`. */
-export async function request(session: Session, place: Repository, first: URL, sent: Sent): Promise<Reply> {
+export async function request(
+  session: Session,
+  place: ImageRepository,
+  first: URL,
+  sent: RegistryRequest,
+): Promise<RegistryReply> {
   const { host, repository } = place;
   const key = `${host}/${repository} ${session.credentials.version?.() ?? 0}`;
   let authorization = session.tokens.get(key);
   let url = first;
   let isLoggedIn = false;
   for (let redirects = 0; redirects <= MAX_REDIRECTS; ) {
-    const isOwn = url.origin === originOf(host);
+    const isOwn = url.origin === registryOriginOf(host);
     const headers = { ...sent.headers, ...(isOwn && authorization ? { authorization } : {}) };
     const reply = await send(url, { ...sent, headers }, session);
     if (REDIRECTS.includes(reply.status)) {
@@ -63,7 +68,7 @@ export async function request(session: Session, place: Repository, first: URL, s
       session.tokens.set(key, authorization, TOKEN_MS);
       isLoggedIn = true;
     } else {
-      if (isOwn && isRefusal(reply.status)) session.credentials.onRefused?.(host);
+      if (isOwn && isLoginRefusal(reply.status)) session.credentials.onRefused?.(host);
       return reply;
     }
   }
@@ -71,7 +76,11 @@ export async function request(session: Session, place: Repository, first: URL, s
 }
 
 /** The value of `Authorization` that answers a 401. */
-async function login(session: Session, { host, repository }: Repository, { headers }: Reply): Promise<string> {
+async function login(
+  session: Session,
+  { host, repository }: ImageRepository,
+  { headers }: RegistryReply,
+): Promise<string> {
   const challenge = headers.get('www-authenticate') ?? '';
   const secret = await session.credentials(host, session.signal);
   if (!/^bearer /i.test(challenge)) {
@@ -79,8 +88,8 @@ async function login(session: Session, { host, repository }: Repository, { heade
     return `Basic ${secret}`;
   }
   const field = (name: string): string => new RegExp(`[ ,]${name}="([^"]*)"`, 'i').exec(challenge)?.[1] ?? '';
-  const url = allowedUrl(field('realm'), new URL(originOf(host)), host, 'tokenHosts', session.attestor);
-  if (url.origin !== originOf(host) && session.credentials.usesIdentity?.(host))
+  const url = allowedUrl(field('realm'), new URL(registryOriginOf(host)), host, 'tokenHosts', session.attestor);
+  if (url.origin !== registryOriginOf(host) && session.credentials.usesIdentity?.(host))
     throw new ImageFailure(
       `${host} asks for its login at ${url.host}, which may not get a token of the cloud identity`,
     );
@@ -88,7 +97,7 @@ async function login(session: Session, { host, repository }: Repository, { heade
   if (repository) url.searchParams.set('scope', `repository:${repository}:pull`);
   const sent = secret === undefined ? {} : { headers: { authorization: `Basic ${secret}` } };
   const { status, body } = await send(url, sent, session);
-  if (isRefusal(status)) session.credentials.onRefused?.(host);
+  if (isLoginRefusal(status)) session.credentials.onRefused?.(host);
   if (status !== 200) throw statusFailure(url.host, status);
   const answer = jsonOf(body);
   const token = stringAt(answer, 'token') || stringAt(answer, 'access_token');
@@ -98,7 +107,7 @@ async function login(session: Session, { host, repository }: Repository, { heade
 
 /** Whether the function has logged in to a registry, or only reached it. Rejects with `ImageFailure`. */
 export async function ping(session: Session, host: string): Promise<boolean> {
-  const url = new URL('/v2/', originOf(host));
+  const url = new URL('/v2/', registryOriginOf(host));
   const reply = await send(url, {}, session);
   if (reply.status !== 200 && reply.status !== 401) throw statusFailure(host, reply.status);
   if (reply.status === 200) return false;

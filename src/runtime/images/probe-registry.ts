@@ -1,7 +1,7 @@
 /** Tries a registry for `postern doctor`: whether the function may read the attestors' repositories there. */
 import { type CompiledAttestor, parseImage, registriesOf } from '#engine/policy';
-import { ImageFailure, isRefusal, Refused, statusFailure } from './failure.ts';
-import { cloudOf, originOf } from './hosts.ts';
+import { ImageFailure, isLoginRefusal, LoginRefused, statusFailure } from './failure.ts';
+import { cloudOf, registryOriginOf } from './hosts.ts';
 import { ping, request, type Session } from './login.ts';
 
 /** The messages for a registry that has allowed a read. `doctor` goes by them. */
@@ -58,7 +58,7 @@ async function tryLogin(session: Session, host: string): Promise<boolean> {
   try {
     return await ping(session, host);
   } catch (error) {
-    if (!(error instanceof Refused) || credentials.usesIdentity?.(host)) throw error;
+    if (!(error instanceof LoginRefused) || credentials.usesIdentity?.(host)) throw error;
 
     const hasPassword = (await credentials(host, signal)) !== undefined;
     throw hasPassword ? new ImageFailure(`${REFUSED_PASSWORD}: ${error.message}`) : error;
@@ -75,7 +75,7 @@ function trialsOf(attestor: CompiledAttestor, host: string): readonly Trial[] {
 /** Resolves to `false` for a refusal that may only mean that the repository does not exist. Rejects for any other. */
 async function mayRead(shared: Omit<Session, 'attestor'>, host: string, trial: Trial): Promise<boolean> {
   const { attestor, repository, isExact } = trial;
-  const url = new URL(`/v2/${repository}/manifests/${MISSING_DIGEST}`, originOf(host));
+  const url = new URL(`/v2/${repository}/manifests/${MISSING_DIGEST}`, registryOriginOf(host));
   // The clouds grant rights for a whole registry or folder. Docker Hub and GHCR refuse each name that they do not know.
   const isCertain = isExact || cloudOf(host) !== undefined;
 
@@ -83,8 +83,8 @@ async function mayRead(shared: Omit<Session, 'attestor'>, host: string, trial: T
   const sent = { method: 'HEAD' } as const;
   const reply = await request({ ...shared, attestor }, { host, repository }, url, sent).catch((error: unknown) => {
     // With 401, the token service has turned down anonymous callers as such.
-    if (isCertain || !(error instanceof Refused) || error.status === 401) throw error;
+    if (isCertain || !(error instanceof LoginRefused) || error.status === 401) throw error;
   });
-  if (reply && isRefusal(reply.status) && isCertain) throw statusFailure(host, reply.status);
+  if (reply && isLoginRefusal(reply.status) && isCertain) throw statusFailure(host, reply.status);
   return reply?.status === 404;
 }

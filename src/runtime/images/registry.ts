@@ -1,13 +1,13 @@
 /** Reads one repository (OCI Distribution 1.1). Every body that counts as evidence is hashed. All methods reject with `ImageFailure`. */
-import { DAY_MS, HOUR_MS } from '#engine/values';
+
 import { registriesOf } from '#engine/policy';
-import { isList, isObject, type JsonObject, objectsAt, valueAt } from '#engine/values';
+import { DAY_MS, HOUR_MS, isList, isObject, type JsonObject, objectsAt, valueAt } from '#engine/values';
 import { digestOf } from '#runtime/bundle';
 import { ImageFailure, isOutageStatus, statusFailure, Unavailable, UnlistedHost } from './failure.ts';
-import { allowedUrl, originOf } from './hosts.ts';
-import { jsonOf, type Reply, type Sent } from './http.ts';
+import { allowedUrl, registryOriginOf } from './hosts.ts';
+import { jsonOf, type RegistryReply, type RegistryRequest } from './http.ts';
 import { MAX_PAGES } from './limits.ts';
-import { type ReferrerNote, type Repository, request, type Session } from './login.ts';
+import { type ImageRepository, type ReferrerNote, request, type Session } from './login.ts';
 
 export interface Registry {
   /** The digest of a tag; `undefined` when there is none. */
@@ -49,12 +49,16 @@ const MANIFESTS = [
 ].join(', ');
 
 /** Throws `ImageFailure` for a host that the attestor does not name. */
-export function openRegistry(session: Session, place: Repository): Registry {
+export function openRegistry(session: Session, place: ImageRepository): Registry {
   const { host, repository } = place;
   if (!registriesOf(session.attestor).includes(host)) throw new ImageFailure(`the attestor does not name ${host}`);
-  const urlOf = (path: string): URL => new URL(`/v2/${repository}/${path}`, originOf(host));
+  const urlOf = (path: string): URL => new URL(`/v2/${repository}/${path}`, registryOriginOf(host));
 
-  const read = async (kind: string, name: string, more?: Sent): Promise<Uint8Array<ArrayBuffer> | undefined> => {
+  const read = async (
+    kind: string,
+    name: string,
+    more?: RegistryRequest,
+  ): Promise<Uint8Array<ArrayBuffer> | undefined> => {
     const headers = { accept: kind === 'blobs' ? '*/*' : MANIFESTS };
     const { status, body } = await request(session, place, urlOf(`${kind}/${name}`), { headers, ...more });
     if (status === 404) return undefined;
@@ -149,7 +153,7 @@ export function openRegistry(session: Session, place: Repository): Registry {
 }
 
 /** Whether an answer that is no list says that there is nothing to list. Some registries send a web page, and some `"manifests": null`. */
-function lacksApi({ status, headers, body }: Reply): boolean {
+function lacksApi({ status, headers, body }: RegistryReply): boolean {
   if (status !== 200) return NO_API.includes(status);
   return /^text\/html/i.test(headers.get('content-type') ?? '') || valueAt(jsonOf(body), 'schemaVersion') === 2;
 }

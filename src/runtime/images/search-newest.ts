@@ -9,11 +9,11 @@
  * Tuesday's own entry is dated after Monday, so it is still read, and wins.
  */
 import { parseJson } from '#engine/values';
-import type { Candidate, Dated } from './evidence.ts';
+import type { Dated, EvidenceCandidate } from './evidence.ts';
 import type { Examiner, Unverified } from './examiner.ts';
 import { excerpt, ImageFailure, LimitExceeded } from './failure.ts';
 import { MAX_SIGNATURES } from './limits.ts';
-import { FEW, FIRST_WAVE, type Findings, WAVE } from './search.ts';
+import { FEW, FIRST_WAVE, type SearchFindings, WAVE } from './search.ts';
 import { missingTimeText, timeOfStatement } from './statement-time.ts';
 
 export interface NewestSearch {
@@ -47,19 +47,19 @@ const MAX_STEPS = { request: 4_000, download: MAX_SIGNATURES, check: 4_000 };
 const SINGLE_STEPS = 6;
 
 /** Finds all statements of the newest time. What could not be read counts only if it may be as new as these. */
-export async function searchNewest(first: readonly Candidate[], search: NewestSearch): Promise<Findings> {
+export async function searchNewest(first: readonly EvidenceCandidate[], search: NewestSearch): Promise<SearchFindings> {
   const { timeField, examiner, now } = search;
   let leads: Lead[] = [];
   let newest = { time: Number.NEGATIVE_INFINITY, statements: new Set<string>() };
   const failures: { readonly bound: number; readonly error: unknown }[] = [];
   const mayBeNewest = ({ bound }: { readonly bound: number }): boolean => bound >= newest.time;
 
-  const add = (step: Candidate | Dated, bound: number, cost: Lead['cost'] = 'request'): void => {
+  const add = (step: EvidenceCandidate | Dated, bound: number, cost: Lead['cost'] = 'request'): void => {
     if (typeof step === 'function') leads.push({ bound, cost, take: () => follow(step, bound) });
     else add(step.read, step.filedAt + CLOCK_SKEW_MS);
   };
 
-  const follow = async (candidate: Candidate, bound: number): Promise<void> => {
+  const follow = async (candidate: EvidenceCandidate, bound: number): Promise<void> => {
     const found = await candidate();
     if (!found) return;
 

@@ -4,10 +4,10 @@
  * cosign 3.0 labels attestations as signatures, so after a year of nightly scans one signature is among hundreds of
  * referrers that look alike. Only their manifests, and then the beginnings of their blobs, tell them apart.
  */
-import type { Candidate, Dated, Evidence, Postponed } from './evidence.ts';
+import type { Dated, Evidence, EvidenceCandidate, Postponed } from './evidence.ts';
 import { ImageFailure, LimitExceeded, TimedOut, Unavailable } from './failure.ts';
 
-export interface Search {
+export interface EvidenceSearch {
   /** Whether all evidence must be seen. Otherwise large blobs are downloaded one at a time. */
   readonly needsAll: boolean;
   /** May reject, which counts as an error of the search. */
@@ -18,7 +18,7 @@ export interface Search {
 }
 
 /** What a search has verified. Unless there are `errors` or a `gap`, it has missed nothing that was asked for. */
-export interface Findings {
+export interface SearchFindings {
   readonly statements: ReadonlySet<string>;
   readonly errors: readonly unknown[];
   readonly gap?: string | undefined;
@@ -31,14 +31,17 @@ export const WAVE = 100;
 export const FEW = 4;
 
 /** Resolves to the errors that occurred. Unless there are some or `isDone`, every candidate was examined. */
-export async function searchEvidence(first: readonly Candidate[], search: Search): Promise<readonly unknown[]> {
+export async function searchEvidence(
+  first: readonly EvidenceCandidate[],
+  search: EvidenceSearch,
+): Promise<readonly unknown[]> {
   const errors: unknown[] = [];
-  const postponed: Record<Postponed['until'], Candidate[]> = { beginnings: [], downloads: [] };
+  const postponed: Record<Postponed['until'], EvidenceCandidate[]> = { beginnings: [], downloads: [] };
   // After one error, another candidate can still prove the image. After a wave of them, the registry is failing.
   const hasEnded = (): boolean =>
     search.isDone() || errors.length >= FIRST_WAVE || errors.some((error) => error instanceof LimitExceeded);
 
-  const follow = async (step: Candidate | Dated): Promise<void> => {
+  const follow = async (step: EvidenceCandidate | Dated): Promise<void> => {
     const found = await (typeof step === 'function' ? step() : step.read());
     if (!found || search.isDone()) return;
 
@@ -48,7 +51,7 @@ export async function searchEvidence(first: readonly Candidate[], search: Search
     else await search.examine(found);
   };
 
-  const followList = async (steps: readonly (Candidate | Dated)[]): Promise<void> => {
+  const followList = async (steps: readonly (EvidenceCandidate | Dated)[]): Promise<void> => {
     if (steps.length > FEW) search.onPile(steps.length);
     await inWaves(steps.slice(0, FIRST_WAVE), FIRST_WAVE);
     // If the pile is of the type that is asked for, its first wave has the answer.
@@ -62,7 +65,7 @@ export async function searchEvidence(first: readonly Candidate[], search: Search
   };
 
   const inWaves = async (
-    steps: readonly (Candidate | Dated)[],
+    steps: readonly (EvidenceCandidate | Dated)[],
     firstSize: number,
     laterSize = firstSize,
   ): Promise<void> => {

@@ -12,7 +12,7 @@ type Trust = Pick<CompiledAttestor, 'keys' | 'trustedRoot' | 'transparencyLog'>;
 type Bytes = Parameters<typeof crypto.verify>[0];
 
 /** What Fulcio has certified. */
-export interface Signer {
+export interface CertifiedSigner {
   readonly subject: string;
   readonly issuer: string;
   readonly sourceRepository: string;
@@ -23,7 +23,7 @@ export interface Signed {
   /** That of the envelope; absent for a signature of the artifact. */
   readonly payloadType?: string;
   /** Absent for a key. */
-  readonly signer?: Signer;
+  readonly signer?: CertifiedSigner;
 }
 
 /** Fulcio: fulcio/docs/oid-info.md. */
@@ -69,7 +69,7 @@ function verifyByKey(entity: SignedEntity, material: TrustMaterial, { keys, tran
   verifier.verify({ ...entity, key: { $case: 'public-key', hint: '' }, timestamps: [] });
 }
 
-function verifyKeyless(entity: SignedEntity, material: TrustMaterial, { transparencyLog }: Trust): Signer {
+function verifyKeyless(entity: SignedEntity, material: TrustMaterial, { transparencyLog }: Trust): CertifiedSigner {
   if (entity.key.$case !== 'certificate') throw new Error('it was made with a key, and has no certificate');
   if (transparencyLog) requireLogEntry(entity);
   // A certificate lasts minutes, so the time of signing must be proven: by a timestamp authority, or else by the log.

@@ -1,21 +1,21 @@
 /** The image verifier of one instance: its caches, and the source of facts for each review. */
 import { type CompiledAttestor, type ImageAnswer, type ImageNeed, parseImage, registriesOf } from '#engine/policy';
 import { memo, once } from '#engine/values';
-import { createCache, type ImageSource, orAfter, type SingleFlight, singleFlight } from '#runtime/facts';
+import { createBoundedCache, type ImageSource, orAfter, type SingleFlight, singleFlight } from '#runtime/facts';
 import { createConnections } from './connections.ts';
-import type { Credentials } from './credentials.ts';
+import type { RegistryCredentials } from './credentials.ts';
 import { ImageFailure, TimedOut, timeoutFailure, Unavailable } from './failure.ts';
 import type { RegistryFetch } from './http.ts';
 import { asksForNewest, inferVerdict } from './implied-verdict.ts';
 import { downloadLimit, reviewBudget, type Spend } from './limits.ts';
-import type { ReferrerNote, Repository, Session } from './login.ts';
+import type { ImageRepository, ReferrerNote, Session } from './login.ts';
 import { probeRegistry } from './probe-registry.ts';
 import { openRegistry } from './registry.ts';
 import { blamePile } from './search.ts';
 import { loadSigstore, verifyDigest } from './verify-digest.ts';
 
 export interface VerifierOptions {
-  readonly credentials?: Credentials | undefined;
+  readonly credentials?: RegistryCredentials | undefined;
   /** Bounds the caches. Downloads under way get twice as much, and at least what one review may take. */
   readonly cacheBytes: number;
   /** Reviews may wait for each other's requests. Not on Workers, where they would hang, nor on Lambda, which freezes between reviews. */
@@ -62,17 +62,17 @@ const GRACE_MS = 50;
 
 export function createImageVerifier(options: VerifierOptions): ImageVerifier {
   const { credentials = async () => undefined, cacheBytes, sharesRequests = false, now = Date.now } = options;
-  const verdicts = createCache<ImageAnswer>(cacheBytes * 0.6, now);
-  const tokens = createCache<string>(cacheBytes * 0.15, now);
-  const referrerNotes = createCache<ReferrerNote>(cacheBytes * 0.2, now);
-  const piles = createCache<number>(cacheBytes * 0.025, now);
-  const withoutApi = createCache<boolean>(cacheBytes * 0.025, now);
+  const verdicts = createBoundedCache<ImageAnswer>(cacheBytes * 0.6, now);
+  const tokens = createBoundedCache<string>(cacheBytes * 0.15, now);
+  const referrerNotes = createBoundedCache<ReferrerNote>(cacheBytes * 0.2, now);
+  const piles = createBoundedCache<number>(cacheBytes * 0.025, now);
+  const withoutApi = createBoundedCache<boolean>(cacheBytes * 0.025, now);
   const shared = sharesRequests ? singleFlight() : undefined;
   const withDownloads = downloadLimit(2 * cacheBytes);
   const idOf = attestorIds();
   const questionOf = ({ attestor, image, asks, predicateType, timeField }: ImageNeed): string =>
     JSON.stringify([idOf(attestor), image, asks, predicateType, timeField]);
-  const keyOf = (need: ImageNeed, { host, repository }: Repository, digest: string): string =>
+  const keyOf = (need: ImageNeed, { host, repository }: ImageRepository, digest: string): string =>
     questionOf({ ...need, image: `${host}/${repository}@${digest}` });
   const timeLeft = (deadline: number): number => Math.max(1, Math.floor(deadline - now()));
   const sessionFor = (deadline: number, flights?: SingleFlight): Omit<Session, 'attestor'> => ({
@@ -101,7 +101,7 @@ export function createImageVerifier(options: VerifierOptions): ImageVerifier {
   const verdict = async (
     session: Session,
     need: ImageNeed,
-    image: Repository,
+    image: ImageRepository,
     digest: string,
   ): Promise<ImageAnswer> => {
     const key = keyOf(need, image, digest);
@@ -207,7 +207,7 @@ const TOO_LATE: ImageAnswer = { digest: '', failure: 'no time was left to ask it
 
 const LITTLE_TIME = 'too little time was left to ask its registry, because the store or the start was slow: try again';
 
-async function resolve(session: Session, image: Repository, tag: string): Promise<string> {
+async function resolve(session: Session, image: ImageRepository, tag: string): Promise<string> {
   const digest = await openRegistry(session, image).resolve(tag);
   if (digest === undefined) throw new ImageFailure(`${image.host} does not have this tag`);
   return digest;

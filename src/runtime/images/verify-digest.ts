@@ -1,11 +1,11 @@
 /** Verifies one digest for one attestor. */
 import { type ImageAnswer, type ImageNeed, parseImage } from '#engine/policy';
-import { type Candidate, candidatesFor, type Evidence, SIGNATURE_TYPE } from './evidence.ts';
+import { candidatesFor, type Evidence, type EvidenceCandidate, SIGNATURE_TYPE } from './evidence.ts';
 import { createExaminer, type Examiner } from './examiner.ts';
 import { excerpt, ImageFailure, Unavailable } from './failure.ts';
-import type { Repository, Session } from './login.ts';
+import type { ImageRepository, Session } from './login.ts';
 import { openRegistry } from './registry.ts';
-import { type Findings, type Search, searchEvidence } from './search.ts';
+import { type EvidenceSearch, type SearchFindings, searchEvidence } from './search.ts';
 import { searchNewest } from './search-newest.ts';
 
 /** As long as the longest review. Those that join a search must learn of its pile too. */
@@ -26,7 +26,7 @@ export function loadSigstore(): Promise<typeof import('./sigstore.ts')> {
  */
 export async function verifyDigest(
   session: Session,
-  image: Repository,
+  image: ImageRepository,
   digest: string,
   need: ImageNeed,
   now: number,
@@ -59,10 +59,10 @@ export async function verifyDigest(
 
 /** Collects the statements that count: all of them, or else just the first. */
 async function collect(
-  candidates: readonly Candidate[],
+  candidates: readonly EvidenceCandidate[],
   examiner: Examiner,
-  { needsAll, onPile }: Pick<Search, 'needsAll' | 'onPile'>,
-): Promise<Findings> {
+  { needsAll, onPile }: Pick<EvidenceSearch, 'needsAll' | 'onPile'>,
+): Promise<SearchFindings> {
   const statements = new Set<string>();
   const gaps: string[] = [];
   const isDone = (): boolean => !needsAll && statements.size > 0;

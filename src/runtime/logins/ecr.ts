@@ -1,7 +1,7 @@
 /** The build makes this a file of its own, so that only functions that use ECR load its client. */
 
-import { HOUR_MS } from '#engine/values';
 import { ECRClient, GetAuthorizationTokenCommand } from '@aws-sdk/client-ecr';
+import { HOUR_MS } from '#engine/values';
 import { awsClientConfig } from '#runtime/store/aws-client.ts';
 import type { LoginResult } from './login-cache.ts';
 import { loginFailureOf } from './login-failure.ts';

@@ -3,11 +3,14 @@ import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import type { BundleStore } from '#runtime/bundle';
 import { requireConditionalWrites } from '#runtime/store/conditional-writes.ts';
 import { type Encryption, s3Store } from '#runtime/store/s3.ts';
-import { SettingError, textOf } from './variables.ts';
+import { readVariableText, SettingError } from './variables.ts';
 
 /** A bucket; region and endpoint are those of the AWS SDK. */
 export function bucketStore(bucket: string, prefix: string, variables: object): BundleStore {
-  const client = { forcePathStyle: textOf(variables, 'POSTERN_S3_PATH_STYLE') === 'true', ...ownKey(variables) };
+  const client = {
+    forcePathStyle: readVariableText(variables, 'POSTERN_S3_PATH_STYLE') === 'true',
+    ...ownKey(variables),
+  };
   const encryption = readEncryption(variables);
   return requireConditionalWrites(s3Store({ bucket, prefix, client, encryption, caBundle: caBundleOf(variables) }));
 }
@@ -21,12 +24,12 @@ export function r2BucketStore(account: string, bucket: string, variables: object
 }
 
 function caBundleOf(variables: object): string | undefined {
-  return textOf(variables, 'AWS_CA_BUNDLE') || undefined;
+  return readVariableText(variables, 'AWS_CA_BUNDLE') || undefined;
 }
 
 /** Reads `POSTERN_S3_ENCRYPTION`: a value of the header `x-amz-server-side-encryption`, for KMS with `=<key>` or not. */
 function readEncryption(variables: object): Encryption {
-  const text = textOf(variables, 'POSTERN_S3_ENCRYPTION');
+  const text = readVariableText(variables, 'POSTERN_S3_ENCRYPTION');
   if (text === '') return {};
   if (text === 'AES256') return { ServerSideEncryption: text };
 
@@ -45,8 +48,8 @@ function ownKey(variables: object): Pick<S3ClientConfig, 'credentials'> {
 }
 
 function readOwnKey(variables: object): Record<'accessKeyId' | 'secretAccessKey', string> | undefined {
-  const accessKeyId = textOf(variables, 'POSTERN_STORE_ACCESS_KEY_ID');
-  const secretAccessKey = textOf(variables, 'POSTERN_STORE_SECRET_ACCESS_KEY');
+  const accessKeyId = readVariableText(variables, 'POSTERN_STORE_ACCESS_KEY_ID');
+  const secretAccessKey = readVariableText(variables, 'POSTERN_STORE_SECRET_ACCESS_KEY');
   if (!accessKeyId !== !secretAccessKey)
     throw new SettingError('POSTERN_STORE_ACCESS_KEY_ID and POSTERN_STORE_SECRET_ACCESS_KEY must be set together');
   return accessKeyId ? { accessKeyId, secretAccessKey } : undefined;
@@ -54,7 +57,7 @@ function readOwnKey(variables: object): Record<'accessKeyId' | 'secretAccessKey'
 
 /** The bucket that `POSTERN_BUCKET` and `POSTERN_PREFIX` name. Its documents are not checked yet. Throws when there is none. */
 export function openBucket(variables: object): BundleStore {
-  const bucket = textOf(variables, 'POSTERN_BUCKET');
+  const bucket = readVariableText(variables, 'POSTERN_BUCKET');
   if (bucket === '') throw new SettingError('POSTERN_BUCKET must name the bucket of the bundles');
-  return bucketStore(bucket, textOf(variables, 'POSTERN_PREFIX').replace(/\/$/, ''), variables);
+  return bucketStore(bucket, readVariableText(variables, 'POSTERN_PREFIX').replace(/\/$/, ''), variables);
 }

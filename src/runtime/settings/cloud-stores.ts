@@ -3,7 +3,7 @@ import type { BundleStore } from '#runtime/bundle';
 import { azureBlobProtocol } from '#runtime/store/rest/azure-blob.ts';
 import { gcsProtocol } from '#runtime/store/rest/gcs.ts';
 import { restStore } from '#runtime/store/rest/store.ts';
-import { SettingError, textOf } from './variables.ts';
+import { readVariableText, SettingError } from './variables.ts';
 
 type Address = Readonly<Record<'account' | 'bucket' | 'prefix', string>>;
 
@@ -25,7 +25,7 @@ export function openAzureStore({ account, bucket, prefix }: Address, variables: 
 
 /** Throws for plain HTTP, because each request carries the access token. */
 function readEndpoint(variables: object): string | undefined {
-  const endpoint = textOf(variables, 'POSTERN_STORE_ENDPOINT');
+  const endpoint = readVariableText(variables, 'POSTERN_STORE_ENDPOINT');
   if (endpoint === '') return undefined;
 
   if (!endpoint.startsWith('https://') || !URL.canParse(endpoint))

@@ -12,7 +12,7 @@ import {
 } from '#runtime/bundle';
 import { fetchTrusting } from '#runtime/http-client/send-request.ts';
 import { functionStore } from '#runtime/store/function.ts';
-import { textOf } from './variables.ts';
+import { readVariableText } from './variables.ts';
 
 /** Whether the address of a store is the URL of a function. */
 export function isFunctionUrl(address: string): boolean {
@@ -39,12 +39,12 @@ export async function readClusterKeys(path: string): Promise<readonly [Signer, .
  * so it follows a rotation and a renewed certificate. Rejects when a setting cannot be used.
  */
 export async function openClusterStore(url: string, variables: object): Promise<BundleStore> {
-  const cluster = textOf(variables, 'POSTERN_CLUSTERS');
+  const cluster = readVariableText(variables, 'POSTERN_CLUSTERS');
   if (!isName(cluster)) throw new Error('with a function as the store, POSTERN_CLUSTERS must name exactly one cluster');
-  const keyPath = textOf(variables, 'POSTERN_CLUSTER_KEY');
+  const keyPath = readVariableText(variables, 'POSTERN_CLUSTER_KEY');
   if (keyPath === '')
     throw new Error("with a function as the store, POSTERN_CLUSTER_KEY must be the file of the cluster's key");
-  const caPath = textOf(variables, 'POSTERN_STORE_CA');
+  const caPath = readVariableText(variables, 'POSTERN_STORE_CA');
   const readCertificate = async (): Promise<string | undefined> =>
     caPath === ''
       ? undefined

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import type { Tls } from '#runtime/serve/node';
-import { textOf } from './variables.ts';
+import { readVariableText } from './variables.ts';
 
 export interface ListenerSettings {
   /** Empty for all addresses of this machine. */
@@ -16,11 +16,11 @@ export interface ListenerSettings {
 /** docs/reference/settings.md lists the variables. Throws for values that cannot be used. */
 export function readListenerSettings(variables: object): ListenerSettings {
   const port = readPort(variables);
-  const [cert, key] = ['POSTERN_TLS_CERT', 'POSTERN_TLS_KEY'].map((name) => textOf(variables, name));
+  const [cert, key] = ['POSTERN_TLS_CERT', 'POSTERN_TLS_KEY'].map((name) => readVariableText(variables, name));
   if (!cert !== !key) throw new Error('POSTERN_TLS_CERT and POSTERN_TLS_KEY must be set together');
 
   return {
-    host: textOf(variables, 'POSTERN_HOST'),
+    host: readVariableText(variables, 'POSTERN_HOST'),
     port,
     readTls: () => withClientCa(cert && key ? readTls(cert, key) : undefined, variables),
   };
@@ -28,15 +28,15 @@ export function readListenerSettings(variables: object): ListenerSettings {
 
 /** Container platforms such as Cloud Run choose the port, and say it in `PORT`. */
 function readPort(variables: object): number {
-  const name = textOf(variables, 'POSTERN_PORT') === '' ? 'PORT' : 'POSTERN_PORT';
-  const port = Number(textOf(variables, name) || 8443);
+  const name = readVariableText(variables, 'POSTERN_PORT') === '' ? 'PORT' : 'POSTERN_PORT';
+  const port = Number(readVariableText(variables, name) || 8443);
   if (!Number.isInteger(port) || port < 0 || port > 65_535) throw new Error(`${name} must be a port number`);
   return port;
 }
 
 /** `POSTERN_THREADS`. Throws for a value that cannot be used. */
 export function readThreads(variables: object): number | undefined {
-  const text = textOf(variables, 'POSTERN_THREADS');
+  const text = readVariableText(variables, 'POSTERN_THREADS');
   if (text === '') return undefined;
   const threads = Number(text);
   if (!Number.isInteger(threads) || threads < 1 || threads > 256)
@@ -46,7 +46,7 @@ export function readThreads(variables: object): number | undefined {
 
 /** Adds the authorities in the file `POSTERN_TLS_CLIENT_CA`. Throws when it holds none, or the server has no certificate itself. */
 export function withClientCa(tls: Tls | undefined, variables: object): Tls | undefined {
-  const path = textOf(variables, 'POSTERN_TLS_CLIENT_CA');
+  const path = readVariableText(variables, 'POSTERN_TLS_CLIENT_CA');
   if (path === '') return tls;
   if (!tls) throw new Error('POSTERN_TLS_CLIENT_CA needs a server certificate: plain HTTP has no client certificates');
   try {

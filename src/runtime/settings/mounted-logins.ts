@@ -4,10 +4,10 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Credentials, checkDockerConfig, dockerCredentials } from '#runtime/images';
+import { checkDockerConfig, dockerCredentials, type RegistryCredentials } from '#runtime/images';
 import type { Log } from '#runtime/serve';
 import { readRegistryAuth } from './registry-auth.ts';
-import { textOf } from './variables.ts';
+import { readVariableText } from './variables.ts';
 
 const VARIABLE = 'POSTERN_REGISTRY_AUTH';
 const POLL_MS = 2_000;
@@ -18,9 +18,9 @@ const POLL_MS = 2_000;
  *
  * A file that is broken or has gone leaves the last logins in use, and is logged once.
  */
-export function watchRegistryAuth(variables: object, log: Log): Credentials {
-  const folder = textOf(variables, 'POSTERN_SECRETS_DIR');
-  if (folder === '' || textOf(variables, VARIABLE) !== '') return readRegistryAuth(variables);
+export function watchRegistryAuth(variables: object, log: Log): RegistryCredentials {
+  const folder = readVariableText(variables, 'POSTERN_SECRETS_DIR');
+  if (folder === '' || readVariableText(variables, VARIABLE) !== '') return readRegistryAuth(variables);
 
   const file = join(folder, VARIABLE);
   let config = readIfPresent(file);
@@ -42,7 +42,7 @@ export function watchRegistryAuth(variables: object, log: Log): Credentials {
   };
   setInterval(check, POLL_MS).unref();
 
-  const credentials: Credentials = (host, signal) => dockerCredentials(config)(host, signal);
+  const credentials: RegistryCredentials = (host, signal) => dockerCredentials(config)(host, signal);
   return Object.assign(credentials, { version: () => version });
 }
 

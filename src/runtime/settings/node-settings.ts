@@ -3,7 +3,7 @@
  * and the library's `createWebhook`. docs/reference/settings.md lists them. A listener's are in `listener.ts`.
  */
 import type { BundleStore } from '#runtime/bundle';
-import type { Credentials } from '#runtime/images';
+import type { RegistryCredentials } from '#runtime/images';
 import type { AppOptions, Log } from '#runtime/serve';
 import { OPEN_TELEMETRY } from '#runtime/serve/telemetry/review-tracer.ts';
 import type { Reserve } from '#runtime/store/reserve.ts';
@@ -16,7 +16,7 @@ import { readReserveFile } from './reserve-file.ts';
 import { STORE_FORMS } from './schemes.ts';
 import { followCredentialFiles, readSecretFiles } from './secret-files.ts';
 import { readUnsealingKey } from './unsealing-key.ts';
-import { textOf } from './variables.ts';
+import { readVariableText } from './variables.ts';
 
 /** What differs between the entries. */
 export interface NodeEntry {
@@ -36,7 +36,7 @@ export interface NodeSettings {
   /** The options of `createApp`, except for the store and the decider. */
   readonly app: ReturnType<typeof readSettings> & Required<Pick<AppOptions, 'platform' | 'tracer'>>;
   /** Logins for registries. */
-  readonly credentials: Credentials;
+  readonly credentials: RegistryCredentials;
   /** The private key for tokens of clusters, in PEM. */
   readonly unsealingKey: string | undefined;
   /** Opens `POSTERN_STORE`, with the reserve in `POSTERN_RESERVE`, or else `builtIn`. Rejects for a wrong setting. */
@@ -63,7 +63,7 @@ export function readNodeSettings(given: object, entry: NodeEntry): NodeSettings 
     credentials: readOrWarn(() => withRegistryIdentity(logins, variables), entry) ?? logins,
     unsealingKey: readUnsealingKey(variables),
     async openStore(builtIn) {
-      const address = textOf(variables, 'POSTERN_STORE');
+      const address = readVariableText(variables, 'POSTERN_STORE');
       if (address === '') throw new Error(`POSTERN_STORE must be the address of a store: ${STORE_FORMS}`);
 
       const mounted = await readReserveFile(variables, entry.warn);
@@ -75,7 +75,7 @@ export function readNodeSettings(given: object, entry: NodeEntry): NodeSettings 
 /** Copies the variables that an entry honours, and warns of each other one that is set. */
 function withoutIgnored(given: object, { ignored = {}, warn }: NodeEntry): object {
   for (const [name, advice] of Object.entries(ignored))
-    if (textOf(given, name) !== '') warn(`${name} has no effect here: ${advice}`);
+    if (readVariableText(given, name) !== '') warn(`${name} has no effect here: ${advice}`);
 
   return Object.fromEntries(Object.entries(given).filter(([name]) => !Object.hasOwn(ignored, name)));
 }

@@ -1,7 +1,7 @@
 /** The settings that all platforms share, from variables of the environment. */
 import { isDigest, isName } from '#runtime/bundle';
 import { type AppOptions, filterLog, LOG_LEVELS, type Log, logLine } from '#runtime/serve';
-import { SettingError, textOf } from './variables.ts';
+import { readVariableText, SettingError } from './variables.ts';
 
 type Settings = Pick<
   AppOptions,
@@ -20,7 +20,7 @@ type Settings = Pick<
  * Throws when one cannot be read: a server must not start with half of its settings.
  */
 export function readSettings(variables: object, write: Log = writeToConsole): Settings {
-  const text = (name: string): string => textOf(variables, name);
+  const text = (name: string): string => readVariableText(variables, name);
   const list = (name: string, accepts: (item: string) => boolean, what: string): readonly string[] => {
     const items = text(name)
       .split(',')
@@ -52,10 +52,10 @@ export function readSettings(variables: object, write: Log = writeToConsole): Se
 export const writeToConsole: Log = (record) => console.log(logLine(record, Date.now()));
 
 function readLog(variables: object, write: Log): Log {
-  const name = textOf(variables, 'POSTERN_LOG_LEVEL').toLowerCase() || 'info';
+  const name = readVariableText(variables, 'POSTERN_LOG_LEVEL').toLowerCase() || 'info';
   const level = LOG_LEVELS.find((known) => known === name);
   if (!level) throw new SettingError(`POSTERN_LOG_LEVEL must be one of ${LOG_LEVELS.join(', ')}`);
-  const sample = Number(textOf(variables, 'POSTERN_LOG_SAMPLE'));
+  const sample = Number(readVariableText(variables, 'POSTERN_LOG_SAMPLE'));
   if (!(sample >= 0 && sample <= 1)) throw new SettingError('POSTERN_LOG_SAMPLE must be a number from 0 to 1');
   return filterLog(write, level, sample);
 }

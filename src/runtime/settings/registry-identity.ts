@@ -2,10 +2,10 @@
  * Logins to the clouds' registries by the identity of a Node server or of the command, for the hosts in
  * `POSTERN_REGISTRY_IDENTITY`. A vendor's library is loaded when its registry first asks for a login.
  */
-import { type Cloud, type Credentials, cloudOf, ECR_HOST } from '#runtime/images';
+import { type Cloud, cloudOf, ECR_HOST, type RegistryCredentials } from '#runtime/images';
 import { acrLogin } from '#runtime/logins/acr.ts';
 import { createLoginCache, type LoginResult } from '#runtime/logins/login-cache.ts';
-import { SettingError, textOf } from './variables.ts';
+import { readVariableText, SettingError } from './variables.ts';
 
 const LOGINS: Readonly<Record<Cloud, (host: string, signal: AbortSignal) => Promise<LoginResult>>> = {
   aws: async (host, signal) =>
@@ -18,13 +18,17 @@ const IDENTITY_HOSTS =
   'hosts of ECR, Artifact Registry or ACR, like 111122223333.dkr.ecr.eu-west-1.amazonaws.com, europe-docker.pkg.dev or shop.azurecr.io';
 
 /** Adds the identity to `logins`. For its hosts, it wins. Throws `SettingError` for a host of no cloud's registry. */
-export function withRegistryIdentity(logins: Credentials, variables: object, now?: () => number): Credentials {
+export function withRegistryIdentity(
+  logins: RegistryCredentials,
+  variables: object,
+  now?: () => number,
+): RegistryCredentials {
   const clouds = readIdentityHosts(variables);
   if (clouds.size === 0) return logins;
 
   const cache = createLoginCache("postern's cloud identity", now);
   const tokenName = (host: string): string => `a token for ${host}`;
-  const credentials: Credentials = (host, signal) => {
+  const credentials: RegistryCredentials = (host, signal) => {
     const cloud = clouds.get(host);
     return cloud ? cache.get(tokenName(host), () => LOGINS[cloud](host, signal), signal) : logins(host, signal);
   };
@@ -37,7 +41,7 @@ export function withRegistryIdentity(logins: Credentials, variables: object, now
 }
 
 function readIdentityHosts(variables: object): ReadonlyMap<string, Cloud> {
-  const hosts = textOf(variables, 'POSTERN_REGISTRY_IDENTITY')
+  const hosts = readVariableText(variables, 'POSTERN_REGISTRY_IDENTITY')
     .toLowerCase()
     .split(/[\s,]+/);
 

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import * as v from 'valibot';
 import { bundleKey, digestOf, FOLDERS, fromBase64 } from '#runtime/bundle';
 import type { Reserve } from '#runtime/store/reserve.ts';
-import { textOf } from './variables.ts';
+import { readVariableText } from './variables.ts';
 
 const RESERVE = v.object({
   time: v.pipe(v.string(), v.isoTimestamp()),
@@ -15,7 +15,7 @@ export async function readReserveFile(
   variables: object,
   warn: (message: string) => void,
 ): Promise<Reserve | undefined> {
-  const path = textOf(variables, 'POSTERN_RESERVE');
+  const path = readVariableText(variables, 'POSTERN_RESERVE');
   if (path === '') return undefined;
   try {
     const reserve = v.parse(RESERVE, JSON.parse(await readFile(path, 'utf8')));

@@ -2,16 +2,18 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '#runtime/serve';
-import { textOf } from './variables.ts';
+import { readVariableText } from './variables.ts';
 
 const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
 
 /** The variables in the folder `POSTERN_SECRETS_DIR`: a file for each, with its name. Those that are set already win. Throws. */
 export function readSecretFiles(variables: object): Readonly<Record<string, string>> {
-  const folder = textOf(variables, 'POSTERN_SECRETS_DIR');
+  const folder = readVariableText(variables, 'POSTERN_SECRETS_DIR');
   if (folder === '') return {};
   try {
-    const names = readdirSync(folder).filter((name) => VARIABLE_NAME.test(name) && textOf(variables, name) === '');
+    const names = readdirSync(folder).filter(
+      (name) => VARIABLE_NAME.test(name) && readVariableText(variables, name) === '',
+    );
     return Object.fromEntries(names.map((name) => [name, readFileSync(join(folder, name), 'utf8').trim()]));
   } catch (error) {
     throw new Error(`POSTERN_SECRETS_DIR must be a folder with a file for each variable: ${(error as Error).message}`);
@@ -40,8 +42,8 @@ const CREDENTIALS = [
  * set. A folder that cannot be read leaves the last ones in place, and is logged once.
  */
 export function followCredentialFiles(given: object, targets: readonly NodeJS.Dict<string>[], log: Log): void {
-  if (textOf(given, 'POSTERN_SECRETS_DIR') === '') return;
-  const names = CREDENTIALS.filter((name) => textOf(given, name) === '');
+  if (readVariableText(given, 'POSTERN_SECRETS_DIR') === '') return;
+  const names = CREDENTIALS.filter((name) => readVariableText(given, name) === '');
   let isFailing = false;
 
   const check = (): void => {

@@ -6,7 +6,7 @@ import { orAfter } from '#runtime/facts';
 import type { AppOptions } from '#runtime/serve';
 import { awsClientConfig } from '#runtime/store/aws-client.ts';
 import { readUnsealingKey } from './unsealing-key.ts';
-import { textOf } from './variables.ts';
+import { readVariableText } from './variables.ts';
 
 const TIMEOUT_MS = 2_000;
 const RETRY_MS = 30_000;
@@ -21,7 +21,7 @@ export function withUnsealingKey<T>(
   log: AppOptions['log'],
   create: (key: string | undefined) => T,
 ): (waitMs?: number) => Promise<T> {
-  const name = textOf(variables, 'POSTERN_UNSEALING_KEY_SECRET');
+  const name = readVariableText(variables, 'POSTERN_UNSEALING_KEY_SECRET');
   let made = create(readUnsealingKey(variables));
   let dueAt = name === '' ? Number.POSITIVE_INFINITY : 0;
   let reading: Promise<void> | undefined;

@@ -2,7 +2,7 @@
 import { timeSince } from '#engine/values';
 import { orAfter } from '#runtime/facts';
 import { hasTracingSdk } from '#runtime/serve/telemetry/review-tracer.ts';
-import { textOf } from './variables.ts';
+import { readVariableText } from './variables.ts';
 
 export interface SpanExport {
   /**
@@ -59,13 +59,13 @@ interface Setting {
 /** Returns the exporter's setting for traces, or else that for all signals. */
 function findSetting(variables: object, suffix: string): Setting | undefined {
   return [`OTEL_EXPORTER_OTLP_TRACES_${suffix}`, `OTEL_EXPORTER_OTLP_${suffix}`]
-    .map((name) => ({ name, value: textOf(variables, name) }))
+    .map((name) => ({ name, value: readVariableText(variables, name) }))
     .find(({ value }) => value !== '');
 }
 
 function isSwitchedOff(variables: object): boolean {
-  const exporters = textOf(variables, 'OTEL_TRACES_EXPORTER').toLowerCase() || 'otlp';
-  return textOf(variables, 'OTEL_SDK_DISABLED').toLowerCase() === 'true' || !exporters.includes('otlp');
+  const exporters = readVariableText(variables, 'OTEL_TRACES_EXPORTER').toLowerCase() || 'otlp';
+  return readVariableText(variables, 'OTEL_SDK_DISABLED').toLowerCase() === 'true' || !exporters.includes('otlp');
 }
 
 /** Says why the exporter would send spans to the wrong place. It would not say so itself. */

@@ -1,10 +1,10 @@
 /** Which signatures a function demands of its store. */
 import { type BundleStore, isPublicKey, signedStore } from '#runtime/bundle';
-import { SettingError, textOf } from './variables.ts';
+import { readVariableText, SettingError } from './variables.ts';
 
 /** The public keys in `POSTERN_PUBLIC_KEYS`, separated by commas. Throws when one is not valid. */
 export function readPublicKeys(variables: object): readonly string[] {
-  const keys = textOf(variables, 'POSTERN_PUBLIC_KEYS')
+  const keys = readVariableText(variables, 'POSTERN_PUBLIC_KEYS')
     .split(',')
     .map((key) => key.trim())
     .filter((key) => key !== '');

@@ -1,10 +1,10 @@
 import { createPrivateKey } from 'node:crypto';
 import { fromPem } from '#runtime/bundle';
-import { SettingError, textOf } from './variables.ts';
+import { readVariableText, SettingError } from './variables.ts';
 
 /** `POSTERN_UNSEALING_KEY`: the private key for tokens of clusters, in PEM; `undefined` when it is absent. Throws for anything else. */
 export function readUnsealingKey(variables: object): string | undefined {
-  const pem = textOf(variables, 'POSTERN_UNSEALING_KEY');
+  const pem = readVariableText(variables, 'POSTERN_UNSEALING_KEY');
   if (pem === '') return undefined;
   if (curveOf(pem) === 'prime256v1') return pem;
   throw new SettingError(

@@ -1,5 +1,5 @@
 /** The text of a variable without blanks around it; `''` when it is absent. Workers also keep bindings among the variables. */
-export function textOf(variables: object, name: string): string {
+export function readVariableText(variables: object, name: string): string {
   const value: unknown = Object.hasOwn(variables, name) ? Reflect.get(variables, name) : undefined;
   return typeof value === 'string' ? value.trim() : '';
 }

@@ -23,7 +23,7 @@ import {
 import { isBrokenConnection, RETRIES, retryForStatus } from '#runtime/retry';
 import { retryingStore, StoreUnavailable } from './retrying.ts';
 
-export interface StoreCall {
+export interface RouteCall {
   readonly method: 'GET' | 'PUT';
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: Uint8Array<ArrayBuffer>;
@@ -37,7 +37,7 @@ export interface FunctionStoreOptions {
   /** The cluster's keys, the preferred one first. A request that the function refuses is sent again with the next. */
   readonly signers: () => Promise<readonly Signer[]>;
   /** Rejects when the function does not answer in time. */
-  readonly fetch: (url: string, call: StoreCall) => Promise<Response>;
+  readonly fetch: (url: string, call: RouteCall) => Promise<Response>;
   /** Milliseconds since the epoch. */
   readonly now?: () => number;
 }
@@ -58,7 +58,7 @@ export function functionStore(options: FunctionStoreOptions): BundleStore {
   /** The retired routings that were read last. Only they tell the function that this cluster may read their bundles. */
   let retired: readonly string[] = [];
 
-  const send = async (key: string, call: StoreCall): Promise<Response> => {
+  const send = async (key: string, call: RouteCall): Promise<Response> => {
     const path = `${STORE_PATH}/${cluster}/${checkedKey(key)}`;
     const parts = { method: call.method, path, headers: new Headers(call.headers) };
     for (const signer of await signers()) {
@@ -85,7 +85,7 @@ export function functionStore(options: FunctionStoreOptions): BundleStore {
     }
   };
 
-  const put = (key: string, body: Uint8Array<ArrayBuffer>, condition: StoreCall['headers']): Promise<PutResult> =>
+  const put = (key: string, body: Uint8Array<ArrayBuffer>, condition: RouteCall['headers']): Promise<PutResult> =>
     guarded('put', key, async () => {
       checkSize(key, body.byteLength, MAX_ROUTED_BYTES);
       const content = { 'content-type': 'application/octet-stream', 'content-digest': await contentDigest(body) };

@@ -3,7 +3,7 @@ import { S3ServiceException } from '@aws-sdk/client-s3';
 import { StoreError } from '#runtime/bundle';
 import { isBrokenConnection, RETRIES, type Retry, retryForStatus } from '#runtime/retry';
 import { StoreUnavailable } from './retrying.ts';
-import { explainFailure, type S3Call } from './s3-explanations.ts';
+import { explainS3Failure, type S3Call } from './s3-explanations.ts';
 
 export function storeErrorOf(call: S3Call, error: unknown): StoreError {
   if (error instanceof StoreError) return error;
@@ -11,7 +11,7 @@ export function storeErrorOf(call: S3Call, error: unknown): StoreError {
   const status = statusOf(error);
   const name = nameOf(error);
   const [message = ''] = error instanceof Error ? error.message.split('\n') : [];
-  const meaning = explainFailure({ ...call, name, message });
+  const meaning = explainS3Failure({ ...call, name, message });
   const why = `${meaning}${status === undefined ? '' : ` (${status} ${name})`}; ${message}`;
 
   const text = `${call.operation} \`${call.key}\`: ${why}`;

@@ -85,7 +85,7 @@ const EXPLANATIONS: readonly (readonly [Test, string])[] = [
 ];
 
 /** Returns each explanation that fits. */
-export function explainFailure(failure: Failure): string {
+export function explainS3Failure(failure: Failure): string {
   const fitting = EXPLANATIONS.filter(([fits]) => fits(failure)).map(([, text]) => text);
   return fitting.join('; ') || 'the request to S3 failed';
 }

@@ -3,7 +3,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { readCluster } from '#apps/console/cluster.ts';
+import { describeConsoleCluster } from '#apps/console/cluster.ts';
 import { NO_FACTS } from '#engine/policy';
 import { unbounded } from '#engine/values';
 import { declareClusters, loadProject } from '#fleet/project';
@@ -101,7 +101,11 @@ it('diff, export, test and the playground take a view too', async () => {
     ).toBe(code);
     expect((await run(['test', '--cluster', cluster])).code).toBe(code);
     expect((await run(['export', '--cluster', cluster])).out.includes('Binding')).toBe(code === 1);
-    const { policies } = readCluster({ cluster: JSON.stringify(list(PODS)), kubernetes: '1.36', view: cluster });
+    const { policies } = describeConsoleCluster({
+      cluster: JSON.stringify(list(PODS)),
+      kubernetes: '1.36',
+      view: cluster,
+    });
     expect(
       policies.engine.admit('validate', requestOf(object('Pod', 'a')), NO_FACTS, unbounded()).verdict.allowed,
     ).toBe(code === 0);

@@ -5,7 +5,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { paramAdvice } from '#authoring/check/drafts/advice.ts';
 import { forNextRuns } from '#authoring/check/drafts/generated-violators.ts';
-import { buildRequest, kindsOf, podOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor, podOf } from '#authoring/simulate';
 import { clusterKey, encodeBundle, encodeCluster, encodeViolations, publish, violationsKey } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { judgeOf } from '../../compiler/prefilter/judge.ts';
@@ -125,7 +125,7 @@ it("a draft covers only today's capabilities, host paths, host ports and sysctls
     { sysctl: 'kernel.msgmax' },
   ];
   const verdicts = changes.map((change) => {
-    const request = buildRequest(podOf(agent(change)), kindsOf({}));
+    const request = buildRequest(podOf(agent(change)), clusterKindsFor({}));
     return [judge.decided(request).isDenied, judge.sent(request, 'validate').calls.includes('fail')];
   });
   expect(verdicts).toEqual(changes.map((_, index) => [index > 0, index > 0]));

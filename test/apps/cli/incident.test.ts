@@ -1,6 +1,6 @@
 /** The commands of somebody on call: `suspend --policy`, `history` and `rollback`. */
 import { describe, expect, it } from 'vitest';
-import { writeFiles } from '#apps/cli/connect/write-files.ts';
+import { writeConnectionFiles } from '#apps/cli/connect/write-files.ts';
 import { runMove } from '#apps/cli/fleet/run-move.ts';
 import { fleetStatus, makeMove, readHistory, rotateToken } from '#fleet/operations';
 import { createWorld } from '../../fleet/operations/world.ts';
@@ -116,7 +116,7 @@ it.each([
   await world.sync([POLICIES]);
 
   const io = testIo();
-  await writeFiles(await rotateToken(world.fleet(), 'prod', {}), '-', io);
+  await writeConnectionFiles(await rotateToken(world.fleet(), 'prod', {}), '-', io);
   expect(io.errors()).toContain(`of stable, ${mode};`);
 });
 

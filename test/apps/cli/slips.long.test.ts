@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { loadPolicyFiles, readDocument } from '#authoring/files';
 import { fleetSlips } from '#authoring/lint';
-import { placeOf } from '#authoring/output';
+import { spanToFilePosition } from '#authoring/output';
 import { parseCluster } from '#authoring/simulate';
 import { TEST, TEST_FILE } from '#authoring/testing/schema.ts';
 import { compilePolicies } from '#compiler/compile';
@@ -106,7 +106,7 @@ const among =
     const loaded = loadPolicyFiles(files);
     const { compiled, diagnostics } = compilePolicies(loaded.documents);
     const [told] = [...loaded.diagnostics, ...diagnostics, ...fleetSlips(loaded.documents, declared)];
-    if (told) throw new InputError(`${placeOf(told.span).file}: ${told.message}`);
+    if (told) throw new InputError(`${spanToFilePosition(told.span).file}: ${told.message}`);
     return JSON.parse(JSON.stringify(compiled), (key, value) =>
       /^(clusterSelector|postern.clusters)$/.test(key) ? parseSelectorText(value) : value,
     );

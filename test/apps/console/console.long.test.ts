@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
-import type { Situation } from '#apps/console';
+import type { FleetSituation } from '#apps/console';
 import { FIRST_SITUATION } from '#apps/console/page/first-situation.ts';
 import { createPlayer } from '#apps/console/play.ts';
 import { type TestIo, testIo } from '../../support/fake-io.ts';
@@ -118,7 +118,7 @@ describe('the request of a violation', () => {
     ['never gives flags to kubectl', { ...shop, resource: '--kubeconfig=x' }, 'CREATE', 'no valid name'],
   ])('%s', async (_, violation, operation, text) => {
     const response = await ask('api/situation', new URL(address).hash.slice(1), violation);
-    const situation = (await response.json()) as Situation;
+    const situation = (await response.json()) as FleetSituation;
     expect(situation.cluster).toContain('kind: ValidatingAdmissionPolicy');
     expect(situation.object).toContain(text);
     expect(situation.operation).toBe(operation);

@@ -6,19 +6,19 @@ import type { Decided } from '#apps/console/answer.ts';
 import { decodeFragment, encodeFragment } from '#apps/console/link.ts';
 import { FIRST_SITUATION } from '#apps/console/page/first-situation.ts';
 import { createPlayer } from '#apps/console/play.ts';
-import type { Situation } from '#apps/console/situation.ts';
+import type { FleetSituation } from '#apps/console/situation.ts';
 import { diffLines } from '#authoring/output/diff-lines.ts';
 import type { Example } from '../../../src/apps/console/page/examples.tsx';
 import { validating, validation, widgets } from '../../support/fixtures/policies.ts';
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-async function play(changes: Partial<Situation>) {
+async function play(changes: Partial<FleetSituation>) {
   const player = createPlayer();
   return { player, ...(await player.play({ ...FIRST_SITUATION, ...changes })) };
 }
 
-async function decided(changes: Partial<Situation>): Promise<Decided> {
+async function decided(changes: Partial<FleetSituation>): Promise<Decided> {
   const { answer, problems } = await play(changes);
   if (answer.kind !== 'decided') throw new Error(JSON.stringify({ answer, problems }));
   return answer;
@@ -34,7 +34,7 @@ test('a denial reads as in kubectl, with the warnings before it', async () => {
   ]);
 });
 
-test.each<[rule: string, changes: Partial<Situation>, last: string]>([
+test.each<[rule: string, changes: Partial<FleetSituation>, last: string]>([
   ['CREATE', {}, 'deployment.apps/web created'],
   ['UPDATE', { operation: 'UPDATE', oldObject: FIRST_SITUATION.object }, 'deployment.apps/web replaced'],
   ['DELETE', { operation: 'DELETE' }, 'deployment.apps "web" deleted from shop namespace'],
@@ -67,7 +67,7 @@ test('the parts of an expression have places too', async () => {
   expect(FIRST_SITUATION.cluster.slice(size?.place?.from, size?.place?.to)).toBe('variables.loose.size()');
 });
 
-test.each<[rule: string, changes: Partial<Situation>, kind: string, problem: string]>([
+test.each<[rule: string, changes: Partial<FleetSituation>, kind: string, problem: string]>([
   [
     'an expression that does not compile',
     { cluster: FIRST_SITUATION.cluster.replace('size()', 'length()') },
@@ -155,7 +155,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: reader}
 });
 
 /** Saves the answer beside the policies, as a user would, and runs `postern test`. */
-async function expectPassing(changes: Partial<Situation>): Promise<void> {
+async function expectPassing(changes: Partial<FleetSituation>): Promise<void> {
   const folder = temporaryFolder('play');
   const { player } = await play(changes);
   await writeFile(join(folder, 'cluster.yaml'), changes.cluster ?? FIRST_SITUATION.cluster);

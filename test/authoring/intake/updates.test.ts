@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { judgeFor } from '#authoring/check';
 import { createIntake } from '#authoring/intake';
-import { kindsOf, submit } from '#authoring/simulate';
+import { clusterKindsFor, submit } from '#authoring/simulate';
 import { compile, policy } from '../../support/fixtures/manifests.ts';
 
 const text = gunzipSync(readFileSync(new URL('../../vectors/intake/updates.jsonl.gz', import.meta.url))).toString();
@@ -16,7 +16,7 @@ const rows = text
 function validatedFor(test, definition) {
   const definitions = definition ? [definition] : [];
   const intake = createIntake('1.36', { definitions, hasServiceAccounts: false });
-  const { request, prepare } = submit(test, { ...kindsOf({}, definitions), intake });
+  const { request, prepare } = submit(test, { ...clusterKindsFor({}, definitions), intake });
   return { object: prepare?.(request.object) ?? request.object, oldObject: request.oldObject };
 }
 

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { findTraps } from '#authoring/lint';
 import { loadManifests } from '#compiler/manifest';
 import { translate } from '#importer/translate.ts';
-import { filesOf } from '#importer/write.ts';
+import { formatImportFiles } from '#importer/write.ts';
 import { validating, validation } from '../../support/fixtures/policies.ts';
 
 const read = (path) => readFileSync(new URL(`imported-by-0.8.0/${path}`, import.meta.url), 'utf8');
@@ -17,7 +17,7 @@ function codesIn(name, text) {
 }
 
 const originals = loadManifests([{ name: 'originals.yaml', text: read('originals.yaml') }]).documents;
-const importedToday = filesOf(translate(originals), [], originals);
+const importedToday = formatImportFiles(translate(originals), [], originals);
 
 it.each([
   ['debug-r', [SUBRESOURCE]],

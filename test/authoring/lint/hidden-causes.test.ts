@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { readDocument } from '#authoring/files';
 import { lintAll } from '#authoring/lint';
 import { readingsOf } from '#authoring/lint/traps/readings.ts';
-import { placeOf } from '#authoring/output';
+import { spanToFilePosition } from '#authoring/output';
 import { policy } from '../../support/fixtures/manifests.ts';
 
 const lint = (text) =>
   lintAll([{ name: 'a.yaml', text }], undefined).found.map(({ span, message }) => {
-    const { line, column } = placeOf(span);
+    const { line, column } = spanToFilePosition(span);
     return `${line}:${column} ${message}`;
   });
 const list = (items) => JSON.stringify({ apiVersion: 'v1', kind: 'List', items });

@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { parse, parseAllDocuments } from 'yaml';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { isObject, type JsonObject, objectAt, stringAt } from '#engine/values';
 import { BUILTIN_POLICIES } from '../../policies/native.ts';
@@ -58,7 +58,7 @@ export function shippedCases(): readonly PolicyCase[] {
       definitions: [],
       namespaces: [],
       requests: tests.map((test) => {
-        const { object, oldObject, ...request } = buildRequest({ ...test, raw: true }, kindsOf({}));
+        const { object, oldObject, ...request } = buildRequest({ ...test, raw: true }, clusterKindsFor({}));
         return {
           ...request,
           object: object ? completed(object) : null,
@@ -106,7 +106,7 @@ spec: {policyName: reads-defaults}
     hasCompiledParams: true,
     definitions: [],
     namespaces: [],
-    requests: [buildRequest({ object, raw: true }, kindsOf({}))],
+    requests: [buildRequest({ object, raw: true }, clusterKindsFor({}))],
   });
 }
 

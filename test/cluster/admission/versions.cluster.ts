@@ -1,6 +1,6 @@
 /** What postern says of a version of Kubernetes is true on its API server. Without `--kubernetes`, a short form on one old version. */
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { compilePolicies, lowestVersionOfExpression } from '#compiler/compile';
 import { loadManifests } from '#compiler/manifest';
 import { minorOf } from '#engine/kubernetes';
@@ -102,7 +102,7 @@ describe.skipIf(!(await programsOf(version)))(`Kubernetes ${version}`, () => {
   });
 
   it.skipIf(minor < 30)('makes the same template of a manifest as `check` does', async () => {
-    const { object } = buildRequest({ object: DEPLOYMENT }, kindsOf(decidingLike(compiled, version)));
+    const { object } = buildRequest({ object: DEPLOYMENT }, clusterKindsFor(decidingLike(compiled, version)));
     expect(object?.spec).toEqual((await created(DEPLOYMENTS)).spec);
   });
 

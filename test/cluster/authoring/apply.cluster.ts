@@ -3,7 +3,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { kindsOf, storedObject } from '#authoring/simulate';
+import { clusterKindsFor, storedObject } from '#authoring/simulate';
 import { appliedOver } from '#authoring/simulate/apply.ts';
 import { jsonPatch, mutating, neverReinvoked, validating, validation } from '../../support/fixtures/policies.ts';
 import { runPostern } from '../../support/run-postern.ts';
@@ -101,7 +101,7 @@ it.each([
   expect(await exitCodeOfCheck([manifest], '--old', stored)).toBe(code);
   if (!applied) return;
 
-  const predicted = storedObject(appliedOver(stored, manifest), 'default', kindsOf({}));
+  const predicted = storedObject(appliedOver(stored, manifest), 'default', clusterKindsFor({}));
   expect([predicted.metadata.labels, predicted.spec]).toEqual([applied.metadata.labels, applied.spec]);
 });
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, inject, it, vi } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
-import { dependentsOf, kindsOf, resourceOfObject, simulate, storedObject } from '#authoring/simulate';
+import { clusterKindsFor, dependentsOf, resourceOfObject, simulate, storedObject } from '#authoring/simulate';
 import { loadManifests } from '#compiler/manifest';
 import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import { testIo } from '../../support/fake-io.ts';
@@ -98,7 +98,7 @@ describe('an API server with all its APIs', () => {
 
   it('lists no kind that is unknown', async () => {
     const versions = objectsAt(await get('/apis'), 'groups').flatMap((group) => objectsAt(group, 'versions'));
-    const kinds = kindsOf({});
+    const kinds = clusterKindsFor({});
     expect(versions.length).toBeGreaterThan(25);
     for (const apiVersion of ['v1', ...versions.map((one) => stringAt(one, 'groupVersion'))]) {
       for (const { name, kind = '', namespaced } of objectsAt(

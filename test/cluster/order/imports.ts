@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { manifestOf } from '#compiler/manifest';
-import { documentsIn } from '#importer/native.ts';
+import { policyDocumentsOf } from '#importer/native.ts';
 import { translate } from '#importer/translate.ts';
 import { namespace, requestOf } from '../../support/fixtures/manifests.ts';
 import { clusterPrograms } from '../harness/programs.ts';
@@ -69,5 +69,5 @@ export async function askGatekeeper(mutators, pod) {
 export function imported(documents) {
   const entries = translate(documents.flatMap((document) => manifestOf(document).documents));
   for (const { refusal } of entries) if (refusal) throw refusal;
-  return entries.flatMap(({ policies }) => policies.flatMap(documentsIn));
+  return entries.flatMap(({ policies }) => policies.flatMap(policyDocumentsOf));
 }

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, inject, it, vi } from 'vitest';
 import { readDocument } from '#authoring/files';
-import { kindsOf, resourceOfObject } from '#authoring/simulate';
+import { clusterKindsFor, resourceOfObject } from '#authoring/simulate';
 import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import { type Client, connect } from '../../compiler/webhook/api-client.ts';
 import { NATIVE_POLICIES } from '../../policies/native.ts';
@@ -14,7 +14,7 @@ const FOLDERS = NATIVE_POLICIES.map((name) => `policies/${name}`);
 const VALIDATING = FOLDERS.filter((folder) => existsSync(`${folder}/deny.yaml.off`));
 const DIGEST = `@sha256:${'a'.repeat(64)}`;
 const PATIENCE = { timeout: 60_000, interval: 200 };
-const KINDS = kindsOf({});
+const KINDS = clusterKindsFor({});
 
 let cluster: Cluster;
 let client: Client;

@@ -1,7 +1,7 @@
 /** Sets of policies with requests to try them on, for `compareFiltered`. */
 import { existsSync, readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { manifestOf } from '#compiler/manifest';
 import { parseJson, stringifyJson } from '#engine/values';
 import { translate } from '#importer/translate.ts';
@@ -56,7 +56,7 @@ export function shippedCases() {
   const alone = BUILTIN_POLICIES.map((id) => {
     const requests = parse(readFileSync(`policies/${id}/test/tests.yaml`, 'utf8')).tests.map((test) => {
       const [object, oldObject] = [test.object, test.oldObject].map((one) => one && completed(one));
-      return buildRequest({ ...test, object, oldObject, raw: true }, kindsOf({}));
+      return buildRequest({ ...test, object, oldObject, raw: true }, clusterKindsFor({}));
     });
     return { id, objects: shipped([id]).map(denying), requests };
   });

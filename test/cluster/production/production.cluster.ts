@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { loadProject } from '#fleet/project';
 import { olderTemplates } from '#fleet/scaffold/upgrade/older-templates.ts';
-import { readPresent } from '#fleet/scaffold/upgrade/present.ts';
+import { readPresentProject } from '#fleet/scaffold/upgrade/present.ts';
 import { patternOf } from '../../support/documentation.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { soon } from '../harness/soon.ts';
@@ -182,7 +182,7 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
   });
 
   it('with the workflow of 0.5.0, new credentials take one merge, and end the old token', async () => {
-    const { values, platform } = await readPresent(
+    const { values, platform } = await readPresentProject(
       await loadProject(`${world.clone}/admission`),
       '.',
       undefined,

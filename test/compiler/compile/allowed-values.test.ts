@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { lintAll } from '#authoring/lint/lint-sources.ts';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { nativeFiles } from '#compiler/native';
 import { checksOf, loadPolicies, viewOf } from '#engine/policy';
 import { FOREIGN_POLICIES } from '../../policies/foreign-policies.ts';
@@ -16,7 +16,7 @@ const BASELINE = shippedDenying(['pod-security-baseline']);
 const excepting = (spec, index = 0) =>
   exception(`e${index}`, { policies: ['pod-security-baseline'], expires: '2099-01-01', ...spec });
 const requestFor = (spec, kind = 'Pod', namespace = 'shop') =>
-  buildRequest({ object: { apiVersion: 'v1', kind, metadata: { name: 'a', namespace }, spec } }, kindsOf({}));
+  buildRequest({ object: { apiVersion: 'v1', kind, metadata: { name: 'a', namespace }, spec } }, clusterKindsFor({}));
 
 describe('with the examples of the manual', () => {
   const section = readFileSync('docs/guides/exceptions.md', 'utf8').split('### Images and values')[1].split('###')[0];
@@ -259,7 +259,7 @@ it.each([
   const { object } = requestFor({
     containers: [{ name: 'agent', image: 'a', securityContext: { capabilities: { add: ['NET_ADMIN'] } } }],
   });
-  const request = buildRequest({ object, oldObject: object }, kindsOf({}));
+  const request = buildRequest({ object, oldObject: object }, clusterKindsFor({}));
 
   expect(judge.decided(request).isDenied).toBe(false);
   expect(judge.sent(request).calls).not.toContain('fail');

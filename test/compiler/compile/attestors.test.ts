@@ -2,9 +2,9 @@ import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { lintAll } from '#authoring/lint/lint-sources.ts';
 import { rootStateOf } from '#compiler/compile/attestors';
-import { isPublicKey } from '#compiler/compile/attestors/public-key.ts';
+import { isCosignPublicKey } from '#compiler/compile/attestors/public-key.ts';
 import { nativeCopiesOf, nativeFiles } from '#compiler/native';
-import { isInScope, parseImage } from '#engine/policy';
+import { coversImage, parseImage } from '#engine/policy';
 import { unbounded } from '#engine/values';
 import { runChecks } from '#fleet/operations/health/checks.ts';
 import { rootChecks } from '#fleet/operations/health/registry-checks.ts';
@@ -96,14 +96,14 @@ describe('a public key', () => {
     const changed = [...der.keys()].map((index) =>
       Buffer.from(der.map((byte, at) => (at === index ? byte ^ 16 : byte))),
     );
-    expect([der, ...changed].filter((one) => isPublicKey(one.toString('base64')))).toEqual([der]);
+    expect([der, ...changed].filter((one) => isCosignPublicKey(one.toString('base64')))).toEqual([der]);
   });
 
   it.each([['ed25519'], ['rsa', { modulusLength: 1_024 }], ['rsa', { modulusLength: 2_048 }]])(
     'of %s is taken whole',
     (...type) => {
       const der = derOf(...type);
-      expect([der, der.subarray(0, -1)].map((one) => isPublicKey(one.toString('base64')))).toEqual([true, false]);
+      expect([der, der.subarray(0, -1)].map((one) => isCosignPublicKey(one.toString('base64')))).toEqual([true, false]);
     },
   );
 });
@@ -205,6 +205,6 @@ describe('the scope', () => {
     );
     const scope = { images: [glob] };
     expect(expected).not.toEqual([]);
-    expect(images.filter((image) => isInScope(scope, image, unbounded()))).toEqual(expected);
+    expect(images.filter((image) => coversImage(scope, image, unbounded()))).toEqual(expected);
   });
 });

@@ -1,6 +1,6 @@
 /** Faults in the constant parts of mutations. The engine judges each row. */
 import { expect, it } from 'vitest';
-import { admission, assumedCluster, simulate, submit } from '#authoring/simulate';
+import { assumedCluster, decideThroughPhases, simulate, submit } from '#authoring/simulate';
 import { findCertainFailures } from '#compiler/compile/warnings/certain-failures.ts';
 import { loadEngine } from '#runtime/review';
 import { add, compilation, patching } from '../../support/fixtures/manifests.ts';
@@ -32,7 +32,7 @@ function compileFor(expression, { resources = ['deployments'], apiGroups = ['app
 async function isAdmitted(compiled) {
   const { kinds, snapshot } = simulate(compiled, []);
   const { request } = submit({ object: DEPLOYMENT }, kinds);
-  return (await admission(loadEngine(compiled), request, assumedCluster(snapshot))).allowed;
+  return (await decideThroughPhases(loadEngine(compiled), request, assumedCluster(snapshot))).allowed;
 }
 
 const BOTH = ['Fail', 'Ignore'];

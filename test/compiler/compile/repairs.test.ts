@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
-import { admission } from '#authoring/simulate';
+import { decideThroughPhases } from '#authoring/simulate';
 import { formatFieldPath, repairableFields } from '#compiler/compile';
 import { loadEngine } from '#runtime/review';
 import { add, compile, patching, policy, requestOf } from '../../support/fixtures/manifests.ts';
@@ -125,7 +125,7 @@ const IN_VAIN = [
 describe('a field is named if the mutation repairs some Pod', () => {
   const validations = Object.entries(VALIDATIONS).map(([name, source]) => ({ name, compiled: validating(source) }));
   const run = (compiled, phase, object) =>
-    admission(loadEngine(compiled), requestOf(object), undefined, { phases: [phase] });
+    decideThroughPhases(loadEngine(compiled), requestOf(object), undefined, { phases: [phase] });
 
   it.each(Object.keys(MUTATIONS))('%s', async (name) => {
     const mutation = mutating(...MUTATIONS[name]);

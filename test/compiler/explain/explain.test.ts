@@ -1,7 +1,7 @@
 /** The story of a decision: which policies apply, why not the others, and what their expressions gave. */
 import { describe, expect, test } from 'vitest';
 import { compilePolicies } from '#compiler/compile';
-import { type Application, createExplainer, valueText } from '#compiler/explain';
+import { type Application, createExplainer, formatCelValue } from '#compiler/explain';
 import { loadManifests } from '#compiler/manifest';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { type Facts, NO_FACTS, type Phase } from '#engine/policy';
@@ -136,12 +136,12 @@ test('variables come before the validation that reads them, with what was decide
   const [application] = story(validating({ spec }), request(POD));
   expect(application?.reason).toBeUndefined();
   expect(application?.decisions).toEqual([{ policy: 'p', binding: 'b', action: 'Deny', message: 'only db' }]);
-  expect(application?.steps.map(({ field, name, result, cost }) => [field, name, valueText(result, 20), cost])).toEqual(
-    [
-      ['spec.variables[0].expression', 'a', '"web"', 3],
-      ['spec.validations[0].expression', undefined, 'false', 3],
-    ],
-  );
+  expect(
+    application?.steps.map(({ field, name, result, cost }) => [field, name, formatCelValue(result, 20), cost]),
+  ).toEqual([
+    ['spec.variables[0].expression', 'a', '"web"', 3],
+    ['spec.validations[0].expression', undefined, 'false', 3],
+  ]);
   expect(application?.steps[1]?.part?.parts.map(({ outline }) => outline.text)).toEqual(['variables.a']);
 });
 

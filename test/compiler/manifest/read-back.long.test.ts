@@ -9,9 +9,9 @@ import { withoutControls } from '#authoring/output';
 import { editExpectation } from '#authoring/testing/edit-expectation.ts';
 import { type Commented, writeYaml } from '#compiler/manifest';
 import type { JsonObject } from '#engine/values';
-import { templateText, yamlOf } from '#fleet/operations/gitops/folder.ts';
+import { formatExportedYaml, templateText } from '#fleet/operations/gitops/folder.ts';
 import { webhooksText } from '#fleet/operations/gitops/webhooks-file.ts';
-import { objectsIn } from '#fleet/operations/objects/manifest-text.ts';
+import { parseManifestObjects } from '#fleet/operations/objects/manifest-text.ts';
 import { condaPrograms } from '../../support/conda.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -86,7 +86,7 @@ const WRITERS: readonly Writer[] = [
   {
     name: 'exported objects',
     fields: ({ spec }) => ({ spec }),
-    write: (all) => yamlOf(all.map(({ object }) => object as JsonObject)),
+    write: (all) => formatExportedYaml(all.map(({ object }) => object as JsonObject)),
   },
   {
     name: 'exported webhooks',
@@ -135,7 +135,7 @@ const READERS = [
   ['kubectl', byKubectl, SAMPLES],
   ['kustomize', byKustomize, SAMPLES.filter(kustomizeCanPrint)],
   ['Helm', byHelm, SAMPLES],
-  ['the next export', objectsIn, SAMPLES],
+  ['the next export', parseManifestObjects, SAMPLES],
 ] as const;
 
 describe.skipIf(!kubectl || !helm).each(WRITERS)('$name', ({ fields, write }) => {

@@ -1,5 +1,5 @@
 /** Policies with compliant requests of any size, each of which makes the cost of the filter grow in another way. */
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import {
   compliantIngress,
   compliantRole,
@@ -9,7 +9,7 @@ import {
 } from '../../support/fixtures/workloads.ts';
 import { policy, rule } from './judge.ts';
 
-const KINDS = kindsOf({});
+const KINDS = clusterKindsFor({});
 const times = (length, make) => Array.from({ length }, (_, index) => make(index));
 export const create = (object) => buildRequest({ object }, KINDS);
 export const update = (object, oldObject) => buildRequest({ operation: 'UPDATE', object, oldObject }, KINDS);

@@ -1,13 +1,13 @@
 /** What the webhook that fails closed gets, for real objects and real numbers of exceptions. An outage refuses exactly that. */
 import { describe, expect, it } from 'vitest';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { planRouting } from '#compiler/webhook';
 import { exception, mutation } from '../../support/fixtures/manifests.ts';
 import { shippedForPods } from '../../support/fixtures/shipped.ts';
 import { compliantTemplate, imageOf, LARGE, shippedDenying } from '../../support/fixtures/workloads.ts';
 import { compile, judgeOf, policy, rule } from './judge.ts';
 
-const KINDS = kindsOf({});
+const KINDS = clusterKindsFor({});
 const podOf = ({ metadata, spec }, more = {}) => ({
   apiVersion: 'v1',
   kind: 'Pod',

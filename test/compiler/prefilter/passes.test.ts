@@ -5,7 +5,15 @@ import { wholeLanguage } from '#compiler/compile/versions/language-features.ts';
 import { evaluatorIn } from '#compiler/prefilter/binding-filter.ts';
 import { joinLoops } from '#compiler/prefilter/join-loops.ts';
 import { CLAUSE_PASSES, CONDITION_PASSES, FAMILY_PASSES } from '#compiler/prefilter/passes/index.ts';
-import { BOOL, listOf, NOTHING, optional, required, STRING, withFields } from '#compiler/prefilter/shapes.ts';
+import {
+  BOOL_SHAPE,
+  listShape,
+  NOTHING,
+  optionalField,
+  requiredField,
+  STRING_SHAPE,
+  withFields,
+} from '#compiler/prefilter/shapes.ts';
 import { translator } from '#compiler/prefilter/translate/translate.ts';
 import { and, not, or } from '#compiler/prefilter/tree/logic.ts';
 import { constant, isCall, mapArgs, TooComplex, unknown } from '#compiler/prefilter/tree/node.ts';
@@ -15,10 +23,13 @@ import { types } from '#engine/cel';
 const PASSES = { ...CLAUSE_PASSES, ...FAMILY_PASSES, ...CONDITION_PASSES };
 const NAMES = ['a', 'b', 'c', 'fact', 'object', 'pod', 'old'];
 const ENV = { ...wholeLanguage(), variables: new Map(NAMES.map((name) => [name, types.DYN])) };
-const ITEMS = withFields(NOTHING, { items: required(listOf(() => STRING)), more: optional(listOf(() => STRING)) });
+const ITEMS = withFields(NOTHING, {
+  items: requiredField(listShape(() => STRING_SHAPE)),
+  more: optionalField(listShape(() => STRING_SHAPE)),
+});
 const roots = new Map([
   ['object', ITEMS],
-  ['b', BOOL],
+  ['b', BOOL_SHAPE],
 ]);
 const CONTEXT = { roots, limit: 1_000_000, evaluator: evaluatorIn('1.36') };
 const LONG = `[${Array.from({ length: 60 }, (_, index) => `'${index}/'`).join(', ')}]`;
@@ -122,7 +133,7 @@ it('there is no size test if the constant costs take most of the limit', () => {
 it('a translation is used again only where the names that it read have the same shapes', () => {
   const [tree, earlier] = [treeOf('size(object.items) > 1'), new Map()];
   const translated = (shape) => translator(new Map([['object', shape]]), new Map(), CONTEXT.evaluator, earlier)(tree);
-  const mayLackItems = withFields(NOTHING, { items: optional(listOf(() => STRING)) });
+  const mayLackItems = withFields(NOTHING, { items: optionalField(listShape(() => STRING_SHAPE)) });
   expect(translated(ITEMS)).toBe(translated(ITEMS));
   expect([ITEMS, mayLackItems].map((shape) => translated(shape).ok.text)).toEqual(['true', 'has(object.items)']);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { wholeLanguage } from '#compiler/compile/versions/language-features.ts';
-import { evaluatorFor } from '#compiler/prefilter/constants.ts';
+import { constantEvaluatorFor } from '#compiler/prefilter/constants.ts';
 import { call, constant, ident, method, select } from '#compiler/prefilter/tree/node.ts';
 import { configurationsOf, planRouting, uncoveredBindings } from '#compiler/webhook';
 import { types } from '#engine/cel';
@@ -17,7 +17,7 @@ const pod = (spec = {}, metadata = {}) => ({
   metadata: { name: 'web', ...metadata },
   spec: { containers: [{ name: 'a', image: 'a' }], ...spec },
 });
-const create = (object) => buildRequest({ object }, kindsOf({}));
+const create = (object) => buildRequest({ object }, clusterKindsFor({}));
 const widget = (spec, version = 'v1') => ({
   uid: '1',
   operation: 'CREATE',
@@ -333,7 +333,7 @@ it.each([{}, { a: 'text' }, { a: [1, 1] }])('`||` in a filter absorbs an error o
   const isOne = call('_==_', call('size', method('distinct', select(ident('object'), 'a'))), constant(1));
   const env = { ...wholeLanguage(), variables: new Map([['object', types.DYN]]) };
   const tree = call('_||_', isOne, constant(!Array.isArray(object.a)));
-  expect(evaluatorFor('1.36').evaluate(tree, env, { object }).value).toBe(true);
+  expect(constantEvaluatorFor('1.36').evaluate(tree, env, { object }).value).toBe(true);
 });
 
 it.each([

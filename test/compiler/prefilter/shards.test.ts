@@ -1,6 +1,6 @@
 /** A long filter is split into webhooks by resource, which together send what the one webhook would. */
 import { describe, expect, it } from 'vitest';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { compileTime } from '#compiler/prefilter';
 import { once } from '#engine/values';
 import { compile, judgeOf, policy, rule } from './judge.ts';
@@ -40,7 +40,7 @@ function requestsFor(name, username) {
         ...(operation !== 'DELETE' && { object }),
         ...(operation !== 'CREATE' && { oldObject: object }),
       };
-      const request = buildRequest({ operation, ...objects }, kindsOf({}));
+      const request = buildRequest({ operation, ...objects }, clusterKindsFor({}));
       return {
         ...request,
         userInfo: { username },

@@ -1,6 +1,6 @@
 /** Clusters share the compiled body of a condition, and each still gets its own affixes and exceptions. */
 import { expect, it } from 'vitest';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { compile, judgeOf, policy } from './judge.ts';
 
 const allowing = (prefix) =>
@@ -20,7 +20,7 @@ function callsFor(judge, image, namespace = 'shop') {
     metadata: { name: 'a', namespace },
     spec: { containers: [{ name: 'a', image }] },
   };
-  return judge.sent(buildRequest({ object }, kindsOf({}))).calls;
+  return judge.sent(buildRequest({ object }, clusterKindsFor({}))).calls;
 }
 
 it('clusters whose prefixes have the same length each admit only their own', () => {

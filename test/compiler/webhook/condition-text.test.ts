@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import {
   allOf,
-  anyOf,
-  condition,
+  anyOfText,
+  namedCondition,
   namespaceText,
   objectLabelsCondition,
   ruleText,
@@ -79,9 +79,9 @@ it.each([
   { texts: ['a', 'true', 'b || c'], all: 'a && (b || c)', any: 'true' },
   { texts: ['a', 'b'], all: 'a && b', any: 'a || b' },
 ])('$texts are joined to $all, and to $any', ({ texts, all, any }) => {
-  expect({ all: allOf(texts), any: anyOf(texts) }).toEqual({ all, any });
+  expect({ all: allOf(texts), any: anyOfText(texts) }).toEqual({ all, any });
 });
 
 it('a condition that always holds is left out', () => {
-  expect([...condition('a', ['true']), ...condition('b', ['x'])]).toEqual([{ name: 'b', expression: 'x' }]);
+  expect([...namedCondition('a', ['true']), ...namedCondition('b', ['x'])]).toEqual([{ name: 'b', expression: 'x' }]);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { uncoveredBindings } from '#compiler/webhook/covers.ts';
 import { planRouting } from '#compiler/webhook/routing.ts';
-import { digestOf } from '#engine/webhook';
+import { digestOfChecks } from '#engine/webhook';
 import { compile, mutation, policy } from '../../support/fixtures/manifests.ts';
 import { boundOf, entry, has, is, lacks, NAME, rule, SETTINGS, term, where } from './fixtures.ts';
 
@@ -107,7 +107,7 @@ describe('entries that share a call', () => {
   ])('that take a selector as matched for %s', (_, resources, isChecked, isCovered) => {
     const rules = resources.map((resource) => rule(resource, { scope: 'Cluster' }));
     const manifests = mutation('a', undefined, where({ rules, ...PROD }));
-    const name = isChecked ? `checked-${digestOf(boundOf(manifests)[0].checks)}` : '';
+    const name = isChecked ? `checked-${digestOfChecks(boundOf(manifests)[0].checks)}` : '';
     const entries = [share({ scope: 'Cluster' }, { rules, name })];
 
     expect(uncoveredBindings({ ...SETTINGS, entries }, compile(manifests))).toEqual(isCovered ? [] : ['a']);

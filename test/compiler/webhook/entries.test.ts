@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { planEntries } from '#compiler/webhook/entries.ts';
-import { digestOf, entryName } from '#engine/webhook';
+import { digestOfChecks, entryName } from '#engine/webhook';
 import { mutation, policy } from '../../support/fixtures/manifests.ts';
 import { boundOf, is, namesIn, times, where } from './fixtures.ts';
 
@@ -10,7 +10,7 @@ const AGAIN = where({ reinvocationPolicy: 'IfNeeded' });
 
 /** Like `only-x: a b`, with the team in place of the digest of its selector. */
 function describePlans(bound, preferred) {
-  const teams = new Map(bound.map(({ checks }) => [digestOf(checks), checks.namespace[0]?.values[0]]));
+  const teams = new Map(bound.map(({ checks }) => [digestOfChecks(checks), checks.namespace[0]?.values[0]]));
   return planEntries(bound, preferred).map((plan) => {
     const name = entryName(plan.scope).replace(/(?<=-)\w+/g, (digest) => teams.get(digest));
     return `${name}: ${namesIn(plan)}`;
@@ -60,19 +60,19 @@ it.each([
   '$selectors selectors, of which $preferred are preferred, get $entries entries',
   ({ selectors, preferred, entries, unchecked }) => {
     const bound = teams(selectors);
-    const digests = bound.slice(0, preferred).map(({ checks }) => digestOf(checks));
+    const digests = bound.slice(0, preferred).map(({ checks }) => digestOfChecks(checks));
     const plans = planEntries(bound, digests);
-    const left = plans.filter(({ checks }) => digestOf(checks) === '').flatMap((plan) => plan.bound);
+    const left = plans.filter(({ checks }) => digestOfChecks(checks) === '').flatMap((plan) => plan.bound);
 
     expect({ entries: plans.length, unchecked: left.length }).toEqual({ entries, unchecked });
-    expect(left.filter(({ checks }) => digests.includes(digestOf(checks)))).toEqual([]);
+    expect(left.filter(({ checks }) => digests.includes(digestOfChecks(checks)))).toEqual([]);
     expect(plans.flatMap((plan) => plan.bound)).toHaveLength(selectors);
   },
 );
 
 it('equal groups are in the order of their digests, whatever that of the bindings is', () => {
   for (const bound of [teams(5), teams(5).toReversed()]) {
-    const digests = planEntries(bound).map(({ checks }) => digestOf(checks));
+    const digests = planEntries(bound).map(({ checks }) => digestOfChecks(checks));
     expect(digests).toEqual(digests.toSorted());
   }
 });

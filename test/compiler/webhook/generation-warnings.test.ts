@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { leftOpen, mixedVersions, refusals, unreachable } from '#compiler/webhook/generation-warnings.ts';
-import { PROVIDERS } from '#compiler/webhook/providers.ts';
+import { PROVIDER_FACTS } from '#compiler/webhook/providers.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
 import { boundOf, is, NAME, rule, where } from './fixtures.ts';
 
@@ -87,5 +87,5 @@ it.each([
   ],
   ['GKE and the Nodes of another group', 'gke', true, [on('a', rule('nodes', { apiGroups: ['example.com'] }))], []],
 ])('what is refused on %s', (_, provider, isUrl, manifests, patterns) => {
-  expect(messagesOf(refusals(PROVIDERS[provider], isUrl, boundOf(manifests)))).toEqual(matching(...patterns));
+  expect(messagesOf(refusals(PROVIDER_FACTS[provider], isUrl, boundOf(manifests)))).toEqual(matching(...patterns));
 });

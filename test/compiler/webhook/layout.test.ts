@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { planRouting } from '#compiler/webhook/routing.ts';
-import { digestOf } from '#engine/webhook';
+import { digestOfChecks } from '#engine/webhook';
 import { compile, mutation, policy } from '../../support/fixtures/manifests.ts';
 import { boundOf, exceptionFor, has, is, rule, times, viewFrom, where, withBinding } from './fixtures.ts';
 
@@ -148,7 +148,7 @@ it('of equal Deny selectors, those with the lowest digests are matched, whatever
   const manifests = inTeams(12, 'deny');
   const digestsIn = (list) =>
     list
-      .map(({ checks }) => digestOf(checks))
+      .map(({ checks }) => digestOfChecks(checks))
       .filter(Boolean)
       .sort();
 

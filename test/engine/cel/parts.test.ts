@@ -1,6 +1,6 @@
 /** The value and cost of each part of an expression, as authors see them. */
 import { expect, test } from 'vitest';
-import { type Outline, outlineOf, type Part, partEvaluator, valueText } from '#engine/cel';
+import { formatCelValue, type Outline, outlineOf, type Part, partEvaluator } from '#engine/cel';
 import { type EncodedExpression, functionTable, standardLibraries } from '#engine/cel/runtime.ts';
 import { kubernetesLibraries } from '#engine/policy/library';
 import { patchStructs } from '#engine/policy/mutating/object-values.ts';
@@ -21,12 +21,12 @@ function outlined(source: string): Outline {
 
 /** One line for each part: its text and value, indented below the part around it. */
 function lines({ outline, result, parts, turns }: Part, indent = ''): readonly string[] {
-  const value = result === undefined ? 'not needed' : valueText(result, 60);
+  const value = result === undefined ? 'not needed' : formatCelValue(result, 60);
   return [
     `${indent}${outline.text} → ${value}`,
     ...parts.filter((part) => !part.outline.isObvious).flatMap((part) => lines(part, `${indent}  `)),
     ...turns.flatMap((turn) => [
-      `${indent}  ${turn.variables.map(([name, item]) => `${name} = ${valueText(item, 60)}`).join(', ')}`,
+      `${indent}  ${turn.variables.map(([name, item]) => `${name} = ${formatCelValue(item, 60)}`).join(', ')}`,
       ...turn.parts.flatMap((part) => lines(part, `${indent}    `)),
     ]),
   ];
@@ -137,5 +137,5 @@ test.each<[value: string, most: number, text: string]>([
   ['[1, 2, 3, 4, 5, 6, 7, 8]', 16, '[1, 2, 3, 4, …]'],
   ['"a long text without an end"', 10, '"a long t…'],
 ])('long values are shown by their beginning: %s', (value, most, text) => {
-  expect(valueText(parseJson(value), most)).toBe(text);
+  expect(formatCelValue(parseJson(value), most)).toBe(text);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { applyPatch, type Operation } from '#engine/jsonpatch';
+import { applyPatch, type JsonPatchOperation } from '#engine/jsonpatch';
 
-type Row = readonly [rule: string, document: unknown, operations: readonly Operation[], expected: unknown];
+type Row = readonly [rule: string, document: unknown, operations: readonly JsonPatchOperation[], expected: unknown];
 
 const patched: readonly Row[] = [
   ['add overwrites a key', { a: 1 }, [{ op: 'add', path: '/a', value: 2 }], { a: 2 }],
@@ -289,7 +289,7 @@ test('the result shares what the patch does not change', () => {
 });
 
 test('copies may add at most 3 MiB of JSON', () => {
-  const grow: Operation[] = Array.from({ length: 30 }, () => ({ op: 'copy', from: '/a', path: '/a/-' }));
+  const grow: JsonPatchOperation[] = Array.from({ length: 30 }, () => ({ op: 'copy', from: '/a', path: '/a/-' }));
   expect(applyPatch({ a: ['text'] }, grow)).toEqual({
     kind: 'error',
     error: 'Unable to complete the copy, the accumulated size increase of copy is 4718564, exceeding the limit 3145728',

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { clusterVersion, DIFFERENCES, exactVersion, functionSince, rulesOf } from '#engine/kubernetes';
+import { clusterVersion, DIFFERENCES, exactVersion, functionSince, versionRulesOf } from '#engine/kubernetes';
 
 it.each([
   ['1.30', '1.36'],
@@ -13,11 +13,11 @@ it.each([
 
 describe('the rules of a version', () => {
   it('has none of a newer one', () => {
-    expect(Object.values(rulesOf({ kubernetes: '1.36' }))).toEqual(Object.keys(DIFFERENCES).map(() => false));
+    expect(Object.values(versionRulesOf({ kubernetes: '1.36' }))).toEqual(Object.keys(DIFFERENCES).map(() => false));
   });
 
   it('can have the costs of another one, and nothing else of it', () => {
-    const rules = rulesOf({ kubernetes: '1.36', celCosts: '1.37' });
+    const rules = versionRulesOf({ kubernetes: '1.36', celCosts: '1.37' });
     expect(rules.affixCosts).toBe(true);
     expect(rules.strictOptionals).toBe(false);
   });

@@ -1,7 +1,16 @@
 import { expect, test } from 'vitest';
-import { either, listOf, mapOf, number, object, oneOf, optional, string } from '#engine/policy/compiled/shape.ts';
+import {
+  eitherShape,
+  listOfShape,
+  mapOfShape,
+  number,
+  object,
+  oneOfValues,
+  optionalMember,
+  string,
+} from '#engine/policy/compiled/shape.ts';
 
-const point = object({ x: number, names: optional(listOf(string)) });
+const point = object({ x: number, names: optionalMember(listOfShape(string)) });
 
 test.each<[string, unknown, string | undefined]>([
   ['accepts data of its type', { x: 1, names: ['a'] }, undefined],
@@ -15,7 +24,7 @@ test.each<[string, unknown, string | undefined]>([
 });
 
 test('a map names the place of a fault, and `either` accepts both types', () => {
-  const map = mapOf(either(string, oneOf(1, 2)));
+  const map = mapOfShape(eitherShape(string, oneOfValues(1, 2)));
   expect(map({ a: 'x', b: 2 }, 'map')).toBeUndefined();
   expect(map({ a: 'x', b: 3 }, 'map')).toBe('map.b is not a string');
 });

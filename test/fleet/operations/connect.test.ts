@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { writeFiles } from '#apps/cli/connect/write-files.ts';
+import { writeConnectionFiles } from '#apps/cli/connect/write-files.ts';
 import { connectCluster, disconnectCluster, rotateToken } from '#fleet/operations';
 import { testIo } from '../../support/fake-io.ts';
 import { mutation, policy } from '../../support/fixtures/manifests.ts';
@@ -32,10 +32,12 @@ it('two runs write the same file, so the first one can still be applied', async 
 
 it('only the user can read the file, and there is none while the function is down', async () => {
   const folder = temporaryFolder('connect');
-  expect(await writeFiles(await world.connect('prod'), join(folder, 'a'), testIo())).toBe(0);
+  expect(await writeConnectionFiles(await world.connect('prod'), join(folder, 'a'), testIo())).toBe(0);
   expect((await stat(join(folder, 'a'))).mode & 0o777).toBe(0o600);
   world.app = undefined;
-  expect(await writeFiles(await connectCluster(world.fleet(), 'prod', {}), join(folder, 'b'), testIo())).toBe(3);
+  expect(await writeConnectionFiles(await connectCluster(world.fleet(), 'prod', {}), join(folder, 'b'), testIo())).toBe(
+    3,
+  );
   await expect(stat(join(folder, 'b'))).rejects.toThrow('ENOENT');
 });
 

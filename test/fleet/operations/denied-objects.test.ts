@@ -1,6 +1,6 @@
 /** An export keeps a change of postern's own objects out of its files while the cluster would refuse it. */
 import { expect, it } from 'vitest';
-import { objectsIn } from '#fleet/operations/objects/manifest-text.ts';
+import { parseManifestObjects } from '#fleet/operations/objects/manifest-text.ts';
 import { sendProbe } from '#sender';
 import { NATIVE, policy } from '../../support/fixtures/manifests.ts';
 import { exportedFleet } from './exported-fleet.ts';
@@ -91,7 +91,7 @@ it('webhooks that wait for facts get the exception for the role that those facts
   const policies = [roles, policy('frozen', 'namespaceObject != null')];
   policies.push(...warningsIn(await fleet.sync(policies)).map(({ help }) => JSON.parse(/\{.*/.exec(help)[0])));
   const exportedRole = async () =>
-    objectsIn(await fleet.textOf('facts.yaml')).find(
+    parseManifestObjects(await fleet.textOf('facts.yaml')).find(
       ({ kind, metadata }) => kind === 'ClusterRole' && metadata.name === 'postern-facts',
     );
 

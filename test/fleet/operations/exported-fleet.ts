@@ -8,7 +8,7 @@ import { memo } from '#engine/values';
 import { fleetStatus, joinCluster, readCluster, sendFacts, syncFleet } from '#fleet/operations';
 import { readReport } from '#fleet/operations/documents/reports.ts';
 import { secretField } from '#fleet/operations/objects/token-secret.ts';
-import { withDefaults } from '#fleet/project';
+import { withDefaultSettings } from '#fleet/project';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { DOCUMENT_FORMAT, gzip, probeKey, readSigningKey, signedStore, toBytes } from '#runtime/bundle';
 import { senderReportText } from '#runtime/report-schemas';
@@ -60,7 +60,7 @@ export async function exportedFleet(declared = {}, atEnd = onTestFinished) {
     async join(more = {}, name = 'prod') {
       const request = { name, context: 'prod', certify: (hosts) => selfSigned(hosts, world.now()), ...more };
       const joined = await joinCluster(project, prod.client, request);
-      Object.assign(project.clusters, withDefaults({ [name]: { ...project.clusters[name], ...joined.fields } }));
+      Object.assign(project.clusters, withDefaultSettings({ [name]: { ...project.clusters[name], ...joined.fields } }));
       return joined;
     },
     async sync(manifests, more, changes, name) {

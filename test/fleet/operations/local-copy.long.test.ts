@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { fleetStatus, reminders } from '#fleet/operations';
-import { endpointOf } from '#fleet/operations/objects/installed.ts';
+import { webhookEndpointOf } from '#fleet/operations/objects/installed.ts';
 import { createSigningKey, readSigningKey, signedStore } from '#runtime/bundle';
 import { readReserveFile } from '#runtime/settings/reserve-file.ts';
 import { withReserve } from '#runtime/store/reserve.ts';
@@ -27,7 +27,7 @@ async function start() {
 beforeEach(start);
 
 const hasCopy = () => prod.objects.has('Deployment postern/postern');
-const address = () => endpointOf([prod.objects.get('ValidatingWebhookConfiguration postern')]).address;
+const address = () => webhookEndpointOf([prod.objects.get('ValidatingWebhookConfiguration postern')]).address;
 const reserveText = () => prod.objects.get('ConfigMap postern/postern')?.data?.['reserve.json'] ?? '';
 
 /** A new Pod, with the reserve that the cluster has now. It answers while its Deployment exists. */

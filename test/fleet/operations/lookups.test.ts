@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { sourceOf } from '#authoring/files';
+import { factSourceOf } from '#authoring/files';
 import { ClusterError } from '#cluster-client';
 import { nativeCopiesOf, nativeFiles } from '#compiler/native';
 import { liveRights } from '#fleet/operations/facts/rights.ts';
@@ -21,7 +21,7 @@ const by = (field, values, namespace = '') =>
 const STORED = [object('ConfigMap', 'x', 'a', { data: { k: 'v', l: 'w' }, labels: { app: 'x' }, uid: 'unread' })];
 const request = requestOf(object('ConfigMap', 'new'));
 const decided = (compiled, document) =>
-  decide({ engine: loadEngine(compiled), phase: 'validate', request, source: sourceOf(document) });
+  decide({ engine: loadEngine(compiled), phase: 'validate', request, source: factSourceOf(document) });
 
 it.each([
   `${get("'x'")}.data == {'k': 'v', 'l': 'w'}`,
@@ -130,7 +130,9 @@ it('among 20,000 Ingresses, one with 50 hosts is judged within the cost limit', 
   );
   const compiled = compile(files.map((text) => parse(text)));
   const stored = Array.from({ length: 20_000 }, (_, n) => ingress(`team-${n}`, [`a${n}`, `b${n}`, `c${n}`]));
-  const source = sourceOf((await readFacts({ list: async () => stored }, scopeOf(compiled), 'self-managed')).document);
+  const source = factSourceOf(
+    (await readFacts({ list: async () => stored }, scopeOf(compiled), 'self-managed')).document,
+  );
   const verdict = async (last) => {
     const request = requestOf(ingress('shop', [...Array.from({ length: 49 }, (_, n) => `new${n}`), last]));
     return (await decide({ engine: loadEngine(compiled), phase: 'validate', request, source })).outcome.verdict;

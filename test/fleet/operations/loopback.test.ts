@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { readCluster } from '#fleet/operations';
-import { explainFailure } from '#fleet/operations/observe/probe-cause.ts';
+import { explainProbeFailure } from '#fleet/operations/observe/probe-cause.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
 import { createWorld } from './world.ts';
 
@@ -24,7 +24,7 @@ it.each([
     await world.sync([policy('maps')]);
 
     const fleet = world.fleet(isDown ? { call: () => Promise.reject(new Error('refused')) } : {});
-    const message = await explainFailure(fleet, 'dev', await readCluster(fleet.store, 'dev'), { reason }, {});
+    const message = await explainProbeFailure(fleet, 'dev', await readCluster(fleet.store, 'dev'), { reason }, {});
     expect(/loopback.*host\.docker\.internal:8443.*host\.minikube\.internal:8443.*kind/.test(message)).toBe(isAdvised);
   },
 );

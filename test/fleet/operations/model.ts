@@ -3,7 +3,7 @@
  * and what each of them decides natively.
  */
 import fc from 'fast-check';
-import { sourceOf } from '#authoring/files';
+import { factSourceOf } from '#authoring/files';
 import { InputError } from '#engine/diagnostics';
 import { viewOf } from '#engine/policy';
 import { connectCluster, rotateToken, sendFacts } from '#fleet/operations';
@@ -16,7 +16,7 @@ import { fileOf } from './world.ts';
 
 const STEPS_PER_RUN = 50;
 const DENIED = 'denied';
-const source = sourceOf({ facts: 1, namespaces: STORED.slice(0, 2), params: { 'v1/ConfigMap': STORED.slice(2) } });
+const source = factSourceOf({ facts: 1, namespaces: STORED.slice(0, 2), params: { 'v1/ConfigMap': STORED.slice(2) } });
 
 /**
  * Rejects at the first wrong answer, with the steps that lead to it. `open` makes a world with its clusters, whose `put` applies

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { allNamesHint, warningText } from '#authoring/output';
+import { allNamesHint, formatShortWarning } from '#authoring/output';
 import { readTestFiles } from '#authoring/simulate/samples';
 import { diagnose, fleetStatus, readCluster, suspendPolicy, syncFleet } from '#fleet/operations';
 import { outageText, outageWarningLines } from '#fleet/report/status-words.ts';
@@ -72,7 +72,7 @@ describe('a denial that depends on a patch', () => {
 
   it('is named by the plan, `status` and `doctor`, and fails none of them', async () => {
     const { world, plan, status } = await synced([policy('teams', HAS_TEAM), labelling('team')], { prefilter: true });
-    const [text] = warningsOf(plan).map(warningText);
+    const [text] = warningsOf(plan).map(formatShortWarning);
 
     expect(text).toMatch(
       /a ConfigMap can satisfy teams only through a patch of label, as this one does: \{"metadata.*manifests.*local copy.*Ignore`, with which an outage admits all that it denies/,
@@ -90,7 +90,7 @@ describe('a denial that depends on a patch', () => {
     const text =
       'it is not known whether an object needs a patch of label to satisfy teams; `postern check --outage` shows whether one of yours does';
 
-    expect(plan.diagnostics.map(warningText)).toEqual([text]);
+    expect(plan.diagnostics.map(formatShortWarning)).toEqual([text]);
     expect([outageText(await status()), outageWarningLines([await status()])]).toEqual([
       'refuses violators',
       [`in prod, ${text}`],
@@ -109,7 +109,7 @@ describe('a denial that depends on a patch', () => {
     const { clusters } = await syncFleet(fleet, await build([policy('teams', HAS_TEAM), RARE]));
     const [status] = (await fleetStatus(fleet, true)).clusters;
 
-    expect(warningsOf(clusters[0]).map(warningText)).toEqual([
+    expect(warningsOf(clusters[0]).map(formatShortWarning)).toEqual([
       expect.stringContaining(`as that in tests[1] of ${folder}`),
     ]);
     expect(outageText(status)).toContain('can refuse what needs a patch');
@@ -200,8 +200,10 @@ it('a long list of names is cut for people, and whole for programs', async () =>
   const [warning] = plan.diagnostics;
 
   expect(warning.message).toContain(names.join(', '));
-  expect(warningText(warning)).toContain('facts-10, facts-11, facts-12 and 27 more names;');
-  expect([warningText(warning), warning.message].map((line) => allNamesHint([line], 'x').length)).toEqual([1, 0]);
+  expect(formatShortWarning(warning)).toContain('facts-10, facts-11, facts-12 and 27 more names;');
+  expect([formatShortWarning(warning), warning.message].map((line) => allNamesHint([line], 'x').length)).toEqual([
+    1, 0,
+  ]);
 });
 
 describe('a function that was rolled back', () => {

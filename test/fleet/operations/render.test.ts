@@ -1,8 +1,8 @@
-/** `render` and `diff` are pure: each row gives an input, and what comes out. */
+/** `renderCluster` and `diffCluster` are pure: each row gives an input, and what comes out. */
 import { describe, expect, it } from 'vitest';
 import { referenceOf, referenceText } from '#cluster-client';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
-import { changeLines, diff, wantedWebhooks } from '#fleet/operations/diff/diff.ts';
+import { changeLines, diffCluster, wantedWebhooks } from '#fleet/operations/diff/diff.ts';
 import { renderTarget } from '#fleet/operations/diff/sides.ts';
 import { installedAmong } from '#fleet/operations/objects/installed.ts';
 import { indexObjects, marked, namespaceObjectsFor } from '#fleet/operations/objects/objects.ts';
@@ -169,7 +169,7 @@ describe('diff', () => {
       objects: indexObjects([...namespaceObjectsFor(objects), ...objects]),
     };
     const target = rendered({ ...change, before: old.document });
-    const changes = diff(target, present);
+    const changes = diffCluster(target, present);
     expect([changeLines(target.request, changes), changes.settings.map((one) => one.pending)]).toEqual([
       lines,
       pending,
@@ -178,7 +178,10 @@ describe('diff', () => {
 
   it('of a new cluster', () => {
     const target = rendered({});
-    expect(changeLines(target.request, diff(target, { objects: new Map() }))).toEqual(['connect, failing open', APPLY]);
+    expect(changeLines(target.request, diffCluster(target, { objects: new Map() }))).toEqual([
+      'connect, failing open',
+      APPLY,
+    ]);
   });
 });
 

@@ -1,7 +1,7 @@
 /** The local copy, the chart and deploy/server.yaml describe one server. They may differ only in their names and in the server's settings. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { objectsIn } from '#fleet/operations/objects/manifest-text.ts';
+import { parseManifestObjects } from '#fleet/operations/objects/manifest-text.ts';
 import { localCopyManifests } from '#fleet/operations/pods/local-copy.ts';
 import { priorityQuota } from '#fleet/operations/pods/pod-template.ts';
 import { readSettings } from '#runtime/settings';
@@ -20,7 +20,7 @@ const variablesOf = (objects) =>
 
 async function chartOf(values, kubernetes = '1.36') {
   const all = JSON.stringify({ image: 'postern:1', store: 's3://bundles', publicKeys: ['key'], ...values });
-  return objectsIn(
+  return parseManifestObjects(
     await runIn('.', [
       `${helm}/helm`,
       'template',
@@ -48,7 +48,7 @@ function essence(objects) {
 }
 
 it('server.yaml agrees with the local copy', () => {
-  expect(essence(objectsIn(readFileSync('deploy/server.yaml', 'utf8')))).toEqual(essence(copyOf()));
+  expect(essence(parseManifestObjects(readFileSync('deploy/server.yaml', 'utf8')))).toEqual(essence(copyOf()));
 });
 
 it('`env` replaces a variable of postern, and `caConfigMap` adds authorities', () => {

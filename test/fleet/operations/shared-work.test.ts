@@ -7,10 +7,10 @@ import { fingerprintOf, policiesOfEntry } from '#engine/webhook';
 import { fleetStatus } from '#fleet/operations';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { makeRouting } from '#fleet/operations/bundles/routings.ts';
-import { yamlOf } from '#fleet/operations/gitops/folder.ts';
+import { formatExportedYaml } from '#fleet/operations/gitops/folder.ts';
 import { ADDRESS_PARTS, sharedByClusters } from '#fleet/operations/gitops/shared-text.ts';
 import { webhooksIn, webhooksText } from '#fleet/operations/gitops/webhooks-file.ts';
-import { manifestText, objectsIn } from '#fleet/operations/objects/manifest-text.ts';
+import { manifestText, parseManifestObjects } from '#fleet/operations/objects/manifest-text.ts';
 import { build, compile, exception, object, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { exportedFleet } from './exported-fleet.ts';
 import { NO_ACCESS } from './fake-cluster.ts';
@@ -152,7 +152,7 @@ it.each([
   'a.b-cde',
 ])('a Deployment with the cluster and the digest %s is written as without the cache', (word) => {
   const object = { kind: 'Deployment', annotations: { 'postern/digest': word }, command: ['watch', word] };
-  expect(yamlOf([object])).toBe(manifestText([{ object, comments: [] }]));
+  expect(formatExportedYaml([object])).toBe(manifestText([{ object, comments: [] }]));
 });
 
 it('texts that differ only in their address are converted once', () => {
@@ -178,7 +178,7 @@ it.each([
   const webhook = { clientConfig: { url: 'https://f/v1/clusters/a/b/c' }, matchConditions };
   const documents = [{ object: { kind: 'ValidatingWebhookConfiguration', webhooks: [webhook] }, comments: [] }];
   const text = manifestText(documents);
-  expect([webhooksText(documents), webhooksIn(text)]).toEqual([text, objectsIn(text)]);
+  expect([webhooksText(documents), webhooksIn(text)]).toEqual([text, parseManifestObjects(text)]);
 });
 
 it.each([
@@ -189,7 +189,7 @@ it.each([
   ['at the end, without a line break', 'c:\n    expression: |-\n      a\n      b'],
   ['saved on Windows', 'c:\r\n    expression: |-\r\n      a\r\n\r\n      b\r\n'],
 ])('an edited file in which an expression is %s is read as without the cache', (_, text) => {
-  expect(webhooksIn(text)).toEqual(objectsIn(text));
+  expect(webhooksIn(text)).toEqual(parseManifestObjects(text));
 });
 
 it('status starts no kubectl for a cluster that has a sender and no context', async () => {

@@ -3,7 +3,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { readArguments } from '#apps/cli/arguments.ts';
 import { readNewUrl, URL_FLAG } from '#apps/cli/connect/url-flag.ts';
 import { webhookUrls } from '#apps/cli/connect/webhook-urls.ts';
-import { writeFiles } from '#apps/cli/connect/write-files.ts';
+import { writeConnectionFiles } from '#apps/cli/connect/write-files.ts';
 import { ClusterError } from '#cluster-client';
 import {
   changeCluster,
@@ -85,8 +85,8 @@ it('a rotation that fails says that the old token must stay', async () => {
   world.app = undefined;
   const [connectIo, rotateIo] = [testIo(), testIo()];
 
-  expect(await writeFiles(await connect(), '-', connectIo)).toBe(3);
-  expect(await writeFiles(await rotateWithoutCluster(farFleet(), 'prod'), '-', rotateIo)).toBe(3);
+  expect(await writeConnectionFiles(await connect(), '-', connectIo)).toBe(3);
+  expect(await writeConnectionFiles(await rotateWithoutCluster(farFleet(), 'prod'), '-', rotateIo)).toBe(3);
 
   expect(connectIo.errors()).not.toContain('two tokens');
   expect(rotateIo.errors()).toContain('do not end the old one');

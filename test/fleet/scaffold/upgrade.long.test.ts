@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { parse, parseDocument } from 'yaml';
 import { olderTemplates } from '#fleet/scaffold/upgrade/older-templates.ts';
-import { targetOf } from '#fleet/scaffold/values.ts';
+import { deploymentTargetOf } from '#fleet/scaffold/values.ts';
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -177,7 +177,7 @@ it('a workflow of 0.5.0 that was moved to the root, and signs in to the clusters
   const [WORKFLOW, project] = ['.github/workflows/policies.yml', join(folder, 'fleet')];
   await runPostern(['init', project, '--store=s3://bundles']);
   shell('git init -qb main; mv fleet/.github .; rm fleet/postern/templates.json fleet/postern/ci/job.sh');
-  const values = { ...targetOf('s3://bundles'), ci: 'github', defaultBranch: 'main', publicKeys: '' };
+  const values = { ...deploymentTargetOf('s3://bundles'), ci: 'github', defaultBranch: 'main', publicKeys: '' };
   fs.writeFileSync(join(folder, WORKFLOW), (await olderTemplates('.', { tool: 'osls' }, values))[WORKFLOW]);
   edit(WORKFLOW, 'shell: bash\n', '$&    working-directory: fleet\n');
   edit(WORKFLOW, /name: Write the kubeconfig.*?GITHUB_ENV"/gs, 'run: sign in');

@@ -1,12 +1,12 @@
 /** The expected results. The engine evaluates each policy alone; groups, exceptions and their sum are computed here. */
-import { sourceOf } from '#authoring/files';
+import { factSourceOf } from '#authoring/files';
 import { decide, loadEngine } from '#runtime/review';
 import { compile, requestOf } from '../../support/fixtures/manifests.ts';
 import { manifestsOfOne, REQUESTS, STORED } from '../operations/model-steps.ts';
 import { paramOf } from './commits.ts';
 
 export const PHASES = ['mutating', 'validating'];
-const source = sourceOf({ facts: 1, namespaces: STORED.slice(0, 2), params: { 'v1/ConfigMap': STORED.slice(2) } });
+const source = factSourceOf({ facts: 1, namespaces: STORED.slice(0, 2), params: { 'v1/ConfigMap': STORED.slice(2) } });
 const SUSPENDED = '(suspended until';
 const known = new Map();
 

@@ -1,7 +1,7 @@
 /** What the operators share: a store, two instances of the function, the clusters, and the files of `sync --out`. */
 import { parseAllDocuments } from 'yaml';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
-import { withDefaults } from '#fleet/project';
+import { withDefaultSettings } from '#fleet/project';
 import { createSealingKey, withHead } from '#runtime/bundle';
 import * as thisTree from '#runtime/serve';
 import { memoryStore } from '#runtime/store/memory.ts';
@@ -65,7 +65,7 @@ export function createSite(scheduler, random, skewMs, broken) {
         url: URL,
         publicKeys: [],
         sealingKey: sealing.publicKey,
-        clusters: site.hasSenders ? withDefaults(commit.clusters, { sender: true }) : commit.clusters,
+        clusters: site.hasSenders ? withDefaultSettings(commit.clusters, { sender: true }) : commit.clusters,
       },
       store: own,
       archive: createArchive(own),

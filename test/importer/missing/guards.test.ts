@@ -1,13 +1,13 @@
 /** An author's CEL with guards is true where it was, and never fails. */
 import { expect, it } from 'vitest';
-import { failingAsFalse, namesIn } from '#importer/errors/guards.ts';
+import { failingAsFalse, knownNamesOf } from '#importer/errors/guards.ts';
 import { random } from '../../support/random.ts';
 import { document, pod, yaml } from '../documents.ts';
 import { engineFor } from '../imported-engine.ts';
 
 const PODS =
   'matchConstraints: {resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [pods]}]}';
-const NAMES = namesIn({ spec: yaml(PODS) });
+const NAMES = knownNamesOf({ spec: yaml(PODS) });
 
 it.each([
   "request.namespace == 'a' && object.metadata.name.startsWith('b') // a comment",

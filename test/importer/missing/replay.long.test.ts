@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { manifestOf } from '#compiler/manifest';
-import { documentsIn } from '#importer/native.ts';
+import { policyDocumentsOf } from '#importer/native.ts';
 import { translate } from '#importer/translate.ts';
 import { forTrial } from '#importer/trial.ts';
 import { engineOf, normalised } from '../imported-engine.ts';
@@ -77,7 +77,7 @@ describe.each(['Kyverno', 'Gatekeeper'])('%s', (engineName) => {
     const imported = (objects) =>
       translate(manifestsOf(objects), true, 0).map(({ policies, refusal }) => [
         refusal?.message,
-        policies.flatMap(documentsIn).filter(({ kind }) => kind !== 'Attestor'),
+        policies.flatMap(policyDocumentsOf).filter(({ kind }) => kind !== 'Attestor'),
       ]);
 
     for (const [index, { title, stored }] of readRecording().entries())

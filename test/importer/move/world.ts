@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { readManifests } from '#authoring/files';
-import { admission, assumedCluster, simulate, submit } from '#authoring/simulate';
+import { assumedCluster, decideThroughPhases, simulate, submit } from '#authoring/simulate';
 import { compilePolicies } from '#compiler/compile';
 import { loadManifests, manifestOf } from '#compiler/manifest';
 import { viewOf } from '#engine/policy';
@@ -203,7 +203,7 @@ export function createMove(clusters, labels = {}, params = []) {
       kind: 'ConfigMap',
       metadata: { name, namespace: 'shop', labels: { [rule]: value } },
     };
-    return !(await admission(engine, submit({ object }, kinds).request, assumedCluster(snapshot))).allowed;
+    return !(await decideThroughPhases(engine, submit({ object }, kinds).request, assumedCluster(snapshot))).allowed;
   }
 
   return { out, runImport, sync, doctor, rollBack, kubectl, cutOver, denies, readProject, viewIn };

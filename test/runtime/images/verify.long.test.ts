@@ -1,7 +1,7 @@
 /** The shipped policies in a decider whose webhook fails open, against a registry on loopback. */
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { encodeBundle } from '#runtime/bundle';
-import { createCache } from '#runtime/facts';
+import { createBoundedCache } from '#runtime/facts';
 import { dockerCredentials } from '#runtime/images';
 import { downloadLimit, reviewBudget } from '#runtime/images/limits.ts';
 import { createDecider } from '#runtime/serve';
@@ -441,7 +441,7 @@ describe('the cache', () => {
   });
 
   it('stays within its bytes', () => {
-    const cache = createCache(24_500, () => 0);
+    const cache = createBoundedCache(24_500, () => 0);
     const keys = Array.from({ length: 100 }, (_, index) => `${index}`);
     for (const one of keys) cache.set(one, 'x'.repeat(1_000), 1);
     expect(keys.filter(cache.get)).toEqual(keys.slice(90));

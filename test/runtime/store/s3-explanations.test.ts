@@ -1,6 +1,6 @@
 /** The failures that the MinIO of test/e2e/own-bucket.long.test.ts cannot give. */
 import { expect, it } from 'vitest';
-import { explainFailure } from '#runtime/store/s3-explanations.ts';
+import { explainS3Failure } from '#runtime/store/s3-explanations.ts';
 
 it.each([
   ['Error', 'getaddrinfo ENOTFOUND bundles.minio.test', /PATH_STYLE=true$/],
@@ -14,5 +14,5 @@ it.each([
   ['Error', 'write EPROTO SSL routines:ssl3_get_record:wrong version number', /scheme and the port/],
   ['KMS.DisabledException', 'key/1 is disabled', /must be enabled/],
 ])('%s: %s', (name, message, fix) => {
-  expect(explainFailure({ operation: 'put', bucket: 'bundles', prefix: '', key: 'a', name, message })).toMatch(fix);
+  expect(explainS3Failure({ operation: 'put', bucket: 'bundles', prefix: '', key: 'a', name, message })).toMatch(fix);
 });

@@ -19,7 +19,7 @@ import { previewFix, publishFix } from '#fleet/operations/hints.ts';
 import { loadProject, type Project } from '#fleet/project';
 import { defineVerb, type Verb } from '../verb.ts';
 
-export const add: Verb = defineVerb({
+export const addVerb: Verb = defineVerb({
   name: 'add',
   usage: '[flags] <policy>... | --standard <name> | --update',
   description: [

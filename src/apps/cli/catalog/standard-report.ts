@@ -1,19 +1,20 @@
 /** `postern catalog --standard`: which controls the project denies, warns about or lacks. */
-import { plural } from '#engine/values';
+
 import {
   type ControlCoverage,
   coverageOf,
-  type ProjectPolicies,
+  type PoliciesOfProject,
   readShippedPolicies,
   type Standard,
 } from '#authoring/catalog';
 import { readPolicies } from '#authoring/check';
 import { type Io, paint, wrap } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
+import { plural } from '#engine/values';
 import { findProject } from '#fleet/project';
 import type { Arguments } from '../arguments.ts';
 import { viewFor, viewRequest } from '../cluster-flag.ts';
-import { readProject } from '../project-flag.ts';
+import { readChosenProject } from '../project-flag.ts';
 
 const CAVEAT =
   'The mapping of policies to controls is model-labelled. It helps with an audit, but does not prove compliance.';
@@ -70,14 +71,14 @@ function detailOf({ status, policies, available, elsewhere }: ControlCoverage): 
     .join(', ');
 }
 
-async function projectPolicies(args: Arguments<'cluster' | 'project'>, io: Io): Promise<ProjectPolicies | undefined> {
+async function projectPolicies(args: Arguments<'cluster' | 'project'>, io: Io): Promise<PoliciesOfProject | undefined> {
   if (args.text('project') === undefined && !(await findProject(undefined))) {
     io.err('postern.yaml was not found, so this shows only the shipped policies\n');
     return undefined;
   }
   const view = await viewRequest(args, io);
   const { compiled, objects = [] } = await readPolicies(
-    (await readProject(args)).policies,
+    (await readChosenProject(args)).policies,
     { exclude: [], declared: view.declared },
     io,
   );

@@ -10,7 +10,7 @@ import {
   fleetExitCode,
   type InCluster,
   inClusters,
-  type PolicySet,
+  type JudgePolicies,
   printFleetCheck,
   printFleetOutage,
   requireExpiry,
@@ -50,7 +50,7 @@ export type FleetFlag =
 type FleetArguments = Arguments<FleetFlag>;
 
 /** The names of the clusters that the flags choose. Throws `InputError`, also for flags that do not go with them. */
-export function chosenClusters(args: FleetArguments, { clusters, broken }: Project, io: Io): readonly string[] {
+export function clustersChosenByFlags(args: FleetArguments, { clusters, broken }: Project, io: Io): readonly string[] {
   const flag = args.given('all') ? '--all' : '--selector';
   const other = OF_ONE_CLUSTER.find((one) => args.given(one));
   if (args.given('all') && args.given('selector')) throw new InputError('give either --all or --selector');
@@ -80,7 +80,7 @@ export async function checkFleet(
   args: FleetArguments,
   project: Project,
   names: readonly string[],
-  all: PolicySet,
+  all: JudgePolicies,
   io: Io,
 ): Promise<ExitCode> {
   const [format, expires] = [args.text('output') ?? 'text', args.text('draft-exceptions')];
@@ -119,7 +119,7 @@ export async function openCluster(
   args: FleetArguments,
   project: Project,
   name: string,
-  all: PolicySet,
+  all: JudgePolicies,
   io: Io,
 ): Promise<OpenedCheck> {
   refuseBroken(project, name);

@@ -5,9 +5,9 @@ import {
   checkOutage,
   draftExceptions,
   explainObjects,
+  type JudgePolicies,
   type LoggedReview,
   loggedLines,
-  type PolicySet,
   printManifests,
   REPORTS,
   readLogLine,
@@ -23,10 +23,10 @@ import type { Arguments } from '../arguments.ts';
 import { openBundleFile } from '../bundle-file.ts';
 import { CLUSTER_FLAG } from '../cluster-flag.ts';
 import { KUBERNETES_FLAG } from '../kubernetes-version.ts';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { VERBOSE_FLAG } from '../verbose-flag.ts';
-import { checkFleet, chosenClusters, FLEET_CHECK_FLAGS, type FleetFlag } from './check-fleet.ts';
+import { checkFleet, clustersChosenByFlags, FLEET_CHECK_FLAGS, type FleetFlag } from './check-fleet.ts';
 import { DRAFT_FILE_FLAGS, draftFiles } from './draft-flags.ts';
 import { FILE_FLAGS, fileOptions } from './file-flags.ts';
 import { type JudgingCluster, judgingCluster } from './judging-cluster.ts';
@@ -34,7 +34,7 @@ import { openCheck } from './open-check.ts';
 import { policiesOfDigest } from './policy-source.ts';
 import { TARGET_FLAGS, targetOptions } from './targets.ts';
 
-export const check: Verb = defineVerb({
+export const checkVerb: Verb = defineVerb({
   name: 'check',
   usage: '[flags] <file|folder|->... | --context <name> | --all',
   description: [
@@ -118,8 +118,8 @@ export const check: Verb = defineVerb({
         '-o yaml prints the manifests of files, and goes without --context, --all, --explain, --decision and --draft-exceptions',
       );
     if (args.given('all') || args.given('selector')) {
-      const project = await readProject(args);
-      const names = chosenClusters(args, project, io);
+      const project = await readChosenProject(args);
+      const names = clustersChosenByFlags(args, project, io);
       const compiling = { kubernetes: args.text('kubernetes'), declared: project.clusters };
       return checkFleet(args, project, names, await policiesFrom(args, undefined, compiling, io), io);
     }
@@ -187,8 +187,8 @@ async function compare(args: Arguments<CompareFlag>, io: Io): Promise<ExitCode> 
   // Only this flag needs the importer, which takes long to load.
   const { compareCluster, compareFleet } = await import('../migrate/compare.ts');
   if (args.given('all') || args.given('selector')) {
-    const project = await readProject(args);
-    const names = chosenClusters(args, project, io);
+    const project = await readChosenProject(args);
+    const names = clustersChosenByFlags(args, project, io);
     const compiling = { kubernetes: args.text('kubernetes'), declared: project.clusters };
     return compareFleet(args, project, names, await policiesFrom(args, undefined, compiling, io), io);
   }
@@ -206,13 +206,13 @@ async function policiesFrom(
   line: LoggedReview | undefined,
   { kubernetes, declared }: Pick<JudgingCluster, 'kubernetes' | 'declared'>,
   io: Io,
-): Promise<PolicySet> {
+): Promise<JudgePolicies> {
   const bundle = args.text('bundle');
   const given = args.texts('policies');
   if (bundle !== undefined && given.length > 0) throw new InputError('give either --policies or --bundle');
   if (bundle !== undefined) return { compiled: (await openBundleFile(bundle)).bundle.compiled };
   if (given.length === 0 && line?.digest) return { compiled: await policiesOfDigest(line.digest, args, io) };
-  const { policies, help } = given.length > 0 ? { policies: given, help: undefined } : await readProject(args);
+  const { policies, help } = given.length > 0 ? { policies: given, help: undefined } : await readChosenProject(args);
   // An application's pattern for its own files, such as `secrets`, must not leave out a policy with that name.
   const exclude = args.given('missing-facts') ? [] : args.texts('exclude');
   const read = await readPolicies(policies, { exclude, kubernetes, declared }, io);

@@ -1,6 +1,6 @@
 /** `postern diff`: which objects two sets of policies judge differently. */
 
-import { COMPARISON_REPORTS, comparePolicySets, openTargets, type PolicySet } from '#authoring/check';
+import { COMPARISON_REPORTS, comparePolicySets, type JudgePolicies, openTargets } from '#authoring/check';
 import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { CLUSTER_FLAG } from '../cluster-flag.ts';
@@ -11,7 +11,7 @@ import { judgingCluster } from './judging-cluster.ts';
 import { policySetNamed } from './policy-source.ts';
 import { isPublished, TARGET_FLAGS, targetOptions } from './targets.ts';
 
-export const diff: Verb = defineVerb({
+export const diffVerb: Verb = defineVerb({
   name: 'diff',
   usage: '[flags] <old> <new> --over <file|folder|->... | --context <name>',
   description: [
@@ -41,7 +41,7 @@ export const diff: Verb = defineVerb({
       throw new InputError('give two sets of policies, and the objects with --over or --context');
     const { kubernetes, enforced } = await judgingCluster(args, io);
     const options = targetOptions(args, args.texts('over'), io);
-    const read = async (name: string): Promise<PolicySet> => {
+    const read = async (name: string): Promise<JudgePolicies> => {
       const set = await policySetNamed(name, args, kubernetes, io);
       return { ...set, compiled: enforced(set.compiled), withoutDetails: isPublished(args, options.cluster) };
     };

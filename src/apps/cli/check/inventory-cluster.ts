@@ -1,6 +1,6 @@
 /** For `check --all`: the inventory of a cluster that this machine cannot reach. */
 import type { LiveCluster } from '#authoring/check';
-import { sourceOf } from '#authoring/files';
+import { factSourceOf } from '#authoring/files';
 import { age, type Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { inventoryReader, readCluster, readInventory } from '#fleet/operations';
@@ -29,7 +29,7 @@ export async function inventoryCluster(project: Project, name: string, cause: Er
       const { document: found, failures } = await readFacts(reader, needed, provider);
       // The bindings that need one of these are undecided.
       for (const { message } of failures) io.err(`${message}\n`);
-      return sourceOf(found);
+      return factSourceOf(found);
     };
     return { cluster: { context, reader, isInventory: true, facts }, kubernetes: inventory.kubernetes };
   } catch (error) {

@@ -12,7 +12,7 @@ import { BundleError, isName, StoreError } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
 import { inClusterOrder, viewFor, viewRequest } from '../cluster-flag.ts';
 import { versionFor } from '../kubernetes-version.ts';
-import { readProject } from '../project-flag.ts';
+import { readChosenProject } from '../project-flag.ts';
 
 export interface JudgingCluster extends Pick<ViewRequest, 'declared'> {
   readonly view: ViewRequest;
@@ -38,7 +38,7 @@ export async function judgingCluster(
   const request = line ? viewOfLine(ofFlags, line) : ofFlags;
   const given = await versionFor(args, io);
   const { cluster: name = '' } = parseCluster(request);
-  const project = isName(name) && (await findProject(args.text('project'))) ? await readProject(args) : undefined;
+  const project = isName(name) && (await findProject(args.text('project'))) ? await readChosenProject(args) : undefined;
   const declared = project?.clusters[name];
   const isComplete = declared && (given ?? declared.kubernetes) !== undefined;
   const stored = project && mayReadStore && !isComplete ? await storedSettings(project, name, io) : undefined;

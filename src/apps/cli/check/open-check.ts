@@ -1,11 +1,11 @@
 /** What `check` judges, and by which policies: the same for files, for `--context`, and for each cluster of `--all`. */
 
 import {
-  type DraftOptions,
+  type ExceptionDraftOptions,
+  type JudgePolicies,
   type LiveCluster,
   type OutageOptions,
   openTargets,
-  type PolicySet,
   type Targets,
   withRegistries,
 } from '#authoring/check';
@@ -13,7 +13,7 @@ import type { Io } from '#authoring/output';
 import { DEFAULT_OWNER_LABEL } from '#fleet/operations/documents/connection.ts';
 import { findProject } from '#fleet/project';
 import type { Arguments } from '../arguments.ts';
-import { readProject } from '../project-flag.ts';
+import { readChosenProject } from '../project-flag.ts';
 import type { FileOptions } from './file-flags.ts';
 import { withInstalled } from './installed-webhooks.ts';
 import type { JudgingCluster } from './judging-cluster.ts';
@@ -24,9 +24,9 @@ export type CheckFlag = keyof typeof TARGET_FLAGS | 'output' | 'owner' | 'projec
 export interface OpenedCheck {
   readonly targets: Targets;
   /** As the cluster enforces them. */
-  readonly policies: PolicySet;
+  readonly policies: JudgePolicies;
   /** For `--draft-exceptions`. `expires` is the last day. */
-  draftOptions(expires: string): Promise<DraftOptions>;
+  draftOptions(expires: string): Promise<ExceptionDraftOptions>;
   /** For `--outage`. It reads the webhooks that the cluster has now. */
   outageOptions(): Promise<OutageOptions>;
 }
@@ -34,7 +34,7 @@ export interface OpenedCheck {
 /** Without `cluster`, it judges the files of the command line. Throws `InputError`. */
 export async function openCheck(
   args: Arguments<CheckFlag>,
-  all: PolicySet,
+  all: JudgePolicies,
   { view, webhooks, enforced, kubernetes }: JudgingCluster,
   cluster: LiveCluster | undefined,
   io: Io,
@@ -63,6 +63,6 @@ export async function openCheck(
 }
 
 async function ownerLabelOf(args: Arguments<'project'>): Promise<string> {
-  const project = (await findProject(args.text('project'))) ? await readProject(args) : undefined;
+  const project = (await findProject(args.text('project'))) ? await readChosenProject(args) : undefined;
   return project?.ownerLabel ?? DEFAULT_OWNER_LABEL;
 }

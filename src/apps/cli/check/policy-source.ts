@@ -1,6 +1,6 @@
 /** Policies that a command line names: files and folders, a bundle, or a channel of the project. */
 
-import { type PolicySet, readPolicies } from '#authoring/check';
+import { type JudgePolicies, readPolicies } from '#authoring/check';
 import type { Io } from '#authoring/output';
 import type { CompiledPolicies } from '#engine/policy';
 import { fetchBundle } from '#fleet/operations/bundles/bundles.ts';
@@ -9,7 +9,7 @@ import { openProjectStore } from '#fleet/project';
 import type { Arguments } from '../arguments.ts';
 import { openBundleFile } from '../bundle-file.ts';
 import { decidingLike } from '../kubernetes-version.ts';
-import { readProject } from '../project-flag.ts';
+import { readChosenProject } from '../project-flag.ts';
 
 /** The compiled policies at some paths. Throws `InputError` when they do not compile, after it has said why. */
 export async function policiesAt(
@@ -28,7 +28,7 @@ export async function policiesNamed(
 ): Promise<CompiledPolicies> {
   const [, channel] = /^channel:(.+)$/.exec(name) ?? [];
   if (channel !== undefined) {
-    const store = await openProjectStore(await readProject(args), io);
+    const store = await openProjectStore(await readChosenProject(args), io);
     return (await fetchBundle(store, (await existingChannel(store, channel)).channel.digest)).bundle.compiled;
   }
   return name.endsWith('.gz') ? (await openBundleFile(name)).bundle.compiled : policiesAt([name], args, io);
@@ -40,7 +40,7 @@ export async function policySetNamed(
   args: Arguments<'exclude' | 'project'>,
   version: string | undefined,
   io: Io,
-): Promise<PolicySet> {
+): Promise<JudgePolicies> {
   const set = /^channel:.|\.gz$/.test(name)
     ? { compiled: await policiesNamed(name, args, io) }
     : await readPolicies([name], { exclude: args.texts('exclude') }, io);
@@ -49,6 +49,6 @@ export async function policySetNamed(
 
 /** The policies that decided, by the digest of their bundle in the store of the project. */
 export async function policiesOfDigest(digest: string, args: Arguments<'project'>, io: Io): Promise<CompiledPolicies> {
-  const store = await openProjectStore(await readProject(args), io);
+  const store = await openProjectStore(await readChosenProject(args), io);
   return (await fetchBundle(store, digest)).bundle.compiled;
 }

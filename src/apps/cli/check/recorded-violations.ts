@@ -1,13 +1,14 @@
 /** What the function recorded in a cluster, for `check --draft-exceptions`. */
-import { DAY_MS } from '#engine/values';
+
 import type { Io } from '#authoring/output';
 import { parseCluster, type ViewRequest } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
+import { DAY_MS } from '#engine/values';
 import { findProject, openProjectStore } from '#fleet/project';
 import { readViolations } from '#fleet/report/store.ts';
 import { BundleError, StoreError, type Violation } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
-import { readProject } from '../project-flag.ts';
+import { readChosenProject } from '../project-flag.ts';
 import { rollupAdvice } from '../report/roll-up.ts';
 
 /** The buckets that `postern init` describes keep violations this long. */
@@ -29,7 +30,7 @@ export async function recordedViolations(
   if (cluster === undefined || !(await findProject(args.text('project'))))
     return none('to read their records, give the name of the cluster with --cluster');
   try {
-    const [found] = await readViolations(await openProjectStore(await readProject(args), io), {
+    const [found] = await readViolations(await openProjectStore(await readChosenProject(args), io), {
       names: [cluster],
       since: io.now() - DAYS * DAY_MS,
       now: io.now(),

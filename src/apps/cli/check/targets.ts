@@ -1,7 +1,7 @@
 /** The flags that say what `check`, `diff` and `upgrade-check` judge. */
 
 import type { LiveCluster, TargetOptions } from '#authoring/check';
-import { sourceOf } from '#authoring/files';
+import { factSourceOf } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { clusterInfo, kubectlClient, providerByMarks } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
@@ -69,5 +69,5 @@ async function factsOf(context: string, needed: FactsScope, io: Io): Promise<Fac
   // An object that is too deep or too large affects only the requests that read it, as in the function.
   const unreadable = failures.filter((error) => !(error instanceof FactError && error.code === 'too-large'));
   if (unreadable.length > 0) throw new InputError(unreadable.map(({ message }) => message).join('; '));
-  return sourceOf(document);
+  return factSourceOf(document);
 }

@@ -1,6 +1,5 @@
 /** `postern upgrade-check`: which policies decide otherwise after a cluster gets a newer version of Kubernetes. */
 
-import { plural } from '#engine/values';
 import { COMPARISON_REPORTS, comparePolicySets, openTargets } from '#authoring/check';
 import { readManifests } from '#authoring/files';
 import { type ExitCode, type Io, printDiagnostics } from '#authoring/output';
@@ -16,9 +15,10 @@ import {
   NEWEST_VERSION,
 } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
+import { plural } from '#engine/values';
 import type { Arguments } from '../arguments.ts';
 import { decidingLike, versionOfContext } from '../kubernetes-version.ts';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { TARGET_FLAGS, targetOptions } from './targets.ts';
 
@@ -60,7 +60,7 @@ export const upgradeCheck: Verb = defineVerb({
       throw new InputError(`\`${malformed}\` is not a minor version of Kubernetes: write it like 1.33`);
     if (minorOf(from) >= minorOf(to)) throw new InputError(`--to must be newer than --from, which is ${from}`);
     const [given, ...manifests] = args.paths;
-    const paths = given === undefined ? (await readProject(args)).policies : [given];
+    const paths = given === undefined ? (await readChosenProject(args)).policies : [given];
     const { documents, diagnostics } = loadManifests(await readManifests(paths, io, args.texts('exclude')));
     const now = compilePolicies(documents, { kubernetes: exactVersion(from) });
     if (!now.compiled || diagnostics.some(({ severity }) => severity === 'error')) {

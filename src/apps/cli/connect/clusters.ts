@@ -4,7 +4,7 @@ import type { ExitCode } from '#authoring/output';
 import { table } from '#authoring/output';
 import { clusterNames, connectionSummary, readCluster } from '#fleet/operations';
 import { openProjectStore } from '#fleet/project';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 
 export const clusters: Verb = defineVerb({
@@ -17,7 +17,7 @@ export const clusters: Verb = defineVerb({
   },
   examples: [['postern clusters', 'which clusters are there?']],
   async run(args, io): Promise<ExitCode> {
-    const store = await openProjectStore(await readProject(args), io);
+    const store = await openProjectStore(await readChosenProject(args), io);
     const found = [];
     for (const name of await clusterNames(store)) {
       const cluster = await readCluster(store, name);

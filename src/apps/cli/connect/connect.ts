@@ -5,13 +5,13 @@ import { InputError } from '#engine/diagnostics';
 import { connectCluster, declaredIn, openFleet } from '#fleet/operations';
 import { declareUrl } from '#fleet/project';
 import { FLEET_FLAGS, FORGET_FLAG } from '../fleet-flags.ts';
-import { readProject } from '../project-flag.ts';
+import { readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
-import { clusterName } from './cluster-name.ts';
+import { readClusterArgument } from './cluster-name.ts';
 import { CONNECTION_FLAGS, OUT_FLAG, rethrowWithAccessAdvice, settingsOfFlags, WITHOUT_CLUSTER_FLAG } from './flags.ts';
 import { readNewUrl, URL_FLAG } from './url-flag.ts';
 import { webhookUrls } from './webhook-urls.ts';
-import { writeFiles } from './write-files.ts';
+import { writeConnectionFiles } from './write-files.ts';
 
 export const connect: Verb = defineVerb({
   name: 'connect',
@@ -42,11 +42,11 @@ export const connect: Verb = defineVerb({
     ['postern connect prod --fail-closed', 'later: refuse requests while the function does not answer'],
   ],
   async run(args, io): Promise<ExitCode> {
-    const [name, settings] = [clusterName(args), settingsOfFlags(args)];
+    const [name, settings] = [readClusterArgument(args), settingsOfFlags(args)];
     const isJson = args.text('output') === 'json';
     if (isJson && args.text('out') === '-') throw new InputError('give only one of `--out -` and `--output json`');
 
-    const project = await readProject(args, name);
+    const project = await readChosenProject(args, name);
     const url = readNewUrl(args, project);
     const fleet = await openFleet({ ...project, ...(url && { url }) }, io, { isDeployed: args.given('deployed') });
     if (declaredIn(project, name) && Object.keys(settings).some((field) => field !== 'context'))
@@ -66,7 +66,7 @@ export const connect: Verb = defineVerb({
       io.err(`saved ${url} in postern.yaml\n`);
     }
 
-    const code = await writeFiles(connected, args.text('out'), io);
+    const code = await writeConnectionFiles(connected, args.text('out'), io);
     if (isJson && code === 0) io.out(`${JSON.stringify(webhookUrls(connected), null, 2)}\n`);
     return code;
   },

@@ -7,9 +7,9 @@ import { referenceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { declaredIn, disconnectCluster, openFleet, uninstallCluster } from '#fleet/operations';
 import type { Project } from '#fleet/project';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
-import { clusterName } from './cluster-name.ts';
+import { readClusterArgument } from './cluster-name.ts';
 import { CONTEXT_FLAG } from './flags.ts';
 
 const STOP_DELIVERY =
@@ -33,9 +33,9 @@ export const disconnect: Verb = defineVerb({
   },
   examples: [['postern disconnect staging --uninstall', 'remove postern from a cluster']],
   async run(args, io): Promise<ExitCode> {
-    const name = clusterName(args);
+    const name = readClusterArgument(args);
     if (args.given('take-over') && !args.given('uninstall')) throw new InputError('--take-over is for --uninstall');
-    const fleet = await openFleet(await readProject(args, name), io);
+    const fleet = await openFleet(await readChosenProject(args, name), io);
     const reminder = declaredIn(fleet.project, name) ? `${removalStep(fleet.project, name)}\n` : '';
     if (args.given('uninstall')) {
       if (args.given('force')) throw new InputError('give only one of --uninstall and --force');

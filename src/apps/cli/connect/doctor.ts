@@ -6,9 +6,9 @@ import { InputError } from '#engine/diagnostics';
 import { type Diagnosis, diagnose, type HealthFinding, openFleet } from '#fleet/operations';
 import { printFindings } from '../checks.ts';
 import { withMoveFindings } from '../migrate/move-warnings.ts';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
-import { clusterName } from './cluster-name.ts';
+import { readClusterArgument } from './cluster-name.ts';
 import { CONTEXT_FLAG } from './flags.ts';
 import { notify } from './notify.ts';
 import { policyUpdates } from './policy-updates.ts';
@@ -38,11 +38,11 @@ export const doctor: Verb = defineVerb({
     const isAll = args.paths.length === 0;
     if (!isAll && args.given('all')) throw new InputError('give the name of one cluster, or --all');
     if (isAll && args.given('context')) throw new InputError('--context is for one cluster: give its name');
-    const name = isAll ? undefined : clusterName(args);
+    const name = isAll ? undefined : readClusterArgument(args);
 
     let subject = resolve(args.text('project') ?? '.');
     try {
-      const project = await readProject(args);
+      const project = await readChosenProject(args);
       subject = project.url ?? subject;
 
       const [fleet, context] = [await openFleet(project, io), args.text('context')];

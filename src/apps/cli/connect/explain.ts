@@ -2,7 +2,7 @@
 
 import { readDocument, readManifests, readText } from '#authoring/files';
 import { type ExitCode, type Io, paint, printDiagnostics } from '#authoring/output';
-import { buildRequest, kindsOf } from '#authoring/simulate';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { kubectlClient } from '#cluster-client';
 import { loadManifests } from '#compiler/manifest';
 import { type EntryExplanation, explainWebhooks, type WebhookConfiguration } from '#compiler/webhook';
@@ -38,7 +38,7 @@ export const webhooks: Verb = defineVerb({
     const context = args.text('context');
     if ((context === undefined) === (args.texts('webhooks').length === 0))
       throw new InputError('give either --context or --webhooks');
-    const request = buildRequest(await readAsked(path, args, io), kindsOf({}));
+    const request = buildRequest(await readAsked(path, args, io), clusterKindsFor({}));
     const configurations =
       context === undefined ? await inFiles(args, io) : await allWebhooks(kubectlClient(io, context));
     const explained = explainWebhooks(configurations, request, await namespaceOf(request.namespace, context, io));

@@ -1,15 +1,15 @@
 /** `postern facts`: sends what policies must know about a cluster, once or all the time. */
 
-import { plural } from '#engine/values';
 import { type ExitCode, type Io, oneLine } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type Audit, type Fleet, isComplete, type Sent } from '#fleet/operations';
+import { plural } from '#engine/values';
+import { type Audit, type Fleet, isComplete, type SentFacts } from '#fleet/operations';
 import { auditAwaitsSync } from '#fleet/operations/audit/unsynced-setting.ts';
 import { createAuditor, pushSnapshot, readSenderSettings, runSender, type SentProbe, sendProbe } from '#sender';
 import { FACTS_MAX_AGE_SECONDS, queriesOf } from '#snapshots';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
-import { clusterName } from './cluster-name.ts';
+import { readClusterArgument } from './cluster-name.ts';
 import { CONTEXT_FLAG } from './flags.ts';
 
 export const facts: Verb = defineVerb({
@@ -35,12 +35,12 @@ export const facts: Verb = defineVerb({
   async run(args, io): Promise<ExitCode> {
     const [action, ...paths] = args.paths;
     if (action !== 'push' && action !== 'watch') throw new InputError('write `facts push` or `facts watch`');
-    const name = clusterName({ paths });
+    const name = readClusterArgument({ paths });
     const every = Number(args.text('every') ?? 60);
     if (!(every >= 5 && every < FACTS_MAX_AGE_SECONDS))
       throw new InputError(`--every must be from 5 to ${FACTS_MAX_AGE_SECONDS - 1} seconds`);
     const context = args.text('context');
-    const target = { name, context, readProject: () => readProject(args, name) };
+    const target = { name, context, readProject: () => readChosenProject(args, name) };
     if (action === 'push') {
       const fleet = await (await readSenderSettings(target, io)).open();
       const code = print(name, await pushSnapshot(fleet, name, context), io);
@@ -77,7 +77,7 @@ async function warnOfUnsyncedAudit(fleet: Fleet, name: string, io: Io): Promise<
     io.err(`warning: ${name} is not audited yet: its setting for that takes effect with the next sync\n`);
 }
 
-function print(name: string, result: Sent | Error, io: Io): ExitCode {
+function print(name: string, result: SentFacts | Error, io: Io): ExitCode {
   const failures = result instanceof Error ? [result.message] : result.failures;
   for (const failure of failures) io.err(`postern: ${failure}\n`);
   if (result instanceof Error) return 1;

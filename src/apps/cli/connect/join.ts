@@ -20,9 +20,9 @@ import {
   tokenVariable,
 } from '#fleet/project';
 import { PROJECT_CERTIFICATE_DAYS, selfSigned } from '#fleet/project/self-signed.ts';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
-import { clusterName } from './cluster-name.ts';
+import { readClusterArgument } from './cluster-name.ts';
 
 export const joinFleet: Verb = defineVerb({
   name: 'join',
@@ -50,8 +50,8 @@ export const joinFleet: Verb = defineVerb({
     ['postern join prod --context prod --rotate', 'somebody may have seen the token'],
   ],
   async run(args, io): Promise<ExitCode> {
-    const name = clusterName(args);
-    const project = await readProject(args, name);
+    const name = readClusterArgument(args);
+    const project = await readChosenProject(args, name);
     const context = args.text('context') ?? declaredIn(project, name)?.context ?? name;
     const image = project.image ?? (await releasedImage(project.folder));
     const isPrinted = args.text('output') === 'yaml';

@@ -5,9 +5,9 @@ import { InputError } from '#engine/diagnostics';
 import { connectCommand, endOldToken, endTokenFix, rotateToken, rotateWithoutCluster } from '#fleet/operations';
 import { FLEET_FLAGS, fleetOf } from '../fleet-flags.ts';
 import { defineVerb, type Verb } from '../verb.ts';
-import { clusterName } from './cluster-name.ts';
+import { readClusterArgument } from './cluster-name.ts';
 import { CONTEXT_FLAG, OUT_FLAG, rethrowWithAccessAdvice, WITHOUT_CLUSTER_FLAG } from './flags.ts';
-import { writeFiles } from './write-files.ts';
+import { writeConnectionFiles } from './write-files.ts';
 
 export const rotate: Verb = defineVerb({
   name: 'rotate',
@@ -31,7 +31,7 @@ export const rotate: Verb = defineVerb({
     ],
   ],
   async run(args, io): Promise<ExitCode> {
-    const [name, context] = [clusterName(args), args.text('context')];
+    const [name, context] = [readClusterArgument(args), args.text('context')];
     const fleet = await fleetOf(args, io, name);
 
     if (args.given('end-old-token')) {
@@ -46,7 +46,7 @@ export const rotate: Verb = defineVerb({
 
     if (args.given('without-cluster')) {
       const prepared = await rotateWithoutCluster(fleet, name, args.given('again'));
-      const code = await writeFiles(prepared, args.text('out'), io);
+      const code = await writeConnectionFiles(prepared, args.text('out'), io);
       // Nobody looks at the webhooks before the old token ends, so only having seen generated ones rules others out.
       const { handWritten, applied } = prepared.plan.connection.record;
       if (code === 0) io.err(`${name} has two tokens: ${endTokenFix(name, handWritten || applied === undefined)}\n`);
@@ -67,7 +67,7 @@ export const rotate: Verb = defineVerb({
       io.err(`postern: ${name} still uses its old token. ${fix}.\n`);
       return 1;
     }
-    const code = await writeFiles(step, args.text('out'), io);
+    const code = await writeConnectionFiles(step, args.text('out'), io);
     if (code === 0) io.err(`After that, \`postern rotate ${name}\` again ends the old token.\n`);
     return code;
   },

@@ -17,7 +17,7 @@ const HEADER = `# Made by postern. The addresses hold the secret token of the cl
  * Writes the files, and says what to do with them. It writes no webhooks, and returns 3, when the function is not ready
  * for them. A user who writes webhooks by hand is not told to apply the generated ones.
  */
-export async function writeFiles(prepared: Preparation, out: string | undefined, io: Io): Promise<ExitCode> {
+export async function writeConnectionFiles(prepared: Preparation, out: string | undefined, io: Io): Promise<ExitCode> {
   const { plan, cluster, failure } = prepared;
   const { request, connection, served } = plan;
   const { name } = request;

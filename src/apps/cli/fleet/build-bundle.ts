@@ -1,17 +1,17 @@
 /** What `publish` and `sync` do first. */
 
-import { plural } from '#engine/values';
 import { compileSources, findTests, quotableIn, readManifests, withoutQuotes } from '#authoring/files';
 import { findTraps, fleetSlips } from '#authoring/lint';
-import { type Io, placeOf, printDiagnostics } from '#authoring/output';
+import { type Io, printDiagnostics, spanToFilePosition } from '#authoring/output';
 import { printResults, runSuite } from '#authoring/testing';
 import { isDefinition, withClasses, withDefaultHelp } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
+import { plural } from '#engine/values';
 import { ignoredFiles, type Project } from '#fleet/project';
 import { type EncodedBundle, encodeBundle } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
 
-export interface Built {
+export interface BuiltBundle {
   readonly compiled: CompiledPolicies;
   readonly bundle: EncodedBundle;
 }
@@ -22,7 +22,7 @@ export async function buildBundle(
   args: Arguments<'exclude' | 'kubernetes'>,
   say: (text: string) => void,
   io: Io,
-): Promise<Built | undefined> {
+): Promise<BuiltBundle | undefined> {
   const paths = args.paths.length > 0 ? args.paths : project.policies;
   const [exclude, kubernetes] = [args.texts('exclude'), args.text('kubernetes')];
   const files = await readManifests(paths, io, exclude);
@@ -39,7 +39,7 @@ export async function buildBundle(
   const mayQuote = quotableIn([project.folder, ...paths]);
   const faults = [...diagnostics, ...findTraps(documents), ...fleetSlips(documents, project.clusters)];
   printDiagnostics(
-    faults.map((one) => (one.span && !mayQuote(placeOf(one.span).file) ? withoutQuotes(one) : one)),
+    faults.map((one) => (one.span && !mayQuote(spanToFilePosition(one.span).file) ? withoutQuotes(one) : one)),
     io,
   );
   if (!compiled) return undefined;

@@ -1,9 +1,9 @@
 /** Reads the bundle that `postern publish` gets as a file, in place of sources. */
 
-import { plural } from '#engine/values';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
+import { plural } from '#engine/values';
 import { type Fleet, refuseOlderFunction } from '#fleet/operations';
 import { PROJECT_FILE, type Project } from '#fleet/project';
 import { bundleFormatOf, type EncodedBundle } from '#runtime/bundle';

@@ -6,7 +6,7 @@ import { order } from '#engine/values';
 import { describeSuspension, type HistoryEntry, readHistory, type UnreadableRevision } from '#fleet/operations';
 import { openProjectStore } from '#fleet/project';
 import { shortCommit } from '#fleet/report/status-words.ts';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 
 export const history: Verb = defineVerb({
@@ -23,7 +23,7 @@ export const history: Verb = defineVerb({
   },
   examples: [['postern history stable', 'what happened lately?']],
   async run(args, io): Promise<ExitCode> {
-    const project = await readProject(args);
+    const project = await readChosenProject(args);
     const [name = project.channel, ...more] = args.paths;
     const limit = Number(args.text('limit') ?? 20);
     if (more.length > 0) throw new InputError('give one channel');

@@ -1,9 +1,8 @@
 /** What a sync changes for stored objects: for a terminal, a pull request or a program. */
 
-import { plural } from '#engine/values';
 import { workloadText } from '#authoring/check';
 import { markdownCell, oneLine, someOf } from '#authoring/output';
-import { cutUtf8, groupsOf } from '#engine/values';
+import { cutUtf8, groupsOf, plural } from '#engine/values';
 import type { ClusterImpact } from '#fleet/operations';
 import { rolesCommand } from '#fleet/operations';
 import { EFFECT_WORDS, gapTexts, type ImpactRow, impactRows, impactSentences, omittedAuditsTexts } from '#fleet/report';

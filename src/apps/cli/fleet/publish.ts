@@ -14,7 +14,7 @@ import { buildBundle } from './build-bundle.ts';
 import { readGivenBundle } from './given-bundle.ts';
 import { ALLOW_UNDECIDED, MOVE_FLAGS, runMove } from './run-move.ts';
 
-export const publish: Verb = defineVerb({
+export const publishVerb: Verb = defineVerb({
   name: 'publish',
   usage: '[flags] [<bundle> | <file|folder>...]',
   description: [

@@ -5,7 +5,7 @@ import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { existingChannel, fetchBundle, revisionOf } from '#fleet/operations';
 import { openProjectStore } from '#fleet/project';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 
 export const pull: Verb = defineVerb({
@@ -21,7 +21,7 @@ export const pull: Verb = defineVerb({
   },
   examples: [['postern pull stable --out stable.json.gz\npostern inspect stable.json.gz', 'what does stable have?']],
   async run(args, io): Promise<ExitCode> {
-    const project = await readProject(args);
+    const project = await readChosenProject(args);
     const [name = project.channel, ...more] = [args.text('channel') ?? [], args.paths].flat();
     const out = args.text('out');
     if (more.length > 0) throw new InputError('give one channel');

@@ -1,14 +1,14 @@
 /** `postern reserve`: puts the state of the store into a function before it is deployed. */
 
-import { plural } from '#engine/values';
 import { access } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { writeWhole } from '#authoring/files';
-import { type ExitCode } from '#authoring/output';
+import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
+import { plural } from '#engine/values';
 import { iso, noteReserve, readReserve } from '#fleet/operations';
 import { openProjectStore, openRawStore } from '#fleet/project';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 
 export const reserve: Verb = defineVerb({
@@ -30,7 +30,7 @@ export const reserve: Verb = defineVerb({
     await access(path).catch(() => {
       throw new InputError(`\`${folder}\` is not the folder of a function: it has no reserve.mjs`);
     });
-    const project = await readProject(args);
+    const project = await readChosenProject(args);
     const { reserve: written, clusters } = await readReserve(
       await openRawStore(project, io),
       project.publicKeys,

@@ -19,7 +19,7 @@ import {
   senderText,
   stateText,
 } from '#fleet/report/status-words.ts';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 
 export const status: Verb = defineVerb({
@@ -43,7 +43,7 @@ export const status: Verb = defineVerb({
   },
   examples: [['postern status', 'does everything run?']],
   async run(args, io): Promise<ExitCode> {
-    const project = await readProject(args);
+    const project = await readChosenProject(args);
     const found = await fleetStatus(await openFleet(project, io), !args.given('no-probe'));
     if (args.text('output') === 'json') io.out(`${JSON.stringify(found, null, 2)}\n`);
     else print(found, project, args.text('output') === 'wide', io);

@@ -1,18 +1,19 @@
 /** `postern suspend --policy`: stops one policy from blocking, through the store. */
-import { WEEK_MS } from '#engine/values';
+
 import { type ExitCode, type Io, oneLine, shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { selectorMatches } from '#engine/kubernetes';
+import { WEEK_MS } from '#engine/values';
 import {
   existingCluster,
   type Fleet,
-  labelsOf,
   openFleet,
   readClusters,
   resumePolicy,
   type StoredClusters,
   type SuspensionResult,
   suspendPolicy,
+  wantedLabelsOf,
 } from '#fleet/operations';
 import type { Arguments, Flag } from '../arguments.ts';
 import { durationOf } from '../duration.ts';
@@ -88,7 +89,7 @@ async function chosenClusters({ project, store }: Fleet, args: SuspendArguments)
   const selector = selectorOf(args);
   const { clusters, unreadable } = await readClusters(store);
   const selected = [...clusters].filter(
-    ([name, cluster]) => !selector || selectorMatches(selector, labelsOf(project, name, cluster)),
+    ([name, cluster]) => !selector || selectorMatches(selector, wantedLabelsOf(project, name, cluster)),
   );
   if (selected.length === 0) throw new InputError('the store has no such cluster; `postern status` lists them');
   return { clusters: new Map(selected), unreadable };

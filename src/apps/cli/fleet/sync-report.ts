@@ -1,12 +1,12 @@
 /** The plan or the result of a sync: for a terminal, a pull request or a program. */
 
-import { plural } from '#engine/values';
 import { join } from 'node:path';
 import { allNamesHint, type Io, markdownCell, oneLine, paint, plain, someOf, wrap } from '#authoring/output';
+import { plural } from '#engine/values';
 import { describeEnding, type SyncResult } from '#fleet/operations';
 import { type Impact, impactMarkdown, impactText } from './impact-report.ts';
 import { candidateLines, moveLines } from './run-move.ts';
-import { changesOf, type Row, rowsOf } from './sync-rows.ts';
+import { describeClusterChanges, type Row, rowsOf } from './sync-rows.ts';
 import { listWarnings } from './sync-warnings.ts';
 
 /** The longest comment that GitHub takes for a pull request, in characters. */
@@ -26,7 +26,9 @@ export function syncReport(result: SyncResult, format: string, isDryRun: boolean
 function planText(result: SyncResult, format: string, isDryRun: boolean, io: Io): string {
   const { moves, withheld, clusters, out = '', removed = [] } = result;
   const failed = clusters.filter(({ failure }) => failure !== undefined).length;
-  const changed = clusters.filter((one) => changesOf(one).length > 0 && (!one.failure || one.delivered)).length;
+  const changed = clusters.filter(
+    (one) => describeClusterChanges(one).length > 0 && (!one.failure || one.delivered),
+  ).length;
   const unproved = clusters.filter(({ delivered }) => delivered).length;
   const ofProbe = unproved > 0 ? ` (${unproved} delivered without a probe)` : '';
   const waiting = clusters.filter((one) => one.waiting !== undefined && one.failure === undefined).length;

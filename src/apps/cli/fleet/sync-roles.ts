@@ -10,7 +10,7 @@ import { planRoles, syncRoles, undeclaredClusters } from '#fleet/operations';
 import { findProject, type Project } from '#fleet/project';
 import type { Arguments, Flag } from '../arguments.ts';
 import { type FLEET_FLAGS, fleetOf } from '../fleet-flags.ts';
-import { readProject } from '../project-flag.ts';
+import { readChosenProject } from '../project-flag.ts';
 
 export const ROLES_FLAGS = {
   roles: {
@@ -58,7 +58,7 @@ async function rolesForPlan(
   io: Io,
 ): Promise<readonly JsonObject[] | undefined> {
   if (!args.given('project') && !(await findProject(undefined))) return planRoles(subjects, []);
-  const compiled = await compileProject(await readProject(args), args, io);
+  const compiled = await compileProject(await readChosenProject(args), args, io);
   return compiled && planRoles(subjects, [compiled]);
 }
 

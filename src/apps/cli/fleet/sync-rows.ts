@@ -1,11 +1,11 @@
 /** The rows of a sync's report. What several clusters have in common stands once, so that the one that differs is seen. */
-import { plural } from '#engine/values';
+
 import { sep } from 'node:path';
 import { someOf } from '#authoring/output';
-import { groupBy, groupsOf } from '#engine/values';
+import { groupBy, groupsOf, plural } from '#engine/values';
 import { bindingText, type SyncResult } from '#fleet/operations';
 
-export type ClusterResult = SyncResult['clusters'][number];
+export type SyncedCluster = SyncResult['clusters'][number];
 
 export interface Row {
   /** A name, or how many clusters the row is for. */
@@ -67,7 +67,7 @@ function listNamedBindings(moves: SyncResult['moves']): ReadonlySet<string> {
  * changes of the channel have it already, but never one of what the cluster loses. A changed Deny binding is cut only
  * if it is in `namedAbove`: a cluster can also get it by moving to another channel, or by catching up with its own.
  */
-export function changesOf(result: ClusterResult, namedAbove?: ReadonlySet<string>): readonly string[] {
+export function describeClusterChanges(result: SyncedCluster, namedAbove?: ReadonlySet<string>): readonly string[] {
   const { actions, gains = [], loses = [], updates = [], switches = [], failure, delivered } = result;
   const isDone = failure === undefined || delivered;
   const switched = new Set(
@@ -131,9 +131,9 @@ function joinActions(actions: readonly string[]): readonly string[] {
   });
 }
 
-function linesOf(result: ClusterResult, namedAbove: ReadonlySet<string>): readonly string[] {
+function linesOf(result: SyncedCluster, namedAbove: ReadonlySet<string>): readonly string[] {
   const outage = result.outage && result.failure === undefined ? [result.outage.summary] : [];
-  return [...new Set([...changesOf(result, namedAbove), ...outage])];
+  return [...new Set([...describeClusterChanges(result, namedAbove), ...outage])];
 }
 
 /** The path of an exported file has the name of its cluster as a folder or as a file. */
@@ -143,12 +143,12 @@ function withoutName(line: string, name: string): string {
     .replace(`${sep}clusters${sep}${name}.yaml`, `${sep}clusters${sep}<cluster>.yaml`);
 }
 
-function stateOf(result: ClusterResult, isDryRun: boolean): NonNullable<Row['state']> {
+function stateOf(result: SyncedCluster, isDryRun: boolean): NonNullable<Row['state']> {
   const { failure, enforcing, waiting } = result;
   if (failure !== undefined) return { text: `failed: ${failure}`, colour: 'red' };
   if (waiting !== undefined)
     return { text: `${isDryRun ? 'takes two syncs: the second' : 'the next sync'} ${waiting}`, colour: 'yellow' };
   if (enforcing !== undefined) return { text: `enforcing revision ${enforcing}`, colour: 'green' };
-  const planned = changesOf(result).length > 0 ? 'to change' : 'follows its channel without a change';
+  const planned = describeClusterChanges(result).length > 0 ? 'to change' : 'follows its channel without a change';
   return { text: isDryRun ? planned : 'exported, not verified', colour: 'bold' };
 }

@@ -1,12 +1,12 @@
 /** The warnings of a sync, for people. */
-import { someOf, warningText } from '#authoring/output';
+import { formatShortWarning, someOf } from '#authoring/output';
 import { groupBy, groupsOf } from '#engine/values';
 import { leavingFix, type SyncResult } from '#fleet/operations';
 
 /** A warning that many clusters or policies have stands once. */
 export function listWarnings({ clusters, undeclared, moves, warnings, out, adopt }: SyncResult): readonly string[] {
   const ofDeclared = clusters.flatMap(({ name, diagnostics }) =>
-    diagnostics.map((diagnostic) => ({ name, text: warningText(diagnostic) })),
+    diagnostics.map((diagnostic) => ({ name, text: formatShortWarning(diagnostic) })),
   );
   const ofUndeclared = undeclared.map((name) => {
     const state = moves.some(({ pending }) => pending.includes(name)) ? 'pending' : 'connected';

@@ -1,8 +1,7 @@
 /** `postern sync`: makes the fleet match the repository. */
 
-import { plural } from '#engine/values';
-import { MINUTE_MS } from '#engine/values';
-import { type ExitCode, type Io } from '#authoring/output';
+import type { ExitCode, Io } from '#authoring/output';
+import { MINUTE_MS, plural } from '#engine/values';
 import {
   type Fleet,
   fleetImpact,
@@ -11,7 +10,7 @@ import {
   syncFleet,
   undeclaredClusters,
 } from '#fleet/operations';
-import { declareClusters, refuseBroken, withDefaults } from '#fleet/project';
+import { declareClusters, refuseBroken, withDefaultSettings } from '#fleet/project';
 import { fleetOf } from '../fleet-flags.ts';
 import { withMoveWarnings } from '../migrate/move-warnings.ts';
 import { selectorOf } from '../selector-flag.ts';
@@ -123,6 +122,6 @@ async function adopt(fleet: Fleet, isDryRun: boolean, say: (text: string) => voi
   say(`${isDryRun ? 'would add' : 'added'} ${plural(count, 'cluster')} to postern.yaml\n`);
   return {
     ...fleet,
-    project: { ...project, clusters: { ...project.clusters, ...withDefaults(added, project.clusterDefaults) } },
+    project: { ...project, clusters: { ...project.clusters, ...withDefaultSettings(added, project.clusterDefaults) } },
   };
 }

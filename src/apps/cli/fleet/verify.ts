@@ -3,7 +3,7 @@
 import type { ExitCode } from '#authoring/output';
 import { openFleet, signStore, verifyStore } from '#fleet/operations';
 import { printFindings } from '../checks.ts';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 
 export const verify: Verb = defineVerb({
@@ -19,7 +19,7 @@ export const verify: Verb = defineVerb({
   },
   examples: [['postern verify', 'after a change of keys, or when somebody had access to the bucket']],
   async run(args, io): Promise<ExitCode> {
-    const fleet = await openFleet(await readProject(args), io);
+    const fleet = await openFleet(await readChosenProject(args), io);
     for (const key of args.given('sign') ? await signStore(fleet) : []) io.out(`signed ${key}\n`);
     const findings = await verifyStore(fleet);
     printFindings(findings, io);

@@ -1,6 +1,6 @@
 /** `postern check --compare`: the imported policies against the findings of Kyverno and Gatekeeper. */
 
-import { inClusters, type PolicySet } from '#authoring/check';
+import { inClusters, type JudgePolicies } from '#authoring/check';
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { Project } from '#fleet/project';
@@ -18,7 +18,7 @@ export async function compareCluster(
   args: CompareArguments,
   context: string,
   judging: JudgingCluster,
-  policies: PolicySet,
+  policies: JudgePolicies,
   io: Io,
 ): Promise<ExitCode> {
   requireImported(policies);
@@ -32,7 +32,7 @@ export async function compareFleet(
   args: CompareArguments,
   project: Project,
   names: readonly string[],
-  policies: PolicySet,
+  policies: JudgePolicies,
   io: Io,
 ): Promise<ExitCode> {
   requireImported(policies);
@@ -41,7 +41,7 @@ export async function compareFleet(
   return printComparisons(await inClusters(names, compareOne, io), reportOptions(args), io);
 }
 
-function requireImported({ objects = [] }: PolicySet): void {
+function requireImported({ objects = [] }: JudgePolicies): void {
   if (importedPolicies(objects).length === 0)
     throw new InputError('--compare found no policy that names its original: run `postern import` of this release');
 }

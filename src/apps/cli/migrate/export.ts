@@ -12,7 +12,7 @@ import { policiesAt, policiesNamed } from '../check/policy-source.ts';
 import { CLUSTER_FLAG, viewRequest } from '../cluster-flag.ts';
 import { EXCLUDE_FLAG } from '../exclude-flag.ts';
 import { KUBERNETES_FLAG } from '../kubernetes-version.ts';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 
 export const exportPolicies: Verb = defineVerb({
@@ -40,7 +40,7 @@ export const exportPolicies: Verb = defineVerb({
     if (more.length > 0) throw new InputError('give one source of policies');
     const compiled =
       name === undefined
-        ? await policiesAt((await readProject(args)).policies, args, io)
+        ? await policiesAt((await readChosenProject(args)).policies, args, io)
         : await policiesNamed(name, args, io);
     const version = args.text('kubernetes') ?? DEFAULT_VERSION;
     if (hasGroups(compiled) && !args.given('cluster'))

@@ -7,7 +7,7 @@ import { loadManifests } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { once } from '#engine/values';
-import { contextOf, type Fleet, labelsOf, readCluster } from '#fleet/operations';
+import { contextOf, type Fleet, readCluster, wantedLabelsOf } from '#fleet/operations';
 import {
   ENGINES,
   engineOf,
@@ -16,7 +16,7 @@ import {
   type LeftToDo,
   leftToDo,
   openFolder,
-  readDefinitions,
+  readClusterDefinitions,
   readEngines,
   readSavedOriginals,
   withCopiedConfigMaps,
@@ -71,7 +71,7 @@ export function moveCheck(fleet: Fleet, files: ImportFiles, io: Io): MoveCheck {
 
     const manifests =
       groups.length > 0
-        ? [...(await readDefinitions(io, context)), ...(await readEngines(client, context, served))]
+        ? [...(await readClusterDefinitions(io, context)), ...(await readEngines(client, context, served))]
         : loadManifests(files.definitions).documents.filter(({ kind }) => kind === 'CustomResourceDefinition');
     const saved = (await folders()).map((folder) => readSavedOriginals(folder, { name, context }, manifests));
     const originals = (await Promise.all(saved)).flat();
@@ -85,7 +85,7 @@ export function moveCheck(fleet: Fleet, files: ImportFiles, io: Io): MoveCheck {
       saved: originals,
       enforcement,
       isProved,
-      planned: planned && viewOf(planned, { labels: labelsOf(fleet.project, name, cluster) }),
+      planned: planned && viewOf(planned, { labels: wantedLabelsOf(fleet.project, name, cluster) }),
       now: fleet.now(),
     });
   };

@@ -7,7 +7,7 @@ import { isList, isObject, stringAt } from '#engine/values';
 import { contextOf, fleetStatus, openFleet, policyMatrix, readAudits, readCluster } from '#fleet/operations';
 import { openProjectStore } from '#fleet/project';
 import { selected, standingOf, standingRows } from '#fleet/report';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { explainWorkload } from './explain-workload.ts';
 import { PORT_FLAG, portOf } from './port.ts';
@@ -28,12 +28,12 @@ export const openConsole: Verb = defineVerb({
   flags: { project: PROJECT_FLAG, port: PORT_FLAG },
   examples: [['postern console', 'the project of this folder']],
   async run(args, io): Promise<ExitCode> {
-    const project = await readProject(args);
+    const project = await readChosenProject(args);
     const { folder } = project;
     const server = await servePages(io, portOf(args), {
       run: (command) => runVerb(isList(command) ? command.map(String) : [], folder, io),
       fleet: async (probes) => {
-        const fleet = await openFleet(await readProject(args), { ...io, progress: () => undefined });
+        const fleet = await openFleet(await readChosenProject(args), { ...io, progress: () => undefined });
         return policyMatrix(fleet, await fleetStatus(fleet, probes === true));
       },
       situation: async (violation) => {

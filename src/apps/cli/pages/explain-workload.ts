@@ -1,11 +1,11 @@
 /** For the console: why a workload of an audit violates its policies, and an exception for it. */
-import { DAY_MS } from '#engine/values';
+
 import {
-  type DraftOptions,
   dependsOnWriter,
   draftsFor,
   draftsOfViolators,
   draftsText,
+  type ExceptionDraftOptions,
   exceptionsOf,
   explainObjects,
   openTargets,
@@ -15,8 +15,16 @@ import {
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
-import { type Json, stringAt } from '#engine/values';
-import { type AuditFinding, contextOf, type Fleet, iso, policiesIn, readAudits, readCluster } from '#fleet/operations';
+import { DAY_MS, type Json, stringAt } from '#engine/values';
+import {
+  type AuditFinding,
+  contextOf,
+  type Fleet,
+  iso,
+  loadViewPolicies,
+  readAudits,
+  readCluster,
+} from '#fleet/operations';
 import { NEVER_PATCHED } from '#fleet/operations/audit/unpatched.ts';
 import { connectionOf } from '#fleet/operations/documents/connection.ts';
 import { liveCluster } from '../check/targets.ts';
@@ -43,8 +51,8 @@ export async function explainWorkload(
   if (!audit || !workload)
     throw new InputError(`the audit of \`${name}\` no longer has this workload: reload the page`);
   const cluster = await readCluster(store, name);
-  const compiled = await policiesIn(fleet, name, audit.view, cluster ?? {}, connectionOf(name, cluster));
-  const options: DraftOptions = {
+  const compiled = await loadViewPolicies(fleet, name, audit.view, cluster ?? {}, connectionOf(name, cluster));
+  const options: ExceptionDraftOptions = {
     expires: iso(io.now() + DRAFT_MS).slice(0, 10),
     owner: new Map(audit.owners).get(workload.namespace),
     view: { cluster: name, now: io.now() },
@@ -69,7 +77,7 @@ async function fromCluster(
   workload: AuditFinding,
   context: string,
   compiled: CompiledPolicies,
-  options: DraftOptions,
+  options: ExceptionDraftOptions,
   io: Io,
 ): Promise<{ readonly explanation: string; readonly drafts: readonly object[] }> {
   const { apiVersion, kind, namespace, name } = workload;
@@ -96,7 +104,7 @@ async function fromCluster(
 function fromAudit(
   findings: readonly AuditFinding[],
   compiled: CompiledPolicies,
-  options: DraftOptions,
+  options: ExceptionDraftOptions,
 ): readonly object[] {
   const violators = findings
     // Without the object, a role of Kubernetes itself, which must get no exception, looks like any other.

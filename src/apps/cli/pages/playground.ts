@@ -1,5 +1,5 @@
 /** `postern playground`: tries policies in the browser. */
-import { encodeFragment, type Situation } from '#apps/console';
+import { encodeFragment, type FleetSituation } from '#apps/console';
 import { servePages } from '#apps/console/server.ts';
 import { readManifests, readText } from '#authoring/files';
 import type { ExitCode, Io } from '#authoring/output';
@@ -46,9 +46,9 @@ export const playground: Verb = defineVerb({
 async function situationOf(
   args: Arguments<'cluster' | 'project' | 'exclude' | 'kubernetes' | 'request'>,
   io: Io,
-): Promise<Partial<Situation>> {
+): Promise<Partial<FleetSituation>> {
   const request = args.text('request');
-  const kubernetes = args.text('kubernetes') as Situation['kubernetes'] | undefined;
+  const kubernetes = args.text('kubernetes') as FleetSituation['kubernetes'] | undefined;
   const sources = args.paths.length === 0 ? [] : await readManifests(args.paths, io, args.texts('exclude'));
   // The page has no postern.yaml, so it gets the labels too.
   const { cluster = [], labels } = parseCluster(await viewRequest(args, io));

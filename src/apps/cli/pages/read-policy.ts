@@ -1,12 +1,12 @@
 /** The console's answer to a click on a policy: that policy as one cluster runs it. */
 
-import { allPolicies } from '#engine/policy';
 import { relative } from 'node:path';
 import { describePolicy, type PolicyDetails, type WrittenPolicy } from '#apps/console/policy-details.ts';
 import { readManifests } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { loadManifests, type Manifest } from '#compiler/manifest';
 import { InputError, lineOf } from '#engine/diagnostics';
+import { allPolicies } from '#engine/policy';
 import { type Json, stringAt } from '#engine/values';
 import { type Fleet, fixFor, readCluster, readServedView } from '#fleet/operations';
 import { readChannel } from '#runtime/bundle';
@@ -32,9 +32,7 @@ export async function readPolicy(fleet: Fleet, asked: Json, io: Io): Promise<rea
   if (!cluster || !channel) throw new InputError(`the store has no policies for the cluster ${clusterName}`);
 
   const { view } = await readServedView(fleet.archive, channel, [clusterName, cluster], fleet.now());
-  const policies = allPolicies(view).filter(
-    (policy) => policy.name === name && policy.bindings.length > 0,
-  );
+  const policies = allPolicies(view).filter((policy) => policy.name === name && policy.bindings.length > 0);
   if (policies.length === 0)
     throw new InputError(`${clusterName} does not run ${name} yet: ${await fixFor(fleet, clusterName, cluster)}`);
 

@@ -13,14 +13,14 @@ import { report } from '../report/report.ts';
 
 const VERBS = [status, history, report, sync, promote, rollback];
 
-export interface Ran {
+export interface CapturedRun {
   readonly code: number;
   readonly out: string;
   readonly err: string;
 }
 
 /** Runs `<verb> [flags] [paths]` for the project in a folder. Never rejects. */
-export async function runVerb([name = '', ...args]: readonly string[], folder: string, io: Io): Promise<Ran> {
+export async function runVerb([name = '', ...args]: readonly string[], folder: string, io: Io): Promise<CapturedRun> {
   let [out, err] = ['', ''];
   const captured: Io = {
     ...io,

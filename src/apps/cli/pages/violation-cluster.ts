@@ -1,12 +1,12 @@
 /** The cluster of a violation, for the playground: its version, its view of the policies, and the namespace of the request. */
-import type { Situation } from '#apps/console';
+import type { FleetSituation } from '#apps/console';
 import { subjectsOfLine } from '#authoring/check';
 import { readManifests } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { writeYaml } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { knownVersion } from '#engine/kubernetes';
-import { contextOf, labelsOf } from '#fleet/operations';
+import { contextOf, wantedLabelsOf } from '#fleet/operations';
 import type { Project } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 
@@ -17,11 +17,11 @@ export async function violationCluster(
   cluster: Cluster | undefined,
   namespace: string,
   io: Io,
-): Promise<Partial<Situation>> {
+): Promise<Partial<FleetSituation>> {
   const sources = await readManifests(project.policies, { ...io, err: () => undefined });
   const kubernetes = cluster?.kubernetes ?? project.clusters[name]?.kubernetes;
   // The page has no postern.yaml, so it gets the labels too.
-  const labels = Object.entries(labelsOf(project, name, cluster)).map((label) => label.join('='));
+  const labels = Object.entries(wantedLabelsOf(project, name, cluster)).map((label) => label.join('='));
   const ofNamespace = namespace === '' ? [] : [await namespaceText(namespace, contextOf(project, name, cluster), io)];
   return {
     cluster: [...sources.map(({ text }) => text.trimEnd()), ...ofNamespace].join('\n---\n'),

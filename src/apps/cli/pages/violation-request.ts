@@ -1,6 +1,6 @@
 /** The request of a violation, for the playground. The function keeps no objects, so it gets the one that the cluster has now. */
 
-import type { ObjectPresence, Situation } from '#apps/console';
+import type { FleetSituation, ObjectPresence } from '#apps/console';
 import { subjectsOfLine } from '#authoring/check';
 import type { Io } from '#authoring/output';
 import { writeYaml } from '#compiler/manifest';
@@ -21,7 +21,11 @@ interface Subject {
  * `violation` is one of `postern report -o json`, and `context` one of the kubeconfig. When the object cannot be fetched, the
  * request is only a comment that says why: a verdict about an object without its content would be wrong.
  */
-export async function violationRequest(violation: JsonObject, context: string, io: Io): Promise<Partial<Situation>> {
+export async function violationRequest(
+  violation: JsonObject,
+  context: string,
+  io: Io,
+): Promise<Partial<FleetSituation>> {
   const operation = stringAt(violation, 'operation');
   const object = await objectText(subjectOf(violation), context, io);
   if (operation === 'DELETE') return { object, operation };

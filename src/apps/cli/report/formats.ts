@@ -14,7 +14,7 @@ import {
   standingSection,
 } from '#fleet/report';
 import { csvText, findingTable, violationTable } from '#fleet/report/store.ts';
-import { openReports } from './open-reports.ts';
+import { violationsAsOpenReports } from './open-reports.ts';
 import { printRequests } from './requests-text.ts';
 import { standingText } from './standing-text.ts';
 
@@ -61,7 +61,7 @@ export const REPORT_FORMATS: Readonly<Record<string, ReportFormat>> = {
   html: { print: printPage },
   csv: { print: printCsv },
   openreports: {
-    print: ({ summary, audits, infos, now }, io) => io.out(openReports(summary, audits, infos, iso(now))),
+    print: ({ summary, audits, infos, now }, io) => io.out(violationsAsOpenReports(summary, audits, infos, iso(now))),
     needsInfos: true,
   },
   prometheus: {

@@ -1,11 +1,11 @@
 /** `postern report --exemptions`: who is exempt from which policy. */
 
-import { plural } from '#engine/values';
 import { readManifests } from '#authoring/files';
 import { isEarlierImport } from '#authoring/lint/traps/earlier-imports.ts';
 import { type ExitCode, type Io, oneLine, someOf, wrap } from '#authoring/output';
 import { loadManifests } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
+import { plural } from '#engine/values';
 import { firstClusterFix, readExemptions } from '#fleet/operations';
 import type { Project } from '#fleet/project';
 import {
@@ -16,7 +16,7 @@ import {
   exemptionTable,
   policiesText,
 } from '#fleet/report';
-import { chosenClusters, csvText, type ReadOptions, readViolations } from '#fleet/report/store.ts';
+import { csvText, readViolations, resolveClusterNames, type ViolationReadOptions } from '#fleet/report/store.ts';
 import type { BundleStore } from '#runtime/bundle';
 
 /** By the value of `--output`. The format `html` is the whole report, which has the list. */
@@ -32,7 +32,7 @@ export const EXEMPTION_FORMATS: readonly string[] = [...Object.keys(FORMATS), 'h
 const LONGEST_SCOPE = 300;
 
 interface ListRequest {
-  readonly period: ReadOptions;
+  readonly period: ViolationReadOptions;
   readonly project: Project;
   readonly isForExcel: boolean;
   readonly output: string;
@@ -44,7 +44,7 @@ export async function listExemptions(
   { period, project, output, isForExcel }: ListRequest,
   io: Io,
 ): Promise<ExitCode> {
-  const chosen = await chosenClusters(store, period.names);
+  const chosen = await resolveClusterNames(store, period.names);
   if (chosen.length === 0)
     throw new InputError(
       `the store has no cluster: check \`store\` in postern.yaml. If that is right, ${firstClusterFix(project)}`,

@@ -4,9 +4,9 @@ import {
   type ObjectFinding,
   type ObjectResult,
   REPORTS,
+  type StoredWorkload,
   skipped,
   verdictOfFindings,
-  type Workload,
 } from '#authoring/check';
 import { InputError } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
@@ -14,7 +14,7 @@ import { asFinding } from '#fleet/operations/audit/findings.ts';
 import type { ObjectViolation, PolicyInfo, Selected, Summary } from '#fleet/report';
 
 /** `time` is in RFC 3339. Throws `InputError` for several clusters: a report is an object of one of them. */
-export function openReports(
+export function violationsAsOpenReports(
   { clusters, objects }: Summary,
   audits: readonly Selected[],
   infos: ReadonlyMap<string, PolicyInfo>,
@@ -44,7 +44,7 @@ function resultOfRequest({ resource, namespace = '', name = '', policy, action, 
 
 /** A finding about a request or a stored object, as a result of `postern check`. */
 function judgedAs(
-  { apiVersion, kind, namespace, name }: Workload,
+  { apiVersion, kind, namespace, name }: StoredWorkload,
   finding: Omit<ObjectFinding, 'isAboutPods'>,
 ): Judged {
   const findings = [{ ...finding, isAboutPods: false }];

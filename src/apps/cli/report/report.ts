@@ -1,23 +1,21 @@
 /** `postern report`: what the policies objected to in the clusters. */
 
-import { plural } from '#engine/values';
-import { WEEK_MS } from '#engine/values';
 import { type ExitCode, type Io, oneLine, wrap } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
+import { plural, WEEK_MS } from '#engine/values';
 import { type ClusterAudit, deliverFix, iso, nativePolicies, readAudits, readExemptions } from '#fleet/operations';
 import { isAddress, openProjectStore, type Project } from '#fleet/project';
 import { exemptionList, lacksAudits, selected, standingNotes, standingOf, summaryOf } from '#fleet/report';
 import { deleteOldViolations, readViolations } from '#fleet/report/store.ts';
 import type { Arguments } from '../arguments.ts';
 import { durationOf } from '../duration.ts';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { nativeNote, REPORT_FORMATS, reportFormat } from './formats.ts';
 import { EXEMPTION_FORMATS, hasEarlierImports, listExemptions } from './list-exemptions.ts';
 import { requireOwners, unknownNamespaces } from './mistyped-filters.ts';
 import { policyInfos } from './policy-infos.ts';
 import { rollUp, rollupAdvice } from './roll-up.ts';
-
 
 export const report: Verb = defineVerb({
   name: 'report',
@@ -65,7 +63,7 @@ export const report: Verb = defineVerb({
   ],
   async run(args, io): Promise<ExitCode> {
     refuseMixedFlags(args);
-    const project = await readProject(args);
+    const project = await readChosenProject(args);
     for (const message of project.broken?.values() ?? []) io.err(`warning: ${oneLine(message)}\n`);
     const now = io.now();
     const age = durationOf(args, 'prune');

@@ -1,6 +1,7 @@
 /** The violations and patches of requests for a terminal. */
-import { plural } from '#engine/values';
+
 import { type Io, oneLine, table, wrap } from '#authoring/output';
+import { plural } from '#engine/values';
 import {
   countExceptedApart,
   objectText,

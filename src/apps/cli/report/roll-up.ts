@@ -1,7 +1,8 @@
 /** `postern report --roll-up`, and the advice to those who read records without roll-ups. */
+
+import type { ExitCode, Io } from '#authoring/output';
 import { plural } from '#engine/values';
-import { type ExitCode, type Io } from '#authoring/output';
-import { chosenClusters, firstDueCluster, type ReadOptions, updateRollups } from '#fleet/report/store.ts';
+import { firstDueCluster, resolveClusterNames, updateRollups, type ViolationReadOptions } from '#fleet/report/store.ts';
 import type { BundleStore } from '#runtime/bundle';
 
 /** In one day of one cluster. Between two hourly roll-ups, a calm cluster writes far fewer. */
@@ -15,7 +16,7 @@ interface Request {
 }
 
 export async function rollUp(store: BundleStore, { names, since, isDryRun }: Request, io: Io): Promise<ExitCode> {
-  const clusters = await chosenClusters(store, names);
+  const clusters = await resolveClusterNames(store, names);
   const run = { since, now: io.now(), onProgress: io.progress };
 
   if (isDryRun) {
@@ -33,7 +34,7 @@ export async function rollUp(store: BundleStore, { names, since, isDryRun }: Req
 }
 
 /** Advises once, and at the first such day, because the rest can take minutes. */
-export function rollupAdvice(io: Io): ReadOptions['onUncached'] {
+export function rollupAdvice(io: Io): ViolationReadOptions['onUncached'] {
   let hasAdvised = false;
 
   return (reason, files) => {

@@ -3,7 +3,7 @@ import { InputError } from '#engine/diagnostics';
 import type { App } from '#runtime/serve';
 import { type Listening, listen, type Tls } from '#runtime/serve/node/listen.ts';
 
-export interface Address {
+export interface ListenAddress {
   /** Empty for all addresses of this machine. */
   readonly host: string;
   readonly port: number;
@@ -15,15 +15,15 @@ export interface Listeners extends Listening {
    * Listens at this address too: clusters call the old one until they get new webhooks. Resolves to the new socket's
    * URL, or to `undefined` if none was needed. Rejects with `InputError`.
    */
-  add(address: Address): Promise<string | undefined>;
+  add(address: ListenAddress): Promise<string | undefined>;
 }
 
 /** Rejects with `InputError`. */
-export async function openListeners(app: App, first: Address, firstTls: Tls | undefined): Promise<Listeners> {
-  const sockets = new Map<Address, Listening>();
+export async function openListeners(app: App, first: ListenAddress, firstTls: Tls | undefined): Promise<Listeners> {
+  const sockets = new Map<ListenAddress, Listening>();
   let tls = firstTls;
 
-  const open = async (address: Address): Promise<Listening> => {
+  const open = async (address: ListenAddress): Promise<Listening> => {
     const socket = await listen(app, { ...address, ...(tls && { tls }) }).catch(({ message }: Error) => {
       throw new InputError(
         `cannot listen on port ${address.port}: ${message}. Stop what uses it, or give another --port`,
@@ -33,7 +33,7 @@ export async function openListeners(app: App, first: Address, firstTls: Tls | un
     return socket;
   };
 
-  const close = async (address: Address): Promise<void> => {
+  const close = async (address: ListenAddress): Promise<void> => {
     await sockets.get(address)?.stop();
     sockets.delete(address);
   };

@@ -8,13 +8,13 @@ import type { Arguments } from '../arguments.ts';
 import { curlLines } from './curl-lines.ts';
 import { LIVE_REFRESH_SECONDS, publishLive } from './live-policies.ts';
 import { clusterOfFlags } from './one-cluster.ts';
-import { DEFAULT_URL, type Served } from './served.ts';
+import { DEFAULT_URL, type ServedProject } from './served.ts';
 import { requireOwnFile, webhooksWriter } from './webhooks-file.ts';
 
 type Flags = Arguments<'cluster' | 'facts' | 'host' | 'http' | 'policies' | 'url' | 'webhooks'>;
 
 /** Throws `InputError`. */
-export async function servedFiles(args: Flags, io: Io): Promise<Served> {
+export async function servedFiles(args: Flags, io: Io): Promise<ServedProject> {
   requireFittingFlags(args);
   const url = args.text('url')?.replace(/\/$/, '');
   const webhooksFile = args.text('webhooks');

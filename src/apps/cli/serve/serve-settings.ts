@@ -2,7 +2,7 @@
 import type { Io } from '#authoring/output';
 import { logLine } from '#runtime/serve';
 import { type NodeSettings, readNodeSettings } from '#runtime/settings/node-settings.ts';
-import type { Served } from './served.ts';
+import type { ServedProject } from './served.ts';
 
 const USE_THE_SERVER = 'run the Node server, dist/node/index.mjs, in place of `postern serve`';
 
@@ -19,7 +19,7 @@ const IGNORED = {
 };
 
 /** Reads the environment, and warns of each variable that has no effect. Throws for a wrong value. */
-export function readServeSettings({ unsealingKey }: Served, io: Io): Pick<NodeSettings, 'app' | 'credentials'> {
+export function readServeSettings({ unsealingKey }: ServedProject, io: Io): Pick<NodeSettings, 'app' | 'credentials'> {
   // A project has read its unsealing key already.
   const variables = unsealingKey === undefined ? io.env : { ...io.env, POSTERN_UNSEALING_KEY: '' };
 

@@ -14,7 +14,7 @@ import { oneCluster } from './one-cluster.ts';
 import { tlsReader } from './read-tls.ts';
 import { ANY_CLUSTER_PATH, servedProject } from './serve-project.ts';
 import { readServeSettings } from './serve-settings.ts';
-import { addressFor, type Served } from './served.ts';
+import { addressFor, type ServedProject } from './served.ts';
 
 const FLAGS = {
   project: PROJECT_FLAG,
@@ -111,7 +111,7 @@ export const serve: Verb = defineVerb({
   },
 });
 
-async function servedBy(args: Arguments<keyof typeof FLAGS>, io: Io): Promise<Served> {
+async function servedBy(args: Arguments<keyof typeof FLAGS>, io: Io): Promise<ServedProject> {
   const [first, second] = (['policies', 'bundle', 'store'] as const).filter(args.given);
   if (second) throw new InputError(`give either --${first} or --${second}`);
 

@@ -5,9 +5,9 @@ import type { BundleStore } from '#runtime/bundle';
 import { isLoopback, withoutBrackets } from '#runtime/http-client/proxy-settings.ts';
 import type { Tls } from '#runtime/serve/node';
 import type { Arguments } from '../arguments.ts';
-import type { Address, Listeners } from './listeners.ts';
+import type { ListenAddress, Listeners } from './listeners.ts';
 
-export interface Served {
+export interface ServedProject {
   readonly store: BundleStore;
   /** Set for a store in memory: its one cluster. */
   readonly clusters?: readonly string[];
@@ -30,7 +30,7 @@ export interface Served {
 export const DEFAULT_URL = 'https://127.0.0.1:8443';
 
 /** Where to listen for the callers of a URL, unless the flags say it. Throws `InputError`. */
-export function addressFor(url: string | undefined, args: Arguments<'host' | 'port'>): Address {
+export function addressFor(url: string | undefined, args: Arguments<'host' | 'port'>): ListenAddress {
   const called = new URL(url ?? DEFAULT_URL);
   const port = Number(args.text('port') ?? (called.port || 443));
   if (!Number.isInteger(port) || port < 0 || port > 65_535)

@@ -8,7 +8,7 @@ import {
   withSampleSuffix,
 } from '#engine/policy';
 import { memo } from '#engine/values';
-import { labelsOf, policiesOf, revisionIfKept } from '#fleet/operations';
+import { policiesOf, revisionIfKept, wantedLabelsOf } from '#fleet/operations';
 import type { Project } from '#fleet/project';
 import type { ObjectEvent } from '#fleet/report';
 import { type BundleStore, type Cluster, digestFor } from '#runtime/bundle';
@@ -35,7 +35,7 @@ export async function notesOnEndedExceptions(
     const compiled = await bundles(digest, () => policiesOf(store, { channel: { digest } }));
     // At the time 0, none has ended.
     return compiled
-      ? activeExceptions(compiled, { cluster: name, labels: labelsOf(project, name, cluster), now: 0 })
+      ? activeExceptions(compiled, { cluster: name, labels: wantedLabelsOf(project, name, cluster), now: 0 })
       : [];
   };
 

@@ -1,20 +1,20 @@
 /** `postern why`: what the policies did to one workload. */
-import { WEEK_MS } from '#engine/values';
+
 import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { dns1123Label } from '#engine/kubernetes';
+import { WEEK_MS } from '#engine/values';
 import { iso, nativePolicies, readClusters } from '#fleet/operations';
 import { openProjectStore } from '#fleet/project';
 import { type AskedObject, askedObject, eventsOf, relationOf } from '#fleet/report';
-import { chosenClusters, readViolations } from '#fleet/report/store.ts';
+import { readViolations, resolveClusterNames } from '#fleet/report/store.ts';
 import { durationOf } from '../duration.ts';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { rollupAdvice } from '../report/roll-up.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { notesOnEndedExceptions } from './ended-exceptions.ts';
 import { NOTE_ON_DRY_RUNS, notesOnGaps, notesOnSuspensions, reasonsForNothing } from './notes.ts';
 import { whyText } from './why-text.ts';
-
 
 export const why: Verb = defineVerb({
   name: 'why',
@@ -42,10 +42,10 @@ export const why: Verb = defineVerb({
     const now = io.now();
     const since = now - (durationOf(args, 'since') ?? WEEK_MS);
 
-    const project = await readProject(args);
+    const project = await readChosenProject(args);
     const store = await openProjectStore(project, io);
     const names = args.texts('cluster');
-    const clusters = await chosenClusters(store, names);
+    const clusters = await resolveClusterNames(store, names);
     const found = await readViolations(store, {
       names,
       since,

@@ -1,19 +1,19 @@
 /** What the answer adds to a text: faults, the values of expressions behind them, and the values of their parts in a tooltip. */
 import { type Extension, StateEffect, StateField, type Text } from '@codemirror/state';
 import { Decoration, type DecorationSet, EditorView, hoverTooltip, WidgetType } from '@codemirror/view';
-import type { ExpressionView, PartView, Problem } from '../answer.ts';
+import type { DocumentProblem, ExpressionView, PartView } from '../answer.ts';
 
-export interface Annotations {
-  readonly problems: readonly Problem[];
+export interface EditorAnnotations {
+  readonly problems: readonly DocumentProblem[];
   readonly values: readonly ExpressionView[];
 }
 
 /** Reads the parts of an expression, by its `id`. */
 export type PartReader = (id: number) => Promise<readonly PartView[]>;
 
-export const annotate = StateEffect.define<Annotations>();
+export const annotate = StateEffect.define<EditorAnnotations>();
 
-interface Annotated extends Annotations {
+interface Annotated extends EditorAnnotations {
   readonly decorations: DecorationSet;
 }
 
@@ -22,7 +22,7 @@ const NOTHING: Annotated = { problems: [], values: [], decorations: Decoration.n
 const field = StateField.define<Annotated>({
   create: () => NOTHING,
   update(annotated, { effects, changes, docChanged, newDoc }) {
-    const given = effects.find((effect) => effect.is(annotate))?.value as Annotations | undefined;
+    const given = effects.find((effect) => effect.is(annotate))?.value as EditorAnnotations | undefined;
     if (given) return { ...given, decorations: decorationsOf(given, newDoc) };
     // Until the next answer, the marks move with the text. Their tooltips would be wrong.
     return docChanged ? { ...NOTHING, decorations: annotated.decorations.map(changes) } : annotated;
@@ -30,7 +30,7 @@ const field = StateField.define<Annotated>({
   provide: (self) => EditorView.decorations.from(self, ({ decorations }) => decorations),
 });
 
-export function annotations(readParts: PartReader | undefined): Extension {
+export function editorAnnotations(readParts: PartReader | undefined): Extension {
   const tooltip = hoverTooltip(
     async (view, at) => {
       const { problems, values } = view.state.field(field);
@@ -54,7 +54,7 @@ export function annotations(readParts: PartReader | undefined): Extension {
   return [field, tooltip];
 }
 
-function decorationsOf({ problems, values }: Annotations, doc: Text): DecorationSet {
+function decorationsOf({ problems, values }: EditorAnnotations, doc: Text): DecorationSet {
   const marks = problems.flatMap(({ from, to, severity }) => {
     const end = Math.min(Math.max(to, from + 1), doc.length);
     return from < end ? [Decoration.mark({ class: `cm-fault cm-fault-${severity}` }).range(from, end)] : [];
@@ -101,7 +101,7 @@ function partAt(parts: readonly PartView[], at: number): PartView | undefined {
   return undefined;
 }
 
-function problemNote({ message, help }: Problem): HTMLElement {
+function problemNote({ message, help }: DocumentProblem): HTMLElement {
   const note = element('div', 'cm-note', message);
   if (help !== undefined) note.append(element('div', 'cm-note-detail', help));
   return note;

@@ -14,7 +14,7 @@ import { bracketMatching, HighlightStyle, indentService, indentUnit, syntaxHighl
 import { EditorState } from '@codemirror/state';
 import { EditorView, highlightActiveLine, type KeyBinding, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
-import { type Annotations, annotate, annotations, type PartReader } from './annotations.ts';
+import { annotate, type EditorAnnotations, editorAnnotations, type PartReader } from './annotations.ts';
 import { hangingIndent } from './hanging-indent.ts';
 import { yamlWithCel } from './yaml-with-cel.ts';
 
@@ -30,7 +30,7 @@ export interface EditorOptions {
 export interface Editor {
   /** Replaces the whole text. `onChange` is not called. */
   setText(text: string): void;
-  annotate(annotations: Annotations): void;
+  annotate(annotations: EditorAnnotations): void;
   /** Selects a range and moves the focus there. */
   select(from: number, to: number): void;
   destroy(): void;
@@ -55,7 +55,7 @@ export function createEditor(host: HTMLElement, { text, label, onChange, readPar
         syntaxHighlighting(COLOURS),
         indentUnit.of('  '),
         indentService.of(({ state }, at) => indentationAfter(state, at)),
-        annotations(readParts),
+        editorAnnotations(readParts),
         keymap.of([...KEYS, ...standardKeymap, ...historyKeymap]),
         EditorView.contentAttributes.of({ 'aria-label': label, spellcheck: 'false', autocapitalize: 'off' }),
         EditorView.updateListener.of(({ docChanged, state }) => {

@@ -9,7 +9,7 @@ const UNITS: readonly (readonly [limit: number, seconds: number, unit: Intl.Rela
 const FORMAT = new Intl.RelativeTimeFormat('en', { numeric: 'always' });
 
 /** `3 hours ago`; a dash for a time that is not known. */
-export function ageText(time: string | undefined): string {
+export function formatTimeAgo(time: string | undefined): string {
   const seconds = (Date.now() - Date.parse(time ?? '')) / 1000;
   const [, size, unit] = UNITS.find(([limit]) => seconds < limit) ?? [];
   return size === undefined || unit === undefined ? '–' : FORMAT.format(-Math.max(0, Math.floor(seconds / size)), unit);

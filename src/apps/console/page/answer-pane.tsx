@@ -1,20 +1,20 @@
 /** The answer: the verdict as a client of the cluster sees it, what changed, and what each policy did. */
 import { useEffect, useState } from 'preact/hooks';
 import type {
-  Answer,
   Decided,
   DiffLine,
   DocumentRange,
-  Effect,
   EvaluationView,
   ExpressionView,
   PartView,
+  PlaygroundAnswer,
+  PolicyEffect,
   PolicyView,
 } from '../answer.ts';
 import type { PartReader } from '../editor/annotations.ts';
 
 interface AnswerProps {
-  readonly answer: Answer;
+  readonly answer: PlaygroundAnswer;
   /** A text has errors now; this is the answer to the one before. */
   readonly isOutdated: boolean;
   readonly milliseconds: number;
@@ -25,7 +25,7 @@ interface AnswerProps {
 }
 
 /** The title and colour of an answer. */
-export function titleOf(answer: Answer): { readonly title: string; readonly tone: string } {
+export function answerTitle(answer: PlaygroundAnswer): { readonly title: string; readonly tone: string } {
   switch (answer.kind) {
     case 'faulty':
       return { title: 'No answer yet', tone: 'none' };
@@ -42,7 +42,7 @@ export function titleOf(answer: Answer): { readonly title: string; readonly tone
 }
 
 export function AnswerPane({ answer, isOutdated, milliseconds, ...actions }: AnswerProps) {
-  const { title, tone } = titleOf(answer);
+  const { title, tone } = answerTitle(answer);
   return (
     <div class={`answer ${isOutdated ? 'outdated' : ''}`}>
       <div class={`verdict ${tone}`} role="status">
@@ -128,7 +128,7 @@ function Diff({ lines }: { readonly lines: readonly DiffLine[] }) {
   );
 }
 
-const EFFECTS: Readonly<Record<Effect, readonly [word: string, tone: string]>> = {
+const EFFECTS: Readonly<Record<PolicyEffect, readonly [word: string, tone: string]>> = {
   denies: ['denies', 'bad'],
   fails: ['fails', 'bad'],
   warns: ['warns', 'warn'],

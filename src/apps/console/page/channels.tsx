@@ -1,17 +1,18 @@
 /** The channels of the store. Each has its history, and what one can do with it. */
-import { plural } from '#engine/values';
+
 import { useEffect, useState } from 'preact/hooks';
+import { plural } from '#engine/values';
 import type { FleetMatrix } from '#fleet/operations';
 import { shortCommit } from '#fleet/report/status-words.ts';
 import type { Channel } from '#runtime/bundle';
-import { ageText } from './ages.ts';
-import type { Command } from './command-dialog.tsx';
+import { formatTimeAgo } from './ages.ts';
+import type { DialogCommand } from './command-dialog.tsx';
 import { read, type Unreadable } from './console-client.ts';
 import { TableHead } from './table-head.tsx';
 
 interface ViewProps {
   readonly status: FleetMatrix;
-  readonly onCommand: (command: Command) => void;
+  readonly onCommand: (command: DialogCommand) => void;
 }
 
 export function Channels({ status, onCommand }: ViewProps) {
@@ -34,14 +35,14 @@ export function Channels({ status, onCommand }: ViewProps) {
   );
 }
 
-const SYNC: Command = {
+const SYNC: DialogCommand = {
   title: 'Sync',
   args: ['sync'],
   preview: ['sync', '--dry-run'],
   note: 'The clusters get the policies and settings of this checkout. This is what changes:',
 };
 
-const ROTATION: Command = {
+const ROTATION: DialogCommand = {
   title: 'Rotate the tokens',
   args: ['sync', '--rotate', '--no-publish'],
   preview: ['sync', '--rotate', '--no-publish', '--dry-run'],
@@ -123,7 +124,7 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
             return (
               <tr key={revision}>
                 <td data-label="Revision">{revision}</td>
-                <td title={createdAt}>{ageText(createdAt)}</td>
+                <td title={createdAt}>{formatTimeAgo(createdAt)}</td>
                 <td data-label="Commit" title={commit}>
                   {commit === undefined ? '–' : <code>{shortCommit(commit)}</code>}
                 </td>

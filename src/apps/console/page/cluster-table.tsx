@@ -1,7 +1,7 @@
 /** The table of `postern status`, with each revision's commit and the violations of stored objects. */
 
-import { plural } from '#engine/values';
 import { useMemo, useState } from 'preact/hooks';
+import { plural } from '#engine/values';
 import type { MatrixRow } from '#fleet/operations';
 import {
   outageText,
@@ -12,7 +12,7 @@ import {
   stateText,
 } from '#fleet/report/status-words.ts';
 import { type Audits, type ClusterGroup, clusterGroups, matchesSearch, violationCounts } from '../matrix.ts';
-import { ageText } from './ages.ts';
+import { formatTimeAgo } from './ages.ts';
 import { ClusterSearch, type ClustersProps, GroupName, STATE_TONES } from './cluster-state.tsx';
 import { ColumnHeads } from './table-head.tsx';
 
@@ -118,7 +118,7 @@ function AuditCell({ audit, text, onClick }: AuditProps) {
   if (!audit || audit.state === 'off') return <td class="hint">not audited</td>;
   const { state, problem, time, results } = audit;
   return (
-    <td title={problem ?? `audited ${ageText(time)}`}>
+    <td title={problem ?? `audited ${formatTimeAgo(time)}`}>
       {results && (
         <button type="button" class="link" onClick={onClick}>
           {text}

@@ -1,8 +1,8 @@
 /** Shows a command before it runs, and then what it printed. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { type Ran, run } from './console-client.ts';
+import { type CommandReply, requestCommand } from './console-client.ts';
 
-export interface Command {
+export interface DialogCommand {
   readonly title: string;
   readonly args: readonly string[];
   /** Runs first, to show what would happen. */
@@ -11,7 +11,7 @@ export interface Command {
 }
 
 interface CommandDialogProps {
-  readonly command: Command;
+  readonly command: DialogCommand;
   /** `hasRun`: something may have changed. */
   readonly onClose: (hasRun: boolean) => void;
 }
@@ -22,7 +22,7 @@ export function CommandDialog({ command, onClose }: CommandDialogProps) {
   const closing = useRef<HTMLButtonElement>(null);
   const [isRunning, setRunning] = useState(preview !== undefined);
   const [line, setLine] = useState(preview ?? args);
-  const [shown, setShown] = useState<Ran>();
+  const [shown, setShown] = useState<CommandReply>();
   const [hasRun, setHasRun] = useState(false);
   useEffect(() => {
     dialog.current?.showModal();
@@ -31,7 +31,7 @@ export function CommandDialog({ command, onClose }: CommandDialogProps) {
   const start = async (next: readonly string[]): Promise<void> => {
     setLine(next);
     setRunning(true);
-    setShown(await run(...next).catch((error: Error) => ({ code: 3, out: '', err: error.message })));
+    setShown(await requestCommand(...next).catch((error: Error) => ({ code: 3, out: '', err: error.message })));
     setRunning(false);
   };
   const confirm = async (): Promise<void> => {

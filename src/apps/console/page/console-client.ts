@@ -3,10 +3,10 @@ import type { FleetMatrix } from '#fleet/operations';
 import type { ObjectViolation } from '#fleet/report';
 import type { Audits } from '../matrix.ts';
 import type { PolicyDetails } from '../policy-details.ts';
-import type { Situation } from '../situation.ts';
+import type { FleetSituation } from '../situation.ts';
 import type { ObjectPresence } from '../workloads.ts';
 
-export interface Ran {
+export interface CommandReply {
   readonly code: number;
   readonly out: string;
   readonly err: string;
@@ -35,11 +35,11 @@ export async function readFleet(probes: boolean): Promise<FleetMatrix> {
   return (await ask('api/fleet', JSON.stringify(probes))) as FleetMatrix;
 }
 
-export async function readAudits(): Promise<Audits> {
+export async function fetchAudits(): Promise<Audits> {
   return (await ask('api/audits', 'null')) as Audits;
 }
 
-export async function readPolicy(name: string, cluster: string): Promise<readonly PolicyDetails[]> {
+export async function fetchPolicy(name: string, cluster: string): Promise<readonly PolicyDetails[]> {
   return (await ask('api/policy', JSON.stringify({ name, cluster }))) as readonly PolicyDetails[];
 }
 
@@ -49,19 +49,19 @@ interface Explained {
   readonly draft: string;
 }
 
-export async function explainWorkload(
+export async function fetchWorkloadExplanation(
   workload: Readonly<Record<'cluster' | 'kind' | 'namespace' | 'name', string>>,
 ): Promise<Explained> {
   return (await ask('api/workload', JSON.stringify(workload))) as Explained;
 }
 
-export async function run(...args: readonly string[]): Promise<Ran> {
-  return (await ask('api/run', JSON.stringify(args))) as Ran;
+export async function requestCommand(...args: readonly string[]): Promise<CommandReply> {
+  return (await ask('api/run', JSON.stringify(args))) as CommandReply;
 }
 
 /** The JSON that a verb prints. Rejects with its error. */
 export async function read<T>(...args: readonly string[]): Promise<T> {
-  const { out, err } = await run(...args, '--output', 'json');
+  const { out, err } = await requestCommand(...args, '--output', 'json');
   if (out === '') throw new Error(err.replace(/^postern: /, ''));
   return JSON.parse(out) as T;
 }
@@ -73,6 +73,6 @@ export async function lookUpObject(violation: ObjectViolation): Promise<ObjectPr
 }
 
 /** The policies of the project, and the request of a violation with the object that the cluster has now. */
-export async function situationOf(violation: ObjectViolation): Promise<Partial<Situation>> {
-  return (await ask('api/situation', JSON.stringify(violation))) as Partial<Situation>;
+export async function situationOf(violation: ObjectViolation): Promise<Partial<FleetSituation>> {
+  return (await ask('api/situation', JSON.stringify(violation))) as Partial<FleetSituation>;
 }

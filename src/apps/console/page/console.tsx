@@ -6,11 +6,11 @@ import type { ExemptionList } from '#fleet/report';
 import type { ExemptionFilter } from '../exemption-filter.ts';
 import type { Audits } from '../matrix.ts';
 import { Channels } from './channels.tsx';
-import { type Command, CommandDialog } from './command-dialog.tsx';
-import { read, readAudits, readFleet } from './console-client.ts';
+import { CommandDialog, type DialogCommand } from './command-dialog.tsx';
+import { fetchAudits, read, readFleet } from './console-client.ts';
 import { Exemptions } from './exemptions.tsx';
-import { Fleet } from './fleet.tsx';
-import { Policies } from './policies.tsx';
+import { FleetPage } from './fleet.tsx';
+import { PoliciesPage } from './policies.tsx';
 import { StandingView, type WorkloadFilter } from './standing.tsx';
 import { Violations } from './violations.tsx';
 
@@ -24,7 +24,7 @@ function Console() {
   const [exemptions, setExemptions] = useState<ExemptionList | Error>();
   const [exemptionFilter, setExemptionFilter] = useState<ExemptionFilter>({});
   const [fault, setFault] = useState<string>();
-  const [command, setCommand] = useState<Command>();
+  const [command, setCommand] = useState<DialogCommand>();
   const [age, setAge] = useState(0);
   const [isProbing, setProbing] = useState(true);
   useEffect(() => {
@@ -41,7 +41,7 @@ function Console() {
     setFault(undefined);
     setProbing(true);
     setAudits(undefined);
-    readAudits().then(
+    fetchAudits().then(
       (found) => isCurrent && setAudits(found),
       (error: Error) => isCurrent && setFault(`The audits cannot be read: ${error.message}`),
     );
@@ -86,10 +86,10 @@ function Console() {
       <main>
         {fault !== undefined && <p class="fault">{fault}</p>}
         {status && view === 'Fleet' && (
-          <Fleet status={status} isProbing={isProbing} audits={audits} onWorkloads={showWorkloads} />
+          <FleetPage status={status} isProbing={isProbing} audits={audits} onWorkloads={showWorkloads} />
         )}
         {status && view === 'Policies' && (
-          <Policies
+          <PoliciesPage
             clusters={status.clusters}
             audits={audits}
             exemptions={exemptionList}

@@ -1,10 +1,10 @@
 /** Violations by day, as stacked bars. */
-import type { Day } from '../workloads.ts';
+import type { WorkloadDay } from '../workloads.ts';
 
 const MOST_LABELS = 16;
 const HEIGHT_PX = 90;
 
-export function DayChart({ days }: { readonly days: readonly Day[] }) {
+export function DayChart({ days }: { readonly days: readonly WorkloadDay[] }) {
   const scale = HEIGHT_PX / Math.max(1, ...days.map(({ total }) => total));
   const step = Math.ceil(days.length / MOST_LABELS);
   return (

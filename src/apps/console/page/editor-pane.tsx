@@ -1,6 +1,6 @@
 /** An editor with the problems of its text below it. */
 import { useEffect, useRef } from 'preact/hooks';
-import type { DocumentRange, ExpressionView, Problem } from '../answer.ts';
+import type { DocumentProblem, DocumentRange, ExpressionView } from '../answer.ts';
 import type { PartReader } from '../editor/annotations.ts';
 import { createEditor, type Editor } from '../editor/editor.ts';
 
@@ -10,7 +10,7 @@ export interface EditorPaneProps {
   readonly text: string;
   readonly revision: number;
   readonly onText: (text: string) => void;
-  readonly problems: readonly Problem[];
+  readonly problems: readonly DocumentProblem[];
   readonly values?: readonly ExpressionView[];
   readonly readParts?: PartReader;
   /** A new object selects its range. */

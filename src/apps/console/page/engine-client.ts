@@ -1,11 +1,11 @@
 /** The engine as the page sees it: questions to a worker. */
 import type { PartView, Played } from '../answer.ts';
-import type { Question, Reply } from '../engine.ts';
-import type { Situation } from '../situation.ts';
+import type { EngineReply, Question } from '../engine.ts';
+import type { FleetSituation } from '../situation.ts';
 
 export interface EngineClient {
   /** Answers the newest situation; those that are outdated before their turn comes get no answer. */
-  play(situation: Situation): void;
+  play(situation: FleetSituation): void;
   parts(id: number): Promise<readonly PartView[]>;
   test(): Promise<string | undefined>;
 }
@@ -13,14 +13,16 @@ export interface EngineClient {
 /** `onAnswer` also gets the milliseconds that the answer took. */
 export function startEngine(onAnswer: (played: Played, milliseconds: number) => void): EngineClient {
   const worker = new Worker(new URL('engine.js', import.meta.url), { type: 'module' });
-  const ask = <K extends keyof Reply>(question: Extract<Question, { readonly kind: K }>): Promise<Reply[K]> =>
+  const ask = <K extends keyof EngineReply>(
+    question: Extract<Question, { readonly kind: K }>,
+  ): Promise<EngineReply[K]> =>
     new Promise((resolve, reject) => {
       const { port1, port2 } = new MessageChannel();
       port1.onmessage = ({ data }) => ('error' in data ? reject(new Error(data.error)) : resolve(data.value));
       worker.postMessage(question, [port2]);
     });
   let isBusy = false;
-  let next: Situation | undefined;
+  let next: FleetSituation | undefined;
   const run = async (): Promise<void> => {
     if (isBusy) return;
     isBusy = true;

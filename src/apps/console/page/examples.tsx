@@ -1,6 +1,6 @@
 /** The policies that ship with postern, each with the requests of its tests. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Situation } from '../situation.ts';
+import type { FleetSituation } from '../situation.ts';
 
 /** The file `examples.json`, which the build makes. */
 export interface Example {
@@ -11,7 +11,7 @@ export interface Example {
   readonly requests: readonly ExampleRequest[];
 }
 
-export interface ExampleRequest extends Pick<Situation, 'object' | 'oldObject' | 'operation' | 'user' | 'groups'> {
+export interface ExampleRequest extends Pick<FleetSituation, 'object' | 'oldObject' | 'operation' | 'user' | 'groups'> {
   readonly name: string;
 }
 

@@ -2,8 +2,8 @@
 
 import { useState } from 'preact/hooks';
 import { type ExemptionRow, policiesText } from '#fleet/report/exemptions.ts';
-import { ENDS_SOON, valuesOf } from '../exemption-filter.ts';
-import { ageText, minuteText } from './ages.ts';
+import { ENDS_SOON, menuValuesOf } from '../exemption-filter.ts';
+import { formatTimeAgo, minuteText } from './ages.ts';
 import { ClusterNames } from './cluster-state.tsx';
 import { ColumnHeads } from './table-head.tsx';
 import { Words } from './words.tsx';
@@ -41,12 +41,12 @@ export function ExemptionTable({ rows, pageSize }: Props) {
 
 function Row({ row }: { readonly row: ExemptionRow }) {
   const { kind, name = '', scope, clusters, owner, reason, expires, lastUsed } = row;
-  const endsSoon = valuesOf(row, 'end', Date.now()).includes(ENDS_SOON);
+  const endsSoon = menuValuesOf(row, 'end', Date.now()).includes(ENDS_SOON);
   return (
     <tr>
       <td class="whole">
         <span class={`badge ${endsSoon ? 'warn' : 'none'}`}>{expires ? `until ${minuteText(expires)}` : 'no end'}</span>
-        {lastUsed && <div class="hint">used {ageText(lastUsed)}</div>}
+        {lastUsed && <div class="hint">used {formatTimeAgo(lastUsed)}</div>}
       </td>
       <td class="whole">
         <Words text={`${kind} ${name}`} />

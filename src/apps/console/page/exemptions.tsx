@@ -1,7 +1,7 @@
 /** The view Exemptions: who is exempt from which policy, with the first end first. */
 import { plural } from '#engine/values';
 import { type ExemptionList, exemptionNotes } from '#fleet/report/exemptions.ts';
-import { CHOICES, type ExemptionFilter, filterExemptions, valuesOf } from '../exemption-filter.ts';
+import { CHOICES, type ExemptionFilter, filterExemptions, menuValuesOf } from '../exemption-filter.ts';
 import { ExemptionTable } from './exemption-table.tsx';
 
 interface Props {
@@ -19,7 +19,7 @@ export function Exemptions({ list, filter, onFilter }: Props) {
 
   // The chosen value stays in its menu, also if no row has it.
   const optionsOf = (choice: (typeof CHOICES)[number]): readonly string[] =>
-    [...new Set([filter[choice] ?? '*', ...list.exemptions.flatMap((row) => valuesOf(row, choice, now))])]
+    [...new Set([filter[choice] ?? '*', ...list.exemptions.flatMap((row) => menuValuesOf(row, choice, now))])]
       .filter((value) => value !== '*')
       .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
 

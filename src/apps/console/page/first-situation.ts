@@ -1,6 +1,6 @@
 /** What a new visitor sees: a policy that denies, and one that warns. Mutating policies would make the first load larger. */
 import { DEFAULT_VERSION } from '#engine/kubernetes';
-import type { Situation } from '../situation.ts';
+import type { FleetSituation } from '../situation.ts';
 
 const CLUSTER = `apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -82,7 +82,7 @@ spec:
         image: nginx
 `;
 
-export const FIRST_SITUATION: Situation = {
+export const FIRST_SITUATION: FleetSituation = {
   kubernetes: DEFAULT_VERSION,
   view: '',
   cluster: CLUSTER,

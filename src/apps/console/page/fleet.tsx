@@ -3,7 +3,7 @@ import type { FleetMatrix } from '#fleet/operations';
 import { shortCommit, shownState } from '#fleet/report/status-words.ts';
 import { STATES } from '../matrix.ts';
 import { type Headline, headlineOf, nextSteps } from '../overview.ts';
-import { ageText } from './ages.ts';
+import { formatTimeAgo } from './ages.ts';
 import { type ClustersProps, STATE_TONES } from './cluster-state.tsx';
 import { ClusterTable } from './cluster-table.tsx';
 import { Words } from './words.tsx';
@@ -16,7 +16,7 @@ interface Props extends Omit<ClustersProps, 'clusters'> {
 
 const PROBING: Headline = { tone: 'none', text: 'Asking each cluster what it enforces…' };
 
-export function Fleet({ status, isProbing, audits, onWorkloads }: Props) {
+export function FleetPage({ status, isProbing, audits, onWorkloads }: Props) {
   const { clusters, channels } = status;
   const { tone, text } = isProbing ? PROBING : headlineOf(status, audits);
   const steps = isProbing ? [] : nextSteps(status, audits);
@@ -76,7 +76,7 @@ function Published({ name, channel }: { readonly name: string; readonly channel:
     <p class="hint">
       The channel {name} has revision {revision}
       {commit !== undefined && `, commit ${shortCommit(commit)}`}
-      {createdAt !== '' && `, published ${ageText(createdAt)}`}.
+      {createdAt !== '' && `, published ${formatTimeAgo(createdAt)}`}.
       {candidate && ` A ${candidate.shadow ? 'shadow' : 'canary'} is being tried.`}
       {expires !== undefined && ` It expires at ${expires}.`}
     </p>

@@ -2,10 +2,10 @@
 import { render } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { KNOWN_VERSIONS } from '#engine/kubernetes';
-import type { Answer, Decided, DocumentRange, ExpressionView, Played } from '../answer.ts';
+import type { Decided, DocumentRange, ExpressionView, Played, PlaygroundAnswer } from '../answer.ts';
 import { decodeFragment, encodeFragment } from '../link.ts';
-import type { DocumentName, Situation } from '../situation.ts';
-import { AnswerPane, titleOf } from './answer-pane.tsx';
+import type { DocumentName, FleetSituation } from '../situation.ts';
+import { AnswerPane, answerTitle } from './answer-pane.tsx';
 import { EditorPane } from './editor-pane.tsx';
 import { startEngine } from './engine-client.ts';
 import { type Example, type ExampleRequest, Examples } from './examples.tsx';
@@ -21,11 +21,11 @@ interface Answered {
   readonly milliseconds: number;
 }
 
-function Playground({ first }: { readonly first: Situation }) {
+function Playground({ first }: { readonly first: FleetSituation }) {
   const [situation, setSituation] = useState(first);
   const [answered, setAnswered] = useState<Answered>();
   // While a text has errors, the last answer stays.
-  const [lastAnswer, setLastAnswer] = useState<Answer>();
+  const [lastAnswer, setLastAnswer] = useState<PlaygroundAnswer>();
   const [revision, setRevision] = useState(0);
   const [view, setView] = useState<View>('cluster');
   const [version, setVersion] = useState<'object' | 'oldObject'>('object');
@@ -48,9 +48,9 @@ function Playground({ first }: { readonly first: Situation }) {
     if (location.hash !== '') history.replaceState(null, '', location.pathname);
   }, [situation]);
 
-  const change = (changes: Partial<Situation>): void => setSituation((before) => ({ ...before, ...changes }));
+  const change = (changes: Partial<FleetSituation>): void => setSituation((before) => ({ ...before, ...changes }));
   /** Changes texts that editors show. */
-  const replace = (changes: Partial<Situation>): void => {
+  const replace = (changes: Partial<FleetSituation>): void => {
     change(changes);
     setRevision((before) => before + 1);
   };
@@ -69,7 +69,7 @@ function Playground({ first }: { readonly first: Situation }) {
   const isOutdated = played?.answer.kind === 'faulty' && lastAnswer !== undefined;
   const answer = isOutdated ? lastAnswer : played?.answer;
   const values = useMemo(() => (played?.answer.kind === 'decided' ? inlineValues(played.answer) : []), [played]);
-  const { title, tone } = answer ? titleOf(answer) : { title: '…', tone: 'none' };
+  const { title, tone } = answer ? answerTitle(answer) : { title: '…', tone: 'none' };
 
   return (
     <>
@@ -151,8 +151,8 @@ function inlineValues({ policies }: Decided): readonly ExpressionView[] {
 }
 
 interface FieldsProps {
-  readonly situation: Situation;
-  readonly onChange: (changes: Partial<Situation>) => void;
+  readonly situation: FleetSituation;
+  readonly onChange: (changes: Partial<FleetSituation>) => void;
 }
 
 interface HeaderProps extends FieldsProps {
@@ -181,7 +181,9 @@ function Header({ situation, onChange, onChoose, readTest }: HeaderProps) {
         <span>Kubernetes</span>
         <select
           value={situation.kubernetes}
-          onChange={({ currentTarget }) => onChange({ kubernetes: currentTarget.value as Situation['kubernetes'] })}
+          onChange={({ currentTarget }) =>
+            onChange({ kubernetes: currentTarget.value as FleetSituation['kubernetes'] })
+          }
         >
           {KNOWN_VERSIONS.toReversed().map((version) => (
             <option key={version}>{version}</option>
@@ -203,7 +205,7 @@ function Header({ situation, onChange, onChoose, readTest }: HeaderProps) {
 }
 
 function RequestFields({ situation, onChange }: FieldsProps) {
-  const setOperation = (operation: Situation['operation']): void => {
+  const setOperation = (operation: FleetSituation['operation']): void => {
     const needsOld = operation === 'UPDATE' && situation.oldObject.trim() === '';
     onChange({ operation, ...(needsOld ? { oldObject: situation.object } : {}) });
   };
@@ -213,7 +215,7 @@ function RequestFields({ situation, onChange }: FieldsProps) {
         <span class="unseen">Operation</span>
         <select
           value={situation.operation}
-          onChange={({ currentTarget }) => setOperation(currentTarget.value as Situation['operation'])}
+          onChange={({ currentTarget }) => setOperation(currentTarget.value as FleetSituation['operation'])}
         >
           {['CREATE', 'UPDATE', 'DELETE'].map((name) => (
             <option key={name}>{name}</option>
@@ -258,7 +260,7 @@ function save(name: string, text: string | undefined): void {
 
 interface ExampleRequestsProps {
   readonly requests: readonly ExampleRequest[];
-  readonly situation: Situation;
+  readonly situation: FleetSituation;
   readonly onChoose: (request: ExampleRequest) => void;
 }
 
@@ -291,13 +293,13 @@ function ExampleRequests({ requests, situation, onChoose }: ExampleRequestsProps
 /** Where a tab keeps its state when it is loaded again. */
 const DRAFT = 'postern-playground';
 
-async function firstSituation(): Promise<Situation> {
+async function firstSituation(): Promise<FleetSituation> {
   const linked = await decodeFragment(location.hash.slice(1));
   const draft: unknown = JSON.parse(sessionStorage.getItem(DRAFT) ?? 'null');
   return { ...FIRST_SITUATION, ...(isRecord(linked) ? linked : isRecord(draft) ? draft : {}) };
 }
 
-function isRecord(value: unknown): value is Partial<Situation> {
+function isRecord(value: unknown): value is Partial<FleetSituation> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 

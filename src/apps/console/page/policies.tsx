@@ -1,12 +1,12 @@
 /** The view Policies: one row for each policy, which says in words what it does in which clusters. */
 
-import { plural } from '#engine/values';
 import { useState } from 'preact/hooks';
+import { plural } from '#engine/values';
 import type { MatrixRow } from '#fleet/operations';
 import type { ExemptionList } from '#fleet/report';
 import { shownState } from '#fleet/report/status-words.ts';
 import { byUrgency, matchesSearch } from '../matrix.ts';
-import { type PolicySummary, summarizePolicies, unprovenClusters } from '../policy-summaries.ts';
+import { type FleetPolicySummary, summarizePolicies, unprovenClusters } from '../policy-summaries.ts';
 import { ClusterSearch, type ClustersProps } from './cluster-state.tsx';
 import { PolicyDialog } from './policy-dialog.tsx';
 import { PolicyRow } from './policy-row.tsx';
@@ -23,8 +23,8 @@ interface Props extends ClustersProps {
   readonly onExemptions: (policy: string) => void;
 }
 
-export function Policies({ clusters, audits, exemptions, onWorkloads, onExemptions }: Props) {
-  const [opened, setOpened] = useState<PolicySummary>();
+export function PoliciesPage({ clusters, audits, exemptions, onWorkloads, onExemptions }: Props) {
+  const [opened, setOpened] = useState<FleetPolicySummary>();
   const [clusterText, setClusterText] = useState('');
   const [policyText, setPolicyText] = useState('');
 
@@ -33,7 +33,7 @@ export function Policies({ clusters, audits, exemptions, onWorkloads, onExemptio
     policy.includes(policyText.trim().toLowerCase()),
   );
 
-  const countExemptions = ({ policy, clusters: names }: PolicySummary): number =>
+  const countExemptions = ({ policy, clusters: names }: FleetPolicySummary): number =>
     (exemptions?.exemptions ?? []).filter(
       (row) => row.policies.includes(policy) && row.clusters.some((name) => names.includes(name)),
     ).length;

@@ -4,15 +4,15 @@ import type { ExemptionList } from '#fleet/report';
 import { filterExemptions } from '../exemption-filter.ts';
 import type { Audits } from '../matrix.ts';
 import type { PolicyDetails } from '../policy-details.ts';
-import type { PolicySummary } from '../policy-summaries.ts';
+import type { FleetPolicySummary } from '../policy-summaries.ts';
 import { ClusterDialog } from './cluster-dialog.tsx';
-import { readPolicy } from './console-client.ts';
+import { fetchPolicy } from './console-client.ts';
 import { ExemptionTable } from './exemption-table.tsx';
 import { RecordedDenials } from './recorded-denials.tsx';
 import { Words } from './words.tsx';
 
 interface Props {
-  readonly summary: PolicySummary;
+  readonly summary: FleetPolicySummary;
   /** Each is absent until it has been read. */
   readonly audits: Audits | undefined;
   readonly exemptions: ExemptionList | undefined;
@@ -30,7 +30,7 @@ export function PolicyDialog({ summary, audits, exemptions, onWorkloads, onClose
       title={policy}
       class="policy"
       clusters={clusters}
-      read={(cluster) => readPolicy(policy, cluster)}
+      read={(cluster) => fetchPolicy(policy, cluster)}
       onClose={onClose}
     >
       {(details = [], cluster) => (

@@ -1,12 +1,12 @@
 /** One row of the view Policies. */
 import { plural } from '#engine/values';
 import type { MatrixCell } from '#fleet/operations';
-import type { PolicySummary } from '../policy-summaries.ts';
+import type { FleetPolicySummary } from '../policy-summaries.ts';
 import { ClusterNames, MOST_NAMED_CLUSTERS } from './cluster-state.tsx';
 import { Words } from './words.tsx';
 
 interface Props {
-  readonly summary: PolicySummary;
+  readonly summary: FleetPolicySummary;
   /** The number of all clusters, also of those that the search hides. */
   readonly fleetSize: number;
   /** The number of its exemptions, without the namespaces that are exempt from all policies. */
@@ -66,7 +66,7 @@ export function PolicyRow({ summary, fleetSize, exemptions, onOpen, onWorkloads,
   );
 }
 
-function Violators({ summary, onClick }: { readonly summary: PolicySummary; readonly onClick: () => void }) {
+function Violators({ summary, onClick }: { readonly summary: FleetPolicySummary; readonly onClick: () => void }) {
   const { violators, excepted, onlyMutates } = summary;
   if (onlyMutates) return <span class="hint">mutations are not audited</span>;
   if (violators === undefined) return <span class="hint">not audited</span>;

@@ -1,6 +1,7 @@
 /** The requests that one policy has lately denied in one cluster. An audit cannot find those: they left no object. */
-import { plural } from '#engine/values';
+
 import { useEffect, useState } from 'preact/hooks';
+import { plural } from '#engine/values';
 import type { Summary } from '#fleet/report';
 import { byWorkload, lastSeen } from '../workloads.ts';
 import { minuteText } from './ages.ts';

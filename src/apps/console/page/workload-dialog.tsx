@@ -1,7 +1,7 @@
 /** Why a stored workload violates its policies in one cluster, and an exception that would let it pass. */
 import type { StandingRow } from '#fleet/report';
 import { ClusterDialog } from './cluster-dialog.tsx';
-import { explainWorkload } from './console-client.ts';
+import { fetchWorkloadExplanation } from './console-client.ts';
 
 interface Props {
   readonly workload: StandingRow;
@@ -13,7 +13,7 @@ export function WorkloadDialog({ workload: { kind, namespace, name, clusters }, 
     <ClusterDialog
       title={`${kind} ${[namespace, name].filter(Boolean).join('/')}`}
       clusters={clusters}
-      read={(cluster) => explainWorkload({ cluster, kind, namespace, name })}
+      read={(cluster) => fetchWorkloadExplanation({ cluster, kind, namespace, name })}
       onClose={onClose}
     >
       {(found) =>

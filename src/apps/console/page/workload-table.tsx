@@ -1,6 +1,6 @@
 /** Violations, grouped by workload. */
 import { type ObjectViolation, type ShownAction, showAction } from '#fleet/report';
-import { type Finding, lastSeen, type Workload } from '../workloads.ts';
+import { type Finding, lastSeen, type WorkloadRow } from '../workloads.ts';
 import { minuteText } from './ages.ts';
 import { useStoredObjects } from './stored-objects.ts';
 import { TableHead } from './table-head.tsx';
@@ -25,7 +25,7 @@ interface Props {
   readonly onTry: (violation: ObjectViolation) => void;
 }
 
-export function WorkloadTable({ workloads, onTry }: Props & { readonly workloads: readonly Workload[] }) {
+export function WorkloadTable({ workloads, onTry }: Props & { readonly workloads: readonly WorkloadRow[] }) {
   const shown = workloads.slice(0, MOST_WORKLOADS);
   const rows = shown.flatMap(({ findings }) => findings.slice(0, MOST_FINDINGS));
   const isStored = useStoredObjects(rows.map(({ latest }) => latest));

@@ -5,7 +5,7 @@ import type { Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupsOf, objectsAt, stringAt } from '#engine/values';
-import { type Files, PARAMS, POLICY, TEST_ATTESTOR, TESTS } from '../copy-files.ts';
+import { type CopyFiles, PARAMS, POLICY, TEST_ATTESTOR, TESTS } from '../copy-files.ts';
 import {
   compileDocuments,
   documentsFor,
@@ -32,8 +32,8 @@ export interface WorkloadEdit {
   readonly before: ProjectFiles;
   readonly after: ProjectFiles;
   /** The files of the shipped policy, and those of the team's copy. */
-  readonly shipped: Files;
-  readonly copy: Files;
+  readonly shipped: CopyFiles;
+  readonly copy: CopyFiles;
   /** The copy is switched already, so there is no edit to refuse. */
   readonly isUnchanged: boolean;
 }
@@ -93,7 +93,7 @@ export async function checkWorkloadEdit(
 }
 
 /** Lists the match conditions of the shipped policy, with the one that `--workloads` adds. */
-function listShippedConditions(policy: string, shipped: Files): readonly string[] {
+function listShippedConditions(policy: string, shipped: CopyFiles): readonly string[] {
   const { documents } = loadFiles([{ name: POLICY, text: allowingScaling(policy, shipped.get(POLICY) ?? '') }]);
   return documents
     .flatMap(({ object }) => objectsAt(object, 'spec', 'matchConditions'))

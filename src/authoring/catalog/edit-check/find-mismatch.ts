@@ -9,13 +9,13 @@ import type { Manifest } from '#compiler/manifest';
 import { type AdmissionRequest, NAMESPACE_NAME, WORKLOAD_KINDS } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { editAt, goJson, groupsOf, type JsonObject, objectAt, stringAt } from '#engine/values';
-import { type Situation, situationsOf } from './situations.ts';
+import { situationsOf, type TrialSituation } from './situations.ts';
 import { judgedSamples, type Sample, violatorsAmong } from './test-objects.ts';
 import { type Judgement, type TrialJudge, trialJudge } from './trial-judge.ts';
-import { EARLIER_TEMPLATE, templateOf, withIdentity } from './trial-workloads.ts';
+import { EARLIER_TEMPLATE, withIdentity, workloadTemplate } from './trial-workloads.ts';
 import type { Met } from './unmet.ts';
 
-export interface Edit {
+export interface ProjectEdit {
   /** Each has the edited policy as its only one, with all its bindings, params and exceptions. */
   readonly before: CompiledPolicies;
   readonly after: CompiledPolicies;
@@ -30,21 +30,21 @@ export interface Edit {
 }
 
 /** A request that the edited project would decide wrongly. */
-export interface Mismatch {
+export interface VerdictMismatch {
   /** What it must agree with: the workload's Pods or claims, its creation, or the same request before the edit. */
   readonly reference: 'Pods' | 'claims' | 'creation' | 'before';
   readonly request: AdmissionRequest;
   /** The request's object, as a user would write it. */
   readonly manifest: JsonObject;
-  readonly situation: Situation;
+  readonly situation: TrialSituation;
   readonly found: Judgement;
   readonly expected: Judgement;
 }
 
 export interface SearchResult {
-  readonly mismatch?: Mismatch;
+  readonly mismatch?: VerdictMismatch;
   /** The mismatches of workloads that are only a guess. They do not end the search. */
-  readonly guessed: readonly Mismatch[];
+  readonly guessed: readonly VerdictMismatch[];
   /** What the samples have met in the project before the edit. */
   readonly met: Met;
   /** Without a test object that violates the policy, the check says little. */
@@ -57,7 +57,7 @@ interface Trials {
   readonly submit: (test: JsonObject) => Submission;
   /** Whether the policy has a rule for this operation on this resource. */
   readonly matches: (operation: string, resource: string) => boolean;
-  readonly reference: Exclude<Mismatch['reference'], 'before'>;
+  readonly reference: Exclude<VerdictMismatch['reference'], 'before'>;
 }
 
 /** A workload to create, and what it is before an update that makes it so. */
@@ -66,7 +66,7 @@ interface Candidate extends Pick<Sample, 'facts'> {
   readonly earlier: JsonObject | undefined;
 }
 
-export async function findMismatch(edit: Edit): Promise<SearchResult> {
+export async function findMismatch(edit: ProjectEdit): Promise<SearchResult> {
   const simulation = simulate(edit.after, []);
   const met: Met = { exceptions: new Set(), wereTrue: new Set(), wereFalse: new Set() };
   const trials = trialsOf(edit, met, (test) => submit(test, simulation.kinds));
@@ -84,7 +84,7 @@ export async function findMismatch(edit: Edit): Promise<SearchResult> {
   const candidates = candidatesFrom([...violators, ...compliant.slice(0, 1)]);
 
   const namespaces = violators.map(({ namespace }) => namespace);
-  const guessed: Mismatch[] = [];
+  const guessed: VerdictMismatch[] = [];
   const result = { hasViolator: violators.length > 0, guessed, met };
   for (const situation of situationsOf(edit.after, edit.documents, namespaces)) {
     const mismatch = await tryWorkloads(candidates, situation, trials);
@@ -103,7 +103,7 @@ export async function findMismatch(edit: Edit): Promise<SearchResult> {
   return result;
 }
 
-function trialsOf({ before, after, defaultParams, now }: Edit, met: Met, submitTest: Trials['submit']): Trials {
+function trialsOf({ before, after, defaultParams, now }: ProjectEdit, met: Met, submitTest: Trials['submit']): Trials {
   const rules = after.validating.flatMap(({ matchConstraints }) => matchConstraints?.resourceRules ?? []);
   const has = (list: readonly string[] = [], wanted = ''): boolean => list.includes(wanted) || list.includes('*');
   const matches: Trials['matches'] = (operation, resource) =>
@@ -130,7 +130,7 @@ function unrestricted({ exceptions: _, ...compiled }: CompiledPolicies): Compile
 }
 
 function isUsable(object: JsonObject, { reference }: Trials): boolean {
-  if (reference === 'Pods') return templateOf(object) !== undefined;
+  if (reference === 'Pods') return workloadTemplate(object) !== undefined;
   return WORKLOAD_KINDS.some(({ kind }) => kind === object['kind']);
 }
 
@@ -158,7 +158,7 @@ function candidatesOf({ object, facts }: Sample, compliant: readonly Sample[], t
   }
 
   return WORKLOAD_KINDS.filter(({ resource }) => trials.matches('CREATE', resource)).map((kind) => ({
-    workload: wrapTemplate(kind, templateOf(object) ?? {}, {}),
+    workload: wrapTemplate(kind, workloadTemplate(object) ?? {}, {}),
     earlier: wrapTemplate(kind, EARLIER_TEMPLATE, {}),
     facts,
   }));
@@ -166,9 +166,9 @@ function candidatesOf({ object, facts }: Sample, compliant: readonly Sample[], t
 
 async function tryWorkloads(
   candidates: readonly Candidate[],
-  situation: Situation,
+  situation: TrialSituation,
   trials: Trials,
-): Promise<Mismatch | undefined> {
+): Promise<VerdictMismatch | undefined> {
   const { kind } = situation.identity;
   for (const candidate of candidates.filter(({ workload }) => kind === undefined || kind === workload['kind'])) {
     const mismatch = await tryWorkload(candidate, situation, trials);
@@ -178,7 +178,11 @@ async function tryWorkloads(
 }
 
 /** Creates a workload, updates an earlier one to it, and updates it without a change of its template. */
-async function tryWorkload(candidate: Candidate, situation: Situation, trials: Trials): Promise<Mismatch | undefined> {
+async function tryWorkload(
+  candidate: Candidate,
+  situation: TrialSituation,
+  trials: Trials,
+): Promise<VerdictMismatch | undefined> {
   const { facts } = candidate;
   const { namespace, identity } = situation;
   const name = namespace[NAMESPACE_NAME] ?? '';
@@ -203,7 +207,7 @@ async function tryWorkload(candidate: Candidate, situation: Situation, trials: T
 }
 
 interface Surroundings extends Pick<Sample, 'facts'> {
-  readonly situation: Situation;
+  readonly situation: TrialSituation;
 }
 
 /** The verdict that a workload must share, from before the edit. */
@@ -234,14 +238,15 @@ function dependentsNamed(kind: string, owner: JsonObject): readonly JsonObject[]
 /** A test's own request, in the namespace of the situation. Only one that writes a workload may change its verdict. */
 async function tryTest(
   { test, facts }: TestObject,
-  situation: Situation,
+  situation: TrialSituation,
   trials: Trials,
-): Promise<Mismatch | undefined> {
+): Promise<VerdictMismatch | undefined> {
   const [object, oldObject] = [objectAt(test, 'object'), objectAt(test, 'oldObject')];
   if (!object) return undefined;
 
   const isWorkload = object['kind'] === 'PodTemplate' || WORKLOAD_KINDS.some(({ kind }) => kind === object['kind']);
-  const keepsTemplate = oldObject && goJson(templateOf(object) ?? null) === goJson(templateOf(oldObject) ?? null);
+  const keepsTemplate =
+    oldObject && goJson(workloadTemplate(object) ?? null) === goJson(workloadTemplate(oldObject) ?? null);
   const mayChange = isWorkload && !test['subResource'] && !(keepsTemplate && trials.reference === 'Pods');
   if (mayChange) return undefined;
 
@@ -254,7 +259,11 @@ async function tryTest(
   return tryUnchanged({ ...test, ...objects, namespace }, { facts, situation }, trials);
 }
 
-async function tryUnchanged(test: JsonObject, where: Surroundings, trials: Trials): Promise<Mismatch | undefined> {
+async function tryUnchanged(
+  test: JsonObject,
+  where: Surroundings,
+  trials: Trials,
+): Promise<VerdictMismatch | undefined> {
   const { facts, situation } = where;
   const submission = trials.submit(test);
   const expected = await trials.before(submission, situation, facts);

@@ -1,17 +1,17 @@
 /** Tells a team which object an edit would decide wrongly, and what to change. */
 import { mismatchText, splitBindingOf, strayDenials } from '#authoring/lint/split-bindings.ts';
-import { oneLine, placeOf } from '#authoring/output';
+import { oneLine, spanToFilePosition } from '#authoring/output';
 import type { Manifest } from '#compiler/manifest';
 import { type Labels, NAMESPACE_NAME } from '#engine/kubernetes';
 import type { Decision } from '#engine/policy';
 import { stringifyJson } from '#engine/values';
 import { isBinding } from '../project-files.ts';
 import { SCALING_CONDITION } from '../workload-bindings.ts';
-import type { Mismatch } from './find-mismatch.ts';
+import type { VerdictMismatch } from './find-mismatch.ts';
 import { checkIn } from './trial-judge.ts';
 
 /** The first line follows the name of the policy. `documents` are those of the edited project. */
-export function explainMismatch(mismatch: Mismatch, documents: readonly Manifest[]): string {
+export function explainMismatch(mismatch: VerdictMismatch, documents: readonly Manifest[]): string {
   const { found, expected, manifest, situation } = mismatch;
   const surplus = found.denials.find((decision) => !expected.denied.has(checkIn(decision)));
   const lacking = expected.denials.find((decision) => !found.denied.has(checkIn(decision)));
@@ -43,7 +43,7 @@ function labelsText(labels: Labels = {}): string {
     .join(',');
 }
 
-function headline({ reference, request }: Mismatch, isDenied: boolean): string {
+function headline({ reference, request }: VerdictMismatch, isDenied: boolean): string {
   const [verb, other] = isDenied ? ['deny', 'admit'] : ['admit', 'deny'];
   const object = `the ${request.kind.kind} ${request.namespace}/${request.name}`;
   const part = request.subResource ? `the \`${request.subResource}\` of ${object}` : object;
@@ -54,14 +54,14 @@ function headline({ reference, request }: Mismatch, isDenied: boolean): string {
 }
 
 function advice(
-  { reference, found, expected, situation }: Mismatch,
+  { reference, found, expected, situation }: VerdictMismatch,
   isDenied: boolean,
   denial: Decision | undefined,
   documents: readonly Manifest[],
 ): string {
   const located = (noun: string, name = ''): string => {
     const document = documents.find((candidate) => candidate.name === name && candidate.kind.endsWith(noun));
-    const place = document && placeOf(document.span([]));
+    const place = document && spanToFilePosition(document.span([]));
     return `${noun.toLowerCase()} \`${name}\`${place ? ` in ${place.file}` : ''}`;
   };
   const binding = located('Binding', denial?.binding);

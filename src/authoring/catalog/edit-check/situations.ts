@@ -16,7 +16,7 @@ import { type CompiledException, type CompiledPolicies, clusterSelectorOf, type 
 import { groupsOf, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import { labelSamples } from './label-samples.ts';
 
-export interface Situation {
+export interface TrialSituation {
   readonly cluster: Omit<Viewpoint, 'now'>;
   /** The labels of the namespace, with its name. */
   readonly namespace: Labels;
@@ -52,7 +52,7 @@ export function situationsOf(
   compiled: CompiledPolicies,
   documents: readonly Manifest[],
   namespaces: readonly string[],
-): readonly Situation[] {
+): readonly TrialSituation[] {
   const matches = compiled.validating.flatMap(({ name, matchConstraints, bindings }) => [
     { owner: `the policy \`${name}\``, ...matchConstraints },
     ...bindings.map((binding) => ({ owner: `the binding \`${binding.name}\``, ...binding.matchResources })),
@@ -66,7 +66,7 @@ export function situationsOf(
   const placesFor = (
     names: readonly string[],
     exception?: CompiledException,
-  ): readonly Omit<Situation, 'identity'>[] => {
+  ): readonly Omit<TrialSituation, 'identity'>[] => {
     const clusters = labelSamples([...clusterSelectors, exception?.clusterSelector].flatMap(clusterSelectorIn));
     const selectors = matches.flatMap(({ namespaceSelector }) => selectorIn(namespaceSelector));
     const named = names.map((name) => ({ requirements: [{ key: NAMESPACE_NAME, operator: 'In', values: [name] }] }));
@@ -99,8 +99,8 @@ export function situationsOf(
 
 function crossed(
   identities: readonly Identity[],
-  places: readonly Omit<Situation, 'identity'>[],
-): readonly Situation[] {
+  places: readonly Omit<TrialSituation, 'identity'>[],
+): readonly TrialSituation[] {
   const distinct = groupsOf(identities, ({ source: _, ...identity }) => JSON.stringify(identity));
   return distinct.flatMap(([identity]) => places.map((place) => ({ ...place, identity })));
 }

@@ -1,12 +1,12 @@
 /** Lets the engine judge a request in a made-up cluster and namespace. Mutations do not run. */
 
-import { type AssumedCluster, admission, assumedCluster, type Submission } from '#authoring/simulate';
+import { type AssumedCluster, assumedCluster, decideThroughPhases, type Submission } from '#authoring/simulate';
 import { type Labels, NAMESPACE_NAME } from '#engine/kubernetes';
 import type { EvaluatedCode } from '#engine/policy';
 import { type CompiledPolicies, type Decision, notedExceptions, viewOf } from '#engine/policy';
 import { groupBy, type JsonObject, memoFor, stringAt } from '#engine/values';
 import { type Engine, loadEngine } from '#runtime/review';
-import type { Situation } from './situations.ts';
+import type { TrialSituation } from './situations.ts';
 import type { Met } from './unmet.ts';
 
 export interface Judgement {
@@ -19,7 +19,11 @@ export interface Judgement {
   readonly exceptions: readonly string[];
 }
 
-export type TrialJudge = (submission: Submission, situation: Situation, facts: AssumedCluster) => Promise<Judgement>;
+export type TrialJudge = (
+  submission: Submission,
+  situation: TrialSituation,
+  facts: AssumedCluster,
+) => Promise<Judgement>;
 
 /** `defaultParams` stand in for each param that a binding names and the project lacks: a cluster can have it. */
 export function trialJudge(
@@ -47,7 +51,10 @@ export function trialJudge(
       params: new Map([...facts.params, ...standIns]),
     });
 
-    const result = await admission(engine, submission.request, source, { ...submission, phases: ['validate'] });
+    const result = await decideThroughPhases(engine, submission.request, source, {
+      ...submission,
+      phases: ['validate'],
+    });
     if (result.kind === 'undecided') return { ...judgementOf([]), denied: new Set(['undecided']) };
 
     const judgement = judgementOf(result.outcome.decisions.filter(({ ignored }) => !ignored));

@@ -1,6 +1,6 @@
 /** Makes the workloads that `add --workloads` tries, from the objects of a policy's tests. */
 
-import { withMetadata } from '#authoring/simulate';
+import { withAddedMetadata } from '#authoring/simulate';
 import { guessTemplatePath } from '#engine/kubernetes';
 import { editAt, editItems, type JsonObject, listAt, objectAt, objectsAt, stringAt, stringsAt } from '#engine/values';
 import type { Identity } from './situations.ts';
@@ -13,7 +13,7 @@ function templatePath(workload: JsonObject): readonly string[] {
 }
 
 /** The template of a workload, or a Pod as a template. `undefined` for any other object. */
-export function templateOf(object: JsonObject): JsonObject | undefined {
+export function workloadTemplate(object: JsonObject): JsonObject | undefined {
   if (stringAt(object, 'kind') !== 'Pod') return objectAt(object, ...templatePath(object));
 
   const maps = Object.entries(objectAt(object, 'metadata') ?? {}).filter(([field]) =>
@@ -50,7 +50,7 @@ export function withIdentity(workload: JsonObject, namespace: string, identity: 
 function withMaps(object: JsonObject, added: JsonObject = {}): JsonObject {
   return MAPS.reduce((result, field) => {
     const map = objectAt(added, field);
-    return map ? withMetadata(result, field, map) : result;
+    return map ? withAddedMetadata(result, field, map) : result;
   }, object);
 }
 

@@ -11,7 +11,7 @@ import type { NamedObject } from '#engine/policy';
 import { type Group, groupsOf } from '#engine/values';
 import type { DraftScope } from './scopes.ts';
 
-export interface Draft extends DraftScope {
+export interface ExceptionDraft extends DraftScope {
   readonly reason: string;
   readonly owner: string | undefined;
   /** The cluster, or the group of clusters, that has these objects. */
@@ -38,14 +38,14 @@ export interface DraftedException {
 }
 
 /** What some objects need of some policies. */
-interface ExceptionNeed extends Omit<Draft, 'policy'> {
+interface ExceptionNeed extends Omit<ExceptionDraft, 'policy'> {
   readonly policies: readonly string[];
   readonly clusters: readonly string[];
 }
 
 /** Merges the drafts, and builds an Exception for each result, with a name that is not `taken`. */
 export function exceptionsOf(
-  drafts: readonly Draft[],
+  drafts: readonly ExceptionDraft[],
   { expires, taken }: DocumentOptions,
 ): readonly DraftedException[] {
   const needs = drafts.flatMap(({ policy, objects, ...draft }) => {

@@ -14,20 +14,20 @@ import { type CompiledValidatingPolicy, isPattern, type NamedObject } from '#eng
 import { stringAt } from '#engine/values';
 import type { Violation } from '#runtime/bundle';
 import { assumptionNote } from '../judge/assumed-namespace.ts';
-import type { PolicySet } from '../judge/judge.ts';
+import type { JudgePolicies } from '../judge/judge.ts';
 import { judgeAll } from '../judge/judge-all.ts';
 import {
   exitCodeFor,
   foundNothing,
   isSkipped,
   type Judged,
+  type ResultStatus,
   resultStatus,
-  type Status,
   type Violator,
 } from '../results.ts';
 import { workloadText } from '../stored/workloads.ts';
 import type { Targets } from '../targets.ts';
-import { type Draft, exceptionsOf } from './documents.ts';
+import { type ExceptionDraft, exceptionsOf } from './documents.ts';
 import { whyNotWritable } from './faults.ts';
 import { forNextRuns } from './generated-violators.ts';
 import { canExist, DRAFT_REASON, exactName } from './names.ts';
@@ -36,7 +36,7 @@ import { goneViolators, type ObjectsByNamespace } from './recorded-violators.ts'
 import { ofAdmittedObjects, withoutRefused } from './refused-violators.ts';
 import { draftScopes } from './scopes.ts';
 
-export interface DraftOptions {
+export interface ExceptionDraftOptions {
   /** The last day on which the exceptions hold, such as `2027-03-31`. */
   readonly expires: string;
   readonly owner: string | undefined;
@@ -55,8 +55,8 @@ export interface DraftOptions {
  */
 export async function draftExceptions(
   targets: Targets,
-  policies: PolicySet,
-  options: DraftOptions & { readonly files: DraftFiles | undefined },
+  policies: JudgePolicies,
+  options: ExceptionDraftOptions & { readonly files: DraftFiles | undefined },
   io: Io,
 ): Promise<ExitCode> {
   requireExpiry(options.expires, io.now());
@@ -84,10 +84,10 @@ export function requireExpiry(expires: string, now: number): void {
  */
 export async function draftsFor(
   targets: Targets,
-  policies: PolicySet,
-  options: DraftOptions,
+  policies: JudgePolicies,
+  options: ExceptionDraftOptions,
   io: Io,
-): Promise<{ readonly drafts: readonly Draft[]; readonly statuses: ReadonlySet<Status> }> {
+): Promise<{ readonly drafts: readonly ExceptionDraft[]; readonly statuses: ReadonlySet<ResultStatus> }> {
   const notes = new Set<string>();
   const note = (line: string): void => void notes.add(oneLine(line));
 
@@ -106,7 +106,7 @@ export async function draftsFor(
     );
 
   const owners = violators.length + gone.length > 0 ? await ownersIn(targets, options, note) : undefined;
-  const draftsWithReason = (group: readonly Violator[], reason: string): readonly Draft[] =>
+  const draftsWithReason = (group: readonly Violator[], reason: string): readonly ExceptionDraft[] =>
     draftScopes(group).map((scope) => ({
       ...scope,
       reason,
@@ -134,7 +134,7 @@ export async function draftsFor(
  */
 async function ownersIn(
   targets: Targets,
-  { owner, ownerLabel }: DraftOptions,
+  { owner, ownerLabel }: ExceptionDraftOptions,
   note: (line: string) => void,
 ): Promise<ReadonlyMap<string, string>> {
   if (owner !== undefined || ownerLabel === undefined) return new Map();
@@ -154,7 +154,7 @@ async function ownersIn(
 }
 
 /** Builds the exceptions for violators that are already known. Leaves out those that no exception could name. */
-export function draftsOfViolators(violators: readonly Violator[], options: DraftOptions): readonly object[] {
+export function draftsOfViolators(violators: readonly Violator[], options: ExceptionDraftOptions): readonly object[] {
   const { view, owner } = options;
   const reason = `${DRAFT_REASON} on ${todayOf(options)}.`;
   const possible = violators.filter((violator) => canExist(violator) && whyNotWritable(violator) === undefined);
@@ -164,27 +164,27 @@ export function draftsOfViolators(violators: readonly Violator[], options: Draft
   return exceptionsOf(drafts, options);
 }
 
-function todayOf({ view }: DraftOptions): string {
+function todayOf({ view }: ExceptionDraftOptions): string {
   return new Date(view.now).toISOString().slice(0, 10);
 }
 
 interface Survey {
   readonly violators: readonly Violator[];
   readonly existing: ObjectsByNamespace;
-  readonly statuses: ReadonlySet<Status>;
+  readonly statuses: ReadonlySet<ResultStatus>;
 }
 
 /** Judges the targets, and collects their violators, their statuses, and the objects that exist in each namespace. */
 async function surveyTargets(
   targets: Targets,
-  policies: PolicySet,
+  policies: JudgePolicies,
   note: (line: string) => void,
   io: Io,
 ): Promise<Survey> {
   const assumptions = assumptionNote(io);
   const violators: Violator[] = [];
   const existing = new Map<string, NamedObject[]>();
-  const statuses = new Set<Status>();
+  const statuses = new Set<ResultStatus>();
 
   for await (const results of judgeAll(targets, { ...policies, isDraft: true }, io)) {
     for (const result of results) {
@@ -217,7 +217,11 @@ async function surveyTargets(
  * Returns the violators of a result that should get an exception. If a violator of a validating policy gets none,
  * `note` is told why.
  */
-function violatorsToExcept(result: Judged, { compiled }: PolicySet, note: (line: string) => void): readonly Violator[] {
+function violatorsToExcept(
+  result: Judged,
+  { compiled }: JudgePolicies,
+  note: (line: string) => void,
+): readonly Violator[] {
   return (result.violators ?? []).filter((violator) => {
     const policy = compiled.validating.find((candidate) => candidate.name === violator.policy);
     if (!policy) return false;

@@ -8,7 +8,7 @@ import { InputError } from '#engine/diagnostics';
 import { isPattern } from '#engine/policy';
 import { groupsOf, objectsAt, stringAt } from '#engine/values';
 import type { Violator } from '../results.ts';
-import { controllerOf, type Workload, workloadText } from '../stored/workloads.ts';
+import { controllerOf, type StoredWorkload, workloadText } from '../stored/workloads.ts';
 import type { Targets } from '../targets.ts';
 import { canExist } from './names.ts';
 import { generateNameOf } from './violators.ts';
@@ -56,7 +56,7 @@ export async function forNextRuns(
  * `ownersLeft` owners.
  */
 async function lastingName(
-  workload: Omit<Workload, 'apiVersion'>,
+  workload: Omit<StoredWorkload, 'apiVersion'>,
   targets: Pick<Targets, 'storedObject'>,
   ownersLeft: number,
 ): Promise<string | undefined> {

@@ -4,7 +4,7 @@
  * or a record can say anything.
  */
 import { literalText } from '#compiler/cel-text';
-import { ofName as nameFaults } from '#compiler/compile/warnings/name-faults.ts';
+import { findNameFaults as nameFaults } from '#compiler/compile/warnings/name-faults.ts';
 import type { NamedObject } from '#engine/policy';
 
 export interface DraftName extends NamedObject {

@@ -1,12 +1,12 @@
 /** Writes drafted exceptions: to standard output, or into one file for each namespace or owner. */
-import { plural } from '#engine/values';
+
 import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Io } from '#authoring/output';
+import type { Io } from '#authoring/output';
 import { writeYaml } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { groupBy } from '#engine/values';
+import { groupBy, plural } from '#engine/values';
 import { paramAdvice } from './advice.ts';
 import type { DraftedException } from './documents.ts';
 import { exceptionList } from './list.ts';

@@ -6,8 +6,6 @@
  * It prints a note when an assumption can change a verdict.
  */
 
-import { plural } from '#engine/values';
-import { type CompiledPolicy } from '#engine/policy';
 import { type Io, oneLine, someOf } from '#authoring/output';
 import { boundRules } from '#authoring/simulate';
 import { queryExpressions } from '#compiler/compile';
@@ -15,10 +13,12 @@ import { type MatchResources, NAMESPACE_NAME, type NamedRule } from '#engine/kub
 import {
   type CompiledExpression,
   type CompiledPolicies,
+  type CompiledPolicy,
   expressionsOf,
   namesPolicy,
   readsName,
 } from '#engine/policy';
+import { plural } from '#engine/values';
 import { isSkipped, type ObjectResult } from '../results.ts';
 
 /** `authorizer.requestResource` asks for rights in the namespace of the request. */
@@ -54,10 +54,7 @@ export function labelSensitiveRules({ validating, mutating }: CompiledPolicies):
   return boundRules({ validating: validating.filter(isSensitive), mutating: mutating.filter(isSensitive) });
 }
 
-function takesParamFromRequestNamespace({
-  paramKind,
-  bindings,
-}: CompiledPolicy): boolean {
+function takesParamFromRequestNamespace({ paramKind, bindings }: CompiledPolicy): boolean {
   if (!paramKind?.resource?.namespaced) return false;
   return bindings.some(({ paramRef }) => paramRef && !paramRef.namespace);
 }

@@ -8,12 +8,12 @@
  * A *skip* is the result for what was not judged. One with the severity `harmless` never fails the check, and one with
  * `warning` only with `--missing-facts fail`.
  */
-import { failsCheck, formatFinding, isSkipped, type ObjectResult, type Role, skipped } from '../results.ts';
+import { failsCheck, formatFinding, isSkipped, type ObjectResult, skipped, type UndeployedRole } from '../results.ts';
 
 const UNUSED = 'the chart or kustomization in its folder does not use it';
 
 /** Returns the result as it counts for a document with this role. Without a role, it is unchanged. */
-export function resultByRole(result: ObjectResult, role: Role | undefined): ObjectResult {
+export function resultByRole(result: ObjectResult, role: UndeployedRole | undefined): ObjectResult {
   if (role === undefined) return result;
   return role === 'upgrade' ? onUpgrade(result) : asUnused(result, role);
 }
@@ -33,7 +33,7 @@ function onUpgrade(result: ObjectResult): ObjectResult {
  * Turns the result of an unused file into a skip. Somebody may apply the file by hand, so for the role `unused` a
  * denial is still reported, as a warning.
  */
-function asUnused(result: ObjectResult, role: Role): ObjectResult {
+function asUnused(result: ObjectResult, role: UndeployedRole): ObjectResult {
   if (isSkipped(result)) return failsCheck(result) ? skipped('harmless', UNUSED, result.place, result.name) : result;
 
   const { name, subject, findings } = result;

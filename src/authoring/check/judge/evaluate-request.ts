@@ -6,7 +6,7 @@
  * sends the request.
  */
 import { type EvaluationError, listErrors } from '#authoring/lint';
-import { admission, combined, couldMatch, RequestError, submit } from '#authoring/simulate';
+import { combinePhases, couldMatch, decideThroughPhases, RequestError, submit } from '#authoring/simulate';
 import type { DiffOperation } from '#engine/jsonpatch';
 import type { AdmissionRequest, NamedRule } from '#engine/kubernetes';
 import {
@@ -112,7 +112,7 @@ async function evaluateSubmission(
   const { request } = submission;
 
   const partial = await context.admitPartly?.(submission, facts);
-  const result = partial?.result ?? (await admission(engine, request, facts, submission));
+  const result = partial?.result ?? (await decideThroughPhases(engine, request, facts, submission));
   watch?.(result, dependentFields.dependent);
 
   const isWriterDependent = (decision: Decision): boolean =>
@@ -139,7 +139,7 @@ async function evaluateSubmission(
     return { findings, partial, stored: request.object };
   }
 
-  const outcome = combined(result);
+  const outcome = combinePhases(result);
   const { patch, verdict, decisions } = outcome;
   const findings = findingsOf(decisions, result.outcome).map(
     (finding): ObjectFinding => Object.assign(finding, dependentFields),
@@ -212,7 +212,7 @@ async function findViolators(
 ): Promise<readonly Violator[]> {
   const causesOf = failureCauses(stored, compiled, async (change) => {
     const changed = { ...request, object: change(stored), oldObject: change(request.oldObject ?? null) };
-    const trial = await admission(engine, changed, facts, { phases: ['validate'] });
+    const trial = await decideThroughPhases(engine, changed, facts, { phases: ['validate'] });
     return trial.kind === 'undecided' ? undefined : trial.outcome;
   });
 

@@ -2,7 +2,7 @@
  * Tells an object that an imported PolicyException exempts from one that complies. To the engine both simply pass,
  * because the exception is a part of the policy. So the policy is run again without its exceptions.
  */
-import { admission } from '#authoring/simulate';
+import { decideThroughPhases } from '#authoring/simulate';
 import { importedExceptionsOf, withoutImportedExceptions } from '#compiler/compile';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { CompiledPolicies, CompiledValidatingPolicy } from '#engine/policy';
@@ -72,7 +72,7 @@ async function failuresOf(
   request: AdmissionRequest,
   facts: FactSource,
 ): Promise<readonly Failure[]> {
-  const result = await admission(engine, request, facts, { phases: ['validate'] });
+  const result = await decideThroughPhases(engine, request, facts, { phases: ['validate'] });
   if (result.kind === 'undecided' || result.outcome.undecided)
     return [{ policy, message: 'whether it complies was not checked' }];
 

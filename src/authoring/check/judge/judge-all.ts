@@ -2,11 +2,11 @@
 import { availableParallelism } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import type { Io } from '#authoring/output';
-import type { ObjectResult, ObjectToJudge, Skipped } from '../results.ts';
+import type { ObjectResult, ObjectToJudge, SkippedInput } from '../results.ts';
 import { believingRealPods } from '../stored/real-pods.ts';
 import type { Targets } from '../targets.ts';
-import { judgeEach, judgeFor, type PolicySet, setupFor } from './judge.ts';
-import { startThread, type Thread } from './threads.ts';
+import { type JudgePolicies, judgeEach, judgeFor, setupFor } from './judge.ts';
+import { type JudgeThread, startJudgeThread } from './threads.ts';
 
 export interface Parallelism {
   /** The number of worker threads, besides the main thread. */
@@ -16,7 +16,7 @@ export interface Parallelism {
 }
 
 interface Batch {
-  readonly subjects: readonly (ObjectToJudge | Skipped)[];
+  readonly subjects: readonly (ObjectToJudge | SkippedInput)[];
   readonly results: Promise<readonly ObjectResult[]>;
   isDone: boolean;
 }
@@ -31,7 +31,7 @@ const MAX_WAITING = 64;
  * Chooses how many worker threads to use, and when. A thread costs a second and about 100 MB, which pays only for many
  * objects and many policies.
  */
-function parallelismFor({ compiled: { validating, mutating } }: PolicySet): Parallelism {
+function parallelismFor({ compiled: { validating, mutating } }: JudgePolicies): Parallelism {
   return {
     threads: validating.length + mutating.length < 10 ? 0 : Math.min(availableParallelism() - 1, 3),
     after: 500,
@@ -44,7 +44,7 @@ function parallelismFor({ compiled: { validating, mutating } }: PolicySet): Para
  */
 export async function* judgeAll(
   targets: Targets,
-  policies: PolicySet,
+  policies: JudgePolicies,
   io: Io,
   parallelism: Parallelism = parallelismFor(policies),
 ): AsyncGenerator<readonly ObjectResult[]> {
@@ -56,7 +56,7 @@ export async function* judgeAll(
 
   // The facts of a running cluster or of registries cannot be sent to a thread.
   const mostThreads = setup.facts || setup.images ? 0 : parallelism.threads;
-  const threads: Thread[] = [];
+  const threads: JudgeThread[] = [];
   const waiting: Batch[] = [];
   const nextResults = async (): Promise<readonly ObjectResult[]> => {
     const { subjects = [], results = [] } = waiting.shift() ?? {};
@@ -67,7 +67,7 @@ export async function* judgeAll(
   try {
     for await (const batch of batchesOf(targets)) {
       io.progress(`checked ${count} objects`);
-      while (count >= parallelism.after && threads.length < mostThreads) threads.push(startThread(setup, io));
+      while (count >= parallelism.after && threads.length < mostThreads) threads.push(startJudgeThread(setup, io));
       count += batch.length;
 
       const thread = threads.find((candidate) => candidate.pending() < PER_THREAD);
@@ -93,8 +93,8 @@ export async function* judgeAll(
   }
 }
 
-async function* batchesOf(targets: Targets): AsyncGenerator<readonly (ObjectToJudge | Skipped)[]> {
-  const batch: (ObjectToJudge | Skipped)[] = [];
+async function* batchesOf(targets: Targets): AsyncGenerator<readonly (ObjectToJudge | SkippedInput)[]> {
+  const batch: (ObjectToJudge | SkippedInput)[] = [];
   for await (const subject of targets.subjects()) {
     batch.push(subject);
     if (batch.length === BATCH_SIZE) yield batch.splice(0);

@@ -4,9 +4,9 @@
  * A workload is also judged by its *dependents*, the objects that controllers would create for it, such as a simulated
  * Pod.
  */
-import { combined } from '#authoring/simulate';
+import { combinePhases } from '#authoring/simulate';
 import { stringifyJson } from '#engine/values';
-import { isSkipped, type ObjectResult, type ObjectToJudge, type Skipped } from '../results.ts';
+import { isSkipped, type ObjectResult, type ObjectToJudge, type SkippedInput } from '../results.ts';
 import { believingRealPods } from '../stored/real-pods.ts';
 import { judgeFor, type Setup } from './judge.ts';
 
@@ -25,7 +25,7 @@ export function judgeBoth(
   before: Setup,
   after: Setup,
   note: (text: string) => void,
-): (subject: ObjectToJudge | Skipped) => Promise<BothResults> {
+): (subject: ObjectToJudge | SkippedInput) => Promise<BothResults> {
   const byBefore = patchRecordingJudge(before, () => undefined);
   const byAfter = patchRecordingJudge(after, note);
   // These let a cluster's real Pods refute findings about simulated ones. Each remembers the results of one setup.
@@ -58,7 +58,7 @@ function hasNewFinding(was: ObjectResult, now: ObjectResult): boolean {
 function patchRecordingJudge(
   setup: Setup,
   note: (text: string) => void,
-): (subject: ObjectToJudge | Skipped) => Promise<{ result: ObjectResult; patch: ReadonlyMap<string, string> }> {
+): (subject: ObjectToJudge | SkippedInput) => Promise<{ result: ObjectResult; patch: ReadonlyMap<string, string> }> {
   // Both belong to the subject that is being judged, and are reset for the next.
   let patch = new Map<string, string>();
   let kind = '';
@@ -67,7 +67,7 @@ function patchRecordingJudge(
     watch(answer, dependent) {
       if (answer.kind !== 'admission') return;
 
-      for (const operation of combined(answer).patch) {
+      for (const operation of combinePhases(answer).patch) {
         // A creation and a restart can patch the same path.
         const key = `${dependent ?? kind} ${operation.path}`;
         patch.set(key, `${patch.get(key) ?? ''}${stringifyJson(operation)}`);

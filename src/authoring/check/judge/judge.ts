@@ -28,11 +28,11 @@ import {
   isSkipped,
   type ObjectResult,
   type ObjectToJudge,
-  type Skipped,
+  type SkippedInput,
   skipped,
 } from '../results.ts';
 import { leftOutEngine } from '../stored/left-out-engine.ts';
-import type { Surroundings, Targets } from '../targets.ts';
+import type { CheckSurroundings, Targets } from '../targets.ts';
 import { labelSensitiveRules, namespaceSensitiveRules } from './assumed-namespace.ts';
 import { resultByRole } from './by-role.ts';
 import { type JudgeContext, type JudgeOptions, quiet } from './context.ts';
@@ -43,7 +43,7 @@ import { knownFacts, partlyKnownNamespaces, recordAbsences } from './missing-fac
 import { partialAdmitter } from './not-checked.ts';
 import { isReadByPolicies } from './read-by-policies.ts';
 
-export interface PolicySet {
+export interface JudgePolicies {
   readonly compiled: CompiledPolicies;
   /** The objects that came with the policies, such as CustomResourceDefinitions. A bundle has none. */
   readonly objects?: readonly JsonObject[];
@@ -55,20 +55,20 @@ export interface PolicySet {
   readonly withoutDetails?: boolean;
 }
 
-export type Judge = (subject: ObjectToJudge | Skipped) => Promise<ObjectResult>;
+export type Judge = (subject: ObjectToJudge | SkippedInput) => Promise<ObjectResult>;
 
 /**
  * Everything besides the object itself that its result depends on: the policies, the cluster and the user. It is sent
  * to worker threads, so apart from `facts` and `images` it must be plain data.
  */
-export interface Setup extends Required<Omit<PolicySet, 'documents'>>, Surroundings {
+export interface Setup extends Required<Omit<JudgePolicies, 'documents'>>, CheckSurroundings {
   readonly user: Targets['user'];
 }
 
 /** Loads the surroundings of the targets, and combines them with the policies. Rejects with `InputError`. */
 export async function setupFor(
   targets: Targets,
-  { compiled, objects = [], isDraft = false, withoutDetails = false }: PolicySet,
+  { compiled, objects = [], isDraft = false, withoutDetails = false }: JudgePolicies,
 ): Promise<Setup> {
   const surroundings = await targets.surroundings(compiled);
   return {
@@ -153,7 +153,7 @@ export function judgeFor(setup: Setup, note: (text: string) => void, options: Ju
 /** Judges the subjects one after the other, and returns their results in the same order. */
 export async function judgeEach(
   judge: Judge,
-  subjects: readonly (ObjectToJudge | Skipped)[],
+  subjects: readonly (ObjectToJudge | SkippedInput)[],
 ): Promise<readonly ObjectResult[]> {
   const results: ObjectResult[] = [];
   for (const subject of subjects) results.push(await judge(subject));
@@ -163,16 +163,16 @@ export async function judgeEach(
 /**
  * Returns the object with the namespace that it is applied to. An object of a cluster is returned unchanged.
  *
- * Returns `Skipped` if the object cannot be judged: for example, its kind is unknown, SOPS has encrypted it, or its
+ * Returns `SkippedInput` if the object cannot be judged: for example, its kind is unknown, SOPS has encrypted it, or its
  * namespace conflicts with `--namespace`.
  */
 function withTargetNamespace(
   subject: ObjectToJudge,
   { kinds, rules, compiled }: JudgeContext,
-): ObjectToJudge | Skipped {
+): ObjectToJudge | SkippedInput {
   const { object, place, target } = subject;
   if (subject.resource !== undefined) return subject;
-  const skip = (severity: Skipped['severity'], reason: string): Skipped =>
+  const skip = (severity: SkippedInput['severity'], reason: string): SkippedInput =>
     skipped(severity, reason, place, formatObjectName(object));
 
   try {

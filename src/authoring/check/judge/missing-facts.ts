@@ -4,11 +4,12 @@
  * By default `check` assumes that the cluster has only what the files have, and prints a hint (`recordAbsences`). With
  * `--missing-facts` it assumes nothing, and such a fact is unknown (`knownFacts`).
  */
-import { allPolicies } from '#engine/policy';
+
 import { oneLine, shellCommand } from '#authoring/output';
 import { CONTEXT_KINDS, typeOf } from '#authoring/simulate';
 import { labelsOf, parseSelector, selectorText } from '#engine/kubernetes';
 import {
+  allPolicies,
   type CompiledPolicies,
   type Fact,
   type Facts,

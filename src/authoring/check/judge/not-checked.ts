@@ -10,7 +10,7 @@ import type { FactSource } from '#runtime/facts';
 import { type Engine, loadEngine } from '#runtime/review';
 import type { ObjectFinding } from '../results.ts';
 import { labelSensitiveRules } from './assumed-namespace.ts';
-import { admission } from './checked-admission.ts';
+import { admitAndCheckPatch } from './checked-admission.ts';
 import type { PartlyKnownNamespace } from './missing-facts.ts';
 import { couldSatisfy, type ValidatedRequest } from './mutation-reach.ts';
 import type { RequestFinding } from './undecided-findings.ts';
@@ -52,7 +52,7 @@ export function partialAdmitter(
   return async (submission, facts) => {
     const { request } = submission;
     const { lenient, skipped } = skippingUndecided(engine);
-    const result = await admission(lenient, request, facts, submission);
+    const result = await admitAndCheckPatch(lenient, request, facts, submission);
 
     // The object after the mutations that could run. The second validation starts from it, and does not mutate again.
     const object = result.kind === 'undecided' ? null : (result.validated ?? null);
@@ -69,7 +69,9 @@ export function partialAdmitter(
 
     // Most bindings read a namespace's labels only to select it. So test the object as if they did select it.
     const trial = skippingUndecided(engineSelectingBy(partlyKnown?.labels ?? [NAMESPACE_NAME]));
-    const trialAnswer = await admission(trial.lenient, { ...request, object }, facts, { phases: ['validate'] });
+    const trialAnswer = await admitAndCheckPatch(trial.lenient, { ...request, object }, facts, {
+      phases: ['validate'],
+    });
     const ifSelected = trialAnswer.kind === 'undecided' ? undefined : trialAnswer.outcome;
     const objections = ifSelected?.decisions.filter(({ ignored }) => !ignored) ?? [];
 

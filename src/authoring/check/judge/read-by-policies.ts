@@ -3,10 +3,9 @@
  * than that of `--namespace`. judge.ts reports any other object there as invalid, as `kubectl apply` would.
  */
 
-import { allPolicies } from '#engine/policy';
 import { CONTEXT_KINDS, typeOf } from '#authoring/simulate';
 import { labelsOf, type ParamRef, parseSelector, selectorMatches } from '#engine/kubernetes';
-import { type CompiledPolicies, expressionsOf, readsName } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, expressionsOf, readsName } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 
 /** Whether an object is the param of a binding, could be found by a look-up, or answers an access check. */

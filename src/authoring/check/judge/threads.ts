@@ -10,12 +10,12 @@ import { on } from 'node:events';
 import { parentPort, Worker, workerData } from 'node:worker_threads';
 import type { Io } from '#authoring/output';
 import { decidingLike, statedVersion } from '#engine/policy';
-import { type ObjectResult, type ObjectToJudge, reportCopy, type Skipped } from '../results.ts';
+import { type ObjectResult, type ObjectToJudge, reportCopy, type SkippedInput } from '../results.ts';
 import { judgeEach, judgeFor, type Setup } from './judge.ts';
 
-export interface Thread {
+export interface JudgeThread {
   /** Rejects when the thread fails. */
-  judge(batch: readonly (ObjectToJudge | Skipped)[]): Promise<readonly ObjectResult[]>;
+  judge(batch: readonly (ObjectToJudge | SkippedInput)[]): Promise<readonly ObjectResult[]>;
   /** The number of batches that it has not answered. */
   pending(): number;
   stop(): Promise<unknown>;
@@ -25,7 +25,7 @@ export interface Thread {
 type JudgeReply = string | readonly ObjectResult[];
 
 /** Starts a worker that judges batches with this setup. The setup must be plain data, without `facts` or `images`. */
-export function startThread(setup: Setup, io: Io): Thread {
+export function startJudgeThread(setup: Setup, io: Io): JudgeThread {
   const worker = new Worker(new URL('postern.mjs', io.built), {
     // Cloning loses the Kubernetes version that `compiled` decides by, so it is sent beside it, and restored below.
     workerData: { ...setup, ...statedVersion(setup.compiled) },

@@ -1,12 +1,12 @@
 /** Prints how to correct the expressions whose evaluation has failed. */
 import { type EvaluationError, findErrorHints } from '#authoring/lint';
 import { type Io, printDiagnostics } from '#authoring/output';
-import type { PolicySet } from '../judge/judge.ts';
+import type { JudgePolicies } from '../judge/judge.ts';
 import { isSkipped, type ObjectResult } from '../results.ts';
 
 /** `add` takes each result, and `end` prints each hint once, to standard error. A bundle has no files, and gets none. */
 export function createErrorNote(
-  { documents = [] }: PolicySet,
+  { documents = [] }: JudgePolicies,
   io: Io,
 ): { add(result: ObjectResult): void; end(): void } {
   const errors = new Map<string, EvaluationError>();

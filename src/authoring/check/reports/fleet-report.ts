@@ -2,18 +2,18 @@
  * Collects and prints the results of `postern check --all`, which checks many clusters. In JSON, each row gets a field
  * `cluster`. The formats of other tools have the cluster's name before that of the object.
  */
-import { plural } from '#engine/values';
+
 import { type Io, someOf, table } from '#authoring/output';
-import { groupsOf } from '#engine/values';
+import { groupsOf, plural } from '#engine/values';
 import { failuresText, type InCluster } from '../fleet-check.ts';
-import type { PolicySet } from '../judge/judge.ts';
+import type { JudgePolicies } from '../judge/judge.ts';
 import { judgeAll } from '../judge/judge-all.ts';
 import {
   isSkipped,
   type ObjectResult,
+  type ResultStatus,
   reportCopy,
   resultStatus,
-  type Status,
   separateExcepted,
   skipped,
 } from '../results.ts';
@@ -23,7 +23,7 @@ import { findingsText, skippedText } from './text-report.ts';
 
 export interface ClusterResults {
   readonly results: readonly ObjectResult[];
-  readonly statuses: ReadonlySet<Status>;
+  readonly statuses: ReadonlySet<ResultStatus>;
   /** The number of objects that were judged. */
   readonly count: number;
 }
@@ -37,12 +37,12 @@ const COUNTED = ['denied', 'undecided', 'warned', 'audited', 'unchecked'] as con
 /** Judges the objects of one cluster. For text, it keeps none that is allowed. Rejects with `InputError`. */
 export async function checkCluster(
   targets: Targets,
-  policies: PolicySet,
+  policies: JudgePolicies,
   format: string,
   io: Io,
 ): Promise<ClusterResults> {
   const results: ObjectResult[] = [];
-  const statuses = new Set<Status>();
+  const statuses = new Set<ResultStatus>();
   let count = 0;
   for await (const batch of judgeAll(targets, policies, io)) {
     for (const result of batch) {

@@ -2,16 +2,17 @@
  * Writes the advice for an application's CI job that fails because documents were skipped, and so not judged. It names
  * the inputs of postern's GitHub Action and GitLab job, such as `path`, and not the command's flags.
  */
-import { plural } from '#engine/values';
+
 import { dirname } from 'node:path';
 import { oneLine, someOf } from '#authoring/output';
-import type { Skipped } from '../results.ts';
+import { plural } from '#engine/values';
+import type { SkippedInput } from '../results.ts';
 
 /**
  * Returns one message for all `skips`, which are those that fail the check. An empty list means that nothing was
  * judged.
  */
-export function inputAdvice(skips: readonly Skipped[]): string {
+export function inputAdvice(skips: readonly SkippedInput[]): string {
   if (skips.length === 0)
     return 'set the input `path` to the manifests, the kustomization or the chart that you deploy';
 
@@ -22,7 +23,7 @@ export function inputAdvice(skips: readonly Skipped[]): string {
   // A failed rendering is recognised by its text: ../repository/render.ts begins it with the command, and then quotes
   // Helm's own error.
   const charts = skips.filter(({ reason }) => reason.startsWith('`helm template'));
-  const lacksDependencies = ({ reason }: Skipped): boolean => reason.includes('missing in charts/');
+  const lacksDependencies = ({ reason }: SkippedInput): boolean => reason.includes('missing in charts/');
 
   const fixes = [
     namespaces.length > 0 && `set \`namespace\` to the one that they name (${someOf(namespaces, 'namespaces')})`,

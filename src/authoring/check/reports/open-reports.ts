@@ -36,7 +36,7 @@ interface ReportDraft {
  *
  * `kind` is the kind of a namespaced report. A cluster-scoped one has `Cluster` before it.
  */
-export function openReports(
+export function buildOpenReports(
   all: readonly ObjectResult[],
   time: string,
   apiVersion: string,

@@ -3,7 +3,7 @@
  * (open-reports.ts). It has no effect on a verdict.
  */
 import { classesIn } from '#compiler/compile';
-import type { PolicySet } from '../judge/judge.ts';
+import type { JudgePolicies } from '../judge/judge.ts';
 
 interface PolicyClass {
   readonly severity?: string | undefined;
@@ -19,7 +19,7 @@ export type PolicyClasses = ReadonlyMap<string, PolicyClass>;
  * Returns each policy's severity, category and URL for help. The annotations of its manifest win over what its bundle
  * says.
  */
-export function policyClasses({ compiled, objects = [] }: PolicySet): PolicyClasses {
+export function policyClasses({ compiled, objects = [] }: JudgePolicies): PolicyClasses {
   const annotated = classesIn(objects);
   const classes = new Map<string, PolicyClass>(annotated);
   for (const { name, help, class: bundled } of compiled.validating)

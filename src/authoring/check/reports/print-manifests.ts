@@ -1,13 +1,13 @@
 /** `postern check -o yaml`: the manifests with the changes of the policies, for `kubectl apply -f -`. */
 
 import type { ExitCode, Io } from '#authoring/output';
-import { type Admission, kindsOf } from '#authoring/simulate';
+import { type Admission, clusterKindsFor } from '#authoring/simulate';
 import { queryExpressions } from '#compiler/compile/expressions/queries.ts';
 import { writeYaml } from '#compiler/manifest';
 import { constantString, type Expr } from '#engine/cel';
 import { editAt, type JsonObject, once, stringAt, withBareNumbers } from '#engine/values';
 import { assumptionNote } from '../judge/assumed-namespace.ts';
-import { judgeFor, type PolicySet, type Setup, setupFor } from '../judge/judge.ts';
+import { type JudgePolicies, judgeFor, type Setup, setupFor } from '../judge/judge.ts';
 import {
   exitCodeFor,
   isSkipped,
@@ -15,9 +15,9 @@ import {
   type ObjectResult,
   type ObjectToJudge,
   type Previous,
+  type ResultStatus,
   resultStatus,
-  type Skipped,
-  type Status,
+  type SkippedInput,
 } from '../results.ts';
 import type { Targets } from '../targets.ts';
 import { createErrorNote } from './error-note.ts';
@@ -31,7 +31,7 @@ import { withChangedFields } from './updated-fields.ts';
  * Unless the exit code is 0, no manifest is printed: given only some of them, `kubectl apply --prune` would delete the
  * other objects. Rejects with `InputError`.
  */
-export async function printManifests(targets: Targets, policies: PolicySet, io: Io): Promise<ExitCode> {
+export async function printManifests(targets: Targets, policies: JudgePolicies, io: Io): Promise<ExitCode> {
   const setup = await setupFor(targets, policies);
   const defaulting = defaultingOf(setup);
 
@@ -45,7 +45,7 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
 
   // The output gets applied, so judge a manifest as deployed even if the kustomization beside it does not use it.
   // Unused patches are still left out.
-  const judgeAsApplied = async (subject: ObjectToJudge | Skipped): Promise<ObjectResult> => {
+  const judgeAsApplied = async (subject: ObjectToJudge | SkippedInput): Promise<ObjectResult> => {
     if (isSkipped(subject) || !subject.role || subject.role === 'upgrade') return judge(subject);
 
     const { role: _, ...applied } = subject;
@@ -57,7 +57,7 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
   const reporter = textReporter({ ...io, out: io.err, colours: io.errorColours });
   const assumptions = assumptionNote(io);
   const errors = createErrorNote(policies, io);
-  const statuses = new Set<Status>();
+  const statuses = new Set<ResultStatus>();
   const manifests: JsonObject[] = [];
 
   for await (const subject of targets.subjects()) {
@@ -150,7 +150,7 @@ function inJudgedNamespace(manifest: JsonObject, { subject }: Judged): JsonObjec
 }
 
 function defaultingOf({ compiled, objects }: Setup): Defaulting {
-  const { intake } = kindsOf(compiled, objects);
+  const { intake } = clusterKindsFor(compiled, objects);
   const expressions = compiled.mutating
     .flatMap(({ mutations, variables }) => [...mutations, ...variables])
     .flatMap(({ expression }) => expression ?? []);

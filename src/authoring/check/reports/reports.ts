@@ -17,9 +17,9 @@ import {
   type Judged,
   type ObjectFinding,
   type ObjectResult,
-  type Skipped,
+  type SkippedInput,
 } from '../results.ts';
-import { openReports } from './open-reports.ts';
+import { buildOpenReports } from './open-reports.ts';
 import type { PolicyClasses } from './policy-classes.ts';
 import { renderedBy, skippedText } from './text-report.ts';
 
@@ -41,9 +41,9 @@ export const REPORTS: Readonly<
       .join(''),
   codequality: codeQuality,
   openreports: (results, time, classes) =>
-    json(openReports(results, time, 'openreports.io/v1alpha1', 'Report', classes)),
+    json(buildOpenReports(results, time, 'openreports.io/v1alpha1', 'Report', classes)),
   wgpolicy: (results, time, classes) =>
-    json(openReports(results, time, 'wgpolicyk8s.io/v1alpha2', 'PolicyReport', classes)),
+    json(buildOpenReports(results, time, 'wgpolicyk8s.io/v1alpha2', 'PolicyReport', classes)),
 };
 
 /** Whether `REPORTS` has this value of `--output`. The only other one is `text`. */
@@ -83,7 +83,7 @@ export function patchFields({ patch = [], dependentPatches }: Judged): object {
 }
 
 /** A skip in JSON output. It has the fields of a judged object too. */
-export function skippedRow({ name, place, result, severity, reason }: Skipped): object {
+export function skippedRow({ name, place, result, severity, reason }: SkippedInput): object {
   return { object: name, ...place, result, severity, reason, findings: [] };
 }
 

@@ -2,9 +2,9 @@
  * Prints the results of `check` for a terminal. A verdict is printed as soon as it is known. Only counts and skips are
  * kept for the end.
  */
-import { plural } from '#engine/values';
+
 import { type Io, oneLine, paint, patchLines, someOf, table, wrap } from '#authoring/output';
-import { groupBy } from '#engine/values';
+import { groupBy, plural } from '#engine/values';
 import {
   type FileLine,
   failsCheck,
@@ -15,7 +15,7 @@ import {
   type Judged,
   type ObjectFinding,
   type ObjectResult,
-  type Skipped,
+  type SkippedInput,
   separateExcepted,
 } from '../results.ts';
 
@@ -46,7 +46,7 @@ const MAX_CHANGED_OBJECTS = 5;
 export function textReporter(io: Io, { showsChanges = false } = {}): Reporter {
   const verdictCounts = new Map<string, number>();
   const policyCounts = new Map<string, Counts>();
-  const skips: Skipped[] = [];
+  const skips: SkippedInput[] = [];
   const noteCounts = new Map<string, number>();
   const changed: Judged[] = [];
   let count = 0;
@@ -181,14 +181,14 @@ export function renderedBy(place: FileLine | undefined): string {
  * Formats skips: first the harmless ones, grouped by reason, then the warnings, then those that fail the check. Reasons
  * are not wrapped, because they hold commands to paste.
  */
-export function skippedText(skips: readonly Skipped[], io: Pick<Io, 'colours'>): string {
+export function skippedText(skips: readonly SkippedInput[], io: Pick<Io, 'colours'>): string {
   const harmless = skips.filter(({ severity }) => severity === 'harmless');
   const groups = [...groupBy(harmless, ({ reason }) => reason)].map(([reason, group]) => {
     const names = someOf(group.map(nameWithPlace), 'documents');
     return `${paint(io, 'dim', 'skipped'.padEnd(9))}  ${names}\n${INDENT}${oneLine(reason)}\n`;
   });
 
-  const marked = (skip: Skipped, mark: string): string =>
+  const marked = (skip: SkippedInput, mark: string): string =>
     `${formatTitle(skip, io)}\n${INDENT}${mark} ${oneLine(skip.reason)}\n`;
   const warnings = skips.filter(({ severity }) => severity === 'warning');
   return [
@@ -199,7 +199,7 @@ export function skippedText(skips: readonly Skipped[], io: Pick<Io, 'colours'>):
 }
 
 /** The end of a summary: `; 3 skipped (1 invalid)`. */
-export function skippedCount(skips: readonly Skipped[]): string {
+export function skippedCount(skips: readonly SkippedInput[]): string {
   const serious = ['invalid', 'unchecked', 'warning'].flatMap((word) => {
     const { length } = skips.filter(({ severity }) => severity === word);
     return length === 0 ? [] : [word === 'warning' ? plural(length, word) : `${length} ${word}`];

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { filesAt, openText } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type Skipped, skipped } from '../results.ts';
+import { type SkippedInput, skipped } from '../results.ts';
 import { occursIn } from './documents.ts';
 
 /** Matches a call, as in `{{ lookup "v1" …`, `(lookup $version …` or `if lookup .Api …`, but not the word in prose. */
@@ -21,11 +21,11 @@ const REASON =
  * Returns a skip for each of the chart's own templates that calls `lookup`. The skips are harmless, because most such
  * calls only keep a password. `chart` is the path of Chart.yaml.
  */
-export async function chartLookups(chart: string, io: Io): Promise<readonly Skipped[]> {
+export async function chartLookups(chart: string, io: Io): Promise<readonly SkippedInput[]> {
   const templates = join(dirname(chart), 'templates');
   if (!existsSync(templates)) return [];
 
-  const skips: Skipped[] = [];
+  const skips: SkippedInput[] = [];
   try {
     for (const file of await filesAt(templates, { names: /./, ignores: () => false })) {
       if (occursIn(await openText(file, io), CALLS_LOOKUP)) skips.push(skipped('harmless', REASON, { file, line: 1 }));

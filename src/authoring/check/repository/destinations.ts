@@ -7,12 +7,12 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join, resolve, sep } from 'node:path';
 import { isOwnOutput, type Package, withParents } from '#authoring/files';
 import { editAt, stringAt } from '#engine/values';
-import { formatObjectName, type ObjectToJudge, type Skipped, skipped } from '../results.ts';
+import { formatObjectName, type ObjectToJudge, type SkippedInput, skipped } from '../results.ts';
 import { builtinResourceOf } from './builtin-kinds.ts';
-import type { Delivery } from './gitops.ts';
+import type { GitOpsDelivery } from './gitops.ts';
 
 /** A delivery with the place of its files on this machine. */
-export interface LocatedDelivery extends Delivery {
+export interface LocatedDelivery extends GitOpsDelivery {
   /** The absolute path of what it delivers. Absent if that is in a registry or another repository, or is not found. */
   readonly folder: string | undefined;
 }
@@ -24,7 +24,7 @@ export interface LocatedDelivery extends Delivery {
  * counts as this repository's, unless another delivery's URL is known to be this repository's and this one has another.
  * The root always exists, so for the root the URL must be known.
  */
-export async function locateDeliveries(deliveries: readonly Delivery[]): Promise<readonly LocatedDelivery[]> {
+export async function locateDeliveries(deliveries: readonly GitOpsDelivery[]): Promise<readonly LocatedDelivery[]> {
   const urls = [...new Set(deliveries.map(({ url }) => repositoryOf(url)))].filter(Boolean);
   const bootstrapped = deliveries.flatMap(({ isBootstrap, url }) => (isBootstrap ? [repositoryOf(url)] : []));
 
@@ -109,7 +109,7 @@ export function deliveriesByFile(
  * object's own namespace wins, unless the delivery `overrides` it. A built-in cluster-scoped object other than a
  * Namespace is returned once, unchanged.
  */
-export function delivered(subject: ObjectToJudge, deliveries: readonly Delivery[]): readonly ObjectToJudge[] {
+export function delivered(subject: ObjectToJudge, deliveries: readonly GitOpsDelivery[]): readonly ObjectToJudge[] {
   if (deliveries.every(({ namespace }) => namespace === undefined)) return [];
 
   const { object } = subject;
@@ -136,8 +136,8 @@ export function delivered(subject: ObjectToJudge, deliveries: readonly Delivery[
 export async function unrenderedCharts(
   deliveries: readonly LocatedDelivery[],
   rendered: ReadonlySet<string>,
-): Promise<readonly Skipped[]> {
-  const skips: Skipped[] = [];
+): Promise<readonly SkippedInput[]> {
+  const skips: SkippedInput[] = [];
   for (const { by, folder, path, chart, hasValues, namespace } of deliveries) {
     const file = folder === undefined ? '' : join(folder, 'Chart.yaml');
     if (chart === undefined && !existsSync(file)) continue;
@@ -154,7 +154,7 @@ export async function unrenderedCharts(
  * Returns a warning for each delivery that changes its objects in a way that `check` does not apply, or whose path was
  * not found in this repository.
  */
-export function unappliedChanges(deliveries: readonly LocatedDelivery[]): readonly Skipped[] {
+export function unappliedChanges(deliveries: readonly LocatedDelivery[]): readonly SkippedInput[] {
   return deliveries.flatMap(({ by, folder, path, chart, unapplied = [] }) => {
     const isElsewhere = path !== undefined && folder === undefined && chart === undefined;
     const gaps = [

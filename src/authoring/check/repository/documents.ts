@@ -16,7 +16,7 @@ import {
 import { InputError } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { isList, isObject, type Json, type JsonObject, objectAt, once, stringAt } from '#engine/values';
-import { type FileLine, isSkipped, type ObjectToJudge, type Skipped, skipped } from '../results.ts';
+import { type FileLine, isSkipped, type ObjectToJudge, type SkippedInput, skipped } from '../results.ts';
 import { CANNOT_RENDER, isToolSettings, isToolTemplate, YTT_VALUE } from './other-tools.ts';
 
 /** Where a rendered object is written. `document` is its text, and `object` is null if that cannot be read. */
@@ -40,11 +40,11 @@ const JOINED = 'the next object replaces it: put `---` between them';
  * Yields an object or a skip for each document of a text, one at a time. With `wanted`, documents whose text does not
  * match are left out without being parsed. `warn` gets a line for each object or field that is lost in reading.
  */
-export function* documentsIn(
+export function* readManifestDocuments(
   input: TextInput,
   wanted?: RegExp,
   warn?: (text: string) => void,
-): Generator<ObjectToJudge | Skipped> {
+): Generator<ObjectToJudge | SkippedInput> {
   const { file, chunks, origin, placeOf } = input;
   try {
     if (wanted && !occursIn(chunks, wanted)) return;
@@ -53,7 +53,7 @@ export function* documentsIn(
 
       const isManifest = once(() => origin !== 'discovered' || looksLikeObject(document.text));
       let hasLoss = false;
-      const lostObjects: Skipped[] = [];
+      const lostObjects: SkippedInput[] = [];
       const values = readValues(document, ({ message, object }, line) => {
         hasLoss = true;
         if (!isManifest()) return;
@@ -108,7 +108,7 @@ function skipOfUnparsable(
   { text }: DocumentText,
   { origin }: TextInput,
   place: FileLine,
-): Skipped {
+): SkippedInput {
   const fault = `line ${line}, column ${column}: ${message}`;
   if (origin === 'discovered' && !looksLikeObject(text.replaceAll('\0', '')))
     return skipped('harmless', NO_OBJECT, place);
@@ -142,7 +142,7 @@ function looksLikeValues(document: JsonObject, file: string): boolean {
 }
 
 /** Decides whether a document is an object to judge, an invalid one, or not meant for Kubernetes at all. */
-function classifyDocument(value: Json, place: FileLine, { origin }: TextInput): ObjectToJudge | Skipped {
+function classifyDocument(value: Json, place: FileLine, { origin }: TextInput): ObjectToJudge | SkippedInput {
   if (!isObject(value)) {
     return isList(value) && value.some((item: Json) => stringAt(item, 'kind') !== '' && objectAt(item, 'metadata'))
       ? skipped('invalid', 'kubectl does not read an array of objects; make them the `items` of a `List`', place)

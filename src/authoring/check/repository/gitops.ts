@@ -7,7 +7,7 @@ import { type Json, type JsonObject, objectAt, objectsAt, stringAt, valueAt } fr
 import type { ObjectToJudge } from '../results.ts';
 
 /** One folder or chart that Flux or Argo CD deploys. */
-export interface Delivery {
+export interface GitOpsDelivery {
   /** The object that deploys it: a Kustomization, HelmRelease, Application or ApplicationSet. */
   readonly by: ObjectToJudge;
   /** The URL of the repository; empty when the files do not say it. */
@@ -65,7 +65,7 @@ function groupAndKind(object: JsonObject): string {
 /** A quick test of a document's text: it matches every document that `deliveriesIn` reads. */
 export const GITOPS_GROUPS = /toolkit\.fluxcd\.io|argoproj\.io/;
 
-type Reader = (by: ObjectToJudge, repositories: readonly JsonObject[]) => readonly Delivery[];
+type Reader = (by: ObjectToJudge, repositories: readonly JsonObject[]) => readonly GitOpsDelivery[];
 
 /** The readers by `<group>/<kind>`. A new group must also match `GITOPS_GROUPS`, or its documents are never parsed. */
 const READERS: Readonly<Record<string, Reader>> = {
@@ -94,7 +94,7 @@ const READERS: Readonly<Record<string, Reader>> = {
 const REPOSITORY = 'source.toolkit.fluxcd.io/GitRepository';
 
 /** Collects the deliveries among the subjects. It keeps only their objects and the GitRepositories in memory. */
-export function deliveriesIn(subjects: Iterable<ObjectToJudge>): readonly Delivery[] {
+export function deliveriesIn(subjects: Iterable<ObjectToJudge>): readonly GitOpsDelivery[] {
   const repositories: JsonObject[] = [];
   const found: (readonly [Reader, ObjectToJudge])[] = [];
   for (const subject of subjects) {
@@ -106,7 +106,7 @@ export function deliveriesIn(subjects: Iterable<ObjectToJudge>): readonly Delive
   return found.flatMap(([read, subject]) => read(subject, repositories));
 }
 
-function helmRelease(by: ObjectToJudge, repositories: readonly JsonObject[]): readonly Delivery[] {
+function helmRelease(by: ObjectToJudge, repositories: readonly JsonObject[]): readonly GitOpsDelivery[] {
   const spec = objectAt(by.object, 'spec');
   const source = objectAt(spec, 'chart', 'spec');
   const chart = stringAt(source, 'chart') || stringAt(spec, 'chartRef', 'name');
@@ -130,14 +130,14 @@ function helmRelease(by: ObjectToJudge, repositories: readonly JsonObject[]): re
 function fluxSource(
   reference: Json | undefined,
   repositories: readonly JsonObject[],
-): Pick<Delivery, 'url' | 'isBootstrap'> {
+): Pick<GitOpsDelivery, 'url' | 'isBootstrap'> {
   const name = stringAt(reference, 'name');
   const repository = repositories.find((candidate) => stringAt(candidate, 'metadata', 'name') === name);
   return { url: stringAt(repository, 'spec', 'url'), isBootstrap: name === 'flux-system' };
 }
 
 /** Returns a delivery for each source of an Argo CD Application that names a chart or a path. */
-function application(by: ObjectToJudge, spec: JsonObject | undefined): readonly Delivery[] {
+function application(by: ObjectToJudge, spec: JsonObject | undefined): readonly GitOpsDelivery[] {
   // The cluster gets what the hydrator has committed to another branch.
   if (objectAt(spec, 'sourceHydrator'))
     return [{ by, url: '', path: undefined, chart: undefined, namespace: undefined, unapplied: ['sourceHydrator'] }];

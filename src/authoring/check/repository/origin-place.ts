@@ -12,9 +12,9 @@ import type { Io } from '#authoring/output';
 import { readYaml } from '#compiler/manifest';
 import { groupBy, type Json, stringAt } from '#engine/values';
 import { type FileLine, isSkipped, type ObjectToJudge } from '../results.ts';
-import { groupOf } from './builtin-kinds.ts';
-import { documentsIn, type PlaceFinder, type TextInput } from './documents.ts';
-import { render } from './render.ts';
+import { apiGroupOf } from './builtin-kinds.ts';
+import { type PlaceFinder, readManifestDocuments, type TextInput } from './documents.ts';
+import { renderPackage } from './render.ts';
 
 /**
  * Creates a function that finds where an object of a kustomization is written. Generated and remote objects have no
@@ -32,7 +32,7 @@ async function readPlaces(kustomization: Package, file: string, io: Io): Promise
   try {
     const settings = { resources: [relative(wrapper, folder)], buildMetadata: ['originAnnotations'] };
     await writeFile(join(wrapper, 'kustomization.yaml'), JSON.stringify(settings));
-    const chunks = await render({ ...kustomization, folder: wrapper }, {}, io);
+    const chunks = await renderPackage({ ...kustomization, folder: wrapper }, {}, io);
 
     const places = new Map<string, FileLine>();
     for (const [path, rendered] of groupBy(objectHeadsIn({ file, chunks, origin: 'rendered' }), localOrigin)) {
@@ -55,7 +55,7 @@ async function readPlaces(kustomization: Package, file: string, io: Io): Promise
 
 /** Yields the objects of a text, each reduced to its API version, kind and metadata. */
 function* objectHeadsIn(input: TextInput): Generator<ObjectToJudge> {
-  for (const document of documentsIn(input)) {
+  for (const document of readManifestDocuments(input)) {
     if (isSkipped(document)) continue;
     const { apiVersion = null, kind = null, metadata = null } = document.object;
     yield { ...document, object: { apiVersion, kind, metadata } };
@@ -88,5 +88,5 @@ function manifestIdentity(object: Json): string {
 }
 
 function kindOf(object: Json): string {
-  return `${groupOf(object)}/${stringAt(object, 'kind')}`;
+  return `${apiGroupOf(object)}/${stringAt(object, 'kind')}`;
 }

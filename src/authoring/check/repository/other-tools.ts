@@ -6,7 +6,7 @@ import { basename, extname } from 'node:path';
 import { readText } from '#authoring/files';
 import { type Io, someOf } from '#authoring/output';
 import { groupBy, type Json, type JsonObject, objectsAt, stringAt } from '#engine/values';
-import { type Skipped, skipped } from '../results.ts';
+import { type SkippedInput, skipped } from '../results.ts';
 
 /** The API groups of tools whose settings look like Kubernetes objects. */
 const SETTINGS_GROUPS: readonly string[] = [
@@ -28,7 +28,7 @@ const SETTINGS_GROUPS: readonly string[] = [
 ];
 
 /** Jsonnet, CUE, Terraform, and text templates such as `web.yaml.j2`. */
-export const TEMPLATE_NAMES =
+export const TEMPLATE_FILE_NAMES =
   /\.(?:jsonnet|libsonnet|cue|tf|j2|jinja2?|erb|tpl|tmpl|gotmpl|tftpl|template|envsubst)$|\.ya?ml\.in$/;
 
 /**
@@ -72,7 +72,7 @@ export function isToolTemplate(document: Json, file: string): boolean {
  * Returns warnings for those of the template `files` that seem to produce Kubernetes objects. There is only one for
  * each file extension, since a library can have hundreds of such files.
  */
-export async function unrenderedTemplates(files: readonly string[], io: Io): Promise<readonly Skipped[]> {
+export async function unrenderedTemplates(files: readonly string[], io: Io): Promise<readonly SkippedInput[]> {
   const templates: string[] = [];
   for (const file of files.filter((path) => !NO_MANIFESTS.test(path)))
     if (MAKES_OBJECTS.test(await readText(file, io).catch(() => ''))) templates.push(file);

@@ -10,7 +10,7 @@ import { resolve } from 'node:path';
 import { type FoundFile, openText, type Package, renderCommand, withParents } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type Skipped, skipped } from '../results.ts';
+import { type SkippedInput, skipped } from '../results.ts';
 import type { LocatedDelivery } from './destinations.ts';
 import { type RenderedInput, renderedInput } from './rendered-input.ts';
 import type { RepositoryOptions, Survey } from './survey.ts';
@@ -24,7 +24,7 @@ export interface FileInput extends RenderedInput {
   readonly roleOf?: RoleFinder | undefined;
 }
 
-export type Input = FileInput | Skipped;
+export type RepositoryInput = FileInput | SkippedInput;
 
 const PART = { chart: 'part of a Helm chart', kustomization: 'a patch or other input of a kustomization' };
 const ONLY_AS_PART = 'judged only as a part of the kustomization that includes it; check it alone to judge it as it is';
@@ -39,7 +39,7 @@ export async function readInput(
   survey: Survey,
   options: RepositoryOptions,
   io: Io,
-): Promise<Input | undefined> {
+): Promise<RepositoryInput | undefined> {
   io.progress(`reading ${file}`);
   const { packages, present, valuesFiles, roots, included, named, byFolder } = survey;
   const owner = packages.ownerOf(file);
@@ -86,7 +86,7 @@ function skipOfPackage(
   file: string,
   { atHand, named, byFolder }: Survey,
   { render }: RepositoryOptions,
-): Skipped {
+): SkippedInput {
   const { kind, folder } = source;
   if (source.isPlain && source.resources.every((resource) => atHand.has(resource)))
     return harmlessSkip(`a ${kind} that adds and changes no object`, file);
@@ -97,10 +97,10 @@ function skipOfPackage(
   return unrenderedSkip(source, file, `a ${kind}: ${render ? 'run' : 'use --render, or'}`);
 }
 
-function harmlessSkip(reason: string, file: string): Skipped {
+function harmlessSkip(reason: string, file: string): SkippedInput {
   return skipped('harmless', reason, { file, line: 1 });
 }
 
-function unrenderedSkip(source: Package, file: string, advice: string): Skipped {
+function unrenderedSkip(source: Package, file: string, advice: string): SkippedInput {
   return skipped('unchecked', `${advice} \`${renderCommand(source)} | postern check -\``, { file, line: 1 });
 }

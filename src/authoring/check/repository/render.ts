@@ -54,7 +54,7 @@ type RenderOptions = ChartOptions & { readonly isUpgrade?: boolean };
  * Runs `helm template` or kustomize on a package, and returns its output in chunks. The options apply only to a chart.
  * Rejects with `InputError` if the program is missing, fails, or takes longer than `TIMEOUT_MS`.
  */
-export function render(source: Package, chartOptions: RenderOptions, io: Io): Promise<Iterable<string>> {
+export function renderPackage(source: Package, chartOptions: RenderOptions, io: Io): Promise<Iterable<string>> {
   const [program, ...args] = renderArguments(source);
   const flags = source.kind === 'chart' ? helmFlags(chartOptions) : [];
 

@@ -8,16 +8,16 @@ import type { Io } from '#authoring/output';
 import { DocumentTooLarge } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, stringAt } from '#engine/values';
-import { formatObjectName, isSkipped, type ObjectToJudge, type Skipped, skipped } from '../results.ts';
-import { documentsIn, type TextInput } from './documents.ts';
+import { formatObjectName, isSkipped, type ObjectToJudge, type SkippedInput, skipped } from '../results.ts';
+import { readManifestDocuments, type TextInput } from './documents.ts';
 import { originPlaces } from './origin-place.ts';
-import { type ChartOptions, render } from './render.ts';
+import { type ChartOptions, renderPackage } from './render.ts';
 import { templatePlaces } from './template-place.ts';
 import { canTellUpgrades, upgradeDocuments } from './upgrade-documents.ts';
 
 export interface RenderedInput extends TextInput {
   /** What an upgrade of a chart adds or changes, or why it was not rendered. */
-  readonly onUpgrade?: readonly (ObjectToJudge | Skipped)[];
+  readonly onUpgrade?: readonly (ObjectToJudge | SkippedInput)[];
 }
 
 /**
@@ -30,7 +30,7 @@ export async function renderedInput(
   options: ChartOptions,
   io: Io,
 ): Promise<RenderedInput> {
-  const rendering = render(source, options, io);
+  const rendering = renderPackage(source, options, io);
   const places = source.kind === 'chart' ? templatePlaces(file) : originPlaces(source, file, io);
   // `originPlaces` makes a temporary folder. Wait until it has removed that, even if the rendering has failed.
   await Promise.allSettled([rendering, places]);
@@ -54,21 +54,21 @@ async function upgradeOf(
   install: TextInput,
   options: ChartOptions,
   io: Io,
-): Promise<readonly (ObjectToJudge | Skipped)[]> {
+): Promise<readonly (ObjectToJudge | SkippedInput)[]> {
   const paths = [...chart.parts, ...(options.values ?? [])].filter((path) => existsSync(path));
   const mayDiffer = await canTellUpgrades(paths, io).catch(() => true);
   if (!mayDiffer) return [];
 
-  const upgrade = await render(chart, { ...options, isUpgrade: true }, io);
+  const upgrade = await renderPackage(chart, { ...options, isUpgrade: true }, io);
   // A second rendering of the install shows which fields are random, and so not changed by the upgrade.
-  const chunks = await upgradeDocuments(install.chunks, upgrade, () => render(chart, options, io));
+  const chunks = await upgradeDocuments(install.chunks, upgrade, () => renderPackage(chart, options, io));
   if (chunks.length === 0) return [];
 
   const installed = new Map<string, JsonObject>();
-  for (const document of documentsIn(install))
+  for (const document of readManifestDocuments(install))
     if (!isSkipped(document)) installed.set(formatObjectName(document.object), document.object);
 
-  return [...documentsIn({ ...install, chunks })].map((document) => {
+  return [...readManifestDocuments({ ...install, chunks })].map((document) => {
     if (isSkipped(document)) return { ...document, role: 'upgrade' };
 
     // An upgrade updates the installed object. But Helm creates a hook anew each time.

@@ -2,13 +2,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { typeOf } from '#authoring/simulate';
 import { type JsonObject, objectAt, stringAt } from '#engine/values';
-import { isSkipped, type ObjectToJudge, type Skipped } from '../results.ts';
+import { isSkipped, type ObjectToJudge, type SkippedInput } from '../results.ts';
 
 /** Passes the documents on, and warns of each such Namespace. */
 export function* warnOfRepeatedNamespaces(
-  documents: Iterable<ObjectToJudge | Skipped>,
+  documents: Iterable<ObjectToJudge | SkippedInput>,
   warn: (text: string) => void,
-): Generator<ObjectToJudge | Skipped> {
+): Generator<ObjectToJudge | SkippedInput> {
   const labelsByName = new Map<string, JsonObject>();
 
   for (const document of documents) {

@@ -2,7 +2,7 @@
  * Reads the objects of a repository: its manifests, and what its kustomizations and charts render.
  *
  * 1. survey.ts finds the files.
- * 2. read-input.ts turns each into an `Input`: a text to parse, or a skip, which is the one with a `reason`.
+ * 2. read-input.ts turns each into an `RepositoryInput`: a text to parse, or a skip, which is the one with a `reason`.
  * 3. gitops.ts and destinations.ts find the *deliveries*: which files Flux or Argo CD deploy to which namespace.
  * 4. documents.ts parses the texts, one document at a time.
  */
@@ -10,7 +10,7 @@
 import { basename, resolve } from 'node:path';
 import { excluding, type FoundFile } from '#authoring/files';
 import { type Io, oneLine } from '#authoring/output';
-import { isSkipped, type ObjectToJudge, type Skipped, skipped } from '../results.ts';
+import { isSkipped, type ObjectToJudge, type SkippedInput, skipped } from '../results.ts';
 import { chartLookups } from './chart-lookups.ts';
 import {
   delivered,
@@ -20,10 +20,10 @@ import {
   unappliedChanges,
   unrenderedCharts,
 } from './destinations.ts';
-import { documentsIn } from './documents.ts';
+import { readManifestDocuments } from './documents.ts';
 import { deliveriesIn, GITOPS_GROUPS, isOfGitOpsTool } from './gitops.ts';
 import { unrenderedTemplates } from './other-tools.ts';
-import { type FileInput, type Input, readInput } from './read-input.ts';
+import { type FileInput, type RepositoryInput, readInput } from './read-input.ts';
 import { warnOfRepeatedNamespaces } from './repeated-namespaces.ts';
 import { type RepositoryOptions, type Survey, surveyRepository } from './survey.ts';
 
@@ -31,15 +31,15 @@ import { type RepositoryOptions, type Survey, surveyRepository } from './survey.
  * Yields the objects of the files, which it reads anew at each call. With `kinds` (`<apiVersion>/<kind>`) it may leave
  * out objects of other kinds.
  */
-export type Repository = (kinds?: readonly string[]) => Iterable<ObjectToJudge | Skipped>;
+export type ManifestRepository = (kinds?: readonly string[]) => Iterable<ObjectToJudge | SkippedInput>;
 
-type ReadFile = (file: FoundFile, deliveries?: readonly LocatedDelivery[]) => Promise<Input | undefined>;
+type ReadFile = (file: FoundFile, deliveries?: readonly LocatedDelivery[]) => Promise<RepositoryInput | undefined>;
 
 /**
  * Finds the files of `paths`, and with `render` renders their charts and kustomizations. Throws `InputError` for a path
  * that is missing, or for a file that is named explicitly and is too large.
  */
-export async function openRepository(options: RepositoryOptions, io: Io): Promise<Repository> {
+export async function openRepository(options: RepositoryOptions, io: Io): Promise<ManifestRepository> {
   const inputs = await inputsOf(options, io);
   const { namespace } = options;
   const isExcluded = excluding(options.exclude);
@@ -51,7 +51,7 @@ export async function openRepository(options: RepositoryOptions, io: Io): Promis
     warned.add(text);
   };
 
-  const read: Repository = function* (kinds) {
+  const read: ManifestRepository = function* (kinds) {
     const wanted = kinds && patternForKinds(kinds);
 
     for (const input of inputs) {
@@ -60,7 +60,10 @@ export async function openRepository(options: RepositoryOptions, io: Io): Promis
         continue;
       }
 
-      for (const documents of [documentsIn(input, wanted, wanted ? undefined : warn), input.onUpgrade ?? []]) {
+      for (const documents of [
+        readManifestDocuments(input, wanted, wanted ? undefined : warn),
+        input.onUpgrade ?? [],
+      ]) {
         for (const document of documents) {
           const { place } = document;
           // `--exclude` cannot keep Helm from rendering a template, so its objects are skipped here. That does not
@@ -87,10 +90,10 @@ function patternForKinds(kinds: readonly string[]): RegExp {
 
 /** The document once for each namespace that it is applied to. `namespace` is that of the command line. */
 function withDestinations(
-  document: ObjectToJudge | Skipped,
+  document: ObjectToJudge | SkippedInput,
   { origin, deliveries, roleOf }: FileInput,
   namespace: string | undefined,
-): readonly (ObjectToJudge | Skipped)[] {
+): readonly (ObjectToJudge | SkippedInput)[] {
   const isOfGitOps = deliveries.length > 0 || (!isSkipped(document) && isOfGitOpsTool(document.object));
   // A role marks a file that the chart or kustomization beside it does not use. Flux or Argo CD may still deploy it.
   const role = roleOf?.(document);
@@ -106,12 +109,12 @@ function withDestinations(
 }
 
 /** Decides for each file whether it is read, rendered or skipped, and which deliveries of Flux or Argo CD deploy it. */
-async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly Input[]> {
+async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly RepositoryInput[]> {
   const survey = await surveyRepository(options);
   const read: ReadFile = (file, deliveries = []) => readInput(file, deliveries, survey, options, io);
 
   // Charts and overlays can hold the objects of Flux and Argo CD, so these are known only after a first rendering.
-  const firstPass = new Map<FoundFile, Input | undefined>();
+  const firstPass = new Map<FoundFile, RepositoryInput | undefined>();
   for (const file of survey.files) firstPass.set(file, await read(file));
   const deliveries = await locateDeliveries(deliveriesIn(gitOpsObjects(firstPass.values())));
 
@@ -126,12 +129,12 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
  * Adds the deliveries to the inputs. A chart is rendered again for each namespace and release that it is deployed as.
  */
 async function withDeliveries(
-  firstPass: ReadonlyMap<FoundFile, Input | undefined>,
+  firstPass: ReadonlyMap<FoundFile, RepositoryInput | undefined>,
   byFile: ReadonlyMap<string, readonly LocatedDelivery[]>,
   { packages }: Survey,
   read: ReadFile,
-): Promise<readonly Input[]> {
-  const inputs: (Input | undefined)[] = [];
+): Promise<readonly RepositoryInput[]> {
+  const inputs: (RepositoryInput | undefined)[] = [];
   for (const [file, input] of firstPass) {
     const deliveries = byFile.get(resolve(file.path));
     if (!deliveries || (input && 'reason' in input)) {
@@ -148,17 +151,17 @@ async function withDeliveries(
 
 /** Returns the skips for what could not be rendered as it is deployed. */
 async function renderingGaps(
-  inputs: readonly Input[],
+  inputs: readonly RepositoryInput[],
   deliveries: readonly LocatedDelivery[],
   { files, packages, templates }: Survey,
   { exclude }: RepositoryOptions,
   io: Io,
-): Promise<readonly Skipped[]> {
+): Promise<readonly SkippedInput[]> {
   const rendered = new Set(inputs.flatMap((input) => ('chunks' in input ? [resolve(input.file)] : [])));
   const isExcluded = excluding(exclude);
   const reported = deliveries.filter(({ by: { place } }) => !(place?.kustomization && isExcluded(place.file)));
 
-  const lookups: Skipped[] = [];
+  const lookups: SkippedInput[] = [];
   for (const { path } of files) {
     if (packages.definedBy(path)?.kind === 'chart' && rendered.has(resolve(path)))
       lookups.push(...(await chartLookups(path, io)));
@@ -172,9 +175,9 @@ async function renderingGaps(
   ];
 }
 
-function* gitOpsObjects(inputs: Iterable<Input | undefined>): Generator<ObjectToJudge> {
+function* gitOpsObjects(inputs: Iterable<RepositoryInput | undefined>): Generator<ObjectToJudge> {
   for (const input of inputs) {
     if (!input || 'reason' in input) continue;
-    for (const document of documentsIn(input, GITOPS_GROUPS)) if (!isSkipped(document)) yield document;
+    for (const document of readManifestDocuments(input, GITOPS_GROUPS)) if (!isSkipped(document)) yield document;
   }
 }

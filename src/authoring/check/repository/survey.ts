@@ -11,8 +11,8 @@ import {
   ownOutputAmong,
   type Package,
 } from '#authoring/files';
-import { type Skipped, skipped } from '../results.ts';
-import { TEMPLATE_NAMES } from './other-tools.ts';
+import { type SkippedInput, skipped } from '../results.ts';
+import { TEMPLATE_FILE_NAMES } from './other-tools.ts';
 import { type ChartOptions, renderPlan } from './render.ts';
 
 export interface RepositoryOptions extends ChartOptions {
@@ -34,7 +34,7 @@ export interface Survey extends ReturnType<typeof renderPlan> {
   /** The templates of other tools, outside of any package. */
   readonly templates: readonly string[];
   /** The skips for vendored dependencies, and for postern's own output. */
-  readonly skips: readonly Skipped[];
+  readonly skips: readonly SkippedInput[];
   readonly packages: Awaited<ReturnType<typeof findPackages>>;
   /** The packages that one of `files` defines, unless that file is a part of another package. */
   readonly present: readonly Package[];
@@ -51,14 +51,14 @@ export interface Survey extends ReturnType<typeof renderPlan> {
   readonly atHand: ReadonlySet<string>;
 }
 
-const FILE_NAMES = new RegExp(`${MANIFESTS.source}|${TEMPLATE_NAMES.source}`);
+const FILE_NAMES = new RegExp(`${MANIFESTS.source}|${TEMPLATE_FILE_NAMES.source}`);
 
 /**
  * Finds the files at `options.paths`, the packages among them, and which of those to render. Throws `InputError` for a
  * path that is missing.
  */
 export async function surveyRepository(options: RepositoryOptions): Promise<Survey> {
-  const skips: Skipped[] = [];
+  const skips: SkippedInput[] = [];
   // Also records a skip for each folder of dependencies, so that the report shows what was left out.
   const ignores = (file: string): boolean => {
     if (basename(file) === 'node_modules') skips.push(skipped('harmless', 'packages of npm', { file, line: 1 }));
@@ -70,7 +70,7 @@ export async function surveyRepository(options: RepositoryOptions): Promise<Surv
   // Find the files, and sort out templates of other tools and postern's own output.
   const candidates = await findManifests(options.paths, options.exclude, ignores, FILE_NAMES);
   // A file that the user has named is not `isDiscovered`, and so never counts as a template.
-  const isTemplate = ({ path, isDiscovered }: FoundFile): boolean => isDiscovered && TEMPLATE_NAMES.test(path);
+  const isTemplate = ({ path, isDiscovered }: FoundFile): boolean => isDiscovered && TEMPLATE_FILE_NAMES.test(path);
   const found = candidates.filter((file) => !isTemplate(file));
   const posternOutput = await ownOutputAmong(found);
   for (const file of posternOutput) skips.push(skipped('harmless', OWN_OUTPUT, { file, line: 1 }));

@@ -6,11 +6,11 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { type Package, withParents } from '#authoring/files';
-import { isSkipped, type ObjectToJudge, type Role, type Skipped } from '../results.ts';
+import { isSkipped, type ObjectToJudge, type SkippedInput, type UndeployedRole } from '../results.ts';
 import { isWholeObject } from './whole-objects.ts';
 
 /** The role of a document; `undefined` for a manifest in its own right. */
-export type RoleFinder = (document: ObjectToJudge | Skipped) => Role | undefined;
+export type RoleFinder = (document: ObjectToJudge | SkippedInput) => UndeployedRole | undefined;
 
 /** `host_patch.yaml` and `valuesProd.yaml`, but not `dispatcher.yaml`. */
 const PART_FILE = /(?<![a-z])(?:patch|values)/i;

@@ -1,7 +1,7 @@
 /** Lists the stored objects of a cluster, for `check`, `diff`, `upgrade-check`, the impact and the sender's audit. */
 
 import { CONTEXT_KINDS, couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
-import { type ClusterLister, FIRST_PAGE, limitAfter, type ServedResource } from '#cluster-client';
+import { type ClusterLister, type DiscoveredResource, FIRST_PAGE, limitAfter } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { apiVersionOf, BUILTIN_RESOURCES, groupResourceText, type NamedRule } from '#engine/kubernetes';
 import { editAt, type JsonObject, valueAt } from '#engine/values';
@@ -28,7 +28,7 @@ interface Unlisted {
 }
 
 /** One for each object that was read. `toJudge` is absent where `byTemplate` leaves the object out. */
-export type Listed = { readonly toJudge: ObjectToJudge | undefined } | Unlisted;
+export type ListedObject = { readonly toJudge: ObjectToJudge | undefined } | Unlisted;
 
 /** The group and resource of each kind of object that workloads create. */
 const DEPENDENTS = [
@@ -41,7 +41,7 @@ const DEPENDENTS = [
 const PLUGIN_KINDS: readonly string[] = CONTEXT_KINDS.plugins;
 
 /** The resources that the API server's admission plugins read to fill in defaults, such as StorageClasses. */
-export const PLUGIN_RESOURCES: readonly ServedResource[] = BUILTIN_RESOURCES.filter((row) =>
+export const PLUGIN_RESOURCES: readonly DiscoveredResource[] = BUILTIN_RESOURCES.filter((row) =>
   PLUGIN_KINDS.includes(`${apiVersionOf(row)}/${row.kind}`),
 );
 
@@ -71,7 +71,7 @@ export async function* objectsInCluster(
   client: ClusterLister,
   rules: readonly NamedRule[],
   { namespace, withWorkloads, byTemplate, withDebugContainers }: ClusterScope,
-): AsyncGenerator<Listed> {
+): AsyncGenerator<ListedObject> {
   const { served, unavailable } = await client.resources();
   for (const name of unavailable) {
     const isNeededBy = (candidateRules: readonly NamedRule[]): boolean =>
@@ -115,7 +115,7 @@ function withoutDebugContainers(object: JsonObject): JsonObject {
  */
 async function* objectsInVersion(
   client: ClusterLister,
-  served: ServedResource,
+  served: DiscoveredResource,
   rules: readonly NamedRule[],
   namespace: string | undefined,
 ): AsyncGenerator<JsonObject | InputError> {
@@ -143,7 +143,7 @@ async function* objectsInVersion(
 export async function pluginObjects(
   client: ClusterLister,
   namespace: string | undefined,
-  onFailure: (resource: ServedResource, error: InputError) => void,
+  onFailure: (resource: DiscoveredResource, error: InputError) => void,
 ): Promise<readonly JsonObject[]> {
   const lists = PLUGIN_RESOURCES.map(async (served) => {
     const objects: JsonObject[] = [];
@@ -159,7 +159,7 @@ export async function pluginObjects(
 /** Lists a resource page by page. If a page cannot be read, it yields that error and ends. */
 export async function* listInPages(
   client: ClusterLister,
-  served: ServedResource,
+  served: DiscoveredResource,
   namespace?: string,
 ): AsyncGenerator<JsonObject | InputError> {
   let limit = FIRST_PAGE;

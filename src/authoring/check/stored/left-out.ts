@@ -54,7 +54,7 @@ export function withoutPrivateValues(object: JsonObject, resource: string): Json
  * `object` has only the fields that the look-up reads, and that cut can drop a placeholder: reading `data.a` of a
  * ConfigMap leaves `data: {}`. So this also tests whether redacting the object would change it.
  */
-export function refuseLeftOut(object: JsonObject, resource: string): void {
+export function refuseMissingInventoryField(object: JsonObject, resource: string): void {
   if (hasLeftOut(object) || stringifyJson(withoutPrivateValues(object, resource)) !== stringifyJson(object))
     throw new InputError(`a look-up of ${resource} reads a value that the inventory leaves out`);
 }

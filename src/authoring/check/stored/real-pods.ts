@@ -13,7 +13,7 @@ import {
   type ObjectFinding,
   type ObjectResult,
   type ObjectToJudge,
-  type Skipped,
+  type SkippedInput,
   verdictOfFindings,
 } from '../results.ts';
 import { controllerOf, workloadOf, workloadText } from './workloads.ts';
@@ -27,7 +27,7 @@ type PolicyCheck = Pick<ObjectFinding, 'policy' | 'check'>;
  * If it drops nothing, it returns the very same result, so callers can compare by identity.
  */
 export function believingRealPods(): (
-  subject: ObjectToJudge | Skipped | undefined,
+  subject: ObjectToJudge | SkippedInput | undefined,
   result: ObjectResult,
 ) => ObjectResult {
   const failedByOwner = new Map<string, Set<string>>();

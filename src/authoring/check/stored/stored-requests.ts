@@ -2,7 +2,7 @@
  * The requests by which a stored object is judged: its creation, and for a workload also a restart. Other requests
  * cannot be predicted.
  */
-import { boundRules, couldMatch, withMetadata } from '#authoring/simulate';
+import { boundRules, couldMatch, withAddedMetadata } from '#authoring/simulate';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { editAt, valueAt } from '#engine/values';
@@ -33,7 +33,7 @@ export function restartOf(subject: ObjectToJudge): ObjectToJudge | undefined {
   if (oldObject || isDeleted || object['apiVersion'] !== 'apps/v1' || !RESTARTABLE.includes(resource)) return undefined;
 
   const restarted = editAt(object, ['spec', 'template'], (template) =>
-    withMetadata(template, 'annotations', RESTARTED),
+    withAddedMetadata(template, 'annotations', RESTARTED),
   );
 
   // Simulate a first restart. The two templates then differ in a key, which a policy can see even if an inventory has

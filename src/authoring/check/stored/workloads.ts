@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { CREATES, workloadsOf } from '#engine/policy';
 import { editAt, type JsonObject, objectAt, objectsAt, stringAt, stringifyJson, valueAt } from '#engine/values';
 
-export interface Workload {
+export interface StoredWorkload {
   readonly apiVersion: string;
   readonly kind: string;
   /** Empty for a cluster-scoped object. */
@@ -41,7 +41,7 @@ export function representatives(): (object: JsonObject) => JsonObject | undefine
 }
 
 /** The workload of a Pod, a ReplicaSet or a Job. Any other object stands for itself. */
-export function workloadOf(object: JsonObject): Workload {
+export function workloadOf(object: JsonObject): StoredWorkload {
   const apiVersion = stringAt(object, 'apiVersion');
   const kind = stringAt(object, 'kind');
   const namespace = stringAt(object, 'metadata', 'namespace');
@@ -60,7 +60,7 @@ export function workloadOf(object: JsonObject): Workload {
 }
 
 /** Formats a workload: `Deployment shop/web`. The text is also used as a key, so it must tell workloads apart. */
-export function workloadText({ kind, namespace, name }: Omit<Workload, 'apiVersion'>): string {
+export function workloadText({ kind, namespace, name }: Omit<StoredWorkload, 'apiVersion'>): string {
   return `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 }
 

@@ -1,26 +1,28 @@
 /** Computes the values that a document should have after its fixes, whatever their quotes and escapes. */
-import { applyChanges, type Change, overlap } from '#authoring/files';
+import { applyChanges, changesOverlap, type TextChange } from '#authoring/files';
 import { readYamlValues, type YamlDocument } from '#compiler/manifest';
 import type { Diagnostic, Edit, Span } from '#engine/diagnostics';
 import { type FieldPath, fieldText } from '#engine/kubernetes';
 import { isList, isObject, type Json, valueAt } from '#engine/values';
 
-export interface Fix {
+export interface ValueFix {
   readonly diagnostic: Diagnostic;
   /** Replaces a key, a scalar, or a part of a string. In the last case, its source is that string and has a parent. */
   readonly edit: Edit;
   /** The same edit in the text of its document. */
-  readonly change: Change;
+  readonly change: TextChange;
 }
 
 /** Only the fields that the diagnostics name are changed, and not others that share their text through an anchor. */
-export function computeFixedValue(document: YamlDocument, fixes: readonly Fix[]): Json {
+export function computeFixedValue(document: YamlDocument, fixes: readonly ValueFix[]): Json {
   const { places } = document;
 
   // For an item of a List, the diagnostic's field begins at that item.
   const findEdits = (path: FieldPath, span: Span): readonly Edit[] =>
     fixes
-      .filter(({ diagnostic, change }) => overlap(span, change) && fieldText(path).endsWith(diagnostic.field ?? ''))
+      .filter(
+        ({ diagnostic, change }) => changesOverlap(span, change) && fieldText(path).endsWith(diagnostic.field ?? ''),
+      )
       .map(({ edit }) => edit);
 
   const visit = (value: Json, path: FieldPath): Json => {

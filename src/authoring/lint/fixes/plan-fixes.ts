@@ -1,10 +1,10 @@
 /** Applies the fixes of diagnostics to the texts of their files. A fix that would change another value is left out. */
-import { applyChanges, type Change, overlap } from '#authoring/files';
+import { applyChanges, changesOverlap, type TextChange } from '#authoring/files';
 import { readsBackAs } from '#authoring/files/edit-yaml.ts';
 import { type DocumentText, readYaml, splitDocuments } from '#compiler/manifest';
 import type { Diagnostic, Edit, Source } from '#engine/diagnostics';
 import { groupsOf } from '#engine/values';
-import { computeFixedValue, type Fix } from './fixed-values.ts';
+import { computeFixedValue, type ValueFix } from './fixed-values.ts';
 
 export interface PlannedFixes {
   /** The new texts of the files that change, by name. */
@@ -39,13 +39,13 @@ export function planFixes(diagnostics: readonly Diagnostic[]): PlannedFixes {
 /** Returns the changes of one document, with offsets in its file. Adds the fixes that it leaves out to `refused`. */
 function chooseChanges(
   { text, offset }: DocumentText,
-  fixes: readonly Fix[],
+  fixes: readonly ValueFix[],
   refused: Set<Diagnostic>,
-): readonly Change[] {
+): readonly TextChange[] {
   const { documents } = readYaml({ name: '', text });
   const hadRepeatedKey = documents.some(({ remarks }) => remarks.some(({ code }) => code === 'duplicate-key'));
-  const applied: Fix[] = [];
-  const changes: Change[] = [];
+  const applied: ValueFix[] = [];
+  const changes: TextChange[] = [];
 
   // A List can have hundreds of fixes. So they are read back together, and halved only if one of them is wrong.
   const tryPlaces = (places: readonly Place[]): void => {
@@ -73,13 +73,13 @@ function chooseChanges(
 }
 
 /** The fixes with the same change. There are several if fields share an anchor, because each has a diagnostic. */
-type Place = readonly [Fix, ...Fix[]];
+type Place = readonly [ValueFix, ...ValueFix[]];
 
 /** Groups fixes by their place, and drops each place that overlaps an earlier one. */
-function listPlaces(fixes: readonly Fix[]): readonly Place[] {
+function listPlaces(fixes: readonly ValueFix[]): readonly Place[] {
   const places: Place[] = [];
   for (const place of groupsOf(fixes, ({ change }) => JSON.stringify(change)))
-    if (!places.some(([earlier]) => overlap(earlier.change, place[0].change))) places.push(place);
+    if (!places.some(([earlier]) => changesOverlap(earlier.change, place[0].change))) places.push(place);
   return places;
 }
 
@@ -88,7 +88,7 @@ function findFile({ span: { source } }: Edit): Source {
 }
 
 /** Returns the smallest change of the file. Inside a string, it has the escapes of that string's quotes. */
-function writeInPlace({ span: { source, start, end }, text }: Edit, { json }: DocumentText): Change {
+function writeInPlace({ span: { source, start, end }, text }: Edit, { json }: DocumentText): TextChange {
   if (!source.parent) return { start, end, text: json && /^\w/.test(text) ? JSON.stringify(text) : text };
 
   const { source: file, offset } = source.parent;
@@ -101,7 +101,7 @@ function writeInPlace({ span: { source, start, end }, text }: Edit, { json }: Do
  * Rewrites a plain string in quotes if it now begins with one, as `"a" in object.data` does. The change is for the
  * document that begins at `offset`.
  */
-function writeInQuotes({ span, text }: Edit, offset: number): Change | undefined {
+function writeInQuotes({ span, text }: Edit, offset: number): TextChange | undefined {
   const { parent, text: before } = span.source;
   if (!parent || span.start > 0 || !/^["']/.test(text)) return undefined;
 
@@ -109,6 +109,6 @@ function writeInQuotes({ span, text }: Edit, offset: number): Change | undefined
   return shift({ start: parent.offset(0), end: parent.offset(before.length), text: JSON.stringify(after) }, -offset);
 }
 
-function shift({ start, end, text }: Change, distance: number): Change {
+function shift({ start, end, text }: TextChange, distance: number): TextChange {
   return { start: start + distance, end: end + distance, text };
 }

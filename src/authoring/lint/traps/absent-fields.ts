@@ -3,7 +3,7 @@ import { helpForJavaScriptName } from '#compiler/compile/expressions/javascript-
 import type { Expr } from '#engine/cel';
 import { isTested, mayBeAbsent } from './field-presence.ts';
 import type { ParsedExpression } from './readings.ts';
-import type { Found, Trap, TrapPolicy } from './trap.ts';
+import type { Trap, TrapFinding, TrapPolicy } from './trap.ts';
 
 export const absentFields: Trap = {
   code: 'absent-field',
@@ -43,7 +43,7 @@ function isTestedRequest({ tests, spec }: TrapPolicy): boolean {
   return tests.has('request.subResource') || resources.every((resource) => resource.includes('/'));
 }
 
-function subResource(expression: ParsedExpression, node: Expr): Found {
+function subResource(expression: ParsedExpression, node: Expr): TrapFinding {
   return {
     place: { expression, node },
     message: 'a request to the resource itself has no `request.subResource`: to read it is an error',

@@ -3,7 +3,7 @@ import { groupResourceText } from '#engine/kubernetes';
 import { covering, listMatchedResources } from './coverage.ts';
 import { isTestedBefore } from './field-presence.ts';
 import { followOperation } from './operation-guards.ts';
-import type { Reading } from './readings.ts';
+import type { FieldReading } from './readings.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 
 /** The reads that fail without a namespace, each with a form that does not. */
@@ -51,7 +51,7 @@ export const absentNamespace: Trap = {
 const OPERATIONS = ['CREATE', 'UPDATE', 'DELETE'] as const;
 
 /** An error in a message changes no verdict, and `namespace-in-conditions` reports `namespaceObject` in a condition. */
-function isUntested({ path, expression }: Reading, policy: TrapPolicy): boolean {
+function isUntested({ path, expression }: FieldReading, policy: TrapPolicy): boolean {
   if (expression.use === 'message' || (expression.use === 'matchCondition' && path.startsWith('namespaceObject')))
     return false;
   return !isTestedBefore(GUARDS, policy, expression);

@@ -6,7 +6,7 @@ import type { NamedRule } from '#engine/kubernetes';
 import { covering, listNamedResources } from './coverage.ts';
 import { isTestedBefore } from './field-presence.ts';
 import { followOperation } from './operation-guards.ts';
-import type { Found, Trap, TrapPolicy } from './trap.ts';
+import type { Trap, TrapFinding, TrapPolicy } from './trap.ts';
 
 export const namelessDeletion: Trap = {
   code: 'nameless-deletion',
@@ -45,7 +45,7 @@ function withoutNamedRules(policy: TrapPolicy): TrapPolicy {
   };
 }
 
-function findNameRead(policy: TrapPolicy): readonly Found[] {
+function findNameRead(policy: TrapPolicy): readonly TrapFinding[] {
   const { reaches } = followOperation(policy, 'DELETE');
   const read = policy.reads.find(
     ({ path, expression, node }) =>
@@ -65,7 +65,7 @@ function findNameRead(policy: TrapPolicy): readonly Found[] {
   ];
 }
 
-function findNamedRule(policy: TrapPolicy, resource: string): readonly Found[] {
+function findNamedRule(policy: TrapPolicy, resource: string): readonly TrapFinding[] {
   const rule = covering(policy, resource, 'DELETE');
   if (!rule || followOperation(policy, 'DELETE').passesAll) return [];
 
@@ -79,7 +79,7 @@ function findNamedRule(policy: TrapPolicy, resource: string): readonly Found[] {
   ];
 }
 
-function findNamedExclusion(policy: TrapPolicy, resource: string): readonly Found[] {
+function findNamedExclusion(policy: TrapPolicy, resource: string): readonly TrapFinding[] {
   const excluded = policy.spec.matchConstraints?.excludeResourceRules ?? [];
   const asRules = { ...policy, bindings: [], spec: { matchConstraints: { resourceRules: excluded } } };
   const index = covering(asRules, resource, 'DELETE')?.at(-1);

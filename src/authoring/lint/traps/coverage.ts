@@ -1,5 +1,5 @@
 /** Which requests and which fields a policy looks at. */
-import type { Served } from '#compiler/compile';
+import type { ServedKind } from '#compiler/compile';
 import {
   excludedFromPolicies,
   type FieldPath,
@@ -45,8 +45,8 @@ export function listNamedResources({ spec }: TrapPolicy): readonly string[] {
 }
 
 /** Lists the known resources that the rules of a policy and of its bindings match, by name or by `*`, within their `scope`. */
-export function listMatchedResources({ spec, bindings, served }: TrapPolicy): readonly Served[] {
-  const matches = (row: Served, { resourceRules = [] }: MatchResources = {}): boolean =>
+export function listMatchedResources({ spec, bindings, served }: TrapPolicy): readonly ServedKind[] {
+  const matches = (row: ServedKind, { resourceRules = [] }: MatchResources = {}): boolean =>
     resourceRules.length === 0 ||
     resourceRules.some(
       ({ apiGroups = [], resources = [], scope = '*' }) =>
@@ -54,7 +54,7 @@ export function listMatchedResources({ spec, bindings, served }: TrapPolicy): re
         resources.some((entry) => resourceCovers(entry, row.resource, '')) &&
         scope !== (row.namespaced ? 'Cluster' : 'Namespaced'),
     );
-  const isBound = (row: Served): boolean =>
+  const isBound = (row: ServedKind): boolean =>
     bindings.length === 0 || bindings.some(({ matchResources }) => matches(row, matchResources));
 
   return served.filter(

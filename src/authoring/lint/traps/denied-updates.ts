@@ -12,7 +12,7 @@ export function canDenyApply(policy: TrapPolicy): boolean {
 }
 
 export function updatedResources(policy: TrapPolicy): readonly ReturnType<typeof splitResource>[] {
-  return rulesOf(policy)
+  return resourceRulesOf(policy)
     .filter(({ operations = [] }) => operations.includes('UPDATE') || operations.includes('*'))
     .flatMap(({ resources = [] }) => resources.map(splitResource));
 }
@@ -21,6 +21,6 @@ export function validationsOf({ spec }: TrapPolicy): readonly Partial<Validation
   return ('validations' in spec && spec.validations) || [];
 }
 
-export function rulesOf({ spec }: Pick<TrapPolicy, 'spec'>): readonly NamedRule[] {
+export function resourceRulesOf({ spec }: Pick<TrapPolicy, 'spec'>): readonly NamedRule[] {
   return spec.matchConstraints?.resourceRules ?? [];
 }

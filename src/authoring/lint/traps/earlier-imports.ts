@@ -1,10 +1,10 @@
 /** Faults in the files that `postern import` wrote up to 0.8.0. Those have no version, so their shape must tell. */
-import { isPolicy, type PolicyDocument, specOf } from '#compiler/compile';
+import { isPolicyDocument, type PolicyDocument, specOf } from '#compiler/compile';
 import { syntaxOf } from '#compiler/compile/expressions/parse-expression.ts';
 import { findComparison, queryExpressions } from '#compiler/compile/expressions/queries.ts';
 import type { Expr } from '#engine/cel';
 import { objectAt, stringAt } from '#engine/values';
-import { canDenyApply, rulesOf, updatedResources, validationsOf } from './denied-updates.ts';
+import { canDenyApply, resourceRulesOf, updatedResources, validationsOf } from './denied-updates.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 
 /** What an import keeps of its original, and the names that it gives. */
@@ -80,7 +80,7 @@ function wronglyExcused(policy: TrapPolicy): readonly string[] {
 export function isEarlierImport(document: PolicyDocument): boolean {
   const namesOriginal = stringAt(document.object, 'metadata', 'annotations', 'postern/original-engine') !== '';
   return (
-    isPolicy(document) &&
+    isPolicyDocument(document) &&
     !namesOriginal &&
     seemsImported({ document, spec: specOf<'ValidatingAdmissionPolicy'>(document) })
   );
@@ -106,6 +106,6 @@ function hasImportedLayout(policy: Pick<TrapPolicy, 'document' | 'spec'>): boole
   return (
     name.includes('-') &&
     `/${path}`.endsWith(`/${name}/policy.yaml`) &&
-    rulesOf(policy).every(({ apiVersions }) => String(apiVersions) === '*')
+    resourceRulesOf(policy).every(({ apiVersions }) => String(apiVersions) === '*')
   );
 }

@@ -1,7 +1,7 @@
 /** Says how an older violator can lose its finalizers, without opening its policy for more than the advice says. */
 import { nativeStruct } from '#engine/kubernetes';
 import { fieldsRead } from './coverage.ts';
-import { rulesOf } from './denied-updates.ts';
+import { resourceRulesOf } from './denied-updates.ts';
 import type { TrapPolicy } from './trap.ts';
 
 /** An update cannot change these. */
@@ -16,7 +16,7 @@ const ALLOW_CONTROLLER =
  * may be there to forbid just those updates.
  */
 export function adviseOnFinalizers(policy: TrapPolicy): string {
-  const operations = rulesOf(policy).flatMap((rule) => rule.operations ?? []);
+  const operations = resourceRulesOf(policy).flatMap((rule) => rule.operations ?? []);
   const matches = (operation: string): boolean => operations.includes(operation) || operations.includes('*');
   const asksForUser = policy.query.selects('userInfo') || policy.query.reads('authorizer');
   const parts = listParts(fieldsRead(policy));

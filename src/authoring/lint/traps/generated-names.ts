@@ -1,7 +1,7 @@
 /** k8s: the API server makes a name from `generateName` after the mutations, and before the validations. */
 import { covering } from './coverage.ts';
 import { isTested } from './field-presence.ts';
-import type { Reading } from './readings.ts';
+import type { FieldReading } from './readings.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 
 /** Any object can have `generateName`. These resources often do, so that the warning is no noise. */
@@ -32,7 +32,7 @@ export const nameBeforeGeneration: Trap = {
   },
 };
 
-function readsUntestedName({ path, expression }: Reading, policy: TrapPolicy): boolean {
+function readsUntestedName({ path, expression }: FieldReading, policy: TrapPolicy): boolean {
   if (path !== 'object.metadata.name' && path !== 'request.name') return false;
   if (policy.tests.has('request.name')) return false;
   return !['metadata.name', 'metadata.generateName'].some((field) => isTested(field, policy, expression));

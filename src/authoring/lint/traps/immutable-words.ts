@@ -1,7 +1,7 @@
 /** A denial whose text Flux takes for that of an immutable field. With `force`, it then deletes the object. */
 import { children, type Expr } from '#engine/cel';
 import { canDenyApply, validationsOf } from './denied-updates.ts';
-import type { Found, Trap, TrapPolicy } from './trap.ts';
+import type { Trap, TrapFinding, TrapPolicy } from './trap.ts';
 
 /** Flux searches the whole error for these words, whatever its status (`IsImmutableError` in fluxcd/pkg/ssa). */
 const WORDS = /is\simmutable|immutable\sfield/;
@@ -11,7 +11,7 @@ export const immutableWords: Trap = {
   find: (policy) => (canDenyApply(policy) ? [...inMessages(policy), ...inExpressions(policy)] : []),
 };
 
-function findingAt(place: Found['place'], text: string): readonly Found[] {
+function findingAt(place: TrapFinding['place'], text: string): readonly TrapFinding[] {
   const [words] = WORDS.exec(text) ?? [];
   if (words === undefined) return [];
 
@@ -25,7 +25,7 @@ function findingAt(place: Found['place'], text: string): readonly Found[] {
 }
 
 /** Without a message, a denial quotes the expression that has failed. */
-function inMessages(policy: TrapPolicy): readonly Found[] {
+function inMessages(policy: TrapPolicy): readonly TrapFinding[] {
   return validationsOf(policy).flatMap(({ message, messageExpression, expression = '' }, index) => {
     if (message) return findingAt(['spec', 'validations', index, 'message'], message);
     return messageExpression ? [] : findingAt(['spec', 'validations', index, 'expression'], expression);
@@ -33,7 +33,7 @@ function inMessages(policy: TrapPolicy): readonly Found[] {
 }
 
 /** Searches the strings of each `messageExpression`, and of the variables that it reads. */
-function inExpressions({ expressions }: TrapPolicy): readonly Found[] {
+function inExpressions({ expressions }: TrapPolicy): readonly TrapFinding[] {
   const variableTexts = new Map<string, string>();
   const textOf = (expr: Expr): string => {
     if (expr.kind === 'const') return typeof expr.value === 'string' ? expr.value : '';

@@ -3,18 +3,18 @@
 import type { PolicyDocument } from '#compiler/compile';
 import {
   customResource,
-  expressionsOf,
   isDefinition,
-  isPolicy,
+  isPolicyDocument,
+  listWrittenExpressions,
   matchedKinds,
+  offsetToRange,
   type PolicySpec,
-  placeOf,
   queryExpressions,
   refersTo,
   servedResources,
   specOf,
 } from '#compiler/compile';
-import { at, type Diagnostic } from '#engine/diagnostics';
+import { type Diagnostic, spanAt } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES, fieldText, linkNative } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { absentFields } from './absent-fields.ts';
@@ -40,7 +40,7 @@ import { repeatedChange } from './repeated-change.ts';
 import { sharedFields } from './shared-fields.ts';
 import { mistypedShippedParam } from './shipped-params.ts';
 import { subresourceGaps } from './subresources.ts';
-import type { Found, Trap, TrapPolicy } from './trap.ts';
+import type { Trap, TrapFinding, TrapPolicy } from './trap.ts';
 import { blockedFinalizers, immutableUpdate, paramBlocksDeletion, refusedReapply } from './updates.ts';
 
 export const TRAPS: readonly Trap[] = [
@@ -81,7 +81,7 @@ export function findTraps(documents: readonly PolicyDocument[], traps = TRAPS): 
   const definitions = documents.filter(isDefinition);
   const custom = definitions.flatMap((one) => customResource(one) ?? []);
   const served = servedResources(custom);
-  const policies = documents.filter(isPolicy).map((document): TrapPolicy => {
+  const policies = documents.filter(isPolicyDocument).map((document): TrapPolicy => {
     const spec: PolicySpec = specOf<'ValidatingAdmissionPolicy'>(document);
     const matched = matchedKinds(spec.matchConstraints, served);
     const bindings = documents
@@ -96,7 +96,7 @@ export function findTraps(documents: readonly PolicyDocument[], traps = TRAPS): 
     );
     const params =
       references.length > 0 ? documents.filter((one) => references.some((reference) => refersTo(reference, one))) : [];
-    const readings = readingsOf(expressionsOf(document));
+    const readings = readingsOf(listWrittenExpressions(document));
     const query = queryExpressions(readings.expressions);
     return {
       document,
@@ -122,15 +122,15 @@ export function findTraps(documents: readonly PolicyDocument[], traps = TRAPS): 
 export function diagnosticOf(
   policy: PolicyDocument,
   code: string,
-  { document = policy, place, ...found }: Found,
+  { document = policy, place, ...found }: TrapFinding,
 ): Diagnostic {
   if (!('expression' in place)) {
     return { severity: 'warning', code, ...found, field: fieldText(place), span: document.span(place) };
   }
   const { expression } = place;
   const { source, path, offsets } = expression;
-  const { start, end } = 'node' in place ? placeOf(source, offsets.get(place.node.id)) : place;
+  const { start, end } = 'node' in place ? offsetToRange(source, offsets.get(place.node.id)) : place;
   const text = document.text(path);
-  const span = text ? at(text, start, end) : document.span(path);
+  const span = text ? spanAt(text, start, end) : document.span(path);
   return { severity: 'warning', code, ...found, field: fieldText(path), span };
 }

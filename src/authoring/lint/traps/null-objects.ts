@@ -1,7 +1,7 @@
 /** Objects that are null for some requests, so that each field of them is an error. */
 import { readPath } from '#compiler/compile';
 import { partsOf } from '#engine/cel';
-import { at } from '#engine/diagnostics';
+import { spanAt } from '#engine/diagnostics';
 import type { Trap, TrapPolicy } from './trap.ts';
 
 /** `object` on DELETE, `oldObject` on CREATE. */
@@ -53,7 +53,9 @@ export const namespaceInConditions: Trap = {
         // the name of the namespace is in the request too
         const isName = source.startsWith(NAMESPACE_NAME, start) && others.length === 0;
         const fix =
-          isName && text ? [{ span: at(text, start, start + NAMESPACE_NAME.length), text: 'request.namespace' }] : [];
+          isName && text
+            ? [{ span: spanAt(text, start, start + NAMESPACE_NAME.length), text: 'request.namespace' }]
+            : [];
         return {
           place: { expression, start, end },
           message: '`namespaceObject` is always null in matchConditions',

@@ -3,7 +3,7 @@
  */
 import { type MatchResources, splitResource } from '#engine/kubernetes';
 import { covering } from './coverage.ts';
-import type { Found, Trap, TrapPolicy } from './trap.ts';
+import type { Trap, TrapFinding, TrapPolicy } from './trap.ts';
 
 type Request = readonly [operation: string, target: string];
 
@@ -30,7 +30,7 @@ export const selectorWithoutLabels: Trap = {
   find: (policy) => UNLABELLED.flatMap((request) => missedRequest(policy, request) ?? []).slice(0, 1),
 };
 
-function missedRequest(policy: TrapPolicy, request: Request): Found | undefined {
+function missedRequest(policy: TrapPolicy, request: Request): TrapFinding | undefined {
   const [operation, target] = request;
   if (!isNamedBy(policy, request)) return undefined;
 

@@ -6,7 +6,7 @@ import type { PolicyDocument } from '#compiler/compile';
 import { BUILTIN_GROUPS } from '#compiler/compile/kinds/matched-kinds.ts';
 import { parseApiVersion } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
-import type { Reading } from './readings.ts';
+import type { FieldReading } from './readings.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 
 export const quantityOfInteger: Trap = {
@@ -28,7 +28,7 @@ export const quantityOfInteger: Trap = {
 };
 
 /** Without its definition, any field of a custom resource counts. */
-function canBeInteger({ steps: [root, ...steps] }: Reading, policy: TrapPolicy): boolean {
+function canBeInteger({ steps: [root, ...steps] }: FieldReading, policy: TrapPolicy): boolean {
   if (steps[0] === 'metadata') return false;
 
   const definitions = definitionsOf(root, policy);

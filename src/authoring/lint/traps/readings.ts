@@ -13,7 +13,7 @@ export interface ParsedExpression extends WrittenExpression {
   readonly offsets: ReadonlyMap<number, number>;
 }
 
-export interface Reading {
+export interface FieldReading {
   readonly expression: ParsedExpression;
   /** The node that reads. */
   readonly node: Expr;
@@ -25,11 +25,11 @@ export interface Reading {
 export interface Readings {
   readonly expressions: readonly ParsedExpression[];
   /** Fields whose absence is an error. */
-  readonly reads: readonly Reading[];
+  readonly reads: readonly FieldReading[];
   /** Fields that are tested by `has`, `in` or `?`, or compared with null, each with the expressions that do so. */
   readonly tests: ReadonlyMap<string, readonly ParsedExpression[]>;
   /** Fields that are the argument of one of `WATCHED_FUNCTIONS`. The node is the call. */
-  readonly passed: readonly (Reading & { readonly to: string })[];
+  readonly passed: readonly (FieldReading & { readonly to: string })[];
 }
 
 const WATCHED_FUNCTIONS: ReadonlySet<string> = new Set(['quantity', 'isQuantity', 'type']);
@@ -64,7 +64,7 @@ const ROOTS: ReadonlySet<string> = new Set(['object', 'oldObject', 'params', 'na
 const MAX_PLACES = 64;
 
 class Walker {
-  readonly reads: Reading[] = [];
+  readonly reads: FieldReading[] = [];
   readonly tests = new Map<string, ParsedExpression[]>();
   readonly passed: Readings['passed'][number][] = [];
   readonly #variables = new Map<string, Places>();

@@ -3,9 +3,9 @@ import type { PolicyDocument } from '#compiler/compile';
 import { nearest } from '#engine/kubernetes';
 import { objectAt, stringAt } from '#engine/values';
 import { type ParamFormat, SHIPPED_PARAMS, type ShippedParams, type ValueFormat } from './param-formats.ts';
-import type { Found, Trap, TrapPolicy } from './trap.ts';
+import type { Trap, TrapFinding, TrapPolicy } from './trap.ts';
 
-type Fault = Pick<Found, 'message' | 'help'>;
+type Fault = Pick<TrapFinding, 'message' | 'help'>;
 
 export const mistypedShippedParam: Trap = {
   code: 'shipped-param',

@@ -1,6 +1,6 @@
 /** What a trap is: something that the API server accepts, but that does not do what its author wants. */
 
-import type { ExpressionQuery, MatchedKinds, PolicyDocument, PolicySpec, Served } from '#compiler/compile';
+import type { ExpressionQuery, MatchedKinds, PolicyDocument, PolicySpec, ServedKind } from '#compiler/compile';
 import type { Expr } from '#engine/cel';
 import type { Edit } from '#engine/diagnostics';
 import type { FieldPath, NativeSchema, ValidatingAdmissionPolicyBinding } from '#engine/kubernetes';
@@ -20,7 +20,7 @@ export interface TrapPolicy extends Readings {
   /** The params among the documents that its bindings refer to. */
   readonly params: readonly PolicyDocument[];
   /** The built-in resources, and those of the definitions. */
-  readonly served: readonly Served[];
+  readonly served: readonly ServedKind[];
   readonly matched: MatchedKinds;
   readonly native: NativeSchema;
 }
@@ -29,10 +29,10 @@ export interface Trap {
   /** The stable name, in kebab-case. `docs/reference/lint.md` has a row for it. */
   readonly code: string;
   /** Searches a policy. `all` are the policies that are checked together, this one among them. */
-  readonly find: (policy: TrapPolicy, all: readonly TrapPolicy[]) => readonly Found[];
+  readonly find: (policy: TrapPolicy, all: readonly TrapPolicy[]) => readonly TrapFinding[];
 }
 
-export interface Found {
+export interface TrapFinding {
   /** The document that has the place, if that is not the policy. */
   readonly document?: PolicyDocument;
   readonly place: PlaceInExpression | FieldPath;

@@ -1,7 +1,7 @@
 /** The writes of a policy's mutations, in the form in which traps compare them with its readings. */
 
 import { ANY_STEPS } from '#compiler/compile/fields/paths.ts';
-import { type FieldWrite, ITEM, writesIn } from '#compiler/compile/fields/writes.ts';
+import { type FieldWrite, ITEM_STEP, writesIn } from '#compiler/compile/fields/writes.ts';
 import { partsOf } from '#engine/cel';
 import { memoFor } from '#engine/values';
 import type { ParsedExpression } from './readings.ts';
@@ -42,7 +42,7 @@ function setsValue({ patch, effect, steps }: FieldWrite): boolean {
 function joinedItems(steps: readonly string[]): readonly string[] {
   const joined: string[] = [];
   for (const step of steps) {
-    if (step === ITEM && joined.length > 0) joined.push(`${joined.pop()}[]`);
+    if (step === ITEM_STEP && joined.length > 0) joined.push(`${joined.pop()}[]`);
     else joined.push(step.replaceAll(ANY_STEPS, '*'));
   }
   return joined;

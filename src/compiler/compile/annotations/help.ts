@@ -10,7 +10,7 @@ export const HELP_FIELDS = {
 } as const;
 
 /** The member `help` of a compiled policy, if it has one of the annotations. */
-export function helpOf({ object }: PolicyDocument): { readonly help?: Help } {
+export function readHelpAnnotations({ object }: PolicyDocument): { readonly help?: Help } {
   const [url, contact] = ['url', 'contact'].map((field) =>
     stringAt(object, 'metadata', 'annotations', `postern/help-${field}`),
   );

@@ -5,11 +5,11 @@ import { type FieldPath, nearest } from '#engine/kubernetes';
 import { type CompiledAttestor, DEFAULT_ROOT, withRootOrigin } from '#engine/policy';
 import { type Read, readBy } from '#engine/schema';
 import { type JsonObject, objectAt, stringAt } from '#engine/values';
-import { isPolicy, type PolicyDocument } from '../policy-document.ts';
+import { isPolicyDocument, type PolicyDocument } from '../policy-document.ts';
 import { type ImageCall, imageCalls, VERIFYING_FUNCTIONS } from './image-calls.ts';
 import { mirrorErrors } from './mirrors.ts';
-import { isPublicKey } from './public-key.ts';
-import { ATTESTOR_SCHEMA, PUBLIC_KEY, TRUSTED_ROOT_SCHEMA } from './schema.ts';
+import { isCosignPublicKey } from './public-key.ts';
+import { ATTESTOR_SCHEMA, PEM_PUBLIC_KEY, TRUSTED_ROOT_SCHEMA } from './schema.ts';
 import { attestorSlips } from './slips.ts';
 import { BUILT_IN_ROOT, FETCHED_ANNOTATION, missingSection, ROOT_SECTIONS } from './trusted-roots.ts';
 
@@ -32,7 +32,7 @@ export function compileAttestors(documents: readonly PolicyDocument[]): Attestor
   }
   const calls = documents.flatMap(imageCalls);
   // A file with only an attestor, as an editor checks it, does not show who uses it.
-  const hasPolicies = documents.some(isPolicy);
+  const hasPolicies = documents.some(isPolicyDocument);
   const attestors = ofKind('Attestor').flatMap((document) => {
     const attestor = compileAttestor(document, roots, diagnostics);
     if (!attestor) return [];
@@ -70,8 +70,8 @@ function compileAttestor(
   const root = roots.get(trustedRoot);
   if (!root)
     diagnostics.push(unknown(document, ['spec', 'trustedRoot'], 'TrustedRoot', trustedRoot, [...roots.keys()]));
-  const keys = [...key.matchAll(PUBLIC_KEY)].map(([, body = '']) => body.replace(/\s/g, ''));
-  if (!keys.every(isPublicKey)) {
+  const keys = [...key.matchAll(PEM_PUBLIC_KEY)].map(([, body = '']) => body.replace(/\s/g, ''));
+  if (!keys.every(isCosignPublicKey)) {
     const message = '`spec.key` is damaged, or of a type that cosign does not sign with: copy all of cosign.pub';
     diagnostics.push(error(document, ['spec', 'key'], message));
   }

@@ -1,8 +1,8 @@
 /** Where policies call the `images` library. */
 import type { FieldPath } from '#engine/kubernetes';
 import { type ExtensionCall, extensionCalls } from '../expressions/extension-calls.ts';
-import { expressionsOf } from '../expressions/written-expressions.ts';
-import { isPolicy, type PolicyDocument } from '../policy-document.ts';
+import { listWrittenExpressions } from '../expressions/written-expressions.ts';
+import { isPolicyDocument, type PolicyDocument } from '../policy-document.ts';
 
 /** The CEL functions that check an image's signatures. */
 export const VERIFYING_FUNCTIONS: readonly string[] = [
@@ -17,8 +17,8 @@ export interface ImageCall extends ExtensionCall {
 }
 
 export function imageCalls(document: PolicyDocument): readonly ImageCall[] {
-  if (!isPolicy(document)) return [];
-  return expressionsOf(document)
+  if (!isPolicyDocument(document)) return [];
+  return listWrittenExpressions(document)
     .filter(({ source }) => source.includes('images'))
     .flatMap(({ source, path }) => extensionCalls(source).map((call) => ({ document, path, ...call })))
     .filter(({ name }) => name.startsWith('images.'));

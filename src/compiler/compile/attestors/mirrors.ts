@@ -1,6 +1,6 @@
 /** The shipped policy `image-mirror` renames images before they are verified. It must not take them out of an attestor's scope. */
 import type { Diagnostic } from '#engine/diagnostics';
-import { type CompiledAttestor, isInScope, splitHost } from '#engine/policy';
+import { type CompiledAttestor, coversImage, splitHost } from '#engine/policy';
 import { stringAt, unbounded } from '#engine/values';
 import type { PolicyDocument } from '../policy-document.ts';
 
@@ -16,7 +16,7 @@ export function mirrorErrors(
       const mirror = stringAt(object, 'data', host);
       const mirrored = `${mirror}/${host === 'docker.io' && !/[/*]/.test(path) ? 'library/' : ''}${path}`;
       // Only a wildcard matches the character `*`, so a glob in scope has all its images in scope.
-      if (mirror === '' || glob.startsWith(`${mirror}/`) || isInScope(attestor, mirrored, unbounded())) return [];
+      if (mirror === '' || glob.startsWith(`${mirror}/`) || coversImage(attestor, mirrored, unbounded())) return [];
       return [
         {
           severity: 'error',

@@ -25,7 +25,7 @@ const CURVES = [
 const OTHER_HEADERS = /^(?:302a300506032b6570032100|30(?:81..|82....)300d06092a864886f70d010101050003)/;
 
 /** Whether base64 holds a whole SubjectPublicKeyInfo of a type that cosign signs with. An elliptic-curve point must be on its curve. */
-export function isPublicKey(base64: string): boolean {
+export function isCosignPublicKey(base64: string): boolean {
   const hex = hexOf(base64);
   if (statedLength(hex) !== hex.length / 2) return false;
   const curve = CURVES.find(({ header }) => hex.startsWith(header));

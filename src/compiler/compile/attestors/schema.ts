@@ -24,7 +24,7 @@ const metadata = v.strictObject({
 });
 
 /** Finds each public key in a text. */
-export const PUBLIC_KEY = /-----BEGIN PUBLIC KEY-----([A-Za-z0-9+/=\s]+)-----END PUBLIC KEY-----/g;
+export const PEM_PUBLIC_KEY = /-----BEGIN PUBLIC KEY-----([A-Za-z0-9+/=\s]+)-----END PUBLIC KEY-----/g;
 
 const key = v.pipe(
   v.string(),
@@ -37,7 +37,7 @@ const key = v.pipe(
     'a public key: certificates and Notation are not supported, sign with cosign',
   ),
   v.check(
-    (one) => one.trim() !== '' && one.replace(PUBLIC_KEY, '').trim() === '',
+    (one) => one.trim() !== '' && one.replace(PEM_PUBLIC_KEY, '').trim() === '',
     'the content of cosign.pub, from -----BEGIN PUBLIC KEY----- to its end',
   ),
 );

@@ -1,7 +1,7 @@
 /** What an attestor needs of its trusted root, and whether that root is still current. */
-import { DAY_MS } from '#engine/values';
+
 import { type CompiledAttestor, rootOriginOf } from '#engine/policy';
-import { type JsonObject, objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
+import { DAY_MS, type JsonObject, objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
 // The trusted_root.json of Sigstore's public instance (sigstore/root-signing, Apache-2.0), as @sigstore/tuf 5.0.2 has it.
 import PUBLIC_GOOD_ROOT from './public-good-root.json' with { type: 'json' };
 

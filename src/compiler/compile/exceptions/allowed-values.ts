@@ -72,7 +72,7 @@ export function valueTests(container: string, { capabilities, hostPorts }: Allow
 }
 
 const VOLUMES = 'spec.?volumes.orValue([])';
-export const CONTAINERS =
+export const CONTAINERS_CEL =
   '(spec.containers + spec.?initContainers.orValue([]) + spec.?ephemeralContainers.orValue([]))';
 
 /**
@@ -87,15 +87,15 @@ export function conditionAllowing(allow: Allowed, named: Named, isOfPod: boolean
   const ifNamed = (test: string): string => (isNamed === '' ? test : `!(${isNamed}) || ${test}`);
   const terms = ['has(spec.containers)'];
   // A sysctl takes effect in every container of the Pod.
-  if (isOfPod) terms.push(`${CONTAINERS}.${sysctls?.length ? 'all' : 'exists'}(c, ${isNamed})`);
-  terms.push(...valueTests('c', allow).map((test) => `${CONTAINERS}.all(c, ${ifNamed(test)})`));
+  if (isOfPod) terms.push(`${CONTAINERS_CEL}.${sysctls?.length ? 'all' : 'exists'}(c, ${isNamed})`);
+  terms.push(...valueTests('c', allow).map((test) => `${CONTAINERS_CEL}.all(c, ${ifNamed(test)})`));
   if (hostPaths) {
     const alike = groupsOf(hostPaths, ({ writable = false, containers }) => JSON.stringify([writable, containers]));
     const isListed = `(${alike.map(mountTest).join(' || ') || 'false'})`;
     const mayMount = isOfPod ? `${isNamed} && ${isListed}` : ifNamed(isListed);
     terms.push(
       `${VOLUMES}.all(v, !has(v.hostPath) || ${hasPathOf(hostPaths)})`,
-      `${CONTAINERS}.all(c, c.?volumeMounts.orValue([]).all(m,\n    !(m.name in ${VOLUMES}.map(v, has(v.hostPath), v.name)) || ${mayMount}))`,
+      `${CONTAINERS_CEL}.all(c, c.?volumeMounts.orValue([]).all(m,\n    !(m.name in ${VOLUMES}.map(v, has(v.hostPath), v.name)) || ${mayMount}))`,
     );
   }
   if (sysctls) terms.push(`spec.?securityContext.?sysctls.orValue([]).all(s, s.name in ${literalText(sysctls)})`);

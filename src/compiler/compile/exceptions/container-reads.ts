@@ -1,6 +1,6 @@
 /** Where the expressions of a policy read lists of containers. An exception for some containers rests on these places. */
 
-import { check, type Expr, parse, partsOf, rangesIn, selectionOf, types } from '#engine/cel';
+import { checkExpression, type Expr, parse, partsOf, rangesIn, selectionOf, types } from '#engine/cel';
 import { NEWEST_VERSION } from '#engine/kubernetes';
 import { CONTAINER_LISTS, type CompiledValidatingPolicy } from '#engine/policy';
 import { memoFor } from '#engine/values';
@@ -54,7 +54,7 @@ function analysed(
   const env = environment('validation', { params: true, variables, kubernetes: NEWEST_VERSION });
   const parsing = parse(source, env.dialect);
   if (!('parsed' in parsing)) return { reads: [] };
-  const result = check(parsing.parsed, env);
+  const result = checkExpression(parsing.parsed, env);
   if (!('checked' in result)) return { reads: [] };
   const rangeOf = rangesIn(parsing.parsed);
   // By their end, since a macro can repeat a part of its call.

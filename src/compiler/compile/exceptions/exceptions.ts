@@ -2,14 +2,14 @@
  * Documents of kind `Exception`: for a while, some objects get a warning where a policy would deny them, or are spared a mutation
  * (docs/guides/exceptions.md).
  */
-import { DAY_MS, HOUR_MS, WEEK_MS } from '#engine/values';
+
 import * as v from 'valibot';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { ExactVersion } from '#engine/kubernetes';
 import type { CompiledException, CompiledPolicies } from '#engine/policy';
 import { clusterSelectorOf } from '#engine/policy';
 import { described, readBy } from '#engine/schema';
-import { stringAt } from '#engine/values';
+import { DAY_MS, HOUR_MS, stringAt, WEEK_MS } from '#engine/values';
 import type { PolicyDocument } from '../policy-document.ts';
 import { narrowingOf } from './allowed-values.ts';
 import { compileConditions } from './conditions.ts';

@@ -8,11 +8,10 @@
  * - The CEL of either begins with its scope, in lines such as `// PolicyException: namespaces: shop`. A bundle has no
  *   annotations, but it keeps comments.
  */
-import { type CompiledPolicy } from '#engine/policy';
-import type { CompiledExpression, } from '#engine/policy';
+
+import type { CompiledExpression, CompiledPolicy } from '#engine/policy';
 import { compileExpression } from '../expressions/compile-expression.ts';
 import { queryExpressions } from '../expressions/queries.ts';
-
 
 export interface ImportedException {
   /** The name of the PolicyException. */
@@ -72,7 +71,11 @@ function readScope(cel: string): readonly string[] | undefined {
 }
 
 export function importedExceptionsOf(policy: CompiledPolicy): readonly ImportedException[] {
-  const named = (form: ImportedException['form'], list: CompiledPolicy['variables'], nameOf: typeof exceptionOfVariable) =>
+  const named = (
+    form: ImportedException['form'],
+    list: CompiledPolicy['variables'],
+    nameOf: typeof exceptionOfVariable,
+  ) =>
     list.flatMap(({ name: marker, expression: { source } }) => {
       const name = nameOf(marker);
       return name === undefined ? [] : [{ name, form, marker, source, scope: readScope(source) }];
@@ -112,7 +115,10 @@ export function variablesReading(marker: string, { variables }: CompiledPolicy):
 }
 
 /** Returns the policy as it would be if these exceptions had not been imported. */
-export function withoutImportedExceptions<P extends CompiledPolicy>(policy: P, exceptions: readonly ImportedException[]): P {
+export function withoutImportedExceptions<P extends CompiledPolicy>(
+  policy: P,
+  exceptions: readonly ImportedException[],
+): P {
   const isRemoved = (form: ImportedException['form'], name: string): boolean =>
     exceptions.some((exception) => exception.form === form && exception.marker === name);
 

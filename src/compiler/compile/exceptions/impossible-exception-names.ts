@@ -3,13 +3,13 @@ import { BUILTIN_RESOURCES, type FieldPath, nearest, splitResource } from '#engi
 import { kindOfShortName } from '#engine/kubernetes/short-names.ts';
 import { type CompiledPolicies, CREATES, hasUnknownController, pluralsOf } from '#engine/policy';
 import { type Json, objectsAt, stringAt, stringsAt } from '#engine/values';
-import { type Fault, ofName } from '../warnings/name-faults.ts';
+import { findNameFaults, type NameFault } from '../warnings/name-faults.ts';
 
 export function ofException(
   spec: Json | undefined,
   { validating, mutating }: Pick<CompiledPolicies, 'validating' | 'mutating'>,
   customKinds: readonly string[],
-): readonly Fault[] {
+): readonly NameFault[] {
   const namespaces = stringsAt(spec, 'namespaces');
   const policies = [
     ...validating.filter(({ name }) => stringsAt(spec, 'policies').includes(name)),
@@ -23,8 +23,8 @@ export function ofException(
   return [
     ...namespaces.flatMap((name, index) => ofPattern('namespace', name, ['namespaces', index])),
     ...stringsAt(spec, 'containers').flatMap((name, index) => ofPattern('container', name, ['containers', index])),
-    ...stringsAt(spec, 'clusters').flatMap((name, index) => ofName('cluster', name, ['clusters', index])),
-    ...objectsAt(spec, 'objects').flatMap((object, index): readonly Fault[] => {
+    ...stringsAt(spec, 'clusters').flatMap((name, index) => findNameFaults('cluster', name, ['clusters', index])),
+    ...objectsAt(spec, 'objects').flatMap((object, index): readonly NameFault[] => {
       const kind = stringAt(object, 'kind');
       const fault =
         misspeltKind(kind, resources, customKinds) ?? unreachableKind(kind, resources, namespaces.length > 0);
@@ -83,9 +83,9 @@ function unreachableKind(
     : [`what a ${kind} creates is covered only in the namespaces that the exception names`, 'add `namespaces`'];
 }
 
-/** The same as `ofName` where `*` stands for any characters. */
-function ofPattern(what: string, pattern: string, path: FieldPath): readonly Fault[] {
-  const faults = ofName(what, pattern, path, (name) => name.replaceAll('*', 'x'));
+/** The same as `findNameFaults` where `*` stands for any characters. */
+function ofPattern(what: string, pattern: string, path: FieldPath): readonly NameFault[] {
+  const faults = findNameFaults(what, pattern, path, (name) => name.replaceAll('*', 'x'));
   const isRegex = /[?[\]^$|+\\]|\.\*/.test(pattern);
   return faults.map(([, message, help]) => [
     path,

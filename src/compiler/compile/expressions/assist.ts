@@ -1,5 +1,5 @@
 /** What an editor shows inside of expressions: the type at a place, and what can be written there. */
-import { type CelType, check, type Env, parse, partsOf, types, typeText } from '#engine/cel';
+import { type CelType, checkExpression, type Env, parse, partsOf, types, typeText } from '#engine/cel';
 import type { Source } from '#engine/diagnostics';
 import { DEFAULT_VERSION, type FieldPath, fieldText, linkNative } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
@@ -7,13 +7,13 @@ import { customResource, isDefinition } from '../kinds/custom-resources.ts';
 import { matchedKinds } from '../kinds/matched-kinds.ts';
 import { servedResources } from '../kinds/mutated-kinds.ts';
 import { type ObjectTypes, objectTypes } from '../kinds/object-types.ts';
-import { isPolicy, type PolicyDocument } from '../policy-document.ts';
+import { isPolicyDocument, type PolicyDocument } from '../policy-document.ts';
 import { specOf } from '../spec.ts';
 import { typedEnvironment } from '../warnings/type-warnings.ts';
 import type { VariableDeclaration } from './compile-expression.ts';
 import { declaredFields, VARIABLES } from './declared-types.ts';
-import { placeOf } from './place.ts';
-import { expressionsOf } from './written-expressions.ts';
+import { offsetToRange } from './place.ts';
+import { listWrittenExpressions } from './written-expressions.ts';
 
 export interface Hover {
   /** The type of what is at the place: `int`, `apps/v1 Deployment.spec`. */
@@ -58,7 +58,7 @@ export function assistFor(documents: readonly PolicyDocument[]): Assist {
 
   const spotAt = (file: string, offset: number): Spot | undefined => {
     for (const document of documents) {
-      if (!isPolicy(document)) continue;
+      if (!isPolicyDocument(document)) continue;
       if (document.span([]).source.name !== file) continue;
       const { matchConstraints, paramKind } = specOf<'ValidatingAdmissionPolicy'>(document);
       const [kind] = matchedKinds(matchConstraints, served).kinds;
@@ -66,7 +66,7 @@ export function assistFor(documents: readonly PolicyDocument[]): Assist {
       const params =
         paramKind && objects.typeOf({ apiVersion: paramKind.apiVersion ?? '', kind: paramKind.kind ?? '' });
       const variables: VariableDeclaration[] = [];
-      for (const written of expressionsOf(document)) {
+      for (const written of listWrittenExpressions(document)) {
         const env = typedEnvironment(written, { object, params, kubernetes: DEFAULT_VERSION }, variables, objects);
         const text = document.text(written.path);
         const at = text && offsetIn(text, offset);
@@ -85,12 +85,12 @@ export function assistFor(documents: readonly PolicyDocument[]): Assist {
       if (!spot) return undefined;
       const { text, at, env, policy, path } = spot;
       const parsed = parse(text.text, env.dialect);
-      const result = 'parsed' in parsed ? check(parsed.parsed, lenient(env)) : parsed;
+      const result = 'parsed' in parsed ? checkExpression(parsed.parsed, lenient(env)) : parsed;
       if (!('checked' in result)) return undefined;
       const { expr, offsets, types: found } = result.checked;
       const [part] = partsOf(expr)
         .flatMap((one) => {
-          const place = offsets.has(one.id) ? placeOf(text.text, offsets.get(one.id)) : undefined;
+          const place = offsets.has(one.id) ? offsetToRange(text.text, offsets.get(one.id)) : undefined;
           const type = found.get(one.id);
           return place && type && place.start <= at && at < place.end ? [{ ...place, type }] : [];
         })
@@ -108,7 +108,7 @@ export function assistFor(documents: readonly PolicyDocument[]): Assist {
 
 function typeOf(source: string, env: Env): CelType | undefined {
   const parsed = parse(source, env.dialect);
-  const result = 'parsed' in parsed ? check(parsed.parsed, env) : parsed;
+  const result = 'parsed' in parsed ? checkExpression(parsed.parsed, env) : parsed;
   return 'checked' in result ? result.checked.type : undefined;
 }
 
@@ -186,7 +186,7 @@ function operandType(before: string, after: string, env: Env): CelType | undefin
   for (const rest of [after, closing(before)]) {
     const parsed = parse(`${before}${CURSOR}${rest}`, env.dialect);
     if (!('parsed' in parsed)) continue;
-    const result = check(parsed.parsed, lenient(env));
+    const result = checkExpression(parsed.parsed, lenient(env));
     if (!('checked' in result)) continue;
     const select = partsOf(result.checked.expr).find((part) => part.kind === 'select' && part.field === CURSOR);
     if (select?.kind === 'select') return result.checked.types.get(select.operand.id);

@@ -2,15 +2,15 @@
 
 import {
   type CelType,
-  check,
+  checkExpression,
   createEnv,
   displayIssues,
   type Env,
   encode,
   type Issue,
+  runValidators,
   sameType,
   types,
-  validate,
 } from '#engine/cel';
 import {
   type EncodedExpression,
@@ -20,7 +20,7 @@ import {
   planProgram,
   standardLibraries,
 } from '#engine/cel/runtime.ts';
-import { DEFAULT_VERSION, type ExactVersion, functionSince, minorOf, rulesOf } from '#engine/kubernetes';
+import { DEFAULT_VERSION, type ExactVersion, functionSince, minorOf, versionRulesOf } from '#engine/kubernetes';
 import { extensionLibraries, jsonPatch, kubernetesLibraries, patchStructs, SLOTS } from '#engine/policy';
 import { memo } from '#engine/values';
 import {
@@ -28,8 +28,8 @@ import {
   JSON_PATCHES,
   kubernetesStructs,
   NAMESPACE,
-  OBJECT,
-  REQUEST,
+  OBJECT_TYPE,
+  REQUEST_TYPE,
   RESOURCE_CHECK,
   VARIABLES,
   variableType,
@@ -63,7 +63,7 @@ const USES: Readonly<Record<ExpressionUse, Use>> = {
   variable: { authorizer: true, patches: false, results: [] },
   message: { authorizer: false, patches: false, results: [STRING] },
   auditAnnotation: { authorizer: true, patches: false, results: [STRING, NULL] },
-  applyConfiguration: { authorizer: true, patches: true, results: [OBJECT] },
+  applyConfiguration: { authorizer: true, patches: true, results: [OBJECT_TYPE] },
   jsonPatch: { authorizer: true, patches: true, results: [JSON_PATCHES] },
 };
 
@@ -145,7 +145,7 @@ function baseOf(version: ExactVersion, libraries: readonly Library[]): Env {
     ...library,
     overloads: library.overloads.filter(({ name }) => functionSince(name) <= minorOf(version)),
   }));
-  return createEnv({ variables: {}, libraries: declared, dialect: rulesOf({ kubernetes: version }) });
+  return createEnv({ variables: {}, libraries: declared, dialect: versionRulesOf({ kubernetes: version }) });
 }
 
 /** A sync compiles each policy for the bundle, and again for its tests. The size is that of about 300 policies. */
@@ -167,7 +167,7 @@ export function environment(use: ExpressionUse, scope: ExpressionScope): Env {
   const variables = new Map<string, CelType>([
     ['object', DYN],
     ['oldObject', DYN],
-    ['request', REQUEST],
+    ['request', REQUEST_TYPE],
     ['namespaceObject', NAMESPACE],
     ['variables', VARIABLES],
   ]);
@@ -187,14 +187,14 @@ export function compileIn(
 ): CompiledExpressionResult {
   const parsed = parseExpression(source, env.dialect);
   if ('issues' in parsed) return refused(source, 'parse', parsed.issues);
-  const result = check(parsed.parsed, env);
+  const result = checkExpression(parsed.parsed, env);
   if ('issues' in result) return refused(source, 'check', result.issues);
   const { checked } = result;
   if (checked.untyped) {
     const error = 'unexpected compilation error: missing type conversion to proto: ';
     return { ok: false, source, stage: 'check', error, issues: [{ code: 'untyped-field', offset: undefined }] };
   }
-  const issues = validate(checked);
+  const issues = runValidators(checked);
   if (issues.length > 0) return refused(source, 'check', issues);
   const { type } = checked;
   const typeText = types.runtimeTypeText(type);

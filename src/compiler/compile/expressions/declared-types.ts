@@ -67,12 +67,12 @@ const STRUCTS: Readonly<Record<string, Fields>> = {
 
 const JSON_PATCH: Fields = { op: STRING, path: STRING, from: STRING, value: DYN };
 
-export const REQUEST = struct('kubernetes.AdmissionRequest');
+export const REQUEST_TYPE = struct('kubernetes.AdmissionRequest');
 export const NAMESPACE = struct('kubernetes.Namespace');
 export const VARIABLES = struct('kubernetes.variables');
 export const AUTHORIZER = types.opaqueType('kubernetes.authorization.Authorizer');
 export const RESOURCE_CHECK = types.opaqueType('kubernetes.authorization.ResourceCheck');
-export const OBJECT = struct('Object');
+export const OBJECT_TYPE = struct('Object');
 export const JSON_PATCHES = list(struct('JSONPatch'));
 
 /**

@@ -10,7 +10,7 @@ import type { ExpressionIssue } from './compile-expression.ts';
 import { adviseOnConversion } from './conversion-help.ts';
 import { AUTHORIZER, declaredFields, VARIABLES } from './declared-types.ts';
 import { explainJavaScriptSyntax, helpForJavaScriptName, MACRO_FORM } from './javascript-habits.ts';
-import { type ExpressionRange, placeOf } from './place.ts';
+import { type ExpressionRange, offsetToRange } from './place.ts';
 import { explainWordOperator, NEGATION_HELP } from './word-operators.ts';
 
 export interface Explanation extends ExpressionRange {
@@ -19,10 +19,10 @@ export interface Explanation extends ExpressionRange {
   readonly message: string;
   readonly help?: string | undefined;
   /** A new text for a part of the expression, which corrects it without any other effect. */
-  readonly fix?: Fix | undefined;
+  readonly fix?: ExpressionFix | undefined;
 }
 
-export interface Fix extends ExpressionRange {
+export interface ExpressionFix extends ExpressionRange {
   readonly text: string;
 }
 
@@ -61,7 +61,7 @@ export function explain(issue: ExpressionIssue, context: ExplanationContext): Ex
   const row = EXPLANATIONS[issue.code] as (issue: ExpressionIssue, context: ExplanationContext) => Row;
   const explained = row(issue, context);
   const fix = explained.fix ?? (explained.help === DECISION_HELP ? allowed(context.source) : undefined);
-  const explanation = { code: issue.code, ...placeOf(context.source, issue.offset), ...explained, fix };
+  const explanation = { code: issue.code, ...offsetToRange(context.source, issue.offset), ...explained, fix };
   if (!SYNTAX_ERRORS.has(issue.code)) return explanation;
   return {
     ...explanation,
@@ -80,7 +80,7 @@ type Rows = {
 };
 
 /** `has(a["b"])` as `"b" in a`, in parentheses where an operator stands beside it. */
-function keyTest(source: string, offset: number): Fix | undefined {
+function keyTest(source: string, offset: number): ExpressionFix | undefined {
   const start = source.lastIndexOf('has(', offset);
   const [all, map, key] =
     /^has\(\s*([\w.]+(?:\[\d+\])*)\[\s*("[^"\\]*"|'[^'\\]*')\s*\]\s*\)/.exec(source.slice(Math.max(start, 0))) ?? [];
@@ -91,7 +91,7 @@ function keyTest(source: string, offset: number): Fix | undefined {
 }
 
 /** `.allowed()` after the only check that lacks it. */
-function allowed(source: string): Fix | undefined {
+function allowed(source: string): ExpressionFix | undefined {
   const [found, ...more] = source.matchAll(/\.check\(\s*(?:"[^"\\]*"|'[^'\\]*')\s*\)(?!\s*\.)/g);
   if (!found || more.length > 0) return undefined;
   const end = found.index + found[0].length;

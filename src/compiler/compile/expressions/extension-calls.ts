@@ -1,7 +1,7 @@
 /** Finds the calls of functions that only postern has. */
-import { type CompiledPolicy } from '#engine/policy';
-import { type Expr, parse, partsOf, qualifiedName } from '#engine/cel';
-import { expressionsOf, isExtension } from '#engine/policy';
+
+import { dottedNameOf, type Expr, parse, partsOf } from '#engine/cel';
+import { type CompiledPolicy, expressionsOf, isExtension } from '#engine/policy';
 
 export interface ExtensionCall {
   /** Such as `images.verify`. */
@@ -15,7 +15,7 @@ export function extensionCalls(source: string): readonly ExtensionCall[] {
   if ('issues' in result) return [];
   return partsOf(result.parsed.expr).flatMap((expr) => {
     if (expr.kind !== 'call' || !expr.target) return [];
-    const name = `${qualifiedName(expr.target)}.${expr.name}`.replace(/^\./, '');
+    const name = `${dottedNameOf(expr.target)}.${expr.name}`.replace(/^\./, '');
     return isExtension(name) ? [{ name, args: expr.args }] : [];
   });
 }

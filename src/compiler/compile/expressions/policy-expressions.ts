@@ -1,8 +1,8 @@
 /** Compiles the expressions of a policy in their order, and reports faults at their places in the file. */
 
 import { type Env, types } from '#engine/cel';
-import { at, type Diagnostic } from '#engine/diagnostics';
-import { DEFAULT_VERSION, type ExactVersion, type FieldPath, fieldText, type Variable } from '#engine/kubernetes';
+import { type Diagnostic, spanAt } from '#engine/diagnostics';
+import { DEFAULT_VERSION, type ExactVersion, type FieldPath, fieldText, type VariableSpec } from '#engine/kubernetes';
 import type { CompiledExpression, CompiledVariable } from '#engine/policy';
 import { SLOTS } from '#engine/policy';
 import { goQuote, goTrim } from '#engine/values';
@@ -22,7 +22,7 @@ export interface ExpressionCompiler {
   /** Compiles an expression, which can read the variables that are compiled already. */
   compile(source: string, use: ExpressionUse, path: FieldPath): CompiledExpression;
   /** Compiles variables, which later expressions can read. */
-  variables(variables: readonly Variable[]): readonly CompiledVariable[];
+  variables(variables: readonly VariableSpec[]): readonly CompiledVariable[];
   readonly diagnostics: readonly Diagnostic[];
   /** The expressions that compile, in their order. */
   readonly valid: readonly WrittenExpression[];
@@ -113,8 +113,8 @@ function diagnose(
     message,
     upstream: `${field}: Invalid value: ${goQuote(source)}: ${error}`,
     field,
-    span: text ? at(text, start, end) : document.span(path),
+    span: text ? spanAt(text, start, end) : document.span(path),
     ...(help === undefined ? {} : { help }),
-    ...(fix && text ? { fix: [{ span: at(text, fix.start, fix.end), text: fix.text }] } : {}),
+    ...(fix && text ? { fix: [{ span: spanAt(text, fix.start, fix.end), text: fix.text }] } : {}),
   }));
 }

@@ -3,7 +3,7 @@ import { specOf } from '../spec.ts';
 import type { WrittenExpression } from './policy-expressions.ts';
 
 /** The expressions of a policy, variables first. */
-export function expressionsOf(document: PolicyDocument): readonly WrittenExpression[] {
+export function listWrittenExpressions(document: PolicyDocument): readonly WrittenExpression[] {
   const {
     variables = [],
     matchConditions = [],

@@ -4,14 +4,14 @@
  * For example, in `['containers'].map(list, {'path': '/spec/' + list}).map(item, JSONPatch{path: item.path})`, the
  * path of the patch is found to be `/spec/containers`.
  */
-import { children, type Expr, isSelecting, qualifiedName, selectionOf } from '#engine/cel';
+import { children, dottedNameOf, type Expr, isSelecting, selectionOf } from '#engine/cel';
 import { escapeToken } from '#engine/jsonpatch';
 import type { PossibleKeys } from '../lookups/possible-keys.ts';
 import { ANY_STEPS, type Path } from './paths.ts';
-import { variableName } from './reads.ts';
+import { nameOfVariableRead } from './reads.ts';
 
 /** One form that the value of an expression can have. `node` is the expression that makes it. */
-export type Built = { readonly node: Expr } & (
+export type BuiltValue = { readonly node: Expr } & (
   | /** In `pattern`, `*` is one computed step of a JSON Pointer, and `**` any text. */
   { readonly kind: 'string'; readonly pattern: string }
   | { readonly kind: 'list'; readonly items: Alternatives }
@@ -29,9 +29,9 @@ export interface Member {
 }
 
 /** Empty for `optional.none()`. An optional counts as its value. */
-export type Alternatives = readonly Built[];
+export type Alternatives = readonly BuiltValue[];
 
-export type BuiltRecord = Extract<Built, { readonly kind: 'record' }>;
+export type BuiltRecord = Extract<BuiltValue, { readonly kind: 'record' }>;
 
 interface Scope {
   readonly locals: ReadonlyMap<string, Alternatives>;
@@ -91,7 +91,7 @@ export class BuiltValues {
     if (!values) return [...earlier, ...key];
     return [
       ...earlier,
-      { kind: 'record', node, members: keysOf(key).map((name) => ({ key: name, values })), absent: [] },
+      { kind: 'record', node, members: possibleStringsOf(key).map((name) => ({ key: name, values })), absent: [] },
     ];
   }
 
@@ -106,7 +106,7 @@ export class BuiltValues {
           scope.locals.get(node.name) ?? (node.name === 'object' ? [{ kind: 'field', node, path: [] }] : unknown(node))
         );
       case 'select': {
-        const isVariable = qualifiedName(node.operand) === 'variables' && !scope.locals.has('variables');
+        const isVariable = dottedNameOf(node.operand) === 'variables' && !scope.locals.has('variables');
         const values = isVariable ? this.#variables.get(node.field) : selected(follow(node.operand), node.field, node);
         return values && !node.test ? values : unknown(node);
       }
@@ -115,7 +115,7 @@ export class BuiltValues {
       case 'map': {
         const members = node.entries.flatMap((entry) => {
           const values = follow(entry.value);
-          return keysOf(follow(entry.key)).map((key) => ({ key, values }));
+          return possibleStringsOf(follow(entry.key)).map((key) => ({ key, values }));
         });
         return [{ kind: 'record', node, members, absent: scope.absent }];
       }
@@ -168,13 +168,13 @@ export function memberValues(members: readonly Member[], key: string): Alternati
 }
 
 /** Returns the pattern of a string. Other values get the pattern that matches every text. */
-export function patternOf(value: Built): string {
+export function stringPatternOf(value: BuiltValue): string {
   return value.kind === 'string' ? value.pattern : ANY_STEPS;
 }
 
 /** The strings that a value can be, with `*` for one that is computed. */
-export function keysOf(values: Alternatives): readonly string[] {
-  return [...new Set(values.map(patternOf).map((pattern) => (pattern.includes('*') ? '*' : pattern)))];
+export function possibleStringsOf(values: Alternatives): readonly string[] {
+  return [...new Set(values.map(stringPatternOf).map((pattern) => (pattern.includes('*') ? '*' : pattern)))];
 }
 
 function unknown(node: Expr): Alternatives {
@@ -193,12 +193,12 @@ function selected(values: Alternatives, key: string, node: Expr): Alternatives {
 /** `operands` begin with the target of a method. */
 function resultOf(node: Call, operands: readonly Alternatives[]): Alternatives {
   const [first = [], second = []] = operands;
-  const name = node.target && qualifiedName(node.target) === 'optional' ? `optional.${node.name}` : node.name;
+  const name = node.target && dottedNameOf(node.target) === 'optional' ? `optional.${node.name}` : node.name;
   const strings = (patterns: readonly string[]): Alternatives =>
     [...new Set(patterns)].map((pattern) => ({ kind: 'string', node, pattern }));
 
   if (PASSING.has(name)) return operands.flat();
-  if (isSelecting(name)) return keysOf(second).flatMap((key) => selected(first, key, node));
+  if (isSelecting(name)) return possibleStringsOf(second).flatMap((key) => selected(first, key, node));
 
   switch (name) {
     case 'optional.none':
@@ -208,12 +208,12 @@ function resultOf(node: Call, operands: readonly Alternatives[]): Alternatives {
     case 'cel.@mapInsert':
       return [{ kind: 'record', node, members: [{ key: '*', values: unknown(node) }], absent: [] }];
     case 'escapeKey':
-      return strings(keysOf(operands.at(-1) ?? []).map(escapeToken));
+      return strings(possibleStringsOf(operands.at(-1) ?? []).map(escapeToken));
     case 'string':
       // In a JSON Pointer it converts an index, unless it gets a field of an object or a param.
       return first.flatMap((value) => (value.kind === 'string' || selectionOf(value.node) ? value : strings(['*'])));
     case 'format':
-      return strings(first.map((value) => patternOf(value).replaceAll('%d', '*').replace(/%.*/s, ANY_STEPS)));
+      return strings(first.map((value) => stringPatternOf(value).replaceAll('%d', '*').replace(/%.*/s, ANY_STEPS)));
     case 'flatten': {
       const items = selected(first, '*', node).flatMap((item) => (item.kind === 'list' ? item.items : item));
       const isKnown = node.args.length === 0 && items.every(({ kind }) => kind !== 'field');
@@ -223,7 +223,7 @@ function resultOf(node: Call, operands: readonly Alternatives[]): Alternatives {
       if ([...first, ...second].some(({ kind }) => kind === 'list'))
         return [{ kind: 'list', node, items: selected([...first, ...second], '*', node) }];
       if ([...first, ...second].some(({ kind }) => kind === 'string'))
-        return strings(first.flatMap((start) => second.map((end) => patternOf(start) + patternOf(end))));
+        return strings(first.flatMap((start) => second.map((end) => stringPatternOf(start) + stringPatternOf(end))));
       return unknown(node);
     default:
       return unknown(node);
@@ -232,7 +232,7 @@ function resultOf(node: Call, operands: readonly Alternatives[]): Alternatives {
 
 /** The fields that `has(a.b)` or `a.?b.hasValue()` has found missing, if the condition has this result. */
 function absentFields(condition: Expr, result: boolean, variables: ReadonlyMap<string, Expr>): readonly string[] {
-  const name = variableName(condition);
+  const name = nameOfVariableRead(condition);
   if (name !== undefined) {
     const definition = variables.get(name);
     return definition

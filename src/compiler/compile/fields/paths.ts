@@ -7,7 +7,7 @@ export type Path = readonly string[];
 export const ANY_STEPS = '**';
 
 /** Whether a field of one list is, contains or is part of a field of the other. */
-export function overlap(paths: readonly Path[], others: readonly Path[]): boolean {
+export function pathsOverlap(paths: readonly Path[], others: readonly Path[]): boolean {
   return paths.some((path) => others.some((other) => isAlong(path, other)));
 }
 

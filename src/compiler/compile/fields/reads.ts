@@ -1,6 +1,6 @@
 /** The fields of `object` on which some expressions of a policy depend. */
 
-import { type Expr, qualifiedName } from '#engine/cel';
+import { dottedNameOf, type Expr } from '#engine/cel';
 import type { CompiledVariable } from '#engine/policy';
 import { type JsonObject, memoFor } from '#engine/values';
 import { syntaxOf } from '../expressions/parse-expression.ts';
@@ -29,7 +29,7 @@ export interface Reads {
 /** All params that a policy can get. `undefined` if they are not known. */
 export type KnownParams = readonly JsonObject[] | undefined;
 
-export interface ReadOptions {
+export interface FieldReadOptions {
   /** With them, a key that comes from a param is not any key. */
   readonly params?: KnownParams;
   /** Leaves out what is read only to compare it with `oldObject`. */
@@ -45,7 +45,7 @@ const cachedDefinitions = memoFor<ReadonlyMap<string, Expr>>();
 export function readsOf(
   sources: readonly string[],
   declared: readonly CompiledVariable[] = [],
-  { isCreation = false, withAllVariables = false, params }: ReadOptions = {},
+  { isCreation = false, withAllVariables = false, params }: FieldReadOptions = {},
 ): Reads {
   const definitions = cachedDefinitions(declared, String(isCreation), () => parseVariables(declared, isCreation));
   const simplified = (tree: Expr): Expr => (isCreation ? onCreation(tree, definitions) : tree);
@@ -83,8 +83,8 @@ function parseVariables(declared: readonly CompiledVariable[], isCreation: boole
 }
 
 /** `a` of `variables.a`. */
-export function variableName(expr: Expr): string | undefined {
-  return expr.kind === 'select' && qualifiedName(expr.operand) === 'variables' ? expr.field : undefined;
+export function nameOfVariableRead(expr: Expr): string | undefined {
+  return expr.kind === 'select' && dottedNameOf(expr.operand) === 'variables' ? expr.field : undefined;
 }
 
 function usedVariables(trees: readonly Expr[], definitions: ReadonlyMap<string, Expr>): ReadonlySet<string> {
@@ -107,7 +107,7 @@ function usedVariables(trees: readonly Expr[], definitions: ReadonlyMap<string, 
 function onCreation(original: Expr, variables: ReadonlyMap<string, Expr>): Expr {
   const expr = mapChildren(original, (child) => onCreation(child, variables));
   const constant = (value: boolean): Expr => ({ kind: 'const', id: expr.id, value });
-  const resolved = (node: Expr): Expr => variables.get(variableName(node) ?? '') ?? node;
+  const resolved = (node: Expr): Expr => variables.get(nameOfVariableRead(node) ?? '') ?? node;
   const isConstant = (node: Expr, value: boolean | null): boolean => {
     const definition = resolved(node);
     return definition.kind === 'const' && definition.value === value;
@@ -131,9 +131,9 @@ function onCreation(original: Expr, variables: ReadonlyMap<string, Expr>): Expr 
   switch (expr.name) {
     case '_==_':
     case '_!=_':
-      if (qualifiedName(first) === 'request.operation' && second.kind === 'const')
+      if (dottedNameOf(first) === 'request.operation' && second.kind === 'const')
         return constant((second.value === 'CREATE') === (expr.name === '_==_'));
-      return qualifiedName(first) === 'oldObject' && isConstant(second, null) ? constant(expr.name === '_==_') : expr;
+      return dottedNameOf(first) === 'oldObject' && isConstant(second, null) ? constant(expr.name === '_==_') : expr;
     case '_||_':
     case '_&&_': {
       const deciding = expr.name === '_||_';

@@ -1,15 +1,20 @@
 /** Whether a mutation can make an object pass a validation that it would fail without it. */
 
-import { type CompiledPolicy } from '#engine/policy';
 import type { NamedRule } from '#engine/kubernetes';
-import { type CompiledMutatingPolicy, type CompiledValidatingPolicy, checkOf, expressionsOf } from '#engine/policy';
+import {
+  type CompiledMutatingPolicy,
+  type CompiledPolicy,
+  type CompiledValidatingPolicy,
+  checkOf,
+  expressionsOf,
+} from '#engine/policy';
 import { isList, isObject, type Json, type JsonObject, memoFor, own, valueAt } from '#engine/values';
 import { commonRule, EVERYTHING } from '#engine/webhook';
 import { canPassWithParents } from './new-parents.ts';
-import { ANY_STEPS, isAlong, knownPart, overlap, type Path } from './paths.ts';
+import { ANY_STEPS, isAlong, knownPart, type Path, pathsOverlap } from './paths.ts';
 import { type KnownParams, type Reads, readsOf } from './reads.ts';
-import { canPassAfter, type Edit } from './trends.ts';
-import { type FieldWrite, type NamedItem, pathOfSteps, withDefaults, writesOf } from './writes.ts';
+import { canPassAfter, type FieldEdit } from './trends.ts';
+import { type FieldWrite, type NamedItem, pathOfSteps, withDefaultedWrites, writesOf } from './writes.ts';
 
 /** What is known of one denial. */
 export interface KnownDenial {
@@ -91,7 +96,7 @@ export function repairableFields(
     (countsAnyLabel || isNamedField(change)) &&
     (change.effect === 'create'
       ? matchReads.deepest.some((read) => isChanged(read, change))
-      : overlap([change.path], matchPaths));
+      : pathsOverlap([change.path], matchPaths));
   const repairs = (change: Change): boolean =>
     checkReads.some((reads) => canSatisfy(change, reads, object)) || canExempt(change) || canEndError(change);
 
@@ -112,7 +117,7 @@ export function canTrigger(
   return changesOf(writer)
     .flatMap((change) => [change, ...inDependents(change)])
     .filter(({ effect }) => effect !== 'append')
-    .some((change) => overlap([change.path], isNamedField(change) ? [...matchPaths, ...allPaths] : matchPaths));
+    .some((change) => pathsOverlap([change.path], isNamedField(change) ? [...matchPaths, ...allPaths] : matchPaths));
 }
 
 function meet(rules: readonly NamedRule[], others: readonly NamedRule[]): boolean {
@@ -135,7 +140,7 @@ function listChanges(writes: readonly FieldWrite[]): readonly Change[] {
       .filter((leaf) => leaf.length > path.length)
       .map((leaf): Change => ({ ...change, path: leaf, effect: 'set', makesParents: true }));
     const defaulted = [change, ...members]
-      .flatMap((written) => withDefaults(written.path).slice(1))
+      .flatMap((written) => withDefaultedWrites(written.path).slice(1))
       .map((field): Change => ({ ...change, path: field, effect: 'set', missing: undefined, makesParents: true }));
     return [change, ...members, ...defaulted, ...inPodResources(change, leaves)];
   });
@@ -148,7 +153,7 @@ function inPodResources(change: Change, leaves: readonly Path[]): readonly Chang
     ['spec', 'initContainers'],
   ];
   const writesResources = [change.path, ...leaves].some((path) => path[3] === 'resources');
-  if (!writesResources || !overlap([change.path], lists)) return [];
+  if (!writesResources || !pathsOverlap([change.path], lists)) return [];
 
   const path = ['spec', 'resources', 'requests'];
   return [{ path, effect: 'set', namedItems: [], canRemove: false, makesParents: true }];
@@ -157,7 +162,7 @@ function inPodResources(change: Change, leaves: readonly Path[]): readonly Chang
 /** A change of a workload's template as it shows in the Job and the Pods that are made from it. */
 function inDependents(change: Change): readonly Change[] {
   const { path, namedItems, missing } = change;
-  const isInTemplate = ['template', 'jobTemplate'].some((template) => overlap([path], [['spec', template]]));
+  const isInTemplate = ['template', 'jobTemplate'].some((template) => pathsOverlap([path], [['spec', template]]));
   if (!isInTemplate) return [];
 
   const inner = {
@@ -178,7 +183,7 @@ function canSatisfy(change: Change, reads: Reads, object: KnownDenial['object'])
   return change.canRemove || canPassAfter(reads, editOf(change));
 }
 
-function editOf(change: Change): Edit {
+function editOf(change: Change): FieldEdit {
   const { path, effect, missing, makesParents } = change;
   if (effect === 'append') return { kind: 'item', path: path.slice(0, path.lastIndexOf('*') + 1), makesParents };
   if (missing) return { kind: 'field', path: missing, makesParents };

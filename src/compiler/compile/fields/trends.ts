@@ -8,9 +8,9 @@
 import { children, constantString, type Expr, isSelecting } from '#engine/cel';
 import { ignoresValueAt } from './other-keys.ts';
 import { isAlong, isSameField, type Path } from './paths.ts';
-import { type Reads, variableName } from './reads.ts';
+import { nameOfVariableRead, type Reads } from './reads.ts';
 
-export interface Edit {
+export interface FieldEdit {
   /** A new item of a list, a field that was missing, or any new value of a field. */
   readonly kind: 'item' | 'field' | 'value';
   /** Such as `spec.containers.*` for an item. */
@@ -33,7 +33,7 @@ const OPPOSITE: Readonly<Record<Direction, Direction>> = { none: 'none', up: 'do
 const FOLLOWING: ReadonlySet<string> = new Set(['dyn', 'or', 'orValue', 'value', '_+_', '_&&_', '_||_']);
 
 /** In doubt the answer is yes. */
-export function canPassAfter(reads: Reads, edit: Edit): boolean {
+export function canPassAfter(reads: Reads, edit: FieldEdit): boolean {
   const trends = new Trends(reads, edit);
   return reads.trees.some((tree) => ['up', 'any'].includes(trends.of(tree, new Map())[0] ?? 'none'));
 }
@@ -43,10 +43,10 @@ const LOOP_KEY: Trend = [];
 
 class Trends {
   readonly #reads: Reads;
-  readonly #edit: Edit;
+  readonly #edit: FieldEdit;
   readonly #variables = new Map<string, Trend>();
 
-  constructor(reads: Reads, edit: Edit) {
+  constructor(reads: Reads, edit: FieldEdit) {
     this.#reads = reads;
     this.#edit = edit;
     for (const [name, tree] of reads.variables) this.#variables.set(name, this.of(tree, new Map()));
@@ -57,7 +57,7 @@ class Trends {
     const isOuter = (field: Path): boolean => field.length < path.length && isAlong(field, path);
     if (this.#reads.wholeFieldsAt(expr).some(isOuter)) return ['any'];
 
-    const name = variableName(expr);
+    const name = nameOfVariableRead(expr);
     if (name !== undefined) return this.#variables.get(name) ?? [];
     if (expr.kind === 'ident' && locals.get(expr.name) === LOOP_KEY) return [];
     if (expr.kind === 'ident')

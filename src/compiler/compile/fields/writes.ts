@@ -10,25 +10,25 @@ import { syntaxOf } from '../expressions/parse-expression.ts';
 import { PossibleKeys } from '../lookups/possible-keys.ts';
 import {
   type Alternatives,
-  type Built,
   type BuiltRecord,
+  type BuiltValue,
   BuiltValues,
-  keysOf,
   type Member,
   memberValues,
-  patternOf,
+  possibleStringsOf,
+  stringPatternOf,
 } from './built-values.ts';
 import { ANY_STEPS, isSameField, knownPart, type Path } from './paths.ts';
 import type { KnownParams } from './reads.ts';
 
 /** In `FieldWrite.steps`: an item of a list. */
-export const ITEM = '[]';
+export const ITEM_STEP = '[]';
 
 /** One target of a JSON Patch, or one leaf of an ApplyConfiguration. */
 export interface FieldWrite {
   /** As far as it is known. An index is `*`, because another patch can shift the items. */
   readonly path: Path;
-  /** The same with `ITEM` for an index. A step can have `*` for a computed name, and `**` for any text. */
+  /** The same with `ITEM_STEP` for an index. A step can have `*` for a computed name, and `**` for any text. */
   readonly steps: readonly string[];
   /**
    * - `set`: it replaces or removes the field, with all below it.
@@ -105,16 +105,16 @@ export function writesIn(parts: readonly MutationPart[], params?: KnownParams): 
 
 /** `steps` in the form of `FieldWrite.path`. */
 export function pathOfSteps(steps: readonly string[]): Path {
-  return knownPart(steps).map((step) => (step === ITEM || step.includes('*') ? '*' : step));
+  return knownPart(steps).map((step) => (step === ITEM_STEP || step.includes('*') ? '*' : step));
 }
 
 /** Where a value of an ApplyConfiguration is merged in. */
 type Target = Pick<FieldWrite, 'steps' | 'namedItems' | 'missing'>;
 
-function appliedWrites(value: Built, target: Target): readonly FieldWrite[] {
+function appliedWrites(value: BuiltValue, target: Target): readonly FieldWrite[] {
   const { steps } = target;
   if (value.kind === 'list')
-    return value.items.flatMap((item) => itemWrites(item, { ...target, steps: [...steps, ITEM] }));
+    return value.items.flatMap((item) => itemWrites(item, { ...target, steps: [...steps, ITEM_STEP] }));
   if (value.kind !== 'record') return [appliedWrite(value, target, 'set')];
   if (value.members.length === 0 && steps.length > 0) return [appliedWrite(value, target, 'create')];
 
@@ -132,16 +132,16 @@ function memberWrites(members: readonly Member[], target: Target): readonly Fiel
 }
 
 /** k8s: items are merged by a key, mostly `name`. An item whose key the list lacks is added. */
-function itemWrites(item: Built, target: Target): readonly FieldWrite[] {
+function itemWrites(item: BuiltValue, target: Target): readonly FieldWrite[] {
   if (item.kind !== 'record') return [appliedWrite(item, target, item.kind === 'string' ? 'append' : 'set')];
 
   const path = pathOfSteps(target.steps);
   const names = memberValues(item.members, 'name');
-  const isOwnName = (name: Built): boolean => name.kind === 'field' && isSameField(name.path, [...path, 'name']);
+  const isOwnName = (name: BuiltValue): boolean => name.kind === 'field' && isSameField(name.path, [...path, 'name']);
   const exists = names.length > 0 && names.every(isOwnName);
-  const isNamed = names.length > 0 && !keysOf(names).includes('*');
+  const isNamed = names.length > 0 && !possibleStringsOf(names).includes('*');
 
-  const namedItems = isNamed ? [...target.namedItems, { path, names: keysOf(names) }] : target.namedItems;
+  const namedItems = isNamed ? [...target.namedItems, { path, names: possibleStringsOf(names) }] : target.namedItems;
   const members = item.members.filter(({ key }) => key !== 'name');
   const fields = memberWrites(members, { ...target, namedItems });
   if (exists) return fields;
@@ -150,7 +150,7 @@ function itemWrites(item: Built, target: Target): readonly FieldWrite[] {
   return [appliedWrite(item, target, 'append'), ...named, ...fields];
 }
 
-function appliedWrite({ node }: Built, target: Target, effect: FieldWrite['effect']): FieldWrite {
+function appliedWrite({ node }: BuiltValue, target: Target, effect: FieldWrite['effect']): FieldWrite {
   return { ...target, path: pathOfSteps(target.steps), effect, leaves: [target.steps], node, value: node };
 }
 
@@ -160,13 +160,13 @@ function patchWrites(patches: readonly BuiltRecord[]): readonly FieldWrite[] {
   const newItems: string[] = [];
 
   return patches.flatMap(({ node, members, absent }) => {
-    const [op = '*', ...otherOps] = keysOf(memberValues(members, 'op'));
+    const [op = '*', ...otherOps] = possibleStringsOf(memberValues(members, 'op'));
     const values = memberValues(members, 'value');
     const written = (name: string): Expr | undefined =>
       node.kind === 'struct' ? node.fields.find((field) => field.name === name)?.value : undefined;
 
     return (['path', 'from'] as const).flatMap((member) =>
-      [...new Set(memberValues(members, member).map(patternOf))].map((pointer): FieldWrite => {
+      [...new Set(memberValues(members, member).map(stringPatternOf))].map((pointer): FieldWrite => {
         const steps = stepsOfPointer(pointer);
         const patch = { op: otherOps.length > 0 ? '*' : op, appends: pointer.endsWith('/-'), member };
         const leaves = member === 'path' ? leavesOf(values, steps) : [steps];
@@ -192,7 +192,7 @@ function effectOf(
 ): FieldWrite['effect'] {
   if (op === 'test' || (op === 'copy' && member === 'from')) return 'read';
   if (op !== 'add' || knownPart(steps).length < steps.length) return 'set';
-  if (steps.at(-1) === ITEM) return 'append';
+  if (steps.at(-1) === ITEM_STEP) return 'append';
   if (!absent.includes(steps.at(-1) ?? '')) return 'set';
 
   // Where the field is missing, `add` replaces nothing.
@@ -205,13 +205,13 @@ function stepsOfPointer(pointer: string): Path {
   return pointer
     .split('/')
     .slice(1)
-    .map((token) => (/^(?:\d+|-)$/.test(token) ? ITEM : unescapeToken(token)));
+    .map((token) => (/^(?:\d+|-)$/.test(token) ? ITEM_STEP : unescapeToken(token)));
 }
 
 /** `a.b` and `a.c` for `{'b': 1, 'c': 2}` at `a`. */
 function leavesOf(values: Alternatives, steps: Path): readonly Path[] {
   const inner = values.flatMap((value) => {
-    if (value.kind === 'list') return value.items.flatMap((item) => leavesOf([item], [...steps, ITEM]));
+    if (value.kind === 'list') return value.items.flatMap((item) => leavesOf([item], [...steps, ITEM_STEP]));
     if (value.kind !== 'record') return [steps];
 
     // Where the pointer is not known, a type such as `Object.spec` still tells the place.
@@ -223,6 +223,6 @@ function leavesOf(values: Alternatives, steps: Path): readonly Path[] {
 }
 
 /** k8s: after each mutation of a Pod, the API server copies a limit to a request that is missing. */
-export function withDefaults(path: Path): readonly Path[] {
+export function withDefaultedWrites(path: Path): readonly Path[] {
   return path.includes('limits') ? [path, path.with(path.indexOf('limits'), 'requests')] : [path];
 }

@@ -1,13 +1,16 @@
 /** The kinds on which a proof about a policy may rely. */
 import { type MatchResources, type NamedRule, type ObjectKind, splitResource } from '#engine/kubernetes';
 import { BUILTIN_GROUPS, matchedKinds } from './matched-kinds.ts';
-import type { Served } from './mutated-kinds.ts';
+import type { ServedKind } from './mutated-kinds.ts';
 
 /**
  * Lists the matched kinds if no cluster can have another, and otherwise none. So each group must be known, and no group,
  * resource or subresource may be `*`: `pods/*` also gets a PodExecOptions.
  */
-export function listExactKinds(match: MatchResources | undefined, served: readonly Served[]): readonly ObjectKind[] {
+export function listExactKinds(
+  match: MatchResources | undefined,
+  served: readonly ServedKind[],
+): readonly ObjectKind[] {
   const isExact = ({ apiGroups = [], resources = [] }: NamedRule): boolean => {
     const serves = (group: string, entry: string): boolean =>
       served.some((row) => row.group === group && row.resource === splitResource(entry).resource);

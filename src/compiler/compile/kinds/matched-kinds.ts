@@ -6,7 +6,7 @@ import {
   type ObjectKind,
   splitResource,
 } from '#engine/kubernetes';
-import type { Served } from './mutated-kinds.ts';
+import type { ServedKind } from './mutated-kinds.ts';
 
 export interface MatchedKinds {
   readonly kinds: readonly ObjectKind[];
@@ -28,7 +28,7 @@ export const OWN_KIND: ReadonlySet<string> = new Set([
   'status',
 ]);
 
-export function matchedKinds(match: MatchResources | undefined, served: readonly Served[]): MatchedKinds {
+export function matchedKinds(match: MatchResources | undefined, served: readonly ServedKind[]): MatchedKinds {
   const kinds = new Map<string, ObjectKind>();
   let complete = true;
   for (const { apiGroups = [], apiVersions = [], resources = [] } of match?.resourceRules ?? []) {

@@ -14,7 +14,7 @@ import type { CompiledCustomResource, CompiledMutatingPolicy } from '#engine/pol
 import { queryExpressions } from '../expressions/queries.ts';
 
 /** A resource with its kind, in one version. */
-export interface Served {
+export interface ServedKind {
   readonly group: string;
   readonly version: string;
   readonly resource: string;
@@ -23,7 +23,7 @@ export interface Served {
 }
 
 /** The subresources with a kind of their own for which the API server has a merge schema. */
-const SUBRESOURCE_KINDS: readonly (Served & { readonly subresource: string; readonly of: ObjectKind })[] = [
+const SUBRESOURCE_KINDS: readonly (ServedKind & { readonly subresource: string; readonly of: ObjectKind })[] = [
   {
     group: '',
     version: 'v1',
@@ -64,7 +64,7 @@ export function mutatedKinds(
 }
 
 /** The built-in resources, and those of CustomResourceDefinitions. */
-export function servedResources(customResources: readonly CompiledCustomResource[]): readonly Served[] {
+export function servedResources(customResources: readonly CompiledCustomResource[]): readonly ServedKind[] {
   return [
     ...BUILTIN_RESOURCES,
     ...customResources.flatMap(({ group, resource, kind, namespaced, versions }) =>
@@ -102,7 +102,7 @@ export function renamedKinds(policies: readonly CompiledMutatingPolicy[]): reado
   );
 }
 
-function reaches(match: MatchResources | undefined, row: Served): boolean {
+function reaches(match: MatchResources | undefined, row: ServedKind): boolean {
   return rulesOf(match).some((rule) => covers(rule, row, undefined));
 }
 
@@ -113,7 +113,7 @@ function rulesOf(match: MatchResources | undefined): readonly NamedRule[] {
 /** Whether a rule matches a subresource; without one, whether it matches the resource or any of its subresources. */
 function covers(
   rule: NamedRule,
-  { group, version, resource }: Pick<Served, 'group' | 'version' | 'resource'>,
+  { group, version, resource }: Pick<ServedKind, 'group' | 'version' | 'resource'>,
   subresource: string | undefined,
 ): boolean {
   const has = (list: readonly string[] | undefined, value: string): boolean =>

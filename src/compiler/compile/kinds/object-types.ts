@@ -17,18 +17,18 @@ export interface ObjectTypes {
   /** The type of the objects of a kind; `undefined` when the kind is unknown. */
   typeOf(kind: ObjectKind): CelType | undefined;
   /** The fields of a type that `typeOf` or another field has; `undefined` for every other type. */
-  fieldsOf(type: string): ReadonlyMap<string, FieldType> | undefined;
+  fieldsOf(type: string): ReadonlyMap<string, FindFieldType> | undefined;
 }
 
 /** Gives the type of a field. Structs get the place as their name: `apps/v1 Deployment.spec.template`. */
-export type FieldType = (place: string) => ValueType;
+export type FindFieldType = (place: string) => ValueType;
 
 export interface ValueType extends FormattedType {
   /** The Go type of a scalar that the API server parses when it decodes an object, such as a quantity. */
   readonly parsedAs?: ScalarType;
 }
 
-type Fields = ReadonlyMap<string, FieldType>;
+type Fields = ReadonlyMap<string, FindFieldType>;
 
 const { BOOL, DYN, INT, STRING, listType, mapType, structType } = types;
 
@@ -45,7 +45,7 @@ export function objectTypes(
     return structType(place);
   };
 
-  const ofNative = (type: NativeType, isRoot = false): FieldType => {
+  const ofNative = (type: NativeType, isRoot = false): FindFieldType => {
     switch (type.kind) {
       case 'string':
         return () => STRING;
@@ -72,7 +72,7 @@ export function objectTypes(
   };
 
   const metadata = native.kinds.get('v1')?.get('ConfigMap')?.fields.get('metadata')?.type;
-  const ofSchema = (schema: JsonObject, isRoot: boolean): FieldType => {
+  const ofSchema = (schema: JsonObject, isRoot: boolean): FindFieldType => {
     const properties = objectAt(schema, 'properties');
     const items = objectAt(schema, 'items');
     const values = objectAt(schema, 'additionalProperties');
@@ -117,7 +117,7 @@ export function objectTypes(
   };
 }
 
-const TYPE_META: readonly (readonly [string, FieldType])[] = [
+const TYPE_META: readonly (readonly [string, FindFieldType])[] = [
   ['apiVersion', () => STRING],
   ['kind', () => STRING],
 ];

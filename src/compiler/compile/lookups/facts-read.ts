@@ -1,12 +1,11 @@
 /** Finds how much of its facts a policy can read, so that a snapshot need hold no more. It errs toward too much. */
-import { type CompiledPolicy } from '#engine/policy';
+
 import { constantString, parse } from '#engine/cel';
 import { parseSelector } from '#engine/kubernetes';
-import { expressionsOf } from '#engine/policy';
+import { type CompiledPolicy, expressionsOf } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import { type Call, FieldsRead } from './fields-read.ts';
 import { PossibleKeys } from './possible-keys.ts';
-
 
 export interface FactsRead {
   /** The keys of annotations. `undefined` for all. */

@@ -2,7 +2,7 @@
  * Finds the fields of looked-up objects that a policy can read, by following values through its expressions. A value that goes where it is
  * not followed counts as read whole, so the result may be too large but never too small.
  */
-import { children, constantString, type Expr, isSelecting, qualifiedName } from '#engine/cel';
+import { children, constantString, dottedNameOf, type Expr, isSelecting } from '#engine/cel';
 
 export type Call = Extract<Expr, { readonly kind: 'call' }>;
 
@@ -84,7 +84,7 @@ export class FieldsRead {
       case 'ident':
         return locals.get(expr.name) ?? this.#global(expr.name.replace(/^\./, ''), expr);
       case 'select': {
-        const isVariable = qualifiedName(expr.operand) === 'variables' && !locals.has('variables');
+        const isVariable = dottedNameOf(expr.operand) === 'variables' && !locals.has('variables');
         const origins = isVariable ? (this.#variables.get(expr.field) ?? []) : this.#step(inner(), expr.field);
         return expr.test ? this.#test(origins) : origins;
       }
@@ -180,8 +180,7 @@ function literalKey(expr: Expr): readonly string[] | undefined {
 
 function isLookup({ target, name }: Call): boolean {
   return (
-    target !== undefined &&
-    /^\.?resource\.(?:Get|Find|List|ListBy|ListByHost)$/.test(`${qualifiedName(target)}.${name}`)
+    target !== undefined && /^\.?resource\.(?:Get|Find|List|ListBy|ListByHost)$/.test(`${dottedNameOf(target)}.${name}`)
   );
 }
 

@@ -3,7 +3,7 @@ import { constantString, type Expr, parse } from '#engine/cel';
 import type { Diagnostic } from '#engine/diagnostics';
 import { apiVersionOf, dns1123Label, fieldText, nearest } from '#engine/kubernetes';
 import { type CompiledCustomResource, type CompiledLookup, parseFieldPath } from '#engine/policy';
-import { expressionsOf } from '../expressions/written-expressions.ts';
+import { listWrittenExpressions } from '../expressions/written-expressions.ts';
 import { servedResources } from '../kinds/mutated-kinds.ts';
 import type { ObjectTypes } from '../kinds/object-types.ts';
 import type { PolicyDocument } from '../policy-document.ts';
@@ -20,7 +20,7 @@ export function compileLookups(
   customResources: readonly CompiledCustomResource[],
   types: () => ObjectTypes,
 ): { readonly lookups: readonly CompiledLookup[]; readonly diagnostics: readonly Diagnostic[] } {
-  const expressions = expressionsOf(policy);
+  const expressions = listWrittenExpressions(policy);
   const read = new FieldsRead();
   const calls = expressions.flatMap(({ source, variable, path }) => {
     const [result, before] = [parse(source, { quotedNames: true }), read.calls.length];

@@ -2,7 +2,7 @@
  * Finds the keys that a policy can compute from literals and from the params of its bundle. For example, in
  * `params.data.keys.split(',').all(key, annotations[key] != '')`, they are the parts of that param's text.
  */
-import { children, constantString, type Expr, isSelecting, qualifiedName } from '#engine/cel';
+import { children, constantString, dottedNameOf, type Expr, isSelecting } from '#engine/cel';
 import { isList, isObject, type Json, own } from '#engine/values';
 import type { Call } from './fields-read.ts';
 
@@ -59,7 +59,7 @@ export class PossibleKeys {
         return locals.get(expr.name);
       case 'select': {
         if (expr.test) return undefined;
-        const isVariable = qualifiedName(expr.operand) === 'variables' && !locals.has('variables');
+        const isVariable = dottedNameOf(expr.operand) === 'variables' && !locals.has('variables');
         return isVariable ? this.#variables.get(expr.field) : fieldOf(operands[0], expr.field);
       }
       case 'list':

@@ -24,7 +24,7 @@ export function withoutItems(name: string): Slip {
 }
 
 /** The paths that a policy reads of the objects of one look-up. */
-export interface Reading {
+export interface LookupReading {
   readonly kind: ObjectKind;
   readonly paths: readonly Path[];
 }
@@ -33,7 +33,11 @@ export interface Reading {
  * A slip for each field that a policy reads and the kind does not have. A policy can join the lists of several kinds, so a field counts
  * as known if it is also read of another kind that has it. `all` has every reading of the policy.
  */
-export function unknownFields({ kind, paths }: Reading, all: readonly Reading[], types: ObjectTypes): readonly Slip[] {
+export function unknownFields(
+  { kind, paths }: LookupReading,
+  all: readonly LookupReading[],
+  types: ObjectTypes,
+): readonly Slip[] {
   const isKnownElsewhere = (path: Path): boolean =>
     all.some(
       (other) =>

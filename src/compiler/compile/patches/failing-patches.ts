@@ -8,7 +8,7 @@ import { syntaxOf } from '../expressions/parse-expression.ts';
 import type { ObjectTypes } from '../kinds/object-types.ts';
 import { checkOperation, checkTarget, checkValue, type PatchFault, type TypedPlace } from './patch-faults.ts';
 import { listRoots } from './patch-warnings.ts';
-import { isComputed, listUnconditionalOperations, readLiteral, type WrittenOperation } from './written-patch.ts';
+import { isComputed, listUnconditionalOperations, literalToJson, type WrittenOperation } from './written-patch.ts';
 
 export interface PatchedKinds {
   /** All kinds that the policy can get. Empty unless they are known, and built in. */
@@ -75,7 +75,7 @@ function mayRepair(later: WrittenOperation, { path }: WrittenOperation): boolean
  */
 function failsDecoding(operations: readonly WrittenOperation[], kind: ObjectKind, native: NativeSchema): boolean {
   const constants = operations.flatMap(({ op, path, value: written }) => {
-    const value = written && !mayMismatchTypeNames(written) ? readLiteral(written) : undefined;
+    const value = written && !mayMismatchTypeNames(written) ? literalToJson(written) : undefined;
     return value === undefined || isComputed(path) || !['add', 'replace'].includes(op) ? [] : [{ op, path, value }];
   });
   const struct = nativeStruct(native, kind);

@@ -12,7 +12,7 @@ import {
   COMPUTED_TEXT,
   isComputed,
   listMembers,
-  readLiteral,
+  literalToJson,
   unwrapDyn,
   type WrittenOperation,
 } from './written-patch.ts';
@@ -204,7 +204,7 @@ export function checkValue(written: Expr, place: TypedPlace, isMerged: boolean):
 
 /** Checks a constant for a quantity, a time or the like, with the decoder that patched objects go through. */
 function checkParsedScalar(node: Expr, place: TypedPlace, scalar: ScalarType): readonly PatchFault[] {
-  const value = readLiteral(node);
+  const value = literalToJson(node);
   if (value === undefined || 'value' in readScalar(scalar, value, 'decode')) return [];
 
   const [expected, help] = PARSED_SCALARS[scalar.kind] ?? [];

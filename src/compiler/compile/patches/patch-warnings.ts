@@ -1,6 +1,6 @@
 /** Warns of the constant parts of a policy's mutations that do not fit the kinds which it matches. */
 import { type Expr, partsOf } from '#engine/cel';
-import { at, type Diagnostic } from '#engine/diagnostics';
+import { type Diagnostic, spanAt } from '#engine/diagnostics';
 import { fieldText, type ObjectKind } from '#engine/kubernetes';
 import { parseExpression } from '../expressions/parse-expression.ts';
 import type { ObjectTypes } from '../kinds/object-types.ts';
@@ -55,7 +55,7 @@ export function findPatchWarnings(
       .map(({ code, message, help, node }): Diagnostic => {
         // A value can be written in a variable.
         const text = partsOf(expr).includes(node) && document.text(path);
-        const span = text ? at(text, offsets.get(node.id) ?? 0) : document.span(path);
+        const span = text ? spanAt(text, offsets.get(node.id) ?? 0) : document.span(path);
         return { severity: 'warning', code, message, field: fieldText(path), span, ...(help && { help }) };
       });
   });

@@ -1,7 +1,7 @@
 /** Reads the operations that an expression for a JSON Patch spells out, as far as they are constant. */
 import { constantString, type Expr, partsOf } from '#engine/cel';
 import type { Json } from '#engine/values';
-import { variableName } from '../fields/reads.ts';
+import { nameOfVariableRead } from '../fields/reads.ts';
 
 /** The syntax trees of a policy's variables, by name. */
 export type Definitions = ReadonlyMap<string, Expr>;
@@ -68,7 +68,7 @@ function readOperation(node: Expr, definitions: Definitions): WrittenOperation |
 
 /** Replaces `variables.a` by its definition. It goes only one step, so that the work stays linear. */
 function resolve(expr: Expr, definitions: Definitions): Expr {
-  return definitions.get(variableName(expr) ?? '') ?? expr;
+  return definitions.get(nameOfVariableRead(expr) ?? '') ?? expr;
 }
 
 /** Returns `x` for `dyn(x)`. */
@@ -85,7 +85,7 @@ export function listMembers(
 }
 
 /** Returns the JSON of a literal, or `undefined` if a part of it is computed, or is converted on its way. */
-export function readLiteral(written: Expr): Json | undefined {
+export function literalToJson(written: Expr): Json | undefined {
   const expr = unwrapDyn(written);
 
   if (expr.kind === 'const') {
@@ -93,11 +93,11 @@ export function readLiteral(written: Expr): Json | undefined {
     return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean' ? value : undefined;
   }
   if (expr.kind === 'list') {
-    const items = expr.elements.map(readLiteral);
+    const items = expr.elements.map(literalToJson);
     return items.every((item) => item !== undefined) ? items : undefined;
   }
   if (expr.kind !== 'map' && expr.kind !== 'struct') return undefined;
 
-  const entries = listMembers(expr).map(({ name, value }) => [name, readLiteral(value)]);
+  const entries = listMembers(expr).map(({ name, value }) => [name, literalToJson(value)]);
   return entries.some((entry) => entry.includes(undefined)) ? undefined : Object.fromEntries(entries);
 }

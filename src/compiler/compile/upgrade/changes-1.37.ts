@@ -1,9 +1,9 @@
 /** Expressions that end otherwise in Kubernetes 1.37 than before. Those that it refuses are found by compiling for it. */
-import { type CelType, check, type Expr, partsOf } from '#engine/cel';
+import { type CelType, checkExpression, type Expr, partsOf } from '#engine/cel';
 import { environment } from '../expressions/compile-expression.ts';
 import type { WrittenExpression } from '../expressions/policy-expressions.ts';
 import { typedEnvironment } from '../warnings/type-warnings.ts';
-import type { Finder, Found, Subject } from './finder.ts';
+import type { Finder, Subject, UpgradeFinding } from './finder.ts';
 
 export const FINDERS_1_37: readonly Finder[] = [
   missingOptionals,
@@ -14,12 +14,12 @@ export const FINDERS_1_37: readonly Finder[] = [
 ];
 
 /** `a.b.orValue(…)`, where `a.b` is not an optional. */
-function missingOptionals({ written, parsed, variables }: Subject): readonly Found[] {
-  const result = check(parsed, environment(written.use, { params: true, variables }));
+function missingOptionals({ written, parsed, variables }: Subject): readonly UpgradeFinding[] {
+  const result = checkExpression(parsed, environment(written.use, { params: true, variables }));
   if ('issues' in result) return [];
   const { checked } = result;
   const optional = new Set(variables.flatMap(({ name, type }) => (type && isOptional(type) ? [name] : [])));
-  return partsOf(checked.expr).flatMap((expr): readonly Found[] => {
+  return partsOf(checked.expr).flatMap((expr): readonly UpgradeFinding[] => {
     if (expr.kind !== 'call' || !expr.target || (expr.name !== 'or' && expr.name !== 'orValue')) return [];
     const { target } = expr;
     const isVariable =
@@ -55,8 +55,8 @@ function isOptional(type: CelType): boolean {
 }
 
 /** `a.indexOf("", 20)` */
-function emptySearches({ parsed }: Subject): readonly Found[] {
-  return partsOf(parsed.expr).flatMap((expr): readonly Found[] => {
+function emptySearches({ parsed }: Subject): readonly UpgradeFinding[] {
+  return partsOf(parsed.expr).flatMap((expr): readonly UpgradeFinding[] => {
     if (expr.kind !== 'call' || !/^(?:lastI|i)ndexOf$/.test(expr.name) || expr.args.length !== 2) return [];
     const [needle] = expr.args;
     if (needle?.kind !== 'const' || needle.value !== '') return [];
@@ -75,14 +75,14 @@ function misfits(
 ): readonly { readonly offset: number | undefined; readonly args: readonly CelType[] }[] {
   const { written, parsed, variables, kinds, types: objects } = subject;
   return kinds.flatMap((kind) => {
-    const result = check(parsed, typedEnvironment(written, kind, variables, objects));
+    const result = checkExpression(parsed, typedEnvironment(written, kind, variables, objects));
     if (!('issues' in result)) return [];
     return result.issues.flatMap((issue) => (issue.code === 'no-overload' && issue.name === name ? [issue] : []));
   });
 }
 
 /** `s == ""`, where `s` is a part of a built-in object with fields of its own. */
-function unequalKinds(subject: Subject): readonly Found[] {
+function unequalKinds(subject: Subject): readonly UpgradeFinding[] {
   return misfits(subject, '_==_').flatMap(({ offset, args: [left, right] }) =>
     left && right && AGGREGATES.has(left.kind) && SCALARS.has(right.kind)
       ? [
@@ -99,7 +99,7 @@ function unequalKinds(subject: Subject): readonly Found[] {
 const PATCHES: ReadonlySet<WrittenExpression['use']> = new Set(['applyConfiguration', 'jsonPatch']);
 
 /** `c.env + [Object.spec.containers.env{…}]` */
-function copiedItems(subject: Subject): readonly Found[] {
+function copiedItems(subject: Subject): readonly UpgradeFinding[] {
   if (!subject.readsFirst || !PATCHES.has(subject.written.use)) return [];
   const isApply = subject.written.use === 'applyConfiguration';
   return misfits(subject, '_+_').flatMap(({ offset, args }) =>
@@ -119,7 +119,7 @@ function copiedItems(subject: Subject): readonly Found[] {
 }
 
 /** `JSONPatch{…, value: object.metadata.labels}` */
-function copiedValues(subject: Subject): readonly Found[] {
+function copiedValues(subject: Subject): readonly UpgradeFinding[] {
   const { written, parsed, variables, kinds, types: objects, readsFirst } = subject;
   if (written.use !== 'jsonPatch') return [];
   return partsOf(parsed.expr).flatMap((expr) => {
@@ -131,7 +131,10 @@ function copiedValues(subject: Subject): readonly Found[] {
     if (!value || !root || !(root === 'request' || root === 'namespaceObject' || (readsFirst && root === 'object')))
       return [];
     const isCopied = kinds.some((kind) => {
-      const result = check({ ...parsed, expr: value.value }, typedEnvironment(written, kind, variables, objects));
+      const result = checkExpression(
+        { ...parsed, expr: value.value },
+        typedEnvironment(written, kind, variables, objects),
+      );
       return 'checked' in result && AGGREGATES.has(result.checked.type.kind);
     });
     const message = `from Kubernetes 1.37 on, the value of a JSONPatch cannot be a list or map of \`${root}\``;

@@ -1,7 +1,7 @@
 /** Expressions that end otherwise in Kubernetes 1.38 than before. Those that it refuses are found by compiling for it. */
-import { check, type Expr, partsOf } from '#engine/cel';
+import { checkExpression, type Expr, partsOf } from '#engine/cel';
 import { typedEnvironment } from '../warnings/type-warnings.ts';
-import type { Finder, Found, Subject } from './finder.ts';
+import type { Finder, Subject, UpgradeFinding } from './finder.ts';
 
 export const FINDERS_1_38: readonly Finder[] = [slicedStructs, orderedNaN];
 
@@ -14,14 +14,14 @@ function slicedStructs({
   types,
   isMutating,
   readsFirst,
-}: Subject): readonly Found[] {
+}: Subject): readonly UpgradeFinding[] {
   if (isMutating && !readsFirst) return [];
 
   return kinds.flatMap((kind) => {
-    const result = check(parsed, typedEnvironment(written, kind, variables, types));
+    const result = checkExpression(parsed, typedEnvironment(written, kind, variables, types));
     const typeOf = ({ id }: Expr) => ('checked' in result ? result.checked.types.get(id) : undefined);
 
-    return partsOf(parsed.expr).flatMap((expr): readonly Found[] => {
+    return partsOf(parsed.expr).flatMap((expr): readonly UpgradeFinding[] => {
       if (expr.kind !== 'call' || !['slice', 'reverse'].includes(expr.name) || !expr.target) return [];
       // A macro or `+` makes a list of its own.
       const isCopy =
@@ -38,8 +38,8 @@ function slicedStructs({
 const ORDERINGS: ReadonlySet<string> = new Set(['_<_', '_<=_', '_>_', '_>=_']);
 
 /** `!(double(a) > 5.0)`, which admits the string `NaN`. Without the `!` it is denied before and after. */
-function orderedNaN({ parsed }: Subject): readonly Found[] {
-  return partsOf(parsed.expr).flatMap((expr): readonly Found[] => {
+function orderedNaN({ parsed }: Subject): readonly UpgradeFinding[] {
+  return partsOf(parsed.expr).flatMap((expr): readonly UpgradeFinding[] => {
     const [negated] = expr.kind === 'call' && expr.name === '!_' ? expr.args : [];
     if (!negated) return [];
 

@@ -21,11 +21,11 @@ export interface Subject {
   readonly readsFirst: boolean;
 }
 
-export interface Found {
+export interface UpgradeFinding {
   /** The UTF-16 offset of the node. */
   readonly offset: number | undefined;
   readonly message: string;
   readonly help: string;
 }
 
-export type Finder = (subject: Subject) => readonly Found[];
+export type Finder = (subject: Subject) => readonly UpgradeFinding[];

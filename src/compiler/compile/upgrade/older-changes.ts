@@ -1,7 +1,7 @@
 /** Expressions that end otherwise after a step between Kubernetes 1.30 and 1.36. `test/vectors/server-outcomes.json` shows the steps. */
-import { constantString, type Expr, partsOf, qualifiedName } from '#engine/cel';
+import { constantString, dottedNameOf, type Expr, partsOf } from '#engine/cel';
 import { DIFFERENCES } from '#engine/kubernetes';
-import type { Finder, Found, Subject } from './finder.ts';
+import type { Finder, Subject, UpgradeFinding } from './finder.ts';
 
 type Call = Extract<Expr, { readonly kind: 'call' }>;
 
@@ -87,7 +87,7 @@ const CHANGES: readonly Change[] = [
 /** Each finder with the minor version that brings its change. */
 export const OLDER_FINDERS = CHANGES.map(({ since, affects, what, help }): readonly [number, Finder] => [
   since,
-  (subject): readonly Found[] =>
+  (subject): readonly UpgradeFinding[] =>
     partsOf(subject.parsed.expr)
       .filter((expr) => affects(expr, subject))
       .map(({ id }) => ({
@@ -150,7 +150,7 @@ function isUnstoredMetadata(expr: Expr | undefined, subject: Subject, seen: Set<
   if (isCall(expr, 'or', 'orValue', 'value', 'dyn', '_?_:_'))
     return [expr.target, ...expr.args].some((one) => isUnstoredMetadata(one, subject, seen));
   const { of, field } = selection(expr) ?? {};
-  const owner = (of && qualifiedName(of)) ?? '';
+  const owner = (of && dottedNameOf(of)) ?? '';
   if (owner === 'variables')
     return isUnstoredMetadata(subject.expressions.find(({ variable }) => variable === field)?.expr, subject, seen);
   const stored = ['oldObject', 'params', 'namespaceObject', ...(subject.isMutating ? [] : ['object'])];

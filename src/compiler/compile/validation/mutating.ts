@@ -1,6 +1,6 @@
 /** The API's rules for MutatingAdmissionPolicy. */
 
-import type { FieldPath, MutatingAdmissionPolicy, Mutation } from '#engine/kubernetes';
+import type { FieldPath, MutatingAdmissionPolicy, MutationSpec } from '#engine/kubernetes';
 import { goTrim } from '#engine/values';
 import type { Faults } from './faults.ts';
 import { checkMutatingOperations } from './match-resources.ts';
@@ -29,7 +29,7 @@ export function checkMutatingPolicy(
   }
 }
 
-function checkMutation(mutation: Partial<Mutation>, path: FieldPath, faults: Faults): void {
+function checkMutation(mutation: Partial<MutationSpec>, path: FieldPath, faults: Faults): void {
   const { patchType } = mutation;
   if (!patchType) {
     faults.required([...path, 'patchType']);

@@ -10,7 +10,7 @@ import {
   parseApiVersion,
   qualifiedName,
   type ValidatingAdmissionPolicy,
-  type Variable,
+  type VariableSpec,
 } from '#engine/kubernetes';
 import { goTrim } from '#engine/values';
 import { withMatchDefaults } from '../defaults.ts';
@@ -80,7 +80,7 @@ const RESERVED: ReadonlySet<string> = new Set(
   ),
 );
 
-function checkVariable({ name = '', expression = '' }: Partial<Variable>, path: FieldPath, faults: Faults): void {
+function checkVariable({ name = '', expression = '' }: Partial<VariableSpec>, path: FieldPath, faults: Faults): void {
   if (goTrim(name) === '') faults.required([...path, 'name'], 'name is not specified');
   else if (!IDENTIFIER.test(name) || RESERVED.has(name)) {
     faults.invalid([...path, 'name'], name, 'must be a valid CEL identifier');

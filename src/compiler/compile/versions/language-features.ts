@@ -1,6 +1,6 @@
 /** The parts of CEL that an expression uses, by the names under which `recorded-versions.json` has their first versions. */
 
-import { type Expr, partsOf, qualifiedName } from '#engine/cel';
+import { dottedNameOf, type Expr, partsOf } from '#engine/cel';
 import { NEWEST_VERSION } from '#engine/kubernetes';
 import { once } from '#engine/values';
 import { environment } from '../expressions/compile-expression.ts';
@@ -42,14 +42,14 @@ export function featuresOf(source: string): readonly Feature[] {
 function ownFeatures(expr: Expr): readonly Feature[] {
   if (expr.kind === 'comprehension') return expr.variable2 === undefined ? [] : [SYNTAX.twoVariables];
   if (expr.kind === 'select' || expr.kind === 'ident') {
-    const name = withoutRoot(qualifiedName(expr) ?? '');
+    const name = withoutRoot(dottedNameOf(expr) ?? '');
     return wholeLanguage().typeNames.has(name) ? [{ key: name, text: `\`${name}\`` }] : [];
   }
   if (expr.kind !== 'call') return [];
   const { name, target, args } = expr;
   if (name === '@sortByAssociatedKeys') return [SYNTAX.sortBy];
   if (name === 'format' && target) return [target.kind === 'const' ? SYNTAX.constantFormat : SYNTAX.computedFormat];
-  const prefix = target && qualifiedName(target);
+  const prefix = target && dottedNameOf(target);
   const qualified = withoutRoot(`${prefix}.${name}`);
   // As in the checker: `lists.range(…)` is a function of the library, `lists.size()` a method of a variable.
   if (prefix && wholeLanguage().functions.has(qualified)) return [callFeature(qualified, false, args.length)];

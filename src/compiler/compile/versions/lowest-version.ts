@@ -2,25 +2,24 @@
  * The lowest minor version of Kubernetes whose API server can evaluate a policy itself. For older clusters, postern evaluates it. The
  * annotation `postern/kubernetes` may state that version, and is checked here.
  */
-import { type CompiledPolicy } from '#engine/policy';
+
 import type { Diagnostic } from '#engine/diagnostics';
 import { kindSince, minorOf, type NativeSchema } from '#engine/kubernetes';
-import { expressionsOf } from '#engine/policy';
+import { type CompiledPolicy, expressionsOf } from '#engine/policy';
 import { memo, stringAt } from '#engine/values';
 import type { PolicyDocument } from '../policy-document.ts';
 import { fieldWarnings } from '../warnings/cluster-warnings.ts';
 import { featuresOf } from './language-features.ts';
 import { acceptedSince, OLDEST_WITH_CEL } from './recorded-versions.ts';
 
-
 /** A minor version, and what needs it. */
-export interface Need {
+export interface VersionNeed {
   readonly minor: number;
   readonly because: string;
 }
 
 /** What needs the newest version in a policy: its kind, or a part of an expression. */
-export function lowestVersion(policy: CompiledPolicy): Need {
+export function lowestVersion(policy: CompiledPolicy): VersionNeed {
   const kind = 'mutations' in policy ? 'MutatingAdmissionPolicy' : 'ValidatingAdmissionPolicy';
   const needs = expressionsOf(policy).map(({ source }) => lowestVersionOfExpression(source));
   return needs.reduce(newer, { minor: kindSince(kind), because: kind });
@@ -30,7 +29,7 @@ export function lowestVersion(policy: CompiledPolicy): Need {
  * The lowest version whose API server accepts a valid expression in a new policy or webhook configuration. Never below 1.29, the oldest
  * recorded server with match conditions.
  */
-export function lowestVersionOfExpression(source: string): Need {
+export function lowestVersionOfExpression(source: string): VersionNeed {
   return needs(source, () =>
     featuresOf(source)
       .map(({ key, text }) => ({ minor: acceptedSince(key), because: text }))
@@ -39,9 +38,9 @@ export function lowestVersionOfExpression(source: string): Need {
 }
 
 /** The prefilter asks for each call in each case, and a routing for each condition. */
-const needs = memo<Need>(4_000);
+const needs = memo<VersionNeed>(4_000);
 
-function newer(one: Need, other: Need): Need {
+function newer(one: VersionNeed, other: VersionNeed): VersionNeed {
   return other.minor > one.minor ? other : one;
 }
 

@@ -1,14 +1,14 @@
 /** Finds the parts of a policy's expressions that each evaluation reaches, and the type errors among them. */
-import { type CompiledPolicy } from '#engine/policy';
-import { type CelType, check, children, type Expr, type Issue, types } from '#engine/cel';
+
+import { type CelType, checkExpression, children, type Expr, type Issue, types } from '#engine/cel';
 import { NEWEST_VERSION } from '#engine/kubernetes';
+import type { CompiledPolicy } from '#engine/policy';
 import type { VariableDeclaration } from '../expressions/compile-expression.ts';
 import { explain } from '../expressions/explain.ts';
 import { parseExpression, syntaxOf } from '../expressions/parse-expression.ts';
-import { variableName } from '../fields/reads.ts';
+import { nameOfVariableRead } from '../fields/reads.ts';
 import type { ObjectTypes } from '../kinds/object-types.ts';
 import { typedEnvironment } from './type-warnings.ts';
-
 
 /** These can have a value although an operand has an error, or is not evaluated. */
 const ABSORBING: readonly string[] = ['_&&_', '_||_', 'or', 'orValue'];
@@ -32,7 +32,7 @@ export function listReachedNodes(policy: CompiledPolicy): ReadonlyMap<string, re
     const nodes = syntaxOf(source).flatMap(listIn);
     reached.set(source, nodes);
 
-    const used = nodes.map(variableName);
+    const used = nodes.map(nameOfVariableRead);
     for (const { name, expression } of policy.variables) if (used.includes(name)) sources.add(expression.source);
   }
   return reached;
@@ -56,7 +56,11 @@ function alwaysFails(issue: Issue): boolean {
  * Describes the first reached call that cannot take its arguments, such as `object.spec.replicas <= params.data.max`.
  * `object` is the type of one matched kind, if that is known.
  */
-export function findTypeError(policy: CompiledPolicy, object: CelType | undefined, known: ObjectTypes): string | undefined {
+export function findTypeError(
+  policy: CompiledPolicy,
+  object: CelType | undefined,
+  known: ObjectTypes,
+): string | undefined {
   const reached = listReachedNodes(policy);
   const params = policy.paramKind && known.typeOf(policy.paramKind);
   const kindTypes = { object: object ?? types.DYN, params, kubernetes: NEWEST_VERSION };
@@ -69,7 +73,7 @@ export function findTypeError(policy: CompiledPolicy, object: CelType | undefine
     if (!('parsed' in syntax)) return undefined;
 
     const env = typedEnvironment({ use }, kindTypes, variables, known);
-    const result = check(syntax.parsed, env);
+    const result = checkExpression(syntax.parsed, env);
     const name = policy.variables[index]?.name;
     if (name) variables.push('checked' in result ? { name, type: result.checked.type } : { name });
     if ('checked' in result) continue;

@@ -3,16 +3,12 @@
  * request to be seen, so a policy that it does not find can still always fail.
  */
 
-import { type CompiledPolicy } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
-import { types as celTypes, constantString, type Expr, partsOf, qualifiedName, selectionOf } from '#engine/cel';
+import { types as celTypes, constantString, dottedNameOf, type Expr, partsOf, selectionOf } from '#engine/cel';
 import { linkNative, NEWEST_VERSION, type ObjectKind } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { link } from '#engine/merge';
-import type {
-  CompiledBinding,
-  CompiledPolicies,
-} from '#engine/policy';
+import type { CompiledBinding, CompiledPolicies } from '#engine/policy';
+import { allPolicies, type CompiledPolicy } from '#engine/policy';
 import { once } from '#engine/values';
 import { syntaxOf } from '../expressions/parse-expression.ts';
 import { listExactKinds } from '../kinds/exact-kinds.ts';
@@ -22,7 +18,6 @@ import { adviseOnParamKind } from '../kinds/param-kinds.ts';
 import { findFailingPatch } from '../patches/failing-patches.ts';
 import { findTypeError, listReachedNodes } from './certain-errors.ts';
 import { findCertainFault } from './configuration-warnings.ts';
-
 
 interface Cause {
   /** Completes "it fails, because …". */
@@ -80,7 +75,7 @@ function findParamFault(policy: CompiledPolicy, { customResources }: CompiledPol
 
   // A condition such as `params != null` skips the policy.
   const withoutParam = listDenyingBindings(policy).find(({ paramRef }) => !paramRef);
-  if (!withoutParam || listConditionNodes(policy).some((node) => qualifiedName(node) === 'params')) return undefined;
+  if (!withoutParam || listConditionNodes(policy).some((node) => dottedNameOf(node) === 'params')) return undefined;
   if (!listCertainReads(policy).some((path) => path.startsWith('params.'))) return undefined;
   return { message: '`params` is null', help: `add a \`paramRef\` to the binding ${withoutParam.name}` };
 }
@@ -153,5 +148,5 @@ function listAwaitedFields({ matchConditions }: CompiledPolicy): readonly string
 /** Lists the paths, such as `object.spec.replicas`, that each evaluation selects where nothing absorbs an error. */
 function listCertainReads(policy: CompiledPolicy): readonly string[] {
   const nodes = [...listReachedNodes(policy).values()].flat();
-  return nodes.flatMap((node) => (node.kind === 'select' && qualifiedName(node)) || []);
+  return nodes.flatMap((node) => (node.kind === 'select' && dottedNameOf(node)) || []);
 }

@@ -1,7 +1,5 @@
 /** Fields that mutations write and a cluster lacks. Its API server drops them from a webhook's patch without a word. */
 
-import { type CompiledPolicy } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
 import type { Diagnostic } from '#engine/diagnostics';
 import {
   knownVersion,
@@ -10,14 +8,14 @@ import {
   type NativeSchema,
   type NativeType,
   nativeStruct,
-  rulesOf,
+  versionRulesOf,
 } from '#engine/kubernetes';
-import type { CompiledMutatingPolicy, CompiledPolicies, } from '#engine/policy';
-import { expressionsOf } from '#engine/policy';
+import type { CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
+import { allPolicies, type CompiledPolicy, expressionsOf } from '#engine/policy';
 import { memoFor, once } from '#engine/values';
 import { queryExpressions } from '../expressions/queries.ts';
 import { ANY_STEPS, type Path } from '../fields/paths.ts';
-import { type FieldWrite, ITEM, writesOf } from '../fields/writes.ts';
+import { type FieldWrite, ITEM_STEP, writesOf } from '../fields/writes.ts';
 import { mutatedKinds } from '../kinds/mutated-kinds.ts';
 import { dropsField } from '../versions/recorded-versions.ts';
 
@@ -39,11 +37,8 @@ export function clusterWarnings(compiled: CompiledPolicies, kubernetes: string):
   );
 }
 
-function cidrWarnings(
-  policy: CompiledPolicy,
-  kubernetes: string,
-): readonly Diagnostic[] {
-  const { sameStartCidrs } = rulesOf({ kubernetes: knownVersion(kubernetes) });
+function cidrWarnings(policy: CompiledPolicy, kubernetes: string): readonly Diagnostic[] {
+  const { sameStartCidrs } = versionRulesOf({ kubernetes: knownVersion(kubernetes) });
   if (!sameStartCidrs || !queryExpressions(expressionsOf(policy)).calls('containsCIDR')) return [];
 
   const message = `\`${policy.name}\` uses \`containsCIDR\`, which in Kubernetes ${kubernetes} is false for most ranges inside`;
@@ -87,7 +82,8 @@ function fieldsWrittenBy(policy: CompiledMutatingPolicy, types: NativeSchema): R
 function fieldsAlong(type: NativeType, steps: Path, path: Path): readonly (readonly [string, string])[] {
   const [step, ...rest] = steps;
   if (step === undefined) return [];
-  if (type.kind === 'list') return fieldsAlong(type.item, [ITEM, '*', ANY_STEPS].includes(step) ? rest : steps, path);
+  if (type.kind === 'list')
+    return fieldsAlong(type.item, [ITEM_STEP, '*', ANY_STEPS].includes(step) ? rest : steps, path);
 
   const inner = [...path, step.replaceAll(ANY_STEPS, '*')];
   if (type.kind === 'map') return fieldsAlong(type.item, rest, inner);

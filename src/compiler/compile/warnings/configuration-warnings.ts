@@ -5,7 +5,7 @@
  */
 
 import { type Expr, parse, partsOf } from '#engine/cel';
-import { at, type Diagnostic } from '#engine/diagnostics';
+import { type Diagnostic, spanAt } from '#engine/diagnostics';
 import { type FieldPath, nearest, splitResource } from '#engine/kubernetes';
 import { ANY_CUSTOM_RESOURCE, type ListShape, lookup, type MergeNode, type MergeSchema } from '#engine/merge';
 import type { CompiledCustomResource, CompiledMutatingPolicy } from '#engine/policy';
@@ -123,7 +123,7 @@ function withoutDefinition(source: string): readonly Finding[] {
 
 function diagnostic(document: PolicyDocument, path: FieldPath, { code, message, help, offset }: Finding): Diagnostic {
   const text = document.text(path);
-  const span = text ? at(text, offset) : document.span(path);
+  const span = text ? spanAt(text, offset) : document.span(path);
   return { severity: 'warning', code, message, span, ...(help === undefined ? {} : { help }) };
 }
 

@@ -5,7 +5,7 @@ import type { CompiledPolicies } from '#engine/policy';
 import { type Json, objectAt, objectsAt, stringAt, stringsAt } from '#engine/values';
 import { ofException } from '../exceptions/impossible-exception-names.ts';
 import type { PolicyDocument } from '../policy-document.ts';
-import { type Fault, ofName } from './name-faults.ts';
+import { findNameFaults, type NameFault } from './name-faults.ts';
 
 /** `customKinds` are those of the CustomResourceDefinitions at hand. */
 export function impossibleNames(
@@ -29,11 +29,11 @@ export function impossibleNames(
   }));
 }
 
-function ofSelector(spec: Json | undefined, field: string): readonly Fault[] {
+function ofSelector(spec: Json | undefined, field: string): readonly NameFault[] {
   const path = [field, 'namespaceSelector'];
   const selector = objectAt(spec, ...path);
-  const requirement = (key: string, values: readonly string[], ...place: FieldPath): readonly Fault[] => {
-    if (key === NAMESPACE_NAME) return values.flatMap((name) => ofName('namespace', name, [...path, ...place]));
+  const requirement = (key: string, values: readonly string[], ...place: FieldPath): readonly NameFault[] => {
+    if (key === NAMESPACE_NAME) return values.flatMap((name) => findNameFaults('namespace', name, [...path, ...place]));
     return key === 'metadata.name' || nearest(key, [NAMESPACE_NAME], 2)
       ? [
           [

@@ -1,7 +1,7 @@
 /** Why nothing of a kind can have a name. */
 import { dns1123Label, dns1123Subdomain, type FieldPath, pathSegmentName } from '#engine/kubernetes';
 
-export type Fault = readonly [path: FieldPath, message: string, help: string];
+export type NameFault = readonly [path: FieldPath, message: string, help: string];
 
 /** k8s: the names of these kinds only have to fit into a path. */
 const FREE_NAMES =
@@ -10,12 +10,12 @@ const FREE_NAMES =
 const IS_LABEL = /^(?:[Nn]amespace|container)$/;
 
 /** `what` is a kind, `namespace`, `container` or `cluster`. `example` makes a name from what is written. */
-export function ofName(
+export function findNameFaults(
   what: string,
   name: string,
   path: FieldPath,
   example = (text: string) => text,
-): readonly Fault[] {
+): readonly NameFault[] {
   const rules = IS_LABEL.test(what) ? dns1123Label : FREE_NAMES.test(what) ? pathSegmentName : dns1123Subdomain;
   const check = (text: string): readonly string[] => rules(example(text));
   const [rule] = check(name);

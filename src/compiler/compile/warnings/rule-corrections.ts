@@ -1,9 +1,9 @@
 /** Explains a group or a resource of a rule that Kubernetes does not serve, and suggests the name that was meant. */
 import { type FieldPath, type NamedRule, nearest, splitResource } from '#engine/kubernetes';
 import { BUILTIN_GROUPS, includes } from '../kinds/matched-kinds.ts';
-import type { Served } from '../kinds/mutated-kinds.ts';
+import type { ServedKind } from '../kinds/mutated-kinds.ts';
 
-export interface Fault {
+export interface RuleFault {
   readonly code: 'unknown-resource' | 'unknown-group' | 'never-matches';
   readonly message: string;
   readonly help?: string | undefined;
@@ -13,7 +13,7 @@ export interface Fault {
   readonly path: FieldPath;
 }
 
-export type EntryFault = Omit<Fault, 'path'>;
+export type EntryFault = Omit<RuleFault, 'path'>;
 
 /** Resources that are not yet stable. */
 const UNSTABLE: ReadonlySet<string> = new Set([
@@ -32,8 +32,8 @@ const UNSTABLE: ReadonlySet<string> = new Set([
 export function groupCorrection(
   group: string,
   { apiGroups = [], apiVersions = [], resources = [] }: NamedRule,
-  served: readonly Served[],
-): Pick<Fault, 'help' | 'fix'> | undefined {
+  served: readonly ServedKind[],
+): Pick<RuleFault, 'help' | 'fix'> | undefined {
   if (group === 'core' || /^v\d+((alpha|beta)\d+)?$/.test(group)) {
     return { help: 'the group of Pods, Services and the like is `""`', fix: '""' };
   }
@@ -54,7 +54,11 @@ export function groupCorrection(
 }
 
 /** Finds the group that was probably meant. One that serves a resource of the rule goes before a similar name. */
-function suggestGroup(written: string, resources: readonly string[], served: readonly Served[]): string | undefined {
+function suggestGroup(
+  written: string,
+  resources: readonly string[],
+  served: readonly ServedKind[],
+): string | undefined {
   const names = resources.map((entry) => splitResource(entry).resource);
   const serving = served.filter(({ resource }) => names.includes(resource));
   const groups = (serving.length > 0 ? serving : served).map(({ group }) => group);
@@ -66,7 +70,7 @@ function suggestGroup(written: string, resources: readonly string[], served: rea
 export function unknownResource(
   { apiGroups = [], apiVersions = [] }: NamedRule,
   resource: string,
-  served: readonly Served[],
+  served: readonly ServedKind[],
 ): EntryFault | undefined {
   if (UNSTABLE.has(resource)) return undefined;
   const byKind = served.find(({ kind }) => resource !== kind.toLowerCase() && resource === kind);

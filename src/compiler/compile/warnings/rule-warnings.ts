@@ -13,9 +13,9 @@ import {
   splitResource,
 } from '#engine/kubernetes';
 import { BUILTIN_GROUPS, includes } from '../kinds/matched-kinds.ts';
-import type { Served } from '../kinds/mutated-kinds.ts';
+import type { ServedKind } from '../kinds/mutated-kinds.ts';
 import type { PolicyDocument } from '../policy-document.ts';
-import { type EntryFault, type Fault, groupCorrection, unknownResource } from './rule-corrections.ts';
+import { type EntryFault, groupCorrection, type RuleFault, unknownResource } from './rule-corrections.ts';
 
 /** The only operation that admission gets for each subresource of the built-in resources. */
 const SUBRESOURCES: Readonly<Record<string, Operation>> = {
@@ -44,7 +44,7 @@ export function ruleWarnings(
   document: PolicyDocument,
   match: MatchResources | undefined,
   path: FieldPath,
-  served: readonly Served[],
+  served: readonly ServedKind[],
 ): readonly Diagnostic[] {
   const rules = match?.resourceRules ?? [];
   // policies with such names come from files of the API server, and can match every resource
@@ -69,8 +69,8 @@ export function ruleWarnings(
   }));
 }
 
-function faultsOf(rule: NamedRule, served: readonly Served[]): readonly Fault[] {
-  const groups = (rule.apiGroups ?? []).flatMap((group, index): readonly Fault[] => {
+function faultsOf(rule: NamedRule, served: readonly ServedKind[]): readonly RuleFault[] {
+  const groups = (rule.apiGroups ?? []).flatMap((group, index): readonly RuleFault[] => {
     if (group === '*' || BUILTIN_GROUPS.has(group)) return [];
 
     const correction = groupCorrection(group, rule, served);
@@ -79,14 +79,14 @@ function faultsOf(rule: NamedRule, served: readonly Served[]): readonly Fault[] 
   });
   if (groups.length > 0 && groups.length === rule.apiGroups?.length) return groups;
 
-  const entries = (rule.resources ?? []).flatMap((entry, index): readonly Fault[] => {
+  const entries = (rule.resources ?? []).flatMap((entry, index): readonly RuleFault[] => {
     const fault = entryFault(rule, entry, served);
     return fault ? [{ ...fault, path: ['resources', index] }] : [];
   });
   return [...groups, ...entries];
 }
 
-function entryFault(rule: NamedRule, entry: string, served: readonly Served[]): EntryFault | undefined {
+function entryFault(rule: NamedRule, entry: string, served: readonly ServedKind[]): EntryFault | undefined {
   const { resource, subresource } = splitResource(entry);
   if (resource === '*') return undefined;
   const { apiGroups = [], apiVersions = [], operations = [] } = rule;

@@ -1,11 +1,11 @@
 /** From Kubernetes 1.37 on, `name.includes('debug')` compiles. But unlike in JavaScript, it means `name == 'debug'`. */
-import { type CelType, check, partsOf, types } from '#engine/cel';
-import { at, type Diagnostic } from '#engine/diagnostics';
+import { type CelType, checkExpression, partsOf, types } from '#engine/cel';
+import { type Diagnostic, spanAt } from '#engine/diagnostics';
 import { fieldText } from '#engine/kubernetes';
 import type { VariableDeclaration } from '../expressions/compile-expression.ts';
 import { helpForJavaScriptName } from '../expressions/javascript-habits.ts';
 import { parseExpression } from '../expressions/parse-expression.ts';
-import { placeOf } from '../expressions/place.ts';
+import { offsetToRange } from '../expressions/place.ts';
 import type { WrittenExpression } from '../expressions/policy-expressions.ts';
 import type { ObjectTypes } from '../kinds/object-types.ts';
 import { type TypeCheck, typedEnvironment } from './type-warnings.ts';
@@ -24,14 +24,14 @@ export function findStringIncludes(policy: TypeCheck, objectTypes: ObjectTypes):
     )
     .map(({ expression: { source, path }, offset }) => {
       const text = policy.document.text(path);
-      const { start, end } = placeOf(source, offset);
+      const { start, end } = offsetToRange(source, offset);
       return {
         severity: 'warning',
         code: 'includes-on-string',
         message: 'on a string, `includes` compares the whole string, and finds no part of it',
         help: helpForJavaScriptName('includes') ?? '',
         field: fieldText(path),
-        span: text ? at(text, start, end) : policy.document.span(path),
+        span: text ? spanAt(text, start, end) : policy.document.span(path),
       };
     });
 }
@@ -55,7 +55,7 @@ function listIncludesCalls(
     const syntax = parseExpression(expression.source, { quotedNames: true });
     if (!('parsed' in syntax)) return [];
 
-    const result = check(syntax.parsed, typedEnvironment(expression, kind, variables, objectTypes));
+    const result = checkExpression(syntax.parsed, typedEnvironment(expression, kind, variables, objectTypes));
     const checked = 'checked' in result ? result.checked : undefined;
     if (expression.variable !== undefined)
       variables.push({ name: expression.variable, type: checked?.type ?? types.DYN });

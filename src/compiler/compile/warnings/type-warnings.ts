@@ -7,13 +7,13 @@
 import {
   type CelType,
   types as celTypes,
-  check,
+  checkExpression,
   displayIssues,
   type Env,
   type Issue,
   type ParsedExpr,
 } from '#engine/cel';
-import { at, type Diagnostic } from '#engine/diagnostics';
+import { type Diagnostic, spanAt } from '#engine/diagnostics';
 import {
   type ExactVersion,
   fieldText,
@@ -118,7 +118,7 @@ function checkKind(
       return [];
     }
     const env = withTimesAsStrings(typedEnvironment(expression, kind, variables, types));
-    const result = check(expression.parsed, env);
+    const result = checkExpression(expression.parsed, env);
     const type = 'checked' in result ? result.checked.type : undefined;
     if (type && !NAMES_OBJECT.test(expression.source)) passed.set(key, type);
     declare(expression, type);
@@ -227,7 +227,7 @@ function diagnostic(finding: Finding, { document, kinds }: TypeCheck, types: Obj
     message,
     upstream: finding.kinds.map((kind) => `${objectKindText(kind)}: ${displayIssues(source, [issue])}\n`).join('\n'),
     field: fieldText(path),
-    span: text ? at(text, explained.start, explained.end) : document.span(path),
+    span: text ? spanAt(text, explained.start, explained.end) : document.span(path),
     ...(help === undefined ? {} : { help }),
   };
 }

@@ -1,21 +1,21 @@
 /** Expressions that end otherwise in a newer Kubernetes, and what to write so that all versions agree. */
-import { check, parse, types } from '#engine/cel';
-import { at, type Diagnostic } from '#engine/diagnostics';
+import { checkExpression, parse, types } from '#engine/cel';
+import { type Diagnostic, spanAt } from '#engine/diagnostics';
 import { exactVersion, fieldText, linkNative, minorOf } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { environment, type VariableDeclaration } from '../expressions/compile-expression.ts';
-import { placeOf } from '../expressions/place.ts';
+import { offsetToRange } from '../expressions/place.ts';
 import type { WrittenExpression } from '../expressions/policy-expressions.ts';
-import { expressionsOf } from '../expressions/written-expressions.ts';
+import { listWrittenExpressions } from '../expressions/written-expressions.ts';
 import { customResource, isDefinition } from '../kinds/custom-resources.ts';
 import { matchedKinds } from '../kinds/matched-kinds.ts';
 import { servedResources } from '../kinds/mutated-kinds.ts';
 import { objectTypes } from '../kinds/object-types.ts';
-import { isPolicy, type PolicyDocument } from '../policy-document.ts';
+import { isPolicyDocument, type PolicyDocument } from '../policy-document.ts';
 import { specOf } from '../spec.ts';
 import { FINDERS_1_37 } from '../upgrade/changes-1.37.ts';
 import { FINDERS_1_38 } from '../upgrade/changes-1.38.ts';
-import type { Found, Subject } from '../upgrade/finder.ts';
+import type { Subject, UpgradeFinding } from '../upgrade/finder.ts';
 import { OLDER_FINDERS } from '../upgrade/older-changes.ts';
 import type { KindTypes } from './type-warnings.ts';
 
@@ -32,7 +32,7 @@ export function upgradeWarnings(documents: readonly PolicyDocument[], from: stri
   const definitions = documents.filter(isDefinition);
   const objects = objectTypes(linkNative(builtinNative(kubernetes)), definitions, types.DYN);
   const served = servedResources(definitions.flatMap((one) => customResource(one) ?? []));
-  const policies = documents.filter(isPolicy);
+  const policies = documents.filter(isPolicyDocument);
   const readsFirst = policies.some(
     (one) =>
       one.kind === 'MutatingAdmissionPolicy' &&
@@ -45,7 +45,7 @@ export function upgradeWarnings(documents: readonly PolicyDocument[], from: stri
       return object ? [{ object, params: undefined, kubernetes }] : [];
     });
     const variables: VariableDeclaration[] = [];
-    const expressions = expressionsOf(document).flatMap((written) => {
+    const expressions = listWrittenExpressions(document).flatMap((written) => {
       const result = parse(written.source, { quotedNames: true });
       return 'issues' in result ? [] : [{ ...written, parsed: result.parsed, expr: result.parsed.expr }];
     });
@@ -65,18 +65,18 @@ export function upgradeWarnings(documents: readonly PolicyDocument[], from: stri
 }
 
 function declarationOf(name: string, { written, parsed, variables }: Subject): VariableDeclaration {
-  const result = check(parsed, environment(written.use, { params: true, variables }));
+  const result = checkExpression(parsed, environment(written.use, { params: true, variables }));
   return 'checked' in result ? { name, type: result.checked.type } : { name };
 }
 
-function distinct(found: readonly Found[]): readonly Found[] {
+function distinct(found: readonly UpgradeFinding[]): readonly UpgradeFinding[] {
   return [...new Map(found.map((one) => [`${one.offset} ${one.message}`, one])).values()];
 }
 
-function diagnostic(document: PolicyDocument, { source, path }: WrittenExpression, found: Found): Diagnostic {
+function diagnostic(document: PolicyDocument, { source, path }: WrittenExpression, found: UpgradeFinding): Diagnostic {
   const { offset, message, help } = found;
-  const { start, end } = placeOf(source, offset);
+  const { start, end } = offsetToRange(source, offset);
   const text = document.text(path);
-  const span = text ? at(text, start, end) : document.span(path);
+  const span = text ? spanAt(text, start, end) : document.span(path);
   return { severity: 'warning', code: 'upgrade', message, help, field: fieldText(path), span };
 }

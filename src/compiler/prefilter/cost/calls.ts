@@ -9,11 +9,20 @@
  * When translate/domains.ts allows a new function, add a row to `ROWS` unless the rule `OTHER` bounds it.
  */
 import { TooComplex } from '../tree/node.ts';
-import { anyOf, concatenated, EMPTY, type Extent, pieces, text } from './extent.ts';
-import { constantPart, isConstant, most, type Operand, type Polynomial, plus, times, typical } from './polynomial.ts';
+import { concatenated, EMPTY_EXTENT, type Extent, pieces, text, unionOfExtents } from './extent.ts';
+import {
+  type CostOperand,
+  constantPart,
+  isIndependentOfSizes,
+  most,
+  type Polynomial,
+  plus,
+  times,
+  typical,
+} from './polynomial.ts';
 
 /** Bounds the cost and the result of a call, from the extents of its arguments. */
-type CostRule = (...args: readonly Extent[]) => readonly [cost: Operand, result: Extent];
+type CostRule = (...args: readonly Extent[]) => readonly [cost: CostOperand, result: Extent];
 
 /** cel-go's `StringTraversalCostFactor`: the cost of reading one character. */
 const PER_CHARACTER = 0.1;
@@ -38,7 +47,7 @@ const AROUND_DISTINCT = NEW_LIST + 62;
  * an error, counts as 1.
  */
 function scanCost({ size }: Extent, factor = PER_CHARACTER): Polynomial {
-  if (!isConstant(size)) return plus(times(size, factor), 1);
+  if (!isIndependentOfSizes(size)) return plus(times(size, factor), 1);
 
   const length = Math.max(constantPart(size), 1);
   return plus(Math.ceil(length * factor));
@@ -64,9 +73,9 @@ function comparisonCost(left: Extent, right: Extent): Polynomial {
   const ofLeft = scanCost(left);
   const ofRight = scanCost(right);
 
-  const isOneConstant = isConstant(ofLeft) !== isConstant(ofRight);
+  const isOneConstant = isIndependentOfSizes(ofLeft) !== isIndependentOfSizes(ofRight);
   const haveBothCost = typical(ofLeft) > 0 && typical(ofRight) > 0;
-  if (isOneConstant && haveBothCost) return isConstant(ofLeft) ? ofLeft : ofRight;
+  if (isOneConstant && haveBothCost) return isIndependentOfSizes(ofLeft) ? ofLeft : ofRight;
 
   return typical(ofLeft) <= typical(ofRight) ? ofLeft : ofRight;
 }
@@ -95,14 +104,14 @@ const replace: CostRule = (of, old, by, limit) => {
   return [scanCost(of, PER_COPIED_CHARACTER), text(resultSize)];
 };
 
-const join: CostRule = (of, separator = EMPTY) => {
+const join: CostRule = (of, separator = EMPTY_EXTENT) => {
   const result = text(of.sum((item) => plus(item.size, separator.size)));
   return [scanCost(result, PER_COPIED_CHARACTER), result];
 };
 
 const distinct: CostRule = (of) => {
   const pairs = times(of.size, of.size);
-  return [plus(times(pairs, PER_DISTINCT_PAIR), AROUND_DISTINCT), anyOf([of])];
+  return [plus(times(pairs, PER_DISTINCT_PAIR), AROUND_DISTINCT), unionOfExtents([of])];
 };
 
 /**
@@ -111,40 +120,40 @@ const distinct: CostRule = (of) => {
 function overPairs(passes: number): CostRule {
   return (left, right) => {
     const comparisons = times(scanCost(left, passes), scanCost(right, 1));
-    return [plus(comparisons, passes), EMPTY];
+    return [plus(comparisons, passes), EMPTY_EXTENT];
   };
 }
 
 /**
  * The rule of each function. A key lists several names, separated by spaces.
  *
- * The target of a method is the first argument. `EMPTY` is the extent of a result without a size, such as a bool.
+ * The target of a method is the first argument. `EMPTY_EXTENT` is the extent of a result without a size, such as a bool.
  */
 const ROWS: Readonly<Record<string, CostRule>> = {
-  '!_ -_ _-_ _*_ _/_ _%_ size type int double bool isGreaterThan isLessThan compareTo': () => [1, EMPTY],
+  '!_ -_ _-_ _*_ _/_ _%_ size type int double bool isGreaterThan isLessThan compareTo': () => [1, EMPTY_EXTENT],
   dyn: (of) => [1, of],
-  orValue: (of, other) => [0, anyOf([of, other])],
-  '_==_ _!=_ _<_ _<=_ _>_ _>=_': (left, right) => [comparisonCost(left, right), EMPTY],
-  '@in': (_, among) => [most([among.size, 1]), EMPTY],
+  orValue: (of, other) => [0, unionOfExtents([of, other])],
+  '_==_ _!=_ _<_ _<=_ _>_ _>=_': (left, right) => [comparisonCost(left, right), EMPTY_EXTENT],
+  '@in': (_, among) => [most([among.size, 1]), EMPTY_EXTENT],
   '_+_': (left, right) => [scanCost(concatenated([left, right])), concatenated([left, right])],
   // By the text up to Kubernetes 1.36, and by the prefix from then on.
-  'startsWith endsWith': (of, part) => [most([scanCost(of), scanCost(part)]), EMPTY],
-  contains: (of, part) => [times(scanCost(of), scanCost(part)), EMPTY],
+  'startsWith endsWith': (of, part) => [most([scanCost(of), scanCost(part)]), EMPTY_EXTENT],
+  contains: (of, part) => [times(scanCost(of), scanCost(part)), EMPTY_EXTENT],
   'matches find': (of, pattern) => [regexCost(of, pattern), text(of.size)],
   findAll: (of, pattern) => [regexCost(of, pattern), pieces(of)],
   split: (of) => [scanCost(of, PER_COPIED_CHARACTER), pieces(of)],
   'lowerAscii upperAscii trim substring charAt': (of) => [scanCost(of), text(of.size)],
-  'quantity isQuantity': (of) => [scanCost(of), EMPTY],
+  'quantity isQuantity': (of) => [scanCost(of), EMPTY_EXTENT],
   string: (of) => [scanCost(of), text(most([of.size, LONGEST_NUMBER]))],
   replace,
   join,
   format: (of, values) => [scanCost(of), text(plus(of.size, values.sum(formattedSize)))],
-  'indexOf lastIndexOf': (of) => [walkCost(of), EMPTY],
+  'indexOf lastIndexOf': (of) => [walkCost(of), EMPTY_EXTENT],
   // Only a size test calls it, with numbers.
-  sum: (of) => [plus(of.size, 1), EMPTY],
+  sum: (of) => [plus(of.size, 1), EMPTY_EXTENT],
   'sets.contains sets.intersects': overPairs(1),
   'sets.equivalent': overPairs(2),
-  'slice reverse': (of) => [plus(of.size, NEW_LIST), anyOf([of])],
+  'slice reverse': (of) => [plus(of.size, NEW_LIST), unionOfExtents([of])],
   distinct,
 };
 

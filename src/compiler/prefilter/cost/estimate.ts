@@ -12,17 +12,17 @@ import { containerListsIn } from '../passes/share.ts';
 import type { Roots } from '../shapes.ts';
 import { AND, and, junctionOf, not } from '../tree/logic.ts';
 import { arg, isCall, type Node, TooComplex } from '../tree/node.ts';
-import { isName } from '../tree/text.ts';
+import { isFieldName } from '../tree/text.ts';
 import { callBound } from './calls.ts';
-import { anyFor, anyOf, EMPTY, type Extent, extentAt, extentOfValue, literalExtent } from './extent.ts';
+import { anyFor, EMPTY_EXTENT, type Extent, extentAt, extentOfValue, literalExtent, unionOfExtents } from './extent.ts';
 import type { CostScope, Guards } from './guards.ts';
 import { costOfLiteral, LIST_COST, MAP_COST } from './literals.ts';
 import { rootPlace } from './place.ts';
-import { most, type Operand, type Polynomial, plus, typical } from './polynomial.ts';
+import { type CostOperand, most, type Polynomial, plus, typical } from './polynomial.ts';
 
 /** Upper bounds on the cost of a node, and on the size of its value. */
 interface CostBounds {
-  readonly cost: Operand;
+  readonly cost: CostOperand;
   readonly value: Extent;
   /**
    * Set if its static type is `dyn`. Such an operand leaves the overload of `in` and `+` open, and they then cost 1 for
@@ -71,9 +71,10 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
 
     if (kind === 'const') return { cost: costOfLiteral(tree), value: extentOfValue(tree.value ?? null) };
     // The names without an extent are those of types.
-    if (kind === 'ident') return { cost: 1, value: context.names.get(name) ?? EMPTY, isDyn: context.dynamic.has(name) };
+    if (kind === 'ident')
+      return { cost: 1, value: context.names.get(name) ?? EMPTY_EXTENT, isDyn: context.dynamic.has(name) };
     if (kind === 'loop') return visitLoop(tree, context);
-    if (junctionOf(tree)) return { cost: costOfChain(tree, context), value: EMPTY };
+    if (junctionOf(tree)) return { cost: costOfChain(tree, context), value: EMPTY_EXTENT };
 
     const inner = context.isDecisive ? { ...context, isDecisive: false } : context;
     if (isCall(tree, '_?_:_')) return visitChoice(tree, inner);
@@ -87,7 +88,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
    * offers `a && b` as the guard of `c`. Then it offers `a` as the guard of `b`, and of `c` too if that got none. For
    * `||`, the guards are `!a && !b` and `!a`.
    */
-  const costOfChain = (tree: Node, context: CostContext): Operand => {
+  const costOfChain = (tree: Node, context: CostContext): CostOperand => {
     const { args } = tree;
     const isAnd = junctionOf(tree) === AND;
     const costs = args.map((operand, index) => {
@@ -97,7 +98,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     if (!guards || (context.isDecisive && !isAnd)) return total(costs);
 
     // A guard takes over the cost of the operands from `index` on. `costs` keeps those that have no guard yet.
-    const guardedCosts: Operand[] = [];
+    const guardedCosts: CostOperand[] = [];
     for (let index = args.length - 1; index > 0; index--) {
       const before = args.slice(0, index);
       const test = (): Node => and(...(isAnd ? before : before.map(not)));
@@ -116,7 +117,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     const [test, yes, no] = args.map((part) => visit(part, context)) as [CostBounds, CostBounds, CostBounds];
     const guarded = guards?.({ test: () => args[0] as Node, cost: test.cost, rest: yes.cost }, context);
     const cost = guarded ? plus(guarded, no.cost) : most([yes.cost, no.cost]);
-    return { cost: plus(test.cost, cost), value: anyOf([yes.value, no.value]), isDyn: yes.isDyn && no.isDyn };
+    return { cost: plus(test.cost, cost), value: unionOfExtents([yes.value, no.value]), isDyn: yes.isDyn && no.isDyn };
   };
 
   /**
@@ -140,7 +141,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     const overhead = TURN_COSTS[name === 'exists' || name === 'filter' ? name : 'map'];
     const loopCost = range.value.sum((item) => plus(overhead, ...bodies.map((body) => visit(body, inner(item)).cost)));
     const cost = plus(range.cost, loopCost, 1);
-    if (name === 'exists') return { cost, value: EMPTY };
+    if (name === 'exists') return { cost, value: EMPTY_EXTENT };
 
     const resultItem = (item: Extent): Extent =>
       name === 'filter' ? item : visit(bodies.at(-1) as Node, inner(item)).value;
@@ -154,7 +155,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
 }
 
 /** Adds up costs. A sum of numbers stays a number and not a polynomial, since most nodes have a constant cost. */
-function total(costs: readonly Operand[]): Operand {
+function total(costs: readonly CostOperand[]): CostOperand {
   const constant = costs.reduce((sum: number, part) => (typeof part === 'number' ? sum + part : sum), 0);
   const polynomials = costs.filter((part) => typeof part !== 'number');
   return polynomials.length === 0 ? constant : plus(constant, ...polynomials);
@@ -174,23 +175,23 @@ function isChain(tree: Node): boolean {
 function boundOfNode(tree: Node, parts: readonly CostBounds[]): CostBounds {
   const { kind, name } = tree;
   const values = parts.map(({ value }) => value);
-  const [of = EMPTY, key] = values;
+  const [of = EMPTY_EXTENT, key] = values;
   const [first, second] = parts;
   // The start of a chain of fields is paid once: `.b` adds 1 in `a.b`, where `a` has paid it, and 2 in `f(a).b`.
   const start = first && isChain(arg(tree)) ? 0 : 1;
 
-  if (kind === 'has') return { cost: isName(name) ? start : 1, value: EMPTY };
+  if (kind === 'has') return { cost: isFieldName(name) ? start : 1, value: EMPTY_EXTENT };
   if (kind === 'select') return { cost: start + 1, value: of.at(extentOfValue(name)), isDyn: first?.isDyn };
   if (STEPS.includes(name)) return { cost: start + 1, value: of.at(key), isDyn: first?.isDyn };
   if (kind === 'list') return { cost: LIST_COST, value: literalExtent(values.map((item) => [item, item])) };
   if (kind === 'map') {
     // Keys and values alternate.
     const keys = values.filter((_, index) => index % 2 === 0);
-    const entries = keys.map((entryKey, index) => [entryKey, values[2 * index + 1] ?? EMPTY] as const);
+    const entries = keys.map((entryKey, index) => [entryKey, values[2 * index + 1] ?? EMPTY_EXTENT] as const);
     return { cost: MAP_COST, value: literalExtent(entries) };
   }
 
-  if (name === '@in' && (second?.isDyn || isLookUp(arg(tree, 1)))) return { cost: 1, value: EMPTY };
+  if (name === '@in' && (second?.isDyn || isLookUp(arg(tree, 1)))) return { cost: 1, value: EMPTY_EXTENT };
   if (name === '_+_' && hasEachContainerOnce(tree)) return { cost: 1, value: of, isDyn: true };
 
   const [cost, value] = callBound(name, values);
@@ -200,7 +201,7 @@ function boundOfNode(tree: Node, parts: readonly CostBounds[]): CostBounds {
 }
 
 /** Whether a cost is a polynomial that is empty or has only its constant term, so that a number can stand for it. */
-function isConstantCost(cost: Operand): cost is Polynomial {
+function isConstantCost(cost: CostOperand): cost is Polynomial {
   return typeof cost !== 'number' && cost.size === Number(cost.has(''));
 }
 

@@ -7,10 +7,10 @@
  * value in the request (place.ts). An extent may be too large, but never too small.
  */
 
-import { entriesOf } from '#compiler/cel-text';
+import { mapEntriesOf } from '#compiler/cel-text';
 import { sizeOf as sizeOfValue, type Value } from '#engine/cel/runtime.ts';
 import { memo, memoFor, once } from '#engine/values';
-import { STRING } from '../shapes.ts';
+import { STRING_SHAPE } from '../shapes.ts';
 import { freshVariable } from '../tree/node.ts';
 import { fieldPlace, itemOf, onlyAs, type RequestPart, rootPlace, valueUnder } from './place.ts';
 import { most, type Polynomial, plus, polynomialOf, sizeOfPlace, summed, times, ZERO } from './polynomial.ts';
@@ -29,12 +29,12 @@ export interface Extent {
 }
 
 /** The extent of a value without a size, such as a number, or of an empty one. */
-export const EMPTY: Extent = { size: ZERO, sum: () => ZERO, at: () => EMPTY };
+export const EMPTY_EXTENT: Extent = { size: ZERO, sum: () => ZERO, at: () => EMPTY_EXTENT };
 /** The extent of a string of this length. */
-export const text = (size: Polynomial): Extent => ({ ...EMPTY, size });
+export const text = (size: Polynomial): Extent => ({ ...EMPTY_EXTENT, size });
 
 /** The extent of a value that is one of these. */
-export const anyOf = (all: readonly Extent[]): Extent => combineExtents(all, most);
+export const unionOfExtents = (all: readonly Extent[]): Extent => combineExtents(all, most);
 
 /** The extent of the concatenation of these strings or lists. */
 export const concatenated = (all: readonly Extent[]): Extent => combineExtents(all, (parts) => plus(...parts));
@@ -45,13 +45,13 @@ export const concatenated = (all: readonly Extent[]): Extent => combineExtents(a
 function combineExtents(all: readonly Extent[], combine: (parts: readonly Polynomial[]) => Polynomial): Extent {
   // A polynomial without terms is 0, so this drops the empty values.
   const parts = all.filter((part) => part.size.size > 0);
-  const [first = EMPTY, second] = parts;
+  const [first = EMPTY_EXTENT, second] = parts;
   // The value can also be an empty one that was filtered out, so `constant` and `place` no longer hold.
   if (!second) return { size: first.size, sum: first.sum, at: first.at };
   return {
     size: combine(parts.map(({ size }) => size)),
     sum: (bound) => combine(parts.map((part) => part.sum(bound))),
-    at: (key) => anyOf(parts.map((part) => part.at(key))),
+    at: (key) => unionOfExtents(parts.map((part) => part.at(key))),
   };
 }
 
@@ -72,11 +72,11 @@ const MOST_SUMMED = 8;
 
 /** Returns the extent of a literal with these keys and values. For a list, each item is both key and value. */
 export function literalExtent(entries: readonly (readonly [Extent, Extent])[]): Extent {
-  const key = once(() => anyOf(entries.map(([entryKey]) => entryKey)));
-  const value = once(() => anyOf(entries.map(([, entryValue]) => entryValue)));
+  const key = once(() => unionOfExtents(entries.map(([entryKey]) => entryKey)));
+  const value = once(() => unionOfExtents(entries.map(([, entryValue]) => entryValue)));
   // A key that is not a constant could be `name`, so its value counts too.
   const under = (name: string): Extent =>
-    anyOf(entries.filter(([{ constant = name }]) => constant === name).map(([, entryValue]) => entryValue));
+    unionOfExtents(entries.filter(([{ constant = name }]) => constant === name).map(([, entryValue]) => entryValue));
   return {
     size: plus(entries.length),
     sum: (bound) =>
@@ -97,7 +97,7 @@ export function extentOfValue(value: Value): Extent {
 function measured(value: Value): Extent {
   const entries = Array.isArray(value)
     ? value.map(extentOfValue).map((item) => [item, item] as const)
-    : entriesOf(value)?.map(([key, item]) => [extentOfValue(key), extentOfValue(item)] as const);
+    : mapEntriesOf(value)?.map(([key, item]) => [extentOfValue(key), extentOfValue(item)] as const);
   if (entries) return { ...literalExtent(entries), constant: value };
   return { ...text(plus(typeof value === 'string' ? sizeOfValue(value) : 0)), constant: value };
 }
@@ -111,7 +111,7 @@ export function pieces({ size }: Extent): Extent {
   const sum: Extent['sum'] = (bound) => {
     // Bound one part of unknown size. A term without that size counts once for each part. In any other term, the size
     // of the whole string `s` takes its place. So `3 + 2 × size(part)` sums to `3 × (size(s) + 1) + 2 × size(s)`.
-    const piece = sizeOfPlace(rootPlace(freshVariable().name, STRING));
+    const piece = sizeOfPlace(rootPlace(freshVariable().name, STRING_SHAPE));
     const terms = [...bound(text(piece)).values()].map(({ weight, factors }) => {
       const otherFactors = factors.filter(({ key }) => !piece.has(key));
       const totals =
@@ -145,17 +145,17 @@ function newExtent(place: RequestPart): Extent {
   if (shape.maxLength !== undefined) return text(plus(shape.maxLength));
 
   const [isMap, isList, isString] = ['map', 'list', 'string'].map((type) => shape.types.includes(type));
-  if (!isMap && !isList && !isString) return { ...EMPTY, place };
+  if (!isMap && !isList && !isString) return { ...EMPTY_EXTENT, place };
 
   const overItems = (of: RequestPart): Pick<Extent, 'sum'> => ({ sum: (bound) => sumOver(of, bound) });
-  const anyItem = (): Extent => (isList ? anyFor(overItems(onlyAs(place, 'list')), (item) => item) : EMPTY);
+  const anyItem = (): Extent => (isList ? anyFor(overItems(onlyAs(place, 'list')), (item) => item) : EMPTY_EXTENT);
   const under = (key: RequestPart): Extent => extentAt(valueUnder(place, key));
 
   // In `m.exists(k, m[k] == …)`, `m[k]` is a place of its own, so the loop counts each value once. Any other key can
   // lead to any of the values.
   const valueOfMap = (key: Extent | undefined): Extent => {
     if (key?.place && isItemOf(key.place, place)) return under(key.place);
-    return anyFor(overItems(place), (item) => (item.place ? under(item.place) : EMPTY));
+    return anyFor(overItems(place), (item) => (item.place ? under(item.place) : EMPTY_EXTENT));
   };
 
   return {
@@ -163,10 +163,10 @@ function newExtent(place: RequestPart): Extent {
     place,
     sum: (bound) => (isMap || isList ? sumOver(place, bound) : ZERO),
     at: (key) => {
-      if (typeof key?.constant === 'string') return isMap ? extentAt(fieldPlace(place, key.constant)) : EMPTY;
+      if (typeof key?.constant === 'string') return isMap ? extentAt(fieldPlace(place, key.constant)) : EMPTY_EXTENT;
 
-      const value = isMap ? valueOfMap(key) : EMPTY;
-      return isList ? anyOf([value, anyItem()]) : value;
+      const value = isMap ? valueOfMap(key) : EMPTY_EXTENT;
+      return isList ? unionOfExtents([value, anyItem()]) : value;
     },
   };
 }

@@ -15,28 +15,28 @@
  * A *large object* below is one with the sizes of `TYPICAL` in polynomial.ts.
  */
 import { memo } from '#engine/values';
-import type { Evaluator } from '../constants.ts';
+import type { ConstantEvaluator } from '../constants.ts';
 import { CASE, EXCEPTED } from '../names.ts';
 import { joinChoices } from '../passes/join-choices.ts';
 import { withoutOptionals } from '../passes/shorten.ts';
 import type { Roots } from '../shapes.ts';
 import { unlessFalse } from '../translate/total.ts';
 import { AND, mapTerms, operands } from '../tree/logic.ts';
-import { arg, ident, isOpen, type Node, readsAny, replaced, select, TRUE } from '../tree/node.ts';
+import { arg, ident, type Node, readsAny, readsVariable, replaceNode, select, TRUE } from '../tree/node.ts';
 import { type Extent, extentOfValue } from './extent.ts';
 import { ITEM, type RequestPart } from './place.ts';
 import {
+  type CostOperand,
+  costAtSizes,
   degreeOf,
   type Factor,
-  isConstant,
-  type Operand,
+  isIndependentOfSizes,
   type Polynomial,
   plus,
   polynomialOf,
   TYPICAL,
   times,
   typical,
-  valueAt,
   whereTrue,
 } from './polynomial.ts';
 
@@ -51,8 +51,8 @@ export interface CostScope {
 /** A possible guard. Evaluating `test` costs `cost`, and `rest` is only paid where `test` is not false. */
 interface GuardCandidate {
   readonly test: () => Node;
-  readonly cost: Operand;
-  readonly rest: Operand;
+  readonly cost: CostOperand;
+  readonly rest: CostOperand;
 }
 
 /** Returns `rest` with the guard as a factor, or `undefined` if the guard is not worth it. */
@@ -89,7 +89,7 @@ const NEARLY_ALL = 0.9;
 
 export interface GuardOptions {
   readonly roots: Roots;
-  readonly evaluator: Evaluator;
+  readonly evaluator: ConstantEvaluator;
   /** The cost of the filter without any guards. */
   readonly whole: Polynomial;
   /** Allows only guards whose own cost does not grow with the request. Set when bounding the cost of a size test. */
@@ -110,7 +110,7 @@ export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): G
       gain * turns >= leastGain * Math.max(1, text.length / USUAL_LENGTH) &&
       gain >= GAIN_PER_COST * typical(cost);
     // Give up before building the test if even a short guard that saved all of `rest` would not pay.
-    if (!isWorth(typical(rest), TRUE) || (isFixed && !isConstant(plus(cost)))) return undefined;
+    if (!isWorth(typical(rest), TRUE) || (isFixed && !isIndependentOfSizes(plus(cost)))) return undefined;
 
     // The variables of the loops over the request around the test, with their places.
     const items = new Map(
@@ -136,7 +136,7 @@ export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): G
     if (usable.kind === 'const' || !isWorth(gain, usable)) return undefined;
 
     // Rewrite the test for the size test's own loop variables, in a form that cannot fail.
-    const renamed = [...items].reduce((tree, [name, { node }]) => replaced(tree, ident(name), node), usable);
+    const renamed = [...items].reduce((tree, [name, { node }]) => replaceNode(tree, ident(name), node), usable);
     const shapes = [...items.values()].map(({ node, shape }) => [node.name, shape] as const);
     const safeTest = safeTests(renamed.text, () => unlessFalse(renamed, new Map([...roots, ...shapes]), evaluator));
     return safeTest.kind !== 'const' && isWorth(gain, safeTest)
@@ -153,7 +153,7 @@ const isOfCase = (test: Node): boolean => readsAny(test, CASE.name, EXCEPTED.nam
  * compliant object mostly does not reach them.
  */
 function linearCost(cost: Polynomial): number {
-  return valueAt(
+  return costAtSizes(
     [...cost.values()].filter(({ factors }) => degreeOf(factors, true) < 2),
     TYPICAL,
   );
@@ -169,7 +169,7 @@ const SMALL_TERM = 0.1;
 function guardTerms(test: Node, rest: Polynomial, leastGain: number): Polynomial {
   const terms = [...rest.values()];
   const large = terms.filter(
-    (term) => term.factors.some(hasGuard) || valueAt([term], TYPICAL) >= leastGain * SMALL_TERM,
+    (term) => term.factors.some(hasGuard) || costAtSizes([term], TYPICAL) >= leastGain * SMALL_TERM,
   );
   const small = terms.filter((term) => !large.includes(term));
   return plus(times(whereTrue(test), polynomialOf(large)), polynomialOf(small));
@@ -189,12 +189,12 @@ function gainOf(test: Node, rest: Polynomial, names: CostScope['names']): number
   const last = operands(AND, test).at(-1) as Node;
   const key = last.kind === 'has' ? placeOfPath(select(withoutOptionals(arg(last)), last.name), names)?.key : undefined;
   const isSavedAlready = (factor: Factor): boolean => {
-    if (factor.kind === 'guard') return isOpen(factor.test);
+    if (factor.kind === 'guard') return readsVariable(factor.test);
     return (
       `${factor.place.key}/`.startsWith(`${key}/`) || (factor.kind === 'sum' && factor.factors.some(isSavedAlready))
     );
   };
-  return valueAt(
+  return costAtSizes(
     [...rest.values()].filter(({ factors }) => isOfCase(test) || !factors.some(isSavedAlready)),
     TYPICAL,
   );

@@ -10,7 +10,7 @@ import { simplify } from '../passes/simplify.ts';
 import { and } from '../tree/logic.ts';
 import { arg, call, constant, isCall, loop, method, type Node, TRUE } from '../tree/node.ts';
 import { rangeAt, sizeAt } from './place.ts';
-import { degreeOf, type Factor, type Guard, type Polynomial, type PolynomialTerm, type Sum } from './polynomial.ts';
+import { type CostGuard, degreeOf, type Factor, type Polynomial, type PolynomialTerm, type Sum } from './polynomial.ts';
 
 /** Writes the numbers of a measure, either all as ints or all as doubles: CEL's arithmetic cannot mix the two. */
 export interface Numbers {
@@ -67,7 +67,7 @@ export function measureOf(allTerms: readonly PolynomialTerm[], numbers: Numbers)
    * writes the weights.
    */
   const writeTerms = (terms: readonly PolynomialTerm[], known: Node, unit: Numbers['cost']): Node => {
-    const guard = commonest(terms, (factor): factor is Guard => factor.kind === 'guard');
+    const guard = commonest(terms, (factor): factor is CostGuard => factor.kind === 'guard');
     if (!guard) return writeSum(byLoop(terms).map((group) => writeLoop(group, known, unit)));
 
     const guarded = terms.filter((term) => hasFactor(term, guard)).map((term) => withoutFactor(term, guard));

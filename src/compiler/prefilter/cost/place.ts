@@ -9,11 +9,11 @@
 
 import { CONTAINER_LISTS } from '#engine/policy';
 import { memoFor } from '#engine/values';
-import { TEMPLATE_NAMES } from '../cases.ts';
+import { TEMPLATE_VARIABLES } from '../cases.ts';
 import { containersOf } from '../passes/share.ts';
-import { hasType, keyShape, listOf, oneOf, type Shape } from '../shapes.ts';
+import { keyShape, listShape, type Shape, typeCondition, unionOfShapes } from '../shapes.ts';
 import { hasField } from '../translate/access.ts';
-import { computed } from '../translate/values.ts';
+import { computedValue } from '../translate/values.ts';
 import { and, not } from '../tree/logic.ts';
 import { call, constant, dyn, ident, isCall, type Node, select, TRUE } from '../tree/node.ts';
 
@@ -55,13 +55,13 @@ export function fieldPlace(parent: RequestPart, name: string): RequestPart {
  */
 function newField(parent: RequestPart, name: string): RequestPart {
   const { path, key, node, isPresent, shape } = parent;
-  if (CONTAINER_LISTS.includes(name) && TEMPLATE_NAMES.some(([, root]) => key === `${root}/.spec`))
+  if (CONTAINER_LISTS.includes(name) && TEMPLATE_VARIABLES.some(([, root]) => key === `${root}/.spec`))
     return allContainers(parent);
   return {
     path: [...path, `.${name}`],
     key: `${key}/.${encodeURIComponent(name)}`,
     node: select(node, name),
-    isPresent: and(isPresent, not(hasType(node, shape, 'list')), hasField(computed(node, shape), name)),
+    isPresent: and(isPresent, not(typeCondition(node, shape, 'list')), hasField(computedValue(node, shape), name)),
     shape: shape.field(name).shape,
   };
 }
@@ -73,7 +73,7 @@ function allContainers({ path, key, shape }: RequestPart): RequestPart {
     key: `${key}/${CONTAINERS}`,
     node: containersOf(CONTAINER_LISTS.map((list) => ({ root: path[0] ?? '', list }))),
     isPresent: TRUE,
-    shape: listOf(() => oneOf(CONTAINER_LISTS.map((list) => shape.field(list).shape.item()))),
+    shape: listShape(() => unionOfShapes(CONTAINER_LISTS.map((list) => shape.field(list).shape.item()))),
   };
 }
 
@@ -84,7 +84,7 @@ export function onlyAs(place: RequestPart, type: 'list' | 'map'): RequestPart {
   return {
     ...place,
     key: `${key}:${type}`,
-    isPresent: and(isPresent, hasType(node, shape, type)),
+    isPresent: and(isPresent, typeCondition(node, shape, type)),
     shape: { ...shape, types: shape.types.filter((candidate) => candidate === type) },
   };
 }
@@ -114,7 +114,7 @@ export function valueUnder(map: RequestPart, item: RequestPart): RequestPart {
     path: [...map.path, VALUE],
     key: `${item.key}${VALUE}`,
     node: call('_[_]', dyn(map.node), item.node),
-    isPresent: hasType(map.node, map.shape, 'map'),
+    isPresent: typeCondition(map.node, map.shape, 'map'),
     shape: map.shape.item(),
   };
 }
@@ -128,7 +128,7 @@ export function placeAfter(place: RequestPart, step: string): RequestPart {
 
 /** The condition that the place has a value of one of these types. */
 export function hasOneOfTypes({ node, isPresent, shape }: RequestPart, ...types: readonly string[]): Node {
-  return and(isPresent, hasType(node, shape, ...types));
+  return and(isPresent, typeCondition(node, shape, ...types));
 }
 
 /** Builds CEL for the list or map at a place. It gives `[]` if there is none. */

@@ -13,7 +13,7 @@ import { type Node, TooComplex } from '../tree/node.ts';
 import { ITEM, type RequestPart } from './place.ts';
 
 /** A number that depends on the request. */
-export type Factor = Size | Guard | Sum;
+export type Factor = Size | CostGuard | Sum;
 
 interface Identity {
   /** Equal for equal factors. */
@@ -30,7 +30,7 @@ interface Size extends Identity {
 }
 
 /** 1 where a condition holds, and 0 elsewhere. The condition never fails. */
-export interface Guard extends Identity {
+export interface CostGuard extends Identity {
   readonly kind: 'guard';
   readonly test: Node;
 }
@@ -50,7 +50,7 @@ export interface PolynomialTerm {
 
 /** Terms by the keys of their factors. The empty key is the constant. */
 export type Polynomial = ReadonlyMap<string, PolynomialTerm>;
-export type Operand = Polynomial | number;
+export type CostOperand = Polynomial | number;
 
 /** The most terms of a polynomial, which bounds the compiler's time. The shipped policies need fewer than 200. */
 const MOST_TERMS = 2_000;
@@ -106,13 +106,13 @@ function merged(
   return result;
 }
 
-export const plus = (...operands: readonly Operand[]): Polynomial => merged(operands, (a, b) => a + b);
+export const plus = (...operands: readonly CostOperand[]): Polynomial => merged(operands, (a, b) => a + b);
 
 /** An upper bound on the maximum of the operands: each term gets its highest weight. */
-export const most = (operands: readonly Operand[]): Polynomial => merged(operands, Math.max);
+export const most = (operands: readonly CostOperand[]): Polynomial => merged(operands, Math.max);
 
 /** Multiplies two polynomials or numbers, term by term. */
-export function times(left: Operand, right: Operand): Polynomial {
+export function times(left: CostOperand, right: CostOperand): Polynomial {
   const lefts = [...plus(left).values()];
   const rights = [...plus(right).values()];
   if (lefts.length * rights.length > MOST_TERMS) throw new TooComplex();
@@ -158,7 +158,7 @@ export function constantPart(of: Polynomial): number {
 }
 
 /** Whether a bound is independent of all sizes. It can still have guards. */
-export const isConstant = (of: Polynomial): boolean => ![...of.values()].some(grows);
+export const isIndependentOfSizes = (of: Polynomial): boolean => ![...of.values()].some(grows);
 
 /**
  * Counts how many sizes a product multiplies. A sum of sizes over a list counts as one size, since all its items
@@ -178,7 +178,7 @@ export type Sizes = (place: RequestPart, isCount: boolean) => number;
 /**
  * Evaluates terms for these sizes, assuming that every guard holds and that all values at a path have the same size.
  */
-export function valueAt(terms: Iterable<PolynomialTerm>, sizes: Sizes): number {
+export function costAtSizes(terms: Iterable<PolynomialTerm>, sizes: Sizes): number {
   const product = (factors: readonly Factor[]): number => factors.reduce((all, factor) => all * factorAt(factor), 1);
   const factorAt = (factor: Factor): number => {
     if (factor.kind === 'guard') return 1;
@@ -201,4 +201,4 @@ export const TYPICAL: Sizes = ({ path }, isCount) => {
 };
 
 /** Evaluates a cost for the sizes of `TYPICAL`. */
-export const typical = (of: Operand): number => valueAt(plus(of).values(), TYPICAL);
+export const typical = (of: CostOperand): number => costAtSizes(plus(of).values(), TYPICAL);

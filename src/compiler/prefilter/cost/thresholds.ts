@@ -16,7 +16,7 @@ import { and, exists, or } from '../tree/logic.ts';
 import { call, constant, type Node } from '../tree/node.ts';
 import { costBound } from './estimate.ts';
 import { hasOneOfTypes, ITEM, itemOf, placeAfter, type RequestPart, rootPlace, VALUE } from './place.ts';
-import { type Factor, type Polynomial, type Sizes, valueAt } from './polynomial.ts';
+import { costAtSizes, type Factor, type Polynomial, type Sizes } from './polynomial.ts';
 
 /** The largest size that the values at a `RequestPart.path` may have: items for a list, and characters for a string. */
 interface Threshold {
@@ -62,8 +62,8 @@ export function cheapQuestion(cost: Polynomial, roots: Roots, limit: number): Ch
   const sizes: Sizes = ({ path }) => thresholds.get(pathKey(path))?.size ?? 0;
   const asking = costBound(question(all, roots), roots);
   const fits = (): boolean => {
-    const askingCost = valueAt(asking.values(), sizes);
-    return askingCost <= limit * ASKING_SHARE && askingCost + valueAt(cost.values(), sizes) <= limit;
+    const askingCost = costAtSizes(asking.values(), sizes);
+    return askingCost <= limit * ASKING_SHARE && askingCost + costAtSizes(cost.values(), sizes) <= limit;
   };
   if (!fits()) return undefined;
 
@@ -72,7 +72,7 @@ export function cheapQuestion(cost: Polynomial, roots: Roots, limit: number): Ch
       threshold.size *= 2;
       if (!fits()) threshold.size /= 2;
     }
-  return { isBig: question(all, roots), cost: valueAt(asking.values(), sizes) };
+  return { isBig: question(all, roots), cost: costAtSizes(asking.values(), sizes) };
 }
 
 const pathKey = (path: readonly string[]): string => path.join('\n');

@@ -30,7 +30,7 @@ import {
   source,
   valueBinding,
 } from '../tree/node.ts';
-import { constantText } from '../tree/text.ts';
+import { formatConstant } from '../tree/text.ts';
 import { costOfLookUp, MOST_OWNERS, NAME_LENGTH, OWNER_LENGTH } from './lookup-cost.ts';
 
 /** An exception, with the marks that a request gets if the exception covers it. */
@@ -78,7 +78,7 @@ const choice = (test: Node, yes: Node, no: Node): Node => (test.value === false 
  * Builds the look-up for these exceptions. `ifOversized` is its result for a request that is too large to look up.
  * precision.ts passes `''` for "no exception", or a mark if the request should be sent as one that may have some.
  */
-export function lookUp(rows: readonly ExceptionRow[], ifOversized: string): LookUp {
+export function buildExceptionLookup(rows: readonly ExceptionRow[], ifOversized: string): LookUp {
   if (rows.length === 0) return { marks: constant(''), sample: constant(''), cost: 0 };
 
   const listed = rows.filter(fitsTable);
@@ -217,7 +217,7 @@ function tableOf(rows: readonly ExceptionRow[]): Table {
 /** Writes the table as a CEL literal. It has no spaces, which would take a tenth of its length. */
 function tableText(table: Table, numberOf: (marks: readonly string[]) => number): string {
   const text = <T>(map: ReadonlyMap<string, T>, written: (value: T) => string | number): string =>
-    `{${[...map.keys()].sort().map((key) => `${constantText(key)}:${written(map.get(key) as T)}`)}}`;
+    `{${[...map.keys()].sort().map((key) => `${formatConstant(key)}:${written(map.get(key) as T)}`)}}`;
   if (table.size === 0) return EMPTY_TABLE;
   return text(table, (kinds) => text(kinds, (names) => text(names, numberOf)));
 }

@@ -17,27 +17,34 @@
  * ../tests.ts applies them. Marks are found by substring, so the spaces around each are part of the format. variant.ts
  * writes the tests for the longer forms, and must agree with `markOf` and `markedContainers`.
  */
-import { type CompiledPolicy } from '#engine/policy';
 import {
   type CompiledException,
+  type CompiledPolicy,
   type CompiledValidation,
   checkOf,
   exceptsCheck,
   isPattern,
-  isWhole,
+  isWholeException,
   namesValues,
 } from '#engine/policy';
 import { allowedLists } from '#engine/policy/matching/allowed-lists.ts';
 import { groupBy, groupsOf } from '#engine/values';
-import type { Clause } from '../binding-filter.ts';
+import type { FilterClause } from '../binding-filter.ts';
 import type { Case } from '../cases.ts';
-import type { Evaluator } from '../constants.ts';
+import type { ConstantEvaluator } from '../constants.ts';
 import { EXCEPTED } from '../names.ts';
 import { and, not, or } from '../tree/logic.ts';
 import { call, constant, FALSE, type Node, TRUE } from '../tree/node.ts';
 import { conditionsHold } from './match-conditions.ts';
-import { hasExceptedContainer, hasMark, holdsForAll, namesContainers, type Root, type Variant } from './variant.ts';
-import { withoutParts } from './without-parts.ts';
+import {
+  type ExceptionVariant,
+  hasExceptedContainer,
+  hasMark,
+  holdsForAll,
+  namesContainers,
+  type Root,
+} from './variant.ts';
+import { clauseWithoutParts } from './without-parts.ts';
 
 /** `e != ''`: some exception covers the request. */
 export const HAS_EXCEPTION: Node = call('_!=_', EXCEPTED, constant(''));
@@ -49,7 +56,7 @@ export interface Marks {
    * Applies the exceptions to a clause. `objection` is the clause without the excepted containers and values.
    * `unexcepted` is the condition that no exception covers the whole check.
    */
-  unlessExcepted(policy: CompiledPolicy, clause: Clause, of: Case): { objection: Node; unexcepted: Node };
+  unlessExcepted(policy: CompiledPolicy, clause: FilterClause, of: Case): { objection: Node; unexcepted: Node };
   /**
    * Returns the marks that an exception adds to `e` for these policies, each once and without the spaces. One for two
    * containers gives, for example, `['4/proxy', '4/init']`.
@@ -75,7 +82,7 @@ interface ExceptablePart {
 export function marksFor(
   policies: readonly CompiledPolicy[],
   exceptions: readonly CompiledException[],
-  evaluator: Evaluator,
+  evaluator: ConstantEvaluator,
 ): Marks {
   const parts = policies.flatMap((policy) =>
     [undefined, ...new Set(validationsOf(policy).map(checkOf))].map(
@@ -135,7 +142,7 @@ export function marksFor(
       const unexcepted = not(hasMark(constant(` ${number} `)));
       // Exceptions with the same mark agree in all that `markedValuesKey` has, so the first can stand for its group.
       const variants = groupsOf(exceptionsOf(part), (exception) => markOf(number, exception)).map(
-        (group): Variant => ({
+        (group): ExceptionVariant => ({
           mark: markOf(number, group[0]),
           containers: [...new Set(group.flatMap((exception) => exception.containers ?? []))],
           images: group[0].images,
@@ -160,7 +167,7 @@ export function marksFor(
  * Narrows a clause by the exceptions that name containers, images, values or match conditions. Calls `onWidened` if an
  * exception for some containers has to count for the whole Pod.
  */
-function applyVariants(clause: Node, variants: readonly Variant[], of: Case, onWidened: () => void): Node {
+function applyVariants(clause: Node, variants: readonly ExceptionVariant[], of: Case, onWidened: () => void): Node {
   // An exception with match conditions, but without containers, images or `allow`, covers the whole clause.
   const withoutAllow = variants.filter(({ lists }) => lists.length === 0);
   const isUncovered = not(holdsForAll(withoutAllow, 'pod'));
@@ -168,7 +175,7 @@ function applyVariants(clause: Node, variants: readonly Variant[], of: Case, onW
   const forParts = variants.filter((variant) => namesContainers(variant) || variant.lists.length > 0);
   if (forParts.length === 0) return and(clause, isUncovered);
 
-  const narrowed = withoutParts(clause, forParts, of);
+  const narrowed = clauseWithoutParts(clause, forParts, of);
   if (narrowed) return and(narrowed, isUncovered);
 
   // The clause cannot tell containers apart, so an exception for one container must count for the whole Pod.
@@ -180,7 +187,7 @@ function applyVariants(clause: Node, variants: readonly Variant[], of: Case, onW
     .filter((variant) => variant.isForAll && !variant.images)
     .map((variant) => ({ ...variant, containers: [] }));
   const isExcepted = or(...forParts.filter(namesContainers).map((variant) => hasExceptedContainer(variant, of)));
-  return and(withoutParts(clause, forPod, of) ?? clause, isUncovered, not(isExcepted));
+  return and(clauseWithoutParts(clause, forPod, of) ?? clause, isUncovered, not(isExcepted));
 }
 
 function validationsOf(policy: CompiledPolicy): readonly CompiledValidation[] {
@@ -228,5 +235,5 @@ const partKey = ({ policy, check }: ExceptablePart): string => `${policy} ${chec
 function coversPart(exception: CompiledException, { policy, check }: ExceptablePart): boolean {
   if (check !== undefined) return exceptsCheck(exception, policy, check);
   // An exception from a mutation covers the whole policy also if it has match conditions.
-  return (isWhole(exception) || exception.mutations !== undefined) && exception.policies.includes(policy);
+  return (isWholeException(exception) || exception.mutations !== undefined) && exception.policies.includes(policy);
 }

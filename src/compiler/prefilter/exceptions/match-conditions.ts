@@ -11,17 +11,17 @@ import { NEWEST_VERSION } from '#engine/kubernetes';
 import type { CompiledVariable } from '#engine/policy';
 import { memoFor, OutOfWork } from '#engine/values';
 import type { Case } from '../cases.ts';
-import type { Evaluator } from '../constants.ts';
+import type { ConstantEvaluator } from '../constants.ts';
 import { CLAUSE_PASSES, runPasses } from '../passes/index.ts';
 import { simplify } from '../passes/simplify.ts';
 import { translator } from '../translate/translate.ts';
 import { asCondition } from '../translate/values.ts';
 import { and, not } from '../tree/logic.ts';
-import { ident, type Node, replaced, TooComplex, unknown } from '../tree/node.ts';
+import { ident, type Node, replaceNode, TooComplex, unknown } from '../tree/node.ts';
 import { readTree } from '../tree/read.ts';
 import type { Root } from './variant.ts';
 
-const forOldObject = (tree: Node): Node => replaced(tree, ident('object'), ident('oldObject'));
+const forOldObject = (tree: Node): Node => replaceNode(tree, ident('object'), ident('oldObject'));
 
 /**
  * Translates an exception's match conditions into CEL that never fails, and is true if all of them are. With the root
@@ -31,7 +31,7 @@ export function conditionsHold(
   conditions: readonly CompiledVariable[],
   of: Case,
   root: Root,
-  evaluator: Evaluator,
+  evaluator: ConstantEvaluator,
 ): Node | undefined {
   const sources = conditions.map(({ expression }) => expression.source);
   const key = JSON.stringify([sources, root, evaluator.version, evaluator.minor]);
@@ -45,7 +45,12 @@ const translations = memoFor<Node | undefined>(500);
  * Does the work of `conditionsHold`. The clause passes expect a condition under which a request is sent. So they run on
  * "some condition is not true", and the result is negated again.
  */
-function translateConditions(sources: readonly string[], of: Case, root: Root, evaluator: Evaluator): Node | undefined {
+function translateConditions(
+  sources: readonly string[],
+  of: Case,
+  root: Root,
+  evaluator: ConstantEvaluator,
+): Node | undefined {
   const env = environment('validation', { params: false, variables: [], kubernetes: NEWEST_VERSION });
   const translate = translator(of.roots, new Map(), evaluator);
   try {

@@ -6,12 +6,11 @@
  * sends those, and the function decides them exactly. So widening only admits more during an outage. ../entry-filter.ts
  * tries each of `PRECISIONS` until the filter fits.
  */
-import { type CompiledPolicy } from '#engine/policy';
-import { type CompiledException, isPattern, namesValues } from '#engine/policy';
+import { type CompiledException, type CompiledPolicy, isPattern, namesValues } from '#engine/policy';
 import { groupsOf } from '#engine/values';
-import type { Evaluator } from '../constants.ts';
-import type { Test } from '../tests.ts';
-import { type ExceptionRow, type LookUp, lookUp } from './lookup.ts';
+import type { ConstantEvaluator } from '../constants.ts';
+import type { FilterTest } from '../tests.ts';
+import { buildExceptionLookup, type ExceptionRow, type LookUp } from './lookup.ts';
 import { type Marks, marksFor } from './marks.ts';
 
 /**
@@ -20,7 +19,7 @@ import { type Marks, marksFor } from './marks.ts';
  */
 type Level = 'containers' | 'workloads' | 'namespaces' | 'policies';
 
-export interface Precision {
+export interface ExceptionPrecision {
   readonly closed: Level;
   /**
    * A wider level here only costs calls. It must not be narrower than `closed`, or neither webhook would send the
@@ -30,7 +29,7 @@ export interface Precision {
 }
 
 /** From the most exact to the shortest. */
-export const PRECISIONS: readonly Precision[] = [
+export const PRECISIONS: readonly ExceptionPrecision[] = [
   { closed: 'containers', open: 'workloads' },
   { closed: 'containers', open: 'namespaces' },
   { closed: 'workloads', open: 'namespaces' },
@@ -42,8 +41,8 @@ export const PRECISIONS: readonly Precision[] = [
 export interface EntryExceptions {
   readonly marks: Marks;
   /** The look-ups for the tests of one condition. */
-  closed(tests: readonly Test[]): LookUp;
-  open(tests: readonly Test[]): LookUp;
+  closed(tests: readonly FilterTest[]): LookUp;
+  open(tests: readonly FilterTest[]): LookUp;
   /**
    * How far the closed conditions built so far have widened exceptions. `undefined` if they are exact. Routings store
    * this value. It is not a `Level`: `containers` means that all containers of an excepted workload are let through.
@@ -56,10 +55,10 @@ export interface EntryExceptions {
  * the exceptions of their phase (`exceptionsInPhase`).
  */
 export function exceptionsAt(
-  precision: Precision,
+  precision: ExceptionPrecision,
   policies: readonly CompiledPolicy[],
   all: readonly CompiledException[],
-  evaluator: Evaluator,
+  evaluator: ConstantEvaluator,
 ): EntryExceptions {
   const distinct = groupsOf(policies, ({ name }) => name).map(([policy]) => policy);
   const relevant = all.filter((exception) => distinct.some(({ name }) => exception.policies.includes(name)));
@@ -67,8 +66,8 @@ export function exceptionsAt(
   const marks = marksFor(distinct, exceptions, evaluator);
 
   // A condition looks up only the exceptions of the policies that its tests read.
-  const rowsFor = (tests: readonly Test[]): readonly ExceptionRow[] => {
-    const policiesOf = (subset: readonly Test[]): Set<string> =>
+  const rowsFor = (tests: readonly FilterTest[]): readonly ExceptionRow[] => {
+    const policiesOf = (subset: readonly FilterTest[]): Set<string> =>
       new Set(subset.flatMap(({ excepts }) => excepts ?? []));
     const wanted = policiesOf(tests);
     const byName = policiesOf(tests.filter(({ of }) => of.mayLackOwner));
@@ -84,9 +83,9 @@ export function exceptionsAt(
 
   return {
     marks,
-    closed: (tests) => lookUp(rowsFor(tests), ''),
+    closed: (tests) => buildExceptionLookup(rowsFor(tests), ''),
     open: (tests) =>
-      lookUp(
+      buildExceptionLookup(
         rowsFor(tests).map((row) => forOpen(row, precision.open)),
         ANY_MARK,
       ),

@@ -19,7 +19,7 @@ import { call, constant, dyn, fieldOr, freshVariable, method, type Node, select,
 /** The new or the old object, by the name of its Pod template. */
 export type Root = 'pod' | 'old';
 
-export interface Variant {
+export interface ExceptionVariant {
   /** The start of its marks, without a container: `4` or `4?1`. */
   readonly mark: string;
   /** The containers that any of these exceptions names. */
@@ -42,17 +42,17 @@ export interface Variant {
 export const hasMark = (text: Node): Node => method('contains', EXCEPTED, text);
 
 /** Whether a variant is only for some containers, by their names or their images. */
-export const namesContainers = ({ containers, images }: Variant): boolean =>
+export const namesContainers = ({ containers, images }: ExceptionVariant): boolean =>
   containers.length > 0 || images !== undefined;
 
 /** Builds the condition that the request has one of these exceptions that names neither containers nor images. */
-export function holdsForAll(variants: readonly Variant[], root: Root): Node {
+export function holdsForAll(variants: readonly ExceptionVariant[], root: Root): Node {
   const forAll = variants.filter(({ isForAll, images }) => isForAll && !images);
   return or(...forAll.map(({ mark, holds }) => and(hasMark(constant(` ${mark} `)), holds(root))));
 }
 
 /** Builds the condition that the request has one of these exceptions that names some containers or images. */
-export function holdsForSome({ mark, images, isForAll, holds }: Variant, root: Root): Node {
+export function holdsForSome({ mark, images, isForAll, holds }: ExceptionVariant, root: Root): Node {
   const marks = [` ${mark}/`, ...(isForAll && images ? [` ${mark} `] : [])];
   return and(or(...marks.map((text) => hasMark(constant(text)))), holds(root));
 }
@@ -65,7 +65,7 @@ export const allContainers = (root: Root): Node => containersOf(CONTAINER_LISTS.
  * exception covers. It is for a clause that cannot tell containers apart. The second part keeps an exception by image
  * from opening Pods without that image.
  */
-export function hasExceptedContainer(variant: Variant, { template, operation }: Case): Node {
+export function hasExceptedContainer(variant: ExceptionVariant, { template, operation }: Case): Node {
   const container = freshVariable();
   const containers = allContainers(operation === 'DELETE' ? 'old' : 'pod');
   return and(
@@ -81,7 +81,7 @@ const REPOSITORY = '(?s)^(.*/)?[^:@]*';
  * Builds the condition that the variant covers the container `item`, as the engine's `exceptsContainer` decides it. The
  * match conditions are not part of it. For the mark `4` and plain names, it is `e.contains(' 4/' + item.name + ' ')`.
  */
-export function isExceptedContainer(item: Node, variant: Variant): Node {
+export function isExceptedContainer(item: Node, variant: ExceptionVariant): Node {
   const { mark, containers, images, values, isForAll } = variant;
   const name = select(item, 'name');
   const image = fieldOr(item, ['image'], constant(''));
@@ -101,7 +101,7 @@ export function isExceptedContainer(item: Node, variant: Variant): Node {
 }
 
 /** Builds the condition that a container adds only these capabilities and uses only these host ports, where given. */
-function hasOnly(container: Node, { capabilities, hostPorts }: Variant['values'] = {}): Node {
+function hasOnly(container: Node, { capabilities, hostPorts }: ExceptionVariant['values'] = {}): Node {
   const item = freshVariable();
   const allAre = (path: readonly string[], value: Node, allowed: readonly (string | number)[]): Node =>
     not(exists(fieldOr(container, path, dyn(constant([]))), item, not(call('@in', value, constant(allowed)))));

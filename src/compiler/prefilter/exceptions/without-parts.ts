@@ -31,24 +31,24 @@ import {
   has,
   ident,
   isCall,
-  isOpen,
   list,
   loop,
   mapArgs,
   type Node,
   readsAny,
-  replaced,
+  readsVariable,
+  replaceNode,
   select,
   TRUE,
 } from '../tree/node.ts';
 import {
   allContainers,
+  type ExceptionVariant,
   holdsForAll,
   holdsForSome,
   isExceptedContainer,
   namesContainers,
   type Root,
-  type Variant,
 } from './variant.ts';
 
 /** Which object, and which of its containers, a value belongs to. */
@@ -66,7 +66,7 @@ type Sign = number;
 
 /** The state of one walk over a clause. The walk fills the maps, and can clear `isMonotone` and `isExact`. */
 interface Rewriting {
-  readonly variants: readonly Variant[];
+  readonly variants: readonly ExceptionVariant[];
   /** The objects whose parts are left out. */
   readonly roots: readonly Root[];
   /** The origin of each loop variable, by its name. */
@@ -83,7 +83,7 @@ interface Rewriting {
  * Rewrites a clause so that it ignores the containers and values that the variants except. Returns `undefined` for a
  * clause that reads containers other than by a loop, such as their number, or outside of a Pod template.
  */
-export function withoutParts(clause: Node, variants: readonly Variant[], of: Case): Node | undefined {
+export function clauseWithoutParts(clause: Node, variants: readonly ExceptionVariant[], of: Case): Node | undefined {
   // Match conditions are translated for each case, so the result cannot be cached by the template.
   if (variants.some(({ hasConditions }) => hasConditions)) return rewriteClause(clause, variants, of);
 
@@ -94,10 +94,10 @@ export function withoutParts(clause: Node, variants: readonly Variant[], of: Cas
 const clauses = memoFor<Node | undefined>(8);
 
 /**
- * Does the work of `withoutParts`. If hiding parts of the new object could make the clause true, the result also
+ * Does the work of `clauseWithoutParts`. If hiding parts of the new object could make the clause true, the result also
  * requires the clause with that object left whole.
  */
-function rewriteClause(clause: Node, variants: readonly Variant[], { template }: Case): Node | undefined {
+function rewriteClause(clause: Node, variants: readonly ExceptionVariant[], { template }: Case): Node | undefined {
   const rewrite = (...roots: readonly Root[]): Rewriting & { readonly tree: Node } => {
     const state: Rewriting = { variants, roots, origins: new Map(), flags: new Map(), isMonotone: true, isExact: true };
     const tree = withFlags(hideExceptedParts(clause, 1, state), state);
@@ -211,16 +211,16 @@ function isHiddenItem(range: Node, item: Node, origin: ValueOrigin, state: Rewri
 }
 
 /** Returns the variants whose `allow` has this list. */
-function variantsWith(allowed: AllowedList, { variants }: Rewriting): readonly Variant[] {
+function variantsWith(allowed: AllowedList, { variants }: Rewriting): readonly ExceptionVariant[] {
   return variants.filter(({ lists }) => lists.includes(allowed));
 }
 
 /** Builds the condition that one of the variants covers the container that a value belongs to. */
-function isNamedBy(variants: readonly Variant[], { root, container }: ValueOrigin, state: Rewriting): Node {
+function isNamedBy(variants: readonly ExceptionVariant[], { root, container }: ValueOrigin, state: Rewriting): Node {
   if (!container) return FALSE;
 
   // The condition of `allow` has loops of its own, which must not run for each container.
-  const holds = (variant: Variant): Node =>
+  const holds = (variant: ExceptionVariant): Node =>
     variant.lists.length > 0 && variant.holds(root).height > 0
       ? flagFor(holdsForSome(variant, root), state)
       : variant.holds(root);
@@ -271,9 +271,9 @@ function flagFor(value: Node, { flags }: Rewriting): Node {
  */
 function withFlags(clause: Node, { flags }: Rewriting): Node {
   return [...flags.values()].reduce((tree, { variable, value }) => {
-    if (!isOpen(tree, variable)) return tree;
+    if (!readsVariable(tree, variable)) return tree;
 
-    const assuming = (flag: Node): Node => simplify(replaced(tree, variable, flag));
+    const assuming = (flag: Node): Node => simplify(replaceNode(tree, variable, flag));
     return assuming(TRUE).value === false ? and(assuming(FALSE), not(value)) : exists(list(value), variable, tree);
   }, clause);
 }

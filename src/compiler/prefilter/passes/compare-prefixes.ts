@@ -9,7 +9,7 @@
  * value of the condition stays the same.
  */
 import { and, isExists, mapTerms, not } from '../tree/logic.ts';
-import { arg, call, constant, isCall, isOpen, mapArgs, type Node } from '../tree/node.ts';
+import { arg, call, constant, isCall, mapArgs, type Node, readsVariable } from '../tree/node.ts';
 
 /** Up to ten printable characters other than `~`, so that the successor of the last one is printable ASCII too. */
 const SHORT_PREFIX = /^[ -}]{1,10}$/;
@@ -28,7 +28,7 @@ export function comparePrefixes(tree: Node): Node {
 
     const [item, argument] = term.args;
     const prefix = argument?.value;
-    const isLoopVariable = item?.kind === 'ident' && isOpen(item);
+    const isLoopVariable = item?.kind === 'ident' && readsVariable(item);
     if (!isLoopVariable || typeof prefix !== 'string' || !SHORT_PREFIX.test(prefix)) return term;
 
     const after = prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);

@@ -9,17 +9,27 @@
  * as CEL, in tenths of a cost unit. A pass that runs after this one (index.ts) must not add cost that is not reserved.
  */
 import { once } from '#engine/values';
-import type { Evaluator } from '../constants.ts';
+import type { ConstantEvaluator } from '../constants.ts';
 import { costBound } from '../cost/estimate.ts';
 import { type Guards, guardsFor } from '../cost/guards.ts';
 import { measureOf, numbersFor } from '../cost/measure.ts';
-import { constantPart, grows, isConstant, type Polynomial } from '../cost/polynomial.ts';
+import { constantPart, grows, isIndependentOfSizes, type Polynomial } from '../cost/polynomial.ts';
 import { cheapQuestion } from '../cost/thresholds.ts';
 import { EXCEPTED } from '../names.ts';
 import type { Roots } from '../shapes.ts';
 import { unlessFalse } from '../translate/total.ts';
 import { and, isExists, mapTerms, OR, operands, or } from '../tree/logic.ts';
-import { binding, bodiesOf, call, freshVariable, ident, isOpen, type Node, TooComplex, TRUE } from '../tree/node.ts';
+import {
+  binding,
+  bodiesOf,
+  call,
+  freshVariable,
+  ident,
+  type Node,
+  readsVariable,
+  TooComplex,
+  TRUE,
+} from '../tree/node.ts';
 import { joinChoices } from './join-choices.ts';
 import { shorten } from './shorten.ts';
 import { simplify } from './simplify.ts';
@@ -29,7 +39,7 @@ export interface SizeContext {
   readonly roots: Roots;
   /** What the tree may cost together with its size test, in CEL's cost units. */
   readonly limit: number;
-  readonly evaluator: Evaluator;
+  readonly evaluator: ConstantEvaluator;
   /** Uses `cheapQuestion` alone where there is one, without measuring. That saves text, and sends more objects. */
   readonly isTerse?: boolean | undefined;
 }
@@ -48,16 +58,16 @@ const FIXED_SHARE = 0.25;
  */
 export function guardSizes(tree: Node, context: SizeContext): Node {
   const { roots, limit } = context;
-  const isCheap = (part: Node): boolean => part.height === 0 && isConstant(costBound(part, roots));
+  const isCheap = (part: Node): boolean => part.height === 0 && isIndependentOfSizes(costBound(part, roots));
   const alternatives = operands(OR, tree);
   const cheap = alternatives.filter(isCheap);
   const rest = or(...alternatives.filter((alternative) => !cheap.includes(alternative)));
 
   const whole = costBound(rest, roots);
-  const whenLarge = isConstant(whole) ? TRUE : mayHold(rest, context);
+  const whenLarge = isIndependentOfSizes(whole) ? TRUE : mayHold(rest, context);
   const reserved = constantPart(costBound(or(...cheap), roots)) + constantPart(costBound(whenLarge, roots));
   if (reserved + constantPart(whole) > limit * FIXED_SHARE) throw new TooComplex();
-  if (isConstant(whole)) return tree;
+  if (isIndependentOfSizes(whole)) return tree;
 
   const isLarge = sizeTest(rest, whole, { ...context, limit: limit - reserved });
   return whenLarge.value === true ? or(...cheap, isLarge, rest) : or(...cheap, call('_?_:_', isLarge, whenLarge, rest));
@@ -72,7 +82,8 @@ export function guardSizes(tree: Node, context: SizeContext): Node {
  */
 function mayHold(tree: Node, { roots, evaluator }: SizeContext): Node {
   const growing = new Map([...roots].filter(([name]) => name !== EXCEPTED.name));
-  const isCheap = (term: Node): boolean => term.height === 0 && !isOpen(term) && isConstant(costBound(term, growing));
+  const isCheap = (term: Node): boolean =>
+    term.height === 0 && !readsVariable(term) && isIndependentOfSizes(costBound(term, growing));
   const relaxed = (part: Node): Node =>
     mapTerms(part, (term) => {
       if (isExists(term)) return relaxed(bodiesOf(term, [freshVariable()])[0] as Node);
@@ -81,7 +92,7 @@ function mayHold(tree: Node, { roots, evaluator }: SizeContext): Node {
 
   const total = unlessFalse(joinChoices(simplify(relaxed(tree))), roots, evaluator);
   // A new guard can have a cost that grows. Without it, its neighbours could fail.
-  return isConstant(costBound(total, growing)) ? joinChoices(total) : TRUE;
+  return isIndependentOfSizes(costBound(total, growing)) ? joinChoices(total) : TRUE;
 }
 
 /**
@@ -110,7 +121,7 @@ function sizeTest(tree: Node, whole: Polynomial, { roots, limit, evaluator, isTe
   const stages: Node[] = [];
   let costToMeasure = costBound(tree, roots, guards(false));
   let reserved = constantPart(costToMeasure);
-  while (!isConstant(costToMeasure)) {
+  while (!isIndependentOfSizes(costToMeasure)) {
     if (stages.length === MOST_STAGES) throw new TooComplex();
     const stage = shorten(measureOf([...costToMeasure.values()].filter(grows), numbers));
     stages.unshift(stage);

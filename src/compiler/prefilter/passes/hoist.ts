@@ -6,11 +6,11 @@
  * before the size test is built, which then counts the lower cost.
  */
 import { groupsOf } from '#engine/values';
-import type { Evaluator } from '../constants.ts';
-import { oneOf, type Roots, type Shape } from '../shapes.ts';
-import { segmentsOf } from '../translate/lists.ts';
+import type { ConstantEvaluator } from '../constants.ts';
+import { type Roots, type Shape, unionOfShapes } from '../shapes.ts';
+import { listSegmentsOf } from '../translate/lists.ts';
 import { translatedAgain } from '../translate/total.ts';
-import { TYPE_NAMES } from '../translate/translate.ts';
+import { TYPE_IDENTIFIERS } from '../translate/translate.ts';
 import type { Symbolic } from '../translate/values.ts';
 import { isExists } from '../tree/logic.ts';
 import {
@@ -20,19 +20,19 @@ import {
   constant,
   freshVariable,
   isCall,
-  isOpen,
   list,
   loop,
   mapArgs,
   type Node,
-  replaced,
+  readsVariable,
+  replaceNode,
 } from '../tree/node.ts';
 import { simplify } from './simplify.ts';
 
 export interface HoistContext {
   /** The shapes of all names that the tree reads. */
   readonly roots: Roots;
-  readonly evaluator: Evaluator;
+  readonly evaluator: ConstantEvaluator;
 }
 
 /** Functions that build a string. Each costs by the length of its text. */
@@ -44,9 +44,9 @@ const TEXT_FUNCTIONS = ['replace', 'substring', 'lowerAscii', 'upperAscii', 'tri
  *
  * `a.exists(x, x in b.map(y, y.name))` becomes `[b.map(y, y.name)].exists(names, a.exists(x, x in names))`.
  */
-export function hoist(tree: Node, context: HoistContext): Node {
+export function hoistOutOfLoops(tree: Node, context: HoistContext): Node {
   if (tree.height === 0 || !hasCandidate(tree)) return tree;
-  if (tree.kind !== 'loop') return mapArgs(tree, (part) => hoist(part, context));
+  if (tree.kind !== 'loop') return mapArgs(tree, (part) => hoistOutOfLoops(part, context));
 
   const { roots, evaluator } = context;
   const range = arg(tree);
@@ -59,13 +59,15 @@ export function hoist(tree: Node, context: HoistContext): Node {
     range.reads.every((name) => isKnown(name, roots)) && itemShape(translatedAgain(range, roots, evaluator).value);
   const inside = { roots: shape ? new Map([...roots, [item.name, shape]]) : roots, evaluator };
   const withVariables = (body: Node): Node =>
-    values.reduce((rewritten, { value, variable }) => replaced(rewritten, value, variable), body);
-  const inner = loop(tree.name, range, [item], ...bodies.map((body) => hoist(withVariables(body), inside)));
+    values.reduce((rewritten, { value, variable }) => replaceNode(rewritten, value, variable), body);
+  const inner = loop(tree.name, range, [item], ...bodies.map((body) => hoistOutOfLoops(withVariables(body), inside)));
 
   // Bind each value that is still read around the loop: `[value].exists(variable, <loop>)`.
   return values.reduce(
     (whole, { guardedValue, variable }) =>
-      isOpen(whole, variable) ? loop('exists', list(hoist(guardedValue, context)), [variable], whole) : whole,
+      readsVariable(whole, variable)
+        ? loop('exists', list(hoistOutOfLoops(guardedValue, context)), [variable], whole)
+        : whole,
     inner,
   );
 }
@@ -94,7 +96,7 @@ function invariantsOf(bodies: readonly Node[], { roots, evaluator }: HoistContex
 }
 
 /** Whether a name has a known shape here, or is the name of a type. */
-const isKnown = (name: string, roots: Roots): boolean => roots.has(name) || TYPE_NAMES.includes(name);
+const isKnown = (name: string, roots: Roots): boolean => roots.has(name) || TYPE_IDENTIFIERS.includes(name);
 
 interface HoistCandidate {
   readonly value: Node;
@@ -120,7 +122,7 @@ function candidatesIn(tree: Node, roots: Roots): readonly HoistCandidate[] {
 
 /** Returns the shape of a range's items, or `undefined` unless each is a computed value with a shape. */
 function itemShape(range: Symbolic): Shape | undefined {
-  const items = segmentsOf(range).map(({ item }) => item);
+  const items = listSegmentsOf(range).map(({ item }) => item);
   const shapes = items.flatMap((item) => (item.kind === 'computed' ? item.shape : []));
-  return items.length > 0 && shapes.length === items.length ? oneOf(shapes) : undefined;
+  return items.length > 0 && shapes.length === items.length ? unionOfShapes(shapes) : undefined;
 }

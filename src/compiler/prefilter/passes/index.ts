@@ -13,7 +13,7 @@ import { comparePrefixes } from './compare-prefixes.ts';
 import { dropCasts } from './drop-casts.ts';
 import { factor } from './factor.ts';
 import { guardSizes, type SizeContext } from './guard-sizes.ts';
-import { hoist } from './hoist.ts';
+import { hoistOutOfLoops } from './hoist.ts';
 import { joinChoices } from './join-choices.ts';
 import { nameTemplates } from './name-templates.ts';
 import { sendInDoubt } from './send-in-doubt.ts';
@@ -49,7 +49,7 @@ export const FAMILY_PASSES: Passes<SizeContext> = {
   simplifyInOrder: (tree) => simplifyInOrder(tree),
   joinChoices,
   comparePrefixes,
-  hoist,
+  hoist: hoistOutOfLoops,
   shorten,
   guardSizes,
   shareContainers,

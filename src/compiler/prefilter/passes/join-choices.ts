@@ -7,7 +7,7 @@
 import { type Choice, choiceOf } from '#compiler/cel-logic';
 import { groupsOf } from '#engine/values';
 import { isExists, joined, junctionOf, NODES, not, OR } from '../tree/logic.ts';
-import { among, arg, isCall, mapArgs, type Node } from '../tree/node.ts';
+import { arg, inList, isCall, mapArgs, type Node } from '../tree/node.ts';
 
 /**
  * Joins the comparisons in each `||` and `&&`. `a == 1 || a in [2, 3]` becomes `a in [1, 2, 3]`, and
@@ -31,7 +31,7 @@ export function joinChoices(tree: Node): Node {
     if (!choice || group.length === 1) return term;
 
     const values = new Set(group.flatMap((member) => member.choice?.values ?? []));
-    const isAmong = among(choice.subject, [...values]);
+    const isAmong = inList(choice.subject, [...values]);
     return choice.isAmong ? isAmong : not(isAmong);
   });
   return joined(junction, joinedTerms);

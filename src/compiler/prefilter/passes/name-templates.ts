@@ -3,8 +3,8 @@
  * differ mostly in the path to their Pod template. `withTemplates` in ../family.ts later binds `pod` and `old` to the
  * templates of `object` and `oldObject`.
  */
-import { type Case, TEMPLATE_NAMES } from '../cases.ts';
-import { ident, type Node, replaced, select } from '../tree/node.ts';
+import { type Case, TEMPLATE_VARIABLES } from '../cases.ts';
+import { ident, type Node, replaceNode, select } from '../tree/node.ts';
 
 /**
  * Replaces the path to the Pod template with `pod` or `old`. For a Deployment, `object.spec.template.spec.hostPID`
@@ -14,8 +14,8 @@ import { ident, type Node, replaced, select } from '../tree/node.ts';
  */
 export function nameTemplates(tree: Node, { template }: Pick<Case, 'template'>): Node {
   if (!template) return tree;
-  return TEMPLATE_NAMES.reduce(
-    (result, [root, name]) => replaced(result, select(ident(root), ...template), ident(name)),
+  return TEMPLATE_VARIABLES.reduce(
+    (result, [root, name]) => replaceNode(result, select(ident(root), ...template), ident(name)),
     tree,
   );
 }

@@ -8,7 +8,7 @@
  */
 import { CONTAINER_LISTS } from '#engine/policy';
 import { groupsOf } from '#engine/values';
-import { TEMPLATE_NAMES } from '../cases.ts';
+import { TEMPLATE_VARIABLES } from '../cases.ts';
 import { arg, binding, call, constant, dyn, fieldOr, ident, isCall, mapArgs, type Node, select } from '../tree/node.ts';
 import { withoutOptionals } from './shorten.ts';
 
@@ -79,7 +79,7 @@ export function containerListsIn(tree: Node): readonly ContainerList[] | undefin
     return isFallback(tree.args[1]) ? containerListsIn(withoutOptionals(arg(tree))) : undefined;
 
   if (tree.kind !== 'select' || !CONTAINER_LISTS.includes(tree.name)) return undefined;
-  const root = TEMPLATE_NAMES.find(([, name]) => `${name}.spec` === arg(tree).text)?.[1];
+  const root = TEMPLATE_VARIABLES.find(([, name]) => `${name}.spec` === arg(tree).text)?.[1];
   return root && [{ root, list: tree.name }];
 }
 

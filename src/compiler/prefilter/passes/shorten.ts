@@ -5,7 +5,7 @@
  */
 import { AND, joined, junctionOf, not } from '../tree/logic.ts';
 import { arg, call, constant, has, isCall, mapArgs, method, type Node, select } from '../tree/node.ts';
-import { isName } from '../tree/text.ts';
+import { isFieldName } from '../tree/text.ts';
 
 /**
  * Shortens each chain in a tree. `has(a.b) && has(a.b.c)` becomes `has(a.?b.c)`, and `has(a.b) ? a.b : c` becomes
@@ -25,7 +25,7 @@ export function shorten(tree: Node): Node {
   const inner = mapArgs(tree, shorten);
 
   const [test, yes, no] = isCall(inner, '_?_:_') ? inner.args : [];
-  if (test?.kind !== 'has' || !isName(test.name) || !no) return inner;
+  if (test?.kind !== 'has' || !isFieldName(test.name) || !no) return inner;
   const isSame = select(withoutOptionals(arg(test)), test.name).text === yes?.text;
   return isSame ? method('orValue', call('_?._', arg(test), constant(test.name)), no) : inner;
 }
@@ -42,7 +42,7 @@ function chained(terms: readonly Node[]): readonly Node[] {
   /** The field that the previous operand tested, if it was a `has`: as `a.b.c`, and as the optional `a.?b.c`. */
   let last: { readonly path: Node; readonly optional: Node } | undefined;
   for (const term of terms) {
-    if (term.kind !== 'has' || !isName(term.name)) {
+    if (term.kind !== 'has' || !isFieldName(term.name)) {
       result.push(term);
       last = undefined;
       continue;

@@ -6,9 +6,9 @@
  * those tests at each request, and keeps the value of the condition.
  */
 import { groupsOf, memo } from '#engine/values';
-import type { Evaluator } from '../constants.ts';
+import type { ConstantEvaluator } from '../constants.ts';
 import { exists, isExists, mapTerms, not, or } from '../tree/logic.ts';
-import { arg, bodiesOf, constant, freshVariable, isCall, loop, type Node, replaced } from '../tree/node.ts';
+import { arg, bodiesOf, constant, freshVariable, isCall, loop, type Node, replaceNode } from '../tree/node.ts';
 import { simplify } from './simplify.ts';
 
 /** The most loops that one loop is split into. Each repeats the body. */
@@ -20,7 +20,7 @@ const MOST_GROUPS = 3;
  * `prefixes.exists(p, image.startsWith(p) && (p.endsWith('/') || more))` becomes one loop over the prefixes that end
  * with a slash, and one over the others. Mostly one of the two is empty.
  */
-export function splitConstants(whole: Node, { evaluator }: { readonly evaluator: Evaluator }): Node {
+export function splitConstants(whole: Node, { evaluator }: { readonly evaluator: ConstantEvaluator }): Node {
   const results = memo<unknown>(10_000);
   const evaluate = (test: Node): unknown => results(test.text, () => evaluator.folded(test).value);
 
@@ -49,7 +49,7 @@ function splitLoop(range: Node, item: Node, body: Node, evaluate: (test: Node) =
   const tests = testsOf(item, body);
   if (tests.length === 0) return undefined;
 
-  const answersFor = (value: Node): readonly unknown[] => tests.map((test) => evaluate(replaced(test, item, value)));
+  const answersFor = (value: Node): readonly unknown[] => tests.map((test) => evaluate(replaceNode(test, item, value)));
   const rows = range.value.map((value) => ({ value, answers: answersFor(constant(value)) }));
   const groups = groupsOf(rows, ({ answers }) => String(answers));
   const isDecided = rows.every(({ answers }) => answers.every((answer) => typeof answer === 'boolean'));
@@ -58,7 +58,7 @@ function splitLoop(range: Node, item: Node, body: Node, evaluate: (test: Node) =
   const loops = groups.map((group) => {
     const [{ answers }] = group;
     const decided = tests.reduce(
-      (inner, test, index) => replaced(inner, test, constant(answers[index] === true)),
+      (inner, test, index) => replaceNode(inner, test, constant(answers[index] === true)),
       body,
     );
     return exists(constant(group.map(({ value }) => value)), item, simplify(decided));

@@ -15,11 +15,11 @@ import { DIFFERENCES } from '#engine/kubernetes';
 import { Double, double, MAX_INT64, MIN_INT64, normalizeInt } from '#engine/values';
 import { and, not, or } from '../tree/logic.ts';
 import { arg, call, constant, isCall, method, type Node, TRUE, unknown } from '../tree/node.ts';
-import { type Computed, Unsupported } from './values.ts';
+import { type ComputedValue, Inexpressible } from './values.ts';
 
 /** Builds a domain for these arguments. `minor` is the minor number of the cluster's Kubernetes version. */
 type Domain = (args: Arguments, minor: number) => Node;
-type Arguments = readonly [Computed, Computed, ...Computed[]];
+type Arguments = readonly [ComputedValue, ComputedValue, ...ComputedValue[]];
 
 /** These succeed for all arguments of the right types. Each word is a function's name, or the id of one overload. */
 const TOTAL = `contains startsWith endsWith lowerAscii upperAscii trim replace split join strings.quote type
@@ -38,7 +38,7 @@ function roughly(name: string, guard: Node): Node {
   return or(guard, unknown(`no exact guard tells when \`${name}\` fails`));
 }
 
-const matches = (text: Computed, pattern: string): Node => method('matches', text.node, constant(pattern));
+const matches = (text: ComputedValue, pattern: string): Node => method('matches', text.node, constant(pattern));
 const int = (value: bigint): Node => constant(normalizeInt(value));
 const MIN = int(MIN_INT64);
 const MAX = int(MAX_INT64);
@@ -90,7 +90,7 @@ const unlessOfObjects =
   (domain: Domain): Domain =>
   (args, minor) => {
     if (minor >= DIFFERENCES.unconvertedSlices.since && args[0].shape.item().types.includes('map'))
-      throw new Unsupported('it calls `slice` or `reverse` on a list of objects');
+      throw new Inexpressible('it calls `slice` or `reverse` on a list of objects');
     return domain(args, minor);
   };
 
@@ -103,7 +103,7 @@ const unlessSmall =
 /**
  * Chooses a guard by the sign of `b`. So a limit such as `MAX - b` is computed only where it cannot overflow itself.
  */
-function bySign(b: Computed, ifPositive: Node, ifNegative: Node): Node {
+function bySign(b: ComputedValue, ifPositive: Node, ifNegative: Node): Node {
   const isNegative = call('_<_', b.node, ZERO);
   return or(and(not(isNegative), ifPositive), and(isNegative, ifNegative));
 }
@@ -131,7 +131,7 @@ const product: Domain = ([a, b]) => {
  * unknown. NaN needs an infinite operand, as in `Inf × 0` and `Inf - Inf`.
  */
 const neverNaN: Domain = (args) => {
-  const isHarmless = ({ node: { value } }: Computed): boolean =>
+  const isHarmless = ({ node: { value } }: ComputedValue): boolean =>
     value !== undefined && (value instanceof Double ? value.value : value) !== 0;
   if (args.some(isHarmless) || !args.some(({ shape }) => shape.mayBeInfinite)) return TRUE;
   return unknown('it computes with doubles that can be infinite');
@@ -162,7 +162,7 @@ const searchable =
     minor >= errorsBefore ? TRUE : or(call('_!=_', text.node, constant('')), call('_==_', needle.node, constant('')));
 
 /** Rules out hosts with brackets or several colons, on which versions of Go differ. */
-const isUsualUrl = (text: Computed): Node => not(matches(text, '\\[|//[^/]*:[^/]*:'));
+const isUsualUrl = (text: ComputedValue): Node => not(matches(text, '\\[|//[^/]*:[^/]*:'));
 
 /**
  * The replacements, innermost first, by which `postern import` turns a text with `*` and `?` into the inside of
@@ -193,7 +193,8 @@ function isQuotedWildcard(pattern: Node): boolean {
  */
 const searchableList: Domain = ([{ shape }]) => {
   const { types } = shape.item();
-  if (types.includes('list') || types.includes('map')) throw new Unsupported('it calls `indexOf` on a list of objects');
+  if (types.includes('list') || types.includes('map'))
+    throw new Inexpressible('it calls `indexOf` on a list of objects');
   return TRUE;
 };
 
@@ -201,8 +202,9 @@ const searchableList: Domain = ([{ shape }]) => {
 const constantPattern: Domain = ([, { node }]) => {
   const { value } = node;
   if (isQuotedWildcard(node)) return TRUE;
-  if (typeof value !== 'string') throw new Unsupported('a pattern depends on the request');
-  if (/\\[pP]\{\w{3}|\(\?</.test(value)) throw new Unsupported('older API servers do not know the syntax of a pattern');
+  if (typeof value !== 'string') throw new Inexpressible('a pattern depends on the request');
+  if (/\\[pP]\{\w{3}|\(\?</.test(value))
+    throw new Inexpressible('older API servers do not know the syntax of a pattern');
   return constant(isValidPattern(value));
 };
 
@@ -254,9 +256,14 @@ const DOMAINS: ReadonlyMap<string, Domain> = new Map<string, Domain>([
 
 /**
  * Builds the domain of one overload of a function, for these arguments. Returns `undefined` if none is known. Throws
- * `Unsupported` for arguments that a filter cannot handle.
+ * `Inexpressible` for arguments that a filter cannot handle.
  */
-export function domainOf(overload: string, name: string, args: readonly Computed[], minor: number): Node | undefined {
+export function domainOf(
+  overload: string,
+  name: string,
+  args: readonly ComputedValue[],
+  minor: number,
+): Node | undefined {
   // INVARIANT: the overload has been chosen for these arguments, so a row reads only those that are there.
   return (DOMAINS.get(overload) ?? DOMAINS.get(name))?.(args as Arguments, minor);
 }

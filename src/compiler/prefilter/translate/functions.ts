@@ -9,21 +9,30 @@ import { lowestVersionOfExpression } from '#compiler/compile';
 import { wholeLanguage } from '#compiler/compile/versions/language-features.ts';
 import { type CelType, types } from '#engine/cel';
 import { CelError } from '#engine/cel/runtime.ts';
-import type { Evaluator } from '../constants.ts';
-import { listOf, oneOf, type Shape, scalar } from '../shapes.ts';
+import type { ConstantEvaluator } from '../constants.ts';
+import { listShape, type Shape, scalarShape, unionOfShapes } from '../shapes.ts';
 import { and, or } from '../tree/logic.ts';
 import { dyn, FALSE, ident, mapArgs, type Node, node, TRUE, unknown } from '../tree/node.ts';
 import { hasLiteral } from '../tree/text.ts';
 import { domainOf } from './domains.ts';
-import { every, isOfType, segmentsOf } from './lists.ts';
+import { every, isOfType, listSegmentsOf } from './lists.ts';
 import { isJson } from './materialize.ts';
-import { type Computed, computed, ERROR, guarded, literal, sure, type Translated, Unsupported } from './values.ts';
+import {
+  ALWAYS_FAILS,
+  type ComputedValue,
+  computedValue,
+  guarded,
+  Inexpressible,
+  sure,
+  symbolicConstant,
+  type Translated,
+} from './values.ts';
 
 /**
- * Translates the call `written` with these arguments. A call with constant arguments is evaluated. Throws `Unsupported`
+ * Translates the call `written` with these arguments. A call with constant arguments is evaluated. Throws `Inexpressible`
  * if no guard is known, or if the cluster's version lacks the function.
  */
-export function translateCall(written: Node, args: readonly Computed[], evaluator: Evaluator): Translated {
+export function translateCall(written: Node, args: readonly ComputedValue[], evaluator: ConstantEvaluator): Translated {
   const { kind, name, overload } = written;
   const plain = node({ kind, name, args: args.map((argument) => argument.node) });
 
@@ -37,11 +46,11 @@ export function translateCall(written: Node, args: readonly Computed[], evaluato
       guard: and(...args.map((value, index) => hasParameterType(value, signature.params[index] as CelType))),
     }))
     .filter(({ guard }) => guard.value !== false);
-  if (candidates.length === 0) return ERROR;
+  if (candidates.length === 0) return ALWAYS_FAILS;
 
   const value = evaluator.call(plain);
-  if (value instanceof CelError) return ERROR;
-  if (value !== undefined && hasLiteral(value)) return sure(literal(value));
+  if (value instanceof CelError) return ALWAYS_FAILS;
+  if (value !== undefined && hasLiteral(value)) return sure(symbolicConstant(value));
 
   // The call succeeds where some overload has both the right types and its domain.
   const withDomains = candidates.map(({ id, signature, guard }) => ({
@@ -54,13 +63,13 @@ export function translateCall(written: Node, args: readonly Computed[], evaluato
   );
 
   const reason = `no guard tells when \`${name.replaceAll('_', '')}\` fails`;
-  if (usable.length === 0) throw new Unsupported(reason);
+  if (usable.length === 0) throw new Inexpressible(reason);
   // Where the arguments can also choose an overload without a domain, the result is not known for those.
   const withoutDomain = withDomains.flatMap(({ guard, domain }) => (domain ? [] : and(guard, unknown(reason))));
   const ok = withPlace(or(...usable.map((overload) => overload.ok), ...withoutDomain), written.place);
 
   const { minor } = lowestVersionOfExpression(node({ kind, name, args: args.map(() => ident('object')) }).text);
-  if (minor > evaluator.minor) throw new Unsupported(`\`${name}\` needs Kubernetes 1.${minor}`);
+  if (minor > evaluator.minor) throw new Inexpressible(`\`${name}\` needs Kubernetes 1.${minor}`);
 
   // A conversion to the type that the value already has, such as `string(s)`, is dropped.
   const [first] = args;
@@ -72,7 +81,7 @@ export function translateCall(written: Node, args: readonly Computed[], evaluato
     name,
     args: args.map((argument) => (isScalar(argument.shape) ? argument.node : dyn(argument.node))),
   });
-  return guarded(ok, sure(computed(result, oneOf(usable.map(({ shape }) => shape)))));
+  return guarded(ok, sure(computedValue(result, unionOfShapes(usable.map(({ shape }) => shape)))));
 }
 
 /** Gives the unknown parts of a guard the place of its call, for `lint`. */
@@ -84,12 +93,12 @@ function withPlace(guard: Node, place: Node['place']): Node {
 }
 
 /** Builds the condition that an argument has the type of a parameter. For a list, that includes its items. */
-function hasParameterType(value: Computed, type: CelType): Node {
+function hasParameterType(value: ComputedValue, type: CelType): Node {
   if (type.kind === 'dyn' || type.kind === 'param') return TRUE;
   const [item] = type.params;
   if (type.kind !== 'list' || !item) return isOfType(value, types.runtimeName(type));
-  if (!isJson(value.shape.item())) throw new Unsupported('it has a list of values of a library');
-  const itemsFit = every(segmentsOf(value), (segment) =>
+  if (!isJson(value.shape.item())) throw new Inexpressible('it has a list of values of a library');
+  const itemsFit = every(listSegmentsOf(value), (segment) =>
     segment.item.kind === 'computed' ? hasParameterType(segment.item, item) : FALSE,
   );
   return and(isOfType(value, 'list'), itemsFit);
@@ -98,13 +107,13 @@ function hasParameterType(value: Computed, type: CelType): Node {
 /**
  * Derives the shape of a call's result from its declared type. A type parameter stands for an item of the arguments.
  */
-function resultShape(type: CelType, args: readonly Computed[]): Shape {
+function resultShape(type: CelType, args: readonly ComputedValue[]): Shape {
   const item = type.params.at(-1);
-  if (type.kind === 'param') return oneOf(args.map(({ shape }) => shape.item()));
+  if (type.kind === 'param') return unionOfShapes(args.map(({ shape }) => shape.item()));
   if (type.kind === 'double')
     return {
-      ...scalar('double'),
+      ...scalarShape('double'),
       mayBeInfinite: args.length > 1 || args.some(({ shape }) => shape.mayBeInfinite === true),
     };
-  return item && type.kind === 'list' ? listOf(() => resultShape(item, args)) : scalar(types.runtimeName(type));
+  return item && type.kind === 'list' ? listShape(() => resultShape(item, args)) : scalarShape(types.runtimeName(type));
 }

@@ -7,7 +7,18 @@
  * `import` is the command that converts Kyverno's policies to CEL. translate.ts tries this on each loop, and tests
  * itself that the range is a list. Without the rewriting, such a policy would not be filtered.
  */
-import { arg, bodiesOf, call, constant, freshVariable, isCall, isOpen, list, loop, type Node } from '../tree/node.ts';
+import {
+  arg,
+  bodiesOf,
+  call,
+  constant,
+  freshVariable,
+  isCall,
+  list,
+  loop,
+  type Node,
+  readsVariable,
+} from '../tree/node.ts';
 
 /**
  * Rewrites `l.all(i, x, i != size(l) - 1 || test)` as `size(l) == 0 || [l[size(l) - 1]].all(x, test)`. The two are
@@ -22,7 +33,7 @@ export function ofLastItem(tree: Node): Node | undefined {
   const last = call('_-_', call('size', range), constant(1));
   const alternatives = alternativesOf(bodiesOf(tree, [index, item])[0] as Node);
   const itemTests = alternatives.filter(({ text }) => text !== call('_!=_', index, last).text);
-  if (itemTests.length === alternatives.length || itemTests.some((itemTest) => isOpen(itemTest, index)))
+  if (itemTests.length === alternatives.length || itemTests.some((itemTest) => readsVariable(itemTest, index)))
     return undefined;
 
   const test = itemTests.reduce((left, right) => call('_||_', left, right), constant(false));

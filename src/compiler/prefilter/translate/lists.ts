@@ -1,5 +1,5 @@
 /**
- * Works with lists as segments (see `Segment`), so that a filter need not build them. A chain of `filter`, `map` and
+ * Works with lists as segments (see `ListSegment`), so that a filter need not build them. A chain of `filter`, `map` and
  * `+` that ends in a test becomes one loop for each list of the request. Apart from guards,
  * `l.filter(x, x.on).map(x, x.name).exists(n, n == 'a')` becomes `l.exists(x, x.on && x.name == 'a')`.
  *
@@ -7,8 +7,8 @@
  * item. macros.ts and operators.ts build segments, and `some` and `every` turn them into CEL.
  */
 
-import { entriesOf } from '#compiler/cel-text';
-import { hasType, keyShape } from '../shapes.ts';
+import { mapEntriesOf } from '#compiler/cel-text';
+import { keyShape, typeCondition } from '../shapes.ts';
 import { and, either, exists, not, or } from '../tree/logic.ts';
 import {
   call,
@@ -20,17 +20,17 @@ import {
   list,
   type Node,
   occurrences,
-  replaced,
+  replaceNode,
   TRUE,
 } from '../tree/node.ts';
 import {
-  type Computed,
+  type ComputedValue,
   choice,
-  computed,
-  literal,
-  optionalOf,
-  type Segment,
+  computedValue,
+  type ListSegment,
   type Symbolic,
+  symbolicConstant,
+  symbolicOptional,
   type Translated,
 } from './values.ts';
 
@@ -42,7 +42,7 @@ const MOST_UNROLLED = 24;
 
 /** The condition that a value has one of these types. */
 export function isOfType(value: Symbolic, ...types: readonly string[]): Node {
-  if (value.kind === 'computed') return hasType(value.node, value.shape, ...types);
+  if (value.kind === 'computed') return typeCondition(value.node, value.shape, ...types);
   if (value.kind === 'choice') return either(value.test, isOfType(value.yes, ...types), isOfType(value.no, ...types));
   return constant(value.kind === 'none' || types.includes(value.kind === 'record' ? 'map' : value.kind));
 }
@@ -51,14 +51,17 @@ export function isOfType(value: Symbolic, ...types: readonly string[]): Node {
  * Returns the items of a list, or the keys of a map, as segments. Each call gives fresh variables, so that loops over
  * one list can nest.
  */
-export function segmentsOf(value: Symbolic): readonly Segment[] {
+export function listSegmentsOf(value: Symbolic): readonly ListSegment[] {
   switch (value.kind) {
     case 'list':
       return value.segments.map(withFreshVariables);
     case 'record':
-      return [...value.fields.keys()].map((key) => ({ steps: [], item: literal(key) }));
+      return [...value.fields.keys()].map((key) => ({ steps: [], item: symbolicConstant(key) }));
     case 'choice':
-      return [...onlyIf(value.test, segmentsOf(value.yes)), ...onlyIf(not(value.test), segmentsOf(value.no))];
+      return [
+        ...guardSegments(value.test, listSegmentsOf(value.yes)),
+        ...guardSegments(not(value.test), listSegmentsOf(value.no)),
+      ];
     case 'computed':
       return segmentsOfComputed(value);
     default:
@@ -67,36 +70,36 @@ export function segmentsOf(value: Symbolic): readonly Segment[] {
 }
 
 /** Returns one segment for each item of a short constant, and otherwise one segment that loops over the value. */
-function segmentsOfComputed({ node, shape }: Computed): readonly Segment[] {
-  const items = Array.isArray(node.value) ? node.value : entriesOf(node.value)?.map(([key]) => key);
-  if (items && items.length <= MOST_UNROLLED) return items.map((item) => ({ steps: [], item: literal(item) }));
+function segmentsOfComputed({ node, shape }: ComputedValue): readonly ListSegment[] {
+  const items = Array.isArray(node.value) ? node.value : mapEntriesOf(node.value)?.map(([key]) => key);
+  if (items && items.length <= MOST_UNROLLED) return items.map((item) => ({ steps: [], item: symbolicConstant(item) }));
   const item = keyShape(shape);
   const variable = freshVariable();
-  return item.types.length === 0 ? [] : [{ steps: [{ variable, range: node }], item: computed(variable, item) }];
+  return item.types.length === 0 ? [] : [{ steps: [{ variable, range: node }], item: computedValue(variable, item) }];
 }
 
 /** Puts a guard in front of each segment, so that its items exist only where the guard holds. */
-export function onlyIf(guard: Node, segments: readonly Segment[]): readonly Segment[] {
+export function guardSegments(guard: Node, segments: readonly ListSegment[]): readonly ListSegment[] {
   if (guard.kind === 'const') return guard.value === true ? segments : [];
   return segments.map(({ steps, item }) => ({ steps: [{ guard }, ...steps], item }));
 }
 
 /** Nests segments inside the steps of `outer`, so that they occur once for each of its items. */
-export function within(outer: Segment, segments: readonly Segment[]): readonly Segment[] {
+export function within(outer: ListSegment, segments: readonly ListSegment[]): readonly ListSegment[] {
   return segments.map(({ steps, item }) => ({ steps: [...outer.steps, ...steps], item }));
 }
 
 /** Copies a segment with fresh loop variables. */
-function withFreshVariables(segment: Segment): Segment {
+function withFreshVariables(segment: ListSegment): ListSegment {
   return segment.steps.reduce((result, step) => {
     if ('guard' in step) return result;
     const variable = freshVariable();
-    return mapSegment(result, (part) => replaced(part, step.variable, variable));
+    return mapSegment(result, (part) => replaceNode(part, step.variable, variable));
   }, segment);
 }
 
 /** Applies `change` to each CEL node in a segment's steps and item. */
-function mapSegment({ steps, item }: Segment, change: (part: Node) => Node): Segment {
+function mapSegment({ steps, item }: ListSegment, change: (part: Node) => Node): ListSegment {
   return {
     steps: steps.map((step) =>
       'guard' in step ? { guard: change(step.guard) } : { variable: change(step.variable), range: change(step.range) },
@@ -116,7 +119,7 @@ function mapNodes(value: Symbolic, change: (part: Node) => Node): Symbolic {
     case 'record':
       return { kind: 'record', fields: new Map([...value.fields].map(([name, field]) => [name, inner(field)])) };
     case 'optional':
-      return optionalOf(change(value.isPresent), inner(value.value));
+      return symbolicOptional(change(value.isPresent), inner(value.value));
     case 'choice':
       return choice(change(value.test), inner(value.yes), inner(value.no));
     default:
@@ -128,7 +131,7 @@ function mapNodes(value: Symbolic, change: (part: Node) => Node): Symbolic {
  * Builds the condition that `test` holds for some item. Each segment becomes one operand of `||`, with an `exists` for
  * each of its loops and an `&&` for each of its guards.
  */
-export function some<S extends Segment>(segments: readonly S[], test: (segment: S) => Node): Node {
+export function some<S extends ListSegment>(segments: readonly S[], test: (segment: S) => Node): Node {
   return or(
     ...segments.map((segment) =>
       segment.steps.reduceRight(
@@ -143,7 +146,7 @@ export function some<S extends Segment>(segments: readonly S[], test: (segment: 
  * Builds the condition that `test` holds for all items. It is written as `!….exists(x, !test)`, because the passes and
  * the cost estimate do not know `all`.
  */
-export function every<S extends Segment>(segments: readonly S[], test: (segment: S) => Node): Node {
+export function every<S extends ListSegment>(segments: readonly S[], test: (segment: S) => Node): Node {
   return not(some(segments, (segment) => not(test(segment))));
 }
 
@@ -156,7 +159,7 @@ function computedOnce(item: Symbolic, body: Node): Node {
     return body;
   if (occurrences(body, item.node) < 2) return body;
   const variable = freshVariable();
-  return exists(list(item.node), variable, replaced(body, item.node, variable));
+  return exists(list(item.node), variable, replaceNode(body, item.node, variable));
 }
 
 /** The condition that an expression has no error, and the size 0. */
@@ -171,7 +174,7 @@ export function hasNoItems(value: Symbolic): Node {
 
   // A symbolic list, or a constant list or map, is empty if none of its segments gives an item.
   if (value.kind !== 'computed' || (value.node.kind === 'const' && typeof value.node.value !== 'string')) {
-    const segments = value.kind === 'list' ? value.segments : segmentsOf(value);
+    const segments = value.kind === 'list' ? value.segments : listSegmentsOf(value);
     const givesNoItem = every(segments, () => FALSE);
     return and(isSized, givesNoItem);
   }

@@ -6,45 +6,45 @@
  * error (values.ts). The range is taken apart into *segments* (lists.ts), and the body is translated once for each. A
  * *turn* is such a segment, with the values of the loop's variables.
  */
-import type { Evaluator } from '../constants.ts';
+import type { ConstantEvaluator } from '../constants.ts';
 import { simplify } from '../passes/simplify.ts';
-import { BOOL } from '../shapes.ts';
+import { BOOL_SHAPE } from '../shapes.ts';
 import { and, or } from '../tree/logic.ts';
 import { type Node, TRUE, unknown } from '../tree/node.ts';
-import { ABSENT, index, present } from './access.ts';
-import { every, hasNoItems, isOfType, onlyIf, segmentsOf, some, within } from './lists.ts';
+import { index, NO_VALUE, optionalWhere } from './access.ts';
+import { every, guardSegments, hasNoItems, isOfType, listSegmentsOf, some, within } from './lists.ts';
 import { comparison, size } from './operators.ts';
 import {
+  ALWAYS_FAILS,
   apply,
   asCondition,
   branch,
-  type Condition,
-  computed,
-  condition,
-  ERROR,
-  literal,
-  NONE,
+  computedValue,
+  Inexpressible,
+  type ListSegment,
   negation,
-  type Segment,
+  SYMBOLIC_NONE,
+  type SymbolicBool,
   sure,
+  symbolicBool,
+  symbolicConstant,
   type Translated,
-  Unsupported,
 } from './values.ts';
 
 /** Translates a body of the macro, for these values of its variables. */
 type MacroBody = (variables: readonly Translated[]) => Translated;
 
 /** The iterations of a loop over one segment, with the values of the loop's variables. */
-interface LoopTurn extends Segment {
+interface LoopTurn extends ListSegment {
   readonly variables: readonly Translated[];
 }
 
-/** Translates the macro `written`, whose range is already translated. Throws `Unsupported`. */
+/** Translates the macro `written`, whose range is already translated. Throws `Inexpressible`. */
 export function macro(
   written: Node,
   range: Translated,
   bodies: readonly MacroBody[],
-  { emptyLoops }: Evaluator['dialect'],
+  { emptyLoops }: ConstantEvaluator['dialect'],
 ): Translated {
   const [first, second] = bodies as readonly [MacroBody, MacroBody?];
   const { name } = written;
@@ -67,19 +67,19 @@ export function macro(
     case 'exists_one':
     case 'existsOne': {
       // This is `size(range.map(x, test, 0)) == 1`.
-      const matching = translateFilterMap(ok, turns, first, () => sure(literal(0)));
-      return comparison('_==_', size(matching), sure(literal(1)), TRUE);
+      const matching = translateFilterMap(ok, turns, first, () => sure(symbolicConstant(0)));
+      return comparison('_==_', size(matching), sure(symbolicConstant(1)), TRUE);
     }
     case 'filter':
-      return translateFilterMap(ok, turns, first, ([item]) => item ?? ERROR);
+      return translateFilterMap(ok, turns, first, ([item]) => item ?? ALWAYS_FAILS);
     case 'map':
     case 'transformList': {
       if (second) return translateFilterMap(ok, turns, first, second);
-      const mapped = translateFilterMap(ok, turns, () => condition(TRUE, TRUE), first);
+      const mapped = translateFilterMap(ok, turns, () => symbolicBool(TRUE, TRUE), first);
       return range.isEmpty && range.value.kind === 'list' ? { ...mapped, isEmpty: range.isEmpty } : mapped;
     }
     default:
-      throw new Unsupported(`it uses \`${name}\` on data of the request`);
+      throw new Inexpressible(`it uses \`${name}\` on data of the request`);
   }
 }
 
@@ -89,14 +89,14 @@ export function macro(
  */
 function turnsOf({ variables = [], place }: Node, { value }: Translated): readonly LoopTurn[] {
   if (variables.length === 1)
-    return segmentsOf(value).map((segment) => ({ ...segment, variables: [sure(segment.item)] }));
+    return listSegmentsOf(value).map((segment) => ({ ...segment, variables: [sure(segment.item)] }));
 
-  const items = onlyIf(isOfType(value, 'list'), segmentsOf(value));
-  const keys = onlyIf(isOfType(value, 'map'), segmentsOf(value));
+  const items = guardSegments(isOfType(value, 'list'), listSegmentsOf(value));
+  const keys = guardSegments(isOfType(value, 'map'), listSegmentsOf(value));
   const position = (at: number): Translated =>
     items.every(({ steps }) => steps.length === 0)
-      ? sure(literal(at))
-      : { ok: unknown('it reads the index of a loop', place), value: NONE };
+      ? sure(symbolicConstant(at))
+      : { ok: unknown('it reads the index of a loop', place), value: SYMBOLIC_NONE };
   return [
     ...items.map((segment, at) => ({ ...segment, variables: [position(at), sure(segment.item)] })),
     ...keys.map((segment) => ({ ...segment, variables: [sure(segment.item), index(sure(value), sure(segment.item))] })),
@@ -104,7 +104,7 @@ function turnsOf({ variables = [], place }: Node, { value }: Translated): readon
 }
 
 /** Translates `exists`. It has no error if the range has none (`ok`), and either no item fails or some item is true. */
-function translateExists(ok: Node, turns: readonly LoopTurn[], body: MacroBody): Condition {
+function translateExists(ok: Node, turns: readonly LoopTurn[], body: MacroBody): SymbolicBool {
   const tested = turns.map((turn) => ({ ...turn, test: asCondition(body(turn.variables)) }));
   const found = some(tested, ({ test }) => test.isTrue);
   const noneFails = every(tested, ({ test }) => simplify(test.ok));
@@ -112,7 +112,7 @@ function translateExists(ok: Node, turns: readonly LoopTurn[], body: MacroBody):
 
   return {
     ok: and(ok, or(noneFails, found)),
-    value: computed(found, BOOL),
+    value: computedValue(found, BOOL_SHAPE),
     isTrue: and(ok, found),
     isFalse: and(ok, allAreFalse),
   };
@@ -127,10 +127,10 @@ function translateExists(ok: Node, turns: readonly LoopTurn[], body: MacroBody):
 function translateFilterMap(ok: Node, turns: readonly LoopTurn[], filter: MacroBody, transform: MacroBody): Translated {
   const translated = turns.map((turn) => {
     const test = asCondition(filter(turn.variables));
-    return { ...turn, test, result: test.isTrue.value === false ? ERROR : transform(turn.variables) };
+    return { ...turn, test, result: test.isTrue.value === false ? ALWAYS_FAILS : transform(turn.variables) };
   });
   const segments = translated.flatMap((segment) =>
-    within(segment, onlyIf(segment.test.isTrue, [{ steps: [], item: segment.result.value }])),
+    within(segment, guardSegments(segment.test.isTrue, [{ steps: [], item: segment.result.value }])),
   );
 
   const noneFails = every(translated, ({ test, result }) => simplify(and(test.ok, or(test.isFalse, result.ok))));
@@ -141,8 +141,8 @@ function translateFilterMap(ok: Node, turns: readonly LoopTurn[], filter: MacroB
 /** Translates `optMap`, which `wraps` the body's result in an optional, and `optFlatMap`, which does not. */
 function optionalMap(target: Translated, body: MacroBody, wraps: boolean): Translated {
   return apply(target, (symbolic) => {
-    if (symbolic.kind !== 'optional') return ERROR;
+    if (symbolic.kind !== 'optional') return ALWAYS_FAILS;
     const result = body([sure(symbolic.value)]);
-    return branch(symbolic.isPresent, wraps ? apply(result, (value) => present(TRUE, value)) : result, ABSENT);
+    return branch(symbolic.isPresent, wraps ? apply(result, (value) => optionalWhere(TRUE, value)) : result, NO_VALUE);
   });
 }

@@ -5,20 +5,27 @@
  * Where the result can have several types, its parts are wrapped in `dyn(…)`. The API server's checker requires one
  * type for the items of a literal, and for both sides of `? :`.
  */
-import { listOf, NOTHING, oneOf, required, type Shape, withFields } from '../shapes.ts';
+import { listShape, NOTHING, requiredField, type Shape, unionOfShapes, withFields } from '../shapes.ts';
 import { and } from '../tree/logic.ts';
 import { call, constant, dyn, list, loop, type Node, node } from '../tree/node.ts';
-import { type Computed, computed, literal, type Segment, type Symbolic, Unsupported } from './values.ts';
+import {
+  type ComputedValue,
+  computedValue,
+  Inexpressible,
+  type ListSegment,
+  type Symbolic,
+  symbolicConstant,
+} from './values.ts';
 
-/** Writes a symbolic value as CEL. Throws `Unsupported`, for example for an optional. */
-export function materialized(value: Symbolic): Computed {
+/** Writes a symbolic value as CEL. Throws `Inexpressible`, for example for an optional. */
+export function materialized(value: Symbolic): ComputedValue {
   switch (value.kind) {
     case 'computed':
       return value;
     case 'choice': {
       const both = [value.yes, value.no].map(materialized);
       const shape = commonShape(both);
-      return computed(call('_?_:_', value.test, ...both.map((branch) => typed(branch.node, shape))), shape);
+      return computedValue(call('_?_:_', value.test, ...both.map((branch) => typed(branch.node, shape))), shape);
     }
     case 'record': {
       const fields = [...value.fields].map(([name, field]) => [name, materialized(field)] as const);
@@ -27,24 +34,24 @@ export function materialized(value: Symbolic): Computed {
       const args = fields.flatMap(([name, built]) => [constant(name), dyn(built.node)]);
       const shape = withFields(
         NOTHING,
-        Object.fromEntries(fields.map(([name, built]) => [name, required(built.shape)])),
+        Object.fromEntries(fields.map(([name, built]) => [name, requiredField(built.shape)])),
       );
-      return computed(node({ kind: 'map', name: '', args }), shape);
+      return computedValue(node({ kind: 'map', name: '', args }), shape);
     }
     case 'list':
       return materializedList(value.segments.filter(({ item }) => item.kind !== 'none'));
     default:
-      throw new Unsupported('it uses an optional as a value');
+      throw new Inexpressible('it uses an optional as a value');
   }
 }
 
 /**
- * Returns the union of the values' shapes. Throws `Unsupported` if that mixes a library's type, such as a quantity,
+ * Returns the union of the values' shapes. Throws `Inexpressible` if that mixes a library's type, such as a quantity,
  * with another type, because a guard cannot test for library types.
  */
-function commonShape(values: readonly Computed[]): Shape {
-  const shape = oneOf(values.map((member) => member.shape));
-  if (shape.types.length > 1 && !isJson(shape)) throw new Unsupported('it mixes values of different types');
+function commonShape(values: readonly ComputedValue[]): Shape {
+  const shape = unionOfShapes(values.map((member) => member.shape));
+  if (shape.types.length > 1 && !isJson(shape)) throw new Inexpressible('it mixes values of different types');
   return shape;
 }
 
@@ -64,17 +71,18 @@ function typed(value: Node, { types }: Shape): Node {
 }
 
 /** Writes segments as one list: a literal if none has a loop or a guard, and otherwise a `+` of one list for each. */
-function materializedList(segments: readonly Segment[]): Computed {
+function materializedList(segments: readonly ListSegment[]): ComputedValue {
   const items = segments.map(({ item }) => materialized(item));
   const itemShape = commonShape(items);
-  const shape = listOf(() => itemShape);
+  const shape = listShape(() => itemShape);
   if (segments.every(({ steps }) => steps.length === 0)) {
-    if (items.every((item) => item.node.kind === 'const')) return literal(items.map((item) => item.node.value ?? null));
-    return computed(list(...items.map((item) => call('dyn', item.node))), shape);
+    if (items.every((item) => item.node.kind === 'const'))
+      return symbolicConstant(items.map((item) => item.node.value ?? null));
+    return computedValue(list(...items.map((item) => call('dyn', item.node))), shape);
   }
 
-  const parts = segments.map(({ steps }, index) => listNode(steps, dyn((items[index] as Computed).node)));
-  return computed(
+  const parts = segments.map(({ steps }, index) => listNode(steps, dyn((items[index] as ComputedValue).node)));
+  return computedValue(
     parts.reduce((left, right) => call('_+_', left, right)),
     shape,
   );
@@ -82,12 +90,12 @@ function materializedList(segments: readonly Segment[]): Computed {
 
 /**
  * Writes one segment as a list: `[item]` without steps, `guard ? … : []` for a leading guard, and
- * `range.map(x, guards, item)` for a loop. Throws `Unsupported` for nested loops.
+ * `range.map(x, guards, item)` for a loop. Throws `Inexpressible` for nested loops.
  */
-function listNode([first, ...rest]: Segment['steps'], item: Node): Node {
+function listNode([first, ...rest]: ListSegment['steps'], item: Node): Node {
   if (!first) return list(item);
   if ('guard' in first) return call('_?_:_', first.guard, dyn(listNode(rest, item)), dyn(constant([])));
   const guards = rest.flatMap((step) => ('guard' in step ? [step.guard] : []));
-  if (guards.length < rest.length) throw new Unsupported('it uses the result of `flatten` as a whole');
+  if (guards.length < rest.length) throw new Inexpressible('it uses the result of `flatten` as a whole');
   return loop('map', first.range, [first.variable], ...(guards.length > 0 ? [and(...guards)] : []), item);
 }

@@ -3,7 +3,7 @@
  *
  * translate.ts calls these with translated operands: each is a symbolic value, with the condition `ok` under which it
  * has no error (values.ts). A result must have the same value and the same errors as CEL gives in the cluster's
- * version. Where that cannot be written, the code throws `Unsupported` or uses an `unknown` node, and the binding is
+ * version. Where that cannot be written, the code throws `Inexpressible` or uses an `unknown` node, and the binding is
  * not filtered.
  *
  * A *choice* is the symbolic form of `test ? yes : no`. A symbolic list consists of *segments*, each with the loops and
@@ -11,34 +11,34 @@
  *
  * Nothing here may rely on the value of an operand where its `ok` is false. `guarded(test, result)` makes a result fail
  * unless `test` holds, `condition(ok, node)` builds a bool, and `apply` calls a function for each side of a choice.
- * `NONE` is the value of an operand that always fails. Operators have the names of CEL's syntax tree, such as `_==_`.
+ * `SYMBOLIC_NONE` is the value of an operand that always fails. Operators have the names of CEL's syntax tree, such as `_==_`.
  */
 import { compare, equal, sizeOf } from '#engine/cel/runtime.ts';
 import { unbounded } from '#engine/values';
-import { listOf, oneOf, PLAIN, scalar } from '../shapes.ts';
+import { listShape, PLAIN_SHAPE, scalarShape, unionOfShapes } from '../shapes.ts';
 import { and, not, or } from '../tree/logic.ts';
-import { call, constant, dyn, FALSE, isCall, isOpen, loop, method, type Node, TRUE } from '../tree/node.ts';
+import { call, constant, dyn, FALSE, isCall, loop, method, type Node, readsVariable, TRUE } from '../tree/node.ts';
 import { hasValue, optionalIndex } from './access.ts';
-import { every, hasNoItems, hasSizeZero, isOfType, segmentsOf, some, within } from './lists.ts';
+import { every, hasNoItems, hasSizeZero, isOfType, listSegmentsOf, some, within } from './lists.ts';
 import { isJson, materialized } from './materialize.ts';
 import {
+  ALWAYS_FAILS,
   apply,
   asCondition,
   branch,
-  type Computed,
-  computed,
-  condition,
-  constantOf,
-  ERROR,
+  type ComputedValue,
+  computedValue,
   guarded,
-  literal,
-  NONE,
+  Inexpressible,
+  knownValueOf,
+  type ListSegment,
   negation,
-  type Segment,
+  SYMBOLIC_NONE,
   type Symbolic,
   sure,
+  symbolicBool,
+  symbolicConstant,
   type Translated,
-  Unsupported,
 } from './values.ts';
 
 /**
@@ -53,10 +53,10 @@ export function strict(
 ): Translated {
   const ok = and(...operands.map((operand) => operand.ok));
   const values = operands.map(({ value }) => value);
-  if (values.some(({ kind }) => kind === 'none')) return { ok, value: NONE };
+  if (values.some(({ kind }) => kind === 'none')) return { ok, value: SYMBOLIC_NONE };
 
   // Only the first operand that is not constant can give the test. Other choices with the same test split with it.
-  const firstVariable = values.find((value) => constantOf(value) === undefined);
+  const firstVariable = values.find((value) => knownValueOf(value) === undefined);
   const test = firstVariable?.kind === 'choice' ? firstVariable.test : FALSE;
   const side = (name: 'yes' | 'no'): readonly Symbolic[] =>
     values.map((operand) => {
@@ -66,14 +66,14 @@ export function strict(
   const yes = side('yes');
   const no = side('no');
 
-  const areConstant = (list: readonly Symbolic[]): boolean => list.every((value) => constantOf(value) !== undefined);
+  const areConstant = (list: readonly Symbolic[]): boolean => list.every((value) => knownValueOf(value) !== undefined);
   if (!firstVariable || !(areConstant(yes) || areConstant(no))) return guarded(ok, operation(values));
   return guarded(ok, branch(test, strict(yes.map(sure), operation), strict(no.map(sure), operation)));
 }
 
 /** Like `strict`, for two operands. */
 function binary(left: Translated, right: Translated, operation: (a: Symbolic, b: Symbolic) => Translated): Translated {
-  return strict([left, right], ([a = NONE, b = NONE]) => operation(a, b));
+  return strict([left, right], ([a = SYMBOLIC_NONE, b = SYMBOLIC_NONE]) => operation(a, b));
 }
 
 /** Translates `size(of)`, which fails for anything but a list, a map or a string. */
@@ -82,7 +82,7 @@ export function size(of: Translated): Translated {
     const count = value.kind === 'list' ? itemCount(value.segments) : sizeNode(value);
     return guarded(
       isOfType(value, 'list', 'map', 'string'),
-      sure(computed(count, { ...scalar('int'), isSmall: true })),
+      sure(computedValue(count, { ...scalarShape('int'), isSmall: true })),
     );
   });
 }
@@ -97,10 +97,10 @@ function sizeNode(value: Symbolic): Node {
  * Builds the CEL that counts a list's items without computing them: each item is replaced by 0. Nested loops, as from
  * `flatten`, are summed, in the form `outer.map(x, <count of the inner list>).sum()`.
  */
-function itemCount(segments: readonly Segment[]): Node {
+function itemCount(segments: readonly ListSegment[]): Node {
   const flatSegments = segments
     .filter(({ steps }) => loopDepth(steps) < 2)
-    .map(({ steps }) => ({ steps, item: literal(0) }));
+    .map(({ steps }) => ({ steps, item: symbolicConstant(0) }));
   const nestedCounts = segments.filter(({ steps }) => loopDepth(steps) >= 2).map(({ steps }) => nestedCount(steps));
 
   const flatCount = sizeNode({ kind: 'list', segments: flatSegments });
@@ -108,16 +108,16 @@ function itemCount(segments: readonly Segment[]): Node {
 }
 
 /** Builds the CEL that counts the items of one segment, from its outermost step inwards. */
-function nestedCount(steps: Segment['steps']): Node {
+function nestedCount(steps: ListSegment['steps']): Node {
   const [outer, ...innerSteps] = steps;
-  if (!outer || loopDepth(steps) < 2) return itemCount([{ steps, item: NONE }]);
+  if (!outer || loopDepth(steps) < 2) return itemCount([{ steps, item: SYMBOLIC_NONE }]);
 
   if ('guard' in outer) return call('_?_:_', outer.guard, nestedCount(innerSteps), constant(0));
   return method('sum', loop('map', outer.range, [outer.variable], nestedCount(innerSteps)));
 }
 
 /** Counts the loops among the steps of a segment. The other steps are guards. */
-function loopDepth(steps: Segment['steps']): number {
+function loopDepth(steps: ListSegment['steps']): number {
   return steps.filter((step) => 'range' in step).length;
 }
 
@@ -125,7 +125,7 @@ function loopDepth(steps: Segment['steps']): number {
 export function emptiness(of: Translated): Translated {
   if (of.value.kind === 'none') return of;
   const ok = and(of.ok, isOfType(of.value, 'list', 'map', 'string'));
-  return { ...condition(ok, hasNoItems(of.value)), isTrue: hasSizeZero(of) };
+  return { ...symbolicBool(ok, hasNoItems(of.value)), isTrue: hasSizeZero(of) };
 }
 
 /** For each operator, the results of `compare` for which it is true. */
@@ -161,17 +161,17 @@ export function comparison(operator: string, left: Translated, right: Translated
 }
 
 /** Translates `<`, `<=`, `>` or `>=` for two values without errors. It fails unless their types can be ordered. */
-function ordering(operator: string, a: Computed, b: Computed): Translated {
+function ordering(operator: string, a: ComputedValue, b: ComputedValue): Translated {
   const ok = or(...ORDERABLE_TYPES.map((types) => and(isOfType(a, ...types), isOfType(b, ...types))));
 
   // One form for a size, so that the simplifier sees that `size(a) <= 1` is the opposite of `size(a) > 1`.
   if (operator === '_<=_' && isCall(a.node, 'size') && Number.isInteger(b.node.value))
-    return condition(ok, not(call('_>_', a.node, b.node)));
+    return symbolicBool(ok, not(call('_>_', a.node, b.node)));
 
   // Only a constant node has a `value`. Two constants are compared now.
-  if (a.node.value === undefined || b.node.value === undefined) return condition(ok, call(operator, a.node, b.node));
+  if (a.node.value === undefined || b.node.value === undefined) return symbolicBool(ok, call(operator, a.node, b.node));
   const order = Math.sign(Number(compare(a.node.value, b.node.value, unbounded())));
-  return condition(ok, constant(TRUE_FOR_ORDERS[operator]?.includes(order) ?? false));
+  return symbolicBool(ok, constant(TRUE_FOR_ORDERS[operator]?.includes(order) ?? false));
 }
 
 /** Translates `left == right` for two values without errors. `mayDiffer` is as in `comparison`. */
@@ -181,9 +181,9 @@ function equality(left: Symbolic, right: Symbolic, mayDiffer: Node): Translated 
     const ifPresent = branch(
       right.isPresent,
       comparison('_==_', sure(left.value), sure(right.value), mayDiffer),
-      sure(literal(false)),
+      sure(symbolicConstant(false)),
     );
-    return branch(left.isPresent, ifPresent, condition(TRUE, not(right.isPresent)));
+    return branch(left.isPresent, ifPresent, symbolicBool(TRUE, not(right.isPresent)));
   }
   if (left.kind === 'list' && right.kind === 'computed' && right.node.text === '[]') return emptiness(sure(left));
 
@@ -193,19 +193,19 @@ function equality(left: Symbolic, right: Symbolic, mayDiffer: Node): Translated 
   const types = a.shape.types.join();
   const otherTypes = b.shape.types.join();
   if (a.node.value !== undefined && b.node.value !== undefined)
-    return sure(literal(equal(a.node.value, b.node.value, unbounded()) === true));
+    return sure(symbolicConstant(equal(a.node.value, b.node.value, unbounded()) === true));
   if (types !== otherTypes && !(isJson(a.shape) && isJson(b.shape)))
-    throw new Unsupported('it compares different types');
+    throw new Inexpressible('it compares different types');
 
   // `a == null` is a test of the type, and `a == true` is `a`. Neither can fail.
-  if (b.node.value === null) return condition(TRUE, isOfType(a, 'null_type'));
+  if (b.node.value === null) return symbolicBool(TRUE, isOfType(a, 'null_type'));
   if (types === 'bool' && typeof b.node.value === 'boolean')
-    return condition(TRUE, b.node.value ? a.node : not(a.node));
+    return symbolicBool(TRUE, b.node.value ? a.node : not(a.node));
 
   // The checker accepts `a == b` without `dyn` if both have one and the same scalar type.
   const isTyped = types === otherTypes && !/,|list|map|type/.test(types);
   const comparable = areComparable(a, b);
-  return condition(or(comparable, mayDiffer), and(comparable, call('_==_', isTyped ? a.node : dyn(a.node), b.node)));
+  return symbolicBool(or(comparable, mayDiffer), and(comparable, call('_==_', isTyped ? a.node : dyn(a.node), b.node)));
 }
 
 /**
@@ -214,7 +214,7 @@ function equality(left: Symbolic, right: Symbolic, mayDiffer: Node): Translated 
  * k8s 1.37: a list or map of a built-in object is only comparable with a value of its own type, or with null. The
  * filter of an older cluster has this guard too, so that it does not fail between an upgrade and the next sync.
  */
-function areComparable(a: Computed, b: Computed): Node {
+function areComparable(a: ComputedValue, b: ComputedValue): Node {
   if (a.shape.isPlain) return TRUE;
 
   // If each side can be a list or a map, comparing their types is shorter than a test for each case.
@@ -227,7 +227,7 @@ function areComparable(a: Computed, b: Computed): Node {
 const strictKeepingChoices: typeof strict = (operands, operation) => {
   const ok = and(...operands.map((operand) => operand.ok));
   const values = operands.map(({ value }) => value);
-  return values.includes(NONE) ? { ok, value: NONE } : guarded(ok, operation(values));
+  return values.includes(SYMBOLIC_NONE) ? { ok, value: SYMBOLIC_NONE } : guarded(ok, operation(values));
 };
 
 /**
@@ -242,7 +242,7 @@ function needsLoopToSearch(values: Symbolic): boolean {
 
 /** Whether it takes a loop to visit the items of a value. */
 function hasLoop(value: Symbolic): boolean {
-  return segmentsOf(value).some(({ steps }) => steps.some((step) => 'range' in step));
+  return listSegmentsOf(value).some(({ steps }) => steps.some((step) => 'range' in step));
 }
 
 /**
@@ -252,25 +252,25 @@ function hasLoop(value: Symbolic): boolean {
 export function membership(item: Translated, collection: Translated, mayDiffer: Node): Translated {
   return apply(collection, (values) => {
     const applyToItem = needsLoopToSearch(values) ? strictKeepingChoices : strict;
-    return applyToItem([item], ([value = NONE]) => searchCollection(materialized(value), values, mayDiffer));
+    return applyToItem([item], ([value = SYMBOLIC_NONE]) => searchCollection(materialized(value), values, mayDiffer));
   });
 }
 
 /** Translates `wanted in values` for two values without errors. `mayDiffer` is as in `comparison`. */
-function searchCollection(wanted: Computed, values: Symbolic, mayDiffer: Node): Translated {
-  if (!isJson(wanted.shape)) throw new Unsupported('it searches a list for a value of a library');
+function searchCollection(wanted: ComputedValue, values: Symbolic, mayDiffer: Node): Translated {
+  if (!isJson(wanted.shape)) throw new Inexpressible('it searches a list for a value of a library');
 
   const isString = isOfType(wanted, 'string');
   // k8s: a map just lacks a key that is not a string. Since 1.37, that of a built-in object or param fails instead.
-  const takesAnyKey = mayDiffer.value === true || (values.kind === 'computed' && values.shape === PLAIN);
+  const takesAnyKey = mayDiffer.value === true || (values.kind === 'computed' && values.shape === PLAIN_SHAPE);
   if (isOfType(values, 'list').value === false) {
     const hasKey = hasValue(optionalIndex(sure(values), sure(wanted)));
-    const ifNoString = takesAnyKey ? sure(literal(false)) : ERROR;
+    const ifNoString = takesAnyKey ? sure(symbolicConstant(false)) : ALWAYS_FAILS;
     return guarded(isOfType(values, 'map'), branch(isString, hasKey, ifNoString));
   }
 
   // Write a real `in`, unless the comparisons below fold to less: `x in ['a']` to `x == 'a'`, or all to a constant.
-  const known = constantOf(values);
+  const known = knownValueOf(values);
   const isFolded = Array.isArray(known) && (known.length < 2 || wanted.node.kind === 'const');
   const whole = values.kind === 'computed' ? values : hoistableList(wanted, values);
   if (whole && !isFolded) {
@@ -287,19 +287,19 @@ function searchCollection(wanted: Computed, values: Symbolic, mayDiffer: Node): 
       isConstantInField ? dyn(whole.node) : whole.node,
     );
 
-    return condition(ok, and(or(isList, isString), isIn));
+    return symbolicBool(ok, and(or(isList, isString), isIn));
   }
 
   return searchByComparing(wanted, values, mayDiffer);
 }
 
 /** Translates `wanted in values` as a comparison with each item. It fails if any of the comparisons does. */
-function searchByComparing(wanted: Computed, values: Symbolic, mayDiffer: Node): Translated {
-  const tested = segmentsOf(values).map((segment) => ({
+function searchByComparing(wanted: ComputedValue, values: Symbolic, mayDiffer: Node): Translated {
+  const tested = listSegmentsOf(values).map((segment) => ({
     ...segment,
     test: asCondition(comparison('_==_', sure(wanted), sure(segment.item), mayDiffer)),
   }));
-  return condition(
+  return symbolicBool(
     every(tested, ({ test }) => test.ok),
     some(tested, ({ test }) => test.isTrue),
   );
@@ -312,28 +312,28 @@ function searchByComparing(wanted: Computed, values: Symbolic, mayDiffer: Node):
  * Returns `undefined` for a single search, which is cheaper than building the list, and for a list that cannot be built
  * before the loop.
  */
-function hoistableList(wanted: Computed, values: Symbolic): Computed | undefined {
+function hoistableList(wanted: ComputedValue, values: Symbolic): ComputedValue | undefined {
   // A node is open if it reads the variable of a loop around it.
-  if (values.kind !== 'list' || !isOpen(wanted.node)) return undefined;
+  if (values.kind !== 'list' || !readsVariable(wanted.node)) return undefined;
 
   const depths = values.segments.map(({ steps }) => loopDepth(steps));
-  const hasPlainItem = ({ item }: Segment): boolean => item.kind === 'computed' || item.kind === 'choice';
+  const hasPlainItem = ({ item }: ListSegment): boolean => item.kind === 'computed' || item.kind === 'choice';
   if (Math.max(0, ...depths) !== 1 || !values.segments.every(hasPlainItem)) return undefined;
 
   try {
     const whole = materialized(values);
-    return isOpen(whole.node) || !isJson(whole.shape.item()) ? undefined : whole;
+    return readsVariable(whole.node) || !isJson(whole.shape.item()) ? undefined : whole;
   } catch (error) {
-    if (error instanceof Unsupported) return undefined;
+    if (error instanceof Inexpressible) return undefined;
     throw error;
   }
 }
 
 /** Translates `left + right` if one side can only be a list or null. Otherwise it returns `undefined`. */
-export function concatenation(left: Translated, right: Translated): Translated | undefined {
+export function translateConcatenation(left: Translated, right: Translated): Translated | undefined {
   const values = [left.value, right.value];
   const hasListOperand = values.some((operand) => isOfType(operand, 'list', 'null_type').value === true);
-  if (!hasListOperand || values.includes(NONE)) return undefined;
+  if (!hasListOperand || values.includes(SYMBOLIC_NONE)) return undefined;
 
   const areLists = and(...values.map((operand) => isOfType(operand, 'list')));
   const parts = values.filter((operand) => operand.kind !== 'computed' || operand.node.text !== '[]');
@@ -352,19 +352,19 @@ function joinedLists(parts: readonly Symbolic[]): Symbolic {
   const isComputed = (value: Symbolic): boolean =>
     value.kind === 'choice' ? isComputed(value.yes) && isComputed(value.no) : value.kind === 'computed';
 
-  if (parts.length < 2) return parts[0] ?? literal([]);
+  if (parts.length < 2) return parts[0] ?? symbolicConstant([]);
   if (!parts.every((part) => isComputed(part) && hasLoop(part)))
     return {
       kind: 'list',
-      segments: parts.flatMap((part) => (part.kind === 'list' ? part.segments : segmentsOf(part))),
+      segments: parts.flatMap((part) => (part.kind === 'list' ? part.segments : listSegmentsOf(part))),
     };
 
   const lists = parts.map(materialized);
-  const item = oneOf(lists.map(({ shape }) => shape.item()));
-  if (!isJson(item)) throw new Unsupported('it mixes values of different types');
-  return computed(
+  const item = unionOfShapes(lists.map(({ shape }) => shape.item()));
+  if (!isJson(item)) throw new Inexpressible('it mixes values of different types');
+  return computedValue(
     call('_+_', ...lists.map(({ node }) => dyn(node))),
-    listOf(() => item),
+    listShape(() => item),
   );
 }
 
@@ -372,12 +372,12 @@ function joinedLists(parts: readonly Symbolic[]): Symbolic {
  * Translates `lists.flatten()` by nesting the segments of each item in those of the list. It fails unless each item is
  * a list.
  */
-export function flattened(lists: Translated): Translated {
+export function translateFlatten(lists: Translated): Translated {
   return apply(lists, (value) => {
-    if (isOfType(value, 'list').value === false) return ERROR;
+    if (isOfType(value, 'list').value === false) return ALWAYS_FAILS;
 
-    const outer = segmentsOf(value);
-    const segments = outer.flatMap((segment) => within(segment, segmentsOf(segment.item)));
+    const outer = listSegmentsOf(value);
+    const segments = outer.flatMap((segment) => within(segment, listSegmentsOf(segment.item)));
     const ok = and(
       isOfType(value, 'list'),
       every(outer, ({ item }) => isOfType(item, 'list')),

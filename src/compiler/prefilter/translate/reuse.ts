@@ -11,7 +11,7 @@ import type { Node } from '../tree/node.ts';
 import type { Translated } from './values.ts';
 
 /** The result of translating one whole expression, with what that depended on. */
-export interface Translation {
+export interface ExpressionTranslation {
   /** The names that it read, with their values, in the order of their first use. */
   readonly reads: ReadonlyMap<string, Translated | undefined>;
   /** The nodes that it visited, without those of the variables that it read. */
@@ -20,13 +20,16 @@ export interface Translation {
 }
 
 /** The translations so far, by the tree of an expression. There is one such map for each policy and param. */
-export type Translations = Map<Node, readonly Translation[]>;
+export type Translations = Map<Node, readonly ExpressionTranslation[]>;
 
 /**
  * Whether each name that a translation read still has the same value. `valueFor` is asked in the original order, and
  * only up to the first difference, so it translates no variable needlessly.
  */
-export function isReusable({ reads }: Translation, valueFor: (name: string) => Translated | undefined): boolean {
+export function isReusable(
+  { reads }: ExpressionTranslation,
+  valueFor: (name: string) => Translated | undefined,
+): boolean {
   return [...reads].every(([name, value]) => isSame(value, valueFor(name)));
 }
 

@@ -5,7 +5,7 @@
  * A *guard* is such a test, and an expression that never fails is *total*. passes/hoist.ts, passes/guard-sizes.ts and
  * cost/guards.ts use this.
  */
-import type { Evaluator } from '../constants.ts';
+import type { ConstantEvaluator } from '../constants.ts';
 import { sendInDoubt } from '../passes/send-in-doubt.ts';
 import { shorten } from '../passes/shorten.ts';
 import { simplify } from '../passes/simplify.ts';
@@ -16,7 +16,7 @@ import { translator } from './translate.ts';
 import { asCondition, type Translated } from './values.ts';
 
 /** Translates a part of a filter by itself. `roots` must have all names that it reads. Throws `TooComplex`. */
-export function translatedAgain(part: Node, roots: Roots, evaluator: Evaluator): Translated {
+export function translatedAgain(part: Node, roots: Roots, evaluator: ConstantEvaluator): Translated {
   return translator(roots, new Map(), evaluator)(part);
 }
 
@@ -24,6 +24,6 @@ export function translatedAgain(part: Node, roots: Roots, evaluator: Evaluator):
  * Builds a condition that never fails, and is true wherever the part is true or fails. For an optional int `a.b`,
  * `a.b == 1` gives `!has(a.b) || a.b == 1`.
  */
-export function unlessFalse(part: Node, roots: Roots, evaluator: Evaluator): Node {
+export function unlessFalse(part: Node, roots: Roots, evaluator: ConstantEvaluator): Node {
   return shorten(sendInDoubt(simplify(not(asCondition(translatedAgain(part, roots, evaluator)).isFalse))));
 }

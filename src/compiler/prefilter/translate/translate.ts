@@ -14,39 +14,47 @@
 import { DIFFERENCES } from '#engine/kubernetes';
 import { isExtension } from '#engine/policy';
 import { memo } from '#engine/values';
-import type { Evaluator } from '../constants.ts';
-import { type Shape, scalar } from '../shapes.ts';
+import type { ConstantEvaluator } from '../constants.ts';
+import { type Shape, scalarShape } from '../shapes.ts';
 import { and, either, or } from '../tree/logic.ts';
 import { arg, ident, isCall, type Node, TooComplex, TRUE, unknown } from '../tree/node.ts';
-import { ABSENT, content, hasValue, index, optionalIndex, present } from './access.ts';
+import { content, hasValue, index, NO_VALUE, optionalIndex, optionalWhere } from './access.ts';
 import { translateFormat } from './format.ts';
 import { translateCall } from './functions.ts';
 import { ofLastItem } from './last-item.ts';
-import { hasSizeZero, isOfType, onlyIf } from './lists.ts';
+import { guardSegments, hasSizeZero, isOfType } from './lists.ts';
 import { macro } from './macros.ts';
 import { materialized } from './materialize.ts';
-import { comparison, concatenation, emptiness, flattened, membership, size, strict } from './operators.ts';
+import {
+  comparison,
+  emptiness,
+  membership,
+  size,
+  strict,
+  translateConcatenation,
+  translateFlatten,
+} from './operators.ts';
 import { mayPanic, unlessPanicked } from './panics.ts';
 import { isReusable, type Translations } from './reuse.ts';
 import {
+  ALWAYS_FAILS,
   apply,
   asCondition,
   branch,
-  type Condition,
-  computed,
-  condition,
+  computedValue,
   constantFrom,
-  constantOf,
   disjunction,
-  ERROR,
   guarded,
-  literal,
-  NONE,
+  Inexpressible,
+  knownValueOf,
   negation,
+  SYMBOLIC_NONE,
   type Symbolic,
+  type SymbolicBool,
   sure,
+  symbolicBool,
+  symbolicConstant,
   type Translated,
-  Unsupported,
 } from './values.ts';
 
 type VariableScope = ReadonlyMap<string, Translated>;
@@ -55,9 +63,9 @@ type VariableScope = ReadonlyMap<string, Translated>;
 const MOST_STEPS = 30_000;
 
 /** The names that are types in CEL, as in `type(x) == string`, and not variables. */
-export const TYPE_NAMES = ['null_type', 'bool', 'int', 'uint', 'double', 'string', 'bytes', 'list', 'map'];
+export const TYPE_IDENTIFIERS = ['null_type', 'bool', 'int', 'uint', 'double', 'string', 'bytes', 'list', 'map'];
 
-const TYPES = TYPE_NAMES.map((name) => [name, sure(computed(ident(name), scalar('type')))] as const);
+const TYPES = TYPE_IDENTIFIERS.map((name) => [name, sure(computedValue(ident(name), scalarShape('type')))] as const);
 
 /**
  * Returns a function that translates a policy's expressions for one case. That function throws `TooComplex`. An
@@ -69,10 +77,10 @@ const TYPES = TYPE_NAMES.map((name) => [name, sure(computed(ident(name), scalar(
 export function translator(
   roots: ReadonlyMap<string, Shape>,
   variables: ReadonlyMap<string, Node>,
-  evaluator: Evaluator,
+  evaluator: ConstantEvaluator,
   earlier: Translations = new Map(),
 ): (tree: Node) => Translated {
-  const known = new Map([...roots].map(([name, shape]) => [name, sure(computed(ident(name), shape))]));
+  const known = new Map([...roots].map(([name, shape]) => [name, sure(computedValue(ident(name), shape))]));
   for (const [name, type] of TYPES) known.set(name, type);
   let steps = 0;
   /** The names that the current expression has read, and the steps that it has taken. reuse.ts needs both. */
@@ -107,13 +115,13 @@ export function translator(
     const value = valueFor(name);
     current.reads.set(name, value);
     if (!value)
-      throw new Unsupported(
+      throw new Inexpressible(
         name === 'params' ? 'its params are Secrets, or not in the bundle' : `it reads \`${name}\``,
       );
     return value;
   };
 
-  // Translates one node. `scope` has the variables of the loops around it. `Unsupported` ends here, as an unknown `ok`.
+  // Translates one node. `scope` has the variables of the loops around it. `Inexpressible` ends here, as an unknown `ok`.
   const translate = (tree: Node, scope: VariableScope): Translated => {
     if (++steps > MOST_STEPS) throw new TooComplex();
     current.steps++;
@@ -122,8 +130,8 @@ export function translator(
       if (tree.kind === 'ident') return scope.get(tree.name) ?? readName(tree.name);
       return tree.kind === 'loop' ? translateLoop(tree, scope) : translateOperation(tree, inner, evaluator);
     } catch (error) {
-      if (!(error instanceof Unsupported)) throw error;
-      return { ok: unknown(error.message, tree.place), value: NONE };
+      if (!(error instanceof Inexpressible)) throw error;
+      return { ok: unknown(error.message, tree.place), value: SYMBOLIC_NONE };
     }
   };
 
@@ -133,7 +141,7 @@ export function translator(
     const lastItemTest = ofLastItem(tree);
     if (lastItemTest) {
       // No key of a map is the last index, so there the loop is true.
-      const forMap = condition(isOfType(range.value, 'map'), TRUE);
+      const forMap = symbolicBool(isOfType(range.value, 'map'), TRUE);
       return guarded(range.ok, branch(isOfType(range.value, 'list'), translate(lastItemTest, scope), forMap));
     }
 
@@ -164,14 +172,18 @@ const OPERATIONS: ReadonlyMap<string, Operation> = new Map<string, Operation>([
   ['_?._', optionalIndex],
   ['?_', (value) => value],
   ['dyn', (value) => value],
-  ['_+_', concatenation],
+  ['_+_', translateConcatenation],
   ['size', size],
-  ['format', (...operands) => strict(operands, ([text = NONE, values = NONE]) => translateFormat(text, values))],
-  ['flatten', (lists, depth) => (depth ? undefined : flattened(lists))],
+  [
+    'format',
+    (...operands) =>
+      strict(operands, ([text = SYMBOLIC_NONE, values = SYMBOLIC_NONE]) => translateFormat(text, values)),
+  ],
+  ['flatten', (lists, depth) => (depth ? undefined : translateFlatten(lists))],
   ['value', content],
   ['hasValue', hasValue],
-  ['optional.of', (value) => apply(value, (wrapped) => present(TRUE, wrapped))],
-  ['optional.none', () => ABSENT],
+  ['optional.of', (value) => apply(value, (wrapped) => optionalWhere(TRUE, wrapped))],
+  ['optional.none', () => NO_VALUE],
 ]);
 
 const COMPARISONS = ['_==_', '_!=_', '_<_', '_<=_', '_>_', '_>=_'];
@@ -188,17 +200,17 @@ const SIZE_TESTS: Readonly<Record<string, boolean>> = {
 
 const fieldNames = memo<Translated>(1_000);
 
-const fieldName = (name: string): Translated => fieldNames(name, () => sure(literal(name)));
+const fieldName = (name: string): Translated => fieldNames(name, () => sure(symbolicConstant(name)));
 
 /** Translates an argument of a node, with the variables of the loops around that node. */
 type TranslateArgument = (part: Node) => Translated;
 
 /** Translates any node but a name or a loop. */
-function translateOperation(tree: Node, inner: TranslateArgument, evaluator: Evaluator): Translated {
+function translateOperation(tree: Node, inner: TranslateArgument, evaluator: ConstantEvaluator): Translated {
   const { kind, name, args } = tree;
 
   if (kind === 'const') return sure(constantFrom(tree));
-  if (kind === 'unknown') return { ok: tree, value: NONE };
+  if (kind === 'unknown') return { ok: tree, value: SYMBOLIC_NONE };
   if (kind === 'select') return index(inner(arg(tree)), fieldName(name));
   if (kind === 'has') return hasValue(optionalIndex(inner(arg(tree)), fieldName(name)));
   if (kind === 'list' || kind === 'map') return translateLiteral(tree, inner);
@@ -210,12 +222,12 @@ function translateOperation(tree: Node, inner: TranslateArgument, evaluator: Eva
     return negatedUnless(emptiness(inner(arg(arg(tree)))), saysEmpty);
 
   // This comes before the operands, since it is the reason to report if they cannot be translated either.
-  if (isExtension(name)) throw new Unsupported(`it calls \`${name}\``);
+  if (isExtension(name)) throw new Inexpressible(`it calls \`${name}\``);
 
   const operands = args.map(inner);
   if (name === 'or' || name === 'orValue') return translateFallback(name, operands, evaluator);
   if (name === '@in' || COMPARISONS.includes(name)) {
-    const [left = ERROR, right = ERROR] = operands;
+    const [left = ALWAYS_FAILS, right = ALWAYS_FAILS] = operands;
     const isStrict = evaluator.minor >= DIFFERENCES.typedObjects.since;
     const mayDiffer = isStrict ? unknown('it can compare a list or map with another type', tree.place) : TRUE;
     return name === '@in' ? membership(left, right, mayDiffer) : comparison(name, left, right, mayDiffer);
@@ -231,7 +243,7 @@ function translateLiteral({ kind, args }: Node, inner: TranslateArgument): Trans
   const items = args.map(inner);
   const ok = and(...items.map((item) => item.ok));
   const values = items.map(({ value }) => value);
-  if (values.includes(NONE)) return guarded(ok, sure(NONE));
+  if (values.includes(SYMBOLIC_NONE)) return guarded(ok, sure(SYMBOLIC_NONE));
 
   return guarded(ok, kind === 'list' ? listLiteral(args, values) : mapLiteral(args, values));
 }
@@ -239,7 +251,7 @@ function translateLiteral({ kind, args }: Node, inner: TranslateArgument): Trans
 /** Translates `a || b`, and `a && b` as `!(!a || !b)`. Operands after one that always decides are not translated. */
 function translateJunction(tree: Node, inner: TranslateArgument): Translated {
   const isOr = tree.name === '_||_';
-  const operand = (index: number): Condition => negatedUnless(inner(arg(tree, index)), isOr);
+  const operand = (index: number): SymbolicBool => negatedUnless(inner(arg(tree, index)), isOr);
 
   let result = operand(0);
   for (let next = 1; next < tree.args.length && result.isTrue.value !== true; next++) {
@@ -276,17 +288,21 @@ function translateConditional(tree: Node, inner: TranslateArgument): Translated 
  */
 function translateFallback(
   name: string,
-  [optional = ERROR, other = ERROR]: readonly Translated[],
-  { dialect }: Evaluator,
+  [optional = ALWAYS_FAILS, other = ALWAYS_FAILS]: readonly Translated[],
+  { dialect }: ConstantEvaluator,
 ): Translated {
   return apply(optional, (symbolic) => {
-    if (symbolic.kind !== 'optional') return dialect.strictOptionals ? ERROR : sure(symbolic);
-    return branch(symbolic.isPresent, name === 'or' ? present(TRUE, symbolic.value) : sure(symbolic.value), other);
+    if (symbolic.kind !== 'optional') return dialect.strictOptionals ? ALWAYS_FAILS : sure(symbolic);
+    return branch(
+      symbolic.isPresent,
+      name === 'or' ? optionalWhere(TRUE, symbolic.value) : sure(symbolic.value),
+      other,
+    );
   });
 }
 
 /** Returns an expression as a condition, negated unless `holds`. */
-function negatedUnless(result: Translated, holds: boolean): Condition {
+function negatedUnless(result: Translated, holds: boolean): SymbolicBool {
   return holds ? asCondition(result) : negation(asCondition(result));
 }
 
@@ -297,23 +313,23 @@ function negatedUnless(result: Translated, holds: boolean): Condition {
 function listLiteral(written: readonly Node[], items: readonly Symbolic[]): Translated {
   const segments = items.flatMap((item, at) => {
     if (!isCall(written[at] as Node, '?_')) return [{ steps: [], item }];
-    if (item.kind !== 'optional') throw new Unsupported('an optional item can be of another type');
-    return onlyIf(item.isPresent, [{ steps: [], item: item.value }]);
+    if (item.kind !== 'optional') throw new Inexpressible('an optional item can be of another type');
+    return guardSegments(item.isPresent, [{ steps: [], item: item.value }]);
   });
   return sure({ kind: 'list', segments });
 }
 
 /**
- * Translates a map literal into a `record`. Keys and values alternate in both lists. Throws `Unsupported` unless each
+ * Translates a map literal into a `record`. Keys and values alternate in both lists. Throws `Inexpressible` unless each
  * key is a constant string, and no entry is optional.
  */
 function mapLiteral(written: readonly Node[], items: readonly Symbolic[]): Translated {
   const fields = new Map<string, Symbolic>();
   for (let at = 0; at < items.length; at += 2) {
-    const key = constantOf(items[at] ?? NONE);
+    const key = knownValueOf(items[at] ?? SYMBOLIC_NONE);
     if (typeof key !== 'string' || isCall(written[at] as Node, '?_'))
-      throw new Unsupported('the keys of a map are not fixed strings');
-    fields.set(key, items[at + 1] ?? NONE);
+      throw new Inexpressible('the keys of a map are not fixed strings');
+    fields.set(key, items[at + 1] ?? SYMBOLIC_NONE);
   }
   return sure({ kind: 'record', fields });
 }

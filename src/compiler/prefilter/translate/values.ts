@@ -9,7 +9,7 @@
  * that combine such results by CEL's rules for errors.
  */
 import type { Value } from '#engine/cel/runtime.ts';
-import { BOOL, hasType, type Shape, shapeOfValue } from '../shapes.ts';
+import { BOOL_SHAPE, type Shape, shapeOfValue, typeCondition } from '../shapes.ts';
 import { and, either, not, OR, operands, or } from '../tree/logic.ts';
 import { constant, FALSE, type Node, TRUE } from '../tree/node.ts';
 
@@ -18,15 +18,15 @@ import { constant, FALSE, type Node, TRUE } from '../tree/node.ts';
  * `choice` is `test ? yes : no`.
  */
 export type Symbolic =
-  | Computed
+  | ComputedValue
   | { readonly kind: 'none' }
-  | { readonly kind: 'list'; readonly segments: readonly Segment[] }
+  | { readonly kind: 'list'; readonly segments: readonly ListSegment[] }
   | { readonly kind: 'record'; readonly fields: ReadonlyMap<string, Symbolic> }
   | { readonly kind: 'optional'; readonly isPresent: Node; readonly value: Symbolic }
   | { readonly kind: 'choice'; readonly test: Node; readonly yes: Symbolic; readonly no: Symbolic };
 
 /** A value that the API server computes. */
-export interface Computed {
+export interface ComputedValue {
   readonly kind: 'computed';
   readonly node: Node;
   readonly shape: Shape;
@@ -37,7 +37,7 @@ export interface Computed {
  * `l.filter(x, x.on).map(x, x.name)` has the steps "for each `x` in `l`" and "if `x.on`", and the item `x.name`. A
  * single item of a list literal has no steps.
  */
-export interface Segment {
+export interface ListSegment {
   readonly steps: readonly SegmentStep[];
   readonly item: Symbolic;
 }
@@ -64,44 +64,44 @@ export interface Translated {
 }
 
 /** A translated bool. `isTrue` and `isFalse` never fail, and both are false where the expression has an error. */
-export interface Condition extends Translated {
-  readonly value: Computed;
+export interface SymbolicBool extends Translated {
+  readonly value: ComputedValue;
   readonly isTrue: Node;
   readonly isFalse: Node;
 }
 
 /** Thrown for an operation that a filter cannot express. The message completes "it is not filtered, because …". */
-export class Unsupported extends Error {}
+export class Inexpressible extends Error {}
 
-export const NONE: Symbolic = { kind: 'none' };
+export const SYMBOLIC_NONE: Symbolic = { kind: 'none' };
 /** An expression that always fails. */
-export const ERROR: Translated = { ok: FALSE, value: NONE };
+export const ALWAYS_FAILS: Translated = { ok: FALSE, value: SYMBOLIC_NONE };
 
 /** Wraps a value as an expression that never fails. */
 export const sure = (value: Symbolic): Translated => ({ ok: TRUE, value });
 /** Wraps a JSON value as a symbolic constant, with its exact shape. */
-export const literal = (value: Value): Computed => constantFrom(constant(value));
-/** Like `literal`, for a node that is a constant already. */
-export const constantFrom = (node: Node): Computed => ({
+export const symbolicConstant = (value: Value): ComputedValue => constantFrom(constant(value));
+/** Like `symbolicConstant`, for a node that is a constant already. */
+export const constantFrom = (node: Node): ComputedValue => ({
   kind: 'computed',
   node,
   shape: shapeOfValue(node.value ?? null),
 });
 
 /** Pairs a node with its shape. If either says that the value is constant, the node is that constant. */
-export function computed(node: Node, shape: Shape): Computed {
+export function computedValue(node: Node, shape: Shape): ComputedValue {
   if (node.value !== undefined) return constantFrom(node);
   return { kind: 'computed', node: shape.constant === undefined ? node : constant(shape.constant), shape };
 }
 
 /** Returns the value if it is known at compile time, and otherwise `undefined`. */
-export function constantOf(value: Symbolic): Value | undefined {
+export function knownValueOf(value: Symbolic): Value | undefined {
   return value.kind === 'computed' ? value.node.value : undefined;
 }
 
 /** Builds an optional that holds `value` where `isPresent` is true. */
-export function optionalOf(isPresent: Node, value: Symbolic): Symbolic {
-  return { kind: 'optional', isPresent, value: isPresent.value === false ? NONE : value };
+export function symbolicOptional(isPresent: Node, value: Symbolic): Symbolic {
+  return { kind: 'optional', isPresent, value: isPresent.value === false ? SYMBOLIC_NONE : value };
 }
 
 /** Builds the value `test ? yes : no`. Two optionals merge into one optional, and two bools into one condition. */
@@ -109,8 +109,8 @@ export function choice(test: Node, yes: Symbolic, no: Symbolic): Symbolic {
   if (test.kind === 'const') return test.value === true ? yes : no;
   if (yes.kind === 'none' || no.kind === 'none') return yes.kind === 'none' ? no : yes;
   if (yes.kind === 'optional' && no.kind === 'optional')
-    return optionalOf(either(test, yes.isPresent, no.isPresent), choice(test, yes.value, no.value));
-  if (isBool(yes) && isBool(no)) return computed(either(test, yes.node, no.node), BOOL);
+    return symbolicOptional(either(test, yes.isPresent, no.isPresent), choice(test, yes.value, no.value));
+  if (isBool(yes) && isBool(no)) return computedValue(either(test, yes.node, no.node), BOOL_SHAPE);
   // `a.or(b).or(c)` nests to the left. Nested to the right, it tests each field once.
   const [first, ...others] = operands(OR, test);
   if (yes.kind === 'choice' && yes.test.text === first?.text)
@@ -118,7 +118,7 @@ export function choice(test: Node, yes: Symbolic, no: Symbolic): Symbolic {
   return { kind: 'choice', test, yes, no };
 }
 
-function isBool(value: Symbolic): value is Computed {
+function isBool(value: Symbolic): value is ComputedValue {
   return value.kind === 'computed' && value.shape.types.join() === 'bool';
 }
 
@@ -135,7 +135,7 @@ export function branch(test: Node, yes: Translated, no: Translated): Translated 
 
 /** Makes an expression fail unless `guard` holds, by adding the guard to each of its conditions. */
 export function guarded(guard: Node, result: Translated): Translated {
-  if (guard.kind === 'const') return guard.value === true ? result : ERROR;
+  if (guard.kind === 'const') return guard.value === true ? result : ALWAYS_FAILS;
   const { ok, value, isTrue, isFalse, isEmpty } = result;
   return {
     ok: and(guard, ok),
@@ -159,35 +159,35 @@ export function apply({ ok, value }: Translated, operation: (operand: Definite) 
 }
 
 /** Builds a bool that has no error where `ok` holds, and is then `value`. */
-export function condition(ok: Node, value: Node): Condition {
-  return { ok, value: computed(value, BOOL), isTrue: and(ok, value), isFalse: and(ok, not(value)) };
+export function symbolicBool(ok: Node, value: Node): SymbolicBool {
+  return { ok, value: computedValue(value, BOOL_SHAPE), isTrue: and(ok, value), isFalse: and(ok, not(value)) };
 }
 
 /** Converts an expression for a place where CEL needs a bool. A value of any other type becomes an error. */
-export function asCondition(result: Translated): Condition {
+export function asCondition(result: Translated): SymbolicBool {
   const { ok, value, isTrue, isFalse } = result;
   // Without a value, `ok` is false or unknown, and so are both outcomes.
-  if (value.kind === 'none') return { ok, value: computed(ok, BOOL), isTrue: ok, isFalse: ok };
-  if (isBool(value)) return isTrue && isFalse ? { ok, value, isTrue, isFalse } : condition(ok, value.node);
+  if (value.kind === 'none') return { ok, value: computedValue(ok, BOOL_SHAPE), isTrue: ok, isFalse: ok };
+  if (isBool(value)) return isTrue && isFalse ? { ok, value, isTrue, isFalse } : symbolicBool(ok, value.node);
   return asCondition(
     apply(result, (symbolic) =>
       symbolic.kind === 'computed' && symbolic.shape.types.includes('bool')
-        ? condition(hasType(symbolic.node, symbolic.shape, 'bool'), symbolic.node)
-        : ERROR,
+        ? symbolicBool(typeCondition(symbolic.node, symbolic.shape, 'bool'), symbolic.node)
+        : ALWAYS_FAILS,
     ),
   );
 }
 
 /** Translates `!condition`. An error stays an error. */
-export function negation({ ok, value, isTrue, isFalse }: Condition): Condition {
-  return { ok, value: computed(not(value.node), BOOL), isTrue: isFalse, isFalse: isTrue };
+export function negation({ ok, value, isTrue, isFalse }: SymbolicBool): SymbolicBool {
+  return { ok, value: computedValue(not(value.node), BOOL_SHAPE), isTrue: isFalse, isFalse: isTrue };
 }
 
 /** Translates `left || right`. As in CEL, a true side absorbs an error of the other side. */
-export function disjunction(left: Condition, right: Condition): Condition {
+export function disjunction(left: SymbolicBool, right: SymbolicBool): SymbolicBool {
   return {
     ok: or(and(left.ok, or(left.value.node, right.ok)), left.ok.value === true ? FALSE : right.isTrue),
-    value: computed(or(left.isTrue, right.isTrue), BOOL),
+    value: computedValue(or(left.isTrue, right.isTrue), BOOL_SHAPE),
     isTrue: or(left.isTrue, right.isTrue),
     isFalse: and(left.isFalse, right.isFalse),
   };

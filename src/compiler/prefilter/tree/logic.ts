@@ -7,8 +7,8 @@
  * In CEL, `error || true` is true and `error && false` is false, in either order. So a guard such as `has(a.b)`
  * protects its neighbours wherever it stands.
  */
-import { builderFor, type Negations, type Nodes } from '#compiler/cel-logic';
-import { FALSE, isOpen, loop, type Node, node, TRUE } from './node.ts';
+import { builderFor, type Negations, type NodeAdapter } from '#compiler/cel-logic';
+import { FALSE, loop, type Node, node, readsVariable, TRUE } from './node.ts';
 import { operatorName, symbolOf } from './text.ts';
 
 export const AND = '&&';
@@ -18,7 +18,7 @@ export const OR = '||';
  * Tells `#compiler/cel-logic` how to read and build these nodes. The hash is the whole text, so nodes with equal hashes
  * are the same. A node with an unknown part is opaque: it does not cancel against its own negation.
  */
-export const NODES: Nodes<Node> = {
+export const NODES: NodeAdapter<Node> = {
   bool: (value) => (value ? TRUE : FALSE),
   operatorOf: symbolOf,
   operation: (symbol, args) => node({ kind: 'call', name: operatorName(symbol, args.length), args }),
@@ -61,6 +61,6 @@ export function isExists({ kind, name }: Node): boolean {
  */
 export function exists(range: Node, variable: Node, body: Node): Node {
   const terms = operands(AND, body);
-  const inner = terms.filter((term) => isOpen(term, variable));
+  const inner = terms.filter((term) => readsVariable(term, variable));
   return and(...terms.filter((term) => !inner.includes(term)), loop('exists', range, [variable], and(...inner)));
 }

@@ -12,7 +12,7 @@
  * `!`, use logic.ts.
  */
 import type { Value } from '#engine/cel/runtime.ts';
-import { constantText, formatNode } from './text.ts';
+import { formatConstant, formatNode } from './text.ts';
 
 export interface Node extends NodeParts {
   readonly text: string;
@@ -128,7 +128,7 @@ function heightOf(nodes: readonly Node[]): number {
 }
 
 /** Builds a literal. The value must pass `hasLiteral`. */
-export const constant = (value: Value): Node => node({ kind: 'const', name: constantText(value), args: [], value });
+export const constant = (value: Value): Node => node({ kind: 'const', name: formatConstant(value), args: [], value });
 export const ident = (name: string): Node => node({ kind: 'ident', name, args: [] });
 export const call = (name: string, ...args: readonly Node[]): Node => node({ kind: 'call', name, args });
 /** Builds `target.name(…)`. The target is the first of `args`. */
@@ -159,7 +159,7 @@ export const FALSE: Node = constant(false);
 export const NULL: Node = constant(null);
 
 /** Builds `value in [a, b]`. For one item it is `value == a`, and for none `false`. */
-export function among(value: Node, all: readonly (string | number)[]): Node {
+export function inList(value: Node, all: readonly (string | number)[]): Node {
   const [first, second] = all;
   if (first === undefined) return FALSE;
   return second === undefined ? call('_==_', value, constant(first)) : call('@in', value, constant(all));
@@ -207,7 +207,7 @@ function isFresh(name: string): boolean {
 }
 
 /** Whether a tree reads `variable`. Without that argument: whether it reads any fresh variable. */
-export function isOpen({ reads }: Node, variable?: Node): boolean {
+export function readsVariable({ reads }: Node, variable?: Node): boolean {
   return variable ? reads.includes(variable.name) : reads.some(isFresh);
 }
 
@@ -270,9 +270,9 @@ function isBinding({ variables = [], args }: Node): boolean {
 }
 
 /** The tree with `to` for each occurrence of `from`. */
-export function replaced(tree: Node, from: Node, to: Node): Node {
+export function replaceNode(tree: Node, from: Node, to: Node): Node {
   if (!mayContain(tree, from)) return tree;
-  return tree.text === from.text ? to : mapArgs(tree, (part) => replaced(part, from, to));
+  return tree.text === from.text ? to : mapArgs(tree, (part) => replaceNode(part, from, to));
 }
 
 /** How often `part` occurs in a tree. */

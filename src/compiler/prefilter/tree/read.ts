@@ -6,7 +6,7 @@
  */
 
 import { parseExpression } from '#compiler/compile/expressions/parse-expression.ts';
-import { type CelType, check, type Env, type Expr, partsOf, unparse } from '#engine/cel';
+import { type CelType, checkExpression, type Env, type Expr, partsOf, unparse } from '#engine/cel';
 import {
   call,
   constant,
@@ -38,7 +38,7 @@ export function readTree(
   if ('issues' in parsing) return undefined;
   const { parsed } = parsing;
 
-  const checking = check(parsed, env);
+  const checking = checkExpression(parsed, env);
   if ('issues' in checking) return undefined;
   const { checked } = checking;
   const resolved = new Map(partsOf(checked.expr).map((part) => [part.id, part]));

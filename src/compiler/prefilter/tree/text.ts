@@ -7,7 +7,6 @@
 import {
   callDoc,
   type Doc,
-  entriesOf,
   fieldDoc,
   flatText,
   hasDoc,
@@ -17,6 +16,7 @@ import {
   literalText,
   loopDoc,
   mapDoc,
+  mapEntriesOf,
   methodDoc,
   operatorDoc,
   operatorLevel,
@@ -102,9 +102,11 @@ function docOf({ kind, name, args, variables = [] }: WritableNode): Doc {
   if (kind === 'source') return parenthesisedDoc(name);
   // An unknown node is written as `¿(reason)`, which is not CEL, so a condition that still has one does not compile.
   if (kind === 'unknown') return callDoc('¿', [name]);
-  if (kind === 'select') return isName(name) ? fieldDoc(target(), name) : indexDoc(target(), constantText(name));
+  if (kind === 'select') return isFieldName(name) ? fieldDoc(target(), name) : indexDoc(target(), formatConstant(name));
   if (kind === 'has')
-    return isName(name) ? hasDoc(target(), name) : parenthesisedDoc(operatorDoc('in', [constantText(name), target()]));
+    return isFieldName(name)
+      ? hasDoc(target(), name)
+      : parenthesisedDoc(operatorDoc('in', [formatConstant(name), target()]));
   if (kind === 'list') return listDoc(textsFrom(0));
   if (kind === 'map')
     return mapDoc(args.flatMap((_, index) => (index % 2 ? [[operand(index - 1), operand(index)] as const] : [])));
@@ -115,7 +117,7 @@ function docOf({ kind, name, args, variables = [] }: WritableNode): Doc {
   if (name === '?_') return ['?', operand(0)];
   // The field of `a.?b` is a string literal, whose quotes are cut off here.
   const field = name === '_?._' ? (args[1]?.text.slice(1, -1) ?? '') : '';
-  if (field !== '' && isName(field)) return fieldDoc(target(), field, true);
+  if (field !== '' && isFieldName(field)) return fieldDoc(target(), field, true);
   if (['_[_]', '_[?_]', '_?._'].includes(name)) return indexDoc(target(), operand(1), name !== '_[_]');
 
   const symbol = OPERATORS.get(name);
@@ -138,7 +140,7 @@ function distinctText(list: string): string {
 }
 
 /** Whether a field can follow a dot. */
-export function isName(field: string): boolean {
+export function isFieldName(field: string): boolean {
   return /^[A-Za-z_]\w*$/.test(field) && !['in', 'true', 'false', 'null'].includes(field);
 }
 
@@ -147,10 +149,10 @@ export function hasLiteral(value: Value): boolean {
   if (Array.isArray(value)) return value.every(hasLiteral);
   if (isDouble(value)) return Number.isFinite(value instanceof Double ? value.value : value);
   if (value === null || typeof value !== 'object') return true;
-  return entriesOf(value)?.every(([key, item]) => typeof key === 'string' && hasLiteral(item)) ?? false;
+  return mapEntriesOf(value)?.every(([key, item]) => typeof key === 'string' && hasLiteral(item)) ?? false;
 }
 
 /** Writes a value as a CEL literal. The value must pass `hasLiteral`. */
-export function constantText(value: Value): string {
+export function formatConstant(value: Value): string {
   return literalText(value, PORTABLE);
 }

@@ -8,16 +8,20 @@
 import type { LabelSelectorRequirement, NamedRule } from '#engine/kubernetes';
 import type { CompiledException } from '#engine/policy';
 import { commonRule } from '#engine/webhook';
-import type { Bound } from '../entries.ts';
+import type { PolicyWithBinding } from '../entries.ts';
 import { isSatisfiable } from '../label-sets.ts';
 import { mayPassEverySelector } from '../scopes.ts';
-import { type Footprint, footprintOf, overlap } from './footprint.ts';
+import { type Footprint, footprintOf, pathsOverlap } from './footprint.ts';
 
 /**
  * Whether `first` must run before `second`: it has the earlier name, both can match one request, and one of them writes
  * what the other reads or writes.
  */
-export function mustPrecede(first: Bound, second: Bound, exceptions: readonly CompiledException[]): boolean {
+export function mustPrecede(
+  first: PolicyWithBinding,
+  second: PolicyWithBinding,
+  exceptions: readonly CompiledException[],
+): boolean {
   if (first.policy.name >= second.policy.name || !canMeet(first, second)) return false;
 
   const early = footprintOf(first.policy, exceptions);
@@ -30,11 +34,11 @@ export function mustPrecede(first: Bound, second: Bound, exceptions: readonly Co
  * map that `other` needs.
  */
 function affects({ writes, creates }: Footprint, other: Footprint): boolean {
-  return overlap(writes, [...other.reads, ...other.writes]) || overlap(creates, other.needs);
+  return pathsOverlap(writes, [...other.reads, ...other.writes]) || pathsOverlap(creates, other.needs);
 }
 
 /** Whether `writer` can change a label that a selector of `selecting` tests. */
-export function selectsByLabelOf(selecting: Bound, writer: Bound): boolean {
+export function selectsByLabelOf(selecting: PolicyWithBinding, writer: PolicyWithBinding): boolean {
   const isWritten = writesLabelOf(writer, objectRequirements(selecting));
   return (isWritten && canMeet(selecting, writer)) || selectsNamespaceByLabelOf(selecting, writer);
 }
@@ -46,7 +50,7 @@ export function selectsByLabelOf(selecting: Bound, writer: Bound): boolean {
  * This is possible even if no Namespace matches both selectors at once. For example, `writer` selects Namespaces without
  * the label `team` and sets `team=none`. After that patch, a selector for `team=none` matches.
  */
-export function selectsNamespaceByLabelOf(selecting: Bound, writer: Bound): boolean {
+export function selectsNamespaceByLabelOf(selecting: PolicyWithBinding, writer: PolicyWithBinding): boolean {
   const shareNamespaces = (): boolean =>
     selecting.terms.some((term) =>
       writer.terms.some((other) => {
@@ -65,17 +69,17 @@ const NAMESPACE_WRITES: NamedRule = {
   scope: 'Cluster',
 };
 
-function objectRequirements({ terms }: Bound): readonly LabelSelectorRequirement[] {
+function objectRequirements({ terms }: PolicyWithBinding): readonly LabelSelectorRequirement[] {
   return terms.flatMap(({ objects }) => objects.flat());
 }
 
-function writesLabelOf(writer: Bound, requirements: readonly LabelSelectorRequirement[]): boolean {
+function writesLabelOf(writer: PolicyWithBinding, requirements: readonly LabelSelectorRequirement[]): boolean {
   const labels = requirements.map(({ key }) => ['metadata', 'labels', key]);
-  return labels.length > 0 && overlap(labels, footprintOf(writer.policy).writes);
+  return labels.length > 0 && pathsOverlap(labels, footprintOf(writer.policy).writes);
 }
 
 /** Whether one request can match both bindings. Object selectors do not count, because a mutation can change labels. */
-export function canMeet(first: Bound, second: Bound): boolean {
+export function canMeet(first: PolicyWithBinding, second: PolicyWithBinding): boolean {
   return first.terms.some((term) =>
     second.terms.some((other) => {
       const rule = commonRule(term.rule, other.rule);

@@ -6,21 +6,28 @@
  * A path is a list of steps, such as `['metadata', 'labels', 'team']`. A *parent* is a map on the way to a field.
  * Creating a parent is kept apart from writing, or all policies that add some label would depend on each other.
  */
-import { type CompiledPolicy } from '#engine/policy';
-import { deepestReads, knownPart, overlap, type Path } from '#compiler/compile/fields/paths.ts';
+
+import { deepestReads, knownPart, type Path, pathsOverlap } from '#compiler/compile/fields/paths.ts';
 import { type Reads, readsOf } from '#compiler/compile/fields/reads.ts';
-import { type FieldWrite, ITEM, withDefaults, writesOf } from '#compiler/compile/fields/writes.ts';
-import { CONTROLLER_LABELS, type CompiledException, expressionsOf, namesPolicy, RESTORE_LABEL } from '#engine/policy';
+import { type FieldWrite, ITEM_STEP, withDefaultedWrites, writesOf } from '#compiler/compile/fields/writes.ts';
+import {
+  CONTROLLER_LABELS,
+  type CompiledException,
+  type CompiledPolicy,
+  expressionsOf,
+  namesPolicy,
+  RESTORE_LABEL,
+} from '#engine/policy';
 import { memoFor } from '#engine/values';
 
-export { overlap };
+export { pathsOverlap };
 
 export interface Footprint {
   readonly reads: readonly Path[];
   readonly writes: readonly Path[];
   /**
    * Where the policy can create missing maps: the empty maps that its JSON patches add, and the fields that its apply
-   * configurations write. Each is compared with another policy's `needs` by `overlap`, so it includes its parents.
+   * configurations write. Each is compared with another policy's `needs` by `pathsOverlap`, so it includes its parents.
    */
   readonly creates: readonly Path[];
   /** The maps that the policy does not create itself, but tests for or needs for a JSON patch to succeed. */
@@ -69,7 +76,7 @@ function findFootprint(policy: CompiledPolicy): Footprint {
   const patchedPaths = patches.filter((write) => !createsParent(write)).map(({ path }) => path);
 
   // A map that the policy creates and does not fill is a result in itself, so it counts as a write.
-  const leftEmpty = createdParents.filter((parent) => !overlap([parent], patchedPaths));
+  const leftEmpty = createdParents.filter((parent) => !pathsOverlap([parent], patchedPaths));
   const isNeeded = (parent: Path): boolean =>
     !GIVEN_PARENTS.includes(parent.at(-1)) && !createdParents.map(String).includes(String(parent));
 
@@ -82,7 +89,7 @@ function findFootprint(policy: CompiledPolicy): Footprint {
   return {
     reads: readFields(read, onlyCreated),
     // A write to `limits` also counts for `requests`, which the API server fills in from them.
-    writes: [...appliedPaths, ...patchedPaths, ...leftEmpty].flatMap(withDefaults),
+    writes: [...appliedPaths, ...patchedPaths, ...leftEmpty].flatMap(withDefaultedWrites),
     creates: [...appliedPaths, ...createdParents],
     needs: [...patches.map(({ path }) => path.slice(0, -1)), ...testedParents(read)].filter(isNeeded),
   };
@@ -114,7 +121,7 @@ function createsParent({ effect, value }: FieldWrite): boolean {
  * items and reorder them.
  */
 function upToList({ path, steps }: FieldWrite): Path {
-  return steps.includes(ITEM) ? path.slice(0, steps.indexOf(ITEM)) : path;
+  return steps.includes(ITEM_STEP) ? path.slice(0, steps.indexOf(ITEM_STEP)) : path;
 }
 
 /**

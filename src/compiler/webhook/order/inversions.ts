@@ -6,7 +6,7 @@
  * covers.ts to test a later revision, and the plan of a sync to warn.
  */
 import type { CompiledPolicies } from '#engine/policy';
-import { type Bound, boundIn, type EntrySettings } from '../entries.ts';
+import { boundIn, type EntrySettings, type PolicyWithBinding } from '../entries.ts';
 import { bindingsByCall, type NamedEntry } from './calls.ts';
 import { mustPrecede, selectsByLabelOf, selectsNamespaceByLabelOf } from './dependencies.ts';
 
@@ -17,14 +17,14 @@ interface RoutingOutline extends EntrySettings {
 
 /** Two mutations in different entries, of which `first` must run before `second`. */
 export interface Dependency {
-  readonly first: Bound;
-  readonly second: Bound;
+  readonly first: PolicyWithBinding;
+  readonly second: PolicyWithBinding;
   /** The entry of `second` is called first. */
   readonly isInverted: boolean;
 }
 
 interface MutationInCall {
-  readonly bound: Bound;
+  readonly bound: PolicyWithBinding;
   /** The index of its call. */
   readonly position: number;
 }
@@ -50,7 +50,7 @@ export function inversionsIn(routing: RoutingOutline, compiled: CompiledPolicies
 /**
  * Lists the mutations that run at the wrong time: against the order of names, or too late for their selectors.
  */
-export function misplacedIn(routing: RoutingOutline, compiled: CompiledPolicies): readonly Bound[] {
+export function misplacedIn(routing: RoutingOutline, compiled: CompiledPolicies): readonly PolicyWithBinding[] {
   return [...inversionsIn(routing, compiled).map(({ second }) => second), ...lateSelectorsIn(routing, compiled)];
 }
 
@@ -61,10 +61,10 @@ export function misplacedIn(routing: RoutingOutline, compiled: CompiledPolicies)
  * The API server matches the selectors of native policies before any of them runs, but that of a webhook only
  * when its turn comes. This must accept the orders that `placeAmong` in sort-entries.ts chooses.
  */
-function lateSelectorsIn(routing: RoutingOutline, compiled: CompiledPolicies): readonly Bound[] {
+function lateSelectorsIn(routing: RoutingOutline, compiled: CompiledPolicies): readonly PolicyWithBinding[] {
   const mutations = mutationsInCallOrder(routing, compiled);
   const { activeExceptions = [] } = compiled;
-  const precedes = (first: Bound, second: Bound): boolean =>
+  const precedes = (first: PolicyWithBinding, second: PolicyWithBinding): boolean =>
     mustPrecede(first, second, activeExceptions) || selectsByLabelOf(first, second);
 
   return mutations.flatMap((writer) => {
@@ -83,8 +83,8 @@ function lateSelectorsIn(routing: RoutingOutline, compiled: CompiledPolicies): r
 
 /** A mutation of Namespaces whose selector is matched after `writer` can have changed its label. */
 export interface LateNamespaceSelector {
-  readonly selecting: Bound;
-  readonly writer: Bound;
+  readonly selecting: PolicyWithBinding;
+  readonly writer: PolicyWithBinding;
 }
 
 /**

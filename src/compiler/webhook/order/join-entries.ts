@@ -8,8 +8,8 @@
  */
 import type { CompiledException } from '#engine/policy';
 import { groupsOf } from '#engine/values';
-import { type Checks, checksOf, digestOf, type Lacking } from '#engine/webhook';
-import { type Bound, type EntryPlan, UNCHECKED } from '../entries.ts';
+import { type Checks, digestOfChecks, entryChecksOf, type Lacking } from '#engine/webhook';
+import { type EntryPlan, type PolicyWithBinding, UNCHECKED } from '../entries.ts';
 import { mayMatchNamespaces } from '../scopes.ts';
 import { mustPrecede } from './dependencies.ts';
 import { namespaceSets } from './split-requests.ts';
@@ -42,12 +42,12 @@ function joinPlans(plans: readonly [EntryPlan, ...EntryPlan[]], options: JoinOpt
   const failureScope = scope.failurePolicy && { failurePolicy };
   const bound = plans.flatMap((plan) => plan.bound);
 
-  const checked = groupsOf(plans, ({ checks }) => digestOf(checks))
+  const checked = groupsOf(plans, ({ checks }) => digestOfChecks(checks))
     .map(([{ checks }]) => checks)
-    .filter((checks) => digestOf(checks) !== '');
+    .filter((checks) => digestOfChecks(checks) !== '');
   const splitBy = selectorsToJoin(checked, bound, options);
-  const separateDigests = checked.filter((checks) => !splitBy.includes(checks)).map(digestOf);
-  const staysSeparate = ({ checks }: Bound): boolean => separateDigests.includes(digestOf(checks));
+  const separateDigests = checked.filter((checks) => !splitBy.includes(checks)).map(digestOfChecks);
+  const staysSeparate = ({ checks }: PolicyWithBinding): boolean => separateDigests.includes(digestOfChecks(checks));
 
   const joined: EntryPlan = {
     scope: { ...failureScope, not: separateDigests },
@@ -59,10 +59,10 @@ function joinPlans(plans: readonly [EntryPlan, ...EntryPlan[]], options: JoinOpt
   };
   const separatePlans = groupsOf(
     bound.filter(staysSeparate),
-    (member) => member.reinvocationPolicy + digestOf(member.checks),
+    (member) => member.reinvocationPolicy + digestOfChecks(member.checks),
   ).map((members): EntryPlan => {
     const [{ reinvocationPolicy, checks }] = members;
-    const separateScope = { ...failureScope, reinvocationPolicy, only: digestOf(checks) };
+    const separateScope = { ...failureScope, reinvocationPolicy, only: digestOfChecks(checks) };
     return { scope: separateScope, failurePolicy, reinvocationPolicy, checks, bound: members };
   });
 
@@ -73,10 +73,14 @@ function joinPlans(plans: readonly [EntryPlan, ...EntryPlan[]], options: JoinOpt
  * Chooses as many selectors as fit into `mostWebhooks`. Those whose mutations depend on others come first: left apart,
  * they could force an entry to be split into ranges of names (sort-entries.ts).
  */
-function selectorsToJoin(checked: readonly Checks[], bound: readonly Bound[], options: JoinOptions): readonly Checks[] {
+function selectorsToJoin(
+  checked: readonly Checks[],
+  bound: readonly PolicyWithBinding[],
+  options: JoinOptions,
+): readonly Checks[] {
   const excluded = unjoinableDigests(checked, bound, options.lacks);
-  const candidates = checked.filter((checks) => !excluded.has(digestOf(checks)));
-  const dependent = candidates.filter((checks) => hasDependency(digestOf(checks), bound, options.exceptions));
+  const candidates = checked.filter((checks) => !excluded.has(digestOfChecks(checks)));
+  const dependent = candidates.filter((checks) => hasDependency(digestOfChecks(checks), bound, options.exceptions));
 
   const chosen: Checks[] = [];
   for (const checks of new Set([...dependent, ...candidates]))
@@ -87,26 +91,30 @@ function selectorsToJoin(checked: readonly Checks[], bound: readonly Bound[], op
 /** Returns the digests of the checks that must keep an entry of their own. */
 function unjoinableDigests(
   checked: readonly Checks[],
-  bound: readonly Bound[],
+  bound: readonly PolicyWithBinding[],
   lacks: Lacking | undefined,
 ): ReadonlySet<string> {
   // A patch can change the labels of a Namespace, and its request could then match two of the webhooks.
-  const isUnstable = ({ terms }: Bound): boolean => terms.some(({ rule }) => mayMatchNamespaces(rule));
+  const isUnstable = ({ terms }: PolicyWithBinding): boolean => terms.some(({ rule }) => mayMatchNamespaces(rule));
   const unjoinable = bound.filter((member) => member.checks.access.length > 0 || isUnstable(member));
 
   // The function skips a policy's selectors only if the API server has matched those of all its bindings in the call.
   // So if the function has to match one binding of a policy, none of that policy's bindings is joined.
-  const checkedDigests = checked.map(digestOf);
+  const checkedDigests = checked.map(digestOfChecks);
   const siblingChecks = bound
-    .filter(({ checks }) => !checkedDigests.includes(digestOf(checks)))
-    .flatMap(({ policy }) => policy.bindings.map((binding) => checksOf(policy, binding, lacks)));
+    .filter(({ checks }) => !checkedDigests.includes(digestOfChecks(checks)))
+    .flatMap(({ policy }) => policy.bindings.map((binding) => entryChecksOf(policy, binding, lacks)));
 
-  return new Set([...unjoinable.map(({ checks }) => checks), ...siblingChecks].map(digestOf));
+  return new Set([...unjoinable.map(({ checks }) => checks), ...siblingChecks].map(digestOfChecks));
 }
 
 /** Whether the order matters between some binding with these checks and some binding with others. */
-function hasDependency(digest: string, bound: readonly Bound[], exceptions: readonly CompiledException[]): boolean {
-  const withChecks = bound.filter(({ checks }) => digestOf(checks) === digest);
+function hasDependency(
+  digest: string,
+  bound: readonly PolicyWithBinding[],
+  exceptions: readonly CompiledException[],
+): boolean {
+  const withChecks = bound.filter(({ checks }) => digestOfChecks(checks) === digest);
   const withOtherChecks = bound.filter((member) => !withChecks.includes(member));
 
   return withChecks.some((member) =>

@@ -10,7 +10,7 @@
 import type { CompiledException } from '#engine/policy';
 import { groupsOf, order } from '#engine/values';
 import { entryName } from '#engine/webhook';
-import type { Bound, EntryPlan } from '../entries.ts';
+import type { EntryPlan, PolicyWithBinding } from '../entries.ts';
 import { LONGEST_ENTRY_NAME } from '../plain-entry.ts';
 import { mustPrecede, selectsByLabelOf } from './dependencies.ts';
 
@@ -18,7 +18,7 @@ import { mustPrecede, selectsByLabelOf } from './dependencies.ts';
 interface Slice {
   readonly plan: EntryPlan;
   /** Its bindings, sorted by the names of their policies. */
-  readonly bound: Bound[];
+  readonly bound: PolicyWithBinding[];
   /** The slices that must be called before it. */
   readonly predecessors: Set<Slice>;
 }
@@ -80,10 +80,11 @@ function slicesOf(
  */
 function placeAmong(
   slices: readonly Slice[],
-  bindings: readonly Bound[],
+  bindings: readonly PolicyWithBinding[],
   exceptions: readonly CompiledException[],
 ): Readonly<Record<'earlier' | 'later', readonly Slice[]>> {
-  const precedes = (first: Bound, second: Bound): boolean => mustPrecede(first, second, exceptions);
+  const precedes = (first: PolicyWithBinding, second: PolicyWithBinding): boolean =>
+    mustPrecede(first, second, exceptions);
   const earlier = slices.filter(
     ({ bound }) => somePair(bound, bindings, precedes) || somePair(bound, bindings, selectsByLabelOf),
   );
@@ -91,7 +92,11 @@ function placeAmong(
   return { earlier, later: labelling.filter((slice) => !earlier.some((other) => follows(other, slice))) };
 }
 
-function somePair(firsts: readonly Bound[], seconds: readonly Bound[], holds: typeof selectsByLabelOf): boolean {
+function somePair(
+  firsts: readonly PolicyWithBinding[],
+  seconds: readonly PolicyWithBinding[],
+  holds: typeof selectsByLabelOf,
+): boolean {
   return firsts.some((first) => seconds.some((second) => holds(first, second)));
 }
 

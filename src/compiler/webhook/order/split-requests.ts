@@ -17,17 +17,17 @@
  * a `Share`, which tells covers.ts and calls.ts that it belongs to one call with the others.
  */
 import { queryExpressions } from '#compiler/compile/expressions/queries.ts';
-import { type Checks, digestOf, requirementsOf } from '#engine/webhook';
-import { type Bound, type EntryPlan, UNCHECKED } from '../entries.ts';
-import { isSatisfiable, type Requirements, subtractSelector } from '../label-sets.ts';
+import { type Checks, digestOfChecks, requirementsOf } from '#engine/webhook';
+import { type EntryPlan, type PolicyWithBinding, UNCHECKED } from '../entries.ts';
+import { isSatisfiable, type LabelRequirements, subtractSelector } from '../label-sets.ts';
 import type { Share } from '../routing-entry.ts';
 import { mayMatchClusterScoped } from '../scopes.ts';
-import type { Term } from '../terms.ts';
+import type { MatchTerm } from '../terms.ts';
 
 /** Namespaces in which the same selectors hold. */
 interface NamespaceSet {
   /** The selector for exactly this set. */
-  readonly requirements: Requirements;
+  readonly requirements: LabelRequirements;
   /** Those of the given selectors that match its namespaces. */
   readonly holding: readonly Checks[];
 }
@@ -69,19 +69,19 @@ export function splitRequests(plans: readonly EntryPlan[]): readonly EntryPlan[]
 
 /** Makes one entry for each set of namespaces, with the bindings that can match there. */
 function sharesOf({ splitBy = [], ...plan }: EntryPlan, share: Share): readonly EntryPlan[] {
-  const used = new Set(plan.bound.map(({ checks }) => digestOf(checks)));
-  const selectors = splitBy.filter((checks) => used.has(digestOf(checks)));
+  const used = new Set(plan.bound.map(({ checks }) => digestOfChecks(checks)));
+  const selectors = splitBy.filter((checks) => used.has(digestOfChecks(checks)));
 
   const planFor = ({ requirements, holding }: NamespaceSet, entryShare: Share): EntryPlan => {
-    const failing = selectors.filter((checks) => !holding.includes(checks)).map(digestOf);
+    const failing = selectors.filter((checks) => !holding.includes(checks)).map(digestOfChecks);
     const bound = plan.bound
-      .filter(({ checks }) => !failing.includes(digestOf(checks)))
-      .map((member): Bound => ({ ...member, terms: termsOfShare(member.terms, entryShare) }))
+      .filter(({ checks }) => !failing.includes(digestOfChecks(checks)))
+      .map((member): PolicyWithBinding => ({ ...member, terms: termsOfShare(member.terms, entryShare) }))
       .filter(({ terms }) => terms.length > 0);
 
     return {
       ...plan,
-      scope: { ...plan.scope, not: [...(plan.scope.not ?? []), ...failing], checked: holding.map(digestOf) },
+      scope: { ...plan.scope, not: [...(plan.scope.not ?? []), ...failing], checked: holding.map(digestOfChecks) },
       checks: { ...UNCHECKED, namespace: requirementsOf({ matchExpressions: requirements }) },
       bound,
       share: entryShare,
@@ -102,14 +102,17 @@ function sharesOf({ splitBy = [], ...plan }: EntryPlan, share: Share): readonly 
  * Narrows a binding's terms to the requests that a webhook with this share must get. covers.ts uses it too, so that it
  * expects the same terms as were planned.
  */
-export function termsOfShare(terms: readonly Term[], { scope, repeats }: Omit<Share, 'call'>): readonly Term[] {
+export function termsOfShare(
+  terms: readonly MatchTerm[],
+  { scope, repeats }: Omit<Share, 'call'>,
+): readonly MatchTerm[] {
   return terms.flatMap((term) => inScope(term, scope)).map((term) => (repeats ? withoutTestsOfObject(term) : term));
 }
 
 /**
  * Narrows a term to objects with a namespace, or to those without. Returns an empty list if it matches none of them.
  */
-function inScope(term: Term, scope: Share['scope']): readonly Term[] {
+function inScope(term: MatchTerm, scope: Share['scope']): readonly MatchTerm[] {
   const { rule } = term;
   if (scope === undefined || rule.scope === scope) return [term];
   if (!mayMatchClusterScoped(rule)) return scope === 'Namespaced' ? [term] : [];
@@ -123,7 +126,7 @@ function inScope(term: Term, scope: Share['scope']): readonly Term[] {
  * The first call has patched the object, so a condition such as "a container lacks the variable" is false by now. The
  * API server would skip the webhook, and then not reinvoke it for a sidecar that another webhook adds.
  */
-function withoutTestsOfObject(term: Term): Term {
+function withoutTestsOfObject(term: MatchTerm): MatchTerm {
   const conditions = term.conditions.filter(
     ({ expression }) => !queryExpressions([{ source: expression }]).reads('object'),
   );

@@ -125,14 +125,14 @@ function lessSpecific(a: CelType, b: CelType, dialect: Dialect): boolean {
 }
 
 /** The type with its parameters replaced. Parameters without a type stay, or become dyn. */
-export function substitute(bound: Substitution, type: CelType, freeToDyn: boolean): CelType {
+export function substituteTypeParams(bound: Substitution, type: CelType, freeToDyn: boolean): CelType {
   if (type.kind === 'param') {
     const known = bound.get(type.name);
-    if (known) return substitute(bound, known, freeToDyn);
+    if (known) return substituteTypeParams(bound, known, freeToDyn);
     return freeToDyn ? DYN : type;
   }
   if (type.params.length === 0) return type;
-  const params = type.params.map((param) => substitute(bound, param, freeToDyn));
+  const params = type.params.map((param) => substituteTypeParams(bound, param, freeToDyn));
   return type.kind === 'type' ? typeType(params[0]) : { ...type, params };
 }
 

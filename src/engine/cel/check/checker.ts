@@ -18,7 +18,14 @@ import {
   TYPE_NAMES,
   typeType,
 } from '../values/types.ts';
-import { assign, instantiate, isDynOrError, mostGeneral, type Substitution, substitute } from './assignability.ts';
+import {
+  assign,
+  instantiate,
+  isDynOrError,
+  mostGeneral,
+  type Substitution,
+  substituteTypeParams,
+} from './assignability.ts';
 import type { DeclaredOverload, Env } from './env.ts';
 import { similarNames } from './similar-names.ts';
 
@@ -38,7 +45,7 @@ export interface CheckedExpr {
 export type CheckResult = { readonly checked: CheckedExpr } | { readonly issues: readonly Issue[] };
 
 /** Checks a parsed expression as cel-go does. Collects all faults. */
-export function check(parsed: ParsedExpr, env: Env): CheckResult {
+export function checkExpression(parsed: ParsedExpr, env: Env): CheckResult {
   const checker = new Checker(parsed, env);
   const expr = checker.check(parsed.expr);
   if (checker.issues.length > 0) return { issues: checker.issues };
@@ -63,7 +70,7 @@ class Checker {
 
   finish(expr: Expr): CheckedExpr {
     const types = new Map<number, CelType>();
-    for (const [id, type] of this.#types) types.set(id, substitute(this.#bound, type, true));
+    for (const [id, type] of this.#types) types.set(id, substituteTypeParams(this.#bound, type, true));
     const { source, offsets } = this.#parsed;
     return {
       source,
@@ -119,7 +126,7 @@ class Checker {
   }
 
   #current(type: CelType): CelType {
-    return substitute(this.#bound, type, false);
+    return substituteTypeParams(this.#bound, type, false);
   }
 
   check(expr: Expr): Expr {
@@ -165,10 +172,10 @@ class Checker {
   }
 
   #select(expr: Select): Expr {
-    const qualified = qualifiedName(expr);
+    const qualified = dottedNameOf(expr);
     const found = qualified === undefined ? undefined : this.#lookup(qualified);
     if (found) return this.#set({ kind: 'ident', id: expr.id, name: found.name }, found.type);
-    if (qualified !== undefined && this.#isMisspelt(qualifiedName(expr.operand) ?? '', expr.field))
+    if (qualified !== undefined && this.#isMisspelt(dottedNameOf(expr.operand) ?? '', expr.field))
       return this.#set(expr, this.#undeclared(expr.id, qualified, 'name'));
     const operand = this.check(expr.operand);
     const type = this.#fieldType(expr.id, operand, expr.field, false);
@@ -214,7 +221,7 @@ class Checker {
       if (!declared) return this.#set(expr, this.#undeclared(expr.id, expr.name, 'function'));
       return this.#resolve(callWith(expr, name, undefined, args), declared);
     }
-    const prefix = qualifiedName(expr.target);
+    const prefix = dottedNameOf(expr.target);
     const qualified = prefix === undefined ? undefined : `${prefix.replace(/^\./, '')}.${expr.name}`;
     const namespaced = qualified === undefined ? undefined : this.#env.functions.get(qualified);
     if (qualified !== undefined && namespaced) {
@@ -254,7 +261,7 @@ class Checker {
       else if (result.kind !== 'dyn' && !sameType(type, result)) result = DYN;
     }
     if (!result) {
-      const given = types.map((type) => substitute(this.#bound, type, true));
+      const given = types.map((type) => substituteTypeParams(this.#bound, type, true));
       const target = expr.target && given.shift();
       this.#report(expr.id, { code: 'no-overload', name: expr.name, target, args: given });
       return this.#set(expr, ERROR);
@@ -401,9 +408,9 @@ function callWith({ id }: Call, name: string, target: Expr | undefined, args: re
 }
 
 /** `a.b.c` as one name, if it consists of identifiers and selections only. */
-export function qualifiedName(expr: Expr): string | undefined {
+export function dottedNameOf(expr: Expr): string | undefined {
   if (expr.kind === 'ident') return expr.name;
   if (expr.kind !== 'select' || expr.test) return undefined;
-  const prefix = qualifiedName(expr.operand);
+  const prefix = dottedNameOf(expr.operand);
   return prefix === undefined ? undefined : `${prefix}.${expr.field}`;
 }

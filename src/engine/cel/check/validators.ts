@@ -2,7 +2,7 @@
 import { memo, unbounded } from '#engine/values';
 import type { Fault, Issue } from '../issues.ts';
 import { compileRegexp } from '../library/regexp.ts';
-import { formatParts, type Verb } from '../library/string-format.ts';
+import { type FormatVerb, formatParts } from '../library/string-format.ts';
 import { children, type Expr } from '../syntax/ast.ts';
 import { parseDuration, parseTimestamp, timestampFromSeconds } from '../values/time.ts';
 import { type CelType, isOptional, sameType } from '../values/types.ts';
@@ -10,7 +10,7 @@ import { CelError, isInt, type Value } from '../values/values.ts';
 import type { CheckedExpr } from './checker.ts';
 
 /** Runs all validators on a checked expression, in Kubernetes' order. */
-export function validate(checked: CheckedExpr): readonly Issue[] {
+export function runValidators(checked: CheckedExpr): readonly Issue[] {
   const issues: Issue[] = [];
   const report: Report = (expr, fault) => issues.push({ offset: checked.offsets.get(expr.id), ...fault });
   const parts: (readonly [Expr, boolean])[] = [];
@@ -118,7 +118,7 @@ const formats: Validator = (expr, _exempt, checked, report) => {
 };
 
 /** The types that each verb formats. */
-const FORMATTED_TYPES: Readonly<Record<Verb, readonly CelType['kind'][]>> = {
+const FORMATTED_TYPES: Readonly<Record<FormatVerb, readonly CelType['kind'][]>> = {
   s: ['list', 'map', 'bool', 'bytes', 'double', 'duration', 'int', 'null', 'string', 'timestamp', 'type', 'uint'],
   d: ['int', 'uint'],
   f: ['double', 'string'],

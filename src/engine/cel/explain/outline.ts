@@ -24,10 +24,10 @@ export interface Outline extends Range {
   readonly code: Code;
   readonly parts: readonly Outline[];
   /** Of a macro with variables. */
-  readonly body?: Body;
+  readonly body?: OutlineBody;
 }
 
-export interface Body {
+export interface OutlineBody {
   readonly macro: string;
   readonly variables: readonly string[];
   readonly parts: readonly Outline[];

@@ -7,7 +7,7 @@ import type { ProgramOptions } from '../plan/planner.ts';
 import { planProgram } from '../plan/program.ts';
 import { mapEntries } from '../values/maps.ts';
 import { isMap, Optional, type Result, type Value } from '../values/values.ts';
-import type { Body, Outline } from './outline.ts';
+import type { Outline, OutlineBody } from './outline.ts';
 
 export interface Part {
   readonly outline: Outline;
@@ -17,10 +17,10 @@ export interface Part {
   readonly cost: number;
   readonly parts: readonly Part[];
   /** Of a macro with variables: one for each item, up to the one that decides. */
-  readonly turns: readonly Turn[];
+  readonly turns: readonly LoopTurn[];
 }
 
-export interface Turn {
+export interface LoopTurn {
   readonly variables: readonly (readonly [name: string, value: Value])[];
   readonly parts: readonly Part[];
 }
@@ -69,15 +69,15 @@ function isNeeded(kind: Outline['kind'], before: readonly Part[]): boolean {
 }
 
 function turnEvaluator(
-  { macro, variables, parts, hasCondition }: Body,
+  { macro, variables, parts, hasCondition }: OutlineBody,
   options: ProgramOptions,
   limit: number,
-): (items: readonly (readonly Value[])[], values: Values) => readonly Turn[] {
+): (items: readonly (readonly Value[])[], values: Values) => readonly LoopTurn[] {
   // A variable hides an outer one with the same name.
   const outer = options.slots.map((name) => (variables.includes(name) ? '' : name));
   const inner = parts.map((part) => partEvaluator(part, { ...options, slots: [...outer, ...variables] }, limit));
   return (items, values) => {
-    const turns: Turn[] = [];
+    const turns: LoopTurn[] = [];
     for (const item of items) {
       const evaluated: Part[] = [];
       for (const [index, evaluate] of inner.entries()) {

@@ -8,7 +8,7 @@ import { CelError, CelMap, isMap, Opaque, Optional, type Result, Uint, type Valu
  * For example `[{"name": "app", …}, …]`, `optional.none()`, `error: no such key: a`. `most` limits the length: of long texts and long
  * lists only the beginning is shown.
  */
-export function valueText(value: Result, most: number): string {
+export function formatCelValue(value: Result, most: number): string {
   const text = value instanceof CelError ? `error: ${value.message}` : write(value, most);
   return cut(text, most, '…');
 }

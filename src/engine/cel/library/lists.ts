@@ -3,7 +3,7 @@ import type { Int, Work } from '#engine/values';
 import { Interrupt } from '../values/interrupt.ts';
 import { NO_OVERLOAD } from '../values/no-overload.ts';
 import { compare } from '../values/ordering.ts';
-import { checkSize, sizeOf } from '../values/size.ts';
+import { checkValueSize, sizeOf } from '../values/size.ts';
 import { celGoType, genericGoType, typeName } from '../values/type-name.ts';
 import { CelError, Duration, isInt, isMap, Optional, Timestamp, type Value } from '../values/values.ts';
 import { overCostLimit } from './cost-limit.ts';
@@ -42,7 +42,7 @@ function flatten(this: Work, list: Value, depth?: Value): List | CelError {
       if (left > 0 && Array.isArray(item)) append(item, left - 1);
       else flat.push(item);
     }
-    checkSize(flat.length);
+    checkValueSize(flat.length);
   };
   append(list, Number(depth ?? 1));
   return flat;

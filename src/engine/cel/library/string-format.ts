@@ -6,7 +6,7 @@ import { decodeUtf8, encodeUtf8, goQuote, type Work } from '#engine/values';
 import { atoi, formatDouble, formatFixed, scientificParts } from '../values/go-numbers.ts';
 import { mapEntries } from '../values/maps.ts';
 import { compareText } from '../values/ordering.ts';
-import { checkSize, countReading } from '../values/size.ts';
+import { checkValueSize, countReading } from '../values/size.ts';
 import { formatDuration, formatTimestamp } from '../values/time.ts';
 import { typeName } from '../values/type-name.ts';
 import {
@@ -24,12 +24,17 @@ import {
 import { stringOfDouble } from './conversions.ts';
 
 /** The letters that can end a clause. */
-export type Verb = 's' | 'd' | 'f' | 'e' | 'b' | 'x' | 'X' | 'o';
+export type FormatVerb = 's' | 'd' | 'f' | 'e' | 'b' | 'x' | 'X' | 'o';
 
 /** A part of a format string; nothing follows a fault. */
 export type FormatPart =
   | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'clause'; readonly verb: Verb; readonly index: number; readonly precision: number | undefined }
+  | {
+      readonly kind: 'clause';
+      readonly verb: FormatVerb;
+      readonly index: number;
+      readonly precision: number | undefined;
+    }
   | { readonly kind: 'fault'; readonly message: string };
 
 const VERBS = 'sdfebxXo';
@@ -76,7 +81,7 @@ const DIGITS = /[0-9]*/y;
 function readClause(
   format: string,
   start: number,
-): Fault | { readonly verb: Verb; readonly precision: number | undefined; readonly end: number } {
+): Fault | { readonly verb: FormatVerb; readonly precision: number | undefined; readonly end: number } {
   if (start >= format.length) return fault('unexpected end of string');
   let position = start;
   let precision: number | undefined;
@@ -97,7 +102,7 @@ function readClause(
       `could not parse formatting clause: unrecognized formatting clause "${String.fromCharCode(firstByte)}"`,
     );
   }
-  return { verb: letter as Verb, precision, end: position + 1 };
+  return { verb: letter as FormatVerb, precision, end: position + 1 };
 }
 
 /** `format.format(args)`. Arguments without a clause are ignored. */
@@ -111,13 +116,13 @@ export function formatString(this: Work, format: string, args: readonly Value[])
       if (piece instanceof CelError) return new CelError(`error during formatting: ${piece.message}`);
       text += piece;
     }
-    checkSize(text.length);
+    checkValueSize(text.length);
   }
   return text;
 }
 
 /** What each verb formats, in cel-go's words. */
-export const FORMAT_RULES: Readonly<Record<Verb, string>> = {
+export const FORMAT_RULES: Readonly<Record<FormatVerb, string>> = {
   s: 'string clause can only be used on strings, bools, bytes, ints, doubles, maps, lists, types, durations, and timestamps',
   d: 'decimal clause can only be used on integers',
   f: 'fixed-point clause can only be used on doubles',
@@ -130,7 +135,7 @@ export const FORMAT_RULES: Readonly<Record<Verb, string>> = {
 
 type Formatter = (value: Value, precision: number | undefined, work: Work) => string | CelError;
 
-const CLAUSES: Readonly<Record<Verb, Formatter>> = {
+const CLAUSES: Readonly<Record<FormatVerb, Formatter>> = {
   s: (value, _precision, work) => stringClause(value, work),
   d: (value) => integerClause(value, 10) ?? refusal('d', value),
   o: (value) => integerClause(value, 8) ?? refusal('o', value),
@@ -147,7 +152,7 @@ const CLAUSES: Readonly<Record<Verb, Formatter>> = {
   e: scientificClause,
 };
 
-function refusal(verb: Verb, value: Value): CelError {
+function refusal(verb: FormatVerb, value: Value): CelError {
   return new CelError(`${FORMAT_RULES[verb]}, was given ${typeName(value)}`);
 }
 

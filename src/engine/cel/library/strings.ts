@@ -1,7 +1,7 @@
 /** cel-go's string extension, version 2. All positions and lengths count code points. */
 import { goTrim, type Int, SHORT_ESCAPES, type Work } from '#engine/values';
 import { formatValue } from '../values/format-value.ts';
-import { checkSize, codePoints, traversal } from '../values/size.ts';
+import { checkValueSize, codePoints, traversal } from '../values/size.ts';
 import { CelError, TextList, type Value } from '../values/values.ts';
 import type { Library, Overload } from './library.ts';
 import { formatString } from './string-format.ts';
@@ -115,7 +115,7 @@ function replace(this: Work, text: string, needle: string, replacement: string, 
   let left = limit < 0 ? Number.POSITIVE_INFINITY : Number(limit);
   if (needle === '') {
     this.spend(text.length * 10);
-    checkSize(text.length + Math.min(left, text.length + 1) * replacement.length);
+    checkValueSize(text.length + Math.min(left, text.length + 1) * replacement.length);
     let result = '';
     for (const character of text) result += left-- > 0 ? replacement + character : character;
     return left > 0 ? result + replacement : result;
@@ -128,7 +128,7 @@ function replace(this: Work, text: string, needle: string, replacement: string, 
     if (found < 0) break;
     this.spend(10);
     result += text.slice(position, found) + replacement;
-    checkSize(result.length);
+    checkValueSize(result.length);
     position = found + needle.length;
   }
   return result + text.slice(position);
@@ -178,7 +178,7 @@ function join(this: Work, list: readonly Value[], separator = ''): string | CelE
     if (typeof element !== 'string') return new CelError(`join: invalid input: ${formatValue(element, this)}`);
     length += element.length;
   }
-  checkSize(length);
+  checkValueSize(length);
   return list.join(separator);
 }
 

@@ -5,7 +5,7 @@
 import { double, type Int, MAX_UINT64, type Work } from '#engine/values';
 import { NO_OVERLOAD, noOverload, unsupported } from '../values/no-overload.ts';
 import { compare } from '../values/ordering.ts';
-import { checkSize } from '../values/size.ts';
+import { checkValueSize } from '../values/size.ts';
 import {
   addDurations,
   addToTimestamp,
@@ -31,7 +31,7 @@ import type { Frame } from './frame.ts';
 export type Binary = (a: Value, b: Value, work: Work) => Result;
 
 /** An operator or function of two operands, with its costs by overload id; any other overload costs 1. */
-export interface Operator {
+export interface BinaryOperator {
   readonly run: Binary;
   /** The result where the host has types of its own for an operand; `undefined` where it is the usual one. */
   readonly typed?: (a: Value, b: Value, frame: Frame) => Result | undefined;
@@ -73,7 +73,7 @@ function arithmetic(table: Arithmetic): Binary {
 }
 
 /** Policies mostly add strings and lists, so these come first. */
-export function add(a: Value, b: Value, work: Work): Result {
+export function addOperator(a: Value, b: Value, work: Work): Result {
   if (typeof a === 'string') return typeof b === 'string' ? concatText(a, b, work) : NO_OVERLOAD;
   if (Array.isArray(a)) return Array.isArray(b) ? concatLists(a, b, work) : NO_OVERLOAD;
   return addOthers(a, b, work);
@@ -96,7 +96,7 @@ const addOthers: Binary = arithmetic({
 
 export function concatText(a: string, b: string, work: Work): string {
   const size = a.length + b.length;
-  checkSize(size);
+  checkValueSize(size);
   if (size > 255) work.spend(size >> 3);
   return a + b;
 }
@@ -106,14 +106,14 @@ function concatLists(a: readonly Value[], b: readonly Value[], work: Work): read
   if (a.length === 0) return b;
   if (b.length === 0) return a;
   const size = a.length + b.length;
-  checkSize(size);
+  checkValueSize(size);
   work.spend(size >> 1);
   return a.concat(b);
 }
 
 function concatBytes(a: Uint8Array, b: Uint8Array, work: Work): Uint8Array {
   const size = a.length + b.length;
-  checkSize(size);
+  checkValueSize(size);
   work.spend(size >> 3);
   const joined = new Uint8Array(size);
   joined.set(a);

@@ -7,17 +7,17 @@ import { interned } from '#engine/values';
 import type { Dialect } from '../dialect.ts';
 import { NO_OVERLOAD } from '../values/no-overload.ts';
 import { CelError, Opaque, Optional, type Result, TypeValue, type Value } from '../values/values.ts';
-import { type Fields, fieldStep, hasFields, isSafeName, optionalStep, presenceStep } from './field-steps.ts';
+import { type FieldValues, fieldStep, hasFields, isSafeName, optionalStep, presenceStep } from './field-steps.ts';
 import { chargeUnits, type Frame, failedCall, type Step } from './frame.ts';
-import { invalidKey, isKey, missing, present, qualify, refusedKey } from './qualify.ts';
+import { invalidKey, isKey, isKeyPresent, missing, qualify, refusedKey } from './qualify.ts';
 
 export interface Attribute {
   readonly kind: 'attribute';
-  readonly base: Base;
+  readonly base: AttributeBase;
   readonly qualifiers: readonly Qualifier[];
 }
 
-export type Base =
+export type AttributeBase =
   | { readonly kind: 'variable'; readonly slot: number; readonly name: string }
   /** A local of the frame. `init` gives its value when it is first read. */
   | { readonly kind: 'local'; readonly index: number; readonly init: Step | undefined }
@@ -71,7 +71,7 @@ function planQualifier({ key, optional, test, constructed = false }: Qualifier):
   return { key: field ?? key, field, optional, test, constructed };
 }
 
-function baseValue(frame: Frame, base: Base): Result {
+function baseValue(frame: Frame, base: AttributeBase): Result {
   switch (base.kind) {
     case 'variable': {
       const value = frame.vars[base.slot];
@@ -118,7 +118,7 @@ function applyAll(
     const errorCost = optional && !dialect.optionalErrorCosts ? 0 : 1;
     if (resolved instanceof CelError) return failedCall(frame, resolved, errorCost);
     if (test) {
-      const there = present(value, resolved);
+      const there = isKeyPresent(value, resolved);
       if (there instanceof CelError) return failedCall(frame, there, errorCost);
       if (there || !optional) chargeUnits(frame, 1);
       return there;
@@ -145,7 +145,7 @@ function select(
   dialect: Dialect,
 ): Result | undefined {
   if (field !== undefined) {
-    return hasFields(value) && !Array.isArray(value) ? (value as Fields)[field] : qualify(value, field);
+    return hasFields(value) && !Array.isArray(value) ? (value as FieldValues)[field] : qualify(value, field);
   }
   const found = isKey(key) ? qualify(value, key) : invalidKey(key, constructed, dialect);
   return found === undefined ? refusedKey(value, key, frame) : found;

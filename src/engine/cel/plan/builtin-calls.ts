@@ -15,7 +15,7 @@ import {
   membershipStep,
   operatorOf,
 } from './operator-steps.ts';
-import { type Planned, run, stepOf } from './planned.ts';
+import { type Planned, plannedStep, stepOf } from './planned.ts';
 import { sizeStep, typedOptional, UNARY, unaryStep } from './standard-functions.ts';
 import { constantMatch, constantTextTest } from './string-tests.ts';
 
@@ -42,28 +42,29 @@ export function builtinCall({ name, id, args, method }: Call, options: BuiltinOp
   if (args.length === 1) {
     const operand = stepOf(left, dialect);
     const errorCost = dialect.freeErrors ? 0 : 1;
-    if (name === '!_') return run(unaryStep(not, operand, 1));
-    if (name === '-_') return run(unaryStep(negate, operand, errorCost));
-    if (name === '@not_strictly_false') return run(notStrictlyFalse(operand));
-    if (name === 'size') return run(sizeStep(operand, errorCost));
-    if (hasTypedData && name === 'optional.ofNonZeroValue') return run(typedOptional(operand, errorCost));
+    if (name === '!_') return plannedStep(unaryStep(not, operand, 1));
+    if (name === '-_') return plannedStep(unaryStep(negate, operand, errorCost));
+    if (name === '@not_strictly_false') return plannedStep(notStrictlyFalse(operand));
+    if (name === 'size') return plannedStep(sizeStep(operand, errorCost));
+    if (hasTypedData && name === 'optional.ofNonZeroValue') return plannedStep(typedOptional(operand, errorCost));
     const unary = UNARY.get(name);
-    return unary && run(unaryStep(unary, operand, errorCost));
+    return unary && plannedStep(unaryStep(unary, operand, errorCost));
   }
   if (args.length !== 2 || !right) return undefined;
-  if (name === '_==_' || name === '_!=_') return run(equality(stepOf(left, dialect), right, name === '_!=_', dialect));
+  if (name === '_==_' || name === '_!=_')
+    return plannedStep(equality(stepOf(left, dialect), right, name === '_!=_', dialect));
   const operator = operatorOf(name, dialect);
   if (!operator) return undefined;
   if (left.kind === 'const' && typeof left.value === 'string' && name === '@in' && id !== 'in_list') {
     const lookup = constantKeyStep(left.value, stepOf(right, dialect), dialect);
-    if (lookup) return run(lookup);
+    if (lookup) return plannedStep(lookup);
   }
   const first = stepOf(left, dialect);
   if (right.kind === 'const') {
     const special = constantRight({ name, id, method }, first, right.value, options);
     if (special) return special;
   }
-  return run(binaryStep(operator, id, first, stepOf(right, dialect), dialect));
+  return plannedStep(binaryStep(operator, id, first, stepOf(right, dialect), dialect));
 }
 
 function equality(left: Step, right: Planned, negated: boolean, dialect: Dialect): Step {
@@ -89,19 +90,19 @@ function constantRight(
       const regexp = compileRegexp(value, unbounded());
       if ('error' in regexp) throw new PlanError(regexp.error);
     }
-    return run(constantMatch(left, value, method || dialect.globalMatchCosts === true));
+    return plannedStep(constantMatch(left, value, method || dialect.globalMatchCosts === true));
   }
   if ((name === 'startsWith' || name === 'endsWith') && typeof value === 'string') {
-    return run(constantTextTest(name, left, value, dialect));
+    return plannedStep(constantTextTest(name, left, value, dialect));
   }
   if (name === '@in' && id === 'in_list' && Array.isArray(value)) {
     if (value.length === 0) return { kind: 'const', value: false };
     const member = membershipStep(left, value);
-    return member && run(member);
+    return member && plannedStep(member);
   }
   if (typeof value === 'number' && Number.isInteger(value)) {
     const comparison = intComparison(name, left, value, dialect);
-    return comparison && run(comparison);
+    return comparison && plannedStep(comparison);
   }
   return undefined;
 }

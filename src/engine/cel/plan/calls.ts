@@ -10,7 +10,7 @@ import { TYPE_NAMES } from '../values/types.ts';
 import { CelError, type Result, type Value } from '../values/values.ts';
 import { PlanError } from './code.ts';
 import { charge, hostEqualityOf, type Step } from './frame.ts';
-import { type Guard, signatureGuard } from './signature-guard.ts';
+import { type SignatureGuard, signatureGuard } from './signature-guard.ts';
 import { withoutStructs } from './typed-slices.ts';
 
 /** The functions that programs can call, with the rules for their costs. */
@@ -28,7 +28,7 @@ export interface FunctionTable {
 export interface Callable {
   readonly overload: Overload;
   readonly arity: number;
-  readonly fits: Guard;
+  readonly fits: SignatureGuard;
   /** Whether its own cost has priority over the rules by name. */
   readonly costFirst: boolean;
 }
@@ -66,7 +66,7 @@ export function functionTable(libraries: readonly Library[], dialect: Dialect = 
  * The overloads that a call can take: the resolved one, or all with that number of arguments, also where only another dialect has the
  * resolved one. None for an id that no dialect has.
  */
-export function candidates(
+export function candidateOverloads(
   table: FunctionTable,
   name: string,
   id: string | undefined,
@@ -96,7 +96,7 @@ export function callCost(
   };
 }
 
-function overloadGuard(overload: Overload): { readonly arity: number; readonly fits: Guard } {
+function overloadGuard(overload: Overload): { readonly arity: number; readonly fits: SignatureGuard } {
   const { arity, fits } = signatureGuard(overload.signature);
   if (overload.guard === 'none') return { arity, fits: () => true };
   return { arity, fits: overload.guard === 'list' ? ([target]) => Array.isArray(target) : fits };
@@ -173,7 +173,7 @@ function lazily(prepare: (work: Work) => Run | CelError | undefined, general: Ru
 }
 
 /** A call of library functions whose arguments are planned. */
-export interface Call {
+export interface PlannedCall {
   readonly name: string;
   readonly rows: readonly Callable[];
   readonly args: readonly Step[];
@@ -191,7 +191,7 @@ export interface Call {
  * the last argument. With `freeErrors`, every call ends at the first error and costs nothing.
  */
 export function callStep(
-  { name, rows, args, constants, cost, resolved, precompiled }: Call,
+  { name, rows, args, constants, cost, resolved, precompiled }: PlannedCall,
   { freeErrors, unconvertedSlices }: Dialect,
 ): Step {
   const unresolved = !resolved && rows.every((row) => row.overload.guard === undefined);

@@ -60,13 +60,13 @@ export function malformed(code: Code | undefined): PlanError {
   return new PlanError(`expression code is malformed at \`${JSON.stringify(code ?? null).slice(0, 60)}\``);
 }
 
-export function readText(code: Code | undefined): string {
+export function readCodeText(code: Code | undefined): string {
   if (typeof code !== 'string') throw malformed(code);
   return code;
 }
 
 export function readOverload(code: Code | undefined): string | undefined {
-  return code === 0 ? undefined : readText(code);
+  return code === 0 ? undefined : readCodeText(code);
 }
 
 export function readList(code: Code | undefined): readonly Code[] {
@@ -86,7 +86,7 @@ export function readConstant(code: Code | undefined): Value {
   if (!Array.isArray(code)) return code as Value;
   const [tag, written] = code as readonly Code[];
   if (tag === 'b') return readBytes(readList(written));
-  const digits = readText(written);
+  const digits = readCodeText(written);
   if (tag === 'd') {
     const value = Number(digits);
     return Object.is(value, -0) ? new Double(value) : double(value);

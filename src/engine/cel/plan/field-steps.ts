@@ -15,13 +15,13 @@ export function isSafeName(name: string): boolean {
   return !INHERITED.has(name) && !/^\d/.test(name);
 }
 
-export type Fields = Readonly<Record<string, Value | undefined>>;
+export type FieldValues = Readonly<Record<string, Value | undefined>>;
 
 /**
  * Whether fields can be read from a value: from a JSON object, or from an array or bytes, which have none with a safe
  * name.
  */
-export function hasFields(value: unknown): value is Fields {
+export function hasFields(value: unknown): value is FieldValues {
   return typeof value === 'object' && value !== null && !(value instanceof Boxed);
 }
 
@@ -101,7 +101,7 @@ export function optionalStep(
     if (value instanceof Opaque && fields.length > 1) value = hostField(value, fields[index++] as string);
     for (; index < fields.length; index++) {
       if (!hasFields(value) || Array.isArray(value)) return general(frame);
-      value = (value as Fields)[fields[index] as string];
+      value = (value as FieldValues)[fields[index] as string];
       if (value === undefined) return found(frame, index < required ? undefined : Optional.none, index + own, general);
     }
     return found(frame, new Optional(value as Value), index + own, general);

@@ -7,7 +7,8 @@ import { NO_OVERLOAD } from '../values/no-overload.ts';
 import { codePoints, traversalCost } from '../values/size.ts';
 import { CelError, isMap, isNumeric, mapKey, Opaque, type Result, type Value } from '../values/values.ts';
 import {
-  add,
+  addOperator,
+  type BinaryOperator,
   concatText,
   divide,
   falseForNaN,
@@ -17,7 +18,6 @@ import {
   lessOrEqual,
   modulo,
   multiply,
-  type Operator,
   subtract,
 } from './arithmetic.ts';
 import { hasFields, isSafeName } from './field-steps.ts';
@@ -47,12 +47,12 @@ function joined(a: Result, b: Result, frame: Frame): number {
   return traversalCost(countedSize(frame, a) + countedSize(frame, b));
 }
 
-function ordered(run: Operator['run'], id: string): Operator {
+function ordered(run: BinaryOperator['run'], id: string): BinaryOperator {
   return { run, cost: { [`${id}_string`]: compared, [`${id}_bytes`]: compared } };
 }
 
 /** The operator or function of that name that has two operands. */
-export function operatorOf(name: string, dialect: Dialect): Operator | undefined {
+export function operatorOf(name: string, dialect: Dialect): BinaryOperator | undefined {
   if (name === 'matches') return matchesOperator(dialect);
   const operator = BINARY.get(name);
   if (operator && dialect.unorderedNaN && name in INT_TESTS) return { ...operator, run: falseForNaN(operator.run) };
@@ -60,8 +60,8 @@ export function operatorOf(name: string, dialect: Dialect): Operator | undefined
   return operator && cost ? { ...operator, cost } : operator;
 }
 
-const BINARY: ReadonlyMap<string, Operator> = new Map<string, Operator>([
-  ['_+_', { run: add, typed: joinedLists, cost: { add_string: joined, add_bytes: joined } }],
+const BINARY: ReadonlyMap<string, BinaryOperator> = new Map<string, BinaryOperator>([
+  ['_+_', { run: addOperator, typed: joinedLists, cost: { add_string: joined, add_bytes: joined } }],
   ['_-_', { run: subtract }],
   ['_*_', { run: multiply }],
   ['_/_', { run: divide }],
@@ -128,7 +128,7 @@ function containsMap(item: Value, list: readonly Value[], work: Work, host?: Hos
 
 /** Evaluates both operands and charges for the call. Without `freeErrors`, it does so also when one is an error. */
 export function binaryStep(
-  operator: Operator,
+  operator: BinaryOperator,
   id: string | undefined,
   left: Step,
   right: Step,
@@ -243,7 +243,7 @@ function comparedTo(frame: Frame, value: Result, constant: Value, negated: boole
 }
 
 /** A chain of string concatenations. The sizes of the parts are added, so that no intermediate text must be counted. */
-export function concatenation(
+export function concatenationStep(
   parts: readonly Step[],
   constants: readonly (string | undefined)[],
   { freeErrors }: Dialect,
@@ -263,7 +263,7 @@ export function concatenation(
         result = concatText(result, part, frame.work);
         length += partLength;
       } else {
-        result = part instanceof CelError ? part : add(result, part, frame.work);
+        result = part instanceof CelError ? part : addOperator(result, part, frame.work);
         length = countedSize(frame, result);
       }
     }

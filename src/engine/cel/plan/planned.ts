@@ -9,7 +9,7 @@ export type Planned =
   | { readonly kind: 'const'; readonly value: Value }
   | { readonly kind: 'step'; readonly run: Step };
 
-export function run(step: Step): Planned {
+export function plannedStep(step: Step): Planned {
   return { kind: 'step', run: step };
 }
 

@@ -6,7 +6,7 @@ import { CelError, CelMap, Optional, TypeValue, type Value } from '../values/val
 import { listLiteral, mapLiteral, type Structs, structLiteral } from './aggregate-literals.ts';
 import { attributeStep, type Qualifier, qualified } from './attribute.ts';
 import { type BuiltinOptions, builtinCall } from './builtin-calls.ts';
-import { callCost, callStep, candidates, dispatch, type FunctionTable, specialized } from './calls.ts';
+import { callCost, callStep, candidateOverloads, dispatch, type FunctionTable, specialized } from './calls.ts';
 import {
   AST_VERSION,
   type Code,
@@ -14,11 +14,11 @@ import {
   OP,
   PlanError,
   pairs,
+  readCodeText,
   readConstant,
   readIndexes,
   readList,
   readOverload,
-  readText,
 } from './code.ts';
 import {
   collector,
@@ -32,10 +32,10 @@ import {
 } from './comprehension.ts';
 import { chargeUnits, type Step, type TypedData } from './frame.ts';
 import { type MacroShape, macroShape } from './macro-shapes.ts';
-import { concatenation, logicalStep } from './operator-steps.ts';
-import { type Planned, run, stepOf } from './planned.ts';
+import { concatenationStep, logicalStep } from './operator-steps.ts';
+import { type Planned, plannedStep, stepOf } from './planned.ts';
 import { isKey } from './qualify.ts';
-import { orElse, UNARY } from './standard-functions.ts';
+import { optionalOrStep, UNARY } from './standard-functions.ts';
 
 export interface ProgramOptions {
   /** The names of the variables, in the order of their values in an evaluation. */
@@ -129,23 +129,23 @@ class Planner {
       case OP.const:
         return { kind: 'const', value: readConstant(code[1]) };
       case OP.ident:
-        return this.#ident(readText(code[1]));
+        return this.#ident(readCodeText(code[1]));
       case OP.type:
-        return { kind: 'const', value: this.#type(readText(code[1])) };
+        return { kind: 'const', value: this.#type(readCodeText(code[1])) };
       case OP.select:
-        return this.#qualify(this.node(code[1]), { key: readText(code[2]), optional: false, test: false });
+        return this.#qualify(this.node(code[1]), { key: readCodeText(code[2]), optional: false, test: false });
       case OP.has:
-        return this.#qualify(this.node(code[1]), { key: readText(code[2]), optional: false, test: true });
+        return this.#qualify(this.node(code[1]), { key: readCodeText(code[2]), optional: false, test: true });
       case OP.call:
-        return this.#call(readText(code[1]), readOverload(code[2]), code.slice(3), false);
+        return this.#call(readCodeText(code[1]), readOverload(code[2]), code.slice(3), false);
       case OP.method:
-        return this.#call(readText(code[1]), readOverload(code[2]), code.slice(3), true);
+        return this.#call(readCodeText(code[1]), readOverload(code[2]), code.slice(3), true);
       case OP.list:
         return this.#list(readList(code[1]), readIndexes(code[2]));
       case OP.map:
         return this.#map(readList(code[1]), readIndexes(code[2]));
       case OP.struct:
-        return this.#struct(readText(code[1]), readList(code[2]), readIndexes(code[3]));
+        return this.#struct(readCodeText(code[1]), readList(code[2]), readIndexes(code[3]));
       case OP.comprehension:
         return this.#comprehension(code);
       default:
@@ -194,11 +194,11 @@ class Planner {
       case 'orValue':
         if (method && args.length === 2) {
           const fallback = args[1]?.kind === 'const' ? args[1].value : this.#at(args, 1);
-          return run(orElse(this.#at(args, 0), fallback, name, this.#dialect));
+          return plannedStep(optionalOrStep(this.#at(args, 0), fallback, name, this.#dialect));
         }
         break;
       case 'optional.none':
-        if (args.length === 0) return run(noneStep);
+        if (args.length === 0) return plannedStep(noneStep);
         break;
     }
     return (
@@ -222,7 +222,7 @@ class Planner {
     const known = UNARY.get(name);
     const value = known
       ? known(arg.value, work)
-      : dispatch(name, candidates(this.#options.functions, name, undefined, 1), [arg.value], [arg.value], work);
+      : dispatch(name, candidateOverloads(this.#options.functions, name, undefined, 1), [arg.value], [arg.value], work);
     if (value instanceof CelError) throw new PlanError(value.message);
     return { kind: 'const', value };
   }
@@ -230,7 +230,7 @@ class Planner {
   #libraryCall(name: string, id: string | undefined, args: readonly Planned[]): Planned {
     const table = this.#options.functions;
     if (name === 'cel.@mapInsert') throw new PlanError('expression code inserts into a map outside of a comprehension');
-    const found = candidates(table, name, id, args.length);
+    const found = candidateOverloads(table, name, id, args.length);
     if (found.length === 0) throw new PlanError(`expression code calls the unknown function \`${name}\``);
     const constants = args.map((arg) => (arg.kind === 'const' ? arg.value : undefined));
     const { rows, precompiled } = specialized(found, constants, this.#options.verify === true);
@@ -241,7 +241,7 @@ class Planner {
       const index = this.#options.slots.indexOf(slot);
       steps.push((frame) => frame.vars[index] ?? null);
     }
-    return run(
+    return plannedStep(
       callStep({ name, rows, args: steps, constants, cost, resolved: id !== undefined, precompiled }, this.#dialect),
     );
   }
@@ -254,7 +254,7 @@ class Planner {
       else terms.push(this.#child(code));
     };
     for (const code of codes) collect(code);
-    return run(logicalStep(terms, name === '_||_'));
+    return plannedStep(logicalStep(terms, name === '_||_'));
   }
 
   /** `a + b + c` of strings, which is stored as `(a + b) + c`. */
@@ -277,8 +277,8 @@ class Planner {
     const constants = parts.map((part) =>
       part.kind === 'const' && typeof part.value === 'string' ? part.value : undefined,
     );
-    return run(
-      concatenation(
+    return plannedStep(
+      concatenationStep(
         parts.map((part) => this.step(part)),
         constants,
         this.#dialect,
@@ -316,7 +316,7 @@ class Planner {
     if (optional.size === 0 && elements.every((element) => element.kind === 'const')) {
       return { kind: 'const', value: elements.map((element) => element.value) };
     }
-    return run(
+    return plannedStep(
       listLiteral(
         elements.map((element) => this.step(element)),
         optional,
@@ -330,17 +330,17 @@ class Planner {
     if (optional.size === 0 && parts.every((part) => part.kind === 'const')) {
       return { kind: 'const', value: new CelMap(pairs(parts.map((part) => part.value))) };
     }
-    return run(mapLiteral(pairs(parts.map((part) => this.step(part))), optional, this.#dialect));
+    return plannedStep(mapLiteral(pairs(parts.map((part) => this.step(part))), optional, this.#dialect));
   }
 
   #struct(type: string, codes: readonly Code[], optional: ReadonlySet<number>): Planned {
-    const fields = pairs(codes).map(([name, code]) => [interned(readText(name)), this.#child(code)] as const);
-    return run(structLiteral(type, fields, optional, this.#options.structs, this.#dialect));
+    const fields = pairs(codes).map(([name, code]) => [interned(readCodeText(name)), this.#child(code)] as const);
+    return plannedStep(structLiteral(type, fields, optional, this.#options.structs, this.#dialect));
   }
 
   #comprehension(code: readonly Code[]): Planned {
     const [, range, variable, second, accumulator, init, , , result] = code;
-    const name = readText(accumulator);
+    const name = readCodeText(accumulator);
     const shape = macroShape(code);
     if (shape?.kind === 'binding') return this.#binding(name, init, result);
     const slots: LoopSlots = {
@@ -350,19 +350,19 @@ class Planner {
       steps: 0,
     };
     const over = this.#dialect.emptyLoops ? orEmptyList(this.#child(range)) : this.#child(range);
-    const variables: Local[] = [{ name: readText(variable), index: slots.variable }];
-    if (slots.variable2 !== undefined) variables.push({ name: readText(second), index: slots.variable2 });
+    const variables: Local[] = [{ name: readCodeText(variable), index: slots.variable }];
+    if (slots.variable2 !== undefined) variables.push({ name: readCodeText(second), index: slots.variable2 });
     const before = this.nodes;
     const loop = shape
       ? this.#within([{ name, index: UNREADABLE }, ...variables], () => this.#loop(shape, over, slots))
       : this.#generalLoop(code, over, slots, variables);
     slots.steps = this.nodes - before;
-    return run(loop);
+    return plannedStep(loop);
   }
 
   #generalLoop(code: readonly Code[], over: Step, slots: LoopSlots, variables: readonly Local[]): Step {
     const [, , , , name, init, condition, step, result] = code;
-    const accumulated = { name: readText(name), index: slots.accumulator };
+    const accumulated = { name: readCodeText(name), index: slots.accumulator };
     const initial = this.#child(init);
     const [goesOn, next] = this.#within(
       [accumulated, ...variables],
@@ -384,7 +384,7 @@ class Planner {
     const index = this.locals++;
     const value = this.#child(init);
     const inner = this.#within([{ name, index, init: value }], () => this.#child(body));
-    return run((frame) => {
+    return plannedStep((frame) => {
       frame.locals[index] = undefined;
       return inner(frame);
     });

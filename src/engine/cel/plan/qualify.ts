@@ -39,7 +39,7 @@ export function missing(value: Value, key: Value, work: Work): CelError {
 }
 
 /** What `has()` answers: whether the key is present, also when its value is null. */
-export function present(value: Value, key: Value): boolean | CelError {
+export function isKeyPresent(value: Value, key: Value): boolean | CelError {
   if (value instanceof Opaque && value.has && typeof key === 'string') return value.has(key);
   const inner = qualify(value, key);
   if (inner instanceof CelError) return inner;

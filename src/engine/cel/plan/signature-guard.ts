@@ -5,13 +5,13 @@ import { typeName } from '../values/type-name.ts';
 import { type CelType, parseSignature, runtimeName } from '../values/types.ts';
 import { CelError, CelMap, Opaque, Optional, type Value } from '../values/values.ts';
 
-export type Guard = (args: readonly Value[]) => boolean;
+export type SignatureGuard = (args: readonly Value[]) => boolean;
 
 /**
  * The guard of a signature; the target is the first argument. Only the first element of a list or map is tested, as in
  * cel-go.
  */
-export function signatureGuard(signature: string): { readonly arity: number; readonly fits: Guard } {
+export function signatureGuard(signature: string): { readonly arity: number; readonly fits: SignatureGuard } {
   const { params } = parseSignature(signature);
   const tests = params.map(typeTest);
   return { arity: params.length, fits: (args) => tests.every((test, index) => test(args[index] as Value)) };

@@ -80,7 +80,12 @@ export function sizeStep(operand: Step, errorCost: number): Step {
  * `or` and `orValue`, which returns the content instead of the optional. The right side is only evaluated when the left
  * one is none.
  */
-export function orElse(left: Step, right: Step | Value, name: 'or' | 'orValue', { strictOptionals }: Dialect): Step {
+export function optionalOrStep(
+  left: Step,
+  right: Step | Value,
+  name: 'or' | 'orValue',
+  { strictOptionals }: Dialect,
+): Step {
   return (frame) => {
     const value = left(frame);
     if (!(value instanceof Optional)) return strictOptionals && !(value instanceof CelError) ? NO_OVERLOAD : value;

@@ -7,10 +7,10 @@ import { underlyingValue } from '../values/go-value.ts';
 import { NO_OVERLOAD, unsupported } from '../values/no-overload.ts';
 import { codePoints, traversalCost } from '../values/size.ts';
 import { CelError, type Result } from '../values/values.ts';
-import type { Binary, Operator } from './arithmetic.ts';
+import type { Binary, BinaryOperator } from './arithmetic.ts';
 import { charge, countedSize, type Frame, type Step } from './frame.ts';
 
-export const STRING_TESTS: readonly (readonly [name: string, operator: Operator])[] = [
+export const STRING_TESTS: readonly (readonly [name: string, operator: BinaryOperator])[] = [
   [
     'contains',
     {
@@ -29,7 +29,7 @@ export const STRING_TESTS: readonly (readonly [name: string, operator: Operator]
 ];
 
 /** The costs of the dialect rule `affixCosts`. */
-export const AFFIX_COSTS: Readonly<Record<string, NonNullable<Operator['cost']>>> = {
+export const AFFIX_COSTS: Readonly<Record<string, NonNullable<BinaryOperator['cost']>>> = {
   startsWith: { starts_with_string: (_a, b, frame) => traversed(frame, b) },
   endsWith: { ends_with_string: (_a, b, frame) => traversed(frame, b) },
 };
@@ -66,7 +66,7 @@ function matchCost(frame: Frame, subject: Result, patternSize: number): number {
 }
 
 /** `matches` with a pattern that is only known at run time. Each call of the function has an operator of its own. */
-export function matchesOperator({ globalMatchCosts }: Dialect): Operator {
+export function matchesOperator({ globalMatchCosts }: Dialect): BinaryOperator {
   const compile = cachingRegexpCompiler();
   const run: Binary = (subject, pattern, work) => {
     if (typeof subject !== 'string') return unsupported('matches', subject);

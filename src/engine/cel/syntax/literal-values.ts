@@ -8,7 +8,7 @@ import type { Token } from './tokens.ts';
 type Literal = { readonly value: Value } | { readonly fault: Fault };
 
 /** The value of a literal's token; `undefined` when it is none. `negative`: a minus stands before the number. */
-export function readLiteral(token: Token, negative: boolean): Literal | undefined {
+export function readLiteralToken(token: Token, negative: boolean): Literal | undefined {
   switch (token.kind) {
     case 'NUM_INT':
       return intLiteral(token.text, negative);

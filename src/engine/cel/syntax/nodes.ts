@@ -6,7 +6,7 @@ import type { Expr } from './ast.ts';
 export const MAX_DEPTH = 250;
 
 /** Ends parsing at once. */
-export class LimitExceeded extends Error {
+export class ParserLimitExceeded extends Error {
   readonly fault: Fault;
   constructor(fault: Fault) {
     super(fault.code);
@@ -14,7 +14,7 @@ export class LimitExceeded extends Error {
   }
 }
 
-export class Nodes {
+export class NodeFactory {
   /** The place of each node by its id. */
   readonly offsets = new Map<number, number>();
   /** Height of the tree as written at each node, counting the rules that cel-go's visitor counts. */
@@ -27,12 +27,12 @@ export class Nodes {
     return id;
   }
 
-  /** Records the height of a node above its parts; `counted` is whether the node's own rule counts. Throws `LimitExceeded`. */
+  /** Records the height of a node above its parts; `counted` is whether the node's own rule counts. Throws `ParserLimitExceeded`. */
   measured<E extends Expr>(expr: E, parts: readonly (Expr | undefined)[], counted: boolean): E {
     let height = 0;
     for (const part of parts) height = Math.max(height, this.#height(part));
     if (counted) height++;
-    if (height > MAX_DEPTH) throw new LimitExceeded({ code: 'tree-too-deep' });
+    if (height > MAX_DEPTH) throw new ParserLimitExceeded({ code: 'tree-too-deep' });
     if (height > 0) this.#heights.set(expr.id, height);
     return expr;
   }

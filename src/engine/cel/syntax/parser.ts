@@ -3,9 +3,9 @@ import type { Dialect } from '../dialect.ts';
 import type { Issue } from '../issues.ts';
 import { codePoints } from '../values/size.ts';
 import type { Call, Expr, MapEntry, ParsedExpr, StructField } from './ast.ts';
-import { readLiteral } from './literal-values.ts';
+import { readLiteralToken } from './literal-values.ts';
 import { expandMacro, MacroError } from './macros.ts';
-import { LimitExceeded, MAX_DEPTH, Nodes } from './nodes.ts';
+import { MAX_DEPTH, NodeFactory, ParserLimitExceeded } from './nodes.ts';
 import { SyntaxFailure, TokenReader } from './token-reader.ts';
 import {
   BINARY_OPERATORS,
@@ -39,14 +39,14 @@ export function parse(source: string, dialect: Dialect = {}): ParseResult {
     if (parser.issues.length > 0) return { issues: parser.issues };
     return { parsed: { source, expr, offsets: parser.nodes.offsets, macros: parser.macros } };
   } catch (error) {
-    if (error instanceof LimitExceeded) return { issues: [{ offset: undefined, ...error.fault }] };
+    if (error instanceof ParserLimitExceeded) return { issues: [{ offset: undefined, ...error.fault }] };
     throw error;
   }
 }
 
 class Parser {
   readonly issues: Issue[];
-  readonly nodes = new Nodes();
+  readonly nodes = new NodeFactory();
   readonly macros = new Map<number, Expr>();
   readonly #tokens: TokenReader;
   readonly #dialect: Dialect;
@@ -82,7 +82,7 @@ class Parser {
   }
 
   #expr(): Expr {
-    if (++this.#nesting > MAX_DEPTH) throw new LimitExceeded({ code: 'expression-too-nested', limit: MAX_DEPTH });
+    if (++this.#nesting > MAX_DEPTH) throw new ParserLimitExceeded({ code: 'expression-too-nested', limit: MAX_DEPTH });
     try {
       const condition = this.#disjunction();
       const question = this.#tokens.take('?');
@@ -458,7 +458,7 @@ class Parser {
     const { start } = this.#tokens.peek();
     const negative = this.#signedNumber();
     if (negative) this.#tokens.next();
-    const literal = readLiteral(this.#tokens.peek(), negative);
+    const literal = readLiteralToken(this.#tokens.peek(), negative);
     if (!literal) {
       this.#tokens.expectAny([...OPERAND_STARTS]);
       return this.#unary();

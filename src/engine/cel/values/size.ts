@@ -59,6 +59,6 @@ const SHORT = 255;
 const MAX_SIZE = 10_000_000;
 
 /** Ends the review when an operator would build a string, bytes or a list that is too large for memory. */
-export function checkSize(size: number): void {
+export function checkValueSize(size: number): void {
   if (size > MAX_SIZE) throw new OutOfWork('a policy computes a value that is too large');
 }

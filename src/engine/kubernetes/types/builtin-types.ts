@@ -1,6 +1,6 @@
 /** The Go types of the built-in kinds. Only the compiler loads whole tables; a bundle has the part that its policies need. */
 import { apiVersionOf, type ObjectKind, parseApiVersion } from '../group-version.ts';
-import { DEFAULT_VERSION, type ExactVersion, exactVersion, type KnownVersion, rulesOf } from '../versions.ts';
+import { DEFAULT_VERSION, type ExactVersion, exactVersion, type KnownVersion, versionRulesOf } from '../versions.ts';
 import types36 from './builtin-1.36.json' with { type: 'json' };
 import types37 from './builtin-1.37.json' with { type: 'json' };
 import types38 from './builtin-1.38.json' with { type: 'json' };
@@ -21,7 +21,9 @@ const FACTS: Readonly<Record<ExactVersion, Facts>> = {
 /** The types of all built-in kinds. */
 export function builtinNative(kubernetes: KnownVersion = DEFAULT_VERSION): StoredNative {
   const facts = FACTS[exactVersion(kubernetes)];
-  return rulesOf({ kubernetes }).nullTimestamps ? { ...facts, types: facts.types.map(withNullTimestamp) } : facts;
+  return versionRulesOf({ kubernetes }).nullTimestamps
+    ? { ...facts, types: facts.types.map(withNullTimestamp) }
+    : facts;
 }
 
 function withNullTimestamp(type: StoredType): StoredType {

@@ -25,7 +25,7 @@ import { describe, type Reader, readScalar, zeroScalar } from './scalar.ts';
 export type KeepsField = (struct: StructType, name: string) => boolean;
 
 /** The state of one reading. */
-export interface Walk {
+export interface ReadState {
   readonly reader: Reader;
   /** Whether keys are read in alphabetical order. */
   readonly sorted: boolean;
@@ -45,7 +45,7 @@ export interface Walk {
   stop: string | undefined;
 }
 
-export function newWalk(reader: Reader, sorted: boolean, work: Work, keeps?: KeepsField): Walk {
+export function newWalk(reader: Reader, sorted: boolean, work: Work, keeps?: KeepsField): ReadState {
   const lists = { path: [], place: [], structs: [], unknown: [] };
   return { reader, sorted, work, keeps, ...lists, first: undefined, stop: undefined };
 }
@@ -55,7 +55,7 @@ class Stop extends Error {}
 
 /** Reads an object as a kind. `known` is an earlier result: parts that the object shares with it are not read again. */
 export function readObject(
-  walk: Walk,
+  walk: ReadState,
   struct: StructType,
   kind: ObjectKind,
   object: Json,
@@ -79,7 +79,7 @@ export function readObject(
 const SCALAR_STEPS = 20;
 
 /** `known` is what an earlier reading wrote at this place. */
-function read(walk: Walk, type: NativeType, value: Json | undefined, known: Json | undefined): Json {
+function read(walk: ReadState, type: NativeType, value: Json | undefined, known: Json | undefined): Json {
   if (value === null || value === undefined) return zero(type);
   // Not for numbers: -0 equals 0, and is written as 0.
   if (value === known && typeof value !== 'number') return value;
@@ -123,7 +123,7 @@ function isPlain(type: ScalarType, value: Json): boolean {
   }
 }
 
-function mistyped(walk: Walk, type: NativeType, value: Json, verb: string): Json {
+function mistyped(walk: ReadState, type: NativeType, value: Json, verb: string): Json {
   if (walk.reader === 'convert') throw new Stop(`cannot ${verb} ${goKind(value)}`);
   walk.first ??= mismatchText(walk, describe(value), type.go);
   return zero(type);
@@ -134,7 +134,7 @@ function goKind(value: Json): string | undefined {
   return isList(value) ? 'slice' : isObject(value) ? 'map' : goJsonType(value);
 }
 
-function mismatchText(walk: Walk, what: string, go: string): string {
+function mismatchText(walk: ReadState, what: string, go: string): string {
   const struct = walk.structs.at(-1);
   const place =
     walk.reader === 'convert' || struct === undefined
@@ -144,7 +144,7 @@ function mismatchText(walk: Walk, what: string, go: string): string {
 }
 
 function readFields(
-  walk: Walk,
+  walk: ReadState,
   struct: StructType,
   value: JsonObject,
   known: Json | undefined,
@@ -181,7 +181,7 @@ function haveSameMembers(one: JsonObject, other: JsonObject): boolean {
   return names.length === Object.keys(other).length && names.every((name) => one[name] === own(other, name));
 }
 
-function reportUnknown(walk: Walk, key: string): void {
+function reportUnknown(walk: ReadState, key: string): void {
   const place = fieldText([...walk.place, key]);
   walk.work.write(place.length);
   walk.unknown.push(`unknown field ${goQuote(place)}`);
@@ -190,7 +190,7 @@ function reportUnknown(walk: Walk, key: string): void {
 const ABSENT: unique symbol = Symbol('not written');
 
 function readField(
-  walk: Walk,
+  walk: ReadState,
   key: string,
   field: NativeField,
   value: Json | undefined,
@@ -212,7 +212,12 @@ function isZero(value: Json): boolean {
   return typeof value === 'object' && Object.keys(value).length === 0;
 }
 
-function readItems(walk: Walk, type: NativeType, value: readonly Json[], known: Json | undefined): readonly Json[] {
+function readItems(
+  walk: ReadState,
+  type: NativeType,
+  value: readonly Json[],
+  known: Json | undefined,
+): readonly Json[] {
   const old = known !== undefined && isList(known) ? known : undefined;
   let changed: Json[] | undefined;
   walk.work.visitList(value.length);
@@ -229,7 +234,7 @@ function readItems(walk: Walk, type: NativeType, value: readonly Json[], known: 
   return changed ?? value;
 }
 
-function readEntries(walk: Walk, type: NativeType, value: JsonObject, known: Json | undefined): JsonObject {
+function readEntries(walk: ReadState, type: NativeType, value: JsonObject, known: Json | undefined): JsonObject {
   const old = isObject(known) ? known : undefined;
   let changed: Record<string, Json> | undefined;
   for (const key of keysOf(walk, value)) {
@@ -243,7 +248,7 @@ function readEntries(walk: Walk, type: NativeType, value: JsonObject, known: Jso
   return changed ?? value;
 }
 
-function keysOf(walk: Walk, value: JsonObject): readonly string[] {
+function keysOf(walk: ReadState, value: JsonObject): readonly string[] {
   const keys = Object.keys(value);
   walk.work.visitMap(keys.length);
   return walk.sorted ? keys.sort() : keys;

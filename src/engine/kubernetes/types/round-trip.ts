@@ -7,7 +7,7 @@
 import { goQuote, isObject, type Json, type JsonObject, own, unbounded, type Work } from '#engine/values';
 import { apiVersionOf, type ObjectKind, objectKindText, parseApiVersion } from '../group-version.ts';
 import { type NativeSchema, nativeStruct, type StructType } from './go-types.ts';
-import { type KeepsField, newWalk, readObject, type Walk } from './read-object.ts';
+import { type KeepsField, newWalk, type ReadState, readObject } from './read-object.ts';
 import { describe, type Reader } from './scalar.ts';
 
 /**
@@ -137,6 +137,6 @@ export function readManifest(
   return error === undefined ? { object, warnings: walk.unknown } : { error };
 }
 
-function hasFaults(walk: Walk): boolean {
+function hasFaults(walk: ReadState): boolean {
   return walk.stop !== undefined || walk.first !== undefined || walk.unknown.length > 0;
 }

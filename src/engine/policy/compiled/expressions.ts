@@ -1,11 +1,8 @@
-import { type CompiledPolicy } from './format.ts';
 import { hasCall, hasIdentifier } from '#engine/cel/runtime.ts';
-import type { CompiledExpression, } from './format.ts';
+import type { CompiledExpression, CompiledPolicy } from './format.ts';
 
 /** All expressions of a policy. */
-export function expressionsOf(
-  policy: CompiledPolicy,
-): readonly CompiledExpression[] {
+export function expressionsOf(policy: CompiledPolicy): readonly CompiledExpression[] {
   const named = [...policy.matchConditions, ...policy.variables].map(({ expression }) => expression);
   if ('mutations' in policy) return [...named, ...policy.mutations.flatMap(({ expression }) => expression ?? [])];
   return [

@@ -17,56 +17,58 @@ import type { StoredSchema } from '#engine/merge';
 import { isObject, type JsonObject } from '#engine/values';
 import {
   boolean,
-  either,
-  listOf,
-  mapOf,
+  type DataShape,
+  declaredShape,
+  eitherShape,
+  listOfShape,
+  mapOfShape,
   number,
   object,
-  oneOf,
-  optional,
-  type Shape,
-  shapeOf,
+  oneOfValues,
+  optionalMember,
   string,
   type TypeOf,
   unchecked,
 } from './shape.ts';
 
-const strings = listOf(string);
+const strings = listOfShape(string);
 
-const jsonObject: Shape<JsonObject> = (value, place) => (isObject(value) ? undefined : `${place} is not an object`);
+const jsonObject: DataShape<JsonObject> = (value, place) => (isObject(value) ? undefined : `${place} is not an object`);
 
-export const labelSelector: Shape<LabelSelector> = shapeOf<LabelSelector>({
-  matchLabels: optional(mapOf(string)),
-  matchExpressions: optional(
-    listOf(shapeOf<LabelSelectorRequirement>({ key: string, operator: string, values: optional(strings) })),
+export const labelSelector: DataShape<LabelSelector> = declaredShape<LabelSelector>({
+  matchLabels: optionalMember(mapOfShape(string)),
+  matchExpressions: optionalMember(
+    listOfShape(
+      declaredShape<LabelSelectorRequirement>({ key: string, operator: string, values: optionalMember(strings) }),
+    ),
   ),
 });
 
-const namedRule = shapeOf<NamedRule>({
-  operations: optional(strings),
-  apiGroups: optional(strings),
-  apiVersions: optional(strings),
-  resources: optional(strings),
-  resourceNames: optional(strings),
-  scope: optional(string),
+const namedRule = declaredShape<NamedRule>({
+  operations: optionalMember(strings),
+  apiGroups: optionalMember(strings),
+  apiVersions: optionalMember(strings),
+  resources: optionalMember(strings),
+  resourceNames: optionalMember(strings),
+  scope: optionalMember(string),
 });
 
-const matchResources = shapeOf<MatchResources>({
-  matchPolicy: optional(oneOf('Exact', 'Equivalent')),
-  namespaceSelector: optional(labelSelector),
-  objectSelector: optional(labelSelector),
-  resourceRules: optional(listOf(namedRule)),
-  excludeResourceRules: optional(listOf(namedRule)),
+const matchResources = declaredShape<MatchResources>({
+  matchPolicy: optionalMember(oneOfValues('Exact', 'Equivalent')),
+  namespaceSelector: optionalMember(labelSelector),
+  objectSelector: optionalMember(labelSelector),
+  resourceRules: optionalMember(listOfShape(namedRule)),
+  excludeResourceRules: optionalMember(listOfShape(namedRule)),
 });
 
-const paramRef = shapeOf<ParamRef>({
-  name: optional(string),
-  namespace: optional(string),
-  selector: optional(labelSelector),
-  parameterNotFoundAction: optional(oneOf('Allow', 'Deny')),
+const paramRef = declaredShape<ParamRef>({
+  name: optionalMember(string),
+  namespace: optionalMember(string),
+  selector: optionalMember(labelSelector),
+  parameterNotFoundAction: optionalMember(oneOfValues('Allow', 'Deny')),
 });
 
-const compiledExpression = either(
+const compiledExpression = eitherShape(
   object({
     source: string,
     /** `planProgram` of `#cel/runtime` checks it. */
@@ -90,7 +92,7 @@ const compiledParamKind = object({
   apiVersion: string,
   kind: string,
   /** The resource of the kind. Without it the policy has a configuration error. */
-  resource: optional(
+  resource: optionalMember(
     object({
       /** The plural name. */
       name: string,
@@ -104,17 +106,17 @@ export type CompiledParamKind = TypeOf<typeof compiledParamKind>;
 
 const bindingMembers = {
   name: string,
-  paramRef: optional(paramRef),
-  matchResources: optional(matchResources),
+  paramRef: optionalMember(paramRef),
+  matchResources: optionalMember(matchResources),
   /** A label selector as kubectl takes it: the binding applies only to these clusters. */
-  clusterSelector: optional(string),
+  clusterSelector: optionalMember(string),
 };
 const compiledBinding = object(bindingMembers);
 export type CompiledBinding = TypeOf<typeof compiledBinding>;
 
 const compiledValidatingBinding = object({
   ...bindingMembers,
-  validationActions: listOf(oneOf('Deny', 'Warn', 'Audit')),
+  validationActions: listOfShape(oneOfValues('Deny', 'Warn', 'Audit')),
 });
 export type CompiledValidatingBinding = TypeOf<typeof compiledValidatingBinding>;
 
@@ -123,12 +125,12 @@ const compiledLookup = object({
   resource: string,
   kind: string,
   namespaced: boolean,
-  verb: oneOf('get', 'list'),
+  verb: oneOfValues('get', 'list'),
   /** Absent: any. */
-  namespace: optional(string),
-  name: optional(string),
+  namespace: optionalMember(string),
+  name: optionalMember(string),
   /** The paths that the policy can read. `*` is every item of a list or map, and `**` all that is below. */
-  fields: listOf(strings),
+  fields: listOfShape(strings),
 });
 export type CompiledLookup = TypeOf<typeof compiledLookup>;
 
@@ -136,51 +138,51 @@ const policyMembers = {
   name: string,
   /** Any text: the API server treats an unknown value in its own way. */
   failurePolicy: string,
-  paramKind: optional(compiledParamKind),
-  matchConstraints: optional(matchResources),
-  matchConditions: listOf(namedExpression),
-  variables: listOf(namedExpression),
+  paramKind: optionalMember(compiledParamKind),
+  matchConstraints: optionalMember(matchResources),
+  matchConditions: listOfShape(namedExpression),
+  variables: listOfShape(namedExpression),
   /** Set, if only as an empty list, when it calls `resource.*`. */
-  lookups: optional(listOf(compiledLookup)),
+  lookups: optionalMember(listOfShape(compiledLookup)),
 };
 
 const compiledValidation = object({
   expression: compiledExpression,
-  message: optional(string),
-  reason: optional(string),
-  messageExpression: optional(compiledExpression),
+  message: optionalMember(string),
+  reason: optionalMember(string),
+  messageExpression: optionalMember(compiledExpression),
 });
 export type CompiledValidation = TypeOf<typeof compiledValidation>;
 
-const help = object({ url: optional(string), contact: optional(string) });
+const help = object({ url: optionalMember(string), contact: optionalMember(string) });
 export type Help = TypeOf<typeof help>;
 
-const policyClass = object({ severity: optional(string), category: optional(string) });
+const policyClass = object({ severity: optionalMember(string), category: optionalMember(string) });
 export type PolicyClass = TypeOf<typeof policyClass>;
 
 const compiledValidatingPolicy = object({
   ...policyMembers,
-  bindings: listOf(compiledValidatingBinding),
+  bindings: listOfShape(compiledValidatingBinding),
   /** It gets a native copy in the API servers that can run it. Stored bundles keep this older name. */
-  backstop: optional(boolean),
+  backstop: optionalMember(boolean),
   /** Where a user whom it denies gets help. It changes no verdict. */
-  help: optional(help),
+  help: optionalMember(help),
   /** For the reports that senders write. It changes no verdict. */
-  class: optional(policyClass),
-  validations: listOf(compiledValidation),
-  auditAnnotations: listOf(object({ key: string, valueExpression: compiledExpression })),
+  class: optionalMember(policyClass),
+  validations: listOfShape(compiledValidation),
+  auditAnnotations: listOfShape(object({ key: string, valueExpression: compiledExpression })),
 });
 export type CompiledValidatingPolicy = TypeOf<typeof compiledValidatingPolicy>;
 
 const compiledMutatingPolicy = object({
   ...policyMembers,
-  bindings: listOf(compiledBinding),
-  reinvocationPolicy: optional(oneOf('Never', 'IfNeeded')),
-  mutations: listOf(
+  bindings: listOfShape(compiledBinding),
+  reinvocationPolicy: optionalMember(oneOfValues('Never', 'IfNeeded')),
+  mutations: listOfShape(
     object({
-      patchType: oneOf('ApplyConfiguration', 'JSONPatch'),
+      patchType: oneOfValues('ApplyConfiguration', 'JSONPatch'),
       /** Absent when the mutation does not have the field that belongs to its `patchType`. */
-      expression: optional(compiledExpression),
+      expression: optionalMember(compiledExpression),
     }),
   ),
 });
@@ -194,11 +196,11 @@ const compiledCustomResource = object({
   namespaced: boolean,
   /** Whether the versions differ only in `apiVersion` (conversion strategy None). */
   convertible: boolean,
-  versions: listOf(
+  versions: listOfShape(
     object({
       name: string,
       /** The parts of the structural schema that have defaults. Absent when there are none. */
-      defaults: optional(jsonObject),
+      defaults: optionalMember(jsonObject),
       /** The subresources that the version serves: `status`, `scale`. */
       subresources: strings,
     }),
@@ -212,21 +214,23 @@ const compiledException = object({
   /** Validating policies. Empty for an exception that has only `mutations`. */
   policies: strings,
   /** Mutating policies. Such an exception has no checks, containers, images or values. */
-  mutations: optional(strings),
+  mutations: optionalMember(strings),
   /** As `checkOf` names the validations of these policies. */
-  checks: optional(strings),
+  checks: optionalMember(strings),
   /** A validation is excepted only if it passes once these containers are left out of the object. */
-  containers: optional(strings),
+  containers: optionalMember(strings),
   /** The same for the containers with these images (`imageRegex`). With `containers`, both must match. */
-  images: optional(strings),
+  images: optionalMember(strings),
   /** With `containers` or `images`: a container's values are left out only if it has no others than these. */
-  containerValues: optional(object({ capabilities: optional(strings), hostPorts: optional(listOf(number)) })),
+  containerValues: optionalMember(
+    object({ capabilities: optionalMember(strings), hostPorts: optionalMember(listOfShape(number)) }),
+  ),
   /** It holds only for requests for which each of these is true. */
-  matchConditions: optional(listOf(namedExpression)),
-  clusters: optional(strings),
-  clusterSelector: optional(string),
-  namespaces: optional(strings),
-  objects: optional(listOf(object({ kind: string, name: string }))),
+  matchConditions: optionalMember(listOfShape(namedExpression)),
+  clusters: optionalMember(strings),
+  clusterSelector: optionalMember(string),
+  namespaces: optionalMember(strings),
+  objects: optionalMember(listOfShape(object({ kind: string, name: string }))),
   reason: string,
   owner: string,
   /** RFC 3339 in UTC: the first moment at which it does not hold. */
@@ -240,47 +244,47 @@ const compiledAttestor = object({
   images: strings,
   /** SubjectPublicKeyInfo in base64. Either this or `identities` is empty. */
   keys: strings,
-  identities: listOf(
+  identities: listOfShape(
     object({
-      issuer: optional(string),
-      issuerRegExp: optional(string),
-      subject: optional(string),
-      subjectRegExp: optional(string),
-      sourceRepository: optional(string),
+      issuer: optionalMember(string),
+      issuerRegExp: optionalMember(string),
+      subject: optionalMember(string),
+      subjectRegExp: optionalMember(string),
+      sourceRepository: optionalMember(string),
     }),
   ),
   /** Sigstore's trusted_root.json; empty for a key without a log. */
   trustedRoot: jsonObject,
   transparencyLog: boolean,
-  signatureRepository: optional(string),
-  annotations: optional(mapOf(string)),
-  onUnavailable: oneOf('Deny', 'Allow'),
-  tokenHosts: optional(strings),
-  redirectHosts: optional(strings),
+  signatureRepository: optionalMember(string),
+  annotations: optionalMember(mapOfShape(string)),
+  onUnavailable: oneOfValues('Deny', 'Allow'),
+  tokenHosts: optionalMember(strings),
+  redirectHosts: optionalMember(strings),
 });
 export type CompiledAttestor = TypeOf<typeof compiledAttestor>;
 
 const compiledPolicies = object({
   /** The version of this format. */
-  version: oneOf(1),
+  version: oneOfValues(1),
   /** The minor version of Kubernetes whose compiler checked the expressions. */
-  kubernetes: oneOf(...EXACT_VERSIONS),
-  validating: listOf(compiledValidatingPolicy),
-  mutating: listOf(compiledMutatingPolicy),
+  kubernetes: oneOfValues(...EXACT_VERSIONS),
+  validating: listOfShape(compiledValidatingPolicy),
+  mutating: listOfShape(compiledMutatingPolicy),
   /** The custom resources that are compiled along with the policies. */
-  customResources: listOf(compiledCustomResource),
+  customResources: listOfShape(compiledCustomResource),
   /** How the kinds that can be mutated are merged. `link` of `#merge` checks the nodes. */
-  mergeSchema: shapeOf<StoredSchema>({ types: listOf(unchecked()), kinds: mapOf(mapOf(number)) }),
+  mergeSchema: declaredShape<StoredSchema>({ types: listOfShape(unchecked()), kinds: mapOfShape(mapOfShape(number)) }),
   /** The Go types of the built-in kinds that can be mutated. `linkNative` of `#kubernetes` checks them. */
-  nativeTypes: shapeOf<StoredNative>({ types: listOf(unchecked()), kinds: mapOf(mapOf(number)) }),
+  nativeTypes: declaredShape<StoredNative>({ types: listOfShape(unchecked()), kinds: mapOfShape(mapOfShape(number)) }),
   /** Param objects that are compiled along with the policies. */
-  params: listOf(jsonObject),
+  params: listOfShape(jsonObject),
   /** Set, if only as an empty list, when a policy calls `images.*`. */
-  attestors: optional(listOf(compiledAttestor)),
+  attestors: optionalMember(listOfShape(compiledAttestor)),
   /** All exceptions, for any cluster and time. The engine does not read them. */
-  exceptions: optional(listOf(compiledException)),
+  exceptions: optionalMember(listOfShape(compiledException)),
   /** Those that hold for one cluster at one time. Only `viewOf` sets them. */
-  activeExceptions: optional(listOf(compiledException)),
+  activeExceptions: optionalMember(listOfShape(compiledException)),
 });
 export type CompiledPolicies = TypeOf<typeof compiledPolicies>;
 

@@ -8,7 +8,7 @@ import {
   standardLibraries,
   type Value,
 } from '#engine/cel/runtime.ts';
-import { type ClusterVersion, clusterVersion, minorOf, type Rules, rulesOf } from '#engine/kubernetes';
+import { type ClusterVersion, clusterVersion, minorOf, type VersionRules, versionRulesOf } from '#engine/kubernetes';
 import { isList, once } from '#engine/values';
 import { SLOTS } from '../evaluation/environment.ts';
 import type { CountedProgram, Planner } from '../evaluation/expression.ts';
@@ -66,7 +66,7 @@ export function loadPolicies(data: unknown, options: LoadOptions = {}): PolicySe
   if ('error' in compiled) return compiled;
   const { equivalents = [], isWholeCluster = false, lazy = false, stopsAtDenial = false, observe, around } = options;
   const { version = clusterVersion(statedVersion(compiled)) ?? { kubernetes: decidingVersion(compiled) } } = options;
-  const rules = rulesOf(version);
+  const rules = versionRulesOf(version);
   const known = programsOf(rules);
   const language = once(() => languageOf(rules));
   const plan: Planner = (code, field) => {
@@ -103,7 +103,7 @@ export function loadPolicies(data: unknown, options: LoadOptions = {}): PolicySe
 }
 
 /** What the programs of all expressions share in a version. */
-export function languageOf(rules: Rules): Omit<ProgramOptions, 'slots'> {
+export function languageOf(rules: VersionRules): Omit<ProgramOptions, 'slots'> {
   return {
     functions: functionTable([...standardLibraries, ...kubernetesLibraries, ...extensionLibraries, jsonPatch], rules),
     structs: patchStructs,
@@ -134,7 +134,7 @@ function observed(plan: Planner, observe: NonNullable<LoadOptions['observe']>): 
 }
 
 /** Versions with the same rules share their programs. */
-function programsOf(rules: Rules): WeakMap<object, CountedProgram> {
+function programsOf(rules: VersionRules): WeakMap<object, CountedProgram> {
   const key = JSON.stringify(rules);
   const known = programs.get(key) ?? new WeakMap<object, CountedProgram>();
   programs.set(key, known);

@@ -1,7 +1,6 @@
 /** Policies in the form in which they are evaluated: with parsed selectors, an index of their rules, and programs. */
 
-import { type CompiledPolicy } from './format.ts';
-import { linkNative, type NativeSchema, type Rules } from '#engine/kubernetes';
+import { linkNative, type NativeSchema, type VersionRules } from '#engine/kubernetes';
 import { link } from '#engine/merge';
 import { groupBy, interned, type JsonObject, once } from '#engine/values';
 import { type Expression, expressionLoader, type LoadExpression, type Planner } from '../evaluation/expression.ts';
@@ -17,6 +16,7 @@ import type {
   CompiledException,
   CompiledMutatingPolicy,
   CompiledPolicies,
+  CompiledPolicy,
   CompiledValidatingBinding,
   CompiledValidatingPolicy,
   CompiledVariable,
@@ -58,7 +58,7 @@ export interface LoadedMutatingPolicy extends LoadedPolicyBase<CompiledMutatingP
 export interface PolicySet {
   readonly compiled: CompiledPolicies;
   /** The rules of the version that decides. */
-  readonly rules: Rules;
+  readonly rules: VersionRules;
   readonly validating: RuleIndex<LoadedValidatingPolicy>;
   /** Whether the validating phase ends with the first policy that denies. */
   readonly stopsAtDenial: boolean;
@@ -97,7 +97,7 @@ interface SetOptions extends Pick<PolicySet, 'unobserved'> {
 /** `compiled` must be checked data (`decodePolicies`). Policies without bindings have no effect, and are left out. */
 export function policySet(
   compiled: CompiledPolicies,
-  rules: Rules,
+  rules: VersionRules,
   { declared, isWholeCluster, minor, stopsAtDenial, unobserved }: SetOptions,
   plan: Planner,
 ): PolicySet {

@@ -12,38 +12,38 @@ import { isList, isObject } from '#engine/values';
 type Check = (value: unknown, place: string) => string | undefined;
 
 /** The check that a value is a `T`. */
-export interface Shape<T> extends Check {
+export interface DataShape<T> extends Check {
   /** Never set. It carries `T` for the compiler. As a function type it keeps wider and narrower types apart. */
   readonly type?: (value: T) => T;
 }
 
 /** A member of an object that may be absent. */
 interface OptionalMember<T> {
-  readonly optional: Shape<T>;
+  readonly optional: DataShape<T>;
 }
 
 /** The type that a shape describes. */
-export type TypeOf<S> = S extends Shape<infer T> | OptionalMember<infer T> ? T : never;
+export type TypeOf<S> = S extends DataShape<infer T> | OptionalMember<infer T> ? T : never;
 
-export const string: Shape<string> = primitive('string');
-export const boolean: Shape<boolean> = primitive('boolean');
-export const number: Shape<number> = primitive('number');
+export const string: DataShape<string> = primitive('string');
+export const boolean: DataShape<boolean> = primitive('boolean');
+export const number: DataShape<number> = primitive('number');
 
 function primitive(type: 'string' | 'boolean' | 'number'): Check {
   return (value, place) => (typeof value === type ? undefined : `${place} is not a ${type}`);
 }
 
-export function oneOf<const T extends string | number>(...allowed: readonly T[]): Shape<T> {
+export function oneOfValues<const T extends string | number>(...allowed: readonly T[]): DataShape<T> {
   const values: readonly unknown[] = allowed;
   return (value, place) => (values.includes(value) ? undefined : `${place} is not one of ${allowed.join(', ')}`);
 }
 
 /** Any value. The code that reads it has to check it. */
-export function unchecked<T>(): Shape<T> {
+export function unchecked<T>(): DataShape<T> {
   return () => undefined;
 }
 
-export function listOf<T>(item: Shape<T>): Shape<readonly T[]> {
+export function listOfShape<T>(item: DataShape<T>): DataShape<readonly T[]> {
   return (value, place) => {
     if (!isList(value)) return `${place} is not a list`;
     for (let index = 0; index < value.length; index++) {
@@ -55,7 +55,7 @@ export function listOf<T>(item: Shape<T>): Shape<readonly T[]> {
 }
 
 /** An object whose members have any names and one type. */
-export function mapOf<T>(member: Shape<T>): Shape<Readonly<Record<string, T>>> {
+export function mapOfShape<T>(member: DataShape<T>): DataShape<Readonly<Record<string, T>>> {
   return (value, place) => {
     if (!isObject(value)) return `${place} is not an object`;
     for (const name in value) {
@@ -67,14 +67,14 @@ export function mapOf<T>(member: Shape<T>): Shape<Readonly<Record<string, T>>> {
 }
 
 /** Data of one of two types; the fault is that of the first. */
-export function either<A, B>(first: Shape<A>, second: Shape<B>): Shape<A | B> {
+export function eitherShape<A, B>(first: DataShape<A>, second: DataShape<B>): DataShape<A | B> {
   return (value, place) => {
     const fault = first(value, place);
     return fault !== undefined && second(value, place) !== undefined ? fault : undefined;
   };
 }
 
-export function optional<T>(shape: Shape<T>): OptionalMember<T> {
+export function optionalMember<T>(shape: DataShape<T>): OptionalMember<T> {
   return { optional: shape };
 }
 
@@ -88,18 +88,18 @@ type ObjectOf<M> = Flat<
 type Flat<T> = { [Name in keyof T]: T[Name] };
 
 /** An object with exactly these members. Their doc comments are those of the type. */
-export function object<M extends Members>(members: M): Shape<ObjectOf<M>> {
+export function object<M extends Members>(members: M): DataShape<ObjectOf<M>> {
   return exactly(members);
 }
 
 type MembersOf<T> = {
   readonly [Name in keyof T]-?: Partial<Pick<T, Name>> extends Pick<T, Name>
     ? OptionalMember<Required<T>[Name]>
-    : Shape<T[Name]>;
+    : DataShape<T[Name]>;
 };
 
 /** The shape of a type that is declared elsewhere. The compiler wants all its members, with the same types, and no others. */
-export function shapeOf<T>(members: MembersOf<T>): Shape<T> {
+export function declaredShape<T>(members: MembersOf<T>): DataShape<T> {
   return exactly(members as Members);
 }
 

@@ -1,7 +1,8 @@
 /** One bundle serves a whole fleet. A view is the part of it that applies to one cluster at one time. */
-import { allPolicies } from './all-policies.ts';
+
 import { type Labels, parseSelectorText, selectorMatches } from '#engine/kubernetes';
 import { type JsonObject, memo, memoFor, objectAt, stringAt } from '#engine/values';
+import { allPolicies } from './all-policies.ts';
 import type { CompiledBinding, CompiledException, CompiledPolicies } from './format.ts';
 
 /** On a binding, a param or an exception: a label selector of the clusters that it is for. */

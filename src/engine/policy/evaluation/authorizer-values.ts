@@ -2,7 +2,7 @@
 import type { Opaque } from '#engine/cel/runtime.ts';
 import { sortedEntries } from '#engine/values';
 import type { AccessAnswer, AccessNeed, Facts } from '../facts/facts.ts';
-import { known } from '../facts/facts-reader.ts';
+import { requireKnown } from '../facts/facts-reader.ts';
 import { NeedsFact } from '../facts/needs.ts';
 import { type AccessAttributes, type AuthorizerHost, AuthorizerValue, ResourceCheckValue } from '../library/index.ts';
 import type { Attributes } from '../matching/attributes.ts';
@@ -22,7 +22,7 @@ export function accessValues(
       const key = accessKey(attributes);
       const found = facts.access.get(key);
       if (!found) throw new NeedsFact({ kind: 'access', need: { key, ...attributes } });
-      const fact = known(found);
+      const fact = requireKnown(found);
       if (fact.kind === 'found') return fact.value;
       const noOpinion: AccessAnswer = { decision: 'NoOpinion' };
       return fact.kind === 'absent' ? noOpinion : { ...noOpinion, error: fact.message };

@@ -57,7 +57,10 @@ export interface Dispatch {
 }
 
 /** The policies whose rules can match the request, in order. */
-export function candidates<Policy>({ attributes, set, work }: Dispatch, index: RuleIndex<Policy>): readonly Policy[] {
+export function candidatePolicies<Policy>(
+  { attributes, set, work }: Dispatch,
+  index: RuleIndex<Policy>,
+): readonly Policy[] {
   const found = index.candidates(attributes.operation, [attributes.resource, ...set.equivalents.names(attributes)]);
   work.spend(POLICY_STEPS * found.length);
   return found;

@@ -51,7 +51,7 @@ export function isTyped(value: Value, slots: Slots, work: Work): boolean {
 }
 
 /** Returns the place of a list or map, or `undefined` if it has no Go type. */
-export function placeOf(value: Value, slots: Slots, work: Work): DataPath | undefined {
+export function findTypedPath(value: Value, slots: Slots, work: Work): DataPath | undefined {
   const path: string[] = [];
   for (let part = findTypedPart(value, slots, work); part; part = part.parent) path.unshift(part.key);
 

@@ -10,14 +10,14 @@ export interface ApiError {
   readonly status?: Status;
 }
 
-export type Read<T> = { readonly value: T; readonly error?: undefined } | { readonly error: ApiError };
+export type FactRead<T> = { readonly value: T; readonly error?: undefined } | { readonly error: ApiError };
 
 export interface FactsReader {
-  namespace(name: string): Read<JsonObject>;
+  namespace(name: string): FactRead<JsonObject>;
   /** Like `namespace`, but `undefined` when the fact is missing or unknown. */
-  knownNamespace(name: string): Read<JsonObject> | undefined;
+  knownNamespace(name: string): FactRead<JsonObject> | undefined;
   /** `doubt` is that of the `Fact`. */
-  params(need: ParamNeed): Read<readonly JsonObject[]> & { readonly doubt?: string | undefined };
+  params(need: ParamNeed): FactRead<readonly JsonObject[]> & { readonly doubt?: string | undefined };
 }
 
 export function factsReader(facts: Facts): FactsReader {
@@ -26,7 +26,7 @@ export function factsReader(facts: Facts): FactsReader {
       const fact = facts.namespaces.get(name);
       if (!fact) throw new NeedsFact({ kind: 'namespace', name });
       facts.onNamespaceRead?.();
-      return namespaceRead(name, known(fact));
+      return namespaceRead(name, requireKnown(fact));
     },
     knownNamespace: (name) => {
       const fact = facts.namespaces.get(name);
@@ -35,7 +35,7 @@ export function factsReader(facts: Facts): FactsReader {
     params: (need) => {
       const fact = facts.params.get(need.key);
       if (!fact) throw new NeedsFact({ kind: 'params', need });
-      const read = known(fact);
+      const read = requireKnown(fact);
       if (read.kind === 'found') return { value: read.value };
       const { doubt } = read;
       return read.kind === 'absent' ? { value: [], doubt } : { error: { message: read.message }, doubt };
@@ -46,13 +46,13 @@ export function factsReader(facts: Facts): FactsReader {
 export type KnownFact<T> = Exclude<Fact<T>, { readonly kind: 'unknown' }>;
 
 /** The fact. When it is unknown, throws `CannotDecide`, or `OutOfWork` if the cause is a size limit. */
-export function known<T>(fact: Fact<T>): KnownFact<T> {
+export function requireKnown<T>(fact: Fact<T>): KnownFact<T> {
   if (fact.kind !== 'unknown') return fact;
   if (fact.isExcessive) throw new OutOfWork(fact.message);
   throw fact.isUntrusted ? new UntrustedSource(fact.message) : new CannotDecide(fact.message);
 }
 
-function namespaceRead(name: string, fact: KnownFact<JsonObject>): Read<JsonObject> {
+function namespaceRead(name: string, fact: KnownFact<JsonObject>): FactRead<JsonObject> {
   if (fact.kind === 'found') return { value: fact.value };
   if (fact.kind === 'error') return { error: { message: fact.message } };
   const status = notFound({ group: '', resource: 'namespaces' }, name);

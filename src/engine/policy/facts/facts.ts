@@ -147,7 +147,7 @@ export interface AccessResource {
 }
 
 /** All kinds of facts that a policy set can need. */
-export interface Requirements {
+export interface FactRequirements {
   /** Whether a policy selects by the labels of namespaces or reads `namespaceObject`. */
   readonly namespaces: boolean;
   readonly paramKinds: readonly {

@@ -1,15 +1,15 @@
 /** Finds which facts a policy set can need, so that an operator knows what to provide. */
 
-import { allPolicies } from '../compiled/all-policies.ts';
 import { type LabelSelector, NAMESPACE_NAME } from '#engine/kubernetes';
+import { allPolicies } from '../compiled/all-policies.ts';
 import { expressionsOf, readsName } from '../compiled/expressions.ts';
 import type { PolicySet } from '../compiled/policy-set.ts';
 import { isAlwaysBundled } from '../matching/params.ts';
-import type { Requirements } from './facts.ts';
+import type { FactRequirements } from './facts.ts';
 
-export function requirements({ compiled, params }: Pick<PolicySet, 'compiled' | 'params'>): Requirements {
+export function requirements({ compiled, params }: Pick<PolicySet, 'compiled' | 'params'>): FactRequirements {
   const policies = allPolicies(compiled).filter(({ bindings }) => bindings.length > 0);
-  const paramKinds = new Map<string, Requirements['paramKinds'][number]>();
+  const paramKinds = new Map<string, FactRequirements['paramKinds'][number]>();
   const access: string[] = [];
   let namespaces = false;
   for (const policy of policies) {

@@ -4,7 +4,7 @@ import { OutOfWork, type Work } from '#engine/values';
 import type { CompiledAttestor } from '../compiled/format.ts';
 import type { Facts, ImageAnswer, ImageNeed } from '../facts/facts.ts';
 import { CannotDecide, NeedsFact } from '../facts/needs.ts';
-import { isInScope } from './scope.ts';
+import { coversImage } from './scope.ts';
 
 /** A request that asks about more different images is denied. */
 const MAX_IMAGES = 64;
@@ -45,7 +45,7 @@ export class ImageFacts extends Opaque {
 
   /** The attestor of this name, or the first of any name, if the image is in its scope. */
   attestorFor(image: string, name: string | undefined, work: Work): CompiledAttestor | undefined {
-    const found = this.#scopes.get(image) ?? this.#attestors.filter((one) => isInScope(one, image, work));
+    const found = this.#scopes.get(image) ?? this.#attestors.filter((one) => coversImage(one, image, work));
     this.#scopes.set(image, found);
     return found.find((one) => name === undefined || one.name === name);
   }

@@ -11,7 +11,7 @@ export function scopePattern({ attestors = [] }: Pick<CompiledPolicies, 'attesto
 
 const patterns = new WeakMap<CompiledAttestor, ReturnType<typeof compileRegexp>>();
 
-export function isInScope(attestor: CompiledAttestor, image: string, work: Work): boolean {
+export function coversImage(attestor: CompiledAttestor, image: string, work: Work): boolean {
   const pattern = patterns.get(attestor) ?? compileRegexp(imagePattern(attestor.images), unbounded());
   patterns.set(attestor, pattern);
   // INVARIANT: the compiler takes only globs whose pattern compiles.

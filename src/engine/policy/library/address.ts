@@ -3,14 +3,14 @@ import { atoi } from '#engine/cel/runtime.ts';
 import { goQuote } from '#engine/values';
 
 /** An address: 4 or 16 bytes, and the zone of a scoped IPv6 address. */
-export interface Address {
+export interface IpAddress {
   readonly bytes: readonly number[];
   readonly zone: string;
 }
 
 /** An address, and the number of its bits that are the network. */
 export interface Prefix {
-  readonly address: Address;
+  readonly address: IpAddress;
   readonly bits: number;
 }
 
@@ -20,7 +20,7 @@ export interface AddressFault {
 }
 
 /** `netip.ParseAddr`. */
-export function parseAddress(text: string): Address | AddressFault {
+export function parseAddress(text: string): IpAddress | AddressFault {
   const separator = /[.:%]/.exec(text)?.[0];
   if (separator === '.') {
     const bytes = parseDotted(text, text);
@@ -62,7 +62,7 @@ function parseDotted(text: string, dotted: string): number[] | AddressFault {
 
 const HEX_RUN = /^[0-9a-fA-F]*/;
 
-function parseColons(text: string): Address | AddressFault {
+function parseColons(text: string): IpAddress | AddressFault {
   const percent = text.indexOf('%');
   const zone = percent < 0 ? '' : text.slice(percent + 1);
   if (percent >= 0 && zone === '') return fault(text, 'zone must be a non-empty string');
@@ -133,14 +133,14 @@ export function parsePrefix(text: string): Prefix | AddressFault {
 }
 
 /** Whether an IPv6 address is a mapped IPv4 address: `::ffff:1.2.3.4`. */
-export function isMapped({ bytes }: Address): boolean {
+export function isMapped({ bytes }: IpAddress): boolean {
   return (
     bytes.length === 16 && bytes.slice(0, 10).every((byte) => byte === 0) && bytes[10] === 255 && bytes[11] === 255
   );
 }
 
 /** The canonical text (RFC 5952), without zone. */
-export function addressText({ bytes }: Address): string {
+export function addressText({ bytes }: IpAddress): string {
   if (bytes.length === 4) return bytes.join('.');
   const groups = Array.from({ length: 8 }, (_, index) => ((bytes[index * 2] ?? 0) << 8) | (bytes[index * 2 + 1] ?? 0));
   let start = 0;
@@ -167,7 +167,7 @@ export function maskBytes(bytes: readonly number[], bits: number): readonly numb
 }
 
 /** Whether an address is in a network. */
-export function prefixContains(prefix: Prefix, address: Address): boolean {
+export function prefixContains(prefix: Prefix, address: IpAddress): boolean {
   const { bytes } = prefix.address;
   if (bytes.length !== address.bytes.length) return false;
   const network = maskBytes(bytes, prefix.bits);

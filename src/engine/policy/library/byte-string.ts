@@ -15,7 +15,7 @@ function codes(bytes: string): Uint8Array {
 }
 
 /** Decodes UTF-8; invalid bytes become U+FFFD. */
-export function textOf(bytes: string): string {
+export function decodeByteString(bytes: string): string {
   return ASCII.test(bytes) ? bytes : decodeUtf8Lossy(codes(bytes));
 }
 

@@ -124,4 +124,4 @@ const rows: readonly Overload[] = [
 ];
 
 /** API server: pkg/cel/library/lists.go. */
-export const lists: Library = { name: 'kubernetes.lists', overloads: rows };
+export const comparableLists: Library = { name: 'kubernetes.lists', overloads: rows };

@@ -1,7 +1,7 @@
 import { type Library, listExtensions, sets, strings } from '#engine/cel/runtime.ts';
 import { authorization, authorizationSelectors } from './authorizer.ts';
 import { cidrs } from './cidr.ts';
-import { lists } from './comparable-lists.ts';
+import { comparableLists } from './comparable-lists.ts';
 import { kubernetesCosts } from './costs.ts';
 import { formats } from './formats.ts';
 import { ips } from './ip.ts';
@@ -23,7 +23,7 @@ export const kubernetesLibraries: readonly Library[] = [
   costs,
   urls,
   regex,
-  lists,
+  comparableLists,
   authorization,
   quantities,
   strings,

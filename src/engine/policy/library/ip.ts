@@ -2,15 +2,15 @@
 
 import { CelError, type Library, type Value } from '#engine/cel/runtime.ts';
 import { goQuote } from '#engine/values';
-import { type Address, addressText, isMapped, parseAddress } from './address.ts';
+import { addressText, type IpAddress, isMapped, parseAddress } from './address.ts';
 import { KubernetesValue, readOnce } from './kubernetes-value.ts';
 
 /** An IP address in CEL. It never has a zone, and is never an IPv4-mapped one. */
 export class IpValue extends KubernetesValue {
   readonly typeName = 'net.IP';
-  readonly address: Address;
+  readonly address: IpAddress;
 
-  constructor(address: Address) {
+  constructor(address: IpAddress) {
     super();
     this.address = address;
   }
@@ -33,7 +33,7 @@ export class IpValue extends KubernetesValue {
 }
 
 /** Parses an address; the error is that of `ip()`. */
-export function parseIp(text: string): Address | CelError {
+export function parseIp(text: string): IpAddress | CelError {
   const address = parseAddress(text);
   if ('error' in address) {
     return new CelError(`IP Address ${goQuote(text)} parse error during conversion from string: ${address.error}`);

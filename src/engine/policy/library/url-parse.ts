@@ -157,7 +157,7 @@ export function escapedPart(part: Encoded, kind: 'path' | 'fragment'): string {
 }
 
 /** The host without port and brackets, and the port. */
-export function splitHost(host: string): { readonly hostname: string; readonly port: string } {
+export function splitHostAndPort(host: string): { readonly hostname: string; readonly port: string } {
   const colon = host.lastIndexOf(':');
   const ported = colon >= 0 && OPTIONAL_PORT.test(host.slice(colon));
   const name = ported ? host.slice(0, colon) : host;

@@ -1,9 +1,17 @@
 /** Kubernetes' CEL library for URLs. */
 import { CelError, CelMap, type Library, TextList, type Value } from '#engine/cel/runtime.ts';
 import type { Work } from '#engine/values';
-import { bytesOf, textOf } from './byte-string.ts';
+import { bytesOf, decodeByteString } from './byte-string.ts';
 import { KubernetesValue, readOnce } from './kubernetes-value.ts';
-import { escapedPart, parseRequestUri, parseUrl, queryValues, splitHost, type Url, urlText } from './url-parse.ts';
+import {
+  escapedPart,
+  parseRequestUri,
+  parseUrl,
+  queryValues,
+  splitHostAndPort,
+  type Url,
+  urlText,
+} from './url-parse.ts';
 
 /** A URL in CEL. URLs with the same text are equal. */
 export class UrlValue extends KubernetesValue {
@@ -25,7 +33,7 @@ export class UrlValue extends KubernetesValue {
   }
 
   override toString(): string {
-    return textOf(urlText(this.url));
+    return decodeByteString(urlText(this.url));
   }
 }
 
@@ -52,15 +60,18 @@ export function requestUriFault(text: string): string | undefined {
 
 function query({ url }: UrlValue): Value {
   return new CelMap(
-    Array.from(queryValues(url.query), ([key, values]) => [textOf(key), TextList.holding(values.map(textOf))] as const),
+    Array.from(
+      queryValues(url.query),
+      ([key, values]) => [decodeByteString(key), TextList.holding(values.map(decodeByteString))] as const,
+    ),
   );
 }
 
 const GETTERS: readonly (readonly [name: string, id: string, of: (url: Url) => string])[] = [
   ['getScheme', 'url_get_scheme', ({ scheme }) => scheme],
   ['getHost', 'url_get_host', ({ host }) => host],
-  ['getHostname', 'url_get_hostname', ({ host }) => splitHost(host).hostname],
-  ['getPort', 'url_get_port', ({ host }) => splitHost(host).port],
+  ['getHostname', 'url_get_hostname', ({ host }) => splitHostAndPort(host).hostname],
+  ['getPort', 'url_get_port', ({ host }) => splitHostAndPort(host).port],
   ['getEscapedPath', 'url_get_escaped_path', ({ path }) => escapedPart(path, 'path')],
 ];
 
@@ -82,7 +93,7 @@ export const urls: Library = {
       name,
       id,
       signature: 'kubernetes.URL.() -> string',
-      run: (value: UrlValue) => textOf(of(value.url)),
+      run: (value: UrlValue) => decodeByteString(of(value.url)),
     })),
     { name: 'getQuery', id: 'url_get_query', signature: 'kubernetes.URL.() -> map<string, list<string>>', run: query },
     {

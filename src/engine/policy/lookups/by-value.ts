@@ -18,7 +18,7 @@ export function parseFieldPath(text: string): readonly string[] | undefined {
 }
 
 /** The string by which a value is compared; `undefined` for anything but a string, an integer or a boolean. */
-export function valueText(value: unknown): string | undefined {
+export function comparedTextOf(value: unknown): string | undefined {
   const isComparable = ['string', 'bigint', 'boolean'].includes(typeof value) || Number.isInteger(value);
   return isComparable ? String(value) : undefined;
 }

@@ -20,7 +20,7 @@ import {
 import { isList, isObject, type Work } from '#engine/values';
 import { labelSelector } from '../compiled/format.ts';
 import type { ValueFilter } from '../facts/facts.ts';
-import { parseFieldPath, valueText } from './by-value.ts';
+import { comparedTextOf, parseFieldPath } from './by-value.ts';
 import type { LookupCall, ObjectFacts } from './object-facts.ts';
 
 type Place = Pick<LookupCall, 'apiVersion' | 'resource' | 'namespace'>;
@@ -46,7 +46,7 @@ function listBy(match: ValueFilter['match']): Run {
     if (!path) return new CelError('the field of a look-up by value is malformed');
     const items = given as readonly Value[];
     work.visitList(items.length);
-    const texts = items.flatMap((item) => valueText(item) ?? []);
+    const texts = items.flatMap((item) => comparedTextOf(item) ?? []);
     if (texts.length < items.length) return new CelError('a look-up by value takes strings, integers and booleans');
     return { items: texts.length === 0 ? [] : facts.read({ ...place, where: { path, values: texts, match } }) };
   };

@@ -4,7 +4,7 @@ import { parseApiVersion } from '#engine/kubernetes';
 import { type JsonObject, OutOfWork, stringAt, type Work } from '#engine/values';
 import type { CompiledLookup } from '../compiled/format.ts';
 import type { Facts, ObjectNeed } from '../facts/facts.ts';
-import { known } from '../facts/facts-reader.ts';
+import { requireKnown } from '../facts/facts-reader.ts';
 import { CannotDecide, NeedsFact } from '../facts/needs.ts';
 import type { Attributes } from '../matching/attributes.ts';
 
@@ -56,7 +56,7 @@ export function objectFacts(attributes: Attributes, facts: Facts, work: Work): O
     work.spend(need.key.length);
     const fact = facts.objects?.get(need.key);
     if (!fact) throw new NeedsFact({ kind: 'objects', need });
-    const answer = known(fact);
+    const answer = requireKnown(fact);
     return answer.kind === 'found' ? withoutCreated(answer.value, need, attributes, work) : [];
   };
   return (lookups) => {

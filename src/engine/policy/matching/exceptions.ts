@@ -70,7 +70,7 @@ export function exceptsCheck({ policies, checks }: CompiledException, policy: st
 }
 
 /** Whether it lets its requests pass all of its policies, whatever fails in them. */
-export function isWhole(exception: CompiledException): boolean {
+export function isWholeException(exception: CompiledException): boolean {
   return !exception.checks && !exception.containers && !namesValues(exception);
 }
 
@@ -97,7 +97,8 @@ export function scopeOfException(exception: CompiledException): readonly Json[] 
 export function hasNarrowExceptions({ exceptions = [] }: CompiledPolicies): boolean {
   return exceptions.some(
     (one) =>
-      !isWhole(one) || [...(one.namespaces ?? []), ...(one.objects ?? []).map(({ name }) => name)].some(isPattern),
+      !isWholeException(one) ||
+      [...(one.namespaces ?? []), ...(one.objects ?? []).map(({ name }) => name)].some(isPattern),
   );
 }
 

@@ -4,7 +4,7 @@
  */
 import type { CompiledBinding } from '../compiled/format.ts';
 import type { LoadedMutatingPolicy } from '../compiled/policy-set.ts';
-import { candidates, type Dispatch, namespaceFor } from '../evaluation/dispatch.ts';
+import { candidatePolicies, type Dispatch, namespaceFor } from '../evaluation/dispatch.ts';
 import { isInability } from '../facts/needs.ts';
 import { matchPolicy } from '../matching/match-policy.ts';
 import type { MatchedAs } from '../matching/match-request.ts';
@@ -23,7 +23,7 @@ export interface Invocation {
 /** Configuration errors are added to `errors`. */
 export function findInvocations(dispatch: Dispatch, errors: PolicyError[]): readonly Invocation[] {
   const invocations: Invocation[] = [];
-  for (const loaded of candidates(dispatch, dispatch.set.mutating)) {
+  for (const loaded of candidatePolicies(dispatch, dispatch.set.mutating)) {
     const { name: policy, failurePolicy } = loaded.policy;
     const visitor = {
       misconfigured: (message: string, binding?: string): void => {

@@ -9,7 +9,7 @@ import { EVALUATION_BUDGET } from '../evaluation/budget.ts';
 import { openScope, type RootValues, type ScopeContext } from '../evaluation/environment.ts';
 import { evaluateAll } from '../evaluation/evaluate-all.ts';
 import type { Expression } from '../evaluation/expression.ts';
-import { placeOf } from '../evaluation/typed-data.ts';
+import { findTypedPath } from '../evaluation/typed-data.ts';
 import type { Variable } from '../evaluation/variables.ts';
 import { copyNewParts } from './copy-new-parts.ts';
 import { goTypeAt } from './go-type-at.ts';
@@ -72,7 +72,7 @@ export function mutate({
   const typeOf =
     goTypes &&
     ((part: Value) => {
-      const place = placeOf(part, scope.slots, work);
+      const place = findTypedPath(part, scope.slots, work);
       return place && goTypeAt(place, part, goTypes, { apiVersion: apiVersionOf(kind), kind: kind.kind });
     });
   const roots = [object, oldObject, request, params, namespaceObject];

@@ -18,7 +18,7 @@ import {
   Uint,
   type Value,
 } from '#engine/cel/runtime.ts';
-import type { Operation } from '#engine/jsonpatch';
+import type { JsonPatchOperation } from '#engine/jsonpatch';
 import { Double, double, encodeBase64, isList, type Json, own, replaceValues } from '#engine/values';
 import { ForeignValue } from './foreign-value.ts';
 import type { GoType } from './go-type-at.ts';
@@ -27,7 +27,7 @@ import { plainObject } from './object-data.ts';
 import { JsonPatchValue, ObjectValue, typeNameFaults } from './object-values.ts';
 
 /** The operations, or the API server's error. */
-export type Operations = { readonly operations: readonly Operation[] } | { readonly error: string };
+export type Operations = { readonly operations: readonly JsonPatchOperation[] } | { readonly error: string };
 
 export function patchOperations(value: Value, native: NativeLists): Operations {
   if (!Array.isArray(value)) return { error: 'unsupported return type from JSONPatch expression' };
@@ -47,7 +47,7 @@ function conversionError(text: string): PatchError {
   return new PatchError(`JSONPath valueExpression evaluated to a type that could not marshal to JSON: ${text}`);
 }
 
-function operation(item: Value, native: NativeLists): Operation {
+function operation(item: Value, native: NativeLists): JsonPatchOperation {
   if (!(item instanceof JsonPatchValue)) throw new PatchError('type mismatch: unexpected value in a list of JSONPatch');
   const { op, path, from, value } = item;
   const base = from === '' ? { op, path } : { op, path, from };

@@ -1,6 +1,6 @@
 /** Patches the objects of one kind as the API server does (API server: plugin/policy/mutating/patch). */
 import type { Value } from '#engine/cel/runtime.ts';
-import { applyPatch, type Operation } from '#engine/jsonpatch';
+import { applyPatch, type JsonPatchOperation } from '#engine/jsonpatch';
 import { internalError, type Status } from '#engine/kubernetes';
 import type { Json, JsonObject, PlainObject, Work } from '#engine/values';
 import type { Expression } from '../evaluation/expression.ts';
@@ -24,7 +24,7 @@ export interface Patcher {
   /** Whether the API server holds the objects as a Go type, not as unstructured data. */
   readonly typed: boolean;
   applyConfiguration(live: JsonObject, patch: PlainObject): Mutated;
-  applyJsonPatch(live: JsonObject, operations: readonly Operation[]): Mutated;
+  applyJsonPatch(live: JsonObject, operations: readonly JsonPatchOperation[]): Mutated;
   /** A mutated object in the patcher's kind, since a patch can change its apiVersion; or the API server's error. */
   restoreVersion(object: JsonObject): { readonly object: JsonObject } | { readonly error: string };
   /** A mutated object as it is after it was written as JSON and read again. */
@@ -35,7 +35,7 @@ export interface Patcher {
 export function patchDocument(
   live: JsonObject,
   document: JsonObject,
-  operations: readonly Operation[],
+  operations: readonly JsonPatchOperation[],
   decode: (document: Json) => Mutated,
   work: Work,
 ): Mutated {

@@ -9,7 +9,7 @@ import type { LoadedValidatingPolicy } from '../compiled/policy-set.ts';
 import type { Dispatch } from '../evaluation/dispatch.ts';
 import { traceTo } from '../evaluation/trace.ts';
 import { allowedLists, isForParts } from '../matching/allowed-lists.ts';
-import { exceptsCheck, exempts, isWhole } from '../matching/exceptions.ts';
+import { exceptsCheck, exempts, isWholeException } from '../matching/exceptions.ts';
 import { checkOf, OTHER_CHECKS } from './checks.ts';
 import { withoutExceptedParts } from './excepted-parts.ts';
 import { meetsConditions } from './exception-values.ts';
@@ -58,7 +58,7 @@ export function applyExceptions(evaluation: Evaluation, results: readonly Valida
 
     const validation = result.kind === 'error' && result.endsEvaluation ? undefined : policy.validations[index];
     const ofCheck = ofRequest.filter((exception) =>
-      validation ? exceptsCheck(exception, policy.name, checkOf(validation)) : isWhole(exception),
+      validation ? exceptsCheck(exception, policy.name, checkOf(validation)) : isWholeException(exception),
     );
     const forAll = ofCheck.find((exception) => holding.includes(exception) && !isForParts(exception));
     if (forAll) return { result, exceptions: [forAll] };

@@ -6,12 +6,12 @@ import { AUDIT_VALUE_BYTES } from '../evaluation/budget.ts';
 export const VALIDATION_FAILURE = 'validation.policy.admission.k8s.io/validation_failure';
 
 /** The annotations of a request. The first value of a key counts. A key that is not `<prefix>/<name>` is dropped. */
-export interface Annotations {
+export interface AuditAnnotations {
   add(key: string, value: string): void;
   all(): Readonly<Record<string, string>>;
 }
 
-export function annotations(): Annotations {
+export function createAuditAnnotations(): AuditAnnotations {
   const values = new Map<string, string>();
   return {
     add: (key, value) => {
@@ -25,7 +25,7 @@ export function annotations(): Annotations {
 /** The annotations of one policy for all its bindings and params. The distinct values of a key are joined. */
 export interface PolicyAnnotations {
   add(key: string, value: string): void;
-  publish(policy: string, into: Annotations): void;
+  publish(policy: string, into: AuditAnnotations): void;
 }
 
 export function policyAnnotations(): PolicyAnnotations {

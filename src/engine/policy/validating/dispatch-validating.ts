@@ -6,7 +6,7 @@ import type { Status } from '#engine/kubernetes';
 import { type JsonObject, OutOfWork } from '#engine/values';
 import type { CompiledException, CompiledValidatingBinding, CompiledValidatingPolicy } from '../compiled/format.ts';
 import type { LoadedValidatingPolicy } from '../compiled/policy-set.ts';
-import { candidates, type Dispatch, namespaceFor, objectsAs } from '../evaluation/dispatch.ts';
+import { candidatePolicies, type Dispatch, namespaceFor, objectsAs } from '../evaluation/dispatch.ts';
 import type { Trace } from '../evaluation/trace.ts';
 import { isInability } from '../facts/needs.ts';
 import { exceptionNote, withoutForgedNotes } from '../matching/exceptions.ts';
@@ -15,16 +15,16 @@ import type { MatchedAs } from '../matching/match-request.ts';
 import { type Param, paramName } from '../matching/params.ts';
 import { applyExceptions, type Excepted } from './apply-exceptions.ts';
 import {
-  type Annotations,
+  type AuditAnnotations,
   type AuditedFailure,
-  annotations,
+  createAuditAnnotations,
   failureAnnotation,
   policyAnnotations,
   VALIDATION_FAILURE,
 } from './audit-annotations.ts';
 import { shownCheck } from './checks.ts';
 import type { Denial } from './denial-status.ts';
-import { type ValidationEnvironment, type ValidationResult, validate } from './run-validations.ts';
+import { runValidatingPhase, type ValidationEnvironment, type ValidationResult } from './run-validations.ts';
 import { warningText } from './warnings.ts';
 
 export interface ValidatingResult {
@@ -39,7 +39,7 @@ export interface ValidatingResult {
 interface Decisions {
   readonly denials: Denial[];
   readonly rawWarnings: string[];
-  readonly annotations: Annotations;
+  readonly annotations: AuditAnnotations;
   readonly audited: AuditedFailure[];
 }
 
@@ -53,10 +53,10 @@ class PhaseEnded extends Error {
 }
 
 export function dispatchValidating(dispatch: Dispatch): ValidatingResult {
-  const decisions: Decisions = { denials: [], rawWarnings: [], annotations: annotations(), audited: [] };
+  const decisions: Decisions = { denials: [], rawWarnings: [], annotations: createAuditAnnotations(), audited: [] };
   let status: Status | undefined;
   try {
-    for (const loaded of candidates(dispatch, dispatch.set.validating)) {
+    for (const loaded of candidatePolicies(dispatch, dispatch.set.validating)) {
       attempt(dispatch, loaded.policy, undefined, () => dispatchPolicy(dispatch, loaded, decisions));
       if (decisions.denials.length === 0) continue;
       if (dispatch.set.stopsAtDenial || dispatch.skipped.at(-1)?.cause instanceof OutOfWork) break;
@@ -129,7 +129,11 @@ function dispatchPolicy(dispatch: Dispatch, loaded: LoadedValidatingPolicy, deci
           const source = { policy: policy.name, binding: binding.name, param: paramName(param) };
           const trace = dispatch.trace(source);
           const { work, scopes } = dispatch;
-          const { validations, auditAnnotations } = validate(loaded, environment(param), { trace, work, scopes });
+          const { validations, auditAnnotations } = runValidatingPhase(loaded, environment(param), {
+            trace,
+            work,
+            scopes,
+          });
           const evaluation: Evaluation = { policy, binding, trace, decisions, dispatch };
           // The playground loads the code of exceptions at its first call.
           const results: readonly Excepted[] = dispatch.set.compiled.activeExceptions?.length

@@ -36,7 +36,7 @@ type Part = 'matchConditions' | 'validations' | 'messages' | 'auditAnnotations';
 /** The values for the expressions of a part. */
 export type ValidationEnvironment = (part: Part) => RootValues;
 
-export function validate(
+export function runValidatingPhase(
   loaded: LoadedValidatingPolicy,
   environment: ValidationEnvironment,
   context: ScopeContext,

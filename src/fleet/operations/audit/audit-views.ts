@@ -74,7 +74,7 @@ function excludedIn(name: string, cluster: Cluster): readonly string[] {
  * namespaces, deciding like its version of Kubernetes, and mutating in the order that its `settings` give. Rejects with
  * `StoreError` or `BundleError`.
  */
-export async function policiesIn(
+export async function loadViewPolicies(
   { archive, now }: Fleet,
   name: string,
   { digest, labels, excluded }: EnforcedView,

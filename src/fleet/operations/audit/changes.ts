@@ -3,19 +3,18 @@
  * policies differ, and what that does to a workload.
  */
 
-import { allPolicies } from '#engine/policy';
-import { storedRules, unjudgedRequests, type Workload } from '#authoring/check';
+import { type StoredWorkload, storedRules, unjudgedRequests } from '#authoring/check';
 import { boundRules } from '#authoring/simulate';
 import type { NamedRule } from '#engine/kubernetes';
-import { type CompiledPolicies, namesPolicy } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, namesPolicy } from '#engine/policy';
 import { canonicalJson } from '#runtime/bundle';
 import { EFFECTS } from '#runtime/report-schemas';
-import { isSameCheck, type Objection } from './findings.ts';
+import { isSameCheck, type WorkloadObjection } from './findings.ts';
 
-export type Effect = (typeof EFFECTS)[number];
+export type ChangeEffect = (typeof EFFECTS)[number];
 
-export interface WorkloadChange extends Workload {
-  readonly effect: Effect;
+export interface WorkloadChange extends StoredWorkload {
+  readonly effect: ChangeEffect;
   /** `<policy>: <message>`, or the paths that are patched otherwise. */
   readonly reasons: readonly string[];
   /** It violates a binding that only audits. `effect` is then `warns`, which older commands can read. */
@@ -24,8 +23,8 @@ export interface WorkloadChange extends Workload {
 
 /** What two sets of policies say about one workload. */
 export interface Verdicts {
-  readonly present: readonly Objection[];
-  readonly next: readonly Objection[];
+  readonly present: readonly WorkloadObjection[];
+  readonly next: readonly WorkloadObjection[];
   /** The paths at which their patches differ, each after the kind of its object. */
   readonly patched: readonly string[];
 }
@@ -36,7 +35,7 @@ export interface UnjudgedRequests {
   readonly requests: readonly string[];
 }
 
-export interface Difference {
+export interface ViewDifference {
   /** The names of the policies whose content, bindings, params, exceptions or order differ. */
   readonly policies: ReadonlySet<string>;
   /** The rules of the changed policies, before and after. An object that matches none of them keeps its verdict. */
@@ -47,7 +46,7 @@ export interface Difference {
 }
 
 /** Finds the policies that differ between two views of one cluster, and the rules of the objects that they match. */
-export function differenceOf(present: CompiledPolicies, next: CompiledPolicies): Difference {
+export function compareViews(present: CompiledPolicies, next: CompiledPolicies): ViewDifference {
   const before = contentsOf(present);
   const after = contentsOf(next);
   const names = [...before.keys(), ...after.keys()];
@@ -114,11 +113,13 @@ function contentsOf(view: CompiledPolicies): ReadonlyMap<string, string> {
  */
 export function noticedEffect(
   { present, next, patched }: Verdicts,
-  { policies, mutating }: Difference,
+  { policies, mutating }: ViewDifference,
 ): Pick<WorkloadChange, 'effect' | 'reasons' | 'onlyAudits'> | undefined {
-  const withResult = (all: readonly Objection[], result: Objection['result']): readonly Objection[] =>
-    all.filter((objection) => objection.result === result);
-  const gained = (result: Objection['result']): readonly Objection[] =>
+  const withResult = (
+    all: readonly WorkloadObjection[],
+    result: WorkloadObjection['result'],
+  ): readonly WorkloadObjection[] => all.filter((objection) => objection.result === result);
+  const gained = (result: WorkloadObjection['result']): readonly WorkloadObjection[] =>
     withResult(next, result).filter(
       (objection) => !withResult(present, result).some((other) => isSameCheck(objection, other)),
     );
@@ -130,7 +131,7 @@ export function noticedEffect(
     ({ policy }) => policy === '' || policies.has(policy) || mutating.has(policy),
   );
 
-  const reasonsOf: Readonly<Record<Effect, readonly string[]>> = {
+  const reasonsOf: Readonly<Record<ChangeEffect, readonly string[]>> = {
     denies: wasDenied ? [] : objectionTexts(gained('denied')),
     undecided: objectionTexts(undecided),
     // It was denied before, and fails a further check.
@@ -146,6 +147,6 @@ export function noticedEffect(
   return audited.length > 0 ? { effect: 'warns', reasons: audited, onlyAudits: true } : undefined;
 }
 
-function objectionTexts(objections: readonly Objection[]): readonly string[] {
+function objectionTexts(objections: readonly WorkloadObjection[]): readonly string[] {
   return [...new Set(objections.map(({ policy, message }) => (policy === '' ? message : `${policy}: ${message}`)))];
 }

@@ -9,14 +9,14 @@ import {
   NOT_DECODED,
   type ObjectFinding,
   type ObjectResult,
-  type Workload,
+  type StoredWorkload,
 } from '#authoring/check';
 import { keepingNote, notedExceptions } from '#engine/policy';
 import { cutUtf8 } from '#engine/values';
 import { type GAP_CODES, RESULTS } from '#runtime/report-schemas';
 
 /** What one check of one policy says about a workload. */
-export interface Objection {
+export interface WorkloadObjection {
   /** Empty when no policy is the cause. */
   readonly policy: string;
   /** Empty if the policy has one check without a name. */
@@ -30,7 +30,7 @@ export interface Objection {
   readonly dependsOnWriter?: true;
 }
 
-export interface AuditFinding extends Workload, Objection {}
+export interface AuditFinding extends StoredWorkload, WorkloadObjection {}
 
 /** Something that an audit could not read or judge, so that its findings may be incomplete. */
 export interface AuditGap {
@@ -49,7 +49,7 @@ export interface AuditGap {
 const MAX_MESSAGE_BYTES = 500;
 
 /** Converts a result's findings into objections. Errors that `failurePolicy: Ignore` lets pass are left out. */
-export function objectionsOf(verdict: ObjectResult): readonly Objection[] {
+export function objectionsOf(verdict: ObjectResult): readonly WorkloadObjection[] {
   // Variables are the only reason to skip a stored object. The skip's own text is not used: it would quote the object.
   if (isSkipped(verdict))
     return [{ policy: '', check: '', result: 'undecided', message: 'it has variables to substitute' }];
@@ -86,12 +86,12 @@ const ACTION_OF = {
 } as const;
 
 /** Converts an objection back into a finding, for the output formats of `check`. */
-export function asFinding(objection: Objection): ObjectFinding {
+export function asFinding(objection: WorkloadObjection): ObjectFinding {
   const { policy, check, message } = objection;
   return { policy, check, message, action: actionOf(objection), isAboutPods: false };
 }
 
-function actionOf({ result, message, dependsOnWriter }: Objection): ObjectFinding['action'] {
+function actionOf({ result, message, dependsOnWriter }: WorkloadObjection): ObjectFinding['action'] {
   if (dependsOnWriter) return 'DependsOnWriter';
 
   // An Exception turns a denial into a warning with a note. An imported PolicyException gives neither.
@@ -108,7 +108,7 @@ const UNTIL = / until ([\dTZ:.-]{20,24})\)/g;
  * Returns the earliest time after the audit at which an exception ends that its findings rely on, in milliseconds since
  * the epoch. `Infinity` if there is none.
  */
-export function firstEndOfExceptions(time: string, findings: readonly Objection[]): number {
+export function firstEndOfExceptions(time: string, findings: readonly WorkloadObjection[]): number {
   const audited = Date.parse(time);
   return findings
     .filter(({ result }) => result === 'excepted')
@@ -120,7 +120,10 @@ export function firstEndOfExceptions(time: string, findings: readonly Objection[
  * Merges more objections into those of a workload. Only the strongest for each check is kept, because the workload's
  * Pods fail in the same way as it does.
  */
-export function withObjections(known: readonly Objection[], more: readonly Objection[]): readonly Objection[] {
+export function withObjections(
+  known: readonly WorkloadObjection[],
+  more: readonly WorkloadObjection[],
+): readonly WorkloadObjection[] {
   const kept = [...known];
   for (const objection of more) {
     const index = kept.findIndex((other) => isSameCheck(objection, other));
@@ -136,10 +139,10 @@ export function withObjections(known: readonly Objection[], more: readonly Objec
  * Ranks an objection; lower is stronger. A verdict for a known writer, such as the controller of the Pods, says more
  * than one that depends on the writer.
  */
-function rankOf({ result, dependsOnWriter }: Objection): number {
+function rankOf({ result, dependsOnWriter }: WorkloadObjection): number {
   return dependsOnWriter ? RESULTS.length : RESULTS.indexOf(result);
 }
 
-export function isSameCheck(first: Objection, other: Objection): boolean {
+export function isSameCheck(first: WorkloadObjection, other: WorkloadObjection): boolean {
   return first.policy === other.policy && first.check === other.check;
 }

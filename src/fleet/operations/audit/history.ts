@@ -2,8 +2,7 @@
  * The trend of a cluster's violations. Each audit carries the counts of earlier days, so the store needs no extra
  * object and no clean-up.
  */
-import { DAY_MS } from '#engine/values';
-import { groupBy } from '#engine/values';
+import { DAY_MS, groupBy } from '#engine/values';
 import type { Audit } from './document.ts';
 import type { AuditFinding, AuditGap } from './findings.ts';
 

@@ -13,8 +13,8 @@ import { connectionOf, DEFAULT_OWNER_LABEL, isAudited } from '../documents/conne
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
 import { poll } from '../retry.ts';
-import { policiesIn, type Transition } from './audit-views.ts';
-import { differenceOf, type UnjudgedRequests, type WorkloadChange } from './changes.ts';
+import { loadViewPolicies, type Transition } from './audit-views.ts';
+import { compareViews, type UnjudgedRequests, type WorkloadChange } from './changes.ts';
 import { readAudit } from './document.ts';
 import type { AuditGap } from './findings.ts';
 import { readInventory } from './inventory.ts';
@@ -159,20 +159,21 @@ async function scanForImpact(
   } = fleet.project.clusters[name] ?? {};
   const known = connectionOf(name, cluster);
   const loadPolicies = async (kubernetes: string | undefined) => {
-    const next = await policiesIn(
+    const next = await loadViewPolicies(
       fleet,
       name,
       views.next,
       { kubernetes, celCosts },
       { ...known, failClosed, mutateFirst },
     );
-    const present = views.present && (await policiesIn(fleet, name, views.present, { kubernetes, celCosts }, known));
+    const present =
+      views.present && (await loadViewPolicies(fleet, name, views.present, { kubernetes, celCosts }, known));
     return { present: present ?? { ...next, validating: [], mutating: [] }, next };
   };
 
   // The version of Kubernetes is known only after `open`, and is not needed to see which policies differ.
   const planned = await loadPolicies(undefined);
-  const { rules, unjudged } = differenceOf(planned.present, planned.next);
+  const { rules, unjudged } = compareViews(planned.present, planned.next);
   const common = { cluster: name, ...(unjudged.length > 0 && { unjudged }) };
   if (rules.length === 0) return { ...common, source: 'unchanged', objects: 0, changes: [], gaps: [] };
 

@@ -1,5 +1,5 @@
 /** Reads an inventory as if it were the cluster. What the inventory lacks is an error, and never an empty list. */
-import { refuseLeftOut } from '#authoring/check';
+import { refuseMissingInventoryField } from '#authoring/check';
 import type { Query } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { groupResourceText } from '#engine/kubernetes';
@@ -62,7 +62,7 @@ export function inventoryReader({ resources, facts, unavailable }: Inventory): A
       const recorded = facts.find((fact) => fact.query === canonicalJson(query));
       const objects = recorded ? requireListed(recorded, query.resource) : fromResources(query);
       // A look-up must not decide by a value that the sender has left out as private.
-      if (query.lookup) for (const object of objects) refuseLeftOut(object, query.resource);
+      if (query.lookup) for (const object of objects) refuseMissingInventoryField(object, query.resource);
       return objects;
     },
   };

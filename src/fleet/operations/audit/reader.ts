@@ -1,5 +1,5 @@
 /** Reads a cluster for an audit: one request at a time, at a limited rate, without Secrets, and without writing. */
-import { type ClusterClient, type ClusterLister, hasCode, type ServedResource } from '#cluster-client';
+import { type ClusterClient, type ClusterLister, type DiscoveredResource, hasCode } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, timeSince } from '#engine/values';
 import type { Fleet } from '../fleet.ts';
@@ -60,7 +60,7 @@ export function auditReader({ cluster, now, sleep }: Fleet, context: string, max
 }
 
 /** Throws `InputError` for the resource of Secrets. */
-export function refuseSecrets({ group, resource }: ServedResource): void {
+export function refuseSecrets({ group, resource }: DiscoveredResource): void {
   if (group === '' && resource === 'secrets')
     throw new UnreadSecrets('audits read no Secret; `postern check --all` judges them with your own rights');
 }

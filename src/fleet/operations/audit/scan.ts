@@ -8,18 +8,18 @@ import {
   judgeFor,
   type ObjectToJudge,
   objectsInCluster,
-  type Workload,
+  type StoredWorkload,
   workloadOf,
 } from '#authoring/check';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
-import { differenceOf, noticedEffect, type Verdicts, type WorkloadChange } from './changes.ts';
+import { compareViews, noticedEffect, type Verdicts, type WorkloadChange } from './changes.ts';
 import {
   type AuditFinding,
   type AuditGap,
   isSameCheck,
-  type Objection,
   objectionsOf,
+  type WorkloadObjection,
   withObjections,
 } from './findings.ts';
 import { type AuditReader, gapOf } from './reader.ts';
@@ -37,7 +37,9 @@ export interface ScanRequest {
    */
   readonly enforcedRules?: readonly NamedRule[];
   /** Filters the workloads for which findings, and changes, are kept. By default they are kept for all. */
-  readonly keeps?: { findings(workload: Workload): boolean; changes(workload: Workload): boolean } | undefined;
+  readonly keeps?:
+    | { findings(workload: StoredWorkload): boolean; changes(workload: StoredWorkload): boolean }
+    | undefined;
   /** The scan stops at this many objections, counting both sets of policies together. */
   readonly mostFindings: number;
   /** Called now and then with the number of objects so far. It returns why the scan must stop, if it must. */
@@ -57,7 +59,7 @@ export interface Scan {
 
 interface ScanFindings extends Verdicts {
   /** Violations of the stored objects that a patch would cure. They deny no request, so an impact omits them. */
-  readonly unpatched: readonly Objection[];
+  readonly unpatched: readonly WorkloadObjection[];
 }
 
 const NO_VERDICTS: ScanFindings = { present: [], next: [], patched: [], unpatched: [] };
@@ -126,12 +128,12 @@ function listResults(
   workloads: ReadonlyMap<string, ScanFindings>,
   { present, next, keeps }: ScanRequest,
 ): Pick<Scan, 'findings' | 'changes'> {
-  const difference = next && differenceOf(present, next);
+  const difference = next && compareViews(present, next);
   const findings: AuditFinding[] = [];
   const changes: WorkloadChange[] = [];
 
   for (const [key, verdicts] of workloads) {
-    const workload: Workload = JSON.parse(key);
+    const workload: StoredWorkload = JSON.parse(key);
     const effect = difference && noticedEffect(verdicts, difference);
     if (keeps?.findings(workload) !== false)
       findings.push(...presentObjections(verdicts).map((objection) => ({ ...workload, ...objection })));
@@ -141,7 +143,7 @@ function listResults(
 }
 
 /** Returns a workload's violations under the present policies, including those that a patch would cure. */
-function presentObjections({ present, unpatched }: ScanFindings): readonly Objection[] {
+function presentObjections({ present, unpatched }: ScanFindings): readonly WorkloadObjection[] {
   return [...present, ...unpatched.filter((objection) => !present.some((known) => isSameCheck(known, objection)))];
 }
 

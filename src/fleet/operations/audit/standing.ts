@@ -1,7 +1,8 @@
 /** Reads the audits of a fleet, and says of each how far it can be trusted. */
-import { MINUTE_MS } from '#engine/values';
+
 import pMap from 'p-map';
 import { age } from '#authoring/output';
+import { MINUTE_MS } from '#engine/values';
 import type { Project } from '#fleet/project';
 import { type BundleStore, type Channel, type Cluster, canonicalJson, readChannel } from '#runtime/bundle';
 import { readClusters } from '../documents/clusters.ts';

@@ -1,6 +1,6 @@
 /** What a scan reads before the objects: the facts, the defaults of admission plugins, and the owners of namespaces. */
 import { pluginObjects } from '#authoring/check';
-import { sourceOf } from '#authoring/files';
+import { factSourceOf } from '#authoring/files';
 import type { Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { groupResourceText } from '#engine/kubernetes';
@@ -52,7 +52,7 @@ export async function readSurroundings(
   const owners = [...namespaces]
     .map(([name, namespace]) => [name, stringAt(namespace, 'metadata', 'labels', ownerLabel)] as const)
     .filter(([, owner]) => owner !== '');
-  return { facts: sourceOf(document), objects, namespaces, owners: new Map(owners), gaps };
+  return { facts: factSourceOf(document), objects, namespaces, owners: new Map(owners), gaps };
 }
 
 /** Marks the gaps that only a shadow has. `all` was read with the shadow, and `enforced` without it. */

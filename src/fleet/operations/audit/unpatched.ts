@@ -4,7 +4,7 @@
  */
 import { isSkipped, judgeFor, type ObjectResult, type ObjectToJudge } from '#authoring/check';
 import { once } from '#engine/values';
-import { type Objection, objectionsOf } from './findings.ts';
+import { objectionsOf, type WorkloadObjection } from './findings.ts';
 
 /**
  * Begins the message of such a violation. Its result is `audited`, because the next request for the object gets the
@@ -15,7 +15,7 @@ import { type Objection, objectionsOf } from './findings.ts';
  */
 export const NEVER_PATCHED = 'it complies only through a patch that it never got, so recreate it: ';
 
-const VIOLATIONS: readonly Objection['result'][] = ['denied', 'warned', 'audited'];
+const VIOLATIONS: readonly WorkloadObjection['result'][] = ['denied', 'warned', 'audited'];
 
 /**
  * Creates a function that judges a stored object again without the mutating policies, and returns its violations. It
@@ -24,7 +24,7 @@ const VIOLATIONS: readonly Objection['result'][] = ['denied', 'warned', 'audited
  */
 export function unpatchedJudge(
   setup: Parameters<typeof judgeFor>[0],
-): (subject: ObjectToJudge, usual: ObjectResult) => Promise<readonly Objection[]> {
+): (subject: ObjectToJudge, usual: ObjectResult) => Promise<readonly WorkloadObjection[]> {
   const { compiled } = setup;
   const withoutPatches = once(() => judgeFor({ ...setup, compiled: { ...compiled, mutating: [] } }, () => undefined));
 

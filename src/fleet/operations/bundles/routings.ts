@@ -3,12 +3,11 @@
  * provided for it.
  */
 
-import { allPolicies } from '#engine/policy';
 import { createHash } from 'node:crypto';
 import { planRouting, type Routing, type RoutingOptions, uncoveredBindings } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { Labels } from '#engine/kubernetes';
-import { type CompiledPolicies, namesPolicy, paramConflicts, viewOf } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, namesPolicy, paramConflicts, viewOf } from '#engine/policy';
 import { hasRange, policiesOfEntry } from '#engine/webhook';
 import {
   BundleError,

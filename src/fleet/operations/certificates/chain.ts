@@ -18,7 +18,7 @@ export function certificatesIn(pem: string): readonly X509Certificate[] {
 }
 
 /** The names and IP addresses that a certificate is for. */
-export function hostsOf({ subjectAltName = '' }: X509Certificate): readonly string[] {
+export function certificateHostsOf({ subjectAltName = '' }: X509Certificate): readonly string[] {
   return [...subjectAltName.matchAll(/(?:DNS|IP Address):([^,]+)/g)].map(([, host = '']) => host);
 }
 

@@ -8,7 +8,7 @@
 import { isIP } from 'node:net';
 import { isAddress } from '#fleet/project';
 import type { Fleet } from '../fleet.ts';
-import { certificatesIn, hostOf, hostsOf } from './chain.ts';
+import { certificateHostsOf, certificatesIn, hostOf } from './chain.ts';
 import { isKeyOf, isRenewable, secretFilePath } from './renewal.ts';
 
 export interface Reissue {
@@ -40,5 +40,5 @@ export async function neededReissue({ project, readFile }: Fleet): Promise<Reiss
   const [, commonName] = /^CN=(postern.*)$/.exec(certificate.subject) ?? [];
   const key = (await readFile(secretFilePath(project, 'tls.key'))) ?? '';
   if (commonName === undefined || !isKeyOf(certificate, key)) return undefined;
-  return { path, newHost, oldHosts: hostsOf(certificate), commonName, key };
+  return { path, newHost, oldHosts: certificateHostsOf(certificate), commonName, key };
 }

@@ -24,7 +24,7 @@ import { installedIn } from '../objects/installed.ts';
 import { observeInStore } from '../observe/in-store.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { poll } from '../retry.ts';
-import { certificatesIn, hostOf, hostsOf, presentedChain } from './chain.ts';
+import { certificateHostsOf, certificatesIn, hostOf, presentedChain } from './chain.ts';
 
 /** Makes a certificate and its key, in PEM. */
 export type Certify = (hosts: readonly string[]) => Promise<{ readonly cert: string; readonly key: string }>;
@@ -71,7 +71,7 @@ export async function beginRenewal(fleet: Fleet, certify: Certify): Promise<stri
   }
 
   if (!next) {
-    const { cert, key } = await certify([...new Set([hostOf(new URL(urlOf(project))), ...hostsOf(first)])]);
+    const { cert, key } = await certify([...new Set([hostOf(new URL(urlOf(project))), ...certificateHostsOf(first)])]);
     await fleet.writeFile(secretFilePath(project, 'tls.next.key'), key, KEY_MODE);
     await fleet.writeFile(secretFilePath(project, 'tls.crt'), `${trusted.join('')}${cert}`, {});
   }

@@ -19,12 +19,12 @@ import { changeLines } from '../diff/diff.ts';
 import { RENEW_CREDENTIALS } from '../diff/settings.ts';
 import { isExpired } from '../documents/channels.ts';
 import type { Fleet } from '../fleet.ts';
-import { asObject, installedIn, isVacated, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
+import { configurationAsJson, installedIn, isVacated, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, joinReferences, refuseForeign } from '../objects/objects.ts';
 import { retryWhileDenied } from '../objects/suspend.ts';
 import type { ProbeFailure, ProbeResult } from '../observe/probe.ts';
 import { awaitServing, probeCluster, SETTLE_MS } from '../observe/probe.ts';
-import { explainFailure } from '../observe/probe-cause.ts';
+import { explainProbeFailure } from '../observe/probe-cause.ts';
 import { observeSnapshot } from '../observe/snapshot.ts';
 import type { Plan } from '../plan/plan.ts';
 import { preflightConfiguration } from '../render/configurations.ts';
@@ -34,7 +34,7 @@ import { applyEarlyExceptions } from './excepted-objects.ts';
 import { withRenewal } from './live-facts.ts';
 import { DELIVERED_IN_OUTAGE, loosen, outageDelivery, showsOutage, unneededNative } from './loosen.ts';
 import { applyNative, applyNativeAndWait, pruneNative } from './native-order.ts';
-import type { Delivery, Preparation, Verify } from './prepare.ts';
+import type { DeliveryResult, Preparation, Verify } from './prepare.ts';
 import { applyRights, prepareFunction, tryToApplyRights, withOldSources } from './prepare.ts';
 import { endRotation, isSaved, updateRecord } from './record.ts';
 import { hasNewRanges, restoreRanges } from './source-ranges.ts';
@@ -43,7 +43,7 @@ import { hasNewRanges, restoreRanges } from './source-ranges.ts';
  * Applies a plan to its cluster. A failed probe is returned as `failure`. Throws `InputError` if the cluster cannot be
  * read or changed.
  */
-export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> {
+export async function applyPlan(fleet: Fleet, planned: Plan): Promise<DeliveryResult> {
   const { name } = planned.request;
   const client = fleet.cluster(planned.connection.context);
   const actions = changeLines(planned.request, planned.changes);
@@ -99,7 +99,7 @@ async function applyWithoutProbe(
   { plan, cluster }: Preparation,
   failure: ProbeFailure,
   actions: readonly string[],
-): Promise<Delivery> {
+): Promise<DeliveryResult> {
   const client = fleet.cluster(plan.connection.context);
   const reason = await describeFailure(fleet, plan, cluster, failure);
   const { isPossible, advice } = outageDelivery(plan);
@@ -125,7 +125,7 @@ async function describeFailure(fleet: Fleet, plan: Plan, cluster: Cluster, failu
   if (failure.isAboutFacts) return failure.reason;
 
   const caller = { token: plan.secrets.callerToken, routing: plan.served.routing };
-  return explainFailure(fleet, plan.request.name, cluster, failure, caller);
+  return explainProbeFailure(fleet, plan.request.name, cluster, failure, caller);
 }
 
 /** Does steps 1 and 2. It skips both for a cluster that already has everything, which needs only the last probe. */
@@ -220,7 +220,9 @@ const OLDER_SERVER: ProbeResult = {
 const preflight: Verify = async (fleet, { connection, address, served }) => {
   const client = fleet.cluster(connection.context);
   // Through `changesFor`, so that a foreign configuration of this name is not replaced.
-  const { apply, foreign } = await changesFor(client, [asObject(preflightConfiguration(address, connection))]);
+  const { apply, foreign } = await changesFor(client, [
+    configurationAsJson(preflightConfiguration(address, connection)),
+  ]);
   refuseForeign(foreign);
   await client.apply(apply);
   if (connection.sourceRanges) await fleet.sleep(SETTLE_MS);

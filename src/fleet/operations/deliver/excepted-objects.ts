@@ -3,7 +3,7 @@ import { referenceOf, referenceText } from '#cluster-client';
 import { isParamWatch } from '#compiler/native';
 import type { Fleet } from '../fleet.ts';
 import { addEarlyExceptions } from '../installation/early-exceptions.ts';
-import { asObject, isMutating, withEntries } from '../objects/installed.ts';
+import { configurationAsJson, isMutatingConfiguration, withEntries } from '../objects/installed.ts';
 import { withResourceVersion } from '../objects/objects.ts';
 import { type Plan, planCluster } from '../plan/plan.ts';
 import { unneededNative } from './loosen.ts';
@@ -20,10 +20,12 @@ export async function applyEarlyExceptions(fleet: Fleet, plan: Plan): Promise<Pl
   if (facts.source !== 'live' || excepted.length === 0 || routing?.lacks === 'conditions') return plan;
 
   const client = fleet.cluster(connection.context);
-  const validating = (installed?.configurations ?? []).filter((configuration) => !isMutating(configuration));
+  const validating = (installed?.configurations ?? []).filter(
+    (configuration) => !isMutatingConfiguration(configuration),
+  );
   await client.apply(
     validating.map((present) =>
-      withResourceVersion(asObject(present), withEntries(addEarlyExceptions(present, excepted), {})),
+      withResourceVersion(configurationAsJson(present), withEntries(addEarlyExceptions(present, excepted), {})),
     ),
   );
 

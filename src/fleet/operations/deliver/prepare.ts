@@ -39,7 +39,7 @@ export interface Preparation {
 }
 
 /** What a delivery did. */
-export interface Delivery {
+export interface DeliveryResult {
   readonly plan: Plan;
   readonly actions: readonly string[];
   /** The revision that a probe has proved. */

@@ -13,7 +13,7 @@ import { connectionOf, senderKeyOf, storedConnection } from '../documents/connec
 import type { Fleet } from '../fleet.ts';
 import { listChangedObjects } from '../gitops/changed-objects.ts';
 import type { Exported } from '../gitops/folder.ts';
-import { NATIVE, secretsPath, WEBHOOKS, yamlOf } from '../gitops/folder.ts';
+import { formatExportedYaml, NATIVE, secretsPath, WEBHOOKS } from '../gitops/folder.ts';
 import { digestOfCopies } from '../installation/native-copies.ts';
 import { canMatchWrite, type ObjectWrite } from '../installation/own-denials.ts';
 import { indexObjects } from '../objects/objects.ts';
@@ -25,7 +25,7 @@ import { tokenDigest } from '../tokens.ts';
 import { without } from '../without.ts';
 import { withFreshReserve } from './copy-reserve.ts';
 import { DELIVERED_IN_OUTAGE, outageDelivery, showsOutage, unneededNative } from './loosen.ts';
-import type { Delivery } from './prepare.ts';
+import type { DeliveryResult } from './prepare.ts';
 import { prepareFunction, probeFromHere } from './prepare.ts';
 import { saveCluster, updateRecord } from './record.ts';
 
@@ -33,7 +33,7 @@ import { saveCluster, updateRecord } from './record.ts';
  * Prepares the function for a plan, and writes the cluster's files. If the probe fails, it writes only what is safe
  * without one. `exported` is what the plan found in the folder. Throws `InputError`.
  */
-export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported): Promise<Delivery> {
+export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported): Promise<DeliveryResult> {
   const { plan, cluster, failure } = await prepareFunction(fleet, planned);
   // Write everything if the probe has passed, or if it lacks only facts and the plan's files already allow for that.
   if (!failure || (failure.isAboutFacts && plan.lacksFacts))
@@ -102,7 +102,7 @@ async function writeAll(
   plan: Plan,
   saved: Cluster,
   nativeDigest = plan.nativeCopies.digest,
-): Promise<Delivery> {
+): Promise<DeliveryResult> {
   const { request, changes, keepsWebhooks } = plan;
   // Clear `unwritten` before writing the files. If the run were killed in between with the opposite order, a later sync
   // would take a routing that is in use for unwritten, and drop it together with its facts.
@@ -176,7 +176,7 @@ async function writeSecrets(fleet: Fleet, plan: Plan): Promise<readonly string[]
   };
   const keySecrets = keepsKey ? (present.exported?.secrets.slice(1) ?? []) : facts.secrets;
   // The token's Secret must be the first: gitops/recover.ts reads it from there.
-  const text = yamlOf([tokenSecret, ...keySecrets]);
+  const text = formatExportedYaml([tokenSecret, ...keySecrets]);
 
   const ignore = join(dirname(path), '.gitignore');
   if ((await fleet.readFile(ignore)) !== '*\n') await fleet.writeFile(ignore, '*\n', {});

@@ -10,7 +10,7 @@ import type { JsonObject } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';
 import { senderKeyOf } from '../documents/connection.ts';
-import { asObject, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
+import { configurationAsJson, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import type { ExistingObjects, ObjectChanges } from '../objects/objects.ts';
 import { actionsOf, joinReferences, marked, NO_CHANGES, objectChanges } from '../objects/objects.ts';
 import { hasUnmarkedRights } from '../objects/older-rights.ts';
@@ -36,7 +36,7 @@ export interface Changes {
  * Lists the settings, objects and files that must change so that the cluster has what `target` says. An object that
  * plan/present.ts has not read counts as missing.
  */
-export function diff(target: ClusterTarget, present: PresentState): Changes {
+export function diffCluster(target: ClusterTarget, present: PresentState): Changes {
   const { objects, natives, exported } = present;
   const { provider, record } = target.connection;
   const compare = (wanted: readonly JsonObject[], owned: readonly ObjectReference[]): ObjectChanges =>
@@ -66,12 +66,14 @@ export function changeLines(request: ClusterRequest, changes: Changes): readonly
 
 /** Returns the configurations to apply: those that have webhooks. One without any is deleted instead. */
 export function wantedWebhooks({ configurations }: Pick<WantedState, 'configurations'>): readonly JsonObject[] {
-  return configurations.filter(({ object }) => object.webhooks?.length).map(({ object }) => asObject(object));
+  return configurations
+    .filter(({ object }) => object.webhooks?.length)
+    .map(({ object }) => configurationAsJson(object));
 }
 
 /** Names the configurations that a sync deletes unless they are wanted: all rendered ones, and the preflight. */
 export function ownedWebhooks({ configurations }: Pick<WantedState, 'configurations'>): readonly ObjectReference[] {
-  return [...configurations.map(({ object }) => referenceOf(asObject(object))), PREFLIGHT_REFERENCE];
+  return [...configurations.map(({ object }) => referenceOf(configurationAsJson(object))), PREFLIGHT_REFERENCE];
 }
 
 /** Compares the objects and Secrets of `target.facts`, such as the sender and its roles, with those in the cluster. */

@@ -9,6 +9,7 @@ import type { Exported } from '../gitops/folder.ts';
 import {
   CHART,
   FACTS,
+  formatExportedYaml,
   KUSTOMIZATION,
   kustomizationText,
   NATIVE,
@@ -18,12 +19,11 @@ import {
   WAITING,
   WEBHOOKS,
   withHeader,
-  yamlOf,
 } from '../gitops/folder.ts';
 import { chartAnnotations } from '../gitops/recover.ts';
 import { webhooksText } from '../gitops/webhooks-file.ts';
 import { addEarlyExceptions } from '../installation/early-exceptions.ts';
-import { asObject, isMutating, isVacated } from '../objects/installed.ts';
+import { configurationAsJson, isMutatingConfiguration, isVacated } from '../objects/installed.ts';
 import { marked } from '../objects/objects.ts';
 import { failingOpen } from '../objects/suspend.ts';
 import type { ClusterRequest } from '../render/input.ts';
@@ -52,9 +52,11 @@ export function fileChanges(
   const { request, facts, nativeCopies, document, waitsFor } = target;
   const webhooks = target.keepsWebhooks ? keptWebhooks(target, exported, routing, excepted) : newWebhooks(target);
   const resources = {
-    [FACTS]: withHeader(facts.areDelivered ? yamlOf(facts.objects.map(withoutSubstitution)) : ''),
+    [FACTS]: withHeader(facts.areDelivered ? formatExportedYaml(facts.objects.map(withoutSubstitution)) : ''),
     [WEBHOOKS]: webhooks,
-    [NATIVE]: withHeader(yamlOf([...nativeCopies.objects.map(marked).map(withoutSubstitution), ...keptNative])),
+    [NATIVE]: withHeader(
+      formatExportedYaml([...nativeCopies.objects.map(marked).map(withoutSubstitution), ...keptNative]),
+    ),
   };
 
   const annotations = chartAnnotations(request, document);
@@ -65,7 +67,9 @@ export function fileChanges(
     [TEMPLATE]: withHeader(`${tokenGuard(target)}${templateText(webhooks)}`),
     [WAITING]:
       waitsFor.length > 0 ? withHeader(`The next sync finishes a change. It ${waitingText(waitsFor)}.\n`) : undefined,
-    [CHART]: withHeader(yamlOf([{ apiVersion: 'v2', name: 'postern-cluster', version: '1.0.0', annotations }])),
+    [CHART]: withHeader(
+      formatExportedYaml([{ apiVersion: 'v2', name: 'postern-cluster', version: '1.0.0', annotations }]),
+    ),
   };
   return Object.entries(texts).flatMap(([file, text]) => (exported.files[file] === text ? [] : [{ file, text }]));
 }
@@ -87,8 +91,10 @@ export function keptWebhooks(
     : exported.webhooks;
 
   const opened = failingOpen(connection, kept, routing);
-  if (opened.length > 0) return withHeader(yamlOf(opened));
-  return addsConditions ? withHeader(yamlOf(kept.map(asObject))) : (exported.files[WEBHOOKS] ?? '');
+  if (opened.length > 0) return withHeader(formatExportedYaml(opened));
+  return addsConditions
+    ? withHeader(formatExportedYaml(kept.map(configurationAsJson)))
+    : (exported.files[WEBHOOKS] ?? '');
 }
 
 /** The path of a `FileChange`. Only an export has any. */
@@ -101,10 +107,11 @@ export function exportedPath({ name, delivery }: ClusterRequest, file: string): 
 function newWebhooks({ request, connection, configurations, secrets }: ClusterTarget): string {
   // A configuration without webhooks is left out of the file. The exception is the one that a change of `mutateFirst`
   // has vacated, while there are mutations: it must not be pruned before its successor is applied.
-  const mutates = configurations.some(({ object }) => isMutating(object) && object.webhooks?.length);
+  const mutates = configurations.some(({ object }) => isMutatingConfiguration(object) && object.webhooks?.length);
   const written = configurations.filter(
     ({ object }) =>
-      object.webhooks?.length || (mutates && isVacated(referenceOf(asObject(object)), connection.mutateFirst)),
+      object.webhooks?.length ||
+      (mutates && isVacated(referenceOf(configurationAsJson(object)), connection.mutateFirst)),
   );
 
   const text = webhooksText(written);

@@ -10,7 +10,7 @@ import { isHoldingChannel } from '../documents/channels.ts';
 import type { Connection } from '../documents/connection.ts';
 import { connectionOf, OWN_NAMESPACE, routingOptionsOf, senderKeyOf } from '../documents/connection.ts';
 import type { Endpoint } from '../objects/installed.ts';
-import { endpointOf } from '../objects/installed.ts';
+import { webhookEndpointOf } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import { timeoutOf } from '../render/configurations.ts';
 import { labelsText } from '../rollout/views.ts';
@@ -121,10 +121,10 @@ export function settingChanges(target: ClusterTarget, present: PresentState): re
     return [{ text: `connect, ${mode}`, needsProbe: true }, ...rights];
   }
 
-  const endpoint = installed && endpointOf(installed.configurations);
+  const endpoint = installed && webhookEndpointOf(installed.configurations);
   const oldConnection = { ...connectionOf(request.name, before), ...handWrittenSettings(present, connection) };
   const old: SettingsSide = { document: before, connection: oldConnection, routing, endpoint };
-  const wantedEndpoint = endpoint && endpointOf(configurations.map(({ object }) => object));
+  const wantedEndpoint = endpoint && webhookEndpointOf(configurations.map(({ object }) => object));
   const next: SettingsSide = { document, connection, routing: undefined, endpoint: wantedEndpoint };
 
   const losesPrefilter = (routing ?? old.connection).prefilter && !connection.prefilter;

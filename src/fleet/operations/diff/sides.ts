@@ -8,7 +8,7 @@ import type { EarlyException } from '../installation/early-exceptions.ts';
 import type { Installed } from '../objects/installed.ts';
 import type { ExistingObjects } from '../objects/objects.ts';
 import type { RenderInput } from '../render/input.ts';
-import { render } from '../render/render.ts';
+import { renderCluster } from '../render/render.ts';
 import type { WantedState } from '../render/wanted.ts';
 
 /** What a cluster should have, and what that was rendered for. */
@@ -42,5 +42,5 @@ export interface PresentState {
  */
 export function renderTarget(input: RenderInput): ClusterTarget {
   const { request, secrets, observed } = input;
-  return { ...render(input), request, secrets, observed };
+  return { ...renderCluster(input), request, secrets, observed };
 }

@@ -52,7 +52,7 @@ export async function existingChannel(store: BundleStore, name: string): Promise
 
 /** The names of all channels. */
 export async function channelNames(store: BundleStore): Promise<readonly string[]> {
-  return namesIn(store, FOLDERS.channels);
+  return listDocumentNames(store, FOLDERS.channels);
 }
 
 /** How many characters of a channel's name are kept in those of its holding channels. */
@@ -83,7 +83,7 @@ export function channelBeforeHolding(name: string): string {
 }
 
 /** The names of the documents in a folder of the store. */
-export async function namesIn(store: BundleStore, folder: string): Promise<readonly string[]> {
+export async function listDocumentNames(store: BundleStore, folder: string): Promise<readonly string[]> {
   const names = (await store.list(folder)).map((key) => key.slice(folder.length));
   return names.filter((name) => !name.includes('/')).map((name) => name.replace(/\.json$/, ''));
 }

@@ -19,11 +19,11 @@ import {
   timeAfter,
 } from '#runtime/bundle';
 import { IN_PARALLEL } from '../fleet.ts';
-import { channelNames, isHoldingChannel, iso, namesIn } from './channels.ts';
+import { channelNames, isHoldingChannel, iso, listDocumentNames } from './channels.ts';
 
 /** The names of all clusters, also of removed ones. */
 export async function clusterNames(store: BundleStore): Promise<readonly string[]> {
-  return namesIn(store, FOLDERS.clusters);
+  return listDocumentNames(store, FOLDERS.clusters);
 }
 
 /** The document of a cluster; `undefined` when it has none or was removed. */

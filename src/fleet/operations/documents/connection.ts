@@ -202,7 +202,7 @@ export function declarationOf(project: Project, name: string, cluster: Cluster):
 /**
  * Returns the labels that a cluster should have: from `postern.yaml` if that declares it, and otherwise from the store.
  */
-export function labelsOf(project: Project, name: string, cluster: Cluster | undefined): Labels {
+export function wantedLabelsOf(project: Project, name: string, cluster: Cluster | undefined): Labels {
   return (declaredIn(project, name) ?? connectionOf(name, cluster)).labels ?? {};
 }
 

@@ -13,7 +13,7 @@ import { timeSince } from '#engine/values';
 import { StoreError } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
 import { iso } from './channels.ts';
-import { type Note, readNote } from './notes.ts';
+import { readNote, type StoredNote } from './notes.ts';
 
 /** The note `notes/lease.json`. Commands of different releases share it, so a new field must be optional. */
 const LEASE = v.object({
@@ -68,7 +68,7 @@ export async function withLease<Result>(
 /** This command's side of the lease. */
 interface LeaseHandle {
   /** Takes the lease by replacing a note that was read. Returns false if somebody else has changed it since. */
-  take(note: Note<Lease>): Promise<boolean>;
+  take(note: StoredNote<Lease>): Promise<boolean>;
   /** Rejects with `Overtaken` unless this command holds the lease. */
   require(): Promise<unknown>;
   /**
@@ -98,7 +98,7 @@ function createLease(fleet: Fleet, holder: string, command: string): LeaseHandle
   const content = (): Lease => ({ id, holder, command, since: since ?? '', expires: iso(fleet.now() + LEASE_MS) });
   const stopError = (why: string): Overtaken =>
     new Overtaken(`this ${command} stopped, because ${why}; see \`postern status\`, then run it again`);
-  const readHeldNote = async (): Promise<Note<Lease>> => {
+  const readHeldNote = async (): Promise<StoredNote<Lease>> => {
     const note = await readLease(fleet);
     if (note.value?.id === id && !note.value.released) return note;
     throw stopError(note.value ? `${holderText(note.value)} took over` : 'its lease is gone');
@@ -133,7 +133,7 @@ function createLease(fleet: Fleet, holder: string, command: string): LeaseHandle
 
 /** Waits until the lease is free or its holder is dead, and takes it. Rejects with `StoreError`. */
 async function acquire(fleet: Fleet, lease: LeaseHandle, isUrgent: boolean): Promise<void> {
-  let lastNote: Note<Lease> | undefined;
+  let lastNote: StoredNote<Lease> | undefined;
   // Both count since the note last changed.
   let sleptMs = 0;
   let refusals = 0;
@@ -199,7 +199,7 @@ function fenced(fleet: Fleet, { require: requireLease, keepUp }: LeaseHandle): F
   };
 }
 
-function readLease({ store }: Fleet): Promise<Note<Lease>> {
+function readLease({ store }: Fleet): Promise<StoredNote<Lease>> {
   return readNote(store, 'lease', LEASE);
 }
 

@@ -15,7 +15,7 @@ import {
 /** The store format in which notes are written. Raising it locks out older commands, which refuse a newer note. */
 const NOTE_FORMAT = 3;
 
-export interface Note<Value> {
+export interface StoredNote<Value> {
   /** Absent when there is no note, or a damaged one. */
   readonly value: Value | undefined;
   readonly etag: string | undefined;
@@ -33,7 +33,7 @@ export async function readNote<Schema extends GenericSchema<unknown, object>>(
   store: BundleStore,
   name: string,
   schema: Schema,
-): Promise<Note<Read<Schema>>> {
+): Promise<StoredNote<Read<Schema>>> {
   const key = `${FOLDERS.notes}${name}.json`;
   const got = await store.get(key, { maxBytes: MAX_DOCUMENT_BYTES });
   const found = got.kind === 'object' ? got : undefined;

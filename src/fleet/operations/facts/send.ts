@@ -26,7 +26,7 @@ import type { Fleet } from '../fleet.ts';
 import { assumedRoutings, withWholeParams } from './older-snapshot.ts';
 import { snapshotReadersOf } from './readers.ts';
 
-export interface Sent {
+export interface SentFacts {
   /** The facts that the snapshot holds, or should hold if there are `failures`. Empty when the cluster needs none. */
   readonly scope: FactsScope;
   /** The cluster's kubectl context. */
@@ -73,7 +73,7 @@ export async function sendFacts(
   name: string,
   givenContext?: string,
   options: SendOptions = {},
-): Promise<Sent> {
+): Promise<SentFacts> {
   const { store, project } = fleet;
   const { check, mirrors, isPastGrace = false, delayMs, send = createSendSnapshot() } = options;
   const { readers = (cluster: Cluster) => snapshotReadersOf(fleet, name, cluster) } = options;
@@ -153,7 +153,7 @@ export async function sendFactsOnce(
   name: string,
   context?: string,
   options: Pick<SendOptions, 'check'> = {},
-): Promise<Sent> {
+): Promise<SentFacts> {
   try {
     return await sendFacts(fleet, name, context, options);
   } catch (error) {

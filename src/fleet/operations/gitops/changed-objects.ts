@@ -2,17 +2,17 @@
 import { referenceOf, referenceText } from '#cluster-client';
 import { type JsonObject, stringAt } from '#engine/values';
 import type { ObjectWrite } from '../installation/own-denials.ts';
-import { DIGEST, indexObjects } from '../objects/objects.ts';
+import { DIGEST_ANNOTATION, indexObjects } from '../objects/objects.ts';
 import { type Exported, FACTS, sharedObjectsIn } from './folder.ts';
 
 /**
  * Lists the `wanted` objects that are new or changed, each with its exported version. They must have the annotation
- * `DIGEST`. Parsing is slow in a large fleet, so only documents with another digest are parsed.
+ * `DIGEST_ANNOTATION`. Parsing is slow in a large fleet, so only documents with another digest are parsed.
  */
 export function listChangedObjects(wanted: readonly JsonObject[], { files }: Exported): readonly ObjectWrite[] {
   const documents = (files[FACTS] ?? '').split(/^---\r?\n/m);
   const isTextOf = (text: string, object: JsonObject): boolean =>
-    text.includes(stringAt(object, 'metadata', 'annotations', DIGEST));
+    text.includes(stringAt(object, 'metadata', 'annotations', DIGEST_ANNOTATION));
 
   const changed = wanted.filter((object) => !documents.some((text) => isTextOf(text, object)));
   const outdated = documents.filter((text) => !wanted.some((object) => isTextOf(text, object)));

@@ -11,7 +11,7 @@ import { InputError } from '#engine/diagnostics';
 import { type JsonObject, memo, parseJson, stringifyJson } from '#engine/values';
 import { type CredentialsMode, type Project, SECRETS, tokenVariable } from '#fleet/project';
 import type { Disk } from '../fleet.ts';
-import { manifestText, objectsIn } from '../objects/manifest-text.ts';
+import { manifestText, parseManifestObjects } from '../objects/manifest-text.ts';
 import { SENDER_PARTS, sharedByClusters } from './shared-text.ts';
 import { webhooksIn } from './webhooks-file.ts';
 
@@ -65,7 +65,7 @@ export async function readExport(disk: Disk, folder: string, secrets: string): P
   return {
     files,
     chart: sharedObjectsIn(files[CHART])[0],
-    secrets: objectsIn(await disk.readFile(secrets)),
+    secrets: parseManifestObjects(await disk.readFile(secrets)),
     webhooks: webhooksIn(files[WEBHOOKS]),
     native: sharedObjectsIn(files[NATIVE]),
   };
@@ -90,7 +90,7 @@ const MANIFESTS = [FACTS, WEBHOOKS, NATIVE];
 
 /** Builds the text of kustomization.yaml. `more` are further fields of it. */
 export function kustomizationText(more: JsonObject = {}): string {
-  return yamlOf([
+  return formatExportedYaml([
     { apiVersion: 'kustomize.config.k8s.io/v1beta1', kind: 'Kustomization', resources: MANIFESTS, ...more },
   ]);
 }
@@ -125,9 +125,9 @@ export async function removeExport(disk: Disk, folder: string, isDryRun = false)
 
 const parsed = memo<readonly JsonObject[]>(64);
 
-/** Parses YAML like `objectsIn`, with a cache. It is for a text that many clusters have in common. */
+/** Parses YAML like `parseManifestObjects`, with a cache. It is for a text that many clusters have in common. */
 export function sharedObjectsIn(text = ''): readonly JsonObject[] {
-  return parsed(text, () => objectsIn(text));
+  return parsed(text, () => parseManifestObjects(text));
 }
 
 /**
@@ -138,7 +138,7 @@ const documents = memo<string>(500);
 const deploymentAsYaml = sharedByClusters(SENDER_PARTS);
 
 /** Formats objects as one YAML text for an export, with a cache for those that clusters have in common. */
-export function yamlOf(objects: readonly JsonObject[]): string {
+export function formatExportedYaml(objects: readonly JsonObject[]): string {
   return objects.map(objectAsYaml).join('---\n');
 }
 

@@ -6,11 +6,12 @@ import { stringAt } from '#engine/values';
 import type { Disk } from '../fleet.ts';
 import { DISK } from '../fleet.ts';
 import { withEntries } from '../objects/installed.ts';
-import { objectsIn } from '../objects/manifest-text.ts';
-import { DIGEST } from '../objects/objects.ts';
+import { parseManifestObjects } from '../objects/manifest-text.ts';
+import { DIGEST_ANNOTATION } from '../objects/objects.ts';
 import type { Suspension } from '../objects/suspend.ts';
 import { isSuspended, SUSPENDED } from '../objects/suspend.ts';
 import {
+  formatExportedYaml,
   KUSTOMIZATION,
   kustomizationText,
   NATIVE,
@@ -18,7 +19,6 @@ import {
   templateText,
   WEBHOOKS,
   withHeader,
-  yamlOf,
 } from './folder.ts';
 import { webhooksIn } from './webhooks-file.ts';
 
@@ -49,14 +49,14 @@ export async function isExportSuspended(disk: Disk, folder: string): Promise<boo
 }
 
 /**
- * The patch that makes Flux skip all objects but the webhook configurations, which alone lack the annotation `DIGEST`.
+ * The patch that makes Flux skip all objects but the webhook configurations, which alone lack the annotation `DIGEST_ANNOTATION`.
  * Flux applies nothing if its dry run of one object is refused. Webhooks up to 0.9.0, and those of Kubernetes before
  * 1.29, can refuse the sender's roles. A skipped object stays in Flux's inventory, and so is not pruned.
  *
  * It is in the kustomization and not in the manifests, because Argo CD would send each changed object to the cluster.
  */
 const ONLY_WEBHOOKS = {
-  target: { annotationSelector: DIGEST },
+  target: { annotationSelector: DIGEST_ANNOTATION },
   patch: '[{"op": "add", "path": "/metadata/annotations/kustomize.toolkit.fluxcd.io~1reconcile", "value": "disabled"}]',
 };
 
@@ -68,11 +68,13 @@ async function suspendExport(disk: Disk, folder: string): Promise<readonly strin
       `\`${join(folder, WEBHOOKS)}\` is missing or damaged: check the name and --out, or restore it from Git`,
     );
 
-  const native = objectsIn(await disk.readFile(join(folder, NATIVE)));
-  const suspended = yamlOf(webhooks.map((configuration) => withEntries(configuration, SUSPENDED)));
+  const native = parseManifestObjects(await disk.readFile(join(folder, NATIVE)));
+  const suspended = formatExportedYaml(webhooks.map((configuration) => withEntries(configuration, SUSPENDED)));
   const files = {
     [WEBHOOKS]: suspended,
-    [NATIVE]: yamlOf(native.filter((object) => stringAt(object, 'kind') !== 'ValidatingAdmissionPolicyBinding')),
+    [NATIVE]: formatExportedYaml(
+      native.filter((object) => stringAt(object, 'kind') !== 'ValidatingAdmissionPolicyBinding'),
+    ),
     // Leave out the chart's check of the token. During a rotation Argo CD can have a token that the check refuses, and
     // would then apply nothing.
     [TEMPLATE]: templateText(suspended),

@@ -3,11 +3,11 @@
  *
  * CEL expressions are nearly all of the text, and a cluster with its own exceptions differs in a few of them. So each
  * expression is converted and cached by itself, and so is the frame: the file with `GAP` in place of each expression.
- * The results must equal those of `objectsIn` and `manifestText` for the whole file.
+ * The results must equal those of `parseManifestObjects` and `manifestText` for the whole file.
  */
 import type { CommentedDocument, WebhookConfiguration } from '#compiler/webhook';
 import { memo } from '#engine/values';
-import { manifestText, objectsIn } from '../objects/manifest-text.ts';
+import { manifestText, parseManifestObjects } from '../objects/manifest-text.ts';
 import { ADDRESS_PARTS, PLACEHOLDER, sharedByClusters } from './shared-text.ts';
 
 /** Stands for each expression in a frame. */
@@ -26,7 +26,7 @@ const expressionAsYaml = memo<string>(MOST_EXPRESSIONS);
 export function webhooksIn(text = ''): readonly WebhookConfiguration[] {
   const expressions: (string | undefined)[] = [];
   const frame = text.replace(EXPRESSION_FIELD, (field) => {
-    expressions.push(expressionAsJson(field, () => JSON.stringify(objectsIn(field)[0]?.['expression'])));
+    expressions.push(expressionAsJson(field, () => JSON.stringify(parseManifestObjects(field)[0]?.['expression'])));
     return `    expression: ${GAP}\n`;
   });
   const pieces = frameAsJson(frame, objectsAsJson).split(`"${GAP}"`);
@@ -53,7 +53,7 @@ export function webhooksText(configurations: readonly CommentedDocument[]): stri
 }
 
 function objectsAsJson(yaml: string): string {
-  return JSON.stringify(objectsIn(yaml));
+  return JSON.stringify(parseManifestObjects(yaml));
 }
 
 /** What follows `expression: ` in the file. Further lines are indented for that place. */

@@ -9,7 +9,7 @@ import { failsClosed } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { OutageRisks } from '../render/outage-risks.ts';
-import type { ClusterState } from '../state/cluster-state.ts';
+import type { ObservedClusterState } from '../state/cluster-state.ts';
 import type { UnmetCondition } from '../state/condition.ts';
 import { unmetConditions } from '../state/conditions.ts';
 import { hasOldWebhooks } from '../state/older-webhooks.ts';
@@ -46,7 +46,7 @@ export interface Health extends OutageRisks {
   readonly remainingBindings?: readonly string[];
   /** Its webhooks have no probe entry, because they are hand-written or very old. */
   readonly lacksProbe?: true;
-  readonly missedRules?: ClusterState['missedRules'];
+  readonly missedRules?: ObservedClusterState['missedRules'];
   /** Present while another cluster has a copy of its Secrets. `time` is when that was last heard of. */
   readonly copy?: { readonly uid: string; readonly time: string };
   /** Present when this machine cannot reach the cluster, and its sender should tell instead. */
@@ -54,7 +54,7 @@ export interface Health extends OutageRisks {
 }
 
 /** Sums up a cluster's state for `status`, `doctor` and the console. Never rejects. */
-export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Health> {
+export async function healthOf(fleet: Fleet, state: ObservedClusterState): Promise<Health> {
   const { name, cluster, channel, outage } = state;
   const { installed, probed, reported, copy } = state.observed;
   const observedFields = {

@@ -3,11 +3,10 @@
  * probe passes only if the probe shows that it enforces its channel.
  */
 
-import { plural } from '#engine/values';
 import pMap from 'p-map';
-import { warningText } from '#authoring/output';
+import { formatShortWarning } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { once } from '#engine/values';
+import { once, plural } from '#engine/values';
 import { type Channel, type Cluster, digestFor } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { existingChannel } from '../documents/channels.ts';
@@ -162,7 +161,7 @@ async function clusterChecks(
     ...unmet.slice(1).map(({ type, reason }) => rejectedCheck(`and ${type}`, new Error(reason))),
     ...(copy && unmet.length === 0 ? [['copy', async () => copyReminder(name, copy.uid)] as const] : []),
     ...suspensionLines([[name, cluster]], fleet.now()).map((text) => warningCheck('suspension', text)),
-    ...(health.outageWarnings ?? []).map((warning) => warningCheck('outage', warningText(warning))),
+    ...(health.outageWarnings ?? []).map((warning) => warningCheck('outage', formatShortWarning(warning))),
     ...snapshotChecks(state.observed),
     ...(await missingParams(fleet, state, client)).map((text) => warningCheck('param', text)),
     ...(await orderChecks(fleet, state, client)),

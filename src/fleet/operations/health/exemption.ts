@@ -1,7 +1,7 @@
 /** Describes each way in which something is exempt from policies, in one shape. */
-import { type CompiledPolicy } from '#engine/policy';
+
 import { importedExceptionsOf, variablesReading } from '#compiler/compile';
-import type { CompiledException, CompiledPolicies } from '#engine/policy';
+import type { CompiledException, CompiledPolicies, CompiledPolicy } from '#engine/policy';
 import type { PolicySuspension } from '#runtime/bundle';
 
 /** `report --exemptions -o json` prints these fields, so they must keep their names. */
@@ -18,7 +18,6 @@ export interface Exemption {
   /** RFC 3339. Absent if it has no end. */
   readonly expires?: string;
 }
-
 
 /** Imports of 0.9.0 and earlier joined all match conditions after the 63rd under this name, exceptions among them. */
 const SURPLUS = 'others';

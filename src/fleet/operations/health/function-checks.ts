@@ -1,7 +1,8 @@
 /** What this machine can see of the function: address, certificate, clock, latency. */
-import { DAY_MS } from '#engine/values';
+
 import type { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
+import { DAY_MS } from '#engine/values';
 import { certificatesIn, hostOf, presentedChain } from '../certificates/chain.ts';
 import { isRenewable } from '../certificates/renewal.ts';
 import { readClusters } from '../documents/clusters.ts';

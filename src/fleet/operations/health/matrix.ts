@@ -1,12 +1,11 @@
 /** Builds the console's table of clusters and policies: what each policy does in each cluster of a fleet. */
 
-import { allPolicies } from '#engine/policy';
 import pMap from 'p-map';
-import { type CompiledPolicies, namesPolicy, viewOf } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, namesPolicy, viewOf } from '#engine/policy';
 import { type Channel, type Cluster, canonicalJson, digestFor, readRevision } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { readClusters } from '../documents/clusters.ts';
-import { connectionOf, labelsOf } from '../documents/connection.ts';
+import { connectionOf, wantedLabelsOf } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import type { ClusterStatus, FleetStatus } from '../health/status.ts';
 import { areNativeCopiesDue, wantedNativeCopies } from '../installation/native-copies.ts';
@@ -76,7 +75,10 @@ async function cellsOf(fleet: Fleet, row: ClusterStatus, cluster: Cluster, chann
   const digest = digestFor(channel, name);
   const viewpoint = { cluster: name, now: fleet.now(), labels: connectionOf(name, cluster).labels };
   const wanted = boundPolicies(
-    viewOf(await fleet.archive.policies(digest), { ...viewpoint, labels: labelsOf(fleet.project, name, cluster) }),
+    viewOf(await fleet.archive.policies(digest), {
+      ...viewpoint,
+      labels: wantedLabelsOf(fleet.project, name, cluster),
+    }),
   );
   const served = boundPolicies(
     viewOf(await fleet.archive.policies(await servedDigest(fleet, row, cluster, channel)), viewpoint),

@@ -1,15 +1,21 @@
 /**
  * Names the params that bindings cannot find. With `parameterNotFoundAction: Allow`, a typo there admits everything.
  */
-import { allPolicies } from '#engine/policy';
+
 import type { ClusterClient } from '#cluster-client';
-import { type CompiledBinding, type CompiledPolicies, type CompiledValidatingPolicy, viewOf } from '#engine/policy';
+import {
+  allPolicies,
+  type CompiledBinding,
+  type CompiledPolicies,
+  type CompiledValidatingPolicy,
+  viewOf,
+} from '#engine/policy';
 import { canonicalJson, isInEffect } from '#runtime/bundle';
 import { isSecret, type MissingParam, missingParamsIn, paramScopeOf, readSnapshot, scopeOf } from '#runtime/facts';
 import { readFacts } from '#snapshots';
 import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
-import type { ClusterState } from '../state/cluster-state.ts';
+import type { ObservedClusterState } from '../state/cluster-state.ts';
 
 /**
  * Returns a sentence for each binding that finds no param, with what it then does. That is not an error: a param
@@ -17,7 +23,7 @@ import type { ClusterState } from '../state/cluster-state.ts';
  */
 export async function missingParams(
   { archive }: Fleet,
-  { cluster, observed: { snapshot }, wanted, now }: ClusterState,
+  { cluster, observed: { snapshot }, wanted, now }: ObservedClusterState,
   client: ClusterClient | undefined,
 ): Promise<readonly string[]> {
   const inSnapshot = snapshot?.kind === 'stored' ? snapshot.missingParams : [];

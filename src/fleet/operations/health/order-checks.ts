@@ -16,7 +16,7 @@ import {
   resourceDefaulters,
   seesFreshSidecars,
 } from '../objects/neighbours.ts';
-import type { ClusterState } from '../state/cluster-state.ts';
+import type { ObservedClusterState } from '../state/cluster-state.ts';
 import { CheckSkipped, type HealthCheck, rejectedCheck, warningCheck } from './checks.ts';
 
 /**
@@ -25,7 +25,7 @@ import { CheckSkipped, type HealthCheck, rejectedCheck, warningCheck } from './c
  */
 export async function orderChecks(
   fleet: Fleet,
-  state: ClusterState,
+  state: ObservedClusterState,
   client: ClusterReader,
 ): Promise<readonly HealthCheck[]> {
   const { installed, reported, neighbours: reportedNeighbours } = state.observed;
@@ -47,7 +47,7 @@ export async function orderChecks(
 /** Warns if a policy can set the resources of an injected sidecar before a LimitRange has given it its defaults. */
 async function limitRangeChecks(
   { archive }: Fleet,
-  { observed, wanted }: ClusterState,
+  { observed, wanted }: ObservedClusterState,
   client: ClusterReader,
 ): Promise<readonly HealthCheck[]> {
   const compiled = await unlessLost(archive.policies(wanted.digest));

@@ -10,7 +10,7 @@ import { isAddress } from '#fleet/project';
 import { connectionOf } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import { MAX_REPORT_AGE_MS } from '../observe/by-sender.ts';
-import type { ClusterState, ObservedCluster } from '../state/cluster-state.ts';
+import type { ObservedCluster, ObservedClusterState } from '../state/cluster-state.ts';
 import { CheckSkipped, type HealthCheck, rejectedCheck } from './checks.ts';
 
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
@@ -20,7 +20,7 @@ const DEPLOYMENT = `the Deployment ${NAMESPACE}/${NAME}`;
 const JOBS = { snapshot: 'send its snapshot', probe: 'probe', audit: 'audit', reports: 'keep its reports' } as const;
 
 /** Returns the sender's check for a cluster that `client` reaches. Empty if it has neither snapshots nor `sender`. */
-export function senderChecks(state: ClusterState, client: ClusterClient): readonly HealthCheck[] {
+export function senderChecks(state: ObservedClusterState, client: ClusterClient): readonly HealthCheck[] {
   const { name, cluster, fix } = state;
   const { store, image } = state.project;
   const hasSender = cluster.facts?.source === 'snapshot' || connectionOf(name, cluster).sender;

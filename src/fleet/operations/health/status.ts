@@ -5,12 +5,11 @@
  * (docs/reference/interfaces.md).
  */
 
-import { allPolicies } from '#engine/policy';
 import { join } from 'node:path';
 import pMap from 'p-map';
 import { webhooksOf } from '#compiler/webhook';
 import type { Labels } from '#engine/kubernetes';
-import { viewOf } from '#engine/policy';
+import { allPolicies, viewOf } from '#engine/policy';
 import { once } from '#engine/values';
 import { type Channel, type Cluster, isCanary, isInEffect, type PolicySuspension, readChannel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';

@@ -11,8 +11,8 @@ import { scopedRules, type Webhook, type WebhookConfiguration } from '#compiler/
 import type { MatchCondition } from '#engine/kubernetes';
 import { type JsonObject, stringAt } from '#engine/values';
 import { groupOf, resourceOf } from '../facts/rights.ts';
-import { isMutating } from '../objects/installed.ts';
-import { DIGEST } from '../objects/objects.ts';
+import { isMutatingConfiguration } from '../objects/installed.ts';
+import { DIGEST_ANNOTATION } from '../objects/objects.ts';
 import { canMatchWrite, type ObjectWrite } from './own-denials.ts';
 import { writeContentCondition } from './own-exceptions.ts';
 
@@ -25,7 +25,7 @@ const NAME_PREFIX = 'postern/excepted-';
 
 function nameCondition(object: JsonObject): string {
   // A Namespace has no digest.
-  return `${NAME_PREFIX}${stringAt(object, 'metadata', 'annotations', DIGEST) || referenceOf(object).name}`;
+  return `${NAME_PREFIX}${stringAt(object, 'metadata', 'annotations', DIGEST_ANNOTATION) || referenceOf(object).name}`;
 }
 
 /**
@@ -50,7 +50,7 @@ export function addEarlyExceptions(
   configuration: WebhookConfiguration,
   exceptions: readonly EarlyException[],
 ): WebhookConfiguration {
-  if (isMutating(configuration)) return configuration;
+  if (isMutatingConfiguration(configuration)) return configuration;
 
   const addTo = (webhook: Webhook): Webhook => {
     const { matchConditions = [] } = webhook;

@@ -1,5 +1,5 @@
 /** Predicts whether policies deny a write of one of postern's own objects. */
-import { admission, impersonate, kindsOf, RequestError, submit } from '#authoring/simulate';
+import { clusterKindsFor, decideThroughPhases, impersonate, RequestError, submit } from '#authoring/simulate';
 import { referenceOf } from '#cluster-client';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
@@ -85,8 +85,8 @@ async function decideWrite(
   const engine = engines(view, '', () => loadEngine(view));
 
   try {
-    const { request, ...options } = submit({ object, user, ...(oldObject && { oldObject }) }, kindsOf(view));
-    const result = await admission(engine, request, source, options);
+    const { request, ...options } = submit({ object, user, ...(oldObject && { oldObject }) }, clusterKindsFor(view));
+    const result = await decideThroughPhases(engine, request, source, options);
     if (result.kind !== 'admission' || !result.validated) return { kind: 'unknown' };
     if (result.allowed) return { kind: 'admitted', validated: result.validated };
 

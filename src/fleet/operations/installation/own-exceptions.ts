@@ -2,14 +2,23 @@
  * Drafts the Exception that admits one of postern's own objects with just its content. By its name alone, an exception
  * would also admit what a team writes under that name.
  */
-import { DAY_MS } from '#engine/values';
+
 import { createHash } from 'node:crypto';
 import { referenceOf, referenceText } from '#cluster-client';
 import { literalText, READABLE, singleQuoted } from '#compiler/cel-text';
 import type { Diagnostic } from '#engine/diagnostics';
 import { DEPLOYER_LABELS } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
-import { isList, isObject, type Json, type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/values';
+import {
+  DAY_MS,
+  isList,
+  isObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  stringAt,
+  stringifyJson,
+} from '#engine/values';
 import type { OwnDenial } from './own-denials.ts';
 
 type Denial = Pick<OwnDenial, 'policies' | 'validated'>;

@@ -1,12 +1,12 @@
 /** Applies the objects of `join` to a cluster that may enforce the project's policies already. */
-import { warningText } from '#authoring/output';
+import { formatShortWarning } from '#authoring/output';
 import { type ClusterClient, ClusterError, DeniedWritesError } from '#cluster-client';
 import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import { adviseOnDenials } from '../installation/denied-writes.ts';
 import { readExistingObjects } from '../objects/objects.ts';
 
-export interface ProjectPolicies {
+export interface JoiningPolicies {
   /** Compiles the project's policies as this cluster sees them. Resolves to `undefined` if that fails. */
   readView(): Promise<CompiledPolicies | undefined>;
   /** In milliseconds since the epoch. */
@@ -17,7 +17,7 @@ export interface ProjectPolicies {
 export async function applyJoinObjects(
   client: ClusterClient,
   objects: readonly JsonObject[],
-  { readView, now }: ProjectPolicies,
+  { readView, now }: JoiningPolicies,
 ): Promise<void> {
   try {
     await client.apply(objects);
@@ -31,7 +31,11 @@ export async function applyJoinObjects(
     const advice = await adviseOnDenials(error.denials, objects, existing, { view, excluded: [] }, now);
     if (advice.length === 0) throw error;
 
-    const lines = [error.message, ...advice.map(warningText), 'After that sync has reached the cluster, join again.'];
+    const lines = [
+      error.message,
+      ...advice.map(formatShortWarning),
+      'After that sync has reached the cluster, join again.',
+    ];
     throw new ClusterError('denied', lines.join('\n'));
   }
 }

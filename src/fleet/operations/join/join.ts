@@ -20,13 +20,13 @@ import { LOCAL_HOST, LOCAL_TLS_SECRET } from '../pods/local-copy.ts';
 import { SENDER_KEY_FILE, senderKey } from '../pods/sender.ts';
 import { refuseOldVersion } from '../render/guards.ts';
 import { claimantOf, otherOwnerError, otherOwnerOf, TAKE_OVER_FIX } from '../state/owner.ts';
-import { applyJoinObjects, type ProjectPolicies } from './apply-objects.ts';
+import { applyJoinObjects, type JoiningPolicies } from './apply-objects.ts';
 import type { FluxObjects } from './flux.ts';
 import { fluxObjects, fluxRepositories, GIT_SECRET, knowsDeletionPolicy } from './flux.ts';
 import type { FoundSecrets, OwnSecrets } from './own-secrets.ts';
 import { ownSecrets, tokenSecret } from './own-secrets.ts';
 
-export interface JoinRequest extends ProjectPolicies {
+export interface JoinRequest extends JoiningPolicies {
   readonly name: string;
   readonly context: string;
   /** Adds a second token and key. */

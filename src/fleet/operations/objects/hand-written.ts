@@ -6,7 +6,7 @@ import { referenceOf, referenceText } from '#cluster-client';
 import type { Webhook, WebhookConfiguration } from '#compiler/webhook';
 import type { Phase } from '#engine/policy';
 import type { Cluster } from '#runtime/bundle';
-import { asObject, type Installed, isMutating } from './installed.ts';
+import { configurationAsJson, type Installed, isMutatingConfiguration } from './installed.ts';
 
 const PLAIN_PATH = /\/v1\/clusters\/[^/]+\/[^/]+\/(mutate|validate)$/;
 
@@ -44,7 +44,7 @@ export function generatedIn(
 /** Returns the hand-written webhooks that run a phase. A validating one that calls `/mutate` runs neither. */
 export function webhooksOfPhase(handWritten: readonly WebhookConfiguration[], phase: Phase): readonly Webhook[] {
   return handWritten
-    .filter((configuration) => isMutating(configuration) === (phase === 'mutate'))
+    .filter((configuration) => isMutatingConfiguration(configuration) === (phase === 'mutate'))
     .flatMap(({ webhooks = [] }) => webhooks)
     .filter((webhook) => calledPhase(webhook) === phase);
 }
@@ -55,7 +55,7 @@ export function configurationNames(configurations: readonly WebhookConfiguration
 }
 
 function configurationName(configuration: WebhookConfiguration): string {
-  return referenceText(referenceOf(asObject(configuration)));
+  return referenceText(referenceOf(configurationAsJson(configuration)));
 }
 
 function calledPhase({ clientConfig: { url, service } }: Webhook): string | undefined {

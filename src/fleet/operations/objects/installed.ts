@@ -41,13 +41,13 @@ export function mutatingName(mutateFirst: boolean | undefined): string {
   return mutateFirst ? FIRST : 'postern';
 }
 
-export function isMutating({ kind }: Pick<ObjectReference, 'kind'>): boolean {
+export function isMutatingConfiguration({ kind }: Pick<ObjectReference, 'kind'>): boolean {
   return kind === 'MutatingWebhookConfiguration';
 }
 
 /** Whether a reference names the mutating configuration that a cluster with this `mutateFirst` does not use. */
 export function isVacated(reference: ObjectReference, mutateFirst: boolean | undefined): boolean {
-  return isMutating(reference) && reference.name === mutatingName(!mutateFirst);
+  return isMutatingConfiguration(reference) && reference.name === mutatingName(!mutateFirst);
 }
 
 /**
@@ -58,7 +58,8 @@ export function earlyConfigurations(
   installed: Pick<Installed, 'configurations'> | undefined,
 ): readonly WebhookConfiguration[] {
   return (installed?.configurations ?? []).filter(
-    (configuration) => isMutating(configuration) && !isLate(configuration) && configuration.webhooks?.length,
+    (configuration) =>
+      isMutatingConfiguration(configuration) && !isLate(configuration) && configuration.webhooks?.length,
   );
 }
 
@@ -151,12 +152,12 @@ export function installedAmong(all: readonly WebhookConfiguration[], name: strin
     routings: [...new Set(clusterCalls.map(({ routing }) => routing))],
     otherName: calls.find(({ cluster, configuration }) => cluster !== name && configuration.metadata.name === 'postern')
       ?.cluster,
-    preflightAddress: endpointOf(all.filter(({ metadata }) => metadata.name === PREFLIGHT))?.address,
+    preflightAddress: webhookEndpointOf(all.filter(({ metadata }) => metadata.name === PREFLIGHT))?.address,
   };
 }
 
 /** Casts a configuration to `JsonObject`. It is plain JSON, and its interface only lacks the index signature. */
-export function asObject(configuration: WebhookConfiguration): JsonObject {
+export function configurationAsJson(configuration: WebhookConfiguration): JsonObject {
   return configuration as unknown as JsonObject;
 }
 
@@ -178,10 +179,10 @@ export function withEntries(configuration: WebhookConfiguration, changes: Partia
   const webhooks = (configuration.webhooks ?? []).map((webhook) =>
     webhook.name === PROBE_WEBHOOK ? webhook : { ...webhook, ...changes },
   );
-  if (webhooks.length === 0) return asObject(configuration);
+  if (webhooks.length === 0) return configurationAsJson(configuration);
 
   const metadata = { name: configuration.metadata.name, labels: NO_AKS_EXEMPTIONS };
-  return asObject({ ...configuration, metadata, webhooks });
+  return configurationAsJson({ ...configuration, metadata, webhooks });
 }
 
 /** The native copies in a cluster, found by their mark: policies, then bindings. Throws `InputError`. */
@@ -211,7 +212,7 @@ export async function nativeObjectsIn(client: ClusterReader): Promise<readonly J
  * Returns where some configurations send requests, without the path and the token. It reads the probe's webhook, or
  * else the first that calls postern. `undefined` if there is no webhook.
  */
-export function endpointOf(configurations: readonly WebhookConfiguration[]): Endpoint | undefined {
+export function webhookEndpointOf(configurations: readonly WebhookConfiguration[]): Endpoint | undefined {
   const entries = configurations.flatMap(({ webhooks = [] }) => webhooks);
   const { clientConfig } =
     entries.find(({ name }) => name === PROBE_WEBHOOK) ?? entries.find(hasReviewPath) ?? entries[0] ?? {};

@@ -2,13 +2,13 @@
  * GKE Autopilot adds exclusions of its own namespaces to the objects that it stores. This file removes them before a
  * comparison, because asking the cluster what it would add needs the right to write.
  */
-import { PROVIDERS, type Provider } from '#compiler/webhook';
+import { PROVIDER_FACTS, type Provider } from '#compiler/webhook';
 import { NAMESPACE_NAME } from '#engine/kubernetes';
 import { isList, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 
 /** Returns a stored object without the exclusions of the provider's namespaces that `wanted` does not have. */
 export function withoutManagedNamespaces(actual: JsonObject, wanted: JsonObject, provider: Provider): JsonObject {
-  const { managedNamespaces } = PROVIDERS[provider];
+  const { managedNamespaces } = PROVIDER_FACTS[provider];
   if (!managedNamespaces) return actual;
 
   switch (stringAt(wanted, 'kind')) {

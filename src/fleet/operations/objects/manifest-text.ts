@@ -20,7 +20,7 @@ export function manifestText(documents: readonly Commented[]): string {
 }
 
 /** The objects of a file; none if it is missing or damaged. */
-export function objectsIn(text = ''): readonly JsonObject[] {
+export function parseManifestObjects(text = ''): readonly JsonObject[] {
   return readYamlValues(text).filter(isObject);
 }
 

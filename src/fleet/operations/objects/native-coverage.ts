@@ -2,19 +2,18 @@
  * Decides whether a policy of postern does all that a native policy does. If so, the user is told to delete the native
  * one, so a wrong yes loses enforcement. It compares texts, and in doubt says no.
  */
-import { type CompiledPolicy } from '#engine/policy';
+
 import { someOf } from '#authoring/output';
 import { type ClusterReader, hasCode } from '#cluster-client';
 import { factsReadBy } from '#compiler/compile';
 import { labelsOf, type ParamRef, parseApiVersion, parseSelector, selectorMatches } from '#engine/kubernetes';
-import type { CompiledBinding, } from '#engine/policy';
+import type { CompiledBinding, CompiledPolicy } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 import { coversRule, type Rule } from '#engine/webhook';
 import { canonicalJson } from '#runtime/bundle';
 import { projector } from '#runtime/facts';
 import type { PolicyTerms } from '#runtime/report-schemas';
 import { nativeTerms, type PolicyFields, restrictionsOf } from './native-terms.ts';
-
 
 type NativeBinding = PolicyTerms['bindings'][number];
 type Rules = PolicyTerms['rules'];

@@ -3,14 +3,21 @@
 import { oneLine, someOf } from '#authoring/output';
 import type { ClusterReader } from '#cluster-client';
 import { queryExpressions } from '#compiler/compile';
-import { footprintOf, overlap, type WebhookConfiguration } from '#compiler/webhook';
+import { footprintOf, pathsOverlap, type WebhookConfiguration } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { NamedRule } from '#engine/kubernetes';
 import { type CompiledPolicies, expressionsOf } from '#engine/policy';
 import { objectsAt, stringAt } from '#engine/values';
 import { commonRule, EVERYTHING } from '#engine/webhook';
 import type { Neighbour } from '#runtime/report-schemas';
-import { callsPostern, earlyConfigurations, FIRST, type Installed, isLate, isMutating } from './installed.ts';
+import {
+  callsPostern,
+  earlyConfigurations,
+  FIRST,
+  type Installed,
+  isLate,
+  isMutatingConfiguration,
+} from './installed.ts';
 
 export const ORDER_PAGE = 'docs/reference/webhooks.md#the-order-of-mutations';
 
@@ -19,7 +26,7 @@ type PosternWebhooks = Pick<Installed, 'configurations'>;
 /** Picks postern's neighbours: the mutating webhook configurations of other tools. A sender reports the result. */
 export function neighboursAmong(all: readonly WebhookConfiguration[]): readonly Neighbour[] {
   return all
-    .filter((configuration) => isMutating(configuration) && !callsPostern(configuration))
+    .filter((configuration) => isMutatingConfiguration(configuration) && !callsPostern(configuration))
     .map((configuration) => ({ name: configuration.metadata.name, rules: configurationRules(configuration) }));
 }
 
@@ -119,7 +126,7 @@ export function resourceDefaulters({ mutating }: CompiledPolicies): readonly str
     const { reads, writes } = footprintOf(policy);
     // Reading a whole container does not count: the path must name the field.
     const explicitReads = reads.filter((path) => path.includes('resources'));
-    const fillsIn = overlap(explicitReads, [resources]) && overlap(writes, [resources]);
+    const fillsIn = pathsOverlap(explicitReads, [resources]) && pathsOverlap(writes, [resources]);
     return policy.bindings.length > 0 && fillsIn ? policy.name : [];
   });
 }

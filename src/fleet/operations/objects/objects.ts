@@ -26,7 +26,7 @@ import { withoutVariables } from './manifest-text.ts';
  * Installed objects have this name. With another, a sync would refuse them as foreign. The digest makes a removed field
  * show, although `isCurrent` allows extra fields.
  */
-export const DIGEST = 'postern/digest';
+export const DIGEST_ANNOTATION = 'postern/digest';
 
 /**
  * Matches the path of one of postern's webhooks. The groups are the cluster, its token, and what follows the phase,
@@ -48,12 +48,12 @@ export interface ObjectChanges {
  */
 const digests = memo<string>(500);
 
-/** Returns the object with the annotation `DIGEST`, by which postern recognises it later. */
+/** Returns the object with the annotation `DIGEST_ANNOTATION`, by which postern recognises it later. */
 export function marked(object: JsonObject): JsonObject {
   const digest = digests(stringifyJson(object), () =>
     createHash('sha256').update(canonicalJson(object)).digest('hex').slice(0, 16),
   );
-  const annotations = { ...objectAt(object, 'metadata', 'annotations'), [DIGEST]: digest };
+  const annotations = { ...objectAt(object, 'metadata', 'annotations'), [DIGEST_ANNOTATION]: digest };
   return { ...object, metadata: { ...objectAt(object, 'metadata'), annotations } };
 }
 
@@ -163,7 +163,7 @@ export function isOwn(object: JsonObject | undefined): boolean {
   // The Secret with the sender's key has no mark, because users deliver it themselves after an export.
   const isSenderKey =
     stringAt(object, 'kind') === 'Secret' && stringAt(object, 'data', CLUSTER_KEY_FILES.newest) !== '';
-  return isSenderKey || stringAt(object, 'metadata', 'annotations', DIGEST) !== '';
+  return isSenderKey || stringAt(object, 'metadata', 'annotations', DIGEST_ANNOTATION) !== '';
 }
 
 /**

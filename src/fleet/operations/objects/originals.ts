@@ -5,11 +5,10 @@
  * In this file, a "copy" is the imported policy that postern runs. It is not a native copy.
  */
 
-import { type CompiledPolicy } from '#engine/policy';
 import { shellCommand, someOf } from '#authoring/output';
 import type { ClusterReader } from '#cluster-client';
 import { type Routing, replacementBy } from '#compiler/webhook';
-import { type CompiledPolicies, viewOf } from '#engine/policy';
+import { type CompiledPolicies, type CompiledPolicy, viewOf } from '#engine/policy';
 import type { ForeignPolicies, ForeignPolicy } from '#runtime/report-schemas';
 import type { Archive, View } from '../bundles/archive.ts';
 import { digestOfValidations, foreignPolicies, nativeResources, type PolicyPhase } from './foreign-policies.ts';

@@ -2,7 +2,7 @@
 import { someOf } from '#authoring/output';
 import { referenceOf, referenceText } from '#cluster-client';
 import type { WebhookConfiguration } from '#compiler/webhook';
-import { asObject } from './installed.ts';
+import { configurationAsJson } from './installed.ts';
 import { REVIEW_PATH } from './objects.ts';
 
 /**
@@ -16,7 +16,7 @@ export function describeOtherWebhooks(
   const others = configurations.flatMap((configuration) =>
     (configuration.webhooks ?? [])
       .filter(({ clientConfig: { url, service } }) => REVIEW_PATH.exec(url ?? service?.path ?? '')?.[1] !== name)
-      .map((webhook) => `\`${webhook.name}\` in ${referenceText(referenceOf(asObject(configuration)))}`),
+      .map((webhook) => `\`${webhook.name}\` in ${referenceText(referenceOf(configurationAsJson(configuration)))}`),
   );
   return others.length > 0 ? someOf(others, 'webhooks') : undefined;
 }

@@ -14,7 +14,7 @@ import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { retry } from '../retry.ts';
 import {
   admissionWebhooks,
-  asObject,
+  configurationAsJson,
   failsClosed,
   type Installed,
   installedIn,
@@ -145,6 +145,6 @@ export function failingOpen(
   if (prefilter && hasRouting && !routing?.failClosed) return [];
 
   return present.map((configuration) =>
-    withResourceVersion(asObject(configuration), withEntries(configuration, { failurePolicy: 'Ignore' })),
+    withResourceVersion(configurationAsJson(configuration), withEntries(configuration, { failurePolicy: 'Ignore' })),
   );
 }

@@ -3,9 +3,9 @@
  * `proof` is the sender's last probe, with the objects that it saw then, and `sender` is its own status. A sender is
  * "silent" if its report says nothing about the present.
  */
-import { MINUTE_MS } from '#engine/values';
+
 import { age, oneLine } from '#authoring/output';
-import { type JsonObject, stringAt } from '#engine/values';
+import { type JsonObject, MINUTE_MS, stringAt } from '#engine/values';
 import { type Cluster, FIRST_FORMAT, StoreError } from '#runtime/bundle';
 import type { CopyNotice, SenderReport } from '#runtime/report-schemas';
 import { canDeploySender } from '../documents/connection.ts';

@@ -12,7 +12,7 @@ import { stringAt } from '#engine/values';
 import type { Neighbour } from '#runtime/report-schemas';
 import type { Connection } from '../documents/connection.ts';
 import { rebuiltFix } from '../hints.ts';
-import { allWebhooks, asObject, type Installed, installedAmong } from '../objects/installed.ts';
+import { allWebhooks, configurationAsJson, type Installed, installedAmong } from '../objects/installed.ts';
 import { neighboursAmong } from '../objects/neighbours.ts';
 
 export interface DirectObservation extends ClusterInfo {
@@ -41,7 +41,7 @@ export async function observe(client: ClusterClient, name: string): Promise<Dire
   const [system, webhooks] = await Promise.all([client.list(KUBE_SYSTEM), allWebhooks(client)]);
   return {
     ...info,
-    provider: providerByMarks(info, [...system, ...webhooks.map(asObject)]),
+    provider: providerByMarks(info, [...system, ...webhooks.map(configurationAsJson)]),
     uid: stringAt(system[0], 'metadata', 'uid'),
     installed: installedAmong(webhooks, name),
     neighbours: neighboursAmong(webhooks),

@@ -14,7 +14,7 @@ import { loopbackAdvice } from './loopback-advice.ts';
 import { type ProbeCause, probeFunction } from './probe.ts';
 
 /** The reason of a failed probe, with more detail. `caller` is what the API server sent. Never rejects. */
-export async function explainFailure(
+export async function explainProbeFailure(
   fleet: Fleet,
   name: string,
   cluster: Cluster,

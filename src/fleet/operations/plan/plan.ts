@@ -12,7 +12,7 @@ import { clusterFormatOf, FIRST_FORMAT } from '#runtime/bundle';
 import { findNamespaces } from '#snapshots';
 import { newestFeatureOf } from '../bundles/entry-formats.ts';
 import type { Changes } from '../diff/diff.ts';
-import { diff } from '../diff/diff.ts';
+import { diffCluster } from '../diff/diff.ts';
 import type { ClusterTarget, PresentState } from '../diff/sides.ts';
 import { renderTarget } from '../diff/sides.ts';
 import { readCluster } from '../documents/clusters.ts';
@@ -35,7 +35,7 @@ import { findDeniedObjects } from './denied-objects.ts';
 import { refuseEditedCredentials, revertWarnings } from './edited-credentials.ts';
 import { type ClusterKnowledge, observeStoreOnly, observeWithAccess, observeWithoutAccess } from './observation.ts';
 import { platformWarnings } from './platform-namespaces.ts';
-import { missingRights, readPresent, requireSwitchRights } from './present.ts';
+import { missingRights, readPresentObjects, requireSwitchRights } from './present.ts';
 import { readPublished } from './published.ts';
 import { secretsFor } from './secrets.ts';
 
@@ -177,7 +177,7 @@ async function planWithAccess(
   }
 
   // Compare with what the cluster has.
-  const present = await readPresent(fleet, target, before, isDryRun);
+  const present = await readPresentObjects(fleet, target, before, isDryRun);
   const { excepted, warnings } = await findDeniedObjects(fleet, input, target, present);
   const plan = planOf(input, target, { ...present, excepted }, [
     ...(await adviceFor(fleet, target, isDryRun)),
@@ -291,7 +291,7 @@ function planOf(input: RenderInput, target: ClusterTarget, present: PresentState
     published,
     before: published.before,
     present,
-    changes: diff(target, present),
+    changes: diffCluster(target, present),
     advice,
     diagnostics,
   };

@@ -2,7 +2,7 @@
  * Reads the present state of a cluster that postern has access to, and checks the rights of the account there. It
  * changes nothing.
  *
- * plan.ts calls `missingRights` while it renders the wanted state, then `readPresent`, whose result it compares with
+ * plan.ts calls `missingRights` while it renders the wanted state, then `readPresentObjects`, whose result it compares with
  * that state (../diff), and last `requireSwitchRights`.
  */
 
@@ -16,7 +16,7 @@ import type { ClusterTarget, PresentState } from '../diff/sides.ts';
 import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
 import type { Fleet } from '../fleet.ts';
 import { needsPodRights } from '../installation/installation.ts';
-import { asObject, FIRST, isVacated, nativeIn } from '../objects/installed.ts';
+import { configurationAsJson, FIRST, isVacated, nativeIn } from '../objects/installed.ts';
 import { joinReferences, type ObjectChanges, readExistingObjects } from '../objects/objects.ts';
 import type { Preconditions } from '../render/input.ts';
 import type { WantedState } from '../render/wanted.ts';
@@ -30,7 +30,7 @@ import { routingOf } from './observation.ts';
  * `document` is the cluster's stored document, which is only passed on. A dry run reads no Secret, because its account
  * may lack the right. `connect` reads only what it applies itself. Throws `InputError`.
  */
-export async function readPresent(
+export async function readPresentObjects(
   fleet: Fleet,
   target: ClusterTarget,
   document: Cluster | undefined,
@@ -111,5 +111,5 @@ export async function requireSwitchRights(
   if (!isSwitching) return;
 
   const firstConfigurations = configurations.filter(({ object }) => object.metadata.name === FIRST);
-  await client.checkRights(firstConfigurations.map(({ object }) => asObject(object)));
+  await client.checkRights(firstConfigurations.map(({ object }) => configurationAsJson(object)));
 }

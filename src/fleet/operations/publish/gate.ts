@@ -4,7 +4,7 @@
  */
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
-import { KEY_STEPS } from '#fleet/project';
+import { KEY_CHANGE_GUIDE } from '#fleet/project';
 import { readHeadId, StoreError } from '#runtime/bundle';
 import { askFunction, type FunctionAnswer } from '../documents/deployed.ts';
 import { withLease } from '../documents/lease.ts';
@@ -55,7 +55,7 @@ export async function checkKey(fleet: Fleet, way: Way, replaces: readonly string
   const answer = await askFunction(fleet);
   if (distrustsKey(fleet, answer))
     throw new InputError(
-      `nothing was written, because ${distrustText(fleet)}. ${trustFix(fleet)}, and run this again (${KEY_STEPS})`,
+      `nothing was written, because ${distrustText(fleet)}. ${trustFix(fleet)}, and run this again (${KEY_CHANGE_GUIDE})`,
     );
   if (answer.keys) return [];
 

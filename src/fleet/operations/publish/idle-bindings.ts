@@ -1,7 +1,7 @@
 /** Finds the bindings whose `postern/clusters` selects none of a fleet's clusters. */
-import { allPolicies } from '#engine/policy';
+
 import type { Labels } from '#engine/kubernetes';
-import { type CompiledBinding, type CompiledPolicies, viewOf } from '#engine/policy';
+import { allPolicies, type CompiledBinding, type CompiledPolicies, viewOf } from '#engine/policy';
 
 /** Returns the bindings that apply to none of the clusters with these labels. */
 export function findIdleBindings(compiled: CompiledPolicies, labelSets: readonly Labels[]): readonly CompiledBinding[] {

@@ -93,7 +93,7 @@ export interface MoveTarget {
  * Works out the content that an intent gives its channel. `clusters` has all clusters of the store. Throws
  * `InputError`.
  */
-export async function targetOf(
+export async function resolveMoveTarget(
   fleet: Fleet,
   intent: Intent,
   clusters: ReadonlyMap<string, Cluster>,

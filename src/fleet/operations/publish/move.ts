@@ -4,7 +4,7 @@
  */
 
 import { allPolicies } from '#engine/policy';
-import type { Origin } from '#fleet/project';
+import type { CheckoutOrigin } from '#fleet/project';
 import {
   bundleFormatOf,
   type Channel,
@@ -35,7 +35,7 @@ import { without } from '../without.ts';
 import { connectFixesFor } from './connect-fixes.ts';
 import { type Effects, effectsOf } from './effects.ts';
 import { guardStops } from './guards.ts';
-import { type Intent, type MoveTarget, targetOf, wayOf } from './intent.ts';
+import { type Intent, type MoveTarget, resolveMoveTarget, wayOf } from './intent.ts';
 import { type ChannelMember, channelMembers, labelChanges } from './members.ts';
 import { holdClusters, type OlderReader, readersToHold } from './older-readers.ts';
 import { guardPolicies, guardSecrets } from './policy-guards.ts';
@@ -92,7 +92,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   // Find what the channel should hold.
   const stored = await readClusters(store);
   const members = channelMembers(fleet.project, intent.channel, stored.clusters);
-  const target = await targetOf(fleet, intent, stored.clusters, members);
+  const target = await resolveMoveTarget(fleet, intent, stored.clusters, members);
   const { content } = target;
   const current = target.found?.channel;
 
@@ -227,7 +227,12 @@ export async function applyMove(
  * Returns a revision's author and commit. A rollback gets the commit of the restored bundle, not the checkout's. A
  * bundle that was published as a file gets none, also when it is promoted: the checkout may have other policies.
  */
-async function revisionOrigin(fleet: Fleet, intent: Intent, { restored }: MoveTarget, digest: string): Promise<Origin> {
+async function revisionOrigin(
+  fleet: Fleet,
+  intent: Intent,
+  { restored }: MoveTarget,
+  digest: string,
+): Promise<CheckoutOrigin> {
   const origin = await fleet.origin();
   const withoutCommit = without(origin, 'commit');
 

@@ -1,10 +1,11 @@
 /** Finds out whether the function can decrypt the Secrets that `facts push` has put into a snapshot. */
-import { allPolicies } from '#engine/policy';
+
 import { someOf } from '#authoring/output';
+import { allPolicies } from '#engine/policy';
 import type { Cluster } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';
 import { unlessLost } from '../bundles/archive.ts';
-import type { Sent } from '../facts/send.ts';
+import type { SentFacts } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
 import { probeCluster, SETTLE_MS } from '../observe/probe.ts';
 import { runGuard } from './guards.ts';
@@ -13,7 +14,7 @@ import { runGuard } from './guards.ts';
  * Probes through the cluster, and returns a warning if the function lacks the Secrets that were just sent. Webhooks
  * without a probe give no warning.
  */
-export function guardSealedSecrets(fleet: Fleet, cluster: Cluster, sent: Sent): Promise<readonly string[]> {
+export function guardSealedSecrets(fleet: Fleet, cluster: Cluster, sent: SentFacts): Promise<readonly string[]> {
   return runGuard('readableSecrets', 'pushFacts', async () => {
     const pin = cluster.routings?.at(-1);
     if (!pin || !sent.scope.params.some(isSecret) || sent.failures.length > 0) return undefined;

@@ -2,9 +2,10 @@
  * Suspends one policy in some clusters, or resumes it. That is one write for each cluster. It takes no lease, so it
  * neither waits for a sync nor stops one.
  */
-import { MINUTE_MS } from '#engine/values';
+
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
+import { MINUTE_MS } from '#engine/values';
 import {
   type Cluster,
   clusterKey,

@@ -2,12 +2,13 @@
  * Resolves and checks the name in `postern suspend --policy`. Users copy it from a denial, so that of a native copy is
  * accepted too. That of a binding is refused, with the name of its policy as a hint.
  */
-import { allPolicies } from '#engine/policy';
+
 import { someOf } from '#authoring/output';
 import { withInlineParams } from '#compiler/native';
 import { InputError } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 
 /** An element is `undefined` if the store has lost that bundle. */
 export type Bundles = readonly (CompiledPolicies | undefined)[];
@@ -18,8 +19,7 @@ export type Bundles = readonly (CompiledPolicies | undefined)[];
  */
 export function policyNamed(bundles: Bundles, name: string): string {
   const found = bundles.filter((bundle) => bundle !== undefined);
-  if (found.some((compiled) => allPolicies(compiled).some((policy) => policy.name === name)))
-    return name;
+  if (found.some((compiled) => allPolicies(compiled).some((policy) => policy.name === name))) return name;
 
   // `backstop` marks a policy that asks for a native copy.
   const [copied] = found.flatMap(({ validating, params }) =>

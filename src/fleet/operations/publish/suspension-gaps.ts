@@ -2,12 +2,12 @@
  * Words the warnings about where a suspended policy can still block requests. A suspension changes only what the
  * function answers. This file reads the store and exported files, and never a cluster.
  */
-import { allPolicies } from '#engine/policy';
+
 import pMap from 'p-map';
 import { shellCommand } from '#authoring/output';
 import { nativeCopiesOf } from '#compiler/native';
 import { outageOf } from '#compiler/webhook';
-import { viewOf } from '#engine/policy';
+import { allPolicies, viewOf } from '#engine/policy';
 import { groupsOf, stringAt } from '#engine/values';
 import { type Cluster, FIRST_FORMAT, isInEffect, StoreError } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';

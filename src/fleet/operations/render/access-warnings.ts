@@ -2,13 +2,12 @@
  * Warns of `authorizer` checks that can miss a user's rights. It is for a managed cluster with snapshots: a snapshot
  * has the RBAC objects, but not the rights that the provider's IAM grants.
  */
-import { type CompiledPolicy } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
+
 import { queryExpressions } from '#compiler/compile/expressions/queries.ts';
 import type { Routing } from '#compiler/webhook';
 import { constantString, type Expr } from '#engine/cel';
 import type { Diagnostic } from '#engine/diagnostics';
-import { type CompiledPolicies, expressionsOf, type Phase } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, type CompiledPolicy, expressionsOf, type Phase } from '#engine/policy';
 import { type AccessCheck, accessChecksIn, carriedChecksOf, policiesOfEntry } from '#engine/webhook';
 import { scopeOf } from '#runtime/facts';
 

@@ -26,7 +26,7 @@ export interface AcceptedCredentials {
 }
 
 /** Decides which tokens and keys the cluster's next document accepts. */
-export function credentialsOf(input: RenderInput): AcceptedCredentials {
+export function renderCredentials(input: RenderInput): AcceptedCredentials {
   const { credentials } = input.request;
 
   switch (credentials.kind) {

@@ -8,7 +8,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import { type Cluster, canonicalJson, FIRST_FORMAT, isDigest } from '#runtime/bundle';
 import { serviceReference } from '../documents/connection.ts';
 import { urlOf } from '../fleet.ts';
-import { type Endpoint, endpointOf, type Installed, reviewPath, serviceAddress } from '../objects/installed.ts';
+import { type Endpoint, type Installed, reviewPath, serviceAddress, webhookEndpointOf } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import { type CopyReserve, MAX_RESERVE_BYTES, stampOf } from '../pods/copy-reserve.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
@@ -52,7 +52,7 @@ export function copyStageOf(input: RenderInput): CopyStage {
   // Only an export holds webhooks back. A command with access probes the new address itself, before it applies them.
   const inFiles = given.lastRendered?.installed;
   const isMoving = inFiles && !isSuspended(inFiles) && callsCopy(inFiles) !== localCopy;
-  const heldEndpoint = isMoving ? endpointOf(inFiles.configurations) : undefined;
+  const heldEndpoint = isMoving ? webhookEndpointOf(inFiles.configurations) : undefined;
   const waitsFor = heldEndpoint && missingProof(input, wanted);
   if (heldEndpoint && waitsFor) return { hasCopy: true, callsCopy: !localCopy, heldEndpoint, waitsFor };
   if (localCopy) return { hasCopy: true, callsCopy: true };
@@ -70,7 +70,8 @@ export function copyStageOf(input: RenderInput): CopyStage {
 
 function callsCopy(installed: Installed | undefined): boolean {
   return (
-    installed?.configurations.some((configuration) => endpointOf([configuration])?.address === COPY_ADDRESS) === true
+    installed?.configurations.some((configuration) => webhookEndpointOf([configuration])?.address === COPY_ADDRESS) ===
+    true
   );
 }
 

@@ -8,7 +8,7 @@
 import { referenceOf } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
 import { isList, type JsonObject, objectsAt } from '#engine/values';
-import { mayBeAbsent } from '#snapshots';
+import { mayLackNamespace } from '#snapshots';
 import { FACTS_ACCOUNT, rule } from '../facts/rights.ts';
 import type { FactsSource } from '../installation/installation.ts';
 import type { RenderInput } from './input.ts';
@@ -16,7 +16,7 @@ import type { RenderInput } from './input.ts';
 /** The namespaces of the Roles among some objects, except those that every cluster has. */
 export function roleNamespaces(objects: readonly JsonObject[]): readonly string[] {
   const roles = objects.map(referenceOf).filter(({ kind }) => kind === 'Role');
-  return [...new Set(roles.map(({ namespace }) => namespace).filter(mayBeAbsent))];
+  return [...new Set(roles.map(({ namespace }) => namespace).filter(mayLackNamespace))];
 }
 
 /** Returns the namespaces of the Roles among `objects` that the cluster is not known to have. */

@@ -1,8 +1,8 @@
 /** Warns of a snapshot that holds all Pods. Pods change all the time, and each change causes an upload. */
 
-import { allPolicies } from '#engine/policy';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 import { type FactsScope, partOfLookup } from '#runtime/facts';
 import { narrowScopeOf } from '../bundles/narrow-scope.ts';
 
@@ -18,7 +18,9 @@ export function podLookupWarning(scope: FactsScope, view: CompiledPolicies): rea
 
   // The routings also cover the previous revision, so the cause can be a look-up that the user has already narrowed.
   const isForOlderRevision = !holdsAllPods(narrowScopeOf(view));
-  const names = allPolicies(view).filter(looksUpPodsAnywhere).map(({ name }) => `\`${name}\``);
+  const names = allPolicies(view)
+    .filter(looksUpPodsAnywhere)
+    .map(({ name }) => `\`${name}\``);
   return [
     {
       severity: 'warning',

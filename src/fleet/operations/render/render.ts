@@ -28,7 +28,7 @@ import { tokenDigest } from '../tokens.ts';
 import { addressOf, orderedConfigurations, preflightConfiguration } from './configurations.ts';
 import { nextConnection } from './connection.ts';
 import type { AcceptedCredentials } from './credentials.ts';
-import { credentialsOf } from './credentials.ts';
+import { renderCredentials } from './credentials.ts';
 import { factsField, factsSource } from './facts.ts';
 import { lacksSecretParams, refuseUnworkable, renderingWarnings } from './guards.ts';
 import type { RenderInput } from './input.ts';
@@ -49,14 +49,14 @@ const ASSUMED_VERSION = '1.29';
  * One sync can render a cluster several times, so equal inputs must give equal results: take the time and random values
  * only from `input`.
  */
-export function render(input: RenderInput): WantedState {
+export function renderCluster(input: RenderInput): WantedState {
   const { request, published, observed, now } = input;
   const { name, settings } = request;
   const kubernetes = observed.kubernetes ?? settings.kubernetes ?? published.before?.kubernetes;
   refuseUnworkable(input, kubernetes);
 
   // Choose the credentials, the routing and the Pods. `made` is the newest routing, with its id.
-  const credentials = credentialsOf(input);
+  const credentials = renderCredentials(input);
   const next = nextConnection(input, credentials);
   const version = kubernetes ?? ASSUMED_VERSION;
   const hasSender = getsSender(input, next, credentials, version);

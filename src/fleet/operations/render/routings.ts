@@ -1,8 +1,8 @@
 /** The newest routing of a cluster, and the older ones that it may still be using. */
 
-import { DAY_MS } from '#engine/values';
 import { caBundleLengthOf, type RoutingOptions } from '#compiler/webhook';
 import { activeExceptions, viewOf } from '#engine/policy';
+import { DAY_MS } from '#engine/values';
 import { isWithoutCluster } from '#fleet/project';
 import type { ClusterRouting } from '#runtime/bundle';
 import { urlRoutingOf } from '#runtime/bundle';

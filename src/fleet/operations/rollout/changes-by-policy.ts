@@ -1,7 +1,8 @@
 /** Words the changes of a revision for people: one line for a policy, with its bindings and params. */
-import { allPolicies } from '#engine/policy';
+
 import { someOf } from '#authoring/output';
 import type { CompiledBinding, CompiledPolicies, CompiledValidatingBinding } from '#engine/policy';
+import { allPolicies } from '#engine/policy';
 import { groupBy, order, stringAt } from '#engine/values';
 import { type BundleChange, changeText, formatParamName, listDenyBindings } from './changes.ts';
 

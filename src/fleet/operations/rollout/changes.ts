@@ -6,9 +6,8 @@
  * `sync-rows.ts` in `apps/cli/fleet` recognise them by their text.
  */
 
-import { allPolicies } from '#engine/policy';
 import { InputError } from '#engine/diagnostics';
-import { type CompiledPolicies, clusterSelectorOf, withoutRootOrigin } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, clusterSelectorOf, withoutRootOrigin } from '#engine/policy';
 import { type JsonObject, memo, memoFor, objectAt, stringAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 

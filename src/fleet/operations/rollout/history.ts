@@ -1,7 +1,7 @@
 /** Reads the last revisions of a channel for `postern history`, and finds which policies each of them changed. */
-import { allPolicies } from '#engine/policy';
+
 import pMap from 'p-map';
-import { type CompiledPolicies, namesPolicy } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, namesPolicy } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 import { type BundleStore, type Channel, canonicalJson, readRevision, StoreError } from '#runtime/bundle';
 import { type Archive, createArchive, unlessLost } from '../bundles/archive.ts';

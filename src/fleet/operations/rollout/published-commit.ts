@@ -12,7 +12,7 @@ import type { Read } from '#engine/schema';
 import { type Checkout, COMMIT, type Commit } from '#fleet/project';
 import { isName, readChannel } from '#runtime/bundle';
 import { Overtaken } from '../documents/lease.ts';
-import { type Note, readNote } from '../documents/notes.ts';
+import { readNote, type StoredNote } from '../documents/notes.ts';
 import type { Fleet } from '../fleet.ts';
 import { commitOfRevision } from '../older-formats/history.ts';
 
@@ -134,11 +134,11 @@ function refuseGitFailure(error: unknown): never {
   );
 }
 
-function readNotes({ store }: Fleet, channel: string): Promise<readonly [Note<Commit>, Note<Trial>]> {
+function readNotes({ store }: Fleet, channel: string): Promise<readonly [StoredNote<Commit>, StoredNote<Trial>]> {
   return Promise.all([readNote(store, `commits/${channel}`, COMMIT), readNote(store, `trials/${channel}`, TRIAL)]);
 }
 
-async function replaceNote<Value>(channel: string, note: Note<Value>, value: Value): Promise<void> {
+async function replaceNote<Value>(channel: string, note: StoredNote<Value>, value: Value): Promise<void> {
   if (!(await note.replace(value)))
     throw new Overtaken(`somebody else published ${channel} at the same time; try again`);
 }

@@ -1,6 +1,7 @@
 /** What needs attention only because time passes: exceptions end, and clusters get newer than this release. */
-import { DAY_MS } from '#engine/values';
+
 import { minorOf, NEWEST_VERSION } from '#engine/kubernetes';
+import { DAY_MS } from '#engine/values';
 import type { Channel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';

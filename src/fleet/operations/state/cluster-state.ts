@@ -34,7 +34,7 @@ export interface ObservedCluster {
  * The whole state, from `readState`. If that sets `storeProblem`, it leaves out the results of its comparison, such as
  * `newest` and `drift`. So an absent field does not prove that all is well.
  */
-export interface ClusterState extends ObservedCluster {
+export interface ObservedClusterState extends ObservedCluster {
   readonly project: Project;
   readonly channel: Channel;
   /** What its channel has for it: a bundle's digest, and the labels by which bindings and params select clusters. */

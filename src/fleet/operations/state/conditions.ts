@@ -7,7 +7,7 @@ import type { ProbeReport } from '#runtime/review';
 import { isExpired } from '../documents/channels.ts';
 import { declaredIn } from '../documents/connection.ts';
 import { usesOnlyHandWritten } from '../objects/hand-written.ts';
-import type { ClusterState, ObservedCluster } from './cluster-state.ts';
+import type { ObservedCluster, ObservedClusterState } from './cluster-state.ts';
 import { type ConditionType, failing, type Problem, type UnmetCondition, unverified } from './condition.ts';
 import { factsProblem } from './facts-condition.ts';
 import { identityProblem } from './identity-condition.ts';
@@ -18,7 +18,7 @@ import { webhooksProblem } from './webhooks-condition.ts';
 const STATES: readonly Problem['state'][] = ['failing', 'pending', 'not verified'];
 
 /** The conditions that do not hold, the worst first. A cluster without any is enforcing. */
-export function unmetConditions(state: ClusterState): readonly UnmetCondition[] {
+export function unmetConditions(state: ObservedClusterState): readonly UnmetCondition[] {
   return ranked([
     ['identity', identityProblem(state)],
     ['store', storeProblem(state)],
@@ -54,7 +54,7 @@ function probeAnswer({ observed: { probed } }: ObservedCluster): ProbeReport | u
   return probed?.kind === 'answered' ? probed.report : undefined;
 }
 
-function storeProblem(state: ClusterState): Problem | undefined {
+function storeProblem(state: ObservedClusterState): Problem | undefined {
   const { cluster, channel, now } = state;
   if (isExpired(channel, now)) return failing(`channel ${cluster.channel} expired: publish it again`);
   if (state.storeProblem !== undefined) return failing(state.storeProblem);

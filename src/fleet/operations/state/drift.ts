@@ -15,7 +15,13 @@ import { ownedWebhooks, wantedWebhooks } from '../diff/diff.ts';
 import { declaredChanges } from '../diff/settings.ts';
 import { connectionOf, declarationOf, declaredIn } from '../documents/connection.ts';
 import { nativeCopiesAt } from '../installation/native-copies.ts';
-import { asObject, endpointOf, type Installed, isLate, removableNatives } from '../objects/installed.ts';
+import {
+  configurationAsJson,
+  type Installed,
+  isLate,
+  removableNatives,
+  webhookEndpointOf,
+} from '../objects/installed.ts';
 import { indexObjects, marked, objectChanges } from '../objects/objects.ts';
 import { addressOf, clusterConfigurations } from '../render/configurations.ts';
 import { declaredConnection } from '../render/connection.ts';
@@ -58,7 +64,7 @@ export function driftOf(input: DriftInput): Drift {
   const kubernetes = input.kubernetes ?? settings.kubernetes ?? cluster.kubernetes;
 
   // Build the configurations that the cluster's routing and token should give.
-  const endpoint = endpointOf(installed.configurations);
+  const endpoint = webhookEndpointOf(installed.configurations);
   const [token = ''] = installed.tokens;
   // For a project without `url`, the installed address counts as the right one.
   const address = addressOf(
@@ -75,7 +81,7 @@ export function driftOf(input: DriftInput): Drift {
       document: { channel: settings.channel ?? project.channel, ...(kubernetes && { kubernetes }) },
       connection,
       routing: undefined,
-      endpoint: endpointOf(configurations.map(({ object }) => object)),
+      endpoint: webhookEndpointOf(configurations.map(({ object }) => object)),
     },
   );
   const isMoving = changes.some(({ setting }) => setting === 'address' || setting === 'certificate');
@@ -144,6 +150,6 @@ function underWantedNames(configurations: WantedState['configurations'], install
     const actual = installed.configurations.find(
       (present) => present.kind === object.kind && isLate(present) === isLate(object),
     );
-    return actual ? [asObject({ ...actual, metadata: object.metadata })] : [];
+    return actual ? [configurationAsJson({ ...actual, metadata: object.metadata })] : [];
   });
 }

@@ -4,14 +4,14 @@ import { type Phase, viewOf } from '#engine/policy';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { configurationNames, handWrittenIn, usesOnlyHandWritten, webhooksOfPhase } from '../objects/hand-written.ts';
-import { failsClosed, isMutating, mutatingName } from '../objects/installed.ts';
-import type { ClusterState } from './cluster-state.ts';
+import { failsClosed, isMutatingConfiguration, mutatingName } from '../objects/installed.ts';
+import type { ObservedClusterState } from './cluster-state.ts';
 
 /** Compares a cluster's webhooks with its policies, if all are hand-written. Rejects like `Archive.policies`. */
 export async function readMissedRules(
   { archive }: Fleet,
-  { cluster, wanted, observed: { installed } }: ClusterState,
-): Promise<ClusterState['missedRules']> {
+  { cluster, wanted, observed: { installed } }: ObservedClusterState,
+): Promise<ObservedClusterState['missedRules']> {
   if (!usesOnlyHandWritten(installed, cluster)) return undefined;
 
   const view = viewOf(await archive.policies(wanted.digest), wanted);
@@ -27,7 +27,7 @@ const PHASE_WORDS = [
 ] as const;
 
 /** Describes the result of `readMissedRules`, with a line for each phase that misses something. */
-export function missedRulesLines(name: string, missedRules: ClusterState['missedRules']): readonly string[] {
+export function missedRulesLines(name: string, missedRules: ObservedClusterState['missedRules']): readonly string[] {
   if (!missedRules) return [];
 
   const lines = PHASE_WORDS.filter(({ phase }) => missedRules[phase].length > 0).map(({ phase, kind, effect }) => {
@@ -40,11 +40,11 @@ export function missedRulesLines(name: string, missedRules: ClusterState['missed
 }
 
 /** Describes the hand-written configurations that stand beside generated ones, and that no sync replaces. */
-export function leftConfigurationsProblem({ name, cluster, observed }: ClusterState): string | undefined {
+export function leftConfigurationsProblem({ name, cluster, observed }: ObservedClusterState): string | undefined {
   const { mutateFirst, failClosed } = connectionOf(name, cluster);
   const left = handWrittenIn(observed.installed, cluster).filter(
     (configuration) =>
-      configuration.metadata.name !== (isMutating(configuration) ? mutatingName(mutateFirst) : 'postern'),
+      configuration.metadata.name !== (isMutatingConfiguration(configuration) ? mutatingName(mutateFirst) : 'postern'),
   );
   if (left.length === 0) return undefined;
 

@@ -5,10 +5,10 @@ import { type JsonObject, stringAt, stringifyJson } from '#engine/values';
 import { connectionOf, serviceReference } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { wantedNativeCopies } from '../installation/native-copies.ts';
-import { asObject } from '../objects/installed.ts';
+import { configurationAsJson } from '../objects/installed.ts';
 import { indexObjects } from '../objects/objects.ts';
 import { clusterConfigurations } from '../render/configurations.ts';
-import type { ClusterState } from './cluster-state.ts';
+import type { ObservedClusterState } from './cluster-state.ts';
 
 /** Commands for further objects follow after these, when `status` runs again. */
 const MOST_COMMANDS = 3;
@@ -17,9 +17,9 @@ const MOST_COMMANDS = 3;
  * Describes the problem with its fix, or returns `undefined`. A direct sync takes all fields over, so only a cluster
  * that gets files can have it. Rejects with `StoreError` or `BundleError`.
  */
-export async function readLeftoverProblem(fleet: Fleet, state: ClusterState): Promise<string | undefined> {
+export async function readLeftoverProblem(fleet: Fleet, state: ObservedClusterState): Promise<string | undefined> {
   const { delivery, observed } = state;
-  const objects = [...(observed.installed?.configurations ?? []).map(asObject), ...(observed.natives ?? [])];
+  const objects = [...(observed.installed?.configurations ?? []).map(configurationAsJson), ...(observed.natives ?? [])];
   const shared = objects.filter((object) => findLeftoverManager(object, {}) !== undefined);
   if (delivery.kind !== 'export' || shared.length === 0) return undefined;
 
@@ -46,7 +46,7 @@ export async function readLeftoverProblem(fleet: Fleet, state: ClusterState): Pr
  */
 async function readWantedObjects(
   fleet: Fleet,
-  { name, cluster, observed, wanted }: ClusterState,
+  { name, cluster, observed, wanted }: ObservedClusterState,
 ): Promise<readonly JsonObject[]> {
   const { objects: nativeCopies } = await wantedNativeCopies(fleet, name, cluster, wanted);
   const newest = cluster.routings?.findLast(({ routing }) => observed.installed?.routings.includes(routing));
@@ -55,7 +55,7 @@ async function readWantedObjects(
   const { service } = connectionOf(name, cluster);
   const address = { ...(service === undefined ? { url: '' } : { service: serviceReference(service) }), caBundle: '' };
   const configurations = clusterConfigurations(await fleet.archive.routing(newest.routing), address);
-  return [...configurations.map(({ object }) => asObject(object)), ...nativeCopies];
+  return [...configurations.map(({ object }) => configurationAsJson(object)), ...nativeCopies];
 }
 
 /**

@@ -10,7 +10,7 @@ import { readCluster } from '../documents/clusters.ts';
 import { declaredIn, OWN_NAMESPACE, serviceReference } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import type { Fleet } from '../fleet.ts';
-import { endpointOf, type Installed, installedIn, serviceAddress } from '../objects/installed.ts';
+import { type Installed, installedIn, serviceAddress, webhookEndpointOf } from '../objects/installed.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 
 /** The project that claims a cluster as its own. `store` is optional, because `join` has none. */
@@ -31,7 +31,7 @@ export async function otherOwnerOf(
 ): Promise<string | undefined> {
   const name = askedWebhooks.otherName ?? askedName;
   const installed = name === askedName ? askedWebhooks : await installedIn(client, name);
-  const endpoint = endpointOf(installed.configurations);
+  const endpoint = webhookEndpointOf(installed.configurations);
   if (!endpoint) return undefined;
 
   const { project } = claimant;

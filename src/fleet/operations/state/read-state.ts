@@ -14,18 +14,18 @@ import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
 import { areNativeCopiesDue, wantedNativeCopies } from '../installation/native-copies.ts';
 import { outageIn } from '../installation/outage.ts';
-import { endpointOf, failsClosed, type Installed, installedIn, nativeObjectsIn } from '../objects/installed.ts';
+import { failsClosed, type Installed, installedIn, nativeObjectsIn, webhookEndpointOf } from '../objects/installed.ts';
 import { joinReferences } from '../objects/objects.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import { uidOf } from '../observe/directly.ts';
 import { observeInStore } from '../observe/in-store.ts';
 import type { Observation } from '../observe/observation.ts';
 import { type ProbeResult, probeCluster, SETTLE_MS } from '../observe/probe.ts';
-import { explainFailure } from '../observe/probe-cause.ts';
+import { explainProbeFailure } from '../observe/probe-cause.ts';
 import { type OutageRisks, outageRisksIn } from '../render/outage-risks.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
-import type { ClusterState } from './cluster-state.ts';
+import type { ObservedClusterState } from './cluster-state.ts';
 import { type Drift, driftOf } from './drift.ts';
 import { readMissedRules } from './hand-written.ts';
 import { readLeftoverProblem } from './leftover-manager.ts';
@@ -55,7 +55,7 @@ const APPLY_FILES = 'commit its newest files, and let Flux or Argo CD apply them
  * Rejects with `StoreError` if the store does not answer during the observation. An error in the comparison does not
  * reject: the state then has it as `storeProblem`.
  */
-export async function readState(fleet: Fleet, request: StateRequest): Promise<ClusterState> {
+export async function readState(fleet: Fleet, request: StateRequest): Promise<ObservedClusterState> {
   const { name, cluster, channel, functionOutage, functionFailure } = request;
   const observed = await observeCluster(fleet, request);
   const delivery = lastDeliveryOf(fleet.project, name, cluster);
@@ -119,7 +119,7 @@ async function observeCluster(fleet: Fleet, request: StateRequest): Promise<Obse
   const { probed } = observation;
   if (probed?.kind !== 'failed') return { ...stored, ...observation };
   const caller = { token: observation.installed?.tokens[0], routing: observation.installed?.routings.at(-1) };
-  const reason = await explainFailure(fleet, name, cluster, probed, caller);
+  const reason = await explainProbeFailure(fleet, name, cluster, probed, caller);
   return { ...stored, ...observation, probed: { ...probed, reason } };
 }
 
@@ -218,7 +218,7 @@ function readNatives(
  *
  * Rejects with `StoreError` or `BundleError`. A lost bundle rejects even if there is nothing to compare.
  */
-async function readDrift({ archive, certificate }: Fleet, state: ClusterState): Promise<Drift | undefined> {
+async function readDrift({ archive, certificate }: Fleet, state: ObservedClusterState): Promise<Drift | undefined> {
   const { name, cluster, channel, observed, wanted } = state;
   const { installed, probed, natives, kubernetes } = observed;
   const compiled = await archive.policies(wanted.digest);
@@ -232,7 +232,7 @@ async function readDrift({ archive, certificate }: Fleet, state: ClusterState): 
   return driftOf({
     ...state,
     // A machine without the file of the certificate cannot compare it.
-    certificate: await certificate().catch(() => endpointOf(installed.configurations)?.certificate),
+    certificate: await certificate().catch(() => webhookEndpointOf(installed.configurations)?.certificate),
     wanted: { ...wanted, compiled },
     routing: await archive.routing(routingId),
     routingId,
@@ -247,7 +247,7 @@ async function readDrift({ archive, certificate }: Fleet, state: ClusterState): 
  */
 async function readSourceReaders(
   { archive }: Fleet,
-  { observed, wanted }: ClusterState,
+  { observed, wanted }: ObservedClusterState,
 ): Promise<SourceReaders | undefined> {
   const { snapshot, probed } = observed;
   const hasFault =
@@ -291,7 +291,7 @@ async function installedOutage(
   fleet: Fleet,
   { name, cluster, channel }: StateRequest,
   installed: Installed | undefined,
-): Promise<Pick<ClusterState, 'outage' | 'risks'>> {
+): Promise<Pick<ObservedClusterState, 'outage' | 'risks'>> {
   const routing = installed ? installed.routings.at(-1) : lastRouting(name, cluster);
   if (routing === undefined) return {};
 

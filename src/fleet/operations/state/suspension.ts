@@ -1,25 +1,25 @@
 /** Describes a cluster whose webhooks `postern suspend` has switched off. */
-import { plural } from '#engine/values';
+
 import { shellCommand } from '#authoring/output';
 import { referenceOf } from '#cluster-client';
-import { listAt } from '#engine/values';
+import { listAt, plural } from '#engine/values';
 import { contextOf } from '../documents/connection.ts';
 import { configurationNames, generatedIn, handWrittenIn, usesOnlyHandWritten } from '../objects/hand-written.ts';
 import { isSuspended } from '../objects/suspend.ts';
-import type { ClusterState } from './cluster-state.ts';
+import type { ObservedClusterState } from './cluster-state.ts';
 
 /**
  * Returns the names of the native bindings that deny. A suspension through Git removes only those that Flux or Argo CD
  * prunes, so one of a direct sync stays. Empty if they were not read.
  */
-export function denyingBindings({ observed: { natives = [] } }: ClusterState): readonly string[] {
+export function denyingBindings({ observed: { natives = [] } }: ObservedClusterState): readonly string[] {
   return natives
     .filter((object) => listAt(object, 'spec', 'validationActions').includes('Deny'))
     .map((binding) => referenceOf(binding).name);
 }
 
 /** Says what a suspended cluster does, and what to do next. */
-export function suspensionText(state: ClusterState): string {
+export function suspensionText(state: ObservedClusterState): string {
   const { project, name, cluster, delivery, fix } = state;
 
   const remaining = denyingBindings(state);

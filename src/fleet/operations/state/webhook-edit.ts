@@ -2,7 +2,7 @@
 import type { ObjectReference } from '#cluster-client';
 import type { Provider, WebhookConfiguration } from '#compiler/webhook';
 import { type JsonObject, objectsAt } from '#engine/values';
-import { asObject, type Installed, isLate, LATE } from '../objects/installed.ts';
+import { configurationAsJson, type Installed, isLate, LATE } from '../objects/installed.ts';
 import { withoutManagedNamespaces } from '../objects/managed-namespaces.ts';
 import { isEquivalent } from '../objects/objects.ts';
 
@@ -40,9 +40,12 @@ export function editOf(
 
   const fields: string[] = [];
   const additions: string[] = [];
-  const entries = objectsAt(withoutManagedNamespaces(asObject(actual), asObject(expected), provider), 'webhooks');
+  const entries = objectsAt(
+    withoutManagedNamespaces(configurationAsJson(actual), configurationAsJson(expected), provider),
+    'webhooks',
+  );
   for (const [index, entry] of entries.entries()) {
-    const expectedEntry = findByName(entry, objectsAt(asObject(expected), 'webhooks'));
+    const expectedEntry = findByName(entry, objectsAt(configurationAsJson(expected), 'webhooks'));
     if (!expectedEntry) {
       fields.push(`webhooks[${index}]`);
       additions.push(`/webhooks/${index}`);

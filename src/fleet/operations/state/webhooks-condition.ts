@@ -13,7 +13,7 @@ import { handWrittenIn, usesOnlyHandWritten } from '../objects/hand-written.ts';
 import { FIRST, hasBothNames, type Installed } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import { isSameLabels, isSameView } from '../rollout/views.ts';
-import type { ClusterState } from './cluster-state.ts';
+import type { ObservedClusterState } from './cluster-state.ts';
 import { failing, type Problem, pending } from './condition.ts';
 import { leftConfigurationsProblem } from './hand-written.ts';
 import { hasOldWebhooks, oldWebhooksProblem } from './older-webhooks.ts';
@@ -21,7 +21,7 @@ import { suspensionText } from './suspension.ts';
 import type { WebhookEdit } from './webhook-edit.ts';
 
 /** Returns the first thing that is wrong with a cluster's webhooks, or `undefined`. */
-export function webhooksProblem(state: ClusterState): Problem | undefined {
+export function webhooksProblem(state: ObservedClusterState): Problem | undefined {
   const { project, cluster, observed, fix } = state;
   const { installed, probed } = observed;
   if (!installed) return problemInStore(state);
@@ -51,7 +51,7 @@ export function webhooksProblem(state: ClusterState): Problem | undefined {
 }
 
 /** Checks hand-written webhooks like those of store format 1, but advises no sync, because that would replace them. */
-function problemInHandWritten(state: ClusterState, installed: Installed): Problem | undefined {
+function problemInHandWritten(state: ObservedClusterState, installed: Installed): Problem | undefined {
   const { project, name, cluster, channel, wanted, newest } = state;
   const configurations = handWrittenIn(installed, cluster);
   const problem = oldWebhooksProblem(project, cluster, { ...installed, configurations });
@@ -68,7 +68,7 @@ function problemInHandWritten(state: ClusterState, installed: Installed): Proble
  * Whether AKS has added its exemptions to the webhooks. Without a probe entry, the selector of a policy could look the
  * same.
  */
-function isExempting({ name, cluster }: ClusterState, { configurations }: Installed): boolean {
+function isExempting({ name, cluster }: ObservedClusterState, { configurations }: Installed): boolean {
   const isAks = connectionOf(name, cluster).provider === 'aks';
   return configurations.some(
     (configuration) =>
@@ -81,7 +81,13 @@ function isExempting({ name, cluster }: ClusterState, { configurations }: Instal
  * Returns a problem if the store shows that a cluster needs new webhooks or native copies. `undefined` proves nothing:
  * the store cannot show that a cluster is up to date.
  */
-function problemInStore({ channel, wanted, newest, areNativeCopiesDue, fix }: ClusterState): Problem | undefined {
+function problemInStore({
+  channel,
+  wanted,
+  newest,
+  areNativeCopiesDue,
+  fix,
+}: ObservedClusterState): Problem | undefined {
   if (newest && !isSameView(newest, wanted)) return pending(`revision ${channel.revision} needs new webhooks: ${fix}`);
   return areNativeCopiesDue ? pending(`its native policies are out of date: ${fix}`) : undefined;
 }
@@ -90,7 +96,11 @@ function problemInStore({ channel, wanted, newest, areNativeCopiesDue, fix }: Cl
  * Compares the installed webhooks with the wanted revision and settings, and returns the first difference. `report` is
  * absent when the probe was not answered, as when another policy refuses it.
  */
-function problemInWebhooks(state: ClusterState, installed: Installed, report?: ProbeReport): Problem | undefined {
+function problemInWebhooks(
+  state: ObservedClusterState,
+  installed: Installed,
+  report?: ProbeReport,
+): Problem | undefined {
   const { project, name, cluster, channel, observed, wanted, drift, fix } = state;
   const leftProblem = leftConfigurationsProblem(state);
   if (leftProblem !== undefined) return pending(leftProblem);
@@ -136,12 +146,12 @@ function problemInWebhooks(state: ClusterState, installed: Installed, report?: P
  * Says how to update a native copy, with a caution during a suspension. Somebody may have deleted the copy on purpose,
  * as `suspend --policy` advises.
  */
-function nativeCopyFix({ cluster, now, fix }: ClusterState): string {
+function nativeCopyFix({ cluster, now, fix }: ObservedClusterState): string {
   const hasSuspension = cluster.suspensions?.some((suspension) => isInEffect(suspension, now));
   return hasSuspension ? `${fix}. After that, any native copy of a suspended policy denies again` : fix;
 }
 
-function editText(state: ClusterState, { kind, name, fields, additions }: WebhookEdit): string {
+function editText(state: ObservedClusterState, { kind, name, fields, additions }: WebhookEdit): string {
   const what = `its ${kind} was changed or deleted${fields.length > 0 ? ` (${oneLine(fields.join(', '))})` : ''}`;
   if (state.delivery.kind !== 'export' || additions.length === 0) return `${what}: ${restoreFix(state)}`;
 
@@ -152,7 +162,7 @@ function editText(state: ClusterState, { kind, name, fields, additions }: Webhoo
 }
 
 /** Says how to get the webhooks back. If the files are right already, a sync alone changes nothing. */
-function restoreFix(state: ClusterState): string {
+function restoreFix(state: ObservedClusterState): string {
   return state.delivery.kind === 'export' && !state.lacksFiles
     ? `let Flux or Argo CD apply its files again. If those were edited, ${state.fix}`
     : state.fix;
@@ -162,13 +172,13 @@ function restoreFix(state: ClusterState): string {
  * Says how to make a declared setting take effect. Webhooks move to or from a local copy only once the new address
  * answers, so after a failed probe of that address another sync alone does not help.
  */
-function settingFix({ observed: { preflight }, fix }: ClusterState): string {
+function settingFix({ observed: { preflight }, fix }: ObservedClusterState): string {
   if (preflight?.failure === undefined) return fix;
   return `the last probe of ${preflight.address} failed (${oneLine(preflight.failure)}); once that answers, ${fix}`;
 }
 
 /** Completes "revision 5 needs …". */
-function missingWebhooks({ name, cluster, delivery, wanted, newest, fix }: ClusterState): string {
+function missingWebhooks({ name, cluster, delivery, wanted, newest, fix }: ObservedClusterState): string {
   if (delivery.kind === 'apply') return `new webhooks: ${fix}`;
 
   const { unwritten } = connectionOf(name, cluster).record;

@@ -18,7 +18,7 @@ import { removeExport } from '../gitops/folder.ts';
 import { deliveryFor, leavingFix } from '../hints.ts';
 import {
   allWebhooks,
-  asObject,
+  configurationAsJson,
   FIRST,
   type Installed,
   LATE,
@@ -69,7 +69,7 @@ export function disconnectCluster(
       await refuseOtherOwner(fleet, name, context, installed);
       // Once the user has deleted the webhooks, only the uid shows that the context is still this cluster.
       if (uid) await updateRecord(fleet, name, cluster, { uid });
-      const left = webhooks.map(asObject).map(referenceOf);
+      const left = webhooks.map(configurationAsJson).map(referenceOf);
       return { isDone: false, context, left, otherWebhooks: describeOtherWebhooks(webhooks, name) };
     }
 
@@ -119,7 +119,7 @@ export function uninstallCluster(
     const native = (await nativeIn(client)).toReversed();
     await client.delete(native);
 
-    const inUse = observed.installed.configurations.map(asObject).map(referenceOf).toReversed();
+    const inUse = observed.installed.configurations.map(configurationAsJson).map(referenceOf).toReversed();
     const webhooks = [...inUse, ...(await emptyConfigurations(client))];
     // All that is left of the recorded native objects are the params that an older release has applied.
     const { prune: params } = await changesFor(client, [], connection.record.native);
@@ -213,7 +213,7 @@ async function refuseOtherOwner(fleet: Fleet, name: string, context: string, ins
 async function emptyConfigurations(client: ClusterReader): Promise<readonly ObjectReference[]> {
   return (await allWebhooks(client))
     .filter(({ metadata, webhooks = [] }) => webhooks.length === 0 && [FIRST, 'postern', LATE].includes(metadata.name))
-    .map(asObject)
+    .map(configurationAsJson)
     .filter(isOwn)
     .map(referenceOf);
 }

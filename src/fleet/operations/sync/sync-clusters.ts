@@ -8,7 +8,7 @@ import { hasAccess } from '#fleet/project';
 import type { Channel } from '#runtime/bundle';
 import { BundleError, StoreError } from '#runtime/bundle';
 import { applyPlan } from '../deliver/apply.ts';
-import type { Delivery } from '../deliver/prepare.ts';
+import type { DeliveryResult } from '../deliver/prepare.ts';
 import { writePlan } from '../deliver/write-files.ts';
 import { changeLines } from '../diff/diff.ts';
 import type { Fleet } from '../fleet.ts';
@@ -123,7 +123,7 @@ export function deliverClusters(
   channelOf: (request: ClusterRequest) => Channel,
   isDryRun: boolean,
 ): Promise<readonly ClusterResult[]> {
-  const deliver = async (planned: Plan): Promise<Delivery> => {
+  const deliver = async (planned: Plan): Promise<DeliveryResult> => {
     if (isDryRun) return { plan: planned, actions: changeLines(planned.request, planned.changes) };
     const plan = await afterMove(fleet, planned, channelOf(planned.request));
     const { exported } = plan.present;
@@ -151,7 +151,10 @@ export function deliverClusters(
 }
 
 /** Builds the row of a cluster in the sync's report. A failure of the delivery replaces one that the plan foresaw. */
-async function clusterResult(fleet: Fleet, { plan, actions, denied, ...outcome }: Delivery): Promise<ClusterResult> {
+async function clusterResult(
+  fleet: Fleet,
+  { plan, actions, denied, ...outcome }: DeliveryResult,
+): Promise<ClusterResult> {
   const {
     request: { name, joinFailure },
     document,

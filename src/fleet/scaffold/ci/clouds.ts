@@ -2,14 +2,14 @@
 import type { ProjectNames } from '#fleet/project';
 import { ACTIONS, secret, variable } from './github-steps.ts';
 
-export type Role = 'READ' | 'WRITE' | 'DEPLOY';
+export type CiRole = 'READ' | 'WRITE' | 'DEPLOY';
 
-export interface Cloud {
+export interface CiCloud {
   readonly title: string;
   /** The audience of GitLab's OIDC token. Absent for a cloud that takes none. */
   readonly audience?: string;
   /** GitHub's step that signs in with OIDC. */
-  readonly login?: (role: Role) => object;
+  readonly login?: (role: CiRole) => object;
   /** Variables of GitHub's steps that use the store, that sign, and that deploy. */
   readonly storeEnv?: object;
   readonly signingEnv?: object;
@@ -17,7 +17,7 @@ export interface Cloud {
 }
 
 /** By the scheme of the store. `prefix` begins the names with AWS and CLOUDFLARE, and is empty in some projects. */
-const CLOUDS: Readonly<Record<string, (names: ProjectNames, prefix: string) => Cloud>> = {
+const CLOUDS: Readonly<Record<string, (names: ProjectNames, prefix: string) => CiCloud>> = {
   s3: (names, prefix) => ({
     title: 'AWS',
     audience: 'sts.amazonaws.com',
@@ -74,6 +74,6 @@ const CLOUDS: Readonly<Record<string, (names: ProjectNames, prefix: string) => C
 };
 
 /** `undefined` for a folder, which runners cannot reach. */
-export function cloudOf(scheme: string, names: ProjectNames, prefix: string = names.prefix): Cloud | undefined {
+export function ciCloudOf(scheme: string, names: ProjectNames, prefix: string = names.prefix): CiCloud | undefined {
   return CLOUDS[scheme]?.(names, prefix);
 }

@@ -2,7 +2,7 @@
 import { deliveryTo, namesOf } from '#fleet/project';
 import type { Deployment } from '../platforms/platform.ts';
 import { fromRoot, type ProjectValues } from '../values.ts';
-import type { Cloud } from './clouds.ts';
+import type { CiCloud } from './clouds.ts';
 import { inputVariables } from './github-inputs.ts';
 import {
   ACTIONS,
@@ -21,7 +21,7 @@ import { CHECKS, jobCommand, ROLL_UP_ACTION } from './scripts.ts';
 
 interface JobContext {
   readonly values: ProjectValues;
-  readonly cloud: Cloud;
+  readonly cloud: CiCloud;
   readonly deployment: Deployment | undefined;
   /** GitHub's environment whose jobs may sign and deploy. */
   readonly environment: string;
@@ -75,7 +75,7 @@ export function fleetJobs(context: JobContext): object {
   };
 }
 
-function jobIn({ login }: Cloud, permissions: object, steps: Steps): object {
+function jobIn({ login }: CiCloud, permissions: object, steps: Steps): object {
   return {
     ...RUNNER,
     permissions: { contents: 'read', ...(login && { 'id-token': 'write' }), ...permissions },

@@ -2,11 +2,11 @@
 import { namesOf } from '#fleet/project';
 import type { Deployment } from '../platforms/platform.ts';
 import type { ProjectValues } from '../values.ts';
-import { cloudOf } from './clouds.ts';
+import { ciCloudOf } from './clouds.ts';
 import { INPUTS, INPUTS_WITH_ROLL_UP } from './github-inputs.ts';
 import { fleetJobs, ROLLS_UP, SCHEDULED, testJob } from './github-jobs.ts';
 import { ACTIONS, expression } from './github-steps.ts';
-import { compact, yamlText } from './layout.ts';
+import { inlineShortCollections, yamlText } from './layout.ts';
 
 /**
  * Comments for the readers of the file, by the text that they follow. zizmor asks for the reason of each
@@ -35,7 +35,7 @@ export function workflowText(values: ProjectValues, deployment: Deployment | und
 
   // A project with a branch or a name can share its repository with other workflows, so it has names of its own.
   const [prefix, environment] = branch || name ? [names.prefix, names.id] : ['', 'production'];
-  const cloud = cloudOf(address.scheme, names, prefix);
+  const cloud = ciCloudOf(address.scheme, names, prefix);
   const jobs = cloud ? fleetJobs({ values, cloud, deployment, environment }) : { test: testJob(values) };
 
   const queue = values.rollUps ? `${ROLLS_UP} && 'roll-up' || ${QUEUE}` : QUEUE;
@@ -67,7 +67,7 @@ export function workflowText(values: ProjectValues, deployment: Deployment | und
     (all, [before, comment]) => all.replaceAll(before, `$& # ${comment}`),
     yamlText(workflow),
   );
-  return `# ${head}\n${compact(text)}`;
+  return `# ${head}\n${inlineShortCollections(text)}`;
 }
 
 function triggersOf({ defaultBranch, subfolder, out, branch, rollUps }: ProjectValues, hasBucket: boolean): object {

@@ -1,16 +1,16 @@
 /** The `.gitlab-ci.yml` of the repository. It is the team's, so `init` never changes one that is there. */
 import { join } from 'node:path';
 import { listAt } from '#engine/values';
-import { readText, writeNew } from '../disk.ts';
+import { readTextIfPresent, writeNew } from '../disk.ts';
 import { readConfiguration } from '../read-configuration.ts';
-import { fromRoot, type ProjectValues, type Step } from '../values.ts';
+import { fromRoot, type ProjectValues, type SetupStep } from '../values.ts';
 import { pipelinePath } from './gitlab.ts';
 
 export const ROOT_PIPELINE = '.gitlab-ci.yml';
 
 /** The first stage of a pipeline that lacks `test`. A job in an unknown stage would make the whole pipeline invalid. */
 export async function stageFor(folder: string, subfolder: string | undefined): Promise<string | undefined> {
-  const text = await readText(join(folder, fromRoot(subfolder, ROOT_PIPELINE)));
+  const text = await readTextIfPresent(join(folder, fromRoot(subfolder, ROOT_PIPELINE)));
   const names = listAt(readConfiguration(text ?? ''), 'stages')
     .flat()
     .map(String);
@@ -20,7 +20,10 @@ export async function stageFor(folder: string, subfolder: string | undefined): P
 }
 
 /** Writes the file if it is missing. Otherwise the result has a step for the user. Throws `InputError`. */
-export async function includePipeline(folder: string, { name, subfolder }: ProjectValues): Promise<readonly Step[]> {
+export async function includePipeline(
+  folder: string,
+  { name, subfolder }: ProjectValues,
+): Promise<readonly SetupStep[]> {
   const [root, included] = [fromRoot(subfolder, ROOT_PIPELINE), pipelinePath(name)];
   const text = await writeNew(folder, root, `include:\n- local: ${included}\n`);
   if (text.includes(included)) return [];

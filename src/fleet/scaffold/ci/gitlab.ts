@@ -5,8 +5,8 @@
 import { namesOf } from '#fleet/project';
 import type { Deployment } from '../platforms/platform.ts';
 import type { ProjectValues } from '../values.ts';
-import { type Cloud, cloudOf, type Role } from './clouds.ts';
-import { compact, yamlText } from './layout.ts';
+import { type CiCloud, type CiRole, ciCloudOf } from './clouds.ts';
+import { inlineShortCollections, yamlText } from './layout.ts';
 import { jobCommand, POLICY_ACTIONS, ROLL_UP_ACTION } from './scripts.ts';
 
 const ON_DEFAULT_BRANCH = '$CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH';
@@ -26,7 +26,7 @@ export function pipelinePath(name: string | undefined): string {
 
 export function pipelineText(values: ProjectValues, deployment: Deployment | undefined): string {
   const names = namesOf(values.name);
-  const cloud = cloudOf(values.address.scheme, names);
+  const cloud = ciCloudOf(values.address.scheme, names);
   const { proposed, merged, syncByHand } = rulesOf(values);
 
   const shared = {
@@ -47,7 +47,7 @@ export function pipelineText(values: ProjectValues, deployment: Deployment | und
 
   const head =
     '# The jobs of postern, for .gitlab-ci.yml to include. docs/deploy/gitlab.md of postern lists the variables.';
-  return `${head}\n${compact(yamlText({ [`.${names.id}`]: shared, ...Object.fromEntries(named) }))}`;
+  return `${head}\n${inlineShortCollections(yamlText({ [`.${names.id}`]: shared, ...Object.fromEntries(named) }))}`;
 }
 
 function rulesOf({ name, subfolder, rollUps }: ProjectValues) {
@@ -67,11 +67,11 @@ function rulesOf({ name, subfolder, rollUps }: ProjectValues) {
   };
 }
 
-function fleetJobs(values: ProjectValues, { audience }: Cloud, deployment: Deployment | undefined): object {
+function fleetJobs(values: ProjectValues, { audience }: CiCloud, deployment: Deployment | undefined): object {
   const { id } = namesOf(values.name);
   const { proposedHere, merged, syncByHand, byHand, policyByHand, rollUpByHand } = rulesOf(values);
 
-  const signedIn = (role: Role, ...commands: readonly string[]): object => ({
+  const signedIn = (role: CiRole, ...commands: readonly string[]): object => ({
     ...(audience && { id_tokens: { POSTERN_ID_TOKEN: { aud: audience } } }),
     script: [...(role === 'READ' ? [] : [GUARDS]), `source postern/ci/sign-in.sh ${role}`, ...commands],
   });

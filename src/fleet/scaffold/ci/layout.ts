@@ -21,12 +21,12 @@ export function yamlText(value: object): string {
   return new Document(value, { aliasDuplicateObjects: false }).toString(STYLE);
 }
 
-export function textOf(document: Document): string {
+export function formatWorkflow(document: Document): string {
   return document.toString(STYLE);
 }
 
 /** Puts each short collection of plain values on the line of its key. Throws for invalid YAML. */
-export function compact(text: string): string {
+export function inlineShortCollections(text: string): string {
   const document = parseDocument(text);
   visit(document, {
     Pair(_, { key, value }) {
@@ -38,7 +38,7 @@ export function compact(text: string): string {
   return document.toString(STYLE);
 }
 
-/** The reverse of `compact`. It also drops quotes that only the short layout needs. Throws for invalid YAML. */
+/** The reverse of `inlineShortCollections`. It also drops quotes that only the short layout needs. Throws for invalid YAML. */
 export function expand(text: string): string {
   const document = parseDocument(text);
   visit(document, {

@@ -1,7 +1,7 @@
 /** The image on Google's Cloud Run. */
 import { namesOf } from '#fleet/project';
-import { filled, type ProjectValues, type Step } from '../values.ts';
-import { FOR_GITOPS, type Platform } from './platform.ts';
+import { fillTemplate, type ProjectValues, type SetupStep } from '../values.ts';
+import { FOR_GITOPS, type PlatformScaffold } from './platform.ts';
 import { BUILD_FLAGS, LACKS_IMAGE, SET_IMAGE, SET_URL, storeStep } from './steps.ts';
 
 const DEPLOY = 'gcloud run services replace service.yaml';
@@ -10,12 +10,12 @@ const DEPLOY = 'gcloud run services replace service.yaml';
  * Cloud Run runs only amd64, and pulls a private image only from Artifact Registry: "Container runtime contract" and
  * "Deploying container images" in its manual. The upgrade writes the image into service.yaml.
  */
-const BUILD_IMAGE: Step = [
+const BUILD_IMAGE: SetupStep = [
   `docker build --platform linux/amd64 ${BUILD_FLAGS} && ${SET_IMAGE} && postern init --upgrade .`,
   `${LACKS_IMAGE}. For Cloud Run it must be in Artifact Registry, or public on Docker Hub or GHCR`,
 ];
 
-export const CLOUD_RUN: Platform = {
+export const CLOUD_RUN_SCAFFOLD: PlatformScaffold = {
   name: 'cloud-run',
   canUse: ({ scheme }) => scheme === 'gs',
   needs: '--store gs://<bucket>',
@@ -37,7 +37,7 @@ export const CLOUD_RUN: Platform = {
 };
 
 function serviceText(template: string, values: ProjectValues): string {
-  return filled(template, [
+  return fillTemplate(template, [
     [/(?<=^ {2}name: |serviceAccountName: )postern/gm, namesOf(values.name).id],
     [/(?<=ingress: )all/, values.hasPublicUrl ? 'all' : 'internal'],
     [/<region>/, values.googleRegion ?? '<region>'],

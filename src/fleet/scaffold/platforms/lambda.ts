@@ -1,10 +1,10 @@
 /** The function on AWS Lambda. */
 import { namesOf } from '#fleet/project';
-import { filled, type ProjectValues, type Step } from '../values.ts';
-import { FOR_GITOPS, NPM_CI, type Platform, WITHOUT_CLONE_PARTS } from './platform.ts';
+import { fillTemplate, type ProjectValues, type SetupStep } from '../values.ts';
+import { FOR_GITOPS, NPM_CI, type PlatformScaffold, WITHOUT_CLONE_PARTS } from './platform.ts';
 import { INSTALL, imageSteps, SET_URL, setupStep } from './steps.ts';
 
-export const LAMBDA: Platform = {
+export const LAMBDA: PlatformScaffold = {
   name: 'lambda',
   canUse: ({ scheme }) => scheme === 's3',
   needs: '--store s3://<bucket>',
@@ -19,17 +19,17 @@ export const LAMBDA: Platform = {
   setup: (values) => [...triggerSteps(values), setupStep('aws.sh', values)],
 };
 
-function triggerSteps({ hasPublicUrl, url }: ProjectValues): readonly Step[] {
+function triggerSteps({ hasPublicUrl, url }: ProjectValues): readonly SetupStep[] {
   if (hasPublicUrl) return [];
   return [
     [undefined, `the function gets no public URL: set \`events\` in serverless.yml to the load balancer of ${url}`],
   ];
 }
 
-function stepsByHand(values: ProjectValues): readonly Step[] {
+function stepsByHand(values: ProjectValues): readonly SetupStep[] {
   const { address, region, unseals, branch, hasPublicUrl } = values;
   const { bucket, prefix } = address;
-  const storeUnsealingKey: Step = [
+  const storeUnsealingKey: SetupStep = [
     `aws secretsmanager create-secret --name postern/${bucket}/${prefix && `${prefix}/`}unsealing-key --secret-string file://.postern/unsealing-key.pem`,
     'the private key of the function, for live facts',
   ];
@@ -68,7 +68,7 @@ const PRIVATE = [
 function serverlessText(template: string, values: ProjectValues): string {
   const { address, publicKeys, statusDigests, region, unseals } = values;
   const { bucket, prefix } = address;
-  return filled(template, [
+  return fillTemplate(template, [
     WITHOUT_CLONE_PARTS,
     [/^# AWS Lambda behind.*$/m, '# The function on AWS Lambda behind a function URL: `npx osls deploy`.'],
     [/(?<=^service: )postern/m, namesOf(values.name).id],

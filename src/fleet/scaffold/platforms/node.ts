@@ -1,8 +1,8 @@
 /** The Node server: on this machine, as a Helm chart in each cluster, or as one chart for all clusters. */
 import { namesOf } from '#fleet/project';
-import { hostsOf } from '../keys.ts';
-import { type CentralChart, filled, type ProjectValues, type Step } from '../values.ts';
-import { FOR_GITOPS, type Platform } from './platform.ts';
+import { requiredHostsOf } from '../keys.ts';
+import { type CentralChart, fillTemplate, type ProjectValues, type SetupStep } from '../values.ts';
+import { FOR_GITOPS, type PlatformScaffold } from './platform.ts';
 import { imageSteps, setupStep, storeStep } from './steps.ts';
 
 const NODE = {
@@ -12,7 +12,7 @@ const NODE = {
   unseals: true,
 } as const;
 
-export const LOCAL_SERVER: Platform = {
+export const LOCAL_SERVER: PlatformScaffold = {
   ...NODE,
   canUse: ({ scheme }) => scheme === '',
   copies: ['dist/node'],
@@ -22,7 +22,7 @@ export const LOCAL_SERVER: Platform = {
   steps: () => [['postern serve', 'in a second terminal: answers the clusters, until you stop it']],
 };
 
-export const CHART_IN_EACH_CLUSTER: Platform = {
+export const CHART_IN_EACH_CLUSTER: PlatformScaffold = {
   ...NODE,
   canUse: ({ scheme }) => scheme !== '',
   suitsUrl: ({ service }) => service !== undefined,
@@ -32,7 +32,7 @@ export const CHART_IN_EACH_CLUSTER: Platform = {
   steps: (values) => [storeStep(values), ...imageSteps(values), ...installSteps(values)],
 };
 
-export const CENTRAL_CHART: Platform = {
+export const CENTRAL_CHART: PlatformScaffold = {
   ...NODE,
   canUse: CHART_IN_EACH_CLUSTER.canUse,
   suitsUrl: ({ url }) => url !== undefined,
@@ -64,7 +64,7 @@ function centralChartOf(values: ProjectValues): CentralChart {
     tlsSecret: `${name}-tls`,
     envSecret: needsSecret(values) ? 'postern-server' : '',
     port: values.url === undefined ? '' : new URL(values.url).port,
-    serverName: values.url === undefined ? '' : (hostsOf(values.url)[0] ?? ''),
+    serverName: values.url === undefined ? '' : (requiredHostsOf(values.url)[0] ?? ''),
     hasFullReach: true,
   };
 }
@@ -74,7 +74,7 @@ function needsSecret({ unseals, address }: ProjectValues): boolean {
   return unseals || address.scheme === 'r2';
 }
 
-function podIdentityStep(values: ProjectValues): Step {
+function podIdentityStep(values: ProjectValues): SetupStep {
   const { bucket, prefix } = values.address;
   const { name } = releaseOf(values);
   const parameters = `Bucket=${bucket}${prefix && ` Prefix=${prefix}/`} Release=${name} "Cluster=$EKS_CLUSTER"`;
@@ -87,10 +87,10 @@ function podIdentityStep(values: ProjectValues): Step {
 /** Lets a `kubectl create` be repeated. A client-side apply would copy a Secret's keys into an annotation. */
 const OR_UPDATE = '--dry-run=client -o yaml | kubectl apply --server-side -f -';
 
-function installSteps(values: ProjectValues): readonly Step[] {
+function installSteps(values: ProjectValues): readonly SetupStep[] {
   const { address, region, service, image, unseals, url } = values;
   const { name, namespace, tlsSecret } = releaseOf(values);
-  const steps: Step[] = [];
+  const steps: SetupStep[] = [];
 
   if (address.scheme === 's3' && region === undefined)
     steps.push([undefined, 'set env.AWS_REGION in values.yaml to the region of the bucket']);
@@ -123,7 +123,7 @@ function chartValuesText(template: string, values: ProjectValues): string {
   const regionLine = region && ['s3', 'r2'].includes(address.scheme) ? `\n  AWS_REGION: '${region}'` : '';
   const podLabels = address.scheme === 'azblob' ? '{azure.workload.identity/use: "true"}' : '{}';
 
-  return filled(template, [
+  return fillTemplate(template, [
     [/^store: .*$/m, `store: ${store}`],
     [/^publicKeys: .*$/m, `publicKeys: ${JSON.stringify(publicKeys.split(','))}`],
     [/^priorityClassName: .*$/m, 'priorityClassName: system-cluster-critical'],
@@ -165,7 +165,7 @@ function centralValuesText(template: string, values: ProjectValues): string {
     ([annotation, { value, without }]) => `\n    # Without the next one, ${without}.\n    ${annotation}: ${value}`,
   );
 
-  return filled(chartValuesText(template, values), [
+  return fillTemplate(chartValuesText(template, values), [
     [/(?<=^nameOverride: ).*/m, name],
     [/(?<=^ {2}secret: ).*/m, tlsSecret],
     [/<release>\.<namespace>\.svc/, 'the host of `url` in postern.yaml'],

@@ -1,6 +1,6 @@
 /** What `init` must know of a place where the function can run. */
 import type { StoreAddress } from '#runtime/settings/schemes.ts';
-import type { ProjectValues, Step, Target } from '../values.ts';
+import type { DeploymentTarget, ProjectValues, SetupStep } from '../values.ts';
 
 export const PLATFORM_NAMES = ['lambda', 'workers', 'node', 'cloud-run'] as const;
 export type PlatformName = (typeof PLATFORM_NAMES)[number];
@@ -16,11 +16,11 @@ export interface Deployment {
   readonly needsAlarmJob?: boolean;
 }
 
-export interface Platform {
+export interface PlatformScaffold {
   readonly name: PlatformName;
   canUse(store: StoreAddress): boolean;
   /** Whether `init` may choose it for this URL. Absent if any will do. */
-  suitsUrl?(target: Target): boolean;
+  suitsUrl?(target: DeploymentTarget): boolean;
   /** For the error if it does not suit. */
   readonly needs: string;
   /** Paths of the package that a project has in `postern/`. The first tells it from other platforms for its store. */
@@ -38,9 +38,9 @@ export interface Platform {
   /** The files that configure it, by name: the template in the package, and how to fill it. */
   readonly files: Readonly<Record<string, readonly [string, (template: string, values: ProjectValues) => string]>>;
   /** From a new project to a function that answers. */
-  steps(values: ProjectValues): readonly Step[];
+  steps(values: ProjectValues): readonly SetupStep[];
   /** The same by a script that also sets up GitHub for Flux or Argo CD. `undefined` if the store has no such script. */
-  setup?(values: ProjectValues): readonly Step[] | undefined;
+  setup?(values: ProjectValues): readonly SetupStep[] | undefined;
 }
 
 export const APPLICATION_SET = 'deploy/argo-cd.yaml';

@@ -1,7 +1,7 @@
 /** Steps that several platforms print. */
-import type { ProjectValues, Step } from '../values.ts';
+import type { ProjectValues, SetupStep } from '../values.ts';
 
-export const INSTALL: Step = ['npm install', 'the pinned deployment tool; commit package-lock.json'];
+export const INSTALL: SetupStep = ['npm install', 'the pinned deployment tool; commit package-lock.json'];
 export const SET_URL =
   'write the address that it prints into postern.yaml, as `url`, or give it to `postern connect --url`';
 
@@ -12,12 +12,12 @@ export const LACKS_IMAGE =
   'this postern is not a release, so it has no image, and this step builds one: set IMAGE to a <registry>/postern:<tag> that clusters can pull';
 
 /** None for a release. A project with a branch has senders, which need the image too. */
-export function imageSteps({ image, branch }: ProjectValues): readonly Step[] {
+export function imageSteps({ image, branch }: ProjectValues): readonly SetupStep[] {
   if (image !== undefined) return [];
   return [[`docker build ${BUILD_FLAGS}${branch ? ` && ${SET_IMAGE}` : ''}`, LACKS_IMAGE]];
 }
 
-export function setupStep(script: string, { image }: ProjectValues, made = 'the bucket, the function'): Step {
+export function setupStep(script: string, { image }: ProjectValues, made = 'the bucket, the function'): SetupStep {
   const command = `bash postern/setup/${script}`;
   const why = `makes ${made} and the access of the workflow`;
   return image === undefined ? [`${command} "$IMAGE"`, `${why}; ${LACKS_IMAGE}`] : [command, why];
@@ -29,7 +29,7 @@ const PAGES: Readonly<Record<string, string>> = {
   azblob: 'docs/deploy/azure.md',
 };
 
-export function storeStep({ address }: ProjectValues): Step {
+export function storeStep({ address }: ProjectValues): SetupStep {
   const page = PAGES[address.scheme] ?? 'docs/deploy/in-cluster.md';
   return [undefined, `make the bucket, and give the function and CI their access: ${page}`];
 }

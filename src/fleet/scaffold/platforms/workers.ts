@@ -1,12 +1,12 @@
 /** Two Workers on Cloudflare: the function, and the one that limits what it may write. */
 import { namesOf } from '#fleet/project';
-import { filled, type ProjectValues } from '../values.ts';
-import { FOR_GITOPS, NPM_CI, type Platform, WITHOUT_CLONE_PARTS } from './platform.ts';
+import { fillTemplate, type ProjectValues } from '../values.ts';
+import { FOR_GITOPS, NPM_CI, type PlatformScaffold, WITHOUT_CLONE_PARTS } from './platform.ts';
 import { INSTALL, imageSteps, SET_URL, setupStep } from './steps.ts';
 
 const DEPLOY_WORKERS = ['npx wrangler deploy --config wrangler.store.toml', 'npx wrangler deploy'] as const;
 
-export const WORKERS: Platform = {
+export const WORKERS: PlatformScaffold = {
   name: 'workers',
   canUse: ({ scheme }) => scheme === 'r2',
   needs: '--store r2://<account>/<bucket>',
@@ -56,7 +56,7 @@ function wranglerText(template: string, values: ProjectValues): string {
   const route = `# Clusters call this domain. Its firewall must let them through: docs/deploy/cloudflare.md#the-domain.
 routes = [{pattern = "${values.domain}", custom_domain = true}]
 workers_dev = false`;
-  return filled(template, [
+  return fillTemplate(template, [
     WITHOUT_CLONE_PARTS,
     inProject(values),
     [/(?<=^(?:name|service) = ")postern/gm, id],
@@ -78,7 +78,7 @@ function inProject({ address }: ProjectValues): readonly [RegExp, string] {
 
 function wranglerStoreText(template: string, values: ProjectValues): string {
   const { bucket, jurisdiction } = values.address;
-  return filled(template, [
+  return fillTemplate(template, [
     WITHOUT_CLONE_PARTS,
     inProject(values),
     [/(?<=^name = ")postern/m, namesOf(values.name).id],

@@ -3,7 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { namesOf } from '#fleet/project';
 import { workflowPath } from '../ci/systems.ts';
-import type { Platform } from '../platforms/platform.ts';
+import type { PlatformScaffold } from '../platforms/platform.ts';
 import type { ProjectValues } from '../values.ts';
 
 const FOLDER = 'deploy/templates-0.5.0';
@@ -18,7 +18,7 @@ const PATHS: Readonly<Record<string, string>> = {
 /** By their paths in the project; those of other platforms too. `source` is the folder of the package. */
 export async function olderTemplates(
   source: string,
-  { tool }: Platform,
+  { tool }: PlatformScaffold,
   values: ProjectValues,
 ): Promise<Record<string, string>> {
   const names = namesOf(values.name);

@@ -6,10 +6,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { copyOf } from '../files.ts';
 import { CENTRAL_CHART, CHART_IN_EACH_CLUSTER } from '../platforms/node.ts';
-import type { Platform } from '../platforms/platform.ts';
+import type { PlatformScaffold } from '../platforms/platform.ts';
 import { PLATFORMS, platformOf } from '../platforms/platforms.ts';
 import type { TemplateRecord } from '../record.ts';
-import type { Target } from '../values.ts';
+import type { DeploymentTarget } from '../values.ts';
 
 interface Evidence {
   readonly folder: string;
@@ -21,22 +21,27 @@ interface Evidence {
 }
 
 /** Only a store that its platform cannot use, such as a bucket in place of a folder, gives a project another one. */
-export function presentPlatform(target: Target, { folder, record, workflow, isCentralChart }: Evidence): Platform {
+export function presentPlatform(
+  target: DeploymentTarget,
+  { folder, record, workflow, isCentralChart }: Evidence,
+): PlatformScaffold {
   const otherChart = isCentralChart ? CHART_IN_EACH_CLUSTER : CENTRAL_CHART;
   const candidates = PLATFORMS.filter((platform) => platform !== otherChart && platform.canUse(target.address));
 
-  const hasFiles = ({ files }: Platform): boolean => Object.keys(files).some((file) => existsSync(join(folder, file)));
-  const isRecorded = ({ name, files }: Platform): boolean =>
+  const hasFiles = ({ files }: PlatformScaffold): boolean =>
+    Object.keys(files).some((file) => existsSync(join(folder, file)));
+  const isRecorded = ({ name, files }: PlatformScaffold): boolean =>
     name === record?.platform && Object.keys(files).some((file) => file in record.templates);
-  const isDeployed = ({ deployment }: Platform): boolean =>
+  const isDeployed = ({ deployment }: PlatformScaffold): boolean =>
     deployment?.commands.some((command) => workflow.includes(command)) ?? false;
   // A team can keep the chart's values elsewhere, such as in a HelmRelease.
-  const hasCopies = ({ copies: [own] }: Platform): boolean => own !== undefined && existsSync(copyOf(folder, own));
+  const hasCopies = ({ copies: [own] }: PlatformScaffold): boolean =>
+    own !== undefined && existsSync(copyOf(folder, own));
 
   // From the strongest evidence to the weakest.
   const tests = [
-    (platform: Platform) => hasFiles(platform) && isRecorded(platform),
-    (platform: Platform) => hasFiles(platform) && isDeployed(platform),
+    (platform: PlatformScaffold) => hasFiles(platform) && isRecorded(platform),
+    (platform: PlatformScaffold) => hasFiles(platform) && isDeployed(platform),
     hasFiles,
     isRecorded,
     hasCopies,

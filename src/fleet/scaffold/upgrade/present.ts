@@ -5,35 +5,35 @@ import type { Io } from '#authoring/output';
 import { defaultBranchOf, type Project, portablePath, remoteOf } from '#fleet/project';
 import { stageFor } from '../ci/gitlab-root.ts';
 import { workflowPath } from '../ci/systems.ts';
-import { readText } from '../disk.ts';
-import type { Platform } from '../platforms/platform.ts';
-import { type KeptValues, readRecord, type TemplateRecord } from '../record.ts';
-import { type CiName, type ProjectValues, subfolderOf, targetOf } from '../values.ts';
+import { readTextIfPresent } from '../disk.ts';
+import type { PlatformScaffold } from '../platforms/platform.ts';
+import { type KeptValues, readTemplateRecord, type TemplateRecord } from '../record.ts';
+import { type CiName, deploymentTargetOf, type ProjectValues, subfolderOf } from '../values.ts';
 import { olderTemplates } from './older-templates.ts';
 import { presentPlatform } from './present-platform.ts';
 import { runningCentralChart, runningLambdaUnseals } from './running-names.ts';
 
 export interface Present extends Pick<TemplateRecord, 'templates' | 'unmerged'> {
-  readonly platform: Platform;
+  readonly platform: PlatformScaffold;
   /** For the templates of this version. */
   readonly values: ProjectValues;
 }
 
 /** `source` is the folder of the package. `newCi` moves the project to that CI system. Throws `InputError`. */
-export async function readPresent(
+export async function readPresentProject(
   project: Project,
   source: string,
   newCi: CiName | undefined,
   io: Io,
 ): Promise<Present> {
   const { folder, name, branch, out } = project;
-  const [record, remote] = await Promise.all([readRecord(folder), remoteOf(folder, io)]);
-  const target = targetOf(project.store, project.url);
+  const [record, remote] = await Promise.all([readTemplateRecord(folder), remoteOf(folder, io)]);
+  const target = deploymentTargetOf(project.store, project.url);
 
   const hasPipeline = existsSync(join(folder, workflowPath({ ci: 'gitlab', name, subfolder: subfolderOf(folder) })));
   const ci = newCi ?? record?.values.ci ?? (hasPipeline ? 'gitlab' : 'github');
   const subfolder = branch !== undefined || ci === 'gitlab' ? subfolderOf(folder) : undefined;
-  const workflow = (await readText(join(folder, workflowPath({ ci, name, subfolder })))) ?? '';
+  const workflow = (await readTextIfPresent(join(folder, workflowPath({ ci, name, subfolder })))) ?? '';
 
   const centralChart = await runningCentralChart(folder, record);
   const platform = presentPlatform(target, { folder, record, workflow, isCentralChart: centralChart !== undefined });
@@ -81,14 +81,16 @@ function isOfOlderRelease(folder: string, workflow: string): boolean {
 /** For a project without a record. */
 async function valuesInFiles(
   project: Project,
-  platform: Platform,
+  platform: PlatformScaffold,
   workflow: string,
   io: Io,
 ): Promise<Omit<KeptValues, 'ci'>> {
-  const texts = await Promise.all(Object.keys(platform.files).map((file) => readText(join(project.folder, file))));
+  const texts = await Promise.all(
+    Object.keys(platform.files).map((file) => readTextIfPresent(join(project.folder, file))),
+  );
   const settings = texts.join('');
-  const manifest = (await readText(join(project.folder, 'package.json'))) ?? '';
-  const target = targetOf(project.store, project.url);
+  const manifest = (await readTextIfPresent(join(project.folder, 'package.json'))) ?? '';
+  const target = deploymentTargetOf(project.store, project.url);
 
   const syncedBranch = /github\.ref == 'refs\/heads\/(\S+)' /.exec(workflow)?.[1]?.replaceAll("''", "'");
   const statusDigests = /POSTERN_STATUS_TOKENS.*/.exec(settings)?.[0].match(/sha256-\w+/g) ?? [];

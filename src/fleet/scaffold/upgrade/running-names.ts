@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { readYamlValues } from '#compiler/manifest';
 import { valueAt } from '#engine/values';
-import { readText } from '../disk.ts';
+import { readTextIfPresent } from '../disk.ts';
 import { REACH_ANNOTATIONS } from '../platforms/node.ts';
 import type { TemplateRecord } from '../record.ts';
 import type { CentralChart } from '../values.ts';
@@ -16,7 +16,7 @@ async function installedText(folder: string, record: TemplateRecord | undefined,
   const recorded = record?.templates[name];
   if (recorded !== undefined && !record?.unmerged.includes(name)) return recorded;
 
-  return (await readText(join(folder, name))) ?? recorded ?? '';
+  return (await readTextIfPresent(join(folder, name))) ?? recorded ?? '';
 }
 
 /** `undefined` unless the project has the chart that serves all clusters. Up to 0.5.0, no project had it. */

@@ -10,7 +10,7 @@ import { mergeText, withLineEndsOf } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { loadProject, releasedImage } from '#fleet/project';
 import { CI_SYSTEMS, workflowPath } from '../ci/systems.ts';
-import { readText, replaceText } from '../disk.ts';
+import { readTextIfPresent, replaceText } from '../disk.ts';
 import { copyBuilt, copyOf, renderTemplates } from '../files.ts';
 import { APPLICATION_SET } from '../platforms/platform.ts';
 import { PLATFORMS } from '../platforms/platforms.ts';
@@ -18,7 +18,7 @@ import { writeRecord } from '../record.ts';
 import { type CiName, type ProjectValues, subfolderOf } from '../values.ts';
 import { changedSettings } from './changed-settings.ts';
 import { type MergedWorkflow, mergeWorkflow, mergeYaml } from './merge.ts';
-import { type Present, readPresent } from './present.ts';
+import { type Present, readPresentProject } from './present.ts';
 import { imageWarning, publicUrlWarning, reachWarning } from './warnings.ts';
 
 export interface MergedFile {
@@ -56,7 +56,7 @@ export async function upgradeProject(
   io: Io,
 ): Promise<Upgraded> {
   const project = await loadProject(folder);
-  const present = await readPresent(project, source, ci, io);
+  const present = await readPresentProject(project, source, ci, io);
   const { platform } = present;
 
   // Once `postern/` is replaced, nothing else tells a repeated run where the files came from.
@@ -64,7 +64,7 @@ export async function upgradeProject(
 
   // A project that has changed its platform may still deploy the earlier one.
   const earlierCopies = PLATFORMS.flatMap(({ copies }) => copies).filter((path) => existsSync(copyOf(folder, path)));
-  const oldApplicationSet = await readText(copyOf(folder, APPLICATION_SET));
+  const oldApplicationSet = await readTextIfPresent(copyOf(folder, APPLICATION_SET));
   await copyBuilt(source, folder, [...platform.copies, ...earlierCopies], present.values, true);
 
   const image = (await loadProject(folder)).image ?? (await releasedImage(folder));
@@ -107,7 +107,7 @@ async function upgradeFile(
   const isWorkflow = name === workflowPath(values);
   const place = isWorkflow ? await findWorkflow(folder, values) : name;
   const path = join(folder, place);
-  const [yours, oldTemplate] = [await readText(path), templates[name]];
+  const [yours, oldTemplate] = [await readTextIfPresent(path), templates[name]];
 
   // The markers go into a file of their own, so that the project works until somebody has time for them.
   const conflictPath = `${path}.conflict`;
@@ -143,7 +143,11 @@ async function upgradeFile(
 async function changedApplicationSet(folder: string, before: string | undefined): Promise<readonly MergedFile[]> {
   if (before === undefined) return [];
 
-  const changes = changedSettings(APPLICATION_SET, before, (await readText(copyOf(folder, APPLICATION_SET))) ?? '');
+  const changes = changedSettings(
+    APPLICATION_SET,
+    before,
+    (await readTextIfPresent(copyOf(folder, APPLICATION_SET))) ?? '',
+  );
   return changes.length === 0 ? [] : [{ path: copyOf('.', APPLICATION_SET), changes }];
 }
 
@@ -151,7 +155,7 @@ async function changedApplicationSet(folder: string, before: string | undefined)
 async function findWorkflow(folder: string, values: ProjectValues): Promise<string> {
   const subfolder = subfolderOf(folder);
   const inRoot = workflowPath({ ...values, subfolder });
-  const text = await readText(join(folder, inRoot));
+  const text = await readTextIfPresent(join(folder, inRoot));
 
   return text !== undefined && CI_SYSTEMS[values.ci].projectOf(text) === subfolder ? inRoot : workflowPath(values);
 }

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { readYamlValues } from '#compiler/manifest';
 import { valueAt } from '#engine/values';
 import { loadProject, NO_IMAGE, PROJECT_FILE, releasedImage } from '#fleet/project';
-import { readText } from '../disk.ts';
+import { readTextIfPresent } from '../disk.ts';
 import { REACH_ANNOTATIONS } from '../platforms/node.ts';
-import { type ProjectValues, targetOf } from '../values.ts';
+import { deploymentTargetOf, type ProjectValues } from '../values.ts';
 
 /** An upgrade does not remove the function URL itself, because a CDN at `url` may call it. */
 export async function publicUrlWarning(folder: string, { store, url }: ProjectValues): Promise<string | undefined> {
-  const settings = (await readText(join(folder, 'serverless.yml'))) ?? '';
-  if (targetOf(store, url).hasPublicUrl || !/^ +url: true/m.test(settings)) return undefined;
+  const settings = (await readTextIfPresent(join(folder, 'serverless.yml'))) ?? '';
+  if (deploymentTargetOf(store, url).hasPublicUrl || !/^ +url: true/m.test(settings)) return undefined;
 
   return `clusters call ${url}, but serverless.yml also makes a public function URL: remove \`url: true\`, unless that address leads there`;
 }
@@ -30,7 +30,7 @@ export async function imageWarning(folder: string, before: string | undefined): 
 
 /** An upgrade does not change a running load balancer. */
 export async function reachWarning(folder: string, { centralChart }: ProjectValues): Promise<string | undefined> {
-  const [values] = readYamlValues((await readText(join(folder, 'values.yaml'))) ?? '');
+  const [values] = readYamlValues((await readTextIfPresent(join(folder, 'values.yaml'))) ?? '');
   if (centralChart?.hasFullReach !== false || valueAt(values, 'service', 'type') !== 'LoadBalancer') return undefined;
 
   // A cluster is in one cloud, so a team that has added one of them has decided.

@@ -4,11 +4,11 @@
  */
 
 import { authored, type Rewrite, replaceInCode } from '../../authored.ts';
-import type { Input, Note } from '../../input.ts';
+import type { Input, NoteDifference } from '../../input.ts';
 import { call, mapOf } from '../../ir/expr.ts';
 import { concat } from '../../ir/logic.ts';
-import { DYN, type Expr } from '../../ir/types.ts';
-import type { Change } from '../../native.ts';
+import { DYN, type IrExpr } from '../../ir/types.ts';
+import type { DraftMutation } from '../../native.ts';
 
 /**
  * Makes the rewrite that moves reads of a Pod to the template: `object.spec` becomes `object.spec.template.spec`, and
@@ -32,12 +32,12 @@ export function isPortable(mutations: Input): boolean {
  * Reads the mutations. For a template, each is wrapped as in `Object{spec: Object.spec{template: <mutation>}}`. A JSON
  * Patch also repeats the earlier ones that only create empty parents. Throws `Unsupported`.
  */
-export function celMutations(list: Input, path: readonly string[], note: Note): readonly Change[] {
-  const changes = list.items().map((item): Change => {
+export function celMutations(list: Input, path: readonly string[], note: NoteDifference): readonly DraftMutation[] {
+  const changes = list.items().map((item): DraftMutation => {
     const patchType = item.at('patchType').choice(['JSONPatch', 'ApplyConfiguration']);
     const field = patchType === 'JSONPatch' ? 'jsonPatch' : 'applyConfiguration';
     const text = item.fields([field], ['patchType'])[field].fields(['expression']).expression.string();
-    const wrap = (inner: Expr, key: string, depth: number): Expr =>
+    const wrap = (inner: IrExpr, key: string, depth: number): IrExpr =>
       mapOf([[key, inner]], ['Object', ...path.slice(0, depth)].join('.'));
     return { patchType, expression: path.reduceRight(wrap, authored(intoTemplate(path)(text))) };
   });
@@ -59,7 +59,7 @@ export function celMutations(list: Input, path: readonly string[], note: Note): 
 }
 
 /** Whether each operation of a JSON Patch has an empty map or list as its value, judged by its text. */
-function createsParents({ patchType, expression: { name } }: Change): boolean {
+function createsParents({ patchType, expression: { name } }: DraftMutation): boolean {
   const count = (pattern: RegExp): number => name.match(pattern)?.length ?? 0;
   const empty = count(/\bvalue:\s*(?:dyn\()?(?:\{\s*\}|\[\s*\])/g);
   return patchType === 'JSONPatch' && empty > 0 && empty === count(/\bJSONPatch\s*\{/g);

@@ -7,11 +7,11 @@
 import { guessTemplatePath, WORKLOAD_KINDS } from '#engine/kubernetes';
 import { type Json, objectsAt } from '#engine/values';
 import { authoredConditions, authoredList } from '../../authored.ts';
-import { type Inventory, specOf } from '../../entry.ts';
+import { type ImportInventory, readSpec } from '../../entry.ts';
 import { withMutatingErrors, withValidatingErrors } from '../../errors/kyverno-errors.ts';
-import type { Input, Note } from '../../input.ts';
+import type { Input, NoteDifference } from '../../input.ts';
 import { type Matched, resourceRules } from '../../kinds.ts';
-import { compact, type Difference, type Draft } from '../../native.ts';
+import { type KnownDifference, type PolicyDraft, withoutEmptyFields } from '../../native.ts';
 import { celLogic, WORKLOADS, workloadResources } from '../autogen.ts';
 import { celExceptionConditions, exceptionLists } from '../exceptions/exceptions.ts';
 import { celReinvocation } from '../mutate/reinvocation.ts';
@@ -33,11 +33,15 @@ export const SHARED = [
 type Shared = Record<(typeof SHARED)[number], Input>;
 
 /** Translates a ValidatingPolicy to one draft, which with autogen matches workloads too. Throws `Unsupported`. */
-export function fromValidatingPolicy(policy: Input, inventory: Inventory, note: Note): readonly Draft[] {
-  const spec = specOf(policy).fields([...SHARED, 'validations', 'auditAnnotations', 'validationActions']);
+export function fromValidatingPolicy(
+  policy: Input,
+  inventory: ImportInventory,
+  note: NoteDifference,
+): readonly PolicyDraft[] {
+  const spec = readSpec(policy).fields([...SHARED, 'validations', 'auditAnnotations', 'validationActions']);
   const base = baseDraft(policy, spec);
   const workloads = autogenResources(spec, note);
-  if (workloads.length > 0) noteTemplateGaps(specOf(policy), note);
+  if (workloads.length > 0) noteTemplateGaps(readSpec(policy), note);
 
   const lists = exceptionLists(policy, inventory, note);
   const logic = celLogic({ ...spec, lists, conditions: spec.matchConditions }, workloads.length > 0);
@@ -50,15 +54,19 @@ export function fromValidatingPolicy(policy: Input, inventory: Inventory, note: 
     conditions: [...(logic.conditions ?? []), ...celExceptionConditions(policy, inventory)],
     bindings: [{ validationActions: spec.validationActions.value ?? ['Deny'], matchResources: bindingMatch(policy) }],
   };
-  return [withValidatingErrors(draft, specOf(policy), note)];
+  return [withValidatingErrors(draft, readSpec(policy), note)];
 }
 
 /**
  * Translates a MutatingPolicy. With autogen it gives up to three drafts, because the path of the Pod differs: for Pods,
  * for CronJobs, and for other workloads. Throws `Unsupported`.
  */
-export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: Note): readonly Draft[] {
-  const spec = specOf(policy).fields([
+export function fromMutatingPolicy(
+  policy: Input,
+  inventory: ImportInventory,
+  note: NoteDifference,
+): readonly PolicyDraft[] {
+  const spec = readSpec(policy).fields([
     ...SHARED,
     'mutations',
     'reinvocationPolicy',
@@ -78,7 +86,7 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
       "it gets `reinvocationPolicy: IfNeeded` like Kyverno's webhook, so that it still reaches the sidecars of other webhooks",
     );
 
-  const draft = (suffix: string, matchConstraints: Json, path: readonly string[]): Draft => {
+  const draft = (suffix: string, matchConstraints: Json, path: readonly string[]): PolicyDraft => {
     const rewrite = intoTemplate(path);
     const variables = [...exceptionLists(policy, inventory, note), ...authoredList(spec.variables, rewrite)];
     return withMutatingErrors({
@@ -99,8 +107,8 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
     note('it patches the Pods of workloads, but not their templates');
     return [forPods];
   }
-  if (workloads.length > 0) noteTemplateGaps(specOf(policy), note);
-  const forWorkloads = (suffix: string, kind: string): readonly Draft[] => {
+  if (workloads.length > 0) noteTemplateGaps(readSpec(policy), note);
+  const forWorkloads = (suffix: string, kind: string): readonly PolicyDraft[] => {
     const resources = workloads.filter(
       (workload) => String(guessTemplatePath(workload.kind)) === String(guessTemplatePath(kind)),
     );
@@ -110,7 +118,7 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
       : [
           draft(
             suffix,
-            compact({ resourceRules: resourceRules(resources, false), namespaceSelector }),
+            withoutEmptyFields({ resourceRules: resourceRules(resources, false), namespaceSelector }),
             guessTemplatePath(kind),
           ),
         ];
@@ -122,7 +130,7 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
  * Starts a draft with its name, annotations, failure policy and binding. Refuses a policy that does not run at
  * admission, or whose `mode` is not `Kubernetes`.
  */
-export function baseDraft(policy: Input, spec: Shared): Draft {
+export function baseDraft(policy: Input, spec: Shared): PolicyDraft {
   const { admission, mode } = spec.evaluation.fields(
     ['admission', 'mode'],
     ['background', 'mutateExisting', 'skipBackgroundRequests'],
@@ -141,7 +149,7 @@ export function baseDraft(policy: Input, spec: Shared): Draft {
 }
 
 /** Since 1.19, autogen also finds the Pod templates in custom resources that a policy names. */
-function customControllers({ autogen }: Shared): readonly Difference[] {
+function customControllers({ autogen }: Shared): readonly KnownDifference[] {
   const known = ['none', ...WORKLOAD_KINDS.map(({ resource }) => resource)];
   const controllers = autogen.at('podControllers', 'controllers').strings();
   const unknown = controllers.filter((name) => !known.includes(name)).join(', ');
@@ -152,7 +160,7 @@ function customControllers({ autogen }: Shared): readonly Difference[] {
  * Returns the workloads that autogen adds, or none. It needs exactly one rule, for Pods, and no object selector or
  * exclusion (Kyverno 1.19, pkg/cel/autogen/support.go).
  */
-function autogenResources({ autogen, matchConstraints }: Shared, note: Note): readonly Matched[] {
+function autogenResources({ autogen, matchConstraints }: Shared, note: NoteDifference): readonly Matched[] {
   const { podControllers } = autogen.fields(
     ['podControllers'],
     ['validatingAdmissionPolicy', 'mutatingAdmissionPolicy'],

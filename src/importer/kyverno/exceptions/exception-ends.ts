@@ -4,8 +4,7 @@
  *
  * Times here are milliseconds since the epoch, and NaN stands for none.
  */
-import { DAY_MS, HOUR_MS } from '#engine/values';
-import { stringAt } from '#engine/values';
+import { DAY_MS, HOUR_MS, stringAt } from '#engine/values';
 import type { Input } from '../../input.ts';
 
 const TTL_LABEL = 'cleanup.kyverno.io/ttl';

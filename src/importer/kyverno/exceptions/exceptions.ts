@@ -10,22 +10,22 @@
 import { exceptionConditionName, exceptionVariableName } from '#compiler/compile';
 import { objectAt, objectsAt, stringAt, stringifyJson, stringsAt } from '#engine/values';
 import { authored, authoredList, replaceInCode } from '../../authored.ts';
-import { documentsOf, type Inventory, specOf } from '../../entry.ts';
-import { failingAsFalse, namesIn } from '../../errors/guards.ts';
-import { Input, type Note } from '../../input.ts';
+import { documentsOf, type ImportInventory, readSpec } from '../../entry.ts';
+import { failingAsFalse, knownNamesOf } from '../../errors/guards.ts';
+import { Input, type NoteDifference } from '../../input.ts';
 import { identifier, literal, TRUE } from '../../ir/expr.ts';
 import { and, choose, not } from '../../ir/logic.ts';
 import { freeName, printCel } from '../../ir/print.ts';
 import { globMatches } from '../../ir/strings.ts';
-import { BOOL, type Expr } from '../../ir/types.ts';
-import type { Condition } from '../../native.ts';
+import { BOOL, type IrExpr } from '../../ir/types.ts';
+import type { NamedCondition } from '../../native.ts';
 import { kindIsOneOf } from '../../request.ts';
 import type { Ending } from '../../timed-exceptions.ts';
-import type { View } from '../autogen.ts';
-import { conditionsOf } from '../conditions.ts';
+import type { RuleView } from '../autogen.ts';
+import { translateConditions } from '../conditions.ts';
 import { filtersMatch, filtersOf } from '../match.ts';
 import { namespacesOf } from '../policy-metadata.ts';
-import { allHold, type Rule, scopeOf } from '../rule.ts';
+import { allHold, type KyvernoRule, ruleScopeOf } from '../rule.ts';
 import { endOf, hasEnded } from './exception-ends.ts';
 import { statedScope } from './stated-scope.ts';
 
@@ -36,7 +36,7 @@ export interface Exception {
 }
 
 /** Finds the exceptions of `kyverno.io` that name a rule, or a rule that autogen makes of it, and have not ended. */
-export function exceptionsFor({ policy, fields, inventory }: Rule): readonly Exception[] {
+export function exceptionsFor({ policy, fields, inventory }: KyvernoRule): readonly Exception[] {
   const rule = fields.name.string();
   const policyName = [...namespacesOf(policy), policy.manifest.name].join('/');
   // Kyverno cuts the names of autogen's rules to 63 characters.
@@ -58,7 +58,7 @@ export function exceptionsFor({ policy, fields, inventory }: Rule): readonly Exc
   });
 }
 
-function endingOf(source: Input, { now }: Inventory): Ending | undefined {
+function endingOf(source: Input, { now }: ImportInventory): Ending | undefined {
   const expires = endOf(source, now);
   return expires === undefined ? undefined : { source, expires };
 }
@@ -67,7 +67,7 @@ function endingOf(source: Input, { now }: Inventory): Ending | undefined {
  * Refuses a part of an exception that ends, unless that part is empty. It is for the parts that are written into the
  * policy, where nothing can end them.
  */
-export function requireNoEnd(part: Input, { now }: Inventory): void {
+export function requireNoEnd(part: Input, { now }: ImportInventory): void {
   const expires = endOf(new Input(part.manifest), now);
   if (expires !== undefined && !part.isEmpty)
     part.refuse(`it ends at ${expires}, and only an exception from a whole rule can keep that: write an Exception`);
@@ -88,10 +88,10 @@ export function exceptedPolicies({ value }: Input): readonly string[] {
  */
 export function exceptionApplies(
   { document, names: [direct, workloads, cronJobs] }: Exception,
-  rule: Rule,
-  view: View,
-): Expr {
-  const { match, conditions } = specOf(document).fields(
+  rule: KyvernoRule,
+  view: RuleView,
+): IrExpr {
+  const { match, conditions } = readSpec(document).fields(
     ['match', 'conditions', 'exceptions', 'podSecurity'],
     ['background', 'expiresAt'],
   );
@@ -108,7 +108,10 @@ export function exceptionApplies(
     );
 
   // Autogen does not rewrite exceptions.
-  const test = conditionsOf(conditions, scopeOf(rule, { ...view, pod: view.object, oldPod: view.oldObject }));
+  const test = translateConditions(
+    conditions,
+    ruleScopeOf(rule, { ...view, pod: view.object, oldPod: view.oldObject }),
+  );
   if (match.at('any').isEmpty && match.at('all').isEmpty) match.refuse('expected `any` or `all`');
 
   return and(
@@ -116,7 +119,9 @@ export function exceptionApplies(
     filtersMatch(filters, view, { workloads: [] }),
     test.holds,
     // Preconditions run first, so their errors are not excepted.
-    rule.failurePolicy === 'Fail' ? conditionsOf(rule.fields.preconditions, scopeOf(rule, view)).valid : TRUE,
+    rule.failurePolicy === 'Fail'
+      ? translateConditions(rule.fields.preconditions, ruleScopeOf(rule, view)).valid
+      : TRUE,
   );
 }
 
@@ -124,7 +129,7 @@ export function exceptionApplies(
  * Builds a condition for each exception of a rule, which is false where the exception applies. Exceptions for single
  * controls are a part of `podSecurity` instead (../validate/pod-security.ts).
  */
-export function exceptionConditions(rule: Rule, view: View): readonly Condition[] {
+export function exceptionConditions(rule: KyvernoRule, view: RuleView): readonly NamedCondition[] {
   const hasControls = rule.fields.validate.at('podSecurity').isGiven;
   return exceptionsFor(rule)
     .filter(({ document }) => !hasControls || document.at('spec', 'podSecurity').isEmpty)
@@ -137,7 +142,7 @@ export function exceptionConditions(rule: Rule, view: View): readonly Condition[
 }
 
 /** Returns the scope of each exception of a rule, by the name that its variable gets in `podSecurity`. */
-export function exceptionScopes(rule: Rule): ReadonlyMap<string, readonly string[]> {
+export function exceptionScopes(rule: KyvernoRule): ReadonlyMap<string, readonly string[]> {
   return new Map(
     exceptionsFor(rule).map(({ document }) => [
       exceptionVariableName(distinctName(document, rule.inventory)),
@@ -154,19 +159,19 @@ interface CelException {
   /** As `distinctName` gives it. */
   readonly name: string;
   readonly spec: Input;
-  readonly matches: Expr;
+  readonly matches: IrExpr;
   readonly ending: Ending | undefined;
   readonly scope: readonly string[];
 }
 
 /** Reads the exceptions of `policies.kyverno.io` that name a policy with its kind, and have not ended. */
-function celExceptionsOf(policy: Input, inventory: Inventory): readonly CelException[] {
+function celExceptionsOf(policy: Input, inventory: ImportInventory): readonly CelException[] {
   const { manifest } = policy;
   // What these lists do for an ImageValidatingPolicy is not translated.
   const lists = manifest.kind.includes('Image') ? [] : Object.values(LISTS);
   return documentsOf(inventory, 'policies.kyverno.io/PolicyException').flatMap((document) => {
     if (!exceptedPolicies(document).includes(manifest.name) || hasEnded(document, inventory.now)) return [];
-    const spec = specOf(document);
+    const spec = readSpec(document);
     const references = spec
       .at('policyRefs')
       .items()
@@ -198,7 +203,7 @@ function guardCondition(cel: string, policy: Input, place: Input): string {
   const ofWorkloads = rules
     .filter((rule) => stringsAt(rule, 'resources').includes('pods'))
     .map((rule) => ({ ...rule, apiGroups: ['apps'], resources: ['deployments'] }));
-  const names = namesIn({ spec: { matchConstraints: { resourceRules: [...rules, ...ofWorkloads] } } });
+  const names = knownNamesOf({ spec: { matchConstraints: { resourceRules: [...rules, ...ofWorkloads] } } });
   return (
     failingAsFalse(cel, names) ??
     place.refuse('an error in it would skip the whole policy, which has `failurePolicy: Ignore`: write an Exception')
@@ -209,7 +214,7 @@ function guardCondition(cel: string, policy: Input, place: Input): string {
  * Like `exceptionConditions`, for a policy of `policies.kyverno.io`. An exception with images or values skips no
  * policy: it only fills the lists of `exceptionLists`.
  */
-export function celExceptionConditions(policy: Input, inventory: Inventory): readonly Condition[] {
+export function celExceptionConditions(policy: Input, inventory: ImportInventory): readonly NamedCondition[] {
   return celExceptionsOf(policy, inventory)
     .filter(({ spec }) => Object.values(LISTS).every((field) => spec.at(field).isEmpty))
     .map(({ name, matches, ending, scope }) => ({
@@ -234,12 +239,16 @@ export function withExceptionLists(cel: string): string {
  * Returns a variable for each list that the policy reads, with the items of all exceptions that match the request.
  * Before them comes a variable for each of those exceptions, which says whether it matches.
  */
-export function exceptionLists(policy: Input, inventory: Inventory, note: Note): readonly Condition[] {
+export function exceptionLists(
+  policy: Input,
+  inventory: ImportInventory,
+  note: NoteDifference,
+): readonly NamedCondition[] {
   const exceptions = celExceptionsOf(policy, inventory);
   const markers = new Map<CelException, string>();
 
   /** The files can have two versions of one PolicyException, so the second gets a number. */
-  const markerOf = (exception: CelException): Expr => {
+  const markerOf = (exception: CelException): IrExpr => {
     const isFree = (name: string): boolean => ![...markers.values()].includes(name);
     const marker = markers.get(exception) ?? freeName(exceptionVariableName(exception.name), isFree);
     markers.set(exception, marker);
@@ -272,7 +281,7 @@ export function exceptionLists(policy: Input, inventory: Inventory, note: Note):
  * Returns the name under which reports show a PolicyException. It is `<namespace>.<name>` if another namespace has one
  * of that name too. A number at its end could be taken for the name of a third.
  */
-export function distinctName(exception: Input, { documents }: Inventory): string {
+export function distinctName(exception: Input, { documents }: ImportInventory): string {
   const { kind, name, namespace } = exception.manifest;
   const isShared = documents.some(
     ({ manifest }) => manifest.kind === kind && manifest.name === name && manifest.namespace !== namespace,

@@ -9,16 +9,16 @@
 import { splitResource } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringifyJson, stringsAt } from '#engine/values';
 import { authoredList } from '../../authored.ts';
-import type { Inventory } from '../../entry.ts';
-import { attempt, type Note } from '../../input.ts';
-import { EMPTY } from '../../ir/expr.ts';
+import type { ImportInventory } from '../../entry.ts';
+import { attempt, type NoteDifference } from '../../input.ts';
+import { EMPTY_LIST } from '../../ir/expr.ts';
 import { and, not, or } from '../../ir/logic.ts';
 import { some } from '../../ir/loops.ts';
 import { globMatches, hasWildcard, like, likeAny } from '../../ir/strings.ts';
-import type { Expr } from '../../ir/types.ts';
-import { fieldOf, orElse } from '../../ir/value.ts';
+import type { IrExpr } from '../../ir/types.ts';
+import { optionalFieldOf, valueOrElse } from '../../ir/value.ts';
 import { resourcesFor, unique } from '../../kinds.ts';
-import { compact, type Draft, namespaceRequirement } from '../../native.ts';
+import { namespaceRequirement, type PolicyDraft, withoutEmptyFields } from '../../native.ts';
 import { REQUEST, requestString } from '../../request.ts';
 import type { ResourceFilter, Settings } from '../settings.ts';
 
@@ -31,8 +31,12 @@ interface Resolved extends ResourceFilter {
  * Narrows a draft's `matchConstraints`, and adds conditions for the other filters and for excluded users. A draft for
  * nothing but skipped kinds keeps its rules, and gets a note.
  */
-export function withExemptions(draft: Draft, { settings, definitions }: Inventory, note: Note): Draft {
-  const constraints = objectAt(compact(draft.spec), 'matchConstraints') ?? {};
+export function withExemptions(
+  draft: PolicyDraft,
+  { settings, definitions }: ImportInventory,
+  note: NoteDifference,
+): PolicyDraft {
+  const constraints = objectAt(withoutEmptyFields(draft.spec), 'matchConstraints') ?? {};
   const given = objectsAt(constraints, 'resourceRules');
 
   // Whole namespaces.
@@ -61,7 +65,7 @@ export function withExemptions(draft: Draft, { settings, definitions }: Inventor
   const excluded = isKept ? [] : kinds.filter((filter) => rules.some((rule) => reaches(rule, filter)));
   const selector = (name: string, ...more: readonly JsonObject[]): JsonObject | undefined =>
     narrowedSelector(objectAt(constraints, name), settings.webhook.at(name).object(), more);
-  const matchConstraints = compact({
+  const matchConstraints = withoutEmptyFields({
     ...constraints,
     resourceRules: rules,
     excludeResourceRules: [...objectsAt(constraints, 'excludeResourceRules'), ...exclusions(excluded)],
@@ -160,7 +164,7 @@ function narrowedSelector(
  * Builds the condition that one of the filters matches the request. Those that differ only in their name give the same
  * test.
  */
-function isFiltered(filters: readonly Resolved[]): Expr {
+function isFiltered(filters: readonly Resolved[]): IrExpr {
   const placeOf = (filter: Resolved): string => stringifyJson({ ...filter, name: '' });
   const tests = filters.map((filter) =>
     and(
@@ -181,13 +185,15 @@ function isFiltered(filters: readonly Resolved[]): Expr {
 }
 
 /** Builds the condition that the user or one of its groups is excluded, and that no glob with `!` matches. */
-function isExcludedUser({ usernames, groups }: Settings): Expr {
-  const matches = (isNegated: boolean): Expr => {
+function isExcludedUser({ usernames, groups }: Settings): IrExpr {
+  const matches = (isNegated: boolean): IrExpr => {
     const globs = (all: readonly string[]): readonly string[] =>
       all.filter((glob) => glob.startsWith('!') === isNegated).map((glob) => glob.replace(/^!\s*/, ''));
     return or(
       likeAny(requestString('userInfo', 'username'), globs(usernames)),
-      some(orElse(fieldOf(REQUEST, 'userInfo', 'groups'), EMPTY), (group) => likeAny(group, globs(groups))),
+      some(valueOrElse(optionalFieldOf(REQUEST, 'userInfo', 'groups'), EMPTY_LIST), (group) =>
+        likeAny(group, globs(groups)),
+      ),
     );
   };
   return and(matches(false), not(matches(true)));

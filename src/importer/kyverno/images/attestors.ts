@@ -6,7 +6,7 @@ import { isImageGlob } from '#engine/policy';
 import { type Json, type JsonObject, stringAt } from '#engine/values';
 import { authored } from '../../authored.ts';
 import { type Input, refuse } from '../../input.ts';
-import { compact, type Draft, type Fields, hasAction, slug } from '../../native.ts';
+import { hasAction, type ManifestFields, type PolicyDraft, slug, withoutEmptyFields } from '../../native.ts';
 
 export const UNSUPPORTED = {
   notation: 'image signatures: Notation and certificates are not supported',
@@ -18,11 +18,11 @@ export const NOTES = {
   credentials: 'the function reads no pull secrets: give it POSTERN_REGISTRY_AUTH',
 };
 
-export interface Attestors {
+export interface ImportedAttestors {
   /** The documents so far. `add` appends to this list. */
   readonly documents: readonly JsonObject[];
   /** Adds an Attestor with this `spec`, and returns its name as a CEL literal. */
-  add(spec: Fields): string;
+  add(spec: ManifestFields): string;
 }
 
 /**
@@ -30,12 +30,12 @@ export interface Attestors {
  * and no tag. With `failurePolicy: Ignore` they admit an image while its registry cannot be reached, as Kyverno does.
  * Throws `Unsupported`.
  */
-export function attestorsFor(policy: string, references: readonly Input[], failurePolicy: Json): Attestors {
+export function attestorsFor(policy: string, references: readonly Input[], failurePolicy: Json): ImportedAttestors {
   if (references.length === 0)
     refuse('image signatures: it names no images, and the function calls only registries that are named');
 
   const images = references.map((reference) => {
-    const glob = constantOf(reference)?.replace(/[:@]\*$/, '') ?? '';
+    const glob = readAttestorString(reference)?.replace(/[:@]\*$/, '') ?? '';
     return isImageGlob(glob)
       ? glob
       : reference.refuse('image signatures: the images need a host without wildcards, and no tag');
@@ -50,7 +50,7 @@ export function attestorsFor(policy: string, references: readonly Input[], failu
         apiVersion: 'postern.dev/v1',
         kind: 'Attestor',
         metadata: { name },
-        spec: compact({ images, ...spec, onUnavailable: failurePolicy === 'Ignore' ? 'Allow' : undefined }),
+        spec: withoutEmptyFields({ images, ...spec, onUnavailable: failurePolicy === 'Ignore' ? 'Allow' : undefined }),
       });
       return `'${name}'`;
     },
@@ -64,14 +64,16 @@ export function replaceAttestor(text: string, name: string, replacement: string)
 }
 
 /** Returns a string of an attestor, or `undefined` if it is empty. Refuses one with a variable. */
-export function constantOf(input: Input): string | undefined {
+export function readAttestorString(input: Input): string | undefined {
   if (input.string().includes('{{')) input.refuse('image signatures: an attestor cannot have variables');
   return input.string() || undefined;
 }
 
 /** Merges the annotations that a signature must have, where later maps win. Returns `undefined` if there are none. */
 export function signedAnnotations(...inputs: readonly Input[]): JsonObject | undefined {
-  const entries = inputs.flatMap((input) => input.entries()).map(([name, value]) => [name, constantOf(value) ?? '']);
+  const entries = inputs
+    .flatMap((input) => input.entries())
+    .map(([name, value]) => [name, readAttestorString(value) ?? '']);
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
@@ -86,7 +88,7 @@ export function transparencyLog(url: Input, isIgnored: Input): false | undefined
   return undefined;
 }
 
-export const CONTAINERS = "['containers', 'initContainers', 'ephemeralContainers']";
+export const CONTAINER_LISTS_CEL = "['containers', 'initContainers', 'ephemeralContainers']";
 
 /**
  * Writes the CEL that tests whether the container `c` has an image in the attestor's scope, and did not have it in the
@@ -112,18 +114,18 @@ interface DigestOptions {
  * options are on by default.
  */
 export function imageDrafts(
-  draft: Draft,
-  { documents }: Attestors,
+  draft: PolicyDraft,
+  { documents }: ImportedAttestors,
   { mutateDigest, verifyDigest }: DigestOptions,
-): readonly Draft[] {
+): readonly PolicyDraft[] {
   const attestor = scopeAttestor(documents);
   const hasDigests = {
     expression: authored("variables.newImages.all(i, i.contains('@'))"),
     messageExpression: authored("'missing digest for ' + variables.newImages.filter(i, !i.contains('@')).join(', ')"),
   };
 
-  const all = authored(`${CONTAINERS}.map(list,\n  ${newImages('list', attestor)}).flatten()`);
-  const verifying: Draft = {
+  const all = authored(`${CONTAINER_LISTS_CEL}.map(list,\n  ${newImages('list', attestor)}).flatten()`);
+  const verifying: PolicyDraft = {
     ...draft,
     attestors: documents,
     variables: [{ name: 'newImages', expression: all }, ...(draft.variables ?? [])],
@@ -137,17 +139,19 @@ export function imageDrafts(
   const running = `(oldObject == null ? [] : oldObject.spec[?list].orValue([]))
     .map(old, old.name == c.name && old.image.startsWith(c.image + '@'), string(old.image))`;
 
-  const patch = `${CONTAINERS}.map(list, object.spec[?list].orValue([]).transformList(i, c,
+  const patch = `${CONTAINER_LISTS_CEL}.map(list, object.spec[?list].orValue([]).transformList(i, c,
   ${hasTag},
   ${running}[?0]
     .or(images.digest(c.image).optMap(digest, string(c.image) + '@' + digest))
     .optMap(image, [JSONPatch{op: 'replace', path: '/spec/' + list + '/' + string(i) + '/image', value: image}])
     .orValue([])).flatten()).flatten()`;
 
-  const condition = authored(`${CONTAINERS}.exists(list, object.spec[?list].orValue([]).exists(c,\n  ${hasTag}))`);
+  const condition = authored(
+    `${CONTAINER_LISTS_CEL}.exists(list, object.spec[?list].orValue([]).exists(c,\n  ${hasTag}))`,
+  );
   // An error in a mutation would deny, which a rule that only audits must not.
   const onlyAudits = !draft.bindings.some((binding) => hasAction(binding, 'Deny'));
-  const pinning: Draft = {
+  const pinning: PolicyDraft = {
     name: `${draft.name}-digests`,
     spec: { ...draft.spec, ...(onlyAudits && { failurePolicy: 'Ignore' }), reinvocationPolicy: 'IfNeeded' },
     conditions: [...(draft.conditions ?? []), { name: 'has-a-new-tag', expression: condition }],

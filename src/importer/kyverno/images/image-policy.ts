@@ -12,18 +12,18 @@ import {
   type Rewrite,
   replaceInCode,
 } from '../../authored.ts';
-import { type Inventory, specOf } from '../../entry.ts';
+import { type ImportInventory, readSpec } from '../../entry.ts';
 import { withValidatingErrors } from '../../errors/kyverno-errors.ts';
-import { type Input, type Note, refuse } from '../../input.ts';
-import { compact, type Draft, type Fields } from '../../native.ts';
+import { type Input, type NoteDifference, refuse } from '../../input.ts';
+import { type ManifestFields, type PolicyDraft, withoutEmptyFields } from '../../native.ts';
 import { baseDraft, SHARED } from '../cel/policy.ts';
 import { celExceptionConditions } from '../exceptions/exceptions.ts';
 import {
   attestorsFor,
-  constantOf,
   imageDrafts,
   NOTES,
   newImages,
+  readAttestorString,
   scopeAttestor,
   signedAnnotations,
   transparencyLog,
@@ -52,8 +52,12 @@ const VERIFY =
  * Returns the validating draft, and perhaps one that pins digests. Throws `Unsupported`, also for a policy on anything
  * but Pods.
  */
-export function fromImageValidatingPolicy(policy: Input, inventory: Inventory, note: Note): readonly Draft[] {
-  const spec = specOf(policy).fields([...SHARED, ...OWN_FIELDS]);
+export function fromImageValidatingPolicy(
+  policy: Input,
+  inventory: ImportInventory,
+  note: NoteDifference,
+): readonly PolicyDraft[] {
+  const spec = readSpec(policy).fields([...SHARED, ...OWN_FIELDS]);
   const base = baseDraft(policy, spec);
   for (const rule of spec.matchConstraints.at('resourceRules').items()) {
     const resources = rule.at('resources').strings();
@@ -121,14 +125,14 @@ export function fromImageValidatingPolicy(policy: Input, inventory: Inventory, n
       ...binding,
     })),
   };
-  return imageDrafts(withValidatingErrors(draft, specOf(policy), note), attestors, options);
+  return imageDrafts(withValidatingErrors(draft, readSpec(policy), note), attestors, options);
 }
 
 /**
  * Converts a Cosign attestor to the `spec` of an Attestor. Refuses Notary, certificates, and a key that is not in the
  * policy.
  */
-function attestorOf(attestor: Input): Fields {
+function attestorOf(attestor: Input): ManifestFields {
   const { cosign, notary } = attestor.fields(['cosign', 'notary'], ['name']);
   const { key, keyless, certificate, ctlog, source, annotations } = cosign.fields([
     'key',
@@ -148,12 +152,14 @@ function attestorOf(attestor: Input): Fields {
   const identities = keyless.fields(['identities']).identities.items();
 
   return {
-    key: constantOf(data),
+    key: readAttestorString(data),
     identities: identities.map((identity) =>
-      compact(Object.fromEntries(identity.entries().map(([name, value]) => [name, constantOf(value)]))),
+      withoutEmptyFields(
+        Object.fromEntries(identity.entries().map(([name, value]) => [name, readAttestorString(value)])),
+      ),
     ),
     transparencyLog: transparencyLog(url, insecureIgnoreTlog),
-    signatureRepository: constantOf(source.fields(['repository']).repository),
+    signatureRepository: readAttestorString(source.fields(['repository']).repository),
     annotations: signedAnnotations(annotations),
   };
 }

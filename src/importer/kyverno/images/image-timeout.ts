@@ -4,7 +4,7 @@
  */
 import { DEFAULT_TIMEOUT_SECONDS } from '#compiler/webhook';
 import { valueAt } from '#engine/values';
-import type { Entry } from '../../entry.ts';
+import type { ImportEntry } from '../../entry.ts';
 import type { Input } from '../../input.ts';
 
 /** The default of its flag `--webhookTimeout`. */
@@ -15,7 +15,7 @@ const MAX_SECONDS = 30;
 /**
  * Returns the longest timeout of the imported image rules in seconds, or `undefined` if postern's default is enough.
  */
-export function imageTimeoutOf(entries: readonly Entry[]): number | undefined {
+export function imageTimeoutOf(entries: readonly ImportEntry[]): number | undefined {
   const ofImages = entries.filter(({ policies }) => policies.some(({ attestors }) => attestors.length > 0));
   const longest = Math.max(0, ...ofImages.map(({ source }) => timeoutOf(source)));
   return longest > DEFAULT_TIMEOUT_SECONDS ? Math.min(longest, MAX_SECONDS) : undefined;

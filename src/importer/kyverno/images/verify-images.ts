@@ -7,18 +7,18 @@ import { authored, authoredList } from '../../authored.ts';
 import type { Input } from '../../input.ts';
 import { hasWildcard } from '../../ir/strings.ts';
 import { resourceRules } from '../../kinds.ts';
-import { type Check, compact, type Draft, type Fields } from '../../native.ts';
+import { type DraftValidation, type ManifestFields, type PolicyDraft, withoutEmptyFields } from '../../native.ts';
 import { exceptionConditions } from '../exceptions/exceptions.ts';
 import { precondition } from '../mutate/mutate.ts';
 import { annotationsOf } from '../policy-metadata.ts';
-import { narrowed, type Rule, scopeOf, selectionOf, viewOf } from '../rule.ts';
+import { type KyvernoRule, narrowToOperations, ruleScopeOf, ruleViewOf, selectionConditionsOf } from '../rule.ts';
 import { variantsOf } from '../validate/actions.ts';
 import {
-  type Attestors,
   attestorsFor,
-  constantOf,
+  type ImportedAttestors,
   imageDrafts,
   NOTES,
+  readAttestorString,
   signedAnnotations,
   transparencyLog,
   UNSUPPORTED,
@@ -42,9 +42,9 @@ type Item = Record<(typeof ITEM_FIELDS)[number], Input>;
  * Returns the drafts for all items. `name` is that of the first, and the others get a number. Throws `Unsupported`,
  * also for a rule on anything but Pods.
  */
-export function fromVerifyImages(given: Rule, name: string): readonly Draft[] {
+export function fromVerifyImages(given: KyvernoRule, name: string): readonly PolicyDraft[] {
   const { fields, spec, note } = given;
-  const rule = narrowed(given, (operation) => operation === 'CREATE' || operation === 'UPDATE');
+  const rule = narrowToOperations(given, (operation) => operation === 'CREATE' || operation === 'UPDATE');
   if (rule.resources.some(({ kind }) => kind !== 'Pod'))
     fields.match.refuse('image signatures: only rules for Pods have a translation');
 
@@ -53,16 +53,16 @@ export function fromVerifyImages(given: Rule, name: string): readonly Draft[] {
   // This only refuses `One`.
   spec.applyRules.choice(['All'], 'All');
   note(NOTES.scope);
-  const view = viewOf(rule);
+  const view = ruleViewOf(rule);
 
   const conditions = [
     ...authoredList(spec.webhookConfiguration.at('matchConditions')),
-    ...selectionOf(rule, view),
+    ...selectionConditionsOf(rule, view),
     ...exceptionConditions(rule, view),
-    { name: 'preconditions', expression: precondition(fields.preconditions, scopeOf(rule)) },
+    { name: 'preconditions', expression: precondition(fields.preconditions, ruleScopeOf(rule)) },
   ];
 
-  const matchConstraints = compact({
+  const matchConstraints = withoutEmptyFields({
     resourceRules: resourceRules(rule.resources, true),
     namespaceSelector: rule.namespaceSelector?.value,
   });
@@ -94,7 +94,7 @@ export function fromVerifyImages(given: Rule, name: string): readonly Draft[] {
 }
 
 /** Builds a validation for each set of attestors of an item: first for its signatures, then for its attestations. */
-function checksOf(item: Item, attestors: Attestors): readonly Check[] {
+function checksOf(item: Item, attestors: ImportedAttestors): readonly DraftValidation[] {
   const ofAttestations = item.attestations.items().flatMap((attestation) => {
     const {
       type,
@@ -106,7 +106,8 @@ function checksOf(item: Item, attestors: Attestors): readonly Check[] {
       conditions.refuse('image signatures: write conditions on a predicate with `images.attestations`');
     if (sets.isEmpty) attestation.refuse('image signatures: an attestation needs its own attestors');
 
-    const wanted = constantOf(type) ?? constantOf(predicateType) ?? attestation.refuse('it has no type');
+    const wanted =
+      readAttestorString(type) ?? readAttestorString(predicateType) ?? attestation.refuse('it has no type');
     return sets.items().map((set) => checkOf(set, item, attestors, wanted));
   });
   return [...item.attestors.items().map((set) => checkOf(set, item, attestors)), ...ofAttestations];
@@ -116,7 +117,7 @@ function checksOf(item: Item, attestors: Attestors): readonly Check[] {
  * Builds the validation for a set of attestors, and adds them to `attestors`. `type` is that of an attestation. `count`
  * entries of a set must verify an image; by default all. Each key of an entry counts as an entry.
  */
-function checkOf(set: Input, item: Item, attestors: Attestors, type?: string): Check {
+function checkOf(set: Input, item: Item, attestors: ImportedAttestors, type?: string): DraftValidation {
   const { count, entries } = set.fields(['count', 'entries']);
   const names = entries
     .items()
@@ -145,7 +146,7 @@ function checkOf(set: Input, item: Item, attestors: Attestors, type?: string): C
 }
 
 /** Converts an entry to the `spec` of an Attestor for each of its public keys, or to one for a keyless identity. */
-function specsOf(entry: Input, item: Item): readonly Fields[] {
+function specsOf(entry: Input, item: Item): readonly ManifestFields[] {
   const { keys, keyless, certificates, annotations, repository, signatureAlgorithm } = entry.fields([
     'keys',
     'keyless',
@@ -160,17 +161,17 @@ function specsOf(entry: Input, item: Item): readonly Fields[] {
   const { url, ignoreTlog } = (keys.isGiven ? keys : keyless).at('rekor').fields(['url', 'ignoreTlog']);
   const shared = {
     transparencyLog: transparencyLog(url, ignoreTlog),
-    signatureRepository: constantOf(repository) ?? constantOf(item.repository),
+    signatureRepository: readAttestorString(repository) ?? readAttestorString(item.repository),
     annotations: signedAnnotations(item.annotations, annotations),
   };
-  if (!keys.isGiven) return [{ identities: [compact(identityOf(keyless))], ...shared }];
+  if (!keys.isGiven) return [{ identities: [withoutEmptyFields(identityOf(keyless))], ...shared }];
 
   const { publicKeys, kms, secret } = keys.fields(
     ['publicKeys', 'kms', 'secret'],
     ['rekor', 'ctlog', 'signatureAlgorithm'],
   );
 
-  const found = constantOf(publicKeys)?.match(/-----BEGIN PUBLIC KEY-----[^-]+-----END PUBLIC KEY-----/g);
+  const found = readAttestorString(publicKeys)?.match(/-----BEGIN PUBLIC KEY-----[^-]+-----END PUBLIC KEY-----/g);
   if (!found || !kms.isEmpty || !secret.isEmpty) return keys.refuse(UNSUPPORTED.external);
   return found.map((key) => ({ key: `${key}\n`, ...shared }));
 }
@@ -179,11 +180,11 @@ function specsOf(entry: Input, item: Item): readonly Fields[] {
  * Converts a keyless identity. Kyverno's `subject` and `issuer` have the wildcards `*` and `?`, so such a value becomes
  * a regular expression.
  */
-function identityOf(keyless: Input): Fields {
+function identityOf(keyless: Input): ManifestFields {
   const fields = keyless.fields(['subject', 'subjectRegExp', 'issuer', 'issuerRegExp'], ['rekor']);
-  const part = (name: 'subject' | 'issuer'): Fields => {
-    const text = constantOf(fields[name]);
-    const pattern = constantOf(fields[`${name}RegExp`]);
+  const part = (name: 'subject' | 'issuer'): ManifestFields => {
+    const text = readAttestorString(fields[name]);
+    const pattern = readAttestorString(fields[`${name}RegExp`]);
     if (text === undefined || pattern !== undefined || !hasWildcard(text))
       return { [name]: text, [`${name}RegExp`]: pattern };
 

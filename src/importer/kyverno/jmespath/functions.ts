@@ -8,7 +8,6 @@ import { folded } from '../../ir/constants.ts';
 import {
   arg,
   call,
-  constant,
   identifier,
   listOf,
   literal,
@@ -19,29 +18,49 @@ import {
   named,
   node,
   select,
+  stringLiteralOf,
   TRUE,
 } from '../../ir/expr.ts';
-import { and, choose, compare, concat, isIn, not, sizeOf } from '../../ir/logic.ts';
-import { every, filtered, keysOf, loop, some, valuesOf } from '../../ir/loops.ts';
-import { like, numberIn, stringOf } from '../../ir/strings.ts';
-import { BOOL, DYN, type Expr, listType, NUMBER, PLAIN, STRING, type Type, type Value } from '../../ir/types.ts';
-import { ABSENT, asList, fieldOf, hasType, known, orElse, perBranch, satisfies } from '../../ir/value.ts';
+import { and, buildComparison, choose, concat, isIn, not, sizeExpr } from '../../ir/logic.ts';
+import { every, filtered, keysOfMap, loop, some, valuesOfMap } from '../../ir/loops.ts';
+import { like, numberInLiteral, stringOf } from '../../ir/strings.ts';
+import {
+  BOOL,
+  DYN,
+  type IrExpr,
+  listType,
+  NUMBER,
+  type OptionalValue,
+  PLAIN,
+  STRING,
+  type Type,
+} from '../../ir/types.ts';
+import {
+  ABSENT,
+  alwaysPresent,
+  asList,
+  hasType,
+  optionalFieldOf,
+  perBranch,
+  satisfies,
+  valueOrElse,
+} from '../../ir/value.ts';
 import { parsedConstant } from '../variables/parsed-constants.ts';
 import { isFlatList, parsedList } from './parsed-list.ts';
 import { regexReplaced } from './regex-replace.ts';
-import { deepEqual, either, type Result, resultOf } from './result.ts';
+import { chooseResult, deepEqual, type QueryResult, resultOf } from './result.ts';
 
 /**
  * The kinds of type that the parameters take, and the translation. Spaces separate the parameters, and `|` their
  * alternatives. An argument of unknown type always fits, and a null one makes the call fail.
  */
-type Row = readonly [parameters: string, translate: (a: Expr, b: Expr, c: Expr, d: Expr) => Expr];
+type Row = readonly [parameters: string, translate: (a: IrExpr, b: IrExpr, c: IrExpr, d: IrExpr) => IrExpr];
 
 const FUNCTIONS: ReadonlyMap<string, Row> = new Map(
   Object.entries<Row>({
-    length: ['string|list|map', sizeOf],
-    keys: ['map', keysOf],
-    values: ['map', valuesOf],
+    length: ['string|list|map', sizeExpr],
+    keys: ['map', keysOfMap],
+    values: ['map', valuesOfMap],
     merge: ['map map', mergeMaps],
     contains: ['string|list string|number|bool', contains],
     starts_with: ['string string', (text, part) => method(text, 'startsWith', BOOL, part)],
@@ -55,7 +74,7 @@ const FUNCTIONS: ReadonlyMap<string, Row> = new Map(
     to_lower: ['string', (text) => method(text, 'lowerAscii', textType(text))],
     equal_fold: [
       'string string',
-      (a, b) => compare(method(a, 'lowerAscii', STRING), '==', method(b, 'lowerAscii', STRING)),
+      (a, b) => buildComparison(method(a, 'lowerAscii', STRING), '==', method(b, 'lowerAscii', STRING)),
     ],
     replace_all: ['string string string', (text, from, to) => method(text, 'replace', STRING, from, to)],
     replace: [
@@ -67,14 +86,18 @@ const FUNCTIONS: ReadonlyMap<string, Row> = new Map(
       (text, prefix) =>
         choose(
           method(text, 'startsWith', BOOL, prefix),
-          method(text, 'substring', textType(text), sizeOf(prefix)),
+          method(text, 'substring', textType(text), sizeExpr(prefix)),
           text,
         ),
     ],
     truncate: [
       'string number',
       (text, length) =>
-        choose(compare(sizeOf(text), '>', length), method(text, 'substring', textType(text), 0, length), text),
+        choose(
+          buildComparison(sizeExpr(text), '>', length),
+          method(text, 'substring', textType(text), 0, length),
+          text,
+        ),
     ],
     regex_match: ['string string|number|scalar', (regex, text) => method(stringOf(text), 'matches', BOOL, regex)],
     regex_replace_all: [
@@ -89,8 +112,10 @@ const FUNCTIONS: ReadonlyMap<string, Row> = new Map(
     label_match: [
       'map map',
       (wanted, labels) =>
-        every(keysOf(wanted), (key) =>
-          satisfies(fieldOf(known(labels), key), (label) => compare(label, '==', select(wanted, key))),
+        every(keysOfMap(wanted), (key) =>
+          satisfies(optionalFieldOf(alwaysPresent(labels), key), (label) =>
+            buildComparison(label, '==', select(wanted, key)),
+          ),
         ),
     ],
     add: ['number number', (a, b) => arithmetic(a, '+', b)],
@@ -100,30 +125,32 @@ const FUNCTIONS: ReadonlyMap<string, Row> = new Map(
   }),
 );
 
-/** The functions that take or return null, and so work on a `Value`. */
-const NULLABLE: ReadonlyMap<string, (first: Value, ...more: readonly Value[]) => Value> = new Map(
-  Object.entries({
-    not_null: (...values: readonly Value[]) =>
-      values.reduceRight((fallback, value) => either(value.present, value, fallback)),
-    to_string: (value: Value) => known(orElse({ ...value, expr: stringOf(value.expr) }, 'null')),
-    type: (value: Value) => known(orElse({ ...value, expr: perBranch(value.expr, typeName) }, 'null')),
-    to_array: (value: Value) =>
-      known(choose(value.present, asList(value.expr), listOf([call('dyn', NULL.type, null)]))),
-    to_number: (value: Value) =>
-      value.expr.type.kind === 'number'
-        ? value
-        : {
-            expr: numberOf(value.expr),
-            present: satisfies(value, (expr) => isNumeric(stringOf(expr))),
-          },
-  }),
-);
+/** The functions that take or return null, and so work on a `OptionalValue`. */
+const NULLABLE: ReadonlyMap<string, (first: OptionalValue, ...more: readonly OptionalValue[]) => OptionalValue> =
+  new Map(
+    Object.entries({
+      not_null: (...values: readonly OptionalValue[]) =>
+        values.reduceRight((fallback, value) => chooseResult(value.present, value, fallback)),
+      to_string: (value: OptionalValue) => alwaysPresent(valueOrElse({ ...value, expr: stringOf(value.expr) }, 'null')),
+      type: (value: OptionalValue) =>
+        alwaysPresent(valueOrElse({ ...value, expr: perBranch(value.expr, typeName) }, 'null')),
+      to_array: (value: OptionalValue) =>
+        alwaysPresent(choose(value.present, asList(value.expr), listOf([call('dyn', NULL.type, null)]))),
+      to_number: (value: OptionalValue) =>
+        value.expr.type.kind === 'number'
+          ? value
+          : {
+              expr: numberOf(value.expr),
+              present: satisfies(value, (expr) => isDecimalText(stringOf(expr))),
+            },
+    }),
+  );
 
 /**
  * Translates a call. The arguments are evaluated only for a known function, so that an unknown one is the reason of the
  * refusal. Throws `Unsupported`, also for arguments of the wrong number or type.
  */
-export function callFunction(name: string, evaluateArgs: () => readonly Result[]): Result {
+export function callFunction(name: string, evaluateArgs: () => readonly QueryResult[]): QueryResult {
   if (name.startsWith('time_')) refuse(`\`${name}\` has no translation: a native policy has no clock`);
 
   const row = FUNCTIONS.get(name) ?? NULLABLE.get(name) ?? refuse(`the function \`${name}\` has no translation to CEL`);
@@ -151,26 +178,28 @@ export function callFunction(name: string, evaluateArgs: () => readonly Result[]
 }
 
 /** Builds the condition that a text is a decimal number. */
-export function isNumeric(text: Expr): Expr {
-  if (text.kind === 'literal') return literal(numberIn(text) !== undefined);
+export function isDecimalText(text: IrExpr): IrExpr {
+  if (text.kind === 'literal') return literal(numberInLiteral(text) !== undefined);
   return method(text, 'matches', BOOL, '^[-+]?[0-9]*[.]?[0-9]+([eE][-+]?[0-9]+)?$');
 }
 
-function parsed(text: Expr): Expr {
-  return literal(parsedConstant(constant(text) ?? refuse('CEL cannot parse YAML: only a constant is translated')));
+function parsed(text: IrExpr): IrExpr {
+  return literal(
+    parsedConstant(stringLiteralOf(text) ?? refuse('CEL cannot parse YAML: only a constant is translated')),
+  );
 }
 
 /** The names that JMESPath gives to types, each with the name in CEL. Any other value is a number. */
 const TYPE_NAMES = { string: 'string', boolean: 'bool', array: 'list', object: 'map' } as const;
 
 /** Translates `type()` of a value that is not null. */
-function typeName(value: Expr): Expr {
+function typeName(value: IrExpr): IrExpr {
   const { kind } = value.type;
   if (kind === 'virtual') refuse('this variable can only be read by field');
 
-  const isOf = (name: string): Expr =>
+  const isOf = (name: string): IrExpr =>
     kind === 'dyn' || (kind === 'scalar' && name === 'string')
-      ? compare(call('type', DYN, value), '==', identifier(name))
+      ? buildComparison(call('type', DYN, value), '==', identifier(name))
       : literal(kind === name);
 
   return Object.entries(TYPE_NAMES).reduceRight(
@@ -180,13 +209,13 @@ function typeName(value: Expr): Expr {
 }
 
 /** Converts a text to a number. `arithmetic` says why it is wrapped in `dyn`. */
-function numberOf(text: Expr): Expr {
-  const number = numberIn(text);
+function numberOf(text: IrExpr): IrExpr {
+  const number = numberInLiteral(text);
   return number === undefined ? call('dyn', NUMBER, call('double', NUMBER, text)) : literal(number);
 }
 
 /** Converts a number to a double, for an operand of `arithmetic`. */
-function doubleOf(number: Expr): Expr {
+function doubleOf(number: IrExpr): IrExpr {
   if (Number.isSafeInteger(number.value)) return identifier(`${number.value}.0`, NUMBER);
   // Each `dyn` around a number here hides a double.
   return number.kind === 'call' && number.name === 'dyn' && number.type === NUMBER
@@ -194,11 +223,11 @@ function doubleOf(number: Expr): Expr {
     : call('double', NUMBER, number);
 }
 
-function textType({ type }: Expr): Type {
+function textType({ type }: IrExpr): Type {
   return type.isPlain ? PLAIN : STRING;
 }
 
-function contains(whole: Expr, part: Expr): Expr {
+function contains(whole: IrExpr, part: IrExpr): IrExpr {
   return choose(
     hasType(whole, 'string'),
     method(whole, 'contains', BOOL, part),
@@ -207,11 +236,11 @@ function contains(whole: Expr, part: Expr): Expr {
 }
 
 /** Translates `merge`, in which the entries of `second` win. */
-function mergeMaps(first: Expr, second: Expr): Expr {
+function mergeMaps(first: IrExpr, second: IrExpr): IrExpr {
   const key = local('key', PLAIN);
   const keys = concat(
-    filtered(keysOf(first), (name) => not(isIn(name, second))),
-    keysOf(second),
+    filtered(keysOfMap(first), (name) => not(isIn(name, second))),
+    keysOfMap(second),
   );
   const entry = mapOf([[key, choose(isIn(key, second), select(second, key), select(first, key))]]);
   return named('merged', loop('transformMapEntry', keys, [local('i', NUMBER), key], [entry], { kind: 'map' }));
@@ -221,14 +250,14 @@ function mergeMaps(first: Expr, second: Expr): Expr {
  * Builds an operation on two numbers or quantities, as doubles, since JMESPath has no other numbers. The result is
  * wrapped in `dyn`, because only then does CEL compare it with an int.
  */
-function arithmetic(left: Expr, operator: string, right: Expr): Expr {
+function arithmetic(left: IrExpr, operator: string, right: IrExpr): IrExpr {
   const operands = [left, right].map((operand) =>
     operand.type.isQuantity ? method(call('quantity', DYN, operand), 'asApproximateFloat', NUMBER) : doubleOf(operand),
   );
   return call('dyn', NUMBER, node('operator', operator, operands, NUMBER));
 }
 
-function divide(left: Expr, right: Expr): Expr {
+function divide(left: IrExpr, right: IrExpr): IrExpr {
   const isRatio =
     [left, right].every(({ type }) => type.isQuantity) || [left, right].every(({ type }) => type.kind === 'number');
   return isRatio ? arithmetic(left, '/', right) : refuse('`divide` is translated for two numbers or two quantities');

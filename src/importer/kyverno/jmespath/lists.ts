@@ -1,11 +1,11 @@
 /** Translates the slices and the function `map` of JMESPath. */
 import { refuse } from '../../input.ts';
 import { literal, local, method, node, TRUE, typed } from '../../ir/expr.ts';
-import { and, compare, sizeOf } from '../../ir/logic.ts';
+import { and, buildComparison, sizeExpr } from '../../ir/logic.ts';
 import { every, itemVariable, loop, mapped, sliceable } from '../../ir/loops.ts';
-import { DYN, type Expr, listType, NUMBER } from '../../ir/types.ts';
-import { ABSENT, hasType, orElse } from '../../ir/value.ts';
-import { type Result, resultOf } from './result.ts';
+import { DYN, type IrExpr, listType, NUMBER } from '../../ir/types.ts';
+import { ABSENT, hasType, valueOrElse } from '../../ir/value.ts';
+import { type QueryResult, resultOf } from './result.ts';
 
 interface Bounds {
   readonly start: number | null;
@@ -13,7 +13,7 @@ interface Bounds {
   readonly step: number | null;
 }
 
-function asTypedList(expr: Expr): Expr {
+function asTypedList(expr: IrExpr): IrExpr {
   return expr.type.kind === 'list' ? expr : typed(expr, listType(DYN));
 }
 
@@ -21,7 +21,7 @@ function asTypedList(expr: Expr): Expr {
  * Translates `list[start:stop]`, or `list[::-1]`. A negative bound counts from the end, and a slice of anything but a
  * list is null.
  */
-export function slice({ expr, present }: Result, { start, stop, step }: Bounds): Result {
+export function slice({ expr, present }: QueryResult, { start, stop, step }: Bounds): QueryResult {
   const isReversal = step === -1 && start === null && stop === null;
   if ((step ?? 1) !== 1 && !isReversal) refuse('a slice with a step has no translation, apart from `[::-1]`');
 
@@ -32,9 +32,13 @@ export function slice({ expr, present }: Result, { start, stop, step }: Bounds):
   if (isReversal) return resultOf({ expr: method(sliceable(list), 'reverse', list.type), present: isList });
 
   const [index, item] = [local('i', NUMBER), itemVariable(list)];
-  const bounded = (operator: string, bound: number | null): Expr => {
+  const bounded = (operator: string, bound: number | null): IrExpr => {
     if (bound === null) return TRUE;
-    return compare(index, operator, bound < 0 ? node('operator', '-', [sizeOf(list), -bound], NUMBER) : literal(bound));
+    return buildComparison(
+      index,
+      operator,
+      bound < 0 ? node('operator', '-', [sizeExpr(list), -bound], NUMBER) : literal(bound),
+    );
   };
 
   const isInside = and(bounded('>=', start), bounded('<', stop));
@@ -42,14 +46,14 @@ export function slice({ expr, present }: Result, { start, stop, step }: Bounds):
 }
 
 /** Translates `map(&body, list)`. Unlike a projection it keeps nulls, and it fails for anything but a list. */
-export function mapItems({ expr, present, valid }: Result, body: (item: Expr) => Result): Result {
+export function mapItems({ expr, present, valid }: QueryResult, body: (item: IrExpr) => QueryResult): QueryResult {
   const isList = and(present, hasType(expr, 'list'));
   if (isList.value === false) return { ...resultOf(ABSENT), valid: isList };
 
   const list = asTypedList(expr);
   const items = mapped(list, (item) => {
     const made = body(item);
-    const value = orElse(made, null);
+    const value = valueOrElse(made, null);
     return typed(value, { ...made.expr.type, isNullable: made.present.value !== true });
   });
 

@@ -2,22 +2,31 @@
  * Translates JMESPath to the IR, by the rules of kyverno/go-jmespath interpreter.go. `containers[?tty].name` becomes a
  * `filter` and a `map` over `containers`.
  *
- * Each step gives a `Result` (result.ts), which also tracks where the value is null, where a key was missing, and where
+ * Each step gives a `QueryResult` (result.ts), which also tracks where the value is null, where a key was missing, and where
  * a function has failed.
  */
 
 import { compile } from '@jmespath-community/jmespath';
 import { refuse } from '../../input.ts';
-import { arg, constant, EMPTY, FALSE, listOf, literal, mapOf, named, TRUE, typed } from '../../ir/expr.ts';
-import { and, choose, compare, concat, implies, not, or } from '../../ir/logic.ts';
-import { every, filtered, flattened, mapped, valuesOf } from '../../ir/loops.ts';
+import { arg, EMPTY_LIST, FALSE, listOf, literal, mapOf, named, stringLiteralOf, TRUE, typed } from '../../ir/expr.ts';
+import { and, buildComparison, choose, concat, implies, not, or } from '../../ir/logic.ts';
+import { every, filtered, flattenLists, mapped, valuesOfMap } from '../../ir/loops.ts';
 import { assuming } from '../../ir/simplify.ts';
-import { DYN, type Expr } from '../../ir/types.ts';
-import { ABSENT, asList, fieldOf, hasType, itemAt, known, orElse, perBranch } from '../../ir/value.ts';
+import { DYN, type IrExpr } from '../../ir/types.ts';
+import {
+  ABSENT,
+  alwaysPresent,
+  asList,
+  hasType,
+  itemAt,
+  optionalFieldOf,
+  perBranch,
+  valueOrElse,
+} from '../../ir/value.ts';
 import { callFunction } from './functions.ts';
 import { mapItems, slice } from './lists.ts';
 import { refuseParsedList } from './parsed-list.ts';
-import { deepEqual, either, type Result, resultOf, truthy } from './result.ts';
+import { chooseResult, deepEqual, type QueryResult, resultOf, truthy } from './result.ts';
 
 type Ast = ReturnType<typeof compile>;
 
@@ -25,10 +34,10 @@ type Ast = ReturnType<typeof compile>;
  * Makes the expression for a string or a field name, in which nested variables have left placeholders. A backtick
  * before one asks for its JSON value.
  */
-type Fill = (text: string) => Expr;
+type Fill = (text: string) => IrExpr;
 
 /** Translates an expression that is applied to `current`. Throws `Unsupported`. */
-export function query(text: string, current: Result, fill: Fill = literal): Result {
+export function query(text: string, current: QueryResult, fill: Fill = literal): QueryResult {
   return evaluate(parseQuery(text), current, fill);
 }
 
@@ -47,18 +56,18 @@ function parseQuery(text: string): Ast {
 const COMPARATORS = { GT: '>', GTE: '>=', LT: '<', LTE: '<=' };
 
 /** Translates one node of the syntax tree, applied to `current`. */
-function evaluate(ast: Ast, current: Result, fill: Fill): Result {
-  const run = (inner: Ast, on: Result = current): Result => evaluate(inner, on, fill);
+function evaluate(ast: Ast, current: QueryResult, fill: Fill): QueryResult {
+  const run = (inner: Ast, on: QueryResult = current): QueryResult => evaluate(inner, on, fill);
   const on =
     (inner: Ast) =>
-    (item: Expr): Result =>
-      run(inner, resultOf(known(item)));
+    (item: IrExpr): QueryResult =>
+      run(inner, resultOf(alwaysPresent(item)));
   switch (ast.type) {
     case 'Identity':
     case 'Current':
       return current;
     case 'Literal':
-      return resultOf(known(typeof ast.value === 'string' ? fill(ast.value) : literal(ast.value)));
+      return resultOf(alwaysPresent(typeof ast.value === 'string' ? fill(ast.value) : literal(ast.value)));
     case 'Field':
       return field(current, fill(ast.name));
     case 'Index':
@@ -78,13 +87,13 @@ function evaluate(ast: Ast, current: Result, fill: Fill): Result {
     case 'ValueProjection': {
       const left = ignoringErrors(run(ast.left));
       refuseParsedList(left.expr);
-      return project({ ...left, expr: valuesOf(left.expr) }, on(ast.right));
+      return project({ ...left, expr: valuesOfMap(left.expr) }, on(ast.right));
     }
     case 'MultiSelectList': {
       const members = ast.children.map((child) => run(child));
       return {
         ...resultOf(
-          { expr: listOf(members.map((member) => orElse(member, null))), present: current.present },
+          { expr: listOf(members.map((member) => valueOrElse(member, null))), present: current.present },
           ...members,
         ),
         members,
@@ -92,7 +101,7 @@ function evaluate(ast: Ast, current: Result, fill: Fill): Result {
     }
     case 'MultiSelectHash': {
       const entries = ast.children.map(({ name, value }) => [fill(name), run(value)] as const);
-      const expr = typed(mapOf(entries.map(([key, member]) => [key, orElse(member, null)])), {
+      const expr = typed(mapOf(entries.map(([key, member]) => [key, valueOrElse(member, null)])), {
         kind: 'map',
         item: { ...DYN, isNullable: true },
       });
@@ -103,7 +112,7 @@ function evaluate(ast: Ast, current: Result, fill: Fill): Result {
       return logical(run(ast.left), run(ast.right), ast.type === 'OrExpression');
     case 'NotExpression': {
       const child = run(ast.child);
-      return resultOf(known(not(truthy(child))), child);
+      return resultOf(alwaysPresent(not(truthy(child))), child);
     }
     case 'Comparator':
       return comparison(run(ast.left), ast.name, run(ast.right));
@@ -122,8 +131,8 @@ function evaluate(ast: Ast, current: Result, fill: Fill): Result {
  * Reads a field. A key that is there with a null counts as found, and so does a read of a null or of anything but a
  * map.
  */
-function field(current: Result, key: Expr): Result {
-  const value = fieldOf(current, key);
+function field(current: QueryResult, key: IrExpr): QueryResult {
+  const value = optionalFieldOf(current, key);
   const hasKey = value.expr.type.isNullable && value.expr.kind !== 'literal' ? TRUE : value.present;
   const isMap = ['map', 'dyn', 'virtual'].includes(current.expr.type.kind);
   return { ...resultOf(value), found: isMap ? assuming(TRUE, implies(current.present, hasKey)) : TRUE };
@@ -133,7 +142,7 @@ function field(current: Result, key: Expr): Result {
  * Applies the right side of `a.b` or `a | b` to the result of the left. After a missing key, a pipe goes on with null;
  * a path ends.
  */
-function chain(left: Result, next: (left: Result) => Result, isPipe: boolean): Result {
+function chain(left: QueryResult, next: (left: QueryResult) => QueryResult, isPipe: boolean): QueryResult {
   const right = next({ ...left, found: TRUE, valid: TRUE });
   const reached = isPipe ? TRUE : left.found;
   return {
@@ -146,22 +155,24 @@ function chain(left: Result, next: (left: Result) => Result, isPipe: boolean): R
 }
 
 /** Turns a failure into null, as the interpreter does for the left side of a flatten, a filter or `*`. */
-function ignoringErrors({ truth: _, ...result }: Result): Result {
+function ignoringErrors({ truth: _, ...result }: QueryResult): QueryResult {
   return { ...result, present: and(result.valid, result.present), found: TRUE, valid: TRUE };
 }
 
 /** Translates `[]`. A multi-select list such as `[containers, initContainers][]` becomes a concatenation. */
-function flatten(list: Result): Result {
+function flatten(list: QueryResult): QueryResult {
   const { expr, members } = list;
   if (members) {
-    const joined = concat(...members.map((member) => orElse({ ...member, expr: asList(member.expr) }, EMPTY)));
-    const isContainers = members.every((member) => /containers$/i.test(constant(arg(member.expr, 1)) ?? ''));
+    const joined = concat(
+      ...members.map((member) => valueOrElse({ ...member, expr: asList(member.expr) }, EMPTY_LIST)),
+    );
+    const isContainers = members.every((member) => /containers$/i.test(stringLiteralOf(arg(member.expr, 1)) ?? ''));
     return resultOf({ ...list, expr: named(isContainers ? 'containers' : 'items', joined) });
   }
 
   const kind = expr.type.item?.kind;
   return kind === 'list' || (kind === 'dyn' && expr.kind === 'loop')
-    ? { ...list, expr: flattened(mapped(expr, asList)) }
+    ? { ...list, expr: flattenLists(mapped(expr, asList)) }
     : list;
 }
 
@@ -169,16 +180,20 @@ function flatten(list: Result): Result {
  * Translates a projection: it applies `body` to each item that passes `condition`, and drops the nulls. It is null for
  * anything but a list.
  */
-function project(list: Result, body: (item: Expr) => Result, condition?: (item: Expr) => Result): Result {
+function project(
+  list: QueryResult,
+  body: (item: IrExpr) => QueryResult,
+  condition?: (item: IrExpr) => QueryResult,
+): QueryResult {
   if (!['list', 'dyn'].includes(list.expr.type.kind)) return resultOf(ABSENT, list);
 
-  const items = perBranch(list.expr, (branch) => (['list', 'dyn'].includes(branch.type.kind) ? branch : EMPTY));
+  const items = perBranch(list.expr, (branch) => (['list', 'dyn'].includes(branch.type.kind) ? branch : EMPTY_LIST));
   const present = and(
     list.present,
     perBranch(list.expr, (branch) => literal(['list', 'dyn'].includes(branch.type.kind))),
   );
 
-  const passes = (item: Expr): Expr => (condition ? truthy(condition(item)) : TRUE);
+  const passes = (item: IrExpr): IrExpr => (condition ? truthy(condition(item)) : TRUE);
   const kept = filtered(items, (item) => and(passes(item), body(item).present));
   const valid = every(items, (item) => and(condition?.(item).valid ?? TRUE, implies(passes(item), body(item).valid)));
 
@@ -194,10 +209,10 @@ function project(list: Result, body: (item: Expr) => Result, condition?: (item: 
  * Translates `||` or `&&`, whose result is one of the operands. A failure on the right counts only where that side is
  * evaluated.
  */
-function logical(left: Result, right: Result, isOr: boolean): Result {
+function logical(left: QueryResult, right: QueryResult, isOr: boolean): QueryResult {
   const test = truthy(left);
   const value = isOr
-    ? either(test, left, right)
+    ? chooseResult(test, left, right)
     : {
         expr: choose(test, right.expr, left.expr.type.kind === 'bool' ? FALSE : left.expr),
         present: choose(test, right.present, left.present),
@@ -211,12 +226,12 @@ function logical(left: Result, right: Result, isOr: boolean): Result {
 }
 
 /** Translates a comparison. Two nulls are equal. An ordering is null if a side is null or a string. */
-function comparison(left: Result, name: 'EQ' | 'NE' | keyof typeof COMPARATORS, right: Result): Result {
+function comparison(left: QueryResult, name: 'EQ' | 'NE' | keyof typeof COMPARATORS, right: QueryResult): QueryResult {
   const both = and(left.present, right.present);
   if (name === 'EQ' || name === 'NE') {
     const equal = or(and(both, deepEqual(left.expr, right.expr)), and(not(left.present), not(right.present)));
-    return resultOf(known(name === 'EQ' ? equal : not(equal)), left, right);
+    return resultOf(alwaysPresent(name === 'EQ' ? equal : not(equal)), left, right);
   }
   const present = and(both, not(hasType(left.expr, 'string')), not(hasType(right.expr, 'string')));
-  return resultOf({ expr: compare(left.expr, COMPARATORS[name], right.expr), present }, left, right);
+  return resultOf({ expr: buildComparison(left.expr, COMPARATORS[name], right.expr), present }, left, right);
 }

@@ -8,9 +8,9 @@
  */
 import { RE2JS } from 're2js';
 import { refuse } from '../../input.ts';
-import { constant, literal, method } from '../../ir/expr.ts';
+import { literal, method, stringLiteralOf } from '../../ir/expr.ts';
 import { choose, concat, termsOf } from '../../ir/logic.ts';
-import { BOOL, type Expr, STRING } from '../../ir/types.ts';
+import { BOOL, type IrExpr, STRING } from '../../ir/types.ts';
 import { submatches } from '../../rego/builtins/regex-parts.ts';
 import { lengthOf, offset, stringMethod } from '../../rego/builtins/strings.ts';
 
@@ -58,8 +58,8 @@ function itemsOf(pattern: string): readonly Item[] | undefined {
  * Builds the text with its match replaced. With `isLiteral`, a `$` in the replacement is a plain character. Throws
  * `Unsupported`.
  */
-export function regexReplaced(regex: Expr, text: Expr, replacement: Expr, isLiteral: boolean): Expr {
-  const pattern = constant(regex) ?? refuse('a replacement by a regular expression needs a constant pattern');
+export function regexReplaced(regex: IrExpr, text: IrExpr, replacement: IrExpr, isLiteral: boolean): IrExpr {
+  const pattern = stringLiteralOf(regex) ?? refuse('a replacement by a regular expression needs a constant pattern');
   const all = UNREAD.test(pattern) ? undefined : itemsOf(pattern);
   const [isAtStart, isAtEnd] = [all?.[0]?.source === '^', all?.at(-1)?.source === '$'];
   if (!all || !(isAtStart || isAtEnd))
@@ -68,7 +68,7 @@ export function regexReplaced(regex: Expr, text: Expr, replacement: Expr, isLite
   const groupCount = countGroups(pattern);
   const match = stringMethod(text, 'find', STRING, pattern);
   const items = all.slice(Number(isAtStart), all.length - Number(isAtEnd));
-  const groupOf = (number: number): Expr => {
+  const groupOf = (number: number): IrExpr => {
     if (number === 0) return match;
     if (number > groupCount) return literal('');
     return groupIn(match, items, number) ?? submatches(text, pattern)[number] ?? literal('');
@@ -89,7 +89,7 @@ function countGroups(pattern: string): number {
 }
 
 /** Builds a text without `start` characters at its start, and `end` characters at its end. */
-function cut(text: Expr, start: Expr, end: Expr): Expr {
+function cut(text: IrExpr, start: IrExpr, end: IrExpr): IrExpr {
   if (end.value === 0) return start.value === 0 ? text : stringMethod(text, 'substring', STRING, start);
   return stringMethod(text, 'substring', STRING, start, offset(lengthOf(text), '-', end));
 }
@@ -98,7 +98,7 @@ function cut(text: Expr, start: Expr, end: Expr): Expr {
  * Builds the text of a group, from the string that all `items` have matched. Returns `undefined` if that does not show
  * it.
  */
-function groupIn(match: Expr, items: readonly Item[], number: number): Expr | undefined {
+function groupIn(match: IrExpr, items: readonly Item[], number: number): IrExpr | undefined {
   const index = items.findIndex(({ group }) => group === number);
   const [before, after] = [items.slice(0, index), items.slice(index + 1)];
   if (index < 0) return undefined;
@@ -123,9 +123,9 @@ const REFERENCE = /(\$\$|\$\w+|\$\{\w+\})/;
  * Replaces references such as `$1` and `${1}` in the constant parts of a replacement. Two dollar signs give one. A
  * named group is empty, since no pattern with one is translated.
  */
-function expanded(replacement: Expr, groupOf: (number: number) => Expr): Expr {
+function expanded(replacement: IrExpr, groupOf: (number: number) => IrExpr): IrExpr {
   const parts = termsOf(replacement, '+');
-  const expand = (piece: string, index: number): Expr => {
+  const expand = (piece: string, index: number): IrExpr => {
     if (index % 2 === 0) return literal(piece);
     if (piece === '$$') return literal('$');
     const name = piece.replace(/[${}]/g, '');
@@ -134,7 +134,7 @@ function expanded(replacement: Expr, groupOf: (number: number) => Expr): Expr {
 
   return concat(
     ...parts.flatMap((part, index) => {
-      const text = constant(part);
+      const text = stringLiteralOf(part);
       if (text === undefined) return [part];
       if (index < parts.length - 1 && /\$\{?\w*$/.test(text))
         refuse('a variable directly after a `$` in a replacement has no translation');

@@ -1,32 +1,32 @@
 /**
  * Defines the result of a JMESPath expression, and the rules for truth and equality (kyverno/go-jmespath).
  *
- * A result is a `Value`, which is absent where JMESPath has null. `found` and `valid` add the two ways in which
+ * A result is a `OptionalValue`, which is absent where JMESPath has null. `found` and `valid` add the two ways in which
  * Kyverno's interpreter fails. All three are conditions on the request.
  */
 
 import type { Json } from '#engine/values';
 import { refuse } from '../../input.ts';
 import { call, FALSE, literal, same, TRUE } from '../../ir/expr.ts';
-import { and, compare, isIn, not, or, sizeOf } from '../../ir/logic.ts';
-import { DYN, type Expr, type Type, type Value } from '../../ir/types.ts';
-import { orElse, perBranch, satisfies } from '../../ir/value.ts';
+import { and, buildComparison, isIn, not, or, sizeExpr } from '../../ir/logic.ts';
+import { DYN, type IrExpr, type OptionalValue, type Type } from '../../ir/types.ts';
+import { perBranch, satisfies, valueOrElse } from '../../ir/value.ts';
 
-export interface Result extends Value {
+export interface QueryResult extends OptionalValue {
   /**
    * No key on its path is missing. Operators and functions read a missing key as null; a whole variable fails on it.
    */
-  readonly found: Expr;
+  readonly found: IrExpr;
   /** No function got an argument that it refuses. */
-  readonly valid: Expr;
+  readonly valid: IrExpr;
   /** The members of a multi-select list. */
-  readonly members?: readonly Result[];
+  readonly members?: readonly QueryResult[];
   /** Of `&&` and `||`: whether the result counts as true, in a shorter form. */
-  readonly truth?: Expr;
+  readonly truth?: IrExpr;
 }
 
 /** Makes a result of a value. It is valid where all `inputs` are. */
-export function resultOf({ expr, present }: Value, ...inputs: readonly Result[]): Result {
+export function resultOf({ expr, present }: OptionalValue, ...inputs: readonly QueryResult[]): QueryResult {
   return { expr, present, found: TRUE, valid: and(...inputs.map(({ valid }) => valid)) };
 }
 
@@ -34,7 +34,7 @@ export function resultOf({ expr, present }: Value, ...inputs: readonly Result[])
 const FALSY: Partial<Record<Type['kind'], Json>> = { string: '', scalar: '', bool: false, list: [], map: {} };
 
 /** Builds the condition that a result counts as true: it is not null, `false`, or an empty string, list or map. */
-export function truthy(value: Result): Expr {
+export function truthy(value: QueryResult): IrExpr {
   return (
     value.truth ??
     satisfies(value, (whole) =>
@@ -42,12 +42,12 @@ export function truthy(value: Result): Expr {
         const { kind, choices, isQuantity } = expr.type;
         if (kind === 'dyn') return not(isIn(expr, literal(['', false, [], {}])));
         if (expr.type.isNeverEmpty) return TRUE;
-        if (kind === 'map' && expr.kind !== 'literal') return compare(sizeOf(call('dyn', DYN, expr)), '>', 0);
+        if (kind === 'map' && expr.kind !== 'literal') return buildComparison(sizeExpr(call('dyn', DYN, expr)), '>', 0);
 
         const falsy = FALSY[kind];
         return falsy === undefined || choices || (isQuantity && expr.kind === 'select')
           ? TRUE
-          : compare(expr, '!=', literal(falsy));
+          : buildComparison(expr, '!=', literal(falsy));
       }),
     )
   );
@@ -57,21 +57,21 @@ export function truthy(value: Result): Expr {
  * Builds the value that is `first` where the test holds, and `second` elsewhere. The test must imply that `first` is
  * present.
  */
-export function either(test: Expr, first: Value, second: Value): Value {
+export function chooseResult(test: IrExpr, first: OptionalValue, second: OptionalValue): OptionalValue {
   if (second.present.value === false) return { expr: first.expr, present: test };
   // In `a || ''`, an empty `a` equals the fallback, so its presence is all that needs a test.
   const isZero = same(second.expr, literal(FALSY[first.expr.type.kind] ?? null));
   return {
-    expr: orElse({ expr: first.expr, present: isZero ? first.present : test }, second.expr),
+    expr: valueOrElse({ expr: first.expr, present: isZero ? first.present : test }, second.expr),
     present: or(test, second.present),
   };
 }
 
 /** Builds `left == right`, which is false for values of different types. */
-export function deepEqual(left: Expr, right: Expr): Expr {
+export function deepEqual(left: IrExpr, right: IrExpr): IrExpr {
   const kinds = [left.type.kind, right.type.kind];
   if (kinds.includes('virtual')) refuse('this variable can only be read by field');
   return kinds[0] === kinds[1] || kinds.includes('dyn') || kinds.includes('scalar')
-    ? compare(left, '==', right)
+    ? buildComparison(left, '==', right)
     : FALSE;
 }

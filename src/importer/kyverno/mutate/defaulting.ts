@@ -7,7 +7,7 @@
  */
 
 import { objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
-import { type Entry, leftOut } from '../../entry.ts';
+import { type ImportEntry, leftOut } from '../../entry.ts';
 import { isMutatingPolicy, type NativePolicy } from '../../native.ts';
 
 /**
@@ -27,8 +27,8 @@ const DEFAULTS: readonly (readonly [RegExp, RegExp, string])[] = [
 ];
 
 /** One mutation of an imported policy. ../../gatekeeper/interplay.ts uses these too. */
-export interface Mutation {
-  readonly entry: Entry;
+export interface ImportedMutation {
+  readonly entry: ImportEntry;
   readonly policy: NativePolicy;
   readonly resources: readonly string[];
   readonly cel: string;
@@ -42,7 +42,7 @@ export interface Mutation {
  * Leaves out each rule of Kyverno that reads a default which an earlier rule of its policy causes, unless that one
  * names the field itself. Any other such conflict gives a note.
  */
-export function withDefaultingChecked(entries: readonly Entry[]): readonly Entry[] {
+export function withDefaultingChecked(entries: readonly ImportEntry[]): readonly ImportEntry[] {
   const all = entries
     .filter(({ source }) => source.manifest.apiVersion.includes('kyverno.io/'))
     .flatMap((entry) => entry.policies.filter(isMutatingPolicy).flatMap((policy) => mutationsOf(entry, policy)));
@@ -65,7 +65,7 @@ export function withDefaultingChecked(entries: readonly Entry[]): readonly Entry
 }
 
 /** Describes each mutation of a policy. */
-export function mutationsOf(entry: Entry, policy: NativePolicy): readonly Mutation[] {
+export function mutationsOf(entry: ImportEntry, policy: NativePolicy): readonly ImportedMutation[] {
   const spec = objectAt(policy.policy, 'spec');
   const rules = objectsAt(objectAt(spec, 'matchConstraints'), 'resourceRules');
   const resources = rules.flatMap((rule) => String(rule['resources']).split(','));

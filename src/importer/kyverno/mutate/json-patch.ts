@@ -11,20 +11,20 @@ import { unescapeToken } from '#engine/jsonpatch';
 import { isList, isObject, type Json } from '#engine/values';
 import { Input, refuse } from '../../input.ts';
 import { listOf, literal, mapOf, NULL, same } from '../../ir/expr.ts';
-import { childOf, ensure, itemTarget, patchStep, runsOver, type Step, type Target } from '../../ir/patch.ts';
+import { childOf, ensure, itemTarget, type PatchStep, type PatchTarget, patchStep, runsOver } from '../../ir/patch.ts';
 import { stringOf } from '../../ir/strings.ts';
-import type { Expr } from '../../ir/types.ts';
-import { known, orElse } from '../../ir/value.ts';
-import type { Scope } from '../variables/scope.ts';
-import { type Template, templateOf } from '../variables/variables.ts';
+import type { IrExpr } from '../../ir/types.ts';
+import { alwaysPresent, valueOrElse } from '../../ir/value.ts';
+import type { VariableScope } from '../variables/scope.ts';
+import { translateTemplate, type VariableTemplate } from '../variables/variables.ts';
 
 /**
  * Translates the YAML text in `input`, whose paths begin at `root`. Only `add`, `replace` and `remove` have a
  * translation. Throws `Unsupported`.
  */
-export function jsonPatchSteps(input: Input, root: Target, scope: Scope): readonly Step[] {
-  const template = templateOf(input.string(), scope);
-  const steps: Step[] = [];
+export function jsonPatchSteps(input: Input, root: PatchTarget, scope: VariableScope): readonly PatchStep[] {
+  const template = translateTemplate(input.string(), scope);
+  const steps: PatchStep[] = [];
   const earlierEdits: Edit[] = [];
 
   for (const item of new Input(input.manifest, input.path, parsePatch(template.text)).items()) {
@@ -113,20 +113,20 @@ function parsePatch(text: string): Json {
 }
 
 /** Builds the value of an operation, with its placeholders filled. */
-function patchValue(json: Json, template: Template): Expr {
+function patchValue(json: Json, template: VariableTemplate): IrExpr {
   if (isList(json)) return listOf(json.map((item) => patchValue(item, template)));
   if (isObject(json))
     return mapOf(Object.entries(json).map(([key, item]) => [template.string(key), patchValue(item, template)]));
   if (typeof json !== 'string') return literal(json);
-  const expr = json.startsWith(QUOTED) ? template.string(json.slice(1)) : orElse(template.value(json), null);
+  const expr = json.startsWith(QUOTED) ? template.string(json.slice(1)) : valueOrElse(template.value(json), null);
   return expr.type.kind === 'virtual' ? refuse('this variable can only be read by field') : expr;
 }
 
-function pathKey(token: string, template: Template): Expr {
+function pathKey(token: string, template: VariableTemplate): IrExpr {
   return /^\d+$/.test(token) ? literal(Number(token)) : template.value(unescapeToken(token)).expr;
 }
 
-function isIndex(key: Expr): boolean {
+function isIndex(key: IrExpr): boolean {
   return key.type.kind === 'number' || key.value === '-';
 }
 
@@ -134,8 +134,8 @@ function isIndex(key: Expr): boolean {
  * Returns the place of a key or an index below `parent`. The index of a `foreach` over this very list gives that loop's
  * item.
  */
-function descend(parent: Target, key: Expr, scope: Scope): Target {
+function descend(parent: PatchTarget, key: IrExpr, scope: VariableScope): PatchTarget {
   if (key.type.kind !== 'number' || parent.expr.type.kind === 'map') return childOf(parent, stringOf(key));
   const turn = scope.loops.find(({ item, index }) => same(index, key) && runsOver(item, parent));
-  return itemTarget(parent, key, turn && known(turn.item));
+  return itemTarget(parent, key, turn && alwaysPresent(turn.item));
 }

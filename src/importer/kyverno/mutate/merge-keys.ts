@@ -8,10 +8,10 @@ import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { literal, TRUE } from '../../ir/expr.ts';
 import { concat, isIn } from '../../ir/logic.ts';
 import { globMatches } from '../../ir/strings.ts';
-import type { Expr, Type } from '../../ir/types.ts';
+import type { IrExpr, Type } from '../../ir/types.ts';
 import { type Resource, unique } from '../../kinds.ts';
 import { requestString } from '../../request.ts';
-import type { View } from '../autogen.ts';
+import type { RuleView } from '../autogen.ts';
 import table from './merge-keys.json' with { type: 'json' };
 
 /** The fields by which items are paired, such as `port` and `protocol`. A list of strings has none. */
@@ -32,11 +32,11 @@ export function mergeKeysOf(apiVersion: string, kind: string, path: string): Mer
 export interface ListMerge {
   readonly keys: MergeKeys;
   /** Whether the request is for a kind in which the list is merged. In the rule's other kinds it is replaced. */
-  readonly applies: Expr;
+  readonly applies: IrExpr;
 }
 
 /** How a rule merges the list at a path; `undefined` if it replaces that list in all its kinds. */
-export function listMergeOf(path: readonly string[], { resources, pod, object }: View): ListMerge | undefined {
+export function listMergeOf(path: readonly string[], { resources, pod, object }: RuleView): ListMerge | undefined {
   // A rule that is extended to workloads patches their templates as it does a Pod.
   if (pod !== object) {
     const keys = mergeKeysOf('v1', 'Pod', path.join('.'));
@@ -50,7 +50,7 @@ export function listMergeOf(path: readonly string[], { resources, pod, object }:
   if (!keys) return undefined;
   if (merging.length === kinds.length) return { keys, applies: TRUE };
 
-  const part = (name: keyof Kind): Expr => requestString('kind', name);
+  const part = (name: keyof Kind): IrExpr => requestString('kind', name);
   const names = unique(merging.map(({ group, version, kind }) => `${group}/${version}/${kind}`));
   return { keys, applies: isIn(concat(part('group'), '/', part('version'), '/', part('kind')), literal(names)) };
 }

@@ -7,19 +7,27 @@
 import { stringifyJson } from '#engine/values';
 import type { Input } from '../../input.ts';
 import { call, FALSE, literal, select, TRUE } from '../../ir/expr.ts';
-import { and, choose, compare, concat, not, or } from '../../ir/logic.ts';
-import { inEachTurn, iterationOver, onlyIf, patchOf, patchStep, type Step, type Target } from '../../ir/patch.ts';
+import { and, buildComparison, choose, concat, not, or } from '../../ir/logic.ts';
+import {
+  guardSteps,
+  inEachTurn,
+  iterationOver,
+  type PatchStep,
+  type PatchTarget,
+  patchOf,
+  patchStep,
+} from '../../ir/patch.ts';
 import { printCel } from '../../ir/print.ts';
 import { assuming, simplify } from '../../ir/simplify.ts';
-import { DYN, type Expr } from '../../ir/types.ts';
-import { known } from '../../ir/value.ts';
+import { DYN, type IrExpr } from '../../ir/types.ts';
+import { alwaysPresent } from '../../ir/value.ts';
 import { unique } from '../../kinds.ts';
 import type { Logic } from '../../native.ts';
 import { podPointer } from '../autogen.ts';
-import { conditionsOf } from '../conditions.ts';
-import { type Rule, scopeOf } from '../rule.ts';
+import { translateConditions } from '../conditions.ts';
+import { type KyvernoRule, ruleScopeOf } from '../rule.ts';
 import { withContext } from '../variables/context.ts';
-import { elementsOf, type Scope, withElement } from '../variables/scope.ts';
+import { elementsOf, type VariableScope, withElement } from '../variables/scope.ts';
 import { expressionIn, variablesAreValid } from '../variables/variables.ts';
 import { jsonPatchSteps } from './json-patch.ts';
 import { mergeSteps } from './strategic-merge.ts';
@@ -38,11 +46,11 @@ const FAILURE = select(call('dyn', DYN, literal({})), MISSING_FIELD);
  * Translates a mutating rule. Its preconditions become a match condition. Each entry of `foreach` is a mutation of its
  * own, and sees the result of the one before. Throws `Unsupported`.
  */
-export function mutationLogic(rule: Rule): Logic {
+export function mutationLogic(rule: KyvernoRule): Logic {
   const { mutate, preconditions, context } = rule.fields;
   const { foreach } = mutate.fields(PATCHES, ['targets', 'mutateExistingOnPolicyUpdate']);
-  const scope = scopeOf(rule);
-  const root = { ...known(scope.pod), pointer: rule.workloads.length > 0 ? podPointer(scope) : literal('') };
+  const scope = ruleScopeOf(rule);
+  const root = { ...alwaysPresent(scope.pod), pointer: rule.workloads.length > 0 ? podPointer(scope) : literal('') };
 
   const groups =
     patchForm(mutate) === 'foreach'
@@ -54,7 +62,7 @@ export function mutationLogic(rule: Rule): Logic {
   const isStale = patches.length > 1 && stringifyJson(context.value).includes('request.object');
   if (isStale) requireSeparateLists(foreach);
 
-  const { valid, holds } = conditionsOf(preconditions, scope);
+  const { valid, holds } = translateConditions(preconditions, scope);
   // Match conditions run again on the patched object, so a precondition must fail in a mutation instead.
   const fails = scope.failsOpen ? FALSE : not(assuming(TRUE, valid));
   const mutations = [
@@ -73,7 +81,7 @@ const PARTLY_PATCHED =
   'under `failurePolicy: Ignore`, a missing field in a `foreach` drops all its patches in Kyverno, and only those that read it in postern. Give each variable a fallback with `||`';
 
 /** Whether a variable of a `foreach` can fail, which its translation for `failurePolicy: Fail` shows. */
-function canFail(foreach: Input, root: Target, scope: Scope): boolean {
+function canFail(foreach: Input, root: PatchTarget, scope: VariableScope): boolean {
   const patches = foreach.items().map((item) => patchOf(loopSteps(item, root, { ...scope, failsOpen: false })));
   return patches.some((patch) => printCel(simplify(patch)).includes(MISSING_FIELD));
 }
@@ -103,14 +111,14 @@ function requireSeparateLists(foreach: Input): void {
  * Builds a test that is `expr` where no variable fails. Elsewhere it is an error, so that the failure policy decides,
  * or just false with `failurePolicy: Ignore`.
  */
-function orFail(valid: Expr, expr: Expr, scope: Scope): Expr {
+function orFail(valid: IrExpr, expr: IrExpr, scope: VariableScope): IrExpr {
   if (scope.failsOpen) return and(valid, expr);
-  return choose(assuming(TRUE, valid), expr, compare(FAILURE, '==', true));
+  return choose(assuming(TRUE, valid), expr, buildComparison(FAILURE, '==', true));
 }
 
 /** Builds one test for `preconditions`, which fails as in `orFail`. */
-export function precondition(input: Input, scope: Scope): Expr {
-  const { valid, holds } = conditionsOf(input, scope);
+export function precondition(input: Input, scope: VariableScope): IrExpr {
+  const { valid, holds } = translateConditions(input, scope);
   return orFail(valid, holds, scope);
 }
 
@@ -121,7 +129,7 @@ function patchForm(input: Input): (typeof PATCHES)[number] {
 }
 
 /** Builds the steps of a `mutate`, or those of an entry of `foreach` for one element. */
-function stepsOf(input: Input, root: Target, scope: Scope): readonly Step[] {
+function stepsOf(input: Input, root: PatchTarget, scope: VariableScope): readonly PatchStep[] {
   const form = patchForm(input);
   const patch = input.at(form);
   if (form === 'foreach') {
@@ -130,16 +138,16 @@ function stepsOf(input: Input, root: Target, scope: Scope): readonly Step[] {
   }
 
   const steps = patch.within(() => (form === 'patchesJson6902' ? jsonPatchSteps : mergeSteps)(patch, root, scope));
-  return onlyIf(orFail(variablesAreValid(patch, scope), TRUE, scope), steps);
+  return guardSteps(orFail(variablesAreValid(patch, scope), TRUE, scope), steps);
 }
 
 /** Builds the steps of an entry of `foreach` for its whole list. Null elements are skipped. */
-function loopSteps(input: Input, root: Target, outer: Scope): readonly Step[] {
+function loopSteps(input: Input, root: PatchTarget, outer: VariableScope): readonly PatchStep[] {
   const fields = input.fields(['list', 'order', 'context', 'preconditions', ...PATCHES]);
   const list = expressionIn(fields.list, outer);
   const iteration = iterationOver(elementsOf(list));
   const scope = withContext(withElement(outer, iteration), fields.context);
-  const filter = and(known(iteration.item).present, precondition(fields.preconditions, scope));
+  const filter = and(alwaysPresent(iteration.item).present, precondition(fields.preconditions, scope));
   const isMerge = fields.patchStrategicMerge.isGiven;
   const isDescending =
     fields.order.choice(['Ascending', 'Descending'], isMerge ? 'Descending' : 'Ascending') === 'Descending';
@@ -148,5 +156,5 @@ function loopSteps(input: Input, root: Target, outer: Scope): readonly Step[] {
     input.refuse('removing items shifts the indexes of the next ones: add `order: Descending`');
 
   const steps = inEachTurn(stepsOf(input, root, scope), { iteration, filter, isDescending, isIdempotent: isMerge });
-  return onlyIf(orFail(and(list.valid, list.found), TRUE, outer), steps);
+  return guardSteps(orFail(and(list.valid, list.found), TRUE, outer), steps);
 }

@@ -7,14 +7,14 @@
  */
 
 import { isList, isObject, type Json, stringifyJson } from '#engine/values';
-import type { Input, Note } from '../../input.ts';
+import type { Input, NoteDifference } from '../../input.ts';
 import { anchorOf } from '../validate/pattern.ts';
 
 /**
  * Chooses for all mutating rules of a ClusterPolicy or Policy together, because policies with different values would
  * not run in their order.
  */
-export function rulesReinvocation(rules: readonly Input[], note: Note): string {
+export function rulesReinvocation(rules: readonly Input[], note: NoteDifference): string {
   const effects = rules.map(effectOf);
   const isIdempotent = effects.every(
     (effect, index) => isStable(effect) && !effects.slice(index + 1).some((later) => disturbs(later, effect)),
@@ -42,7 +42,7 @@ function disturbs(later: Effect, earlier: Effect): boolean {
  * Chooses for a MutatingPolicy. Only arithmetic, an operation on strings or a position in a list can change its result
  * again.
  */
-export function celReinvocation(mutations: Input, variables: Input, note: Note): string {
+export function celReinvocation(mutations: Input, variables: Input, note: NoteDifference): string {
   const text = stringsIn([mutations.value, variables.value]).join('\n');
   const paths = /\bpath:[^,}]*/g;
   const shiftsItems = text.match(paths)?.some((path) => /(?:\/(?:-|\d+)["']|string\(.*\))\s*$/.test(path));
@@ -50,7 +50,7 @@ export function celReinvocation(mutations: Input, variables: Input, note: Note):
   return reinvocationPolicy(!shiftsItems && !computesValues, note);
 }
 
-function reinvocationPolicy(isIdempotent: boolean, note: Note): string {
+function reinvocationPolicy(isIdempotent: boolean, note: NoteDifference): string {
   if (isIdempotent) return 'IfNeeded';
   note(
     "it runs once, and misses what a later webhook adds, with `mutateFirst` also the sidecars that Kyverno saw, such as Istio's: if a second run changes nothing, set `reinvocationPolicy: IfNeeded`",

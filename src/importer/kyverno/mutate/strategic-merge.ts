@@ -8,51 +8,51 @@
 
 import { isList, isObject, type Json, stringifyJson } from '#engine/values';
 import { type Input, refuse } from '../../input.ts';
-import { EMPTY, isClosed, listOf, mapOf, mentions, same, select, TRUE } from '../../ir/expr.ts';
-import { and, compare, concat, not } from '../../ir/logic.ts';
+import { EMPTY_LIST, isClosed, listOf, mapOf, mentions, same, select, TRUE } from '../../ir/expr.ts';
+import { and, buildComparison, concat, not } from '../../ir/logic.ts';
 import { some } from '../../ir/loops.ts';
 import {
   childOf,
   ensure,
+  guardSteps,
   itemTarget,
   iterationOver,
-  onlyIf,
+  type PatchStep,
+  type PatchTarget,
   patchStep,
-  repeated,
+  repeatSteps,
   runsOver,
-  type Step,
-  type Target,
 } from '../../ir/patch.ts';
 import { stringOf } from '../../ir/strings.ts';
-import type { Expr, Value } from '../../ir/types.ts';
-import { fieldOf, known, orElse, satisfies } from '../../ir/value.ts';
+import type { IrExpr, OptionalValue } from '../../ir/types.ts';
+import { alwaysPresent, optionalFieldOf, satisfies, valueOrElse } from '../../ir/value.ts';
 import { anchorOf, hasAnchor, matched, patternOutcome } from '../validate/pattern.ts';
-import type { Scope } from '../variables/scope.ts';
-import { substituted, valueIn } from '../variables/variables.ts';
+import type { VariableScope } from '../variables/scope.ts';
+import { substituted, substitutedIn } from '../variables/variables.ts';
 import { type MergedItem, movesToFront } from './item-order.ts';
 import { type ListMerge, listMergeOf, type MergeKeys } from './merge-keys.ts';
 
 /** Returns the steps that merge a patch into `root`, which is the object or its Pod template. */
-export function mergeSteps(patch: Input, root: Target, scope: Scope): readonly Step[] {
-  return onlyIf(anchorsHold(patch, root, scope), mapSteps(patch, root, scope));
+export function mergeSteps(patch: Input, root: PatchTarget, scope: VariableScope): readonly PatchStep[] {
+  return guardSteps(anchorsHold(patch, root, scope), mapSteps(patch, root, scope));
 }
 
 /** Whether the anchors `(…)` and `<(…)` hold. In a list, only `<(…)` decides for the whole patch. */
-function anchorsHold(patch: Input, value: Value, scope: Scope): Expr {
+function anchorsHold(patch: Input, value: OptionalValue, scope: VariableScope): IrExpr {
   if (isList(patch.value)) {
     const tests = patch
       .items()
       .filter((item) => hasAnchor(item.value, '<'))
       .map((item) => {
         if (hasAnchor(item.value, '')) item.refuse('an item with both `(…)` and `<(…)` has no translation');
-        return satisfies(value, (list) => some(list, (stored) => anchorsHold(item, known(stored), scope)));
+        return satisfies(value, (list) => some(list, (stored) => anchorsHold(item, alwaysPresent(stored), scope)));
       });
     return and(...tests);
   }
   if (!isObject(patch.value)) return TRUE;
 
   const tests = fieldsOf(patch, scope).map(({ anchor, key, inner }) => {
-    const field = fieldOf(value, key);
+    const field = optionalFieldOf(value, key);
     if (anchor === '+' && hasAnchor(inner.value, '', '<')) inner.refuse('a condition inside `+(…)` has no translation');
     if (!isCondition(anchor)) return anchorsHold(inner, field, scope);
 
@@ -72,11 +72,11 @@ interface PatchField {
   /** The sign before the parentheses: `+`, `<` or none. `undefined` for a key without parentheses. */
   readonly anchor: string | undefined;
   /** The name of the field, with its variables substituted. */
-  readonly key: Expr;
+  readonly key: IrExpr;
   readonly inner: Input;
 }
 
-function fieldsOf(patch: Input, scope: Scope): readonly PatchField[] {
+function fieldsOf(patch: Input, scope: VariableScope): readonly PatchField[] {
   return patch.entries().map(([text, inner]) => {
     const { anchor, name } = anchorOf(text);
     if (/[=X^]/.test(anchor ?? '') || name.startsWith('$')) inner.refuse(`\`${text}\` in a patch has no translation`);
@@ -94,12 +94,12 @@ function hasContent(patch: Json): boolean {
 }
 
 /** The fields of a patch that write something. */
-function changesOf(patch: Input, scope: Scope): readonly PatchField[] {
+function changesOf(patch: Input, scope: VariableScope): readonly PatchField[] {
   return fieldsOf(patch, scope).filter(({ anchor, inner }) => !isCondition(anchor) && hasContent(inner.value));
 }
 
 /** The value that a patch creates where the object has none. */
-function freshValue(patch: Input, scope: Scope): Expr {
+function freshValue(patch: Input, scope: VariableScope): IrExpr {
   if (isList(patch.value))
     return listOf(
       patch
@@ -107,7 +107,7 @@ function freshValue(patch: Input, scope: Scope): Expr {
         .filter(isPlainItem)
         .map((item) => freshValue(item, scope)),
     );
-  if (!isObject(patch.value)) return orElse(valueIn(patch, scope), null);
+  if (!isObject(patch.value)) return valueOrElse(substitutedIn(patch, scope), null);
   return mapOf(
     changesOf(patch, scope)
       .filter(({ inner }) => inner.isGiven)
@@ -124,14 +124,21 @@ function isPlainItem({ value }: Input): boolean {
  * Merges each field of a patch into a map. For an item of a list, the `mergeKeys` have selected it, and are not
  * written.
  */
-function mapSteps(patch: Input, map: Target, scope: Scope, mergeKeys: MergeKeys = []): readonly Step[] {
+function mapSteps(
+  patch: Input,
+  map: PatchTarget,
+  scope: VariableScope,
+  mergeKeys: MergeKeys = [],
+): readonly PatchStep[] {
   return changesOf(patch, scope).flatMap(({ anchor, key, inner }) => {
     if (mergeKeys.some((name) => key.value === name)) return [];
     const target = childOf(map, key);
     if (anchor !== '+') return inner.within(() => valueSteps(inner, target, scope));
 
     const { expr, present } =
-      isObject(inner.value) || isList(inner.value) ? known(freshValue(inner, scope)) : valueIn(inner, scope);
+      isObject(inner.value) || isList(inner.value)
+        ? alwaysPresent(freshValue(inner, scope))
+        : substitutedIn(inner, scope);
     if (isClosed(target.pointer) && !isClosed(expr))
       inner.refuse('each turn of the `foreach` would add this same field');
     return [patchStep('add', target.pointer, expr, and(not(target.present), present))];
@@ -139,11 +146,11 @@ function mapSteps(patch: Input, map: Target, scope: Scope, mergeKeys: MergeKeys 
 }
 
 /** Merges a list or a map into a field, and sets any other value. A value that is null removes the field. */
-function valueSteps(patch: Input, target: Target, scope: Scope): readonly Step[] {
+function valueSteps(patch: Input, target: PatchTarget, scope: VariableScope): readonly PatchStep[] {
   if (isList(patch.value)) return listSteps(patch, target, scope);
   if (isObject(patch.value)) return [ensure(target, {}), ...mapSteps(patch, target, scope)];
 
-  const { expr, present } = valueIn(patch, scope);
+  const { expr, present } = substitutedIn(patch, scope);
   if (expr.type.kind === 'map' || (patch.isGiven && listMergeAt(patch, scope)))
     refuse('merging a whole map or list from a variable has no translation');
   return [
@@ -153,7 +160,7 @@ function valueSteps(patch: Input, target: Target, scope: Scope): readonly Step[]
 }
 
 /** How the list at this place of a patch is merged; `undefined` if it is replaced, or no list. */
-function listMergeAt({ path }: Input, scope: Scope): ListMerge | undefined {
+function listMergeAt({ path }: Input, scope: VariableScope): ListMerge | undefined {
   const fields = path.slice(path.indexOf('patchStrategicMerge') + 1).filter((step) => typeof step === 'string');
   return listMergeOf(
     fields.map((field) => anchorOf(field).name),
@@ -162,7 +169,7 @@ function listMergeAt({ path }: Input, scope: Scope): ListMerge | undefined {
 }
 
 /** Merges the items into a list, or replaces it, as Kyverno does for the kind of the request. */
-function listSteps(patch: Input, list: Target, scope: Scope): readonly Step[] {
+function listSteps(patch: Input, list: PatchTarget, scope: VariableScope): readonly PatchStep[] {
   const isOfAnyKind = scope.resources.some(({ kind }) => kind === '*') && list.expr.type.kind === 'dyn';
   const merge = isOfAnyKind ? undefined : listMergeAt(patch, scope);
   const items = patch.items().filter(({ value }) => !hasAnchor(value, '<') && hasContent(value));
@@ -170,18 +177,23 @@ function listSteps(patch: Input, list: Target, scope: Scope): readonly Step[] {
   if (hasAnchors && merge?.keys[0] !== 'name') refuse('anchors are only translated in lists that merge by `name`');
   if (isOfAnyKind) refuse('how this list merges depends on the kind');
 
-  const replacement = (): Step => patchStep('add', list.pointer, freshValue(patch, scope));
+  const replacement = (): PatchStep => patchStep('add', list.pointer, freshValue(patch, scope));
   if (!merge) return [replacement()];
 
   const merged = mergedItemSteps(items, merge.keys, list, scope);
   if (merge.applies.value === true) return merged;
-  if (!hasAnchors) return [...onlyIf(merge.applies, merged), ...onlyIf(not(merge.applies), [replacement()])];
+  if (!hasAnchors) return [...guardSteps(merge.applies, merged), ...guardSteps(not(merge.applies), [replacement()])];
 
   scope.note(`it merges \`${patch.path.at(-1)}\` in all its kinds; Kyverno replaces that list in a custom resource`);
   return merged;
 }
 
-function mergedItemSteps(items: readonly Input[], keys: MergeKeys, list: Target, scope: Scope): readonly Step[] {
+function mergedItemSteps(
+  items: readonly Input[],
+  keys: MergeKeys,
+  list: PatchTarget,
+  scope: VariableScope,
+): readonly PatchStep[] {
   const [plain, anchored] = [items.filter(isPlainItem), items.filter((item) => !isPlainItem(item))];
   if (anchored.some((item) => items.some((other) => other !== item && shareNestedField(item, other))))
     refuse('two items may patch the same field of one item: give each a rule of its own');
@@ -206,7 +218,7 @@ function mergedItemSteps(items: readonly Input[], keys: MergeKeys, list: Target,
  * Whether the items of a patch must keep their order: init containers run in it, and a variable can refer only to
  * earlier ones, as `$(NODE_IP)` does. It is false if several turns of a `foreach` patch one list, and shift its indexes.
  */
-function dependOnOrder(items: readonly Input[], field: string, list: Target, scope: Scope): boolean {
+function dependOnOrder(items: readonly Input[], field: string, list: PatchTarget, scope: VariableScope): boolean {
   if (scope.loops.some(({ index }) => !mentions(list.pointer, index))) return false;
   return (
     field === 'initContainers' || (field === 'env' && items.some(({ value }) => stringifyJson(value).includes('$(')))
@@ -227,30 +239,30 @@ function shareNestedField(first: Input, second: Input): boolean {
  * Finds the item that a key such as `name: "{{ element.name }}"` selects, inside a `foreach` over this very list. That
  * is the current element, so the list needs no search.
  */
-function currentElement(list: Target, field: string, key: Input, scope: Scope): Target | undefined {
-  const { expr } = valueIn(key, scope);
+function currentElement(list: PatchTarget, field: string, key: Input, scope: VariableScope): PatchTarget | undefined {
+  const { expr } = substitutedIn(key, scope);
   const loop = scope.loops.find(({ item }) => runsOver(item, list) && same(expr, select(item, field)));
-  return loop && itemTarget(list, loop.index, known(loop.item));
+  return loop && itemTarget(list, loop.index, alwaysPresent(loop.item));
 }
 
 /** Runs the steps for each item of the list that passes the filter. */
 function forItems(
-  list: Target,
-  filter: (item: Value) => Expr,
-  steps: (item: Target) => readonly Step[],
-): readonly Step[] {
-  const iteration = iterationOver(orElse(list, EMPTY));
-  const item = itemTarget(list, iteration.index, known(iteration.item));
-  return [repeated(iteration, filter(item), steps(item))];
+  list: PatchTarget,
+  filter: (item: OptionalValue) => IrExpr,
+  steps: (item: PatchTarget) => readonly PatchStep[],
+): readonly PatchStep[] {
+  const iteration = iterationOver(valueOrElse(list, EMPTY_LIST));
+  const item = itemTarget(list, iteration.index, alwaysPresent(iteration.item));
+  return [repeatSteps(iteration, filter(item), steps(item))];
 }
 
 /** An item with anchors is merged into each item that meets its conditions, whatever `name` it has. */
-function anchoredSteps(patch: Input, list: Target, scope: Scope): readonly Step[] {
-  const steps = (item: Target): readonly Step[] => mapSteps(patch, item, scope, ['name']);
+function anchoredSteps(patch: Input, list: PatchTarget, scope: VariableScope): readonly PatchStep[] {
+  const steps = (item: PatchTarget): readonly PatchStep[] => mapSteps(patch, item, scope, ['name']);
   const element = currentElement(list, 'name', patch.at('(name)'), scope);
-  if (element) return onlyIf(anchorsHold(patch, element, scope), steps(element));
+  if (element) return guardSteps(anchorsHold(patch, element, scope), steps(element));
 
-  const isByElement = !isClosed(valueIn(patch.at('(name)'), scope).expr);
+  const isByElement = !isClosed(substitutedIn(patch.at('(name)'), scope).expr);
   if (!isByElement && /\{\{[^}]*element/.test(stringifyJson(patch.value)))
     patch.refuse('each turn of the `foreach` would patch all items: select one with `(name): "{{ element.name }}"`');
   if (hasAnchor(patch.value, '+'))
@@ -267,9 +279,9 @@ function anchoredSteps(patch: Input, list: Target, scope: Scope): readonly Step[
 function keyedSteps(
   patch: Input,
   [field = '', secondMergeKey]: MergeKeys,
-  list: Target,
-  scope: Scope,
-): { readonly updates: readonly Step[]; readonly placement?: MergedItem } {
+  list: PatchTarget,
+  scope: VariableScope,
+): { readonly updates: readonly PatchStep[]; readonly placement?: MergedItem } {
   const keyAt = (name: string): Input => (name === '' ? patch : patch.at(name));
   if (!keyAt(field).isGiven) patch.refuse(`an item of this list needs \`${field}\``);
 
@@ -278,16 +290,18 @@ function keyedSteps(
     scope.note(`as in Kyverno, an item without \`${secondMergeKey}\` changes no item that has its \`${field}\``);
   const keys = secondMergeKey === undefined || lacksSecondKey ? [field] : [field, secondMergeKey];
 
-  const steps = (item: Target): readonly Step[] =>
+  const steps = (item: PatchTarget): readonly PatchStep[] =>
     field === '' || lacksSecondKey ? [] : mapSteps(patch, item, scope, keys);
   const [element, ...bySecondKey] = keys.map((name) => currentElement(list, name, keyAt(name), scope));
   if (element && bySecondKey.every(Boolean)) return { updates: steps(element) };
 
-  const hasKey = (item: Value, name: string): Expr =>
-    satisfies(name === '' ? item : fieldOf(item, name), (key) => compare(key, '==', valueIn(keyAt(name), scope).expr));
-  const hasKeys = (item: Value): Expr => and(...keys.map((name) => hasKey(item, name)));
+  const hasKey = (item: OptionalValue, name: string): IrExpr =>
+    satisfies(name === '' ? item : optionalFieldOf(item, name), (key) =>
+      buildComparison(key, '==', substitutedIn(keyAt(name), scope).expr),
+    );
+  const hasKeys = (item: OptionalValue): IrExpr => and(...keys.map((name) => hasKey(item, name)));
 
-  const isNew = not(some(orElse(list, EMPTY), (item) => hasKeys(known(item))));
+  const isNew = not(some(valueOrElse(list, EMPTY_LIST), (item) => hasKeys(alwaysPresent(item))));
   const insertion = {
     ...patchStep('add', concat(list.pointer, '/0'), freshValue(patch, scope), isNew),
     shifts: isClosed(list.pointer),

@@ -8,18 +8,18 @@ import type { Input } from '../../input.ts';
 import { literal, TRUE } from '../../ir/expr.ts';
 import { and, choose, not } from '../../ir/logic.ts';
 import { hasWildcard, likeAny } from '../../ir/strings.ts';
-import type { Expr } from '../../ir/types.ts';
+import type { IrExpr } from '../../ir/types.ts';
 import { unique } from '../../kinds.ts';
-import { type Fields, namespaceRequirement } from '../../native.ts';
+import { type ManifestFields, namespaceRequirement } from '../../native.ts';
 import { kindIsOneOf, type MatchedRequest, namespaceLabels, namespaceName, selects } from '../../request.ts';
 import { bindingMatch } from '../policy-metadata.ts';
-import type { Rule } from '../rule.ts';
+import type { KyvernoRule } from '../rule.ts';
 
 /** One native policy for a rule: the suffix of its name, a further match condition, and its bindings. */
-export interface Variant {
+export interface ActionVariant {
   readonly suffix: string;
-  readonly condition: Expr;
-  readonly bindings: readonly Fields[];
+  readonly condition: IrExpr;
+  readonly bindings: readonly ManifestFields[];
 }
 
 function enforces(action: Input): boolean {
@@ -27,7 +27,7 @@ function enforces(action: Input): boolean {
 }
 
 /** Whether the rule's own action, or else its policy's, is `Enforce`. It ignores the overrides. */
-export function isEnforced({ fields, spec }: Rule): boolean {
+export function isEnforced({ fields, spec }: KyvernoRule): boolean {
   const action = fields.validate.at('failureAction');
   return enforces(action.isGiven ? action : spec.validationFailureAction);
 }
@@ -37,12 +37,12 @@ export function isEnforced({ fields, spec }: Rule): boolean {
  * Wildcards, selectors and cluster-scoped resources need conditions instead, and so two policies: one that denies, and
  * one named `-audit`.
  */
-export function variantsOf(rule: Rule, subject: MatchedRequest): readonly Variant[] {
+export function variantsOf(rule: KyvernoRule, subject: MatchedRequest): readonly ActionVariant[] {
   const { validate } = rule.fields;
   const isUsuallyDenied = isEnforced(rule);
   const audit = rule.spec.emitWarning.boolean(false) ? ['Warn', 'Audit'] : ['Audit'];
 
-  const binding = (isDenied: boolean, ...requirements: readonly JsonObject[]): Fields => ({
+  const binding = (isDenied: boolean, ...requirements: readonly JsonObject[]): ManifestFields => ({
     validationActions: isDenied ? ['Deny'] : audit,
     matchResources: bindingMatch(rule.policy, requirements),
   });
@@ -53,7 +53,7 @@ export function variantsOf(rule: Rule, subject: MatchedRequest): readonly Varian
     ...(validate.at('failureAction').isGiven ? [] : rule.spec.validationFailureActionOverrides.items()),
   ].map((item) => item.fields(['action', 'namespaces', 'namespaceSelector']));
 
-  const isDeniedIn = (namespace: Expr): Expr =>
+  const isDeniedIn = (namespace: IrExpr): IrExpr =>
     overrides.reduceRight((otherwise, { action, namespaces, namespaceSelector }) => {
       const byName = namespaces.isGiven ? likeAny(namespace, namespaces.strings()) : literal(namespaceSelector.isGiven);
       return choose(

@@ -4,20 +4,20 @@
  */
 
 import { attempt, type Input } from '../../input.ts';
-import { call, constant, isClosed, listOf, literal, mentions, named, same, select } from '../../ir/expr.ts';
+import { call, isClosed, listOf, literal, mentions, named, same, select, stringLiteralOf } from '../../ir/expr.ts';
 import { concat, not, termsOf } from '../../ir/logic.ts';
 import { loop } from '../../ir/loops.ts';
-import { type Expr, listType, STRING } from '../../ir/types.ts';
-import { type Check, oneLine } from '../../native.ts';
+import { type IrExpr, listType, STRING } from '../../ir/types.ts';
+import { type DraftValidation, messageOnOneLine } from '../../native.ts';
 import { conditionMessages } from '../conditions.ts';
-import type { Rule } from '../rule.ts';
-import type { Scope } from '../variables/scope.ts';
-import { templateOf, VARIABLE } from '../variables/variables.ts';
+import type { KyvernoRule } from '../rule.ts';
+import type { VariableScope } from '../variables/scope.ts';
+import { translateTemplate, VARIABLE } from '../variables/variables.ts';
 import { turnOf } from './verdict.ts';
 
 /** Returns the rule's message on one line, with `…` in place of each variable. */
-export function fixedMessage({ fields }: Rule): string {
-  let text = oneLine(fields.validate.at('message').string()) ?? `rule ${fields.name.string()} failed`;
+export function fixedMessage({ fields }: KyvernoRule): string {
+  let text = messageOnOneLine(fields.validate.at('message').string()) ?? `rule ${fields.name.string()} failed`;
   while (VARIABLE.test(text)) text = text.replace(VARIABLE, '…');
   return text;
 }
@@ -26,9 +26,9 @@ export function fixedMessage({ fields }: Rule): string {
  * Builds the message fields of a rule's validation. A variable without a translation only costs a note, and not the
  * rule.
  */
-export function messageOf(rule: Rule, scope: Scope): Omit<Check, 'expression'> {
+export function messageOf(rule: KyvernoRule, scope: VariableScope): Omit<DraftValidation, 'expression'> {
   const fallback = literal(fixedMessage(rule));
-  const text = oneLine(rule.fields.validate.at('message').string()) ?? fixedMessage(rule);
+  const text = messageOnOneLine(rule.fields.validate.at('message').string()) ?? fixedMessage(rule);
   const expr = attempt(
     () => messageIn(rule.fields.validate, text, fallback, scope),
     ({ message }) => {
@@ -39,7 +39,7 @@ export function messageOf(rule: Rule, scope: Scope): Omit<Check, 'expression'> {
 
   return {
     messageExpression: expr.kind === 'literal' ? undefined : expr,
-    fields: { message: constant(expr) ?? fallback.value },
+    fields: { message: stringLiteralOf(expr) ?? fallback.value },
   };
 }
 
@@ -47,7 +47,7 @@ export function messageOf(rule: Rule, scope: Scope): Omit<Check, 'expression'> {
  * Builds the message for `validate`, or for an entry of its `foreach`. In a `foreach`, it is that of the first element
  * that fails.
  */
-function messageIn(input: Input, text: string, fallback: Expr, scope: Scope): Expr {
+function messageIn(input: Input, text: string, fallback: IrExpr, scope: VariableScope): IrExpr {
   const turns = input
     .at('foreach')
     .items()
@@ -58,7 +58,7 @@ function messageIn(input: Input, text: string, fallback: Expr, scope: Scope): Ex
 
   const [first] = turns;
   if (!first) {
-    const template = templateOf(text, scope);
+    const template = translateTemplate(text, scope);
     return asString(concat(template.string(template.text), conditionMessages(input.at('deny', 'conditions'), scope)));
   }
 
@@ -83,6 +83,6 @@ function messageIn(input: Input, text: string, fallback: Expr, scope: Scope): Ex
  * Wraps a message in `string()`, unless a literal part gives it that type. The API server wants the type `string`, and
  * a field of an object is `dyn`.
  */
-function asString(expr: Expr): Expr {
+function asString(expr: IrExpr): IrExpr {
   return termsOf(expr, '+').some(({ kind }) => kind === 'literal') ? expr : call('string', STRING, expr);
 }

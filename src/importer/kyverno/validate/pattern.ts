@@ -17,30 +17,30 @@ import { fieldText } from '#engine/kubernetes';
 import { isList, isObject, type Json, order } from '#engine/values';
 import { type Input, refuse } from '../../input.ts';
 import { FALSE, select, TRUE } from '../../ir/expr.ts';
-import { and, compare, implies, not, or, sizeOf, substitute } from '../../ir/logic.ts';
-import { every, filtered, itemVariable, keysOf, some } from '../../ir/loops.ts';
+import { and, buildComparison, implies, not, or, replacePart, sizeExpr } from '../../ir/logic.ts';
+import { every, filtered, itemVariable, keysOfMap, some } from '../../ir/loops.ts';
 import { hasWildcard, like, stringOf } from '../../ir/strings.ts';
-import { type Expr, typeOfJson, type Value } from '../../ir/types.ts';
-import { ABSENT, fieldOf, known } from '../../ir/value.ts';
-import type { Scope } from '../variables/scope.ts';
+import { type IrExpr, type OptionalValue, typeOfJson } from '../../ir/types.ts';
+import { ABSENT, alwaysPresent, optionalFieldOf } from '../../ir/value.ts';
+import type { VariableScope } from '../variables/scope.ts';
 import { substituted } from '../variables/variables.ts';
 import { scalarPattern } from './scalar-pattern.ts';
 
-export interface Outcome {
+export interface PatternOutcome {
   /** The value matches, or the pattern does not apply to it. */
-  readonly allows: Expr;
+  readonly allows: IrExpr;
   /** The pattern does not apply. */
-  readonly skips: Expr;
+  readonly skips: IrExpr;
 }
 
 /** Joins the outcomes of `anyPattern`: one must match. A pattern that does not apply only counts if none applies. */
-export function anyOutcome(outcomes: readonly Outcome[]): Outcome {
+export function anyOutcome(outcomes: readonly PatternOutcome[]): PatternOutcome {
   const skips = and(...outcomes.map((outcome) => outcome.skips));
   return (outcomes.length === 1 && outcomes[0]) || { allows: or(...outcomes.map(matched), skips), skips };
 }
 
 /** Builds the condition that a pattern applies, and that the value matches it. */
-export function matched({ allows, skips }: Outcome): Expr {
+export function matched({ allows, skips }: PatternOutcome): IrExpr {
   return and(not(skips), allows);
 }
 
@@ -68,7 +68,7 @@ export function hasAnchor(pattern: Json, ...anchors: readonly (string | undefine
  * Translates a pattern for a value. A map or list pattern fails for an absent value, and for one of another type.
  * Throws `Unsupported`.
  */
-export function patternOutcome(pattern: Input, value: Value, scope: Scope): Outcome {
+export function patternOutcome(pattern: Input, value: OptionalValue, scope: VariableScope): PatternOutcome {
   const shape = typeOfJson(pattern.value).kind;
   if (shape !== 'map' && shape !== 'list')
     return { allows: pattern.within(() => scalarPattern(value, withReferences(pattern), scope)), skips: FALSE };
@@ -105,19 +105,19 @@ function withReferences(pattern: Input): Json {
  * Translates the pattern for a list: each item must match its first item. It does not apply if the list has items, and
  * it applies to none of them.
  */
-function listOutcome(pattern: Input, list: Expr, scope: Scope): Outcome {
+function listOutcome(pattern: Input, list: IrExpr, scope: VariableScope): PatternOutcome {
   const [first, second] = pattern.items();
   if (!first) return { allows: FALSE, skips: FALSE };
   if (isList(first.value)) first.refuse('a pattern for a list of lists has no translation');
   if (second) scope.note(`only the first item of ${fieldText(pattern.path)} counts, as in Kyverno`);
 
   const item = itemVariable(list);
-  const { allows, skips } = patternOutcome(first, known(item), scope);
-  const forAll = (test: Expr): Expr => every(list, (element) => substitute(test, item, element));
+  const { allows, skips } = patternOutcome(first, alwaysPresent(item), scope);
+  const forAll = (test: IrExpr): IrExpr => every(list, (element) => replacePart(test, item, element));
 
   return {
     allows: forAll(allows),
-    skips: skips.value === false ? FALSE : and(compare(sizeOf(list), '>', 0), forAll(skips)),
+    skips: skips.value === false ? FALSE : and(buildComparison(sizeExpr(list), '>', 0), forAll(skips)),
   };
 }
 
@@ -126,12 +126,12 @@ function listOutcome(pattern: Input, list: Expr, scope: Scope): Outcome {
  * fields with anchors inside, from the last name to the first, and then the plain fields. The first that fails or does
  * not apply decides.
  */
-function mapOutcome(pattern: Input, map: Expr, scope: Scope): Outcome {
+function mapOutcome(pattern: Input, map: IrExpr, scope: VariableScope): PatternOutcome {
   const parts = pattern
     .entries()
     .toSorted(([a], [b]) => order(a, b))
     .map(([key, inner]) => ({ rank: rankOf(key, inner), ...inner.within(() => keyOutcome(key, inner, map, scope)) }));
-  const ranked = (wanted: string): readonly Outcome[] => parts.filter(({ rank }) => rank === wanted);
+  const ranked = (wanted: string): readonly PatternOutcome[] => parts.filter(({ rank }) => rank === wanted);
   const conditions = ranked('condition');
   const anchors = ranked('anchor');
 
@@ -161,23 +161,23 @@ function rankOf(key: string, inner: Input): 'condition' | 'anchor' | 'nested' | 
  * Translates one key of a map's pattern. Only directly below `metadata.labels` and `metadata.annotations` does a key
  * with wildcards stand for the keys that match it.
  */
-function keyOutcome(key: string, pattern: Input, map: Expr, scope: Scope): Outcome {
+function keyOutcome(key: string, pattern: Input, map: IrExpr, scope: VariableScope): PatternOutcome {
   const { anchor, name } = anchorOf(key);
   const field = stringOf(substituted(name, scope).expr);
-  const outcome = (value: Value): Outcome => fieldOutcome(anchor, pattern, value, scope);
+  const outcome = (value: OptionalValue): PatternOutcome => fieldOutcome(anchor, pattern, value, scope);
   const parents = pattern.path.slice(-3, -1).map((parent) => anchorOf(String(parent)).name);
   const isExpanded = /^metadata,(labels|annotations)$/.test(String(parents));
   if (isExpanded && typeof pattern.value !== 'string') {
     scope.note(`the pattern for \`${name}\` is ignored, as in Kyverno, because it is not a string`);
     return { allows: TRUE, skips: FALSE };
   }
-  if (!isExpanded || !hasWildcard(name)) return outcome(fieldOf(known(map), field));
+  if (!isExpanded || !hasWildcard(name)) return outcome(optionalFieldOf(alwaysPresent(map), field));
   if (anchor !== 'X') scope.note(`all keys that match \`${name}\` are checked; Kyverno checks one of them at random`);
 
   // It must hold for each matching key. Without any, the field counts as absent.
-  const keys = filtered(keysOf(map), (mapKey) => like(mapKey, field));
-  const forAll = (part: keyof Outcome): Expr => {
-    const forKey = (mapKey: Expr): Expr => outcome(known(select(map, mapKey)))[part];
+  const keys = filtered(keysOfMap(map), (mapKey) => like(mapKey, field));
+  const forAll = (part: keyof PatternOutcome): IrExpr => {
+    const forKey = (mapKey: IrExpr): IrExpr => outcome(alwaysPresent(select(map, mapKey)))[part];
     const ifAbsent = outcome(ABSENT)[part];
     if (or(ifAbsent, forKey(itemVariable(keys))).value === false) return FALSE;
 
@@ -188,7 +188,12 @@ function keyOutcome(key: string, pattern: Input, map: Expr, scope: Scope): Outco
 }
 
 /** Translates the pattern for one field, by the anchor of its key. */
-function fieldOutcome(anchor: string | undefined, pattern: Input, value: Value, scope: Scope): Outcome {
+function fieldOutcome(
+  anchor: string | undefined,
+  pattern: Input,
+  value: OptionalValue,
+  scope: VariableScope,
+): PatternOutcome {
   const { expr, present } = value;
   if (anchor === undefined)
     return pattern.value === '*' ? { allows: present, skips: FALSE } : patternOutcome(pattern, value, scope);
@@ -198,7 +203,7 @@ function fieldOutcome(anchor: string | undefined, pattern: Input, value: Value, 
   if (anchor === '^') {
     const found = pattern
       .items()
-      .map((itemPattern) => some(expr, (item) => matched(patternOutcome(itemPattern, known(item), scope))));
+      .map((itemPattern) => some(expr, (item) => matched(patternOutcome(itemPattern, alwaysPresent(item), scope))));
     return { allows: implies(present, and(...found)), skips: FALSE };
   }
 

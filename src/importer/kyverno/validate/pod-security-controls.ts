@@ -6,17 +6,17 @@
 
 import type { Json } from '#engine/values';
 import { literal, select, TRUE } from '../../ir/expr.ts';
-import { compare, isIn, not, or } from '../../ir/logic.ts';
+import { buildComparison, isIn, not, or } from '../../ir/logic.ts';
 import { every } from '../../ir/loops.ts';
 import { stringOf } from '../../ir/strings.ts';
-import { type Expr, PLAIN, type Value } from '../../ir/types.ts';
-import { fieldOf } from '../../ir/value.ts';
+import { type IrExpr, type OptionalValue, PLAIN } from '../../ir/types.ts';
+import { optionalFieldOf } from '../../ir/value.ts';
 
 /** Whether a string is among the `values` of an exclusion. */
-export type IsListed = (text: Expr) => Expr;
+export type IsListed = (text: IrExpr) => IrExpr;
 
 /** What a control demands of one field. A control with several fields has several of these, with the same name. */
-export interface Control {
+export interface PodSecurityControl {
   /** As in `controlName` of an exclusion. */
   readonly name: string;
   /** Whether the field is in the spec of the Pod, in each container, or in both. */
@@ -24,13 +24,13 @@ export interface Control {
   /** `[*]` stands for all items. */
   readonly path: string;
   /** Whether a value that is there is allowed. */
-  readonly allows: (value: Expr) => Expr;
+  readonly allows: (value: IrExpr) => IrExpr;
   /** Each container must set the field, or inherit it if the place is `both`. */
   readonly isRequired?: boolean;
   /** Whether an exclusion lists all that Kyverno reports of a forbidden value (its fork of pod-security-admission). */
-  readonly listsValue: (value: Expr, isListed: IsListed) => Expr;
+  readonly listsValue: (value: IrExpr, isListed: IsListed) => IrExpr;
   /** The same for a container that lacks a required field. Without it Kyverno reports nothing, so any `values` do. */
-  readonly listsAbsence?: (container: Value, isListed: IsListed) => Expr;
+  readonly listsAbsence?: (container: OptionalValue, isListed: IsListed) => IrExpr;
   readonly isLinuxOnly?: boolean;
 }
 
@@ -62,7 +62,12 @@ const SYSCTLS = {
 const SELINUX_TYPES = { '': 0, container_t: 0, container_init_t: 0, container_kvm_t: 0, container_engine_t: 31 };
 
 /** Builds a control that allows only these values. Without any, the field must be absent. */
-function control(name: string, place: Control['place'], path: string, ...allowed: readonly Json[]): Control {
+function control(
+  name: string,
+  place: PodSecurityControl['place'],
+  path: string,
+  ...allowed: readonly Json[]
+): PodSecurityControl {
   return {
     name,
     place,
@@ -76,8 +81,8 @@ function control(name: string, place: Control['place'], path: string, ...allowed
  * Builds the control that allows adding only these capabilities. One exclusion must list all the forbidden capabilities
  * of a container.
  */
-function addedCapabilities(...allowed: readonly string[]): Control {
-  const isAllowed = (capability: Expr): Expr => isIn(capability, literal(allowed));
+function addedCapabilities(...allowed: readonly string[]): PodSecurityControl {
+  const isAllowed = (capability: IrExpr): IrExpr => isIn(capability, literal(allowed));
   return {
     ...control('Capabilities', 'container', 'securityContext.capabilities.add'),
     allows: (list) => every(list, isAllowed),
@@ -88,7 +93,7 @@ function addedCapabilities(...allowed: readonly string[]): Control {
 export const SECCOMP = control('Seccomp', 'both', 'securityContext.seccompProfile.type', 'RuntimeDefault', 'Localhost');
 
 /** Returns the controls of the level `baseline`, for a minor version of Kubernetes such as 30. */
-export function baselineControls(minor: number): readonly Control[] {
+export function baselineControls(minor: number): readonly PodSecurityControl[] {
   const since = (values: Readonly<Record<string, number>>): readonly string[] =>
     Object.keys(values).filter((key) => (values[key] ?? 0) <= minor);
   return [
@@ -114,7 +119,7 @@ export function baselineControls(minor: number): readonly Control[] {
 }
 
 /** Returns the controls that the level `restricted` adds to those of `baseline`. */
-export function restrictedControls(minor: number): readonly Control[] {
+export function restrictedControls(minor: number): readonly PodSecurityControl[] {
   const isLinuxOnly = minor >= 25;
   return [
     ...FORBIDDEN_VOLUMES.map((type) => ({
@@ -124,7 +129,7 @@ export function restrictedControls(minor: number): readonly Control[] {
     {
       ...control('Privilege Escalation', 'container', 'securityContext.allowPrivilegeEscalation', false),
       listsAbsence: (container, isListed) =>
-        or(not(fieldOf(container, 'securityContext').present), isListed(literal('nil'))),
+        or(not(optionalFieldOf(container, 'securityContext').present), isListed(literal('nil'))),
       isRequired: true,
       isLinuxOnly,
     },
@@ -134,7 +139,7 @@ export function restrictedControls(minor: number): readonly Control[] {
     },
     {
       ...control('Running as Non-root user', 'both', 'securityContext.runAsUser'),
-      allows: (user) => compare(user, '!=', 0),
+      allows: (user) => buildComparison(user, '!=', 0),
     },
     { ...SECCOMP, allows: () => TRUE, isRequired: true, isLinuxOnly },
     { ...addedCapabilities('NET_BIND_SERVICE'), isLinuxOnly },
@@ -171,7 +176,7 @@ const CHECKS: Readonly<Record<string, string>> = {
 };
 
 /** Returns the name of the check that a control belongs to, by which a postern Exception can name it. */
-export function checkOfControl({ name, path, isRequired }: Control): string {
+export function checkOfControl({ name, path, isRequired }: PodSecurityControl): string {
   if (name === SECCOMP.name) return isRequired ? 'seccomp-required' : 'seccomp';
   return CHECKS[path] ?? CHECKS[name] ?? name;
 }

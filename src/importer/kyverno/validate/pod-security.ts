@@ -5,21 +5,21 @@
 
 import { exceptionVariableName } from '#compiler/compile';
 import { type Group, groupBy, groupsOf } from '#engine/values';
-import { EMPTY, FALSE, local, named, select, TRUE } from '../../ir/expr.ts';
-import { and, compare, concat, implies, not, or } from '../../ir/logic.ts';
-import { every, keysOf, loop } from '../../ir/loops.ts';
+import { EMPTY_LIST, FALSE, local, named, select, TRUE } from '../../ir/expr.ts';
+import { and, buildComparison, concat, implies, not, or } from '../../ir/logic.ts';
+import { every, keysOfMap, loop } from '../../ir/loops.ts';
 import { like, likeAny } from '../../ir/strings.ts';
-import { BOOL, type Expr, listType, type Value } from '../../ir/types.ts';
-import { fieldOf, known, orElse, satisfies } from '../../ir/value.ts';
+import { BOOL, type IrExpr, listType, type OptionalValue } from '../../ir/types.ts';
+import { alwaysPresent, optionalFieldOf, satisfies, valueOrElse } from '../../ir/value.ts';
 import { isOneOf } from '../../request.ts';
-import { newAndOld, podIn, type View } from '../autogen.ts';
+import { newAndOld, podIn, type RuleView } from '../autogen.ts';
 import { distinctName, exceptionApplies, exceptionsFor, requireNoEnd } from '../exceptions/exceptions.ts';
-import { type Rule, viewOf } from '../rule.ts';
+import { type KyvernoRule, ruleViewOf } from '../rule.ts';
 import { CONTAINER_LISTS } from '../variables/images.ts';
 import {
   baselineControls,
-  type Control,
   checkOfControl,
+  type PodSecurityControl,
   restrictedControls,
   SECCOMP,
 } from './pod-security-controls.ts';
@@ -30,17 +30,17 @@ import {
   isMetInContainer,
   isMetInPod,
 } from './pod-security-exclusions.ts';
-import type { Verdict } from './verdict.ts';
+import type { RuleVerdict } from './verdict.ts';
 
 /** One check of the level, named as in the shipped policies, so that an exception can name it. */
 interface LevelCheck {
   readonly name: string;
   readonly message: string;
-  readonly isMet: Expr;
+  readonly isMet: IrExpr;
 }
 
 /** Builds the verdict that all these checks are met: a whole level, or one of its checks. A DELETE is skipped. */
-export function podSecurityVerdict(view: View, checks: readonly LevelCheck[]): Verdict {
+export function podSecurityVerdict(view: RuleView, checks: readonly LevelCheck[]): RuleVerdict {
   const skips = isOneOf(view.operation, ['DELETE']);
   return { valid: TRUE, allows: or(skips, and(...checks.map(({ isMet }) => isMet))), skips };
 }
@@ -51,7 +51,7 @@ export function podSecurityVerdict(view: View, checks: readonly LevelCheck[]): V
  * Each check is written once, as a variable with its results for the new and the old object. The view picks one of the
  * two: that of `asCreated` in validate.ts, whose `oldObject` is a literal, picks the old one.
  */
-export function levelChecks(rule: Rule, view: View): readonly LevelCheck[] {
+export function levelChecks(rule: KyvernoRule, view: RuleView): readonly LevelCheck[] {
   const { level, version, exclude } = rule.fields.validate.at('podSecurity').fields(['level', 'version', 'exclude']);
   const minor = /^(latest)?$/.test(version.string())
     ? Number.POSITIVE_INFINITY
@@ -69,17 +69,17 @@ export function levelChecks(rule: Rule, view: View): readonly LevelCheck[] {
         exception.document.at('spec', 'podSecurity'),
         named(
           exceptionVariableName(distinctName(exception.document, rule.inventory)),
-          exceptionApplies(exception, rule, viewOf(rule)),
+          exceptionApplies(exception, rule, ruleViewOf(rule)),
         ),
       ),
     ),
   ];
   const pod = local('pod', podIn(view).type);
-  const isMetBy = (group: Group<Control>): Expr => {
+  const isMetBy = (group: Group<PodSecurityControl>): IrExpr => {
     const { name } = group[0];
     const excluded = exclusions.filter(({ controlName }) => controlName === name);
     return and(
-      controlIsMet(group, fieldOf(known(pod), 'spec'), excluded),
+      controlIsMet(group, optionalFieldOf(alwaysPresent(pod), 'spec'), excluded),
       name === 'AppArmor' ? annotationsAreAllowed(pod, excluded) : TRUE,
     );
   };
@@ -98,9 +98,14 @@ export function levelChecks(rule: Rule, view: View): readonly LevelCheck[] {
 }
 
 /** Builds the condition that the Pod and all its containers meet the fields of one control. */
-function controlIsMet(controls: readonly Control[], spec: Value, exclusions: readonly Exclusion[]): Expr {
-  const isWindows = satisfies(fieldOf(spec, 'os', 'name'), (name) => compare(name, '==', 'windows'));
-  const onLinux = ({ isLinuxOnly }: Control, isMet: Expr): Expr => or(isLinuxOnly ? isWindows : FALSE, isMet);
+function controlIsMet(
+  controls: readonly PodSecurityControl[],
+  spec: OptionalValue,
+  exclusions: readonly Exclusion[],
+): IrExpr {
+  const isWindows = satisfies(optionalFieldOf(spec, 'os', 'name'), (name) => buildComparison(name, '==', 'windows'));
+  const onLinux = ({ isLinuxOnly }: PodSecurityControl, isMet: IrExpr): IrExpr =>
+    or(isLinuxOnly ? isWindows : FALSE, isMet);
 
   const inPod = controls
     .filter(({ place }) => place !== 'container')
@@ -112,7 +117,7 @@ function controlIsMet(controls: readonly Control[], spec: Value, exclusions: rea
   );
   const groups = isAlike ? [CONTAINER_LISTS] : CONTAINER_LISTS.map((list) => [list]);
   const inContainers = groups.map((lists) =>
-    every(concat(...lists.map((list) => orElse(fieldOf(spec, list), EMPTY))), (container) => {
+    every(concat(...lists.map((list) => valueOrElse(optionalFieldOf(spec, list), EMPTY_LIST))), (container) => {
       const place = { spec, list: lists[0] ?? '', container };
       return and(
         ...controls
@@ -130,22 +135,22 @@ function controlIsMet(controls: readonly Control[], spec: Value, exclusions: rea
  * Builds the condition that the Pod has a forbidden seccomp profile, and that exclusions excuse it. While a Pod has a
  * forbidden seccomp profile, Kyverno reports only that, and no container that lacks a profile.
  */
-function hasExcludedProfile(spec: Value, exclusions: readonly Exclusion[]): Expr {
+function hasExcludedProfile(spec: OptionalValue, exclusions: readonly Exclusion[]): IrExpr {
   if (exclusions.length === 0) return FALSE;
   return and(not(controlIsMet([SECCOMP], spec, [])), controlIsMet([SECCOMP], spec, exclusions));
 }
 
 /** Builds the condition for AppArmor's older form, an annotation for each container. */
-function annotationsAreAllowed(pod: Expr, exclusions: readonly Exclusion[]): Expr {
-  const { expr, present } = fieldOf(known(pod), 'metadata', 'annotations');
-  const isAllowed = (key: Expr): Expr =>
+function annotationsAreAllowed(pod: IrExpr, exclusions: readonly Exclusion[]): IrExpr {
+  const { expr, present } = optionalFieldOf(alwaysPresent(pod), 'metadata', 'annotations');
+  const isAllowed = (key: IrExpr): IrExpr =>
     or(
       likeAny(select(expr, key), ['', 'runtime/default', 'localhost/*']),
       excludesAnnotation(exclusions, key, select(expr, key)),
     );
   return implies(
     present,
-    every(keysOf(expr), (key) =>
+    every(keysOfMap(expr), (key) =>
       implies(like(key, 'container.apparmor.security.beta.kubernetes.io/*'), isAllowed(key)),
     ),
   );

@@ -5,16 +5,16 @@
 
 import type { Json } from '#engine/values';
 import { refuse } from '../../input.ts';
-import { constant, FALSE, literal, TRUE } from '../../ir/expr.ts';
-import { and, choose, compare, implies, isIn, or } from '../../ir/logic.ts';
+import { FALSE, literal, stringLiteralOf, TRUE } from '../../ir/expr.ts';
+import { and, buildComparison, choose, implies, isIn, or } from '../../ir/logic.ts';
 import { every } from '../../ir/loops.ts';
-import { compareAmounts, isDuration, isQuantity, like, numberIn, stringOf } from '../../ir/strings.ts';
-import type { Expr, Value } from '../../ir/types.ts';
+import { compareAmounts, isDuration, isQuantity, like, numberInLiteral, stringOf } from '../../ir/strings.ts';
+import type { IrExpr, OptionalValue } from '../../ir/types.ts';
 import { ABSENT, asList, satisfies } from '../../ir/value.ts';
 import { deepEqual } from '../jmespath/result.ts';
 import { readsSettings } from '../variables/context.ts';
-import type { Scope } from '../variables/scope.ts';
-import { substituted, templateOf } from '../variables/variables.ts';
+import type { VariableScope } from '../variables/scope.ts';
+import { substituted, translateTemplate } from '../variables/variables.ts';
 
 /** Matches `1-10`, or `1!-10` for what is outside of that range. The ends can have units. */
 export const RANGE = /^([-+]?\d+(?:\.\d+)?[A-Za-z]*)(!?)-([-+]?\d+(?:\.\d+)?[A-Za-z]*)$/;
@@ -23,7 +23,7 @@ export const RANGE = /^([-+]?\d+(?:\.\d+)?[A-Za-z]*)(!?)-([-+]?\d+(?:\.\d+)?[A-Z
  * Builds the condition that a value, which may be absent, matches a scalar pattern. If the value is a list, all its
  * items must match.
  */
-export function scalarPattern(value: Value, pattern: Json, scope: Scope): Expr {
+export function scalarPattern(value: OptionalValue, pattern: Json, scope: VariableScope): IrExpr {
   const test = leafTest(pattern, scope);
   const given =
     value.present.value === false ? FALSE : every(asList(value.expr), (item) => test({ expr: item, present: TRUE }));
@@ -34,19 +34,19 @@ export function scalarPattern(value: Value, pattern: Json, scope: Scope): Expr {
  * Returns the test for one value. The pattern `null` matches an absent value, and `""`, `0` and `false`. Throws
  * `Unsupported`.
  */
-function leafTest(pattern: Json, scope: Scope): (value: Value) => Expr {
+function leafTest(pattern: Json, scope: VariableScope): (value: OptionalValue) => IrExpr {
   if (pattern === null)
     return ({ expr, present }) => implies(present, or(...['', 0, false].map((zero) => deepEqual(expr, literal(zero)))));
 
   const { expr } = substituted(pattern, scope);
-  const text = constant(expr);
+  const text = stringLiteralOf(expr);
   if (text !== undefined) return (value) => stringPattern(value, text);
   if (expr.type.kind === 'bool') return (value) => satisfies(value, (actual) => deepEqual(actual, expr));
   if (expr.type.kind === 'number')
     return (value) => satisfies(value, (actual) => or(deepEqual(actual, expr), deepEqual(actual, stringOf(expr))));
   if (readsSettings(expr)) refuse('a pattern from a ConfigMap has no translation: use `deny`');
 
-  const template = templateOf(String(pattern), scope);
+  const template = translateTemplate(String(pattern), scope);
   if (!template.string(template.text.replace(/[*?]/g, '')).type.isPlain)
     scope.note('operators such as `|` in the value of a variable are plain characters now, not a part of the pattern');
   return (value) => stringPattern(value, template.text, template.string);
@@ -56,7 +56,7 @@ function leafTest(pattern: Json, scope: Scope): (value: Value) => Expr {
  * Builds the condition for a pattern with `|` and `&`. `fill` turns a part of it into an expression, and so can fill
  * the placeholders of variables.
  */
-export function stringPattern(value: Value, pattern: string, fill: (text: string) => Expr = literal): Expr {
+export function stringPattern(value: OptionalValue, pattern: string, fill: (text: string) => IrExpr = literal): IrExpr {
   const alternatives = pattern.split('|').map((alternative) => alternative.trim());
   const isWord = (text: string): boolean => /^[A-Za-z][\w./:-]*$/.test(text) && isQuantity(fill(text)).value === false;
   if (value.expr.type.kind === 'string' && alternatives.every(isWord)) return isIn(value.expr, literal(alternatives));
@@ -68,7 +68,7 @@ export function stringPattern(value: Value, pattern: string, fill: (text: string
 }
 
 /** Builds the condition for one term: a range, or an operand with an optional `!`, `<`, `<=`, `>` or `>=`. */
-function termMatches(value: Value, term: string, fill: (text: string) => Expr): Expr {
+function termMatches(value: OptionalValue, term: string, fill: (text: string) => IrExpr): IrExpr {
   const [, from, outside, to] = RANGE.exec(term) ?? [];
   if (from) return stringPattern(value, outside ? `<${from} | >${to}` : `>=${from} & <=${to}`);
 
@@ -90,19 +90,19 @@ function termMatches(value: Value, term: string, fill: (text: string) => Expr): 
  * Compares a value that is present with an operand: as numbers, durations or quantities if both are, and otherwise as a
  * text and a glob, which has no order.
  */
-function comparedWith(expr: Expr, operator: string, operand: Expr): Expr {
+function comparedWith(expr: IrExpr, operator: string, operand: IrExpr): IrExpr {
   const { kind } = expr.type;
   const isEquality = operator === '==' || operator === '!=';
-  const number = numberIn(operand);
+  const number = numberInLiteral(operand);
   if (kind === 'map' || kind === 'list') return FALSE;
-  if (kind === 'number' && number !== undefined) return compare(expr, operator, number);
+  if (kind === 'number' && number !== undefined) return buildComparison(expr, operator, number);
 
   const matches =
     kind === 'bool'
       ? choose(expr, like(literal('true'), operand), like(literal('false'), operand))
       : like(stringOf(expr), operand);
 
-  const asText = isEquality ? compare(matches, operator, true) : FALSE;
+  const asText = isEquality ? buildComparison(matches, operator, true) : FALSE;
   if (kind === 'bool' || (isEquality && operand.kind !== 'literal' && !expr.type.isQuantity)) return asText;
   return compareAmounts(stringOf(expr), operator, operand, asText);
 }

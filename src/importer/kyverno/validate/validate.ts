@@ -11,16 +11,16 @@ import { FALSE, literal, local, mentions, named, same, select, TRUE, typed } fro
 import { and, not, or } from '../../ir/logic.ts';
 import { loop } from '../../ir/loops.ts';
 import { assuming, simplify } from '../../ir/simplify.ts';
-import { BOOL, type Expr, listType, PLAIN } from '../../ir/types.ts';
-import type { Check, Logic } from '../../native.ts';
+import { BOOL, type IrExpr, listType, PLAIN } from '../../ir/types.ts';
+import type { DraftValidation, Logic } from '../../native.ts';
 import { isOneOf } from '../../request.ts';
-import { celLogic, newAndOld, type View } from '../autogen.ts';
+import { celLogic, newAndOld, type RuleView } from '../autogen.ts';
 import { exceptionScopes } from '../exceptions/exceptions.ts';
-import { allHold, type Rule, scopeOf, selectionOf, viewOf } from '../rule.ts';
+import { allHold, type KyvernoRule, ruleScopeOf, ruleViewOf, selectionConditionsOf } from '../rule.ts';
 import { isEnforced } from './actions.ts';
 import { fixedMessage, messageOf } from './message.ts';
 import { levelChecks, podSecurityVerdict } from './pod-security.ts';
-import { afterPreconditions, FORMS, type Verdict, verdictOf } from './verdict.ts';
+import { afterPreconditions, FORMS, type RuleVerdict, verdictOf } from './verdict.ts';
 
 const SETTINGS = ['message', 'failureAction', 'failureActionOverrides', 'allowExistingViolations'] as const;
 const ALL_FORMS = [...FORMS, 'cel', 'podSecurity', 'manifests', 'assert'] as const;
@@ -29,7 +29,7 @@ const ALL_FORMS = [...FORMS, 'cel', 'podSecurity', 'manifests', 'assert'] as con
  * Translates what a rule says of a request, with its preconditions. For `validate.cel` the result only tells whether
  * the preconditions skip it. Throws `Unsupported`.
  */
-export function ruleVerdict(rule: Rule, view: View = viewOf(rule)): Verdict {
+export function ruleVerdict(rule: KyvernoRule, view: RuleView = ruleViewOf(rule)): RuleVerdict {
   const { validate, preconditions } = rule.fields;
   const forms = validate.fields([...SETTINGS, ...ALL_FORMS]);
   if (ALL_FORMS.filter((form) => forms[form].isGiven).length !== 1)
@@ -37,7 +37,7 @@ export function ruleVerdict(rule: Rule, view: View = viewOf(rule)): Verdict {
   if (forms.manifests.isGiven) forms.manifests.refuse('manifest signatures: a native policy cannot verify a signature');
   if (forms.assert.isGiven) forms.assert.refuse('`assert` has no translation');
 
-  const scope = scopeOf(rule, view);
+  const scope = ruleScopeOf(rule, view);
   if (forms.cel.isGiven) return afterPreconditions(preconditions, scope, { valid: TRUE, allows: FALSE, skips: FALSE });
 
   return afterPreconditions(
@@ -51,9 +51,9 @@ export function ruleVerdict(rule: Rule, view: View = viewOf(rule)): Verdict {
  * Translates a validating rule. Unless its failure policy is `Ignore`, the first validation denies a request for which
  * a variable fails. Throws `Unsupported`.
  */
-export function validationLogic(rule: Rule): Logic {
+export function validationLogic(rule: KyvernoRule): Logic {
   const { validate, celPreconditions } = rule.fields;
-  const scope = scopeOf(rule);
+  const scope = ruleScopeOf(rule);
   const { valid, allows, skips } = ruleVerdict(rule);
   const message = `${fixedMessage(rule)} (a field that the rule reads is missing)`;
   const variableChecks =
@@ -88,8 +88,8 @@ export function validationLogic(rule: Rule): Logic {
  * Builds a validation for each check of a Pod Security level. An old violation excuses only its own check. Otherwise an
  * exception for one check would open all others to an update.
  */
-function podSecurityValidations(rule: Rule): readonly Check[] {
-  const view = viewOf(rule);
+function podSecurityValidations(rule: KyvernoRule): readonly DraftValidation[] {
+  const view = ruleViewOf(rule);
   const isUpdate = wasMatched(rule, view);
   if (isUpdate.value !== false)
     rule.note('it denies an update that breaks a further control, which Kyverno lets pass as an existing violation');
@@ -98,7 +98,7 @@ function podSecurityValidations(rule: Rule): readonly Check[] {
   return levelChecks(rule, view).map((check, index) => {
     const { allows } = afterPreconditions(
       rule.fields.preconditions,
-      scopeOf(rule, view),
+      ruleScopeOf(rule, view),
       podSecurityVerdict(view, [check]),
     );
     const isExisting = and(isUpdate, not(ofOldObject[index]?.isMet ?? TRUE));
@@ -110,7 +110,7 @@ function podSecurityValidations(rule: Rule): readonly Check[] {
  * Returns the view in which the old object is created now, which is how Kyverno judges it. ./pod-security.ts recognises
  * this view by its literal `oldObject`.
  */
-function asCreated(view: View): View {
+function asCreated(view: RuleView): RuleView {
   const operation = typed(literal('CREATE'), { ...PLAIN, choices: ['CREATE'] });
   return { ...view, operation, object: view.oldObject, pod: view.oldPod, oldObject: literal({}), oldPod: literal({}) };
 }
@@ -119,16 +119,19 @@ function asCreated(view: View): View {
  * Builds the condition that the request is an update whose old object the rule matches too. It is false for a rule that
  * allows no existing violations.
  */
-function wasMatched(rule: Rule, view: View): Expr {
+function wasMatched(rule: KyvernoRule, view: RuleView): IrExpr {
   if (!isEnforced(rule) || !rule.fields.validate.at('allowExistingViolations').boolean(true)) return FALSE;
   // Kyverno fails to read the preconditions for the old object, and takes that as no match.
   if (rule.fields.preconditions.isGiven) return FALSE;
-  const selected = assuming(allHold(selectionOf(rule, view)), allHold(selectionOf(rule, asCreated(view), true)));
+  const selected = assuming(
+    allHold(selectionConditionsOf(rule, view)),
+    allHold(selectionConditionsOf(rule, asCreated(view), true)),
+  );
   return and(isOneOf(view.operation, ['UPDATE']), named('wasMatched', selected));
 }
 
 /** Builds the condition that the request updates an object which already violates the rule. */
-export function isExistingViolation(rule: Rule, view: View): Expr {
+export function isExistingViolation(rule: KyvernoRule, view: RuleView): IrExpr {
   return and(
     wasMatched(rule, view),
     not(named('wasCompliant', assuming(TRUE, ruleVerdict(rule, asCreated(view)).allows))),
@@ -139,8 +142,8 @@ export function isExistingViolation(rule: Rule, view: View): Expr {
  * Extends `allows` so that an existing violation passes. If both objects are judged alike, the rule is written once,
  * for a list of the new and the old object.
  */
-function withExistingViolations(rule: Rule, allows: Expr): Expr {
-  const view = viewOf(rule);
+function withExistingViolations(rule: KyvernoRule, allows: IrExpr): IrExpr {
+  const view = ruleViewOf(rule);
   const existing = isExistingViolation(rule, view);
   if (existing.value !== false && stringifyJson(rule.fields.validate.at('deny').value).includes('request.operation')) {
     rule.note(
@@ -157,7 +160,7 @@ function withExistingViolations(rule: Rule, allows: Expr): Expr {
   // Translate the rule for a loop variable in the place of the object, once as the new one and once as the old.
   const isAutogen = rule.workloads.length > 0;
   const loopObject = local(isAutogen ? 'pod' : 'resource', view.pod.type);
-  const judged = (judgedView: View): Expr =>
+  const judged = (judgedView: RuleView): IrExpr =>
     assuming(
       TRUE,
       ruleVerdict(rule, { ...judgedView, pod: loopObject, object: isAutogen ? judgedView.object : loopObject }).allows,

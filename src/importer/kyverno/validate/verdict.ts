@@ -2,29 +2,29 @@
 
 import type { Input } from '../../input.ts';
 import { FALSE, node, TRUE } from '../../ir/expr.ts';
-import { and, compare, implies, not, or, sizeOf } from '../../ir/logic.ts';
-import { type Iteration, inSomeTurn, iterationOver } from '../../ir/patch.ts';
+import { and, buildComparison, implies, not, or, sizeExpr } from '../../ir/logic.ts';
+import { inSomeTurn, iterationOver, type PatchIteration } from '../../ir/patch.ts';
 import { assuming } from '../../ir/simplify.ts';
-import { type Expr, NUMBER } from '../../ir/types.ts';
-import { known } from '../../ir/value.ts';
+import { type IrExpr, NUMBER } from '../../ir/types.ts';
+import { alwaysPresent } from '../../ir/value.ts';
 import { isOneOf } from '../../request.ts';
-import { conditionsOf } from '../conditions.ts';
+import { translateConditions } from '../conditions.ts';
 import { withContext } from '../variables/context.ts';
-import { elementsOf, type Scope, withElement } from '../variables/scope.ts';
+import { elementsOf, type VariableScope, withElement } from '../variables/scope.ts';
 import { expressionIn, variablesAreValid } from '../variables/variables.ts';
-import { anyOutcome, type Outcome, patternOutcome } from './pattern.ts';
+import { anyOutcome, type PatternOutcome, patternOutcome } from './pattern.ts';
 
 /** What a rule decides for a request, as tests in CEL. */
-export interface Verdict extends Outcome {
+export interface RuleVerdict extends PatternOutcome {
   /** Whether each variable can be evaluated. If one cannot, `allows` holds and the failure policy decides. */
-  readonly valid: Expr;
+  readonly valid: IrExpr;
 }
 
 export const FORMS = ['pattern', 'anyPattern', 'deny', 'foreach'] as const;
 
 /** The verdict where the preconditions hold. Elsewhere the request is allowed, and counts as skipped. */
-export function afterPreconditions(preconditions: Input, scope: Scope, verdict: Verdict): Verdict {
-  const { valid, holds } = conditionsOf(preconditions, scope);
+export function afterPreconditions(preconditions: Input, scope: VariableScope, verdict: RuleVerdict): RuleVerdict {
+  const { valid, holds } = translateConditions(preconditions, scope);
   // In a `foreach`, Kyverno skips an element whose preconditions fail to evaluate. Up to 1.17 that was an error for the
   // last element, and the import keeps this error so that it admits nothing that either version denies.
   const isError = and(...scope.loops.map(isLastElement));
@@ -35,26 +35,26 @@ export function afterPreconditions(preconditions: Input, scope: Scope, verdict: 
   };
 }
 
-function isLastElement({ list, index }: Iteration): Expr {
-  return compare(index, '==', node('operator', '-', [sizeOf(list), 1], NUMBER));
+function isLastElement({ list, index }: PatchIteration): IrExpr {
+  return buildComparison(index, '==', node('operator', '-', [sizeExpr(list), 1], NUMBER));
 }
 
 /**
  * The verdict of `validate`, or of an entry of `foreach`. There, patterns are compared with `element`, if it is given.
  */
-export function verdictOf(input: Input, scope: Scope, element?: Expr): Verdict {
+export function verdictOf(input: Input, scope: VariableScope, element?: IrExpr): RuleVerdict {
   const [form, other] = FORMS.filter((name) => input.at(name).isGiven);
   if (!form || other) return input.refuse(`expected one of ${FORMS.join(', ')}`);
   const body = input.at(form);
 
   if (form === 'foreach') {
     const verdicts = body.items().map((item) => loopVerdict(turnOf(item, scope, element)));
-    const all = (part: keyof Verdict): Expr => and(...verdicts.map((verdict) => verdict[part]));
+    const all = (part: keyof RuleVerdict): IrExpr => and(...verdicts.map((verdict) => verdict[part]));
     return { valid: all('valid'), allows: all('allows'), skips: all('skips') };
   }
 
   if (form === 'deny') {
-    const { valid, holds } = conditionsOf(body.fields(['conditions']).conditions, scope);
+    const { valid, holds } = translateConditions(body.fields(['conditions']).conditions, scope);
     return { valid, allows: not(holds), skips: not(valid) };
   }
 
@@ -73,14 +73,14 @@ export function verdictOf(input: Input, scope: Scope, element?: Expr): Verdict {
 }
 
 /** An entry of `foreach`, with its verdict for one element. */
-export interface Turn {
-  readonly iteration: Iteration;
-  readonly scope: Scope;
-  readonly verdict: Verdict;
+export interface ForeachTurn {
+  readonly iteration: PatchIteration;
+  readonly scope: VariableScope;
+  readonly verdict: RuleVerdict;
 }
 
 /** Reads an entry of `foreach`. Its list counts as empty if it is missing or cannot be evaluated. */
-export function turnOf(input: Input, outer: Scope, outerElement?: Expr): Turn {
+export function turnOf(input: Input, outer: VariableScope, outerElement?: IrExpr): ForeachTurn {
   const { list, context, preconditions, elementScope } = input.fields([
     'list',
     'context',
@@ -100,9 +100,10 @@ export function turnOf(input: Input, outer: Scope, outerElement?: Expr): Turn {
 }
 
 /** Joins the verdicts of all elements. Those that are null are skipped. */
-function loopVerdict({ iteration, verdict }: Turn): Verdict {
+function loopVerdict({ iteration, verdict }: ForeachTurn): RuleVerdict {
   const { item } = iteration;
-  const forAll = (test: Expr): Expr => not(inSomeTurn(iteration, and(known(item).present, not(assuming(TRUE, test)))));
+  const forAll = (test: IrExpr): IrExpr =>
+    not(inSomeTurn(iteration, and(alwaysPresent(item).present, not(assuming(TRUE, test)))));
   return {
     // A variable that fails in any element is an error, as since Kyverno 1.18. A violation keeps its own message.
     valid: implies(forAll(verdict.allows), forAll(verdict.valid)),

@@ -7,14 +7,14 @@ import { parseApiVersion } from '#engine/kubernetes';
 import { type Input, refuse } from '../../input.ts';
 import { call, literal, mapOf, named, TRUE, typed } from '../../ir/expr.ts';
 import { and, choose, implies } from '../../ir/logic.ts';
-import { DYN, type Expr, listType, required, structType, type Type, type Value } from '../../ir/types.ts';
-import { known } from '../../ir/value.ts';
+import { DYN, type IrExpr, listType, type OptionalValue, requiredType, structType, type Type } from '../../ir/types.ts';
+import { alwaysPresent } from '../../ir/value.ts';
 import { resourcesFor } from '../../kinds.ts';
 import { NAMESPACE_OBJECT } from '../../request.ts';
-import { builtinType, objectType, withMetadata } from '../../schemas.ts';
-import { type Result, resultOf } from '../jmespath/result.ts';
-import type { Scope } from './scope.ts';
-import { expressionIn, type Template, templateOf } from './variables.ts';
+import { builtinType, objectType, typeWithMetadata } from '../../schemas.ts';
+import { type QueryResult, resultOf } from '../jmespath/result.ts';
+import type { VariableScope } from './scope.ts';
+import { expressionIn, translateTemplate, type VariableTemplate } from './variables.ts';
 
 /**
  * Matches a path of the API. Its groups are `v1` or else the group and version, then the namespace, the resource, the
@@ -28,7 +28,7 @@ const OWN_NAMESPACE = /^\/api\/v1\/namespaces\/\{\{\s*request\.(?:object\.metada
  * Translates an `apiCall` with its `jmesPath`. The request's own Namespace needs no look-up. An object that is absent
  * makes the variable fail, unless it has a `default`. Throws `Unsupported`.
  */
-export function apiCall(input: Input, scope: Scope): Result {
+export function apiCall(input: Input, scope: VariableScope): QueryResult {
   const {
     urlPath,
     jmesPath,
@@ -41,10 +41,10 @@ export function apiCall(input: Input, scope: Scope): Result {
   if (method.choice(['GET', 'POST'], 'GET') === 'POST' || !data.isEmpty)
     input.refuse('look-up: only reads are translated; for a SubjectAccessReview, write CEL with `authorizer`');
 
-  const template = urlPath.within(() => templateOf(urlPath.string().trim(), scope));
+  const template = urlPath.within(() => translateTemplate(urlPath.string().trim(), scope));
   const response =
     OWN_NAMESPACE.test(urlPath.string().trim()) && scope.resources.every(({ namespaced }) => namespaced)
-      ? known(typed(call('dyn', DYN, NAMESPACE_OBJECT), builtinType('v1', 'Namespace')))
+      ? alwaysPresent(typed(call('dyn', DYN, NAMESPACE_OBJECT), builtinType('v1', 'Namespace')))
       : urlPath.within(() => responseTo(template, scope));
 
   const whole = resultOf({ expr: response.expr, present: TRUE });
@@ -61,7 +61,7 @@ export function apiCall(input: Input, scope: Scope): Result {
 }
 
 /** Builds the look-up for a path, whose namespace, name and labels may have variables. */
-function responseTo({ text, string }: Template, scope: Scope): Value {
+function responseTo({ text, string }: VariableTemplate, scope: VariableScope): OptionalValue {
   const [, core, grouped = '', namespace = '', resource = '', name, query] =
     PATH.exec(text) ?? refuse('look-up: the path must name objects of one resource, which is no variable');
   const apiVersion = core ?? grouped;
@@ -71,19 +71,25 @@ function responseTo({ text, string }: Template, scope: Scope): Value {
   const labels = query === undefined ? [] : [labelsIn(query, string)];
   const list = call(
     'resource.List',
-    structType({ items: required(listType(type)) }),
+    structType({ items: requiredType(listType(type)) }),
     apiVersion,
     resource,
     string(namespace),
     ...labels,
   );
 
-  return known(named(`${resource.replaceAll('-', '_')}List`, list));
+  return alwaysPresent(named(`${resource.replaceAll('-', '_')}List`, list));
 }
 
 /** Builds the look-up of one object, which is present if the cluster has it. */
-export function foundObject(apiVersion: string, resource: string, namespace: Expr, name: Expr, type: Type): Value {
-  const { expr, present } = known(
+export function foundObject(
+  apiVersion: string,
+  resource: string,
+  namespace: IrExpr,
+  name: IrExpr,
+  type: Type,
+): OptionalValue {
+  const { expr, present } = alwaysPresent(
     named('stored', call('resource.Find', { ...type, isNullable: true }, apiVersion, resource, namespace, name)),
   );
   return { expr: typed(expr, type), present };
@@ -93,14 +99,14 @@ export function foundObject(apiVersion: string, resource: string, namespace: Exp
  * Returns the static type of a resource's objects. For one that is not known it has only the common fields, and
  * compiling the result refuses that.
  */
-function typeOf(apiVersion: string, resource: string, { definitions }: Scope): Type {
+function typeOf(apiVersion: string, resource: string, { definitions }: VariableScope): Type {
   const selector = { group: '', version: '*', ...parseApiVersion(apiVersion), kind: '?*', subresource: '' };
   const found = resourcesFor(selector, definitions).find((candidate) => candidate.resource === resource);
-  return found ? withMetadata(found.type, found.namespaced ? ['name', 'namespace'] : ['name']) : objectType(DYN);
+  return found ? typeWithMetadata(found.type, found.namespaced ? ['name', 'namespace'] : ['name']) : objectType(DYN);
 }
 
 /** Converts the query `labelSelector=a=b,c=d` to a map of labels. Refuses any other query. */
-function labelsIn(query: string, string: Template['string']): Expr {
+function labelsIn(query: string, string: VariableTemplate['string']): IrExpr {
   const [[parameter, selector] = ['', ''], other] = new URLSearchParams(query);
   const pairs = selector.split(',').map((term) => /^([\w./-]+)==?([\w.-]*)$/.exec(term));
   if (parameter !== 'labelSelector' || other || pairs.includes(null))

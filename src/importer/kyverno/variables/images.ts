@@ -7,34 +7,34 @@
  */
 
 import { refuse } from '../../input.ts';
-import { arg, constant, literal, method, same, select, typed } from '../../ir/expr.ts';
-import { choose, compare, concat, implies, sizeOf } from '../../ir/logic.ts';
+import { arg, literal, method, same, select, stringLiteralOf, typed } from '../../ir/expr.ts';
+import { buildComparison, choose, concat, implies, sizeExpr } from '../../ir/logic.ts';
 import { filtered } from '../../ir/loops.ts';
 import { runsOver } from '../../ir/patch.ts';
 import { like } from '../../ir/strings.ts';
-import { BOOL, type Expr, listType, PLAIN, type Type, type Value } from '../../ir/types.ts';
-import { ABSENT, fieldOf, itemAt, known, virtual } from '../../ir/value.ts';
-import { podIn, type View } from '../autogen.ts';
+import { BOOL, type IrExpr, listType, type OptionalValue, PLAIN, type Type } from '../../ir/types.ts';
+import { ABSENT, alwaysPresent, itemAt, optionalFieldOf, virtual } from '../../ir/value.ts';
+import { podIn, type RuleView } from '../autogen.ts';
 
 export const CONTAINER_LISTS = ['containers', 'initContainers', 'ephemeralContainers'];
 
 /** The type of one entry. Its expression is the container, and a read of a field gives that part of its image. */
 const IMAGE: Type = {
   kind: 'virtual',
-  select: (container, key) => imagePart(select(container, 'image', PLAIN), constant(key)),
+  select: (container, key) => imagePart(select(container, 'image', PLAIN), stringLiteralOf(key)),
 };
 
 /**
  * Builds the type of `images.<list>`. Its expression is the list of containers, and it reads as a map by their names.
  */
-function imagesType(list: Value): Type {
+function imagesType(list: OptionalValue): Type {
   const containers = typed(list.expr, listType(IMAGE));
-  const byName = (name: Expr): Value => {
+  const byName = (name: IrExpr): OptionalValue => {
     const owner = arg(name, 0);
     // `element.name` in a loop over this very list needs no search.
-    if (runsOver(owner, list) && same(name, select(owner, 'name'))) return known(typed(owner, IMAGE));
+    if (runsOver(owner, list) && same(name, select(owner, 'name'))) return alwaysPresent(typed(owner, IMAGE));
     return itemAt(
-      known(filtered(containers, (container) => compare(select(container, 'name', PLAIN), '==', name))),
+      alwaysPresent(filtered(containers, (container) => buildComparison(select(container, 'name', PLAIN), '==', name))),
       literal(0),
     );
   };
@@ -47,11 +47,11 @@ function imagesType(list: Value): Type {
 }
 
 /** Builds the value of `images`. Refuses a rule for other kinds than Pods and workloads. */
-export function imagesOf(view: View): Value {
-  const spec = fieldOf(known(podIn(view)), 'spec');
+export function imagesOf(view: RuleView): OptionalValue {
+  const spec = optionalFieldOf(alwaysPresent(podIn(view)), 'spec');
   return virtual((name) => {
     if (!CONTAINER_LISTS.includes(name)) return ABSENT;
-    const { expr, present } = fieldOf(spec, name);
+    const { expr, present } = optionalFieldOf(spec, name);
     return { expr: typed(expr, imagesType({ expr, present })), present };
   });
 }
@@ -63,25 +63,29 @@ const REGISTRY = '^([^/]*[.:A-Z][^/]*|localhost)/';
  * Builds one part of `[registry/]path[:tag][@digest]`. The tag is `latest` by default, and absent for an image with
  * only a digest.
  */
-function imagePart(image: Expr, part: string | undefined): Value {
-  const piece = (text: Expr, separator: string, index: number): Expr =>
+function imagePart(image: IrExpr, part: string | undefined): OptionalValue {
+  const piece = (text: IrExpr, separator: string, index: number): IrExpr =>
     select(method(text, 'split', listType(PLAIN), separator), index);
   const withoutDigest = piece(image, '@', 0);
   const nameAndTag = method(withoutDigest, 'find', PLAIN, '[^/]*$');
   const hasTag = like(nameAndTag, '*:*');
   const hasDigest = like(image, '*@*');
   const registry = choose(method(image, 'matches', BOOL, REGISTRY), piece(image, '/', 0), literal('docker.io'));
-  const path = piece(method(withoutDigest, 'substring', PLAIN, sizeOf(method(image, 'find', PLAIN, REGISTRY))), ':', 0);
+  const path = piece(
+    method(withoutDigest, 'substring', PLAIN, sizeExpr(method(image, 'find', PLAIN, REGISTRY))),
+    ':',
+    0,
+  );
   const tag = choose(hasTag, piece(nameAndTag, ':', 1), literal('latest'));
   const digest = piece(image, '@', 1);
 
-  const parts = new Map<string | undefined, Value>([
-    ['registry', known(registry)],
-    ['path', known(path)],
-    ['name', known(piece(nameAndTag, ':', 0))],
+  const parts = new Map<string | undefined, OptionalValue>([
+    ['registry', alwaysPresent(registry)],
+    ['path', alwaysPresent(path)],
+    ['name', alwaysPresent(piece(nameAndTag, ':', 0))],
     ['tag', { expr: tag, present: implies(hasDigest, hasTag) }],
     ['digest', { expr: digest, present: hasDigest }],
-    ['reference', known(concat(registry, '/', path, choose(hasDigest, concat('@', digest), concat(':', tag))))],
+    ['reference', alwaysPresent(concat(registry, '/', path, choose(hasDigest, concat('@', digest), concat(':', tag))))],
   ]);
   return parts.get(part) ?? refuse(`the part \`${part}\` of an image has no translation`);
 }

@@ -6,26 +6,26 @@
 
 import { refuse } from '../../input.ts';
 import { literal, method, TRUE, typed } from '../../ir/expr.ts';
-import { and, choose, compare, concat, not, sizeOf } from '../../ir/logic.ts';
+import { and, buildComparison, choose, concat, not, sizeExpr } from '../../ir/logic.ts';
 import { sliceable } from '../../ir/loops.ts';
-import { type Expr, INTEGER, listType } from '../../ir/types.ts';
+import { INTEGER, type IrExpr, listType } from '../../ir/types.ts';
 import { collected } from '../flow/collect.ts';
 import {
   all,
   bind,
   type Flow,
+  type FlowPrecision,
   isNone,
   leavesOf,
   mapLeaves,
-  NONE,
-  type Precision,
+  NO_SOLUTION,
   provided,
   single,
   when,
 } from '../flow/flow.ts';
-import { exists } from '../flow/tidy.ts';
-import { asKind, contains, entriesOf, member, valuesOf } from '../values/access.ts';
-import { equal, inOrder } from '../values/equality.ts';
+import { solutionExists } from '../flow/tidy.ts';
+import { asKind, contains, iterateEntries, iterateValues, member } from '../values/access.ts';
+import { inOrder, regoEquals } from '../values/equality.ts';
 import { canSort, membersAsList, sorted, toCel } from '../values/materialize.ts';
 import { merged } from '../values/merge.ts';
 import { aligned, unionOf } from '../values/types.ts';
@@ -34,46 +34,46 @@ import {
   compareConstants,
   computed,
   fromJson,
+  hasExactFields,
   isConstant,
   isSet,
-  isWhole,
   numberIn,
+  type RegoValue,
   tuple,
-  type Value,
 } from '../values/value.ts';
 import { type Builtin, type Builtins, onValues } from './builtin.ts';
 import { operation } from './numbers.ts';
 import { lengthOf } from './strings.ts';
 
 /** Returns the value under the test that it is an array. */
-export function asArray(value: Value): Flow<Value> {
+export function asArray(value: RegoValue): Flow<RegoValue> {
   const isArray = value.kind === 'tuple' || (value.kind === 'collection' && value.shape === 'array');
   return value.kind === 'computed' ? mapLeaves(asKind(value, 'list'), computed) : when(literal(isArray), single(value));
 }
 
 /** Returns the value under the test that it is an object. */
-export function asObject(value: Value): Flow<Value> {
+export function whereObject(value: RegoValue): Flow<RegoValue> {
   const isObject = value.kind === 'struct' || (value.kind === 'collection' && value.shape === 'object');
   return value.kind === 'computed' ? mapLeaves(asKind(value, 'map'), computed) : when(literal(isObject), single(value));
 }
 
-function asArrayOrSet(value: Value): Flow<Value> {
+function asArrayOrSet(value: RegoValue): Flow<RegoValue> {
   return isSet(value) ? single(value) : asArray(value);
 }
 
-function filtered(members: Flow<Value>, test: (value: Value) => Expr): Flow<Value> {
+function filtered(members: Flow<RegoValue>, test: (value: RegoValue) => IrExpr): Flow<RegoValue> {
   return bind(members, (value) => when(test(value), single(value)));
 }
 
-function keysOf(object: Value): Value {
-  return collectionOf('set', () => mapLeaves(entriesOf(object, 'members'), ({ key }) => key));
+function keysOf(object: RegoValue): RegoValue {
+  return collectionOf('set', () => mapLeaves(iterateEntries(object, 'members'), ({ key }) => key));
 }
 
 /** Translates `count`. For a collection, the result also has `isPositive`, so that `count(x) > 0` need not count. */
-function count(value: Value): Flow<Value> {
+function count(value: RegoValue): Flow<RegoValue> {
   if (value.kind === 'computed') {
     const kinds = (['string', 'list', 'map'] as const).map((kind) => asKind(value, kind));
-    return when(exists(all(kinds)), single(computed(lengthOf(value.expr))));
+    return when(solutionExists(all(kinds)), single(computed(lengthOf(value.expr))));
   }
 
   if (value.kind === 'tuple') return single(fromJson(value.items.length));
@@ -84,46 +84,46 @@ function count(value: Value): Flow<Value> {
   const canList =
     value.shape === 'set' ||
     (value.name && leavesOf(value.entries('members')).every((entry) => entry.value.kind === 'computed'));
-  const expr = typed(sizeOf(canList ? membersAsList(value, 'counts') : collected(members, 'counts')), INTEGER);
+  const expr = typed(sizeExpr(canList ? membersAsList(value, 'counts') : collected(members, 'counts')), INTEGER);
 
   // The size of a named list reads best, and a message that prints the list then shares its variable.
   const isShared = value.name !== undefined && canList && leavesOf(members).length > 1;
   const isPositive = isShared
-    ? compare(sizeOf(membersAsList(value, 'members')), '>', 0)
-    : exists(value.entries('members'));
+    ? buildComparison(sizeExpr(membersAsList(value, 'members')), '>', 0)
+    : solutionExists(value.entries('members'));
   return single({ kind: 'computed', expr, isPositive });
 }
 
 /** Declares an operator on two sets, by the members of its result. It is undefined for other types. */
-function setOperation(members: (a: Value, b: Value) => Flow<Value>): Builtin {
+function setOperation(members: (a: RegoValue, b: RegoValue) => Flow<RegoValue>): Builtin {
   return onValues(['a', 'b'], ([a, b]) =>
-    isSet(a) && isSet(b) ? single(collectionOf('set', () => members(a, b))) : NONE,
+    isSet(a) && isSet(b) ? single(collectionOf('set', () => members(a, b))) : NO_SOLUTION,
   );
 }
 
-const DIFFERENCE = setOperation((a, b) => filtered(valuesOf(a, 'members'), (value) => not(contains(b, value))));
+const DIFFERENCE = setOperation((a, b) => filtered(iterateValues(a, 'members'), (value) => not(contains(b, value))));
 
 /** A constant set goes first: the result is then sorted without CEL's help. */
 const INTERSECTION = setOperation((a, b) => {
   const [first, second] = isConstant(b) ? [b, a] : [a, b];
-  return filtered(valuesOf(first, 'members'), (value) => contains(second, value));
+  return filtered(iterateValues(first, 'members'), (value) => contains(second, value));
 });
 
-function concatenated(a: Value, b: Value): Value {
+function concatenated(a: RegoValue, b: RegoValue): RegoValue {
   if (a.kind === 'tuple' && b.kind === 'tuple') return tuple([...a.items, ...b.items]);
   if (a.kind !== 'computed' && b.kind !== 'computed')
-    return collectionOf('array', (precision) => all([valuesOf(a, precision), valuesOf(b, precision)]));
+    return collectionOf('array', (precision) => all([iterateValues(a, precision), iterateValues(b, precision)]));
   const lists = [toCel(a), toCel(b)];
   return computed(typed(concat(...lists.map(aligned(lists))), unionOf(lists.map(({ type }) => type))));
 }
 
-function asList(collection: Value, precision: Precision): Expr {
+function asList(collection: RegoValue, precision: FlowPrecision): IrExpr {
   return collection.kind === 'collection' ? membersAsList(collection, precision) : toCel(collection);
 }
 
 /** Translates `sort`, whose result is an array. */
-function sort(collection: Value): Value {
-  if (isConstant(collection)) return tuple(leavesOf(valuesOf(collection, 'order')).toSorted(compareConstants));
+function sort(collection: RegoValue): RegoValue {
+  if (isConstant(collection)) return tuple(leavesOf(iterateValues(collection, 'order')).toSorted(compareConstants));
   return computed(isSet(collection) ? asList(collection, 'order') : sorted(asList(collection, 'counts')));
 }
 
@@ -132,8 +132,8 @@ function extreme(name: 'min' | 'max'): Builtin {
   return onValues(['collection'], ([value]) =>
     bind(asArrayOrSet(value), (collection) => {
       if (isConstant(collection)) {
-        const found = leavesOf(valuesOf(sort(collection), 'order')).at(name === 'min' ? 0 : -1);
-        return found ? single(found) : NONE;
+        const found = leavesOf(iterateValues(sort(collection), 'order')).at(name === 'min' ? 0 : -1);
+        return found ? single(found) : NO_SOLUTION;
       }
 
       const [a, b, third] = collection.kind === 'tuple' ? collection.items : [];
@@ -141,22 +141,28 @@ function extreme(name: 'min' | 'max'): Builtin {
 
       const list = asList(collection, 'members');
       if (!canSort(list)) refuse(`CEL has \`${name}\` only for strings or numbers`);
-      return when(compare(sizeOf(list), '>', 0), single(computed(method(list, name, list.type.item ?? INTEGER))));
+      return when(
+        buildComparison(sizeExpr(list), '>', 0),
+        single(computed(method(list, name, list.type.item ?? INTEGER))),
+      );
     }),
   );
 }
 
-function sum(collection: Value): Flow<Value> {
+function sum(collection: RegoValue): Flow<RegoValue> {
   const list = asList(collection, 'counts');
   if (list.type.item?.numeric !== 'int' || list.type.item.isNullable) refuse('`sum` is only translated for integers');
   return single(computed(method(list, 'sum', INTEGER)));
 }
 
 /** Translates `object.get(object, key, fallback)`. A key that is an array is a path. */
-function objectGet(object: Value, key: Value, fallback: Value): Flow<Value> {
+function objectGet(object: RegoValue, key: RegoValue, fallback: RegoValue): Flow<RegoValue> {
   if (key.kind !== 'tuple' && !isNone(asArray(key))) refuse('the key of `object.get` may be a path of unknown length');
   const path = key.kind === 'tuple' ? key.items : [key];
-  const found = path.reduce((flow: Flow<Value>, step) => bind(flow, (value) => member(value, step)), single(object));
+  const found = path.reduce(
+    (flow: Flow<RegoValue>, step) => bind(flow, (value) => member(value, step)),
+    single(object),
+  );
   return merged(all([found, single(fallback)]));
 }
 
@@ -164,15 +170,15 @@ function objectGet(object: Value, key: Value, fallback: Value): Flow<Value> {
  * Translates `object.union(a, b)`. The fields of `b` win, but two objects under the same key are merged in turn. Throws
  * `Unsupported` unless the keys of `b`, and of all objects to merge, are known.
  */
-function objectUnion(a: Value, b: Value): Value {
-  if (b.kind !== 'struct' || !isWhole(b) || a.kind === 'collection' || a.kind === 'tuple')
+function objectUnion(a: RegoValue, b: RegoValue): RegoValue {
+  if (b.kind !== 'struct' || !hasExactFields(b) || a.kind === 'collection' || a.kind === 'tuple')
     return refuse('`object.union` is only translated if the keys of its second object are constants');
 
   const added = [...b.fields].map(([key, field]) => {
-    if (isNone(asObject(field.value))) return [key, field] as const;
+    if (isNone(whereObject(field.value))) return [key, field] as const;
     const [old, ...others] = leavesOf(member(a, fromJson(key)));
     if (!old) return [key, field] as const;
-    const isKnown = a.kind === 'struct' && isWhole(a) && old.kind === 'struct' && others.length === 0;
+    const isKnown = a.kind === 'struct' && hasExactFields(a) && old.kind === 'struct' && others.length === 0;
     if (!isKnown) refuse('`object.union` would merge objects that are not known');
     return [key, { ...field, value: objectUnion(old, field.value) }] as const;
   });
@@ -186,10 +192,11 @@ function objectUnion(a: Value, b: Value): Value {
 /** Declares `object.filter` (`keeps`) or `object.remove`. The keys are an array, a set, or those of an object. */
 function selection(keeps: boolean): Builtin {
   return onValues(['object', 'keys'], ([value, given]) =>
-    bind(asObject(value), (object) =>
-      mapLeaves(all([asArrayOrSet(given), mapLeaves(asObject(given), keysOf)]), (keys): Value => {
-        const isKept = (key: Value): Expr => (keeps ? contains(keys, key) : not(contains(keys, key)));
-        const entries = () => bind(entriesOf(object, 'members'), (entry) => when(isKept(entry.key), single(entry)));
+    bind(whereObject(value), (object) =>
+      mapLeaves(all([asArrayOrSet(given), mapLeaves(whereObject(given), keysOf)]), (keys): RegoValue => {
+        const isKept = (key: RegoValue): IrExpr => (keeps ? contains(keys, key) : not(contains(keys, key)));
+        const entries = () =>
+          bind(iterateEntries(object, 'members'), (entry) => when(isKept(entry.key), single(entry)));
         return { kind: 'collection', shape: 'object', entries };
       }),
     ),
@@ -197,7 +204,7 @@ function selection(keeps: boolean): Builtin {
 }
 
 /** Translates `array.slice`. Rego clamps both ends to the array, where CEL fails. */
-function slice(array: Value, start: Value, end: Value): Flow<Value> {
+function slice(array: RegoValue, start: RegoValue, end: RegoValue): Flow<RegoValue> {
   const [from, to] = [numberIn(start), numberIn(end)].map((index) => index !== undefined && Math.max(Number(index), 0));
   if (array.kind === 'tuple' && typeof from === 'number' && typeof to === 'number')
     return single(tuple(array.items.slice(from, to)));
@@ -207,19 +214,23 @@ function slice(array: Value, start: Value, end: Value): Flow<Value> {
   if (!first || !last || [first, last].some(({ type }) => type.numeric !== 'int' || type.isNullable))
     return refuse('the ends of `array.slice` must be integers');
 
-  const clamp = (index: Expr): Expr =>
-    choose(compare(index, '<', 0), literal(0), choose(compare(index, '>', sizeOf(list)), sizeOf(list), index));
+  const clamp = (index: IrExpr): IrExpr =>
+    choose(
+      buildComparison(index, '<', 0),
+      literal(0),
+      choose(buildComparison(index, '>', sizeExpr(list)), sizeExpr(list), index),
+    );
   const part = method(sliceable(list), 'slice', listType(list.type.item), clamp(first), clamp(last));
-  return single(computed(typed(choose(compare(first, '<', last), part, literal([])), list.type)));
+  return single(computed(typed(choose(buildComparison(first, '<', last), part, literal([])), list.type)));
 }
 
 /** Declares `any` or `all`, which compare the items with `true`. */
 function quantifier(name: 'any' | 'all'): Builtin {
-  const decides = (value: Value): Expr =>
-    name === 'any' ? equal(value, fromJson(true)) : not(equal(value, fromJson(true)));
+  const decides = (value: RegoValue): IrExpr =>
+    name === 'any' ? regoEquals(value, fromJson(true)) : not(regoEquals(value, fromJson(true)));
   return onValues(['collection'], ([value]) =>
     mapLeaves(asArrayOrSet(value), (collection) => {
-      const found = exists(filtered(valuesOf(collection, 'members'), decides));
+      const found = solutionExists(filtered(iterateValues(collection, 'members'), decides));
       return computed(name === 'any' ? found : not(found));
     }),
   );
@@ -238,7 +249,7 @@ export const COLLECTIONS: Builtins = {
     single(computed(contains(collection, value))),
   ),
   'internal.member_3': onValues(['key', 'value', 'collection'], ([key, value, collection]) =>
-    single(computed(exists(filtered(member(collection, key), (found) => equal(found, value))))),
+    single(computed(solutionExists(filtered(member(collection, key), (found) => regoEquals(found, value))))),
   ),
   minus: {
     arity: 2,
@@ -246,11 +257,15 @@ export const COLLECTIONS: Builtins = {
   },
   set_diff: DIFFERENCE,
   and: INTERSECTION,
-  or: setOperation((a, b) => all([valuesOf(a, 'members'), valuesOf(b, 'members')])),
+  or: setOperation((a, b) => all([iterateValues(a, 'members'), iterateValues(b, 'members')])),
   union: onValues(['sets'], ([sets]) =>
     provided(
-      and(literal(isSet(sets)), not(exists(filtered(valuesOf(sets, 'members'), (set) => literal(!isSet(set)))))),
-      () => single(collectionOf('set', () => bind(valuesOf(sets, 'members'), (set) => valuesOf(set, 'members')))),
+      and(
+        literal(isSet(sets)),
+        not(solutionExists(filtered(iterateValues(sets, 'members'), (set) => literal(!isSet(set))))),
+      ),
+      () =>
+        single(collectionOf('set', () => bind(iterateValues(sets, 'members'), (set) => iterateValues(set, 'members')))),
     ),
   ),
   'array.concat': onValues(['a', 'b'], ([a, b]) =>
@@ -267,11 +282,11 @@ export const COLLECTIONS: Builtins = {
     ),
   ),
   'object.get': onValues(['object', 'key', 'default'], ([value, key, fallback]) =>
-    bind(asObject(value), (object) => objectGet(object, key, fallback)),
+    bind(whereObject(value), (object) => objectGet(object, key, fallback)),
   ),
-  'object.keys': onValues(['object'], ([value]) => mapLeaves(asObject(value), keysOf)),
+  'object.keys': onValues(['object'], ([value]) => mapLeaves(whereObject(value), keysOf)),
   'object.union': onValues(['a', 'b'], ([a, b]) =>
-    bind(asObject(a), (first) => mapLeaves(asObject(b), (second) => objectUnion(first, second))),
+    bind(whereObject(a), (first) => mapLeaves(whereObject(b), (second) => objectUnion(first, second))),
   ),
   'object.remove': selection(false),
   'object.filter': selection(true),

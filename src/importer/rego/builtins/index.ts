@@ -8,15 +8,15 @@ import { JsonError, parseJson } from '#engine/values';
 import { refuse } from '../../input.ts';
 import { literal } from '../../ir/expr.ts';
 import { not } from '../../ir/logic.ts';
-import type { Expr } from '../../ir/types.ts';
-import { all, type Flow, mapLeaves, NONE, single, when } from '../flow/flow.ts';
-import { exists } from '../flow/tidy.ts';
+import type { IrExpr } from '../../ir/types.ts';
+import { all, type Flow, mapLeaves, NO_SOLUTION, single, when } from '../flow/flow.ts';
+import { solutionExists } from '../flow/tidy.ts';
 import { asKind } from '../values/access.ts';
-import { equal, inOrder } from '../values/equality.ts';
+import { inOrder, regoEquals } from '../values/equality.ts';
 import { merged } from '../values/merge.ts';
-import { computed, fromJson, isSet, type Value } from '../values/value.ts';
-import { type Builtin, constantText, onKinds, onValues } from './builtin.ts';
-import { asArray, asObject, COLLECTIONS } from './collections.ts';
+import { computed, fromJson, isSet, type RegoValue } from '../values/value.ts';
+import { type Builtin, onKinds, onValues, requireConstantString } from './builtin.ts';
+import { asArray, COLLECTIONS, whereObject } from './collections.ts';
 import { LETTER_CASE } from './letter-case.ts';
 import { NUMBERS } from './numbers.ts';
 import { PARSED_STRINGS } from './parsed-strings.ts';
@@ -25,7 +25,7 @@ import { STRINGS } from './strings.ts';
 import { SUBSETS } from './subsets.ts';
 import { TEXTS } from './text.ts';
 
-function comparison(test: (a: Value, b: Value) => Expr): Builtin {
+function comparison(test: (a: RegoValue, b: RegoValue) => IrExpr): Builtin {
   return onValues(['a', 'b'], ([a, b]) => single(computed(test(a, b))));
 }
 
@@ -38,22 +38,22 @@ function ordering(operator: string): Builtin {
 }
 
 /** For each name that `type_name` gives, a flow that has a solution where a value has that type. */
-const TYPES: readonly (readonly [string, (value: Value) => Flow<unknown>])[] = [
+const TYPES: readonly (readonly [string, (value: RegoValue) => Flow<unknown>])[] = [
   ['null', (value) => asKind(value, 'null')],
   ['boolean', (value) => asKind(value, 'bool')],
   ['number', (value) => asKind(value, 'number')],
   ['string', (value) => asKind(value, 'string')],
   ['array', asArray],
-  ['object', asObject],
+  ['object', whereObject],
   ['set', (value) => when(literal(isSet(value)), single(value))],
 ];
 
 /** Parses a constant as JSON. Invalid JSON is undefined. */
-function unmarshalled(text: string): Flow<Value> {
+function unmarshalled(text: string): Flow<RegoValue> {
   try {
     return single(fromJson(parseJson(text)));
   } catch (error) {
-    if (error instanceof JsonError) return NONE;
+    if (error instanceof JsonError) return NO_SOLUTION;
     throw error;
   }
 }
@@ -71,21 +71,21 @@ const BUILTINS: ReadonlyMap<string, Builtin> = new Map(
     ...Object.fromEntries(
       TYPES.map(([name, flow]) => [
         `is_${name}`,
-        onValues(['value'], ([value]) => single(computed(exists(flow(value))))),
+        onValues(['value'], ([value]) => single(computed(solutionExists(flow(value))))),
       ]),
     ),
     type_name: onValues(['value'], ([value]) =>
       merged(all(TYPES.map(([name, flow]) => mapLeaves(flow(value), () => fromJson(name))))),
     ),
-    equal: comparison(equal),
-    neq: comparison((a, b) => not(equal(a, b))),
+    equal: comparison(regoEquals),
+    neq: comparison((a, b) => not(regoEquals(a, b))),
     lt: ordering('<'),
     lte: ordering('<='),
     gt: ordering('>'),
     gte: ordering('>='),
     trace: onKinds(['string'], () => literal(true)),
     'json.unmarshal': onKinds(['string'], ([text]) =>
-      unmarshalled(constantText(text, 'CEL cannot parse JSON, so the argument of `json.unmarshal`')),
+      unmarshalled(requireConstantString(text, 'CEL cannot parse JSON, so the argument of `json.unmarshal`')),
     ),
   }),
 );

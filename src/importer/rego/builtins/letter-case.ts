@@ -8,10 +8,9 @@
  */
 
 import { isList, once } from '#engine/values';
-import { type Note, refuse } from '../../input.ts';
+import { type NoteDifference, refuse } from '../../input.ts';
 import {
   arg,
-  constant,
   identifier,
   isOperator,
   itemsOf,
@@ -19,11 +18,12 @@ import {
   mapOf,
   method,
   select,
+  stringLiteralOf,
   typed,
   unnamed,
 } from '../../ir/expr.ts';
 import { not } from '../../ir/logic.ts';
-import { BOOL, type Expr, STRING } from '../../ir/types.ts';
+import { BOOL, type IrExpr, STRING } from '../../ir/types.ts';
 import { usesOf } from '../flow/measure.ts';
 import { CASE_CHANGES } from '../values/equality.ts';
 import { type Builtin, type Builtins, onKinds } from './builtin.ts';
@@ -66,7 +66,7 @@ function isAscii(text: string): boolean {
 /** Declares `lower` or `upper`. A constant is folded, and a text that is known to be ASCII needs no limit. */
 function changeOfCase(direction: Direction): Builtin {
   return onKinds(['string'], ([text]) => {
-    const known = constant(text);
+    const known = stringLiteralOf(text);
     if (known !== undefined) {
       if (WITH_IOTA.test(known)) refuse(`\`${direction}\` of \`${known}\` has no translation`);
       return literal([...known].map((character) => changedCharacter(character, direction)).join(''));
@@ -86,14 +86,14 @@ function changeOfCase(direction: Direction): Builtin {
 export const LETTER_CASE: Builtins = { lower: changeOfCase('lower'), upper: changeOfCase('upper') };
 
 /** Recognises a limited call, and returns the `lowerAscii` or `upperAscii` in it. Otherwise it returns `undefined`. */
-export function limitedCall(given: Expr): Expr | undefined {
+export function limitedCall(given: IrExpr): IrExpr | undefined {
   const expr = unnamed(given);
   const call = arg(arg(expr, 0), 1);
   const isLimited = expr.kind === 'select' && arg(expr, 0).kind === 'map' && arg(arg(expr, 0), 0).value === true;
   return isLimited && /^(?:lower|upper)Ascii$/.test(call.name) ? call : undefined;
 }
 
-function directionOf({ name }: Expr): Direction {
+function directionOf({ name }: IrExpr): Direction {
   return name === 'lowerAscii' ? 'lower' : 'upper';
 }
 
@@ -104,14 +104,14 @@ type Constants = ReadonlyMap<symbol | undefined, readonly string[]>;
  * Returns the strings of a constant string or list, or those that a loop variable can be. `undefined` if they are not
  * known.
  */
-function stringsOf(given: Expr, loops: Constants): readonly string[] | undefined {
+function stringsOf(given: IrExpr, loops: Constants): readonly string[] | undefined {
   const { id, value } = unnamed(given);
   if (id) return loops.get(id);
   const items = isList(value) ? value : [value];
   return items.every((item) => typeof item === 'string') ? items : undefined;
 }
 
-function withLoopVariable(expr: Expr, loops: Constants): Constants {
+function withLoopVariable(expr: IrExpr, loops: Constants): Constants {
   const strings = expr.arity === 1 ? stringsOf(arg(expr, 0), loops) : undefined;
   return strings ? new Map(loops).set(arg(expr, 1).id, strings) : loops;
 }
@@ -123,7 +123,7 @@ const BEYOND_ASCII = /[^\0-\x7f]|\\[pPx0-7]/;
  * Returns the characters that `test` compares its argument at `index` with. The case of no other character can change
  * its result. Returns `undefined` unless it compares that argument with constants.
  */
-function comparedCharacters(test: Expr, index: number, loops: Constants): string | undefined {
+function comparedCharacters(test: IrExpr, index: number, loops: Constants): string | undefined {
   const isSearch = test.kind === 'method' && ['contains', 'startsWith', 'endsWith'].includes(test.name);
   const isEquality = ['==', '!=', 'in'].some((name) => isOperator(test, name));
   const isMatch = test.kind === 'method' && test.name === 'matches' && index === 0;
@@ -134,7 +134,7 @@ function comparedCharacters(test: Expr, index: number, loops: Constants): string
 }
 
 /** Joins `comparedCharacters` of all uses of a variable. Returns `undefined` if any use is not such a comparison. */
-function charactersOfUses(expr: Expr, variable: Expr, outer: Constants): string | undefined {
+function charactersOfUses(expr: IrExpr, variable: IrExpr, outer: Constants): string | undefined {
   if (usesOf(expr, variable) === 0) return '';
   if (expr.id) return undefined;
   const loops = withLoopVariable(expr, outer);
@@ -148,18 +148,18 @@ function charactersOfUses(expr: Expr, variable: Expr, outer: Constants): string 
  * Extends a change of case to the non-ASCII letters that matter for these characters. For the characters `café`:
  * `text.lowerAscii().replace("É", "é")`. Any other character differs from these in both of its cases.
  */
-function exactFor(call: Expr, characters: string): Expr {
+function exactFor(call: IrExpr, characters: string): IrExpr {
   // The Kelvin sign looks like a `K`.
-  const written = (from: string): Expr => (from === '\u212a' ? identifier('"\\u212a"', STRING) : literal(from));
+  const written = (from: string): IrExpr => (from === '\u212a' ? identifier('"\\u212a"', STRING) : literal(from));
   return CHANGES[directionOf(call)]()
     .filter((pair) => pair.some((character) => characters.includes(character)))
     .reduce((text, [from, to]) => method(text, 'replace', STRING, written(from), to), call);
 }
 
 /** Makes each change of case exact whose result is only compared with constants, and notes the others. */
-export function withExactCase(expr: Expr, note: Note, outer: Constants = new Map()): Expr {
+export function withExactCase(expr: IrExpr, note: NoteDifference, outer: Constants = new Map()): IrExpr {
   const loops = withLoopVariable(expr, outer);
-  const exact = (part: Expr, characters: () => string | undefined): Expr => {
+  const exact = (part: IrExpr, characters: () => string | undefined): IrExpr => {
     const call = limitedCall(part);
     const compared = call && characters();
     if (!call || compared === undefined || WITH_IOTA.test(compared)) return withExactCase(part, note, loops);

@@ -1,20 +1,20 @@
 /** Translates the built-in functions for arithmetic, and those that read numbers from strings. */
 
 import { double, normalizeInt } from '#engine/values';
-import { type Note, refuse } from '../../input.ts';
-import { call, constant, mapOf, method, named, node, select, typed } from '../../ir/expr.ts';
-import { choose, compare } from '../../ir/logic.ts';
-import { BOOL, DOUBLE, type Expr, INTEGER, STRING } from '../../ir/types.ts';
-import { all, bind, type Flow, mapLeaves, NONE, single, when } from '../flow/flow.ts';
+import { type NoteDifference, refuse } from '../../input.ts';
+import { call, mapOf, method, named, node, select, stringLiteralOf, typed } from '../../ir/expr.ts';
+import { buildComparison, choose } from '../../ir/logic.ts';
+import { BOOL, DOUBLE, INTEGER, type IrExpr, STRING } from '../../ir/types.ts';
+import { all, bind, type Flow, mapLeaves, NO_SOLUTION, single, when } from '../flow/flow.ts';
 import { asKind } from '../values/access.ts';
 import { merged } from '../values/merge.ts';
-import { arithmetic, asDouble, type Operator, ROUNDING } from '../values/numbers.ts';
+import { type ArithmeticOperator, arithmetic, asDouble, ROUNDING } from '../values/numbers.ts';
 import { constantExpr } from '../values/types.ts';
-import { computed, fromJson, numberIn, type Value } from '../values/value.ts';
+import { computed, fromJson, numberIn, type RegoValue } from '../values/value.ts';
 import { asValues, type Builtin, type Builtins, onKinds, onValues } from './builtin.ts';
 
 /** Declares an arithmetic operator. ../values/numbers.ts builds its CEL. */
-export function operation(operator: Operator): Builtin {
+export function operation(operator: ArithmeticOperator): Builtin {
   const kind = operator === '%' ? 'integer' : 'number';
   return onKinds([kind, kind], ([a, b], note) => asValues(arithmetic(a, operator, b, note)));
 }
@@ -28,21 +28,21 @@ const DECIMAL = '[-+]?([0-9]+[.]?[0-9]*|[.][0-9]+)([eE][-+]?[0-9]+)?';
 const NUMBER = `^${DECIMAL}$|^[-+]?(0[xX].*[pP]|[0-9.]+_[0-9])`;
 
 /** Parses a constant number. An integer keeps all of its digits. */
-function exactNumber(text: string): Expr {
+function exactNumber(text: string): IrExpr {
   const number = /^[-+]?\d+$/.test(text) ? BigInt(text.replace('+', '')) : Number(text);
   if (typeof number === 'number' && !Number.isFinite(number)) refuse(`the number \`${text}\` has no translation`);
   return constantExpr(typeof number === 'bigint' || Number.isInteger(number) ? normalizeInt(BigInt(number)) : number);
 }
 
 /** Translates `to_number` of a string, which is undefined unless that is a number. */
-function parsed(text: Expr, note: Note): Flow<Expr> {
-  const known = constant(text);
-  if (known !== undefined) return new RegExp(NUMBER).test(known) ? single(exactNumber(known)) : NONE;
+function parsed(text: IrExpr, note: NoteDifference): Flow<IrExpr> {
+  const known = stringLiteralOf(text);
+  if (known !== undefined) return new RegExp(NUMBER).test(known) ? single(exactNumber(known)) : NO_SOLUTION;
   note(ROUNDING);
   return when(method(text, 'matches', BOOL, NUMBER), single(call('double', DOUBLE, text)));
 }
 
-function toNumber(value: Value, note: Note): Flow<Value> {
+function toNumber(value: RegoValue, note: NoteDifference): Flow<RegoValue> {
   const cases = all([
     asKind(value, 'number'),
     bind(asKind(value, 'string'), (text) => parsed(text, note)),
@@ -62,10 +62,10 @@ const MULTIPLES: readonly (readonly [string, bigint])[] = [...'kmgtpe'].flatMap(
  * Translates `units.parse_bytes` (`isBytes`) or `units.parse`. The first takes `1.5GiB` in any case, and drops the
  * fraction of a byte. In the second, `m` is a thousandth. Both ignore quotes, and are undefined for any other text.
  */
-function parseUnits(given: Expr, isBytes: boolean, note: Note): Flow<Value> {
+function parseUnits(given: IrExpr, isBytes: boolean, note: NoteDifference): Flow<RegoValue> {
   const pattern = `^${DECIMAL}([kmgtpeKMGTPE][iI]?${isBytes ? '[bB]?' : ''})?$`;
-  const known = constant(given)?.replaceAll('"', '');
-  if (known !== undefined) return new RegExp(pattern).test(known) ? constantAmount(known, isBytes, note) : NONE;
+  const known = stringLiteralOf(given)?.replaceAll('"', '');
+  if (known !== undefined) return new RegExp(pattern).test(known) ? constantAmount(known, isBytes, note) : NO_SOLUTION;
 
   note(ROUNDING);
   const text = given.type.isQuantity ? given : method(given, 'replace', STRING, '"', '');
@@ -73,7 +73,7 @@ function parseUnits(given: Expr, isBytes: boolean, note: Note): Flow<Value> {
 }
 
 /** Multiplies the number in a valid constant by its unit. */
-function constantAmount(text: string, isBytes: boolean, note: Note): Flow<Value> {
+function constantAmount(text: string, isBytes: boolean, note: NoteDifference): Flow<RegoValue> {
   const [, amount = '', unit = ''] = /^(.*?)([a-z]*)$/i.exec(text) ?? [];
   const multiple = new Map(MULTIPLES).get(unit.toLowerCase().replace('b', '')) ?? 1n;
   const isMilli = !isBytes && unit === 'm';
@@ -85,7 +85,7 @@ function constantAmount(text: string, isBytes: boolean, note: Note): Flow<Value>
 }
 
 /** Builds the same for a valid text of the request, with the unit looked up in the variable `multiples`. */
-function computedAmount(text: Expr, isBytes: boolean): Expr {
+function computedAmount(text: IrExpr, isBytes: boolean): IrExpr {
   const rows = [['', 1n] as const, ...MULTIPLES].map(
     ([unit, factor]) => [unit, constantExpr(double(Number(factor)))] as const,
   );
@@ -102,7 +102,7 @@ function computedAmount(text: Expr, isBytes: boolean): Expr {
 }
 
 /** Rounds a constant. Any other expression is returned as it is. */
-function rounded(number: Expr, round: (value: number) => number): Expr {
+function rounded(number: IrExpr, round: (value: number) => number): IrExpr {
   return typeof number.value === 'number' ? constantExpr(normalizeInt(BigInt(round(number.value)))) : number;
 }
 
@@ -115,7 +115,7 @@ function rounding(round: (value: number) => number, operator: '<' | '>'): Builti
     if (number.kind === 'literal' || number.type.numeric === 'int') return rounded(number, round);
     const whole = call('int', INTEGER, number);
     const further = node('operator', operator === '<' ? '-' : '+', [whole, 1], INTEGER);
-    return typed(choose(compare(number, operator, asDouble(whole)), further, whole), INTEGER);
+    return typed(choose(buildComparison(number, operator, asDouble(whole)), further, whole), INTEGER);
   });
 }
 
@@ -128,7 +128,9 @@ export const NUMBERS: Builtins = {
   rem: operation('%'),
   abs: onKinds(['number'], ([number], note) =>
     merged(
-      asValues(all([when(compare(number, '<', 0), arithmetic(constantExpr(0), '-', number, note)), single(number)])),
+      asValues(
+        all([when(buildComparison(number, '<', 0), arithmetic(constantExpr(0), '-', number, note)), single(number)]),
+      ),
     ),
   ),
   floor: rounding(Math.floor, '<'),

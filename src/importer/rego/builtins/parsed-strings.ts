@@ -7,7 +7,7 @@
 import { folded } from '../../ir/constants.ts';
 import { call, method } from '../../ir/expr.ts';
 import { and, choose, or } from '../../ir/logic.ts';
-import { BOOL, DYN, type Expr, INTEGER } from '../../ir/types.ts';
+import { BOOL, DYN, INTEGER, type IrExpr } from '../../ir/types.ts';
 import { single, when } from '../flow/flow.ts';
 import { computed } from '../values/value.ts';
 import { type Builtins, onKinds } from './builtin.ts';
@@ -17,7 +17,7 @@ import { stringMethod } from './strings.ts';
 const UNUSUAL_ADDRESS = '^[0:]+:[fF]{4}:|/0[0-9]';
 
 /** Builds the guard for an address: it passes one of these CEL functions, or has a spelling that only OPA reads. */
-function isReadable(text: Expr, ...tests: readonly string[]): Expr {
+function isReadable(text: IrExpr, ...tests: readonly string[]): IrExpr {
   return or(
     ...tests.map((name) => folded(call(name, BOOL, text))),
     stringMethod(text, 'matches', BOOL, UNUSUAL_ADDRESS),
@@ -32,7 +32,7 @@ export const PARSED_STRINGS: Builtins = {
     note(
       'if its Rego reads an IPv4 address in IPv6 form, or a prefix length with a leading zero, the request is denied',
     );
-    const contains = (name: string): Expr => method(call('cidr', DYN, network), name, BOOL, part);
+    const contains = (name: string): IrExpr => method(call('cidr', DYN, network), name, BOOL, part);
     const result = choose(stringMethod(part, 'contains', BOOL, '/'), contains('containsCIDR'), contains('containsIP'));
     return when(and(isReadable(network, 'isCIDR'), isReadable(part, 'isIP', 'isCIDR')), single(computed(result)));
   }),

@@ -5,14 +5,14 @@
 
 import { RE2JS } from 're2js';
 import { refuse } from '../../input.ts';
-import { constant, EMPTY, literal, local, method, typed } from '../../ir/expr.ts';
+import { EMPTY_LIST, literal, local, method, stringLiteralOf, typed } from '../../ir/expr.ts';
 import { choose, concat, not } from '../../ir/logic.ts';
 import { loop } from '../../ir/loops.ts';
-import { BOOL, type Expr, listType, STRING } from '../../ir/types.ts';
-import { all, bind, combined, type Flow, leavesOf, NONE, provided, single, when } from '../flow/flow.ts';
-import { asKind, valuesOf } from '../values/access.ts';
-import { computed, fromJson, isConstant, stringIn, tuple, type Value } from '../values/value.ts';
-import { type Builtins, constantText, onKinds, onValues } from './builtin.ts';
+import { BOOL, type IrExpr, listType, STRING } from '../../ir/types.ts';
+import { all, bind, combineFlows, type Flow, leavesOf, NO_SOLUTION, provided, single, when } from '../flow/flow.ts';
+import { asKind, iterateValues } from '../values/access.ts';
+import { computed, fromJson, isConstant, type RegoValue, stringIn, tuple } from '../values/value.ts';
+import { type Builtins, onKinds, onValues, requireConstantString } from './builtin.ts';
 import { submatches } from './regex-parts.ts';
 import { escapedInClass, lengthOf, offset, split, stringMethod } from './strings.ts';
 
@@ -34,12 +34,12 @@ export const COMPUTED_PATTERN = 'a regular expression is computed: if it is not 
 export const INVALID_PATTERN = 'a regular expression is not valid, so no text matches it, as in Gatekeeper';
 
 const MATCH = onKinds(['string', 'string'], ([pattern, text], note) => {
-  const known = constant(pattern);
+  const known = stringLiteralOf(pattern);
   if (known === undefined) note(COMPUTED_PATTERN);
   if (known === '') return literal(true);
   if (known === undefined || isValid(known)) return stringMethod(text, 'matches', BOOL, pattern);
   note(`${INVALID_PATTERN}: \`${known}\``);
-  return NONE;
+  return NO_SOLUTION;
 });
 
 /** Returns the class of all other characters, if the pattern is one class with a `+`: `[^,;]` for `[,;]+`. */
@@ -54,8 +54,8 @@ function complementOf(pattern: string): string | undefined {
  * Splits a text at the runs of a class, by finding the runs of the `others`. A separator at an end of the text has an
  * empty part beside it.
  */
-function splitByClass(pattern: string, others: string, text: Expr): Value {
-  const emptyIf = (end: string): Expr => choose(stringMethod(text, 'matches', BOOL, end), literal(['']), EMPTY);
+function splitByClass(pattern: string, others: string, text: IrExpr): RegoValue {
+  const emptyIf = (end: string): IrExpr => choose(stringMethod(text, 'matches', BOOL, end), literal(['']), EMPTY_LIST);
   const runs = method(text, 'findAll', listType(STRING), `${others}+`);
   return computed(typed(concat(emptyIf(`^(?:${pattern}|$)`), runs, emptyIf(`${pattern}$`)), listType(STRING)));
 }
@@ -64,7 +64,7 @@ function splitByClass(pattern: string, others: string, text: Expr): Value {
  * Translates `regex.split`, which CEL lacks, for three forms of pattern: a plain text, a run of the characters of one
  * class, or one character with optional white space around it, such as `\s*,\s*`. Refuses any other.
  */
-function splitBy(pattern: string, text: Expr): Value {
+function splitBy(pattern: string, text: IrExpr): RegoValue {
   if (/^(?:[^\\.+*?()|[\]{}^$]|\\[^\w\s])+$/.test(pattern))
     return split(text, literal(pattern.replace(/\\(.)/g, '$1')));
 
@@ -112,19 +112,21 @@ function globSource(glob: string, delimiters: string): string {
 }
 
 /** Translates `glob.match`. The delimiters are single characters. An empty array means `.`, and `null` means none. */
-function globMatch(pattern: Value, delimiters: Value, subject: Value): Flow<Value> {
+function globMatch(pattern: RegoValue, delimiters: RegoValue, subject: RegoValue): Flow<RegoValue> {
   if (!isConstant(delimiters)) refuse('the delimiters of a glob must be constants');
 
-  const given = leavesOf(valuesOf(delimiters, 'members')).map(stringIn);
+  const given = leavesOf(iterateValues(delimiters, 'members')).map(stringIn);
   const isNull = delimiters.kind === 'computed' && delimiters.expr.value === null;
   if (!isNull && (delimiters.kind !== 'tuple' || given.some((delimiter) => [...(delimiter ?? '')].length !== 1)))
-    return NONE;
+    return NO_SOLUTION;
 
   const characters = isNull ? '' : given.join('') || '.';
-  return bind(combined([asKind(pattern, 'string'), asKind(subject, 'string')]), ([glob, text]) =>
+  return bind(combineFlows([asKind(pattern, 'string'), asKind(subject, 'string')]), ([glob, text]) =>
     glob && text
-      ? single(computed(stringMethod(text, 'matches', BOOL, globSource(constantText(glob, 'a glob'), characters))))
-      : NONE,
+      ? single(
+          computed(stringMethod(text, 'matches', BOOL, globSource(requireConstantString(glob, 'a glob'), characters))),
+        )
+      : NO_SOLUTION,
   );
 }
 
@@ -132,8 +134,8 @@ function globMatch(pattern: Value, delimiters: Value, subject: Value): Flow<Valu
  * Continues with `next` if the pattern is valid, and is undefined otherwise. Throws `Unsupported` if it is not a
  * constant.
  */
-function withPattern(expr: Expr, next: (pattern: string) => Flow<Value>): Flow<Value> {
-  const pattern = constantText(expr, 'this regular expression');
+function withPattern(expr: IrExpr, next: (pattern: string) => Flow<RegoValue>): Flow<RegoValue> {
+  const pattern = requireConstantString(expr, 'this regular expression');
   return provided(literal(isValid(pattern)), () => next(pattern));
 }
 
@@ -141,7 +143,7 @@ export const PATTERNS: Builtins = {
   'regex.match': MATCH,
   re_match: MATCH,
   'regex.is_valid': onKinds(['string'], ([pattern]) =>
-    literal(isValid(constantText(pattern, 'this regular expression'))),
+    literal(isValid(requireConstantString(pattern, 'this regular expression'))),
   ),
   'regex.split': onKinds(['string', 'string'], ([expr, text]) =>
     withPattern(expr, (pattern) => single(splitBy(pattern, text))),

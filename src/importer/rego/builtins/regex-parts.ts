@@ -9,7 +9,7 @@
 import { RE2JS } from 're2js';
 import { refuse } from '../../input.ts';
 import { literal } from '../../ir/expr.ts';
-import { type Expr, STRING } from '../../ir/types.ts';
+import { type IrExpr, STRING } from '../../ir/types.ts';
 import { escapedInClass, lengthOf, offset, stringMethod } from './strings.ts';
 
 /** What matches one character, with its quantifier. */
@@ -63,7 +63,7 @@ function partsOf(pattern: string): Parts | undefined {
  * Builds the length of what the atoms match at one end of `match`. `atoms` run from the group to that end. Returns
  * `undefined` if the length does not follow from the match.
  */
-function lengthBeside(match: Expr, atoms: readonly Atom[], end: 'start' | 'finish'): Expr | undefined {
+function lengthBeside(match: IrExpr, atoms: readonly Atom[], end: 'start' | 'finish'): IrExpr | undefined {
   if (atoms.every(({ isRepeated }) => !isRepeated)) return literal(atoms.length);
 
   // The atom beside the group must be one literal character, and the atoms must match that a fixed number of times.
@@ -81,7 +81,7 @@ function lengthBeside(match: Expr, atoms: readonly Atom[], end: 'start' | 'finis
  * Builds the whole match and each group, for a text that matches. The pattern is anchored, so it matches at most once.
  * Throws `Unsupported`.
  */
-export function submatches(text: Expr, pattern: string): readonly Expr[] {
+export function submatches(text: IrExpr, pattern: string): readonly IrExpr[] {
   const fail = (): never =>
     refuse(
       `CEL finds no groups of a regular expression, and those of \`${pattern}\` do not follow from the whole match`,

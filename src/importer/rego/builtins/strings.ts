@@ -5,35 +5,35 @@
 
 import { refuse } from '../../input.ts';
 import { folded } from '../../ir/constants.ts';
-import { arg, call, constant, isOperator, literal, method, node, same, TRUE } from '../../ir/expr.ts';
-import { and, choose, compare, concat, not, sizeOf } from '../../ir/logic.ts';
-import { replaced } from '../../ir/strings.ts';
-import { BOOL, type Expr, INTEGER, listType, STRING } from '../../ir/types.ts';
+import { arg, call, isOperator, literal, method, node, same, stringLiteralOf, TRUE } from '../../ir/expr.ts';
+import { and, buildComparison, choose, concat, not, sizeExpr } from '../../ir/logic.ts';
+import { replaceAllPairs } from '../../ir/strings.ts';
+import { BOOL, INTEGER, type IrExpr, listType, STRING } from '../../ir/types.ts';
 import { all, bind, type Flow, mapLeaves, provided, single, when } from '../flow/flow.ts';
-import { exists } from '../flow/tidy.ts';
-import { asKind, valuesOf } from '../values/access.ts';
+import { solutionExists } from '../flow/tidy.ts';
+import { asKind, iterateValues } from '../values/access.ts';
 import { membersAsList } from '../values/materialize.ts';
 import { hasKind } from '../values/types.ts';
-import { computed, fromJson, isSet, stringIn, type Value } from '../values/value.ts';
-import { type Builtin, type Builtins, constantText, onKinds, onValues } from './builtin.ts';
+import { computed, fromJson, isSet, type RegoValue, stringIn } from '../values/value.ts';
+import { type Builtin, type Builtins, onKinds, onValues, requireConstantString } from './builtin.ts';
 
 /** Builds a method call, which is folded if its target and arguments are constants. */
 export function stringMethod(
-  target: Expr,
+  target: IrExpr,
   name: string,
-  type: Expr['type'],
-  ...args: readonly (Expr | string | number)[]
-): Expr {
+  type: IrExpr['type'],
+  ...args: readonly (IrExpr | string | number)[]
+): IrExpr {
   return { ...folded(method(target, name, type, ...args)), type };
 }
 
-export function lengthOf(text: Expr): Expr {
-  const known = constant(text);
-  return { ...(known === undefined ? sizeOf(text) : literal([...known].length)), type: INTEGER };
+export function lengthOf(text: IrExpr): IrExpr {
+  const known = stringLiteralOf(text);
+  return { ...(known === undefined ? sizeExpr(text) : literal([...known].length)), type: INTEGER };
 }
 
 /** Builds `a + b` or `a - b` for two ints, and folds constants. */
-export function offset(a: Expr, operator: '+' | '-', b: Expr): Expr {
+export function offset(a: IrExpr, operator: '+' | '-', b: IrExpr): IrExpr {
   if (b.value === 0) return a;
   if (typeof a.value !== 'number' || typeof b.value !== 'number') return node('operator', operator, [a, b], INTEGER);
   return { ...literal(operator === '+' ? a.value + b.value : a.value - b.value), type: INTEGER };
@@ -50,24 +50,25 @@ function partTest(name: string): Builtin {
  * Translates `substring(text, start, length)`. Rego cuts a start or a length that is too large, where CEL fails, so
  * both get a guard. A negative length means up to the end, and a negative start is undefined.
  */
-function substring(text: Expr, start: Expr, length: Expr): Flow<Value> {
+function substring(text: IrExpr, start: IrExpr, length: IrExpr): Flow<RegoValue> {
   const size = lengthOf(text);
   // `count(text) - 2` is the usual way to the end of a text, and never beyond it.
-  const fromEnd = (index: Expr): number | undefined => {
+  const fromEnd = (index: IrExpr): number | undefined => {
     const distance = isOperator(index, '-') && same(arg(index, 0), size) ? arg(index, 1).value : undefined;
     return typeof distance === 'number' && distance > 0 ? distance : undefined;
   };
 
   const end = start.value === 0 ? length : offset(start, '+', length);
   const toEnd = start.value === 0 ? text : stringMethod(text, 'substring', STRING, start);
-  const isNotNegative = (index: Expr): Expr => {
+  const isNotNegative = (index: IrExpr): IrExpr => {
     const distance = fromEnd(index);
-    return distance === undefined ? compare(index, '>=', 0) : compare(size, '>', distance - 1);
+    return distance === undefined ? buildComparison(index, '>=', 0) : buildComparison(size, '>', distance - 1);
   };
 
-  const isCut = and(isNotNegative(length), fromEnd(end) ? TRUE : compare(end, '<', size));
+  const isCut = and(isNotNegative(length), fromEnd(end) ? TRUE : buildComparison(end, '<', size));
   const part = choose(isCut, stringMethod(text, 'substring', STRING, start, end), toEnd);
-  const result = start.value === 0 || fromEnd(start) ? part : choose(compare(start, '<', size), part, literal(''));
+  const result =
+    start.value === 0 || fromEnd(start) ? part : choose(buildComparison(start, '<', size), part, literal(''));
   return when(isNotNegative(start), single(computed(result)));
 }
 
@@ -77,44 +78,44 @@ export function escapedInClass(characters: string): string {
 }
 
 /** Builds a text without what a regular expression matches at its start. */
-export function withoutLeading(text: Expr, pattern: string): Expr {
+export function withoutLeading(text: IrExpr, pattern: string): IrExpr {
   return stringMethod(text, 'substring', STRING, lengthOf(stringMethod(text, 'find', STRING, `^${pattern}`)));
 }
 
-export function withoutTrailing(text: Expr, pattern: string): Expr {
+export function withoutTrailing(text: IrExpr, pattern: string): IrExpr {
   const end = offset(lengthOf(text), '-', lengthOf(stringMethod(text, 'find', STRING, `${pattern}$`)));
   return stringMethod(text, 'substring', STRING, 0, end);
 }
 
 /** Declares a `trim` function. `trim` gets the constant characters to remove, escaped for a character class. */
-function trimming(trim: (text: Expr, characters: string) => Expr): Builtin {
+function trimming(trim: (text: IrExpr, characters: string) => IrExpr): Builtin {
   return onKinds(['string', 'string'], ([text, cutset]) => {
-    const characters = escapedInClass(constantText(cutset, 'the characters to trim'));
+    const characters = escapedInClass(requireConstantString(cutset, 'the characters to trim'));
     return characters === '' ? text : trim(text, characters);
   });
 }
 
-export function split(text: Expr, separator: Expr): Value {
-  const whole = constant(text);
-  const by = constant(separator);
+export function split(text: IrExpr, separator: IrExpr): RegoValue {
+  const whole = stringLiteralOf(text);
+  const by = stringLiteralOf(separator);
   if (whole !== undefined && by !== undefined) return fromJson(by === '' ? [...whole] : whole.split(by));
   return computed(method(text, 'split', listType(STRING), separator));
 }
 
 /** Continues with `next`, under the test that the value is an array or a set of nothing but strings. */
-function whenStrings(value: Value, next: (collection: Value) => Flow<Value>): Flow<Value> {
+function whenStrings(value: RegoValue, next: (collection: RegoValue) => Flow<RegoValue>): Flow<RegoValue> {
   const lists =
     value.kind === 'tuple' || (value.kind === 'collection' && value.shape !== 'object') ? single(value) : undefined;
   return bind(lists ?? mapLeaves(asKind(value, 'list'), computed), (list) => {
-    const isNoString = (item: Value): Expr =>
+    const isNoString = (item: RegoValue): IrExpr =>
       item.kind === 'computed' ? not(hasKind(item.expr, 'string')) : literal(true);
-    const nonStrings = bind(valuesOf(list, 'members'), (item) => when(isNoString(item), single(item)));
-    return provided(not(exists(nonStrings)), () => next(list));
+    const nonStrings = bind(iterateValues(list, 'members'), (item) => when(isNoString(item), single(item)));
+    return provided(not(solutionExists(nonStrings)), () => next(list));
   });
 }
 
 /** Translates `concat(separator, list)` for an array or a set of strings. A set is joined in its sorted order. */
-function joined(separator: Expr, list: Value): Flow<Value> {
+function joined(separator: IrExpr, list: RegoValue): Flow<RegoValue> {
   const constants = list.kind === 'collection' ? list.constants : undefined;
   const items = list.kind === 'tuple' ? list.items : constants;
   if (items) {
@@ -138,16 +139,17 @@ function joined(separator: Expr, list: Value): Flow<Value> {
  * with this name. Each argument is a string, or an array or a set of strings.
  */
 function anyMatch(name: string): Builtin {
-  const texts = (value: Value): Flow<Expr> => {
-    const items = whenStrings(value, (list) => valuesOf(list, 'members'));
+  const texts = (value: RegoValue): Flow<IrExpr> => {
+    const items = whenStrings(value, (list) => iterateValues(list, 'members'));
     return all([asKind(value, 'string'), bind(items, (item) => asKind(item, 'string'))]);
   };
-  const isValid = (value: Value): Expr => exists(all<unknown>([asKind(value, 'string'), whenStrings(value, single)]));
+  const isValid = (value: RegoValue): IrExpr =>
+    solutionExists(all<unknown>([asKind(value, 'string'), whenStrings(value, single)]));
   return onValues(['search', 'base'], ([search, base]) => {
     const matches = bind(texts(search), (text) =>
       bind(texts(base), (part) => when(stringMethod(text, name, BOOL, part), single(part))),
     );
-    return when(and(isValid(search), isValid(base)), single(computed(exists(matches))));
+    return when(and(isValid(search), isValid(base)), single(computed(solutionExists(matches))));
   });
 }
 
@@ -158,14 +160,14 @@ export const STRINGS: Builtins = {
   'strings.any_prefix_match': anyMatch('startsWith'),
   'strings.any_suffix_match': anyMatch('endsWith'),
   'strings.count': onKinds(['string', 'string'], ([text, part]) => {
-    if (constantText(part, 'the text to count') === '') return offset(lengthOf(text), '+', literal(1));
+    if (requireConstantString(part, 'the text to count') === '') return offset(lengthOf(text), '+', literal(1));
     const parts = split(text, part);
     const count =
-      parts.kind === 'tuple' ? literal(parts.items.length) : sizeOf(method(text, 'split', listType(STRING), part));
+      parts.kind === 'tuple' ? literal(parts.items.length) : sizeExpr(method(text, 'split', listType(STRING), part));
     return offset(count, '-', literal(1));
   }),
   indexof: onKinds(['string', 'string'], ([text, part]) =>
-    when(compare(part, '!=', ''), single(computed(stringMethod(text, 'indexOf', INTEGER, part)))),
+    when(buildComparison(part, '!=', ''), single(computed(stringMethod(text, 'indexOf', INTEGER, part)))),
   ),
   substring: onKinds(['string', 'integer', 'integer'], ([text, start, length]) => substring(text, start, length)),
   replace: onKinds(['string', 'string', 'string'], ([text, from, to]) =>
@@ -180,7 +182,7 @@ export const STRINGS: Builtins = {
     const [[from, to] = [], second] = pairs;
     if (from === undefined || to === undefined || second)
       return refuse('`strings.replace_n` is only translated for one constant pair');
-    return mapLeaves(asKind(text, 'string'), (whole) => computed(folded(replaced(whole, [from, to]))));
+    return mapLeaves(asKind(text, 'string'), (whole) => computed(folded(replaceAllPairs(whole, [from, to]))));
   }),
   split: onKinds(['string', 'string'], ([text, separator]) => single(split(text, separator))),
   concat: onValues(['separator', 'collection'], ([separator, collection]) =>

@@ -3,19 +3,19 @@
  * evaluated once, and its value keeps the rule's name as a variable of the policy.
  */
 
-import { type Note, refuse } from '../../input.ts';
+import { type NoteDifference, refuse } from '../../input.ts';
 import { named } from '../../ir/expr.ts';
 import { builtinArity, builtinNamed } from '../builtins/index.ts';
-import { all, bind, celName, type Flow, isNone, mapLeaves, NONE, single, when } from '../flow/flow.ts';
-import { isOpen, weightOf } from '../flow/measure.ts';
-import type { Inventory } from '../inventory.ts';
-import { at, type Clause, type Rule, stringIn } from '../syntax/ast.ts';
-import type { Program } from '../syntax/program.ts';
+import { all, bind, celName, type Flow, isNone, mapLeaves, NO_SOLUTION, single, when } from '../flow/flow.ts';
+import { readsLoopVariable, weightOf } from '../flow/measure.ts';
+import type { SyncedKinds } from '../inventory.ts';
+import { type RegoClause, type RegoRule, stringInTerm, withRegoLine } from '../syntax/ast.ts';
+import type { RegoProgram } from '../syntax/program.ts';
 import { merged } from '../values/merge.ts';
-import { collectionOf, type Entry, type Value, withinLimit } from '../values/value.ts';
+import { collectionOf, type RegoValue, type ValueEntry, withinLimit } from '../values/value.ts';
 import { solve } from './bodies.ts';
 import { checkConflicts } from './conflicts.ts';
-import { type Evaluator, type Scope, withName } from './scope.ts';
+import { type RegoEvaluator, type RegoScope, withName } from './scope.ts';
 import { entriesIn, match, objectOf } from './terms.ts';
 
 /** Terms that one constraint may evaluate. */
@@ -24,8 +24,13 @@ const MAX_STEPS = 300_000;
 const MAX_DEPTH = 30;
 
 /** Creates the evaluator for one translation of a program. It must not be used again after it has thrown. */
-export function evaluatorFor(program: Program, input: Value, inventory: Inventory, note: Note): Evaluator {
-  const cachedValues = new Map<string, Flow<Value>>();
+export function createRegoEvaluator(
+  program: RegoProgram,
+  input: RegoValue,
+  inventory: SyncedKinds,
+  note: NoteDifference,
+): RegoEvaluator {
+  const cachedValues = new Map<string, Flow<RegoValue>>();
   const active: string[] = [];
   let steps = 0;
 
@@ -38,7 +43,7 @@ export function evaluatorFor(program: Program, input: Value, inventory: Inventor
     active.pop();
     return result;
   };
-  const evaluator: Evaluator = {
+  const evaluator: RegoEvaluator = {
     input,
     inventory,
     note,
@@ -63,7 +68,7 @@ export function evaluatorFor(program: Program, input: Value, inventory: Inventor
       const builtin = rules.length === 0 ? builtinNamed(name) : undefined;
       if (evaluator.arity(name) !== args.length) refuse(`\`${shortName(name)}\` gets the wrong number of arguments`);
       if (builtin) return builtin.translate(args.map(withinLimit), note);
-      if (args.length === 0) return evaluator.rule(name) ?? NONE;
+      if (args.length === 0) return evaluator.rule(name) ?? NO_SOLUTION;
       return withinRule(name, () => resultOf(name, rules, args, evaluator));
     },
   };
@@ -78,7 +83,7 @@ function shortName(name: string): string {
  * Records in `usedRules` that a rule is used, and returns its name for the policy. Of two packages with a rule `pod`,
  * the second gets a name like `openshift_pod`.
  */
-function nameInUse(whole: string, rules: readonly Rule[], { usedRules }: Evaluator): string {
+function nameInUse(whole: string, rules: readonly RegoRule[], { usedRules }: RegoEvaluator): string {
   const short = shortName(whole);
   const isTaken = [...usedRules.values()].some(({ name }) => name === short);
   const name = usedRules.get(whole)?.name ?? (isTaken ? whole.split('.').slice(-2).join('_') : short);
@@ -86,7 +91,7 @@ function nameInUse(whole: string, rules: readonly Rule[], { usedRules }: Evaluat
   return name;
 }
 
-function emptyScope(evaluator: Evaluator): Scope {
+function emptyScope(evaluator: RegoEvaluator): RegoScope {
   return { evaluator, variables: new Map(), precision: 'members' };
 }
 
@@ -96,10 +101,10 @@ function emptyScope(evaluator: Evaluator): Scope {
  */
 function ruleValue(
   name: string,
-  rules: readonly Rule[],
-  evaluator: Evaluator,
-  known?: ReadonlyMap<string, Value>,
-): Flow<Value> {
+  rules: readonly RegoRule[],
+  evaluator: RegoEvaluator,
+  known?: ReadonlyMap<string, RegoValue>,
+): Flow<RegoValue> {
   const [form, secondForm] = new Set(rules.map((rule) => rule.form));
   if (secondForm || form === 'nested' || form === 'function')
     refuse(
@@ -108,7 +113,7 @@ function ruleValue(
 
   if (form === 'value') return resultOf(name, rules, [], evaluator);
 
-  const entries = (): Flow<Entry> =>
+  const entries = (): Flow<ValueEntry> =>
     all(rules.map(({ clauses: [clause] }) => entriesOfClause(clause, evaluator, known)));
   const value =
     form === 'set'
@@ -124,28 +129,38 @@ function ruleValue(
  * `known` has the constant fields that the caller asks for. As in OPA, they bind the variables of the head first:
  * `problem[{"field": "containers", "msg": m}]` binds `field` in `problem[{"field": field, "msg": msg}]`.
  */
-export function entriesOfClause(clause: Clause, evaluator: Evaluator, known?: ReadonlyMap<string, Value>): Flow<Entry> {
+export function entriesOfClause(
+  clause: RegoClause,
+  evaluator: RegoEvaluator,
+  known?: ReadonlyMap<string, RegoValue>,
+): Flow<ValueEntry> {
   const fields = clause.key.kind === 'object' ? clause.key.entries : [];
   const start = fields.reduce(
-    (flow: Flow<Scope>, [key, term]) => {
-      const value = known?.get(stringIn(key) ?? '');
+    (flow: Flow<RegoScope>, [key, term]) => {
+      const value = known?.get(stringInTerm(key) ?? '');
       const canBind = value && (term.kind === 'variable' || term.kind === 'scalar');
       return canBind ? bind(flow, (scope) => match(term, value, scope)) : flow;
     },
     single(emptyScope(evaluator)),
   );
-  return at(clause.place, () => bind(start, (scope) => entriesIn(clause, scope)));
+  return withRegoLine(clause.place, () => bind(start, (scope) => entriesIn(clause, scope)));
 }
 
 /**
  * Evaluates the one value of a function or rule. An `else` counts where the bodies before it have no solution, and
  * `default` where none has. Both follow from the order of the results, because `merged` takes the first.
  */
-function resultOf(name: string, rules: readonly Rule[], args: readonly Value[], evaluator: Evaluator): Flow<Value> {
-  const resultsOf = (clause: Clause): Flow<Value> =>
-    at(clause.place, () => {
+function resultOf(
+  name: string,
+  rules: readonly RegoRule[],
+  args: readonly RegoValue[],
+  evaluator: RegoEvaluator,
+): Flow<RegoValue> {
+  const resultsOf = (clause: RegoClause): Flow<RegoValue> =>
+    withRegoLine(clause.place, () => {
       const start = clause.parameters.reduce(
-        (flow: Flow<Scope>, parameter, index) => bind(flow, (scope) => match(parameter, args[index] as Value, scope)),
+        (flow: Flow<RegoScope>, parameter, index) =>
+          bind(flow, (scope) => match(parameter, args[index] as RegoValue, scope)),
         single(emptyScope(evaluator)),
       );
       return mapLeaves(
@@ -158,7 +173,7 @@ function resultOf(name: string, rules: readonly Rule[], args: readonly Value[], 
   const defaults = rules.filter(({ isDefault }) => isDefault).map(({ clauses }) => resultsOf(clauses[0]));
   checkConflicts(shortName(name), chains, evaluator.note);
   const results = all([...chains.flat(), ...defaults]);
-  if (isNone(results)) return NONE;
+  if (isNone(results)) return NO_SOLUTION;
 
   const short = nameInUse(name, rules, evaluator);
   const flow = merged(results, celName(short));
@@ -174,9 +189,10 @@ const MIN_NAMED_WEIGHT = 10;
  * Names the test of a rule or function whose only value is `true`, so that the CEL reads `variables.is_exempt`. A test
  * that reads a loop variable cannot be named.
  */
-function withNamedTest(flow: Flow<Value>, name: string, isRule: boolean): Flow<Value> {
+function withNamedTest(flow: Flow<RegoValue>, name: string, isRule: boolean): Flow<RegoValue> {
   const leaf = flow.kind === 'when' && flow.child.kind === 'single' ? flow.child.leaf : undefined;
-  if (flow.kind !== 'when' || leaf?.kind !== 'computed' || leaf.expr.value !== true || isOpen(flow.test)) return flow;
+  if (flow.kind !== 'when' || leaf?.kind !== 'computed' || leaf.expr.value !== true || readsLoopVariable(flow.test))
+    return flow;
   return isRule || weightOf(flow.test) >= MIN_NAMED_WEIGHT
     ? when(named(celName(name) ?? 'holds', flow.test), flow.child)
     : flow;

@@ -1,34 +1,34 @@
 /**
  * Defines what the evaluation of terms, bodies and rules shares. They are mutually recursive, and call each other
- * through `Evaluator` (built in rules.ts), so that their files need no cycle of imports.
+ * through `RegoEvaluator` (built in rules.ts), so that their files need no cycle of imports.
  */
 
-import type { Note } from '../../input.ts';
+import type { NoteDifference } from '../../input.ts';
 import { isOperator, local, named, unnamed } from '../../ir/expr.ts';
-import { binder, celName, type Flow, type Precision, single } from '../flow/flow.ts';
-import { isOpen, rootOf, weightOf } from '../flow/measure.ts';
-import type { Inventory } from '../inventory.ts';
-import type { Body, RegoLine, Term } from '../syntax/ast.ts';
+import { binder, celName, type Flow, type FlowPrecision, single } from '../flow/flow.ts';
+import { readsLoopVariable, rootOf, weightOf } from '../flow/measure.ts';
+import type { SyncedKinds } from '../inventory.ts';
+import type { RegoBody, RegoLine, RegoTerm } from '../syntax/ast.ts';
 import { COMPARED, isWildcard, writtenName } from '../syntax/resolve.ts';
-import { isConstant, type Value } from '../values/value.ts';
+import { isConstant, type RegoValue } from '../values/value.ts';
 
-export interface Evaluator {
-  readonly input: Value;
-  readonly inventory: Inventory;
-  readonly note: Note;
+export interface RegoEvaluator {
+  readonly input: RegoValue;
+  readonly inventory: SyncedKinds;
+  readonly note: NoteDifference;
   /** The arrays and sets of constants that got a name, in the order in which that happened. */
-  readonly namedConstants: Map<Value, string>;
+  readonly namedConstants: Map<RegoValue, string>;
   /** By whole name, the rules and functions that have had a result. */
   readonly usedRules: Map<string, UsedRule>;
   /** The solutions of a body. `results` are the terms that are evaluated in each of them. */
-  solve(body: Body, scope: Scope, results: readonly Term[]): Flow<Scope>;
+  solve(body: RegoBody, scope: RegoScope, results: readonly RegoTerm[]): Flow<RegoScope>;
   /**
    * The value of the rules with this whole name; `undefined` if there are none. `known` has fields that a caller wants
    * in a set's members.
    */
-  rule(name: string, known?: ReadonlyMap<string, Value>): Flow<Value> | undefined;
+  rule(name: string, known?: ReadonlyMap<string, RegoValue>): Flow<RegoValue> | undefined;
   /** Calls a function of the template, or a built-in one. */
-  call(name: string, args: readonly Value[]): Flow<Value>;
+  call(name: string, args: readonly RegoValue[]): Flow<RegoValue>;
   /** The number of parameters of a function, or `undefined` for an unknown name. */
   arity(name: string): number | undefined;
   /** Counts a step. Throws `Unsupported` after too many. */
@@ -43,20 +43,20 @@ export interface UsedRule {
 }
 
 /** The state at one place in a body: the bound variables, and how exactly the consumer needs the solutions. */
-export interface Scope {
-  readonly evaluator: Evaluator;
-  readonly variables: ReadonlyMap<string, Value>;
-  readonly precision: Precision;
+export interface RegoScope {
+  readonly evaluator: RegoEvaluator;
+  readonly variables: ReadonlyMap<string, RegoValue>;
+  readonly precision: FlowPrecision;
 }
 
 /** One solution of a term, with the variables that it has bound. */
 export interface Solution {
-  readonly value: Value;
-  readonly scope: Scope;
+  readonly value: RegoValue;
+  readonly scope: RegoScope;
 }
 
 /** Returns the author's name of a variable, or `undefined` for `_` and for any other term. */
-export function nameOf(term: Term | undefined): string | undefined {
+export function authorsNameOf(term: RegoTerm | undefined): string | undefined {
   return term?.kind === 'variable' && !isWildcard(term) ? writtenName(term.name) : undefined;
 }
 
@@ -69,7 +69,12 @@ const MIN_NAMED_WEIGHT = 5;
  *
  * The value of a rule (`isRule`) always keeps its name, unless it is a short path to something other than a list.
  */
-export function withName(value: Value, authorName: string, { namedConstants }: Evaluator, isRule = false): Flow<Value> {
+export function withName(
+  value: RegoValue,
+  authorName: string,
+  { namedConstants }: RegoEvaluator,
+  isRule = false,
+): Flow<RegoValue> {
   const name = celName(authorName) ?? 'value';
   if (value.kind !== 'computed' && isConstant(value) && !namedConstants.has(value)) namedConstants.set(value, name);
   if (value.kind === 'collection') return single({ ...value, name: isRule ? name : (value.name ?? name) });
@@ -79,9 +84,10 @@ export function withName(value: Value, authorName: string, { namedConstants }: E
   if (authorName === COMPARED && isOperator(expr, '?') && expr.type.kind === 'dyn') return single(value);
   const isPath = rootOf(expr).args.length === 0;
   // `object.metadata.name` is as short as a variable, and says more.
-  if (isPath && expr.type.kind !== 'list' && weightOf(expr) <= MIN_NAMED_WEIGHT && !isOpen(expr)) return single(value);
-  if (!isRule && ((isPath && !isOpen(expr)) || weightOf(expr) < MIN_NAMED_WEIGHT)) return single(value);
-  if (!isOpen(expr))
+  if (isPath && expr.type.kind !== 'list' && weightOf(expr) <= MIN_NAMED_WEIGHT && !readsLoopVariable(expr))
+    return single(value);
+  if (!isRule && ((isPath && !readsLoopVariable(expr)) || weightOf(expr) < MIN_NAMED_WEIGHT)) return single(value);
+  if (!readsLoopVariable(expr))
     return single({ ...value, expr: expr.kind === 'named' && !isRule ? expr : named(name, unnamed(expr)) });
 
   const item = local(name, expr.type);

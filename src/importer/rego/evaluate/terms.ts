@@ -3,35 +3,35 @@
  *
  * A term can have any number of solutions, and can bind variables: `containers[i]` has one for each item, and binds
  * `i`. So each result is a flow, and each leaf has its own scope. A *pattern* is a term with an unbound variable
- * (`isPattern`).
+ * (`bindsVariable`).
  */
 
-import { type Note, refuse } from '../../input.ts';
-import { asArray, asObject } from '../builtins/collections.ts';
-import { all, bind, type Flow, mapLeaves, type Precision, provided, single, when } from '../flow/flow.ts';
+import { type NoteDifference, refuse } from '../../input.ts';
+import { asArray, whereObject } from '../builtins/collections.ts';
+import { all, bind, type Flow, type FlowPrecision, mapLeaves, provided, single, when } from '../flow/flow.ts';
 import { type InventoryStep, inventoryObjects, inventoryPart } from '../inventory.ts';
-import { type Comprehension, stringIn as stringOfTerm, type Term } from '../syntax/ast.ts';
-import { isPattern } from '../syntax/order.ts';
+import { type RegoComprehension, type RegoTerm, stringInTerm as stringOfTerm } from '../syntax/ast.ts';
+import { bindsVariable } from '../syntax/order.ts';
 import { isWildcard, writtenName } from '../syntax/resolve.ts';
-import { entriesOf, member, valuesOf } from '../values/access.ts';
-import { equal } from '../values/equality.ts';
+import { iterateEntries, iterateValues, member } from '../values/access.ts';
+import { regoEquals } from '../values/equality.ts';
 import {
   collectionOf,
-  type Entry,
   fromJson,
   isConstant,
+  type RegoValue,
   stringIn,
   struct,
   tuple,
-  type Value,
+  type ValueEntry,
 } from '../values/value.ts';
 import { checkKeyConflicts } from './conflicts.ts';
-import { nameOf, type Scope, type Solution, withName } from './scope.ts';
+import { authorsNameOf, type RegoScope, type Solution, withName } from './scope.ts';
 
-type Reference = Extract<Term, { kind: 'reference' }>;
+type Reference = Extract<RegoTerm, { kind: 'reference' }>;
 
 /** Pairs each value with a scope. */
-function within(scope: Scope, values: Flow<Value>): Flow<Solution> {
+function within(scope: RegoScope, values: Flow<RegoValue>): Flow<Solution> {
   return mapLeaves(values, (value) => ({ value, scope }));
 }
 
@@ -39,7 +39,7 @@ function within(scope: Scope, values: Flow<Value>): Flow<Solution> {
  * Evaluates a term. `name` is that of the variable that will get the value, and names the variable of a loop. Throws
  * `Unsupported`.
  */
-export function evaluate(term: Term, scope: Scope, name?: string): Flow<Solution> {
+export function evaluateTerm(term: RegoTerm, scope: RegoScope, name?: string): Flow<Solution> {
   const { evaluator } = scope;
   evaluator.spend();
   switch (term.kind) {
@@ -55,7 +55,7 @@ export function evaluate(term: Term, scope: Scope, name?: string): Flow<Solution
       return single({ value: evaluator.input, scope });
     case 'reference':
       if (term.head.kind === 'root' && term.head.name === 'data') return inData(term, scope, name);
-      return bind(evaluate(term.head, scope), (head) => follow(head, term.path, name));
+      return bind(evaluateTerm(term.head, scope), (head) => follow(head, term.path, name));
     case 'array':
       return withAll(term.items, scope, (items) => single(tuple(items)));
     case 'set':
@@ -63,8 +63,8 @@ export function evaluate(term: Term, scope: Scope, name?: string): Flow<Solution
     case 'object':
       return withAll(term.entries.flat(), scope, (parts) => {
         const entries = term.entries.map((_, index) => ({
-          key: parts[2 * index] as Value,
-          value: parts[2 * index + 1] as Value,
+          key: parts[2 * index] as RegoValue,
+          value: parts[2 * index + 1] as RegoValue,
         }));
         return single(objectOf(() => all(entries.map(single)), evaluator.note));
       });
@@ -77,14 +77,17 @@ export function evaluate(term: Term, scope: Scope, name?: string): Flow<Solution
 
 /** Evaluates terms from left to right, and calls `result` for each combination of their values. */
 function withAll(
-  terms: readonly Term[],
-  start: Scope,
-  result: (values: readonly Value[]) => Flow<Value>,
+  terms: readonly RegoTerm[],
+  start: RegoScope,
+  result: (values: readonly RegoValue[]) => Flow<RegoValue>,
 ): Flow<Solution> {
-  let flow: Flow<{ readonly values: readonly Value[]; readonly scope: Scope }> = single({ values: [], scope: start });
+  let flow: Flow<{ readonly values: readonly RegoValue[]; readonly scope: RegoScope }> = single({
+    values: [],
+    scope: start,
+  });
   for (const term of terms)
     flow = bind(flow, ({ values, scope }) =>
-      mapLeaves(evaluate(term, scope), (next) => ({ values: [...values, next.value], scope: next.scope })),
+      mapLeaves(evaluateTerm(term, scope), (next) => ({ values: [...values, next.value], scope: next.scope })),
     );
   return bind(flow, ({ values, scope }) => within(scope, result(values)));
 }
@@ -93,7 +96,7 @@ function withAll(
  * Builds an object from its entries: a struct if they are unconditional and their keys are distinct constant strings,
  * and otherwise a collection.
  */
-export function objectOf(entries: () => Flow<Entry>, note: Note): Value {
+export function objectOf(entries: () => Flow<ValueEntry>, note: NoteDifference): RegoValue {
   const flow = entries();
   const fields = (flow.kind === 'all' ? flow.branches : [flow]).map((branch) => {
     const key = branch.kind === 'single' ? stringIn(branch.leaf.key) : undefined;
@@ -109,25 +112,28 @@ export function objectOf(entries: () => Flow<Entry>, note: Note): Value {
 }
 
 /** Solves a body, and evaluates the key and the value in each solution. */
-export function entriesIn({ key, value, body }: Omit<Comprehension, 'kind' | 'shape'>, scope: Scope): Flow<Entry> {
+export function entriesIn(
+  { key, value, body }: Omit<RegoComprehension, 'kind' | 'shape'>,
+  scope: RegoScope,
+): Flow<ValueEntry> {
   return bind(scope.evaluator.solve(body, scope, [key, value]), (solved) =>
-    bind(evaluate(key, solved), (first) =>
-      mapLeaves(evaluate(value, first.scope), (second) => ({ key: first.value, value: second.value })),
+    bind(evaluateTerm(key, solved), (first) =>
+      mapLeaves(evaluateTerm(value, first.scope), (second) => ({ key: first.value, value: second.value })),
     ),
   );
 }
 
-function comprehension(term: Comprehension, scope: Scope): Value {
-  const entries = (precision: Precision): Flow<Entry> => entriesIn(term, { ...scope, precision });
+function comprehension(term: RegoComprehension, scope: RegoScope): RegoValue {
+  const entries = (precision: FlowPrecision): Flow<ValueEntry> => entriesIn(term, { ...scope, precision });
   if (term.shape === 'object') return objectOf(() => entries('members'), scope.evaluator.note);
   return collectionOf(term.shape, (precision) => mapLeaves(entries(precision), ({ value }) => value));
 }
 
 /**
  * Follows the steps of a reference from a value. A step that is a pattern loops over all keys, and any other reads one.
- * `name` is as in `evaluate`.
+ * `name` is as in `evaluateTerm`.
  */
-function follow(from: Solution, path: readonly Term[], name: string | undefined): Flow<Solution> {
+function follow(from: Solution, path: readonly RegoTerm[], name: string | undefined): Flow<Solution> {
   const [step, ...laterSteps] = path;
   if (!step) return single(from);
 
@@ -136,17 +142,17 @@ function follow(from: Solution, path: readonly Term[], name: string | undefined)
 
   const itemName = laterSteps.length === 0 ? name : undefined;
   const next = (): Flow<Solution> => {
-    if (!isPattern(step, scope.variables))
-      return bind(evaluate(step, scope), (key) => within(key.scope, member(value, key.value)));
-    if (isWildcard(step)) return within(scope, valuesOf(value, scope.precision, itemName));
-    return bind(entriesOf(value, scope.precision, { key: nameOf(step), value: itemName }), (entry) =>
+    if (!bindsVariable(step, scope.variables))
+      return bind(evaluateTerm(step, scope), (key) => within(key.scope, member(value, key.value)));
+    if (isWildcard(step)) return within(scope, iterateValues(value, scope.precision, itemName));
+    return bind(iterateEntries(value, scope.precision, { key: authorsNameOf(step), value: itemName }), (entry) =>
       mapLeaves(match(step, entry.key, scope), (bound) => ({ value: entry.value, scope: bound })),
     );
   };
 
   return bind(next(), (solution) => {
     // A loop over constants is unrolled, so each of its items is a step.
-    if (isPattern(step, scope.variables)) scope.evaluator.spend();
+    if (bindsVariable(step, scope.variables)) scope.evaluator.spend();
     return follow(solution, laterSteps, name);
   });
 }
@@ -155,7 +161,7 @@ function follow(from: Solution, path: readonly Term[], name: string | undefined)
  * Evaluates a reference into `data`. Outside of the inventory, its shortest prefix that names a rule is evaluated, and
  * the other steps read that value.
  */
-function inData({ path }: Reference, scope: Scope, name: string | undefined): Flow<Solution> {
+function inData({ path }: Reference, scope: RegoScope, name: string | undefined): Flow<Solution> {
   const names = path.map(stringOfTerm);
   if (names[0] === 'inventory') return inInventory([fromJson(names[1] ?? null)], path.slice(2), scope, name);
 
@@ -176,7 +182,7 @@ function inData({ path }: Reference, scope: Scope, name: string | undefined): Fl
  * Returns the constant fields of a pattern such as `{"field": "containers", "msg": msg}`, or `undefined` if it has
  * none.
  */
-function knownFields(step: Term | undefined, scope: Scope): ReadonlyMap<string, Value> | undefined {
+function knownFields(step: RegoTerm | undefined, scope: RegoScope): ReadonlyMap<string, RegoValue> | undefined {
   if (step?.kind !== 'object') return undefined;
   const fields = step.entries.flatMap(([key, term]) => {
     const value =
@@ -192,15 +198,15 @@ function knownFields(step: Term | undefined, scope: Scope): ReadonlyMap<string, 
  * `known` are the first of these keys. `path` has the others, and can go on into the object.
  */
 function inInventory(
-  known: readonly Value[],
-  path: readonly Term[],
-  start: Scope,
+  known: readonly RegoValue[],
+  path: readonly RegoTerm[],
+  start: RegoScope,
   name: string | undefined,
 ): Flow<Solution> {
   const area = stringIn(known[0]);
   const missingKeys = (area === 'cluster' ? 4 : 5) - known.length;
   const steps = path.slice(0, missingKeys);
-  const isOpen = (step: Term): boolean => isPattern(step, start.variables);
+  const isOpen = (step: RegoTerm): boolean => bindsVariable(step, start.variables);
 
   // The reference ends above the kind.
   const isPart = steps.length < missingKeys - 1;
@@ -229,7 +235,7 @@ function inInventory(
       return bind(inventoryObjects(inventory, area === 'namespace', wanted, loopOptions), (found) => {
         const foundKeys = found.keys.slice(known.length - 1);
         const bound = steps.reduce(
-          (flow: Flow<Scope>, step, index) =>
+          (flow: Flow<RegoScope>, step, index) =>
             isOpen(step) ? bind(flow, (before) => match(step, foundKeys[index] ?? fromJson(null), before)) : flow,
           single(scope),
         );
@@ -240,18 +246,18 @@ function inInventory(
 }
 
 /** Solves `left = right`. One side is a pattern. It evaluates the other side, and matches the pattern against it. */
-export function unify(left: Term, right: Term, scope: Scope): Flow<Scope> {
-  const [source, target] = isPattern(left, scope.variables) ? [right, left] : [left, right];
-  return bind(evaluate(source, scope, nameOf(target)), (found) => match(target, found.value, found.scope));
+export function unify(left: RegoTerm, right: RegoTerm, scope: RegoScope): Flow<RegoScope> {
+  const [source, target] = bindsVariable(left, scope.variables) ? [right, left] : [left, right];
+  return bind(evaluateTerm(source, scope, authorsNameOf(target)), (found) => match(target, found.value, found.scope));
 }
 
 /**
  * Unifies a term with a value. A term without unbound variables is compared with it, and a variable is bound to it. An
  * array or object pattern needs a value of the same size, whose parts match its own.
  */
-export function match(term: Term, value: Value, scope: Scope): Flow<Scope> {
-  if (!isPattern(term, scope.variables))
-    return bind(evaluate(term, scope), (found) => when(equal(value, found.value), single(found.scope)));
+export function match(term: RegoTerm, value: RegoValue, scope: RegoScope): Flow<RegoScope> {
+  if (!bindsVariable(term, scope.variables))
+    return bind(evaluateTerm(term, scope), (found) => when(regoEquals(value, found.value), single(found.scope)));
   if (isWildcard(term)) return single(scope);
   if (term.kind === 'variable')
     return mapLeaves(withName(value, writtenName(term.name), scope.evaluator), (kept) => ({
@@ -265,15 +271,19 @@ export function match(term: Term, value: Value, scope: Scope): Flow<Scope> {
       ? term.items.map((item, index) => [{ kind: 'scalar', value: index }, item] as const)
       : objectEntries;
 
-  return bind(term.kind === 'array' ? asArray(value) : asObject(value), (whole) =>
+  return bind(term.kind === 'array' ? asArray(value) : whereObject(value), (whole) =>
     bind(scope.evaluator.call('count', [whole]), (count) =>
-      provided(equal(count, fromJson(entries.length)), () => matchEntries(entries, whole, scope)),
+      provided(regoEquals(count, fromJson(entries.length)), () => matchEntries(entries, whole, scope)),
     ),
   );
 }
 
 /** Matches each part of a pattern against what `whole` has under its key, from left to right. */
-function matchEntries(entries: readonly (readonly [key: Term, part: Term])[], whole: Value, scope: Scope): Flow<Scope> {
+function matchEntries(
+  entries: readonly (readonly [key: RegoTerm, part: RegoTerm])[],
+  whole: RegoValue,
+  scope: RegoScope,
+): Flow<RegoScope> {
   let flow = single(scope);
   for (const [key, part] of entries)
     flow = bind(flow, (before) =>

@@ -10,7 +10,7 @@
 import { local } from '../../ir/expr.ts';
 import { and, rebuild } from '../../ir/logic.ts';
 import { itemVariable } from '../../ir/loops.ts';
-import type { Expr } from '../../ir/types.ts';
+import type { IrExpr } from '../../ir/types.ts';
 import { usesOf } from './measure.ts';
 
 /**
@@ -20,16 +20,16 @@ import { usesOf } from './measure.ts';
 export type Flow<Leaf> =
   | { readonly kind: 'single'; readonly leaf: Leaf }
   | { readonly kind: 'all'; readonly branches: readonly Flow<Leaf>[] }
-  | { readonly kind: 'when'; readonly test: Expr; readonly child: Flow<Leaf> }
+  | { readonly kind: 'when'; readonly test: IrExpr; readonly child: Flow<Leaf> }
   | Binder<Leaf>;
 
 /** `each` binds `item` to the items of a list or the keys of a map, and `let` to the value itself. */
 export interface Binder<Leaf> {
   readonly kind: 'each' | 'let';
-  readonly source: Expr;
-  readonly item: Expr;
+  readonly source: IrExpr;
+  readonly item: IrExpr;
   /** The position of the item in its list. */
-  readonly index?: Expr | undefined;
+  readonly index?: IrExpr | undefined;
   /** The list has at most one item: the result of a function, where that is defined. */
   readonly isOptional?: boolean;
   readonly child: Flow<Leaf>;
@@ -39,10 +39,10 @@ export interface Binder<Leaf> {
  * What a consumer can tell of the solutions: only which there are, also how often each occurs, or also their order.
  * Sorting and removing repeats are expensive in CEL, so they are only written where they can be observed.
  */
-export type Precision = 'members' | 'counts' | 'order';
+export type FlowPrecision = 'members' | 'counts' | 'order';
 
 /** The flow without a solution: Rego's "undefined". */
-export const NONE: Flow<never> = { kind: 'all', branches: [] };
+export const NO_SOLUTION: Flow<never> = { kind: 'all', branches: [] };
 
 export function isNone(flow: Flow<unknown>): boolean {
   return flow.kind === 'all' && flow.branches.length === 0;
@@ -52,19 +52,19 @@ export function single<Leaf>(leaf: Leaf): Flow<Leaf> {
   return { kind: 'single', leaf };
 }
 
-export function branchesOf<Leaf>(flow: Flow<Leaf>): readonly Flow<Leaf>[] {
+export function flowBranchesOf<Leaf>(flow: Flow<Leaf>): readonly Flow<Leaf>[] {
   return flow.kind === 'all' ? flow.branches : [flow];
 }
 
 /** Builds the flow with the solutions of each of these, in order. */
 export function all<Leaf>(flows: readonly Flow<Leaf>[]): Flow<Leaf> {
-  const branches = flows.flatMap(branchesOf);
-  return branches.length === 1 ? (branches[0] ?? NONE) : { kind: 'all', branches };
+  const branches = flows.flatMap(flowBranchesOf);
+  return branches.length === 1 ? (branches[0] ?? NO_SOLUTION) : { kind: 'all', branches };
 }
 
 /** Puts a test in front of a flow. Two tests in a row become one. */
-export function when<Leaf>(test: Expr, child: Flow<Leaf>): Flow<Leaf> {
-  if (test.value === false || isNone(child)) return NONE;
+export function when<Leaf>(test: IrExpr, child: Flow<Leaf>): Flow<Leaf> {
+  if (test.value === false || isNone(child)) return NO_SOLUTION;
   if (test.value === true) return child;
   return child.kind === 'when' ? when(and(test, child.test), child.child) : { kind: 'when', test, child };
 }
@@ -73,8 +73,8 @@ export function when<Leaf>(test: Expr, child: Flow<Leaf>): Flow<Leaf> {
  * Like `when`, but the child is only built if the test can hold. Use it where building the child can refuse the
  * template.
  */
-export function provided<Leaf>(test: Expr, child: () => Flow<Leaf>): Flow<Leaf> {
-  return test.value === false ? NONE : when(test, child());
+export function provided<Leaf>(test: IrExpr, child: () => Flow<Leaf>): Flow<Leaf> {
+  return test.value === false ? NO_SOLUTION : when(test, child());
 }
 
 /** Names that CEL reserves, or that the written expressions need for something else. */
@@ -94,14 +94,14 @@ export function celName(name: string): string | undefined {
 }
 
 /** Builds a variable for the items of a list or the keys of a map, with the author's name if that is possible. */
-export function loopVariable(source: Expr, name = ''): Expr {
+export function loopVariable(source: IrExpr, name = ''): IrExpr {
   const proposal = itemVariable(source);
   return local(celName(name) ?? celName(proposal.name) ?? 'item', proposal.type);
 }
 
 /** Puts a loop or a `let` in front of a flow. */
 export function binder<Leaf>(head: Omit<Binder<unknown>, 'child'>, child: Flow<Leaf>): Flow<Leaf> {
-  return isNone(child) ? NONE : { ...head, child };
+  return isNone(child) ? NO_SOLUTION : { ...head, child };
 }
 
 /**
@@ -126,7 +126,7 @@ export function mapLeaves<From, To>(flow: Flow<From>, change: (leaf: From) => To
 }
 
 /** Builds all combinations of one solution of each flow. */
-export function combined<Leaf>(flows: readonly Flow<Leaf>[]): Flow<readonly Leaf[]> {
+export function combineFlows<Leaf>(flows: readonly Flow<Leaf>[]): Flow<readonly Leaf[]> {
   return flows.reduce(
     (before: Flow<readonly Leaf[]>, flow) => bind(before, (leaves) => mapLeaves(flow, (leaf) => [...leaves, leaf])),
     single([]),
@@ -134,42 +134,42 @@ export function combined<Leaf>(flows: readonly Flow<Leaf>[]): Flow<readonly Leaf
 }
 
 /** Lists all nodes of a flow, each before its children. */
-export function nodesOf<Leaf>(flow: Flow<Leaf>): readonly Flow<Leaf>[] {
+export function flowNodesOf<Leaf>(flow: Flow<Leaf>): readonly Flow<Leaf>[] {
   if (flow.kind === 'single') return [flow];
-  return [flow, ...(flow.kind === 'all' ? flow.branches.flatMap(nodesOf) : nodesOf(flow.child))];
+  return [flow, ...(flow.kind === 'all' ? flow.branches.flatMap(flowNodesOf) : flowNodesOf(flow.child))];
 }
 
 export function leavesOf<Leaf>(flow: Flow<Leaf>): readonly Leaf[] {
-  return nodesOf(flow).flatMap((node) => (node.kind === 'single' ? [node.leaf] : []));
+  return flowNodesOf(flow).flatMap((node) => (node.kind === 'single' ? [node.leaf] : []));
 }
 
 export function hasLoop(flow: Flow<unknown>): boolean {
-  return nodesOf(flow).some(({ kind }) => kind === 'each');
+  return flowNodesOf(flow).some(({ kind }) => kind === 'each');
 }
 
 /** Whether it has neither a loop nor branches, and so at most one solution. */
 export function isStraight(flow: Flow<unknown>): boolean {
-  return nodesOf(flow).every(({ kind }) => kind !== 'each' && kind !== 'all');
+  return flowNodesOf(flow).every(({ kind }) => kind !== 'each' && kind !== 'all');
 }
 
 /** Lists the variables that the flow declares, possibly with repeats. */
-export function declaredIn(flow: Flow<unknown>): readonly Expr[] {
-  return nodesOf(flow).flatMap((node) => ('item' in node ? [node.item, node.index ?? node.item] : []));
+export function variablesDeclaredIn(flow: Flow<unknown>): readonly IrExpr[] {
+  return flowNodesOf(flow).flatMap((node) => ('item' in node ? [node.item, node.index ?? node.item] : []));
 }
 
 /**
- * Lists all expressions in a flow, in the order of `nodesOf`: its tests, the sources of its variables, and its leaves.
+ * Lists all expressions in a flow, in the order of `flowNodesOf`: its tests, the sources of its variables, and its leaves.
  */
-export function expressionsOf(flow: Flow<Expr>): readonly Expr[] {
-  return nodesOf(flow).flatMap((node) => {
+export function flowExpressionsOf(flow: Flow<IrExpr>): readonly IrExpr[] {
+  return flowNodesOf(flow).flatMap((node) => {
     if (node.kind === 'all') return [];
     if (node.kind === 'single') return [node.leaf];
     return [node.kind === 'when' ? node.test : node.source];
   });
 }
 
-/** Changes each of `expressionsOf`, in that order. */
-export function mapExpressions(flow: Flow<Expr>, change: (expr: Expr) => Expr): Flow<Expr> {
+/** Changes each of `flowExpressionsOf`, in that order. */
+export function mapExpressions(flow: Flow<IrExpr>, change: (expr: IrExpr) => IrExpr): Flow<IrExpr> {
   switch (flow.kind) {
     case 'single':
       return single(change(flow.leaf));
@@ -182,13 +182,13 @@ export function mapExpressions(flow: Flow<Expr>, change: (expr: Expr) => Expr): 
   }
 }
 
-export function usesIn(flow: Flow<Expr>, variable: Expr): number {
-  return expressionsOf(flow).reduce((sum, expr) => sum + usesOf(expr, variable), 0);
+export function usesIn(flow: Flow<IrExpr>, variable: IrExpr): number {
+  return flowExpressionsOf(flow).reduce((sum, expr) => sum + usesOf(expr, variable), 0);
 }
 
 /** Replaces each use of a loop variable with a value, and folds the result. */
-export function withValue(flow: Flow<Expr>, variable: Expr, value: Expr): Flow<Expr> {
-  const replaced = (expr: Expr): Expr => {
+export function withValue(flow: Flow<IrExpr>, variable: IrExpr, value: IrExpr): Flow<IrExpr> {
+  const replaced = (expr: IrExpr): IrExpr => {
     if (usesOf(expr, variable) === 0) return expr;
     return expr.id ? value : rebuild(expr, expr.args.map(replaced));
   };

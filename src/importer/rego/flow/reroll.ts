@@ -5,9 +5,9 @@
  */
 
 import { stringifyJson } from '#engine/values';
-import { arg, constant, isOperator, literal, local, select } from '../../ir/expr.ts';
-import { type Expr, listType, STRING } from '../../ir/types.ts';
-import { binder, expressionsOf, type Flow, mapExpressions, nodesOf } from './flow.ts';
+import { arg, isOperator, literal, local, select, stringLiteralOf } from '../../ir/expr.ts';
+import { type IrExpr, listType, STRING } from '../../ir/types.ts';
+import { binder, type Flow, flowExpressionsOf, flowNodesOf, mapExpressions } from './flow.ts';
 import { weightOf } from './measure.ts';
 
 /**
@@ -18,7 +18,7 @@ const MIN_SAVING = 9;
 /** Branches with the same shape (`shapeOf`). */
 interface Group {
   readonly shape: string;
-  readonly branches: Flow<Expr>[];
+  readonly branches: Flow<IrExpr>[];
   /** For each branch, its strings. */
   readonly rows: (readonly string[])[];
 }
@@ -27,7 +27,7 @@ interface Group {
  * Replaces each group of similar branches with a loop, where that is worth it. With `keepsOrder`, only neighbours are
  * joined.
  */
-export function rerolled(branches: readonly Flow<Expr>[], keepsOrder: boolean): readonly Flow<Expr>[] {
+export function rerolled(branches: readonly Flow<IrExpr>[], keepsOrder: boolean): readonly Flow<IrExpr>[] {
   const groups: Group[] = [];
   const outer: symbol[] = [];
   for (const branch of branches) {
@@ -42,7 +42,7 @@ export function rerolled(branches: readonly Flow<Expr>[], keepsOrder: boolean): 
 }
 
 /** Whether two flows are equal, apart from the names of their own variables. */
-export function isSameFlow(a: Flow<Expr>, b: Flow<Expr>): boolean {
+export function isSameFlow(a: Flow<IrExpr>, b: Flow<IrExpr>): boolean {
   const outer: symbol[] = [];
   return JSON.stringify(shapeOf(a, outer)) === JSON.stringify(shapeOf(b, outer));
 }
@@ -51,7 +51,7 @@ export function isSameFlow(a: Flow<Expr>, b: Flow<Expr>): boolean {
  * Whether this argument must stay a literal, or reads better as one: the name of a field, the resource of a look-up, a
  * key of a map literal, or a format.
  */
-function isFixed(parent: Expr, index: number): boolean {
+function isFixed(parent: IrExpr, index: number): boolean {
   if (['select', 'has', 'optional'].includes(parent.kind)) return index === 1 && !arg(parent, 0).type.item;
   if (parent.kind === 'call') return parent.name.startsWith('resource.') && index < 2;
   if (parent.kind === 'map') return index % 2 === 0;
@@ -64,11 +64,11 @@ function isFixed(parent: Expr, index: number): boolean {
  *
  * `outer` numbers the variables of the loops around them, and grows here. Flows that are to be compared must share it.
  */
-function shapeOf(flow: Flow<Expr>, outer: symbol[]): { readonly shape: string; readonly strings: readonly string[] } {
+function shapeOf(flow: Flow<IrExpr>, outer: symbol[]): { readonly shape: string; readonly strings: readonly string[] } {
   const strings: string[] = [];
   const ownVariables = new Map<symbol | undefined, number>();
-  const write = (expr: Expr, canVary: boolean): string => {
-    const text = constant(expr);
+  const write = (expr: IrExpr, canVary: boolean): string => {
+    const text = stringLiteralOf(expr);
     if (canVary && text !== undefined) {
       strings.push(text);
       return '?';
@@ -83,21 +83,21 @@ function shapeOf(flow: Flow<Expr>, outer: symbol[]): { readonly shape: string; r
     return `${expr.kind} ${expr.name}(${expr.args.map((part, index) => write(part, canVary && !isFixed(expr, index)))})`;
   };
 
-  const nodes = nodesOf(flow).map((node) => {
+  const nodes = flowNodesOf(flow).map((node) => {
     if ('item' in node) ownVariables.set(node.item.id, ownVariables.get(node.item.id) ?? ownVariables.size);
     return node.kind === 'all' ? node.branches.length : node.kind;
   });
 
-  return { shape: `${nodes} ${expressionsOf(flow).map((expr) => write(expr, true))}`, strings };
+  return { shape: `${nodes} ${flowExpressionsOf(flow).map((expr) => write(expr, true))}`, strings };
 }
 
 /**
  * Builds the loop that replaces a group: over a list of strings if one string varies, and over a list of rows if
  * several do. Returns `undefined` if it would save too little.
  */
-function loopOver({ branches: [first], rows }: Group): Flow<Expr> | undefined {
+function loopOver({ branches: [first], rows }: Group): Flow<IrExpr> | undefined {
   if (!first || rows.length < 2) return undefined;
-  const saving = (rows.length - 1) * expressionsOf(first).reduce((sum, expr) => sum + weightOf(expr), 0);
+  const saving = (rows.length - 1) * flowExpressionsOf(first).reduce((sum, expr) => sum + weightOf(expr), 0);
   const columns = (rows[0] ?? []).map((_, index) => rows.map((row) => row[index] ?? ''));
   // A column has one string of each branch. Equal columns get the same key and share a place in a row. A column that
   // does not vary has an empty key.
@@ -113,8 +113,8 @@ function loopOver({ branches: [first], rows }: Group): Flow<Expr> | undefined {
 
   // This must visit the strings in the same order as `shapeOf`.
   let position = 0;
-  const generalised = (expr: Expr): Expr => {
-    if (constant(expr) === undefined)
+  const generalised = (expr: IrExpr): IrExpr => {
+    if (stringLiteralOf(expr) === undefined)
       return { ...expr, args: expr.args.map((part, index) => (isFixed(expr, index) ? part : generalised(part))) };
     const column = varying.indexOf(keys[position++] ?? '');
     if (column < 0) return expr;

@@ -2,24 +2,24 @@
 
 import { same, typed } from '../../ir/expr.ts';
 import { concat } from '../../ir/logic.ts';
-import type { Expr } from '../../ir/types.ts';
+import type { IrExpr } from '../../ir/types.ts';
 import { aligned, unionOf } from '../values/types.ts';
 import { all, type Binder, binder, type Flow, usesIn, when, withValue } from './flow.ts';
 import { isSameFlow } from './reroll.ts';
 
 /** Joins two loops, or two `let`s, into one. Returns `undefined` if they do not fit. */
-type Join = (a: Binder<Expr>, b: Binder<Expr>) => Flow<Expr> | undefined;
+type Join = (a: Binder<IrExpr>, b: Binder<IrExpr>) => Flow<IrExpr> | undefined;
 
 /** Joins each branch with the first earlier one that fits. Both must begin with the same test, or with none. */
-function joinedBy(join: Join, branches: readonly Flow<Expr>[]): readonly Flow<Expr>[] {
-  const pair = (a: Flow<Expr>, b: Flow<Expr>): Flow<Expr> | undefined => {
+function joinedBy(join: Join, branches: readonly Flow<IrExpr>[]): readonly Flow<IrExpr>[] {
+  const pair = (a: Flow<IrExpr>, b: Flow<IrExpr>): Flow<IrExpr> | undefined => {
     if (a.kind !== 'when' || b.kind !== 'when')
       return 'item' in a && 'item' in b && a.kind === b.kind ? join(a, b) : undefined;
     const child = same(a.test, b.test) ? pair(a.child, b.child) : undefined;
     return child && when(a.test, child);
   };
 
-  const result: Flow<Expr>[] = [];
+  const result: Flow<IrExpr>[] = [];
   for (const branch of branches) {
     const joined = result.map((earlier) => pair(earlier, branch));
     const position = joined.findIndex(Boolean);
@@ -34,7 +34,7 @@ function joinedBy(join: Join, branches: readonly Flow<Expr>[]): readonly Flow<Ex
  * Joins branches that bind a variable to the same source: `each(l, x, A)` and `each(l, y, B)` become
  * `each(l, x, all(A, B))`.
  */
-export function withSharedSources(branches: readonly Flow<Expr>[]): readonly Flow<Expr>[] {
+export function withSharedSources(branches: readonly Flow<IrExpr>[]): readonly Flow<IrExpr>[] {
   return joinedBy((a, b) => {
     if (!same(a.source, b.source) || (b.index && usesIn(b.child, b.index) > 0)) return undefined;
     return binder(a, all([a.child, withValue(b.child, b.item, a.item)]));
@@ -45,7 +45,7 @@ export function withSharedSources(branches: readonly Flow<Expr>[]): readonly Flo
  * Joins loops that do the same with the items of different lists into one, over `a + b`. The branches must be tidy, so
  * that none reads an index.
  */
-export function withSharedBodies(branches: readonly Flow<Expr>[]): readonly Flow<Expr>[] {
+export function withSharedBodies(branches: readonly Flow<IrExpr>[]): readonly Flow<IrExpr>[] {
   return joinedBy((a, b) => {
     const lists = [a.source, b.source];
     const canJoin = a.kind === 'each' && lists.every(({ type }) => type.kind === 'list');

@@ -2,35 +2,35 @@
 
 import { type Input, Unsupported } from '../../input.ts';
 
-export type Scalar = string | number | bigint | boolean | null;
+export type RegoScalar = string | number | bigint | boolean | null;
 
-export type Shape = 'array' | 'set' | 'object';
+export type CollectionKind = 'array' | 'set' | 'object';
 
 /** An infix operator is a call of the built-in function that OPA has for it: `a + b` is `plus(a, b)`. */
-export type Term =
-  | { readonly kind: 'scalar'; readonly value: Scalar }
+export type RegoTerm =
+  | { readonly kind: 'scalar'; readonly value: RegoScalar }
   | { readonly kind: 'variable'; readonly name: string }
   | { readonly kind: 'root'; readonly name: 'input' | 'data' }
-  | { readonly kind: 'reference'; readonly head: Term; readonly path: readonly Term[] }
-  | { readonly kind: 'array' | 'set'; readonly items: readonly Term[] }
-  | { readonly kind: 'object'; readonly entries: readonly (readonly [key: Term, value: Term])[] }
-  | { readonly kind: 'call'; readonly name: string; readonly args: readonly Term[] }
-  | Comprehension;
+  | { readonly kind: 'reference'; readonly head: RegoTerm; readonly path: readonly RegoTerm[] }
+  | { readonly kind: 'array' | 'set'; readonly items: readonly RegoTerm[] }
+  | { readonly kind: 'object'; readonly entries: readonly (readonly [key: RegoTerm, value: RegoTerm])[] }
+  | { readonly kind: 'call'; readonly name: string; readonly args: readonly RegoTerm[] }
+  | RegoComprehension;
 
-export interface Comprehension {
+export interface RegoComprehension {
   readonly kind: 'comprehension';
-  readonly shape: Shape;
+  readonly shape: CollectionKind;
   /** Only an object has keys of its own; for the other shapes this is `null`. */
-  readonly key: Term;
-  readonly value: Term;
-  readonly body: Body;
+  readonly key: RegoTerm;
+  readonly value: RegoTerm;
+  readonly body: RegoBody;
 }
 
 /** `key, value in domain`. Without a key in the source, the key is `_`. */
-export interface Iteration {
-  readonly key: Term;
-  readonly value: Term;
-  readonly domain: Term;
+export interface RegoIteration {
+  readonly key: RegoTerm;
+  readonly value: RegoTerm;
+  readonly domain: RegoTerm;
 }
 
 /**
@@ -38,12 +38,12 @@ export interface Iteration {
  * modifier. resolve.ts removes `assign`, `declare` and `some`.
  */
 export type Statement =
-  | { readonly kind: 'term'; readonly term: Term }
-  | { readonly kind: 'unify' | 'assign'; readonly left: Term; readonly right: Term }
+  | { readonly kind: 'term'; readonly term: RegoTerm }
+  | { readonly kind: 'unify' | 'assign'; readonly left: RegoTerm; readonly right: RegoTerm }
   | { readonly kind: 'not'; readonly statement: Statement }
-  | { readonly kind: 'declare'; readonly variables: readonly Term[] }
-  | ({ readonly kind: 'some' } & Iteration)
-  | ({ readonly kind: 'every'; readonly body: Body } & Iteration)
+  | { readonly kind: 'declare'; readonly variables: readonly RegoTerm[] }
+  | ({ readonly kind: 'some' } & RegoIteration)
+  | ({ readonly kind: 'every'; readonly body: RegoBody } & RegoIteration)
   | { readonly kind: 'with' };
 
 export interface RegoLine {
@@ -56,48 +56,48 @@ export interface RegoLine {
 /** OPA's term for a statement of a body, here with its place. It is not a constant. */
 export type Literal = Statement & { readonly place: RegoLine };
 
-export type Body = readonly Literal[];
+export type RegoBody = readonly Literal[];
 
 /** A head with its body. A set has its member as `key`. */
-export interface Clause {
-  readonly parameters: readonly Term[];
-  readonly key: Term;
-  readonly value: Term;
-  readonly body: Body;
+export interface RegoClause {
+  readonly parameters: readonly RegoTerm[];
+  readonly key: RegoTerm;
+  readonly value: RegoTerm;
+  readonly body: RegoBody;
   readonly place: RegoLine;
 }
 
-export interface Rule {
+export interface RegoRule {
   /** Below the package. */
   readonly path: readonly string[];
   /** `nested` has a variable before the last part of its name, such as `a[x].b`. */
   readonly form: 'value' | 'function' | 'set' | 'object' | 'nested';
   readonly isDefault: boolean;
   /** The rule itself, then each `else`. */
-  readonly clauses: readonly [Clause, ...Clause[]];
+  readonly clauses: readonly [RegoClause, ...RegoClause[]];
 }
 
 export interface Module {
   readonly packagePath: readonly string[];
   /** Whole paths, such as `['data', 'lib', 'images']`, by the name that the module uses. */
   readonly imports: ReadonlyMap<string, readonly string[]>;
-  readonly rules: readonly Rule[];
+  readonly rules: readonly RegoRule[];
 }
 
-export function scalar(value: Scalar): Term {
+export function scalarTerm(value: RegoScalar): RegoTerm {
   return { kind: 'scalar', value };
 }
 
-export const WILDCARD: Term = { kind: 'variable', name: '_' };
+export const WILDCARD: RegoTerm = { kind: 'variable', name: '_' };
 
-export function stringIn(term: Term | undefined): string | undefined {
+export function stringInTerm(term: RegoTerm | undefined): string | undefined {
   return term?.kind === 'scalar' && typeof term.value === 'string' ? term.value : undefined;
 }
 
 /**
  * Returns the terms directly inside a term. The inside of a comprehension is a scope of its own, and is not among them.
  */
-export function partsOf(term: Term): readonly Term[] {
+export function subtermsOf(term: RegoTerm): readonly RegoTerm[] {
   switch (term.kind) {
     case 'reference':
       return [term.head, ...term.path];
@@ -113,8 +113,8 @@ export function partsOf(term: Term): readonly Term[] {
   }
 }
 
-/** Applies `change` to each of `partsOf`, and returns the changed term. */
-export function mapParts(term: Term, change: (part: Term) => Term): Term {
+/** Applies `change` to each of `subtermsOf`, and returns the changed term. */
+export function mapParts(term: RegoTerm, change: (part: RegoTerm) => RegoTerm): RegoTerm {
   switch (term.kind) {
     case 'reference':
       return { ...term, head: change(term.head), path: term.path.map(change) };
@@ -134,7 +134,7 @@ export function mapParts(term: Term, change: (part: Term) => Term): Term {
  * Runs `translate`, and adds this module and line to an `Unsupported` that has no place yet. So the innermost call
  * wins.
  */
-export function at<Result>({ source, line }: RegoLine, translate: () => Result): Result {
+export function withRegoLine<Result>({ source, line }: RegoLine, translate: () => Result): Result {
   try {
     return translate();
   } catch (error) {

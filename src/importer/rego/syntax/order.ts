@@ -4,11 +4,11 @@
  */
 
 import { refuse } from '../../input.ts';
-import { at, type Body, type Literal, partsOf, type Statement, type Term } from './ast.ts';
+import { type Literal, type RegoBody, type RegoTerm, type Statement, subtermsOf, withRegoLine } from './ast.ts';
 import { writtenName } from './resolve.ts';
 
 /** Anything that says which variables are bound. */
-export interface Bound {
+export interface BoundVariables {
   has(name: string): boolean;
 }
 
@@ -16,23 +16,23 @@ export interface Bound {
 export type Arity = (name: string) => number | undefined;
 
 /** Lists the variables of a term. `isDeep` adds those inside of comprehensions. */
-export function variablesOf(term: Term, isDeep: boolean): readonly string[] {
+export function variablesOf(term: RegoTerm, isDeep: boolean): readonly string[] {
   if (term.kind === 'variable') return [term.name];
-  if (term.kind !== 'comprehension') return partsOf(term).flatMap((part) => variablesOf(part, isDeep));
+  if (term.kind !== 'comprehension') return subtermsOf(term).flatMap((part) => variablesOf(part, isDeep));
   return isDeep
     ? [term.key, term.value, ...term.body.flatMap(deepTerms)].flatMap((inner) => variablesOf(inner, true))
     : [];
 }
 
 /** Returns the outermost terms of a statement, without the body of an `every`. `deepTerms` has that too. */
-function termsOf(statement: Statement): readonly Term[] {
+function termsOf(statement: Statement): readonly RegoTerm[] {
   if (statement.kind === 'term') return [statement.term];
   if (statement.kind === 'not') return termsOf(statement.statement);
   if (statement.kind === 'unify') return [statement.left, statement.right];
   return statement.kind === 'every' ? [statement.domain] : [];
 }
 
-function deepTerms(statement: Statement): readonly Term[] {
+function deepTerms(statement: Statement): readonly RegoTerm[] {
   return statement.kind === 'every' ? [statement.domain, ...statement.body.flatMap(deepTerms)] : termsOf(statement);
 }
 
@@ -42,17 +42,17 @@ export function variablesIn(statement: Statement, isDeep: boolean): readonly str
 }
 
 /** Whether unifying the term with a value binds a variable of its own: `x`, `[x, 1]` or `{"a": x}`. */
-export function isPattern(term: Term, bound: Bound): boolean {
+export function bindsVariable(term: RegoTerm, bound: BoundVariables): boolean {
   if (term.kind === 'variable') return !bound.has(term.name);
-  if (term.kind === 'array') return term.items.some((item) => isPattern(item, bound));
-  return term.kind === 'object' && term.entries.some(([, value]) => isPattern(value, bound));
+  if (term.kind === 'array') return term.items.some((item) => bindsVariable(item, bound));
+  return term.kind === 'object' && term.entries.some(([, value]) => bindsVariable(value, bound));
 }
 
 /**
  * Orders a body, where the variables in `given` are bound already. It goes through the waiting statements again and
  * again, and takes each that can run. Throws `Unsupported` if no order binds a variable.
  */
-export function ordered(body: Body, given: Iterable<string>, arity: Arity): Body {
+export function ordered(body: RegoBody, given: Iterable<string>, arity: Arity): RegoBody {
   const waiting = body.flatMap((literal) => simplified(literal, arity));
   const shared = new Set(waiting.flatMap((literal) => variablesIn(literal, false)));
   const bound = new Set(given);
@@ -69,7 +69,7 @@ export function ordered(body: Body, given: Iterable<string>, arity: Arity): Body
     const [stuck] = waiting;
     if (stuck && waiting.length === count) {
       const name = variablesIn(stuck, true).find((variable) => !bound.has(variable)) ?? '';
-      at(stuck.place, () => refuse(`nothing binds the variable \`${writtenName(name)}\``));
+      withRegoLine(stuck.place, () => refuse(`nothing binds the variable \`${writtenName(name)}\``));
     }
   }
 
@@ -119,23 +119,23 @@ function canRun(statement: Statement, bound: ReadonlySet<string>, shared: Readon
   if (statement.kind !== 'unify') return termsOf(statement).every((term) => reads(term, known));
 
   const { left, right } = statement;
-  const [first, second] = isPattern(left, bound) ? [right, left] : [left, right];
+  const [first, second] = bindsVariable(left, bound) ? [right, left] : [left, right];
   return reads(first, known) && binds(second, known);
 }
 
-function comprehensionsIn(term: Term): readonly Term[] {
-  return term.kind === 'comprehension' ? [term] : partsOf(term).flatMap(comprehensionsIn);
+function comprehensionsIn(term: RegoTerm): readonly RegoTerm[] {
+  return term.kind === 'comprehension' ? [term] : subtermsOf(term).flatMap(comprehensionsIn);
 }
 
 /** Whether the term can be evaluated from left to right. Adds the variables that its references bind. */
-function reads(term: Term, known: Set<string>): boolean {
+function reads(term: RegoTerm, known: Set<string>): boolean {
   if (term.kind === 'variable') return known.has(term.name);
   if (term.kind === 'reference') return reads(term.head, known) && term.path.every((step) => binds(step, known));
-  return partsOf(term).every((part) => reads(part, known));
+  return subtermsOf(term).every((part) => reads(part, known));
 }
 
 /** Whether the term can be unified with a value. Adds the variables that this binds. */
-function binds(term: Term, known: Set<string>): boolean {
+function binds(term: RegoTerm, known: Set<string>): boolean {
   if (term.kind === 'variable') return Boolean(known.add(term.name));
   if (term.kind === 'array') return term.items.every((item) => binds(item, known));
   if (term.kind === 'object') return term.entries.every(([key, value]) => reads(key, known) && binds(value, known));

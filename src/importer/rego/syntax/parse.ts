@@ -5,32 +5,32 @@
 
 import type { Input } from '../../input.ts';
 import {
-  type Body,
-  type Clause,
-  type Iteration,
   type Literal,
   type Module,
-  type Rule,
+  type RegoBody,
+  type RegoClause,
+  type RegoIteration,
+  type RegoRule,
+  type RegoTerm,
   type Statement,
-  scalar,
-  stringIn,
-  type Term,
+  scalarTerm,
+  stringInTerm,
   WILDCARD,
 } from './ast.ts';
 import { type Parser, parseArguments, parseMembership, parsePath, parseTerm } from './terms.ts';
-import { TokenReader } from './tokens.ts';
+import { RegoTokenReader } from './tokens.ts';
 
 /** The most statements in one body. Each can nest the translation one level deeper, and so takes stack. */
 export const MAX_STATEMENTS = 200;
 
 /** Parses the module whose text is the value of `source`. Throws `Unsupported`, with the line. */
 export function parseModule(source: Input): Module {
-  const tokens = new TokenReader(source);
+  const tokens = new RegoTokenReader(source);
   const parser: Parser = { tokens, body: (close) => tokens.nested(() => parseStatements(parser, close)) };
   tokens.expect('package');
   const packagePath = dottedName(parser);
   const imports = new Map<string, readonly string[]>();
-  const rules: Rule[] = [];
+  const rules: RegoRule[] = [];
 
   while (tokens.peek().kind !== 'end') {
     if (tokens.takes(';')) continue;
@@ -51,44 +51,47 @@ export function parseModule(source: Input): Module {
 
 function dottedName(parser: Parser): readonly string[] {
   const first = parser.tokens.name();
-  return [first, ...parsePath(parser).map((part) => stringIn(part) ?? parser.tokens.fail('expected a constant path'))];
+  return [
+    first,
+    ...parsePath(parser).map((part) => stringInTerm(part) ?? parser.tokens.fail('expected a constant path')),
+  ];
 }
 
 /** Parses a rule's head and its bodies. Each body gives a rule, as in `p { a } { b }`, and has its `else` clauses. */
-function parseRules(parser: Parser): readonly Rule[] {
+function parseRules(parser: Parser): readonly RegoRule[] {
   const { tokens } = parser;
   const { place } = tokens;
   const isDefault = tokens.takes('default');
-  const name = [scalar(tokens.name()), ...parsePath(parser)];
+  const name = [scalarTerm(tokens.name()), ...parsePath(parser)];
   const parameters = tokens.takesAttached('(') ? parseArguments(parser) : undefined;
   const member = tokens.peek().gap !== 'line' && tokens.takes('contains') ? parseTerm(parser) : undefined;
   const value = assignedValue(parser);
   // In v0, `p[x] { … }` adds to a set. With `if`, it is the object `p[x] := true`.
   const isOldSet = name.length === 2 && !parameters && !member && !value && !tokens.sees('if');
-  const hasKey = !member && (isOldSet || stringIn(name.at(-1)) === undefined);
+  const hasKey = !member && (isOldSet || stringInTerm(name.at(-1)) === undefined);
 
   // The parts of the name without the key. One that is not a constant string is `undefined`.
-  const parts = (hasKey ? name.slice(0, -1) : name).map(stringIn);
+  const parts = (hasKey ? name.slice(0, -1) : name).map(stringInTerm);
   const isNested = parts.includes(undefined);
 
-  let form: Rule['form'] = parameters?.length ? 'function' : 'value';
+  let form: RegoRule['form'] = parameters?.length ? 'function' : 'value';
   if (member || isOldSet) form = 'set';
   else if (hasKey) form = 'object';
 
-  const head = { parameters: parameters ?? [], key: member ?? (hasKey ? name.at(-1) : undefined) ?? scalar(null) };
+  const head = { parameters: parameters ?? [], key: member ?? (hasKey ? name.at(-1) : undefined) ?? scalarTerm(null) };
   if (name.length === 1 && !parameters && !member && !value && !tokens.sees('if') && !tokens.sees('{'))
     tokens.expected('a value or a body');
 
-  const rules: Rule[] = [];
+  const rules: RegoRule[] = [];
   do {
-    const clauses: [Clause, ...Clause[]] = [
-      { ...head, value: value ?? scalar(true), body: parseRuleBody(parser), place },
+    const clauses: [RegoClause, ...RegoClause[]] = [
+      { ...head, value: value ?? scalarTerm(true), body: parseRuleBody(parser), place },
     ];
     while (tokens.takes('else'))
       clauses.push({
         ...head,
         place: tokens.place,
-        value: assignedValue(parser) ?? scalar(true),
+        value: assignedValue(parser) ?? scalarTerm(true),
         body: parseRuleBody(parser),
       });
 
@@ -98,19 +101,19 @@ function parseRules(parser: Parser): readonly Rule[] {
   return rules;
 }
 
-function assignedValue(parser: Parser): Term | undefined {
+function assignedValue(parser: Parser): RegoTerm | undefined {
   return parser.tokens.takes(':=') || parser.tokens.takes('=') ? parseTerm(parser) : undefined;
 }
 
 /** Parses `{ … }`, `if { … }` or `if <statement>`. A rule without any of them has an empty body. */
-function parseRuleBody(parser: Parser): Body {
+function parseRuleBody(parser: Parser): RegoBody {
   const hasIf = parser.tokens.takes('if');
   if (parser.tokens.takes('{')) return parser.body('}');
   return hasIf ? [parseLiteral(parser)] : [];
 }
 
 /** Parses the statements of a body, and the symbol that closes it. */
-function parseStatements(parser: Parser, close: string): Body {
+function parseStatements(parser: Parser, close: string): RegoBody {
   const { tokens } = parser;
   const body: Literal[] = [];
   do {
@@ -164,14 +167,14 @@ function parseStatement(parser: Parser): Statement {
 }
 
 /** Parses the terms after `some` or `every`, up to `in` if there is one. */
-function parseDeclared(parser: Parser): readonly Term[] {
+function parseDeclared(parser: Parser): readonly RegoTerm[] {
   const terms = [parseTerm(parser, 'in')];
   while (parser.tokens.takes(',')) terms.push(parseTerm(parser, 'in'));
   return terms;
 }
 
 /** Parses `in <domain>` after the terms that `parseDeclared` has read. */
-function parseIteration(parser: Parser, terms: readonly Term[]): Iteration {
+function parseIteration(parser: Parser, terms: readonly RegoTerm[]): RegoIteration {
   if (terms.length > 2) parser.tokens.fail('only a key and a value can stand before `in`');
   parser.tokens.expect('in');
   return { key: terms.at(-2) ?? WILDCARD, value: terms.at(-1) ?? WILDCARD, domain: parseTerm(parser) };

@@ -2,21 +2,21 @@
 
 import { once } from '#engine/values';
 import { type Input, refuse } from '../../input.ts';
-import type { Module, Rule } from './ast.ts';
+import type { Module, RegoRule } from './ast.ts';
 import { parseModule } from './parse.ts';
 import { type Globals, resolveClause } from './resolve.ts';
 
-export interface Program {
+export interface RegoProgram {
   /** The whole name of the rule `violation`. */
   readonly entry: string;
   /** All rules of that name, with their names resolved. Throws `Unsupported`. */
-  rules(name: string): readonly Rule[];
+  rules(name: string): readonly RegoRule[];
 }
 
 /** Parses the modules of a template. Throws `Unsupported` for a syntax error. */
-export function programOf(main: Input, libs: readonly Input[]): Program {
+export function programOf(main: Input, libs: readonly Input[]): RegoProgram {
   const template = parseModule(main);
-  const rulesByName = new Map<string, (() => Rule)[]>();
+  const rulesByName = new Map<string, (() => RegoRule)[]>();
   // For a rule `a.b.c` in the package `p`, `prefixes` has `data.p.a`, and `parents` has `data.p.a` and `data.p.a.b`.
   const prefixes = new Set<string>();
   const parents = new Set<string>();
@@ -52,7 +52,7 @@ export function programOf(main: Input, libs: readonly Input[]): Program {
   };
 }
 
-function resolveRule(rule: Rule, globals: Globals): Rule {
+function resolveRule(rule: RegoRule, globals: Globals): RegoRule {
   const [first, ...others] = rule.clauses;
   return {
     ...rule,

@@ -6,16 +6,16 @@
 
 import { refuse } from '../../input.ts';
 import {
-  at,
-  type Body,
-  type Clause,
   type Literal,
   type Module,
   mapParts,
+  type RegoBody,
+  type RegoClause,
   type RegoLine,
+  type RegoTerm,
   type Statement,
-  scalar,
-  type Term,
+  scalarTerm,
+  withRegoLine,
 } from './ast.ts';
 
 /** The name of the variable that holds the result of a call on one side of a negated `==` or `=`. */
@@ -26,7 +26,7 @@ export function writtenName(name: string): string {
   return name.replace(/#\d+$/, '');
 }
 
-export function isWildcard(term: Term): boolean {
+export function isWildcard(term: RegoTerm): boolean {
   return term.kind === 'variable' && writtenName(term.name) === '_';
 }
 
@@ -49,7 +49,7 @@ interface Scope extends Globals {
  * Resolves the names in a clause. The body comes before the key and the value, which read its variables. Throws
  * `Unsupported`.
  */
-export function resolveClause(clause: Clause, globals: Globals): Clause {
+export function resolveClause(clause: RegoClause, globals: Globals): RegoClause {
   let count = 0;
   const scope: Scope = { ...globals, declared: new Map(), fresh: (name) => `${name}#${++count}` };
   for (const parameter of clause.parameters) declare(parameter, scope);
@@ -59,7 +59,7 @@ export function resolveClause(clause: Clause, globals: Globals): Clause {
 }
 
 /** Gives each variable of a pattern a new unique name in this scope. */
-function declare(pattern: Term, scope: Scope): void {
+function declare(pattern: RegoTerm, scope: Scope): void {
   if (pattern.kind === 'variable') scope.declared.set(pattern.name, scope.fresh(pattern.name));
   if (pattern.kind === 'array') for (const item of pattern.items) declare(item, scope);
   if (pattern.kind === 'object') for (const [, value] of pattern.entries) declare(value, scope);
@@ -77,7 +77,7 @@ function globalPath(name: string, { module, hasRules }: Scope): readonly string[
   return module.imports.get(name) ?? (hasRules(inPackage) ? inPackage : undefined);
 }
 
-function resolveTerm(term: Term, scope: Scope): Term {
+function resolveTerm(term: RegoTerm, scope: Scope): RegoTerm {
   if (term.kind === 'variable') return resolveName(term.name, scope);
   if (term.kind === 'comprehension') {
     const innerScope = nestedScope(scope);
@@ -94,20 +94,20 @@ function resolveTerm(term: Term, scope: Scope): Term {
   return scope.isRule(path) ? { ...resolved, name: path.join('.') } : resolved;
 }
 
-function resolveName(name: string, scope: Scope): Term {
+function resolveName(name: string, scope: Scope): RegoTerm {
   const local = name === '_' ? scope.fresh(name) : scope.declared.get(name);
   const [root, ...path] = (local === undefined && globalPath(name, scope)) || [];
   if (root !== 'input' && root !== 'data') return { kind: 'variable', name: local ?? name };
-  return { kind: 'reference', head: { kind: 'root', name: root }, path: path.map(scalar) };
+  return { kind: 'reference', head: { kind: 'root', name: root }, path: path.map(scalarTerm) };
 }
 
-function referenceTo(head: Term, path: readonly Term[]): Term {
+function referenceTo(head: RegoTerm, path: readonly RegoTerm[]): RegoTerm {
   return head.kind === 'reference' ? { ...head, path: [...head.path, ...path] } : { kind: 'reference', head, path };
 }
 
-function resolveBody(body: Body, scope: Scope): Body {
+function resolveBody(body: RegoBody, scope: Scope): RegoBody {
   return body.flatMap((literal) =>
-    at(literal.place, () => resolveStatement(literal, scope, literal.place)).map(
+    withRegoLine(literal.place, () => resolveStatement(literal, scope, literal.place)).map(
       (statement): Literal => ({ ...statement, place: literal.place }),
     ),
   );
@@ -118,7 +118,7 @@ function resolveBody(body: Body, scope: Scope): Body {
  * none.
  */
 function resolveStatement(statement: Statement, scope: Scope, place: RegoLine): readonly Statement[] {
-  const resolve = (term: Term): Term => resolveTerm(term, scope);
+  const resolve = (term: RegoTerm): RegoTerm => resolveTerm(term, scope);
   switch (statement.kind) {
     case 'term': {
       const term = resolve(statement.term);
@@ -160,15 +160,15 @@ function resolveStatement(statement: Statement, scope: Scope, place: RegoLine): 
  */
 function negation(statement: Statement, scope: Scope): readonly Statement[] {
   const before: Statement[] = [];
-  const movedTo = (name: string, term: Term): Term => {
+  const movedTo = (name: string, term: RegoTerm): RegoTerm => {
     if (term.kind === 'scalar' || term.kind === 'variable' || term.kind === 'root') return term;
-    const left: Term = { kind: 'variable', name: scope.fresh(name) };
+    const left: RegoTerm = { kind: 'variable', name: scope.fresh(name) };
     before.push({ kind: 'unify', left, right: term });
     return left;
   };
 
-  const moved = (term: Term): Term => movedTo('operand', term);
-  const side = (term: Term): Term => (term.kind === 'call' ? movedTo(COMPARED, term) : mapParts(term, moved));
+  const moved = (term: RegoTerm): RegoTerm => movedTo('operand', term);
+  const side = (term: RegoTerm): RegoTerm => (term.kind === 'call' ? movedTo(COMPARED, term) : mapParts(term, moved));
   const negated = (): Statement => {
     if (statement.kind === 'unify') return { ...statement, left: side(statement.left), right: side(statement.right) };
     if (statement.kind !== 'term') return refuse('this statement cannot follow `not`');

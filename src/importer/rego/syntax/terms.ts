@@ -1,17 +1,17 @@
 /** Parses the terms of Rego, by recursive descent. parse.ts has the rules and statements. */
 
 import { normalizeInt } from '#engine/values';
-import { type Body, type Shape, scalar, stringIn, type Term } from './ast.ts';
-import type { TokenReader } from './tokens.ts';
+import { type CollectionKind, type RegoBody, type RegoTerm, scalarTerm, stringInTerm } from './ast.ts';
+import type { RegoTokenReader } from './tokens.ts';
 
 /**
  * The state of the parser. A term can hold a body, so parse.ts passes its function for that, which avoids a cycle of
  * imports.
  */
 export interface Parser {
-  readonly tokens: TokenReader;
+  readonly tokens: RegoTokenReader;
   /** Reads statements, and the symbol that closes them. */
-  readonly body: (close: string) => Body;
+  readonly body: (close: string) => RegoBody;
 }
 
 /** Operators with their built-in functions. A later row binds tighter. */
@@ -24,10 +24,10 @@ const OPERATORS: readonly ReadonlyMap<string, string>[] = [
   { '*': 'mul', '/': 'div', '%': 'rem' },
 ].map((row) => new Map(Object.entries(row)));
 
-const WORDS: ReadonlyMap<string, Term> = new Map([
-  ['true', scalar(true)],
-  ['false', scalar(false)],
-  ['null', scalar(null)],
+const WORDS: ReadonlyMap<string, RegoTerm> = new Map([
+  ['true', scalarTerm(true)],
+  ['false', scalarTerm(false)],
+  ['null', scalarTerm(null)],
 ]);
 
 const KEYWORDS = ['not', 'some', 'with', 'as', 'else', 'default', 'package', 'import'];
@@ -36,7 +36,7 @@ const KEYWORDS = ['not', 'some', 'with', 'as', 'else', 'default', 'package', 'im
  * Parses a term. It ends at the operator `stop`, where that belongs to the construct around it: `[x | …]`,
  * `some x in …`.
  */
-export function parseTerm(parser: Parser, stop = ''): Term {
+export function parseTerm(parser: Parser, stop = ''): RegoTerm {
   return parser.tokens.nested(() => parseOperation(parser, 0, stop));
 }
 
@@ -44,13 +44,13 @@ export function parseTerm(parser: Parser, stop = ''): Term {
  * Parses a chain of the operators in this row of `OPERATORS`, which group to the left. Beyond the last row, it parses
  * an operand.
  */
-function parseOperation(parser: Parser, level: number, stop: string): Term {
+function parseOperation(parser: Parser, level: number, stop: string): RegoTerm {
   const { tokens } = parser;
   const row = OPERATORS[level];
   if (!row) return withSuffixes(parser, parsePrimary(parser));
 
   // Each operator of a chain makes the tree one level deeper.
-  const extended = (left: Term): Term => {
+  const extended = (left: RegoTerm): RegoTerm => {
     const name = tokens.sees(stop) ? undefined : row.get(tokens.peek().text);
     if (name === undefined) return left;
     tokens.next();
@@ -61,7 +61,7 @@ function parseOperation(parser: Parser, level: number, stop: string): Term {
 }
 
 /** Parses a scalar, a variable, a collection, a negation, or a term in parentheses. */
-function parsePrimary(parser: Parser): Term {
+function parsePrimary(parser: Parser): RegoTerm {
   const { tokens } = parser;
   const { kind, text } = tokens.peek();
   if (kind === 'number') return parseNumber(tokens, '');
@@ -76,7 +76,7 @@ function parsePrimary(parser: Parser): Term {
     return {
       kind: 'call',
       name: 'minus',
-      args: [scalar(0), tokens.nested(() => parseOperation(parser, Infinity, ''))],
+      args: [scalarTerm(0), tokens.nested(() => parseOperation(parser, Infinity, ''))],
     };
   }
 
@@ -88,7 +88,7 @@ function parsePrimary(parser: Parser): Term {
 }
 
 /** Parses a term, or `key, value in collection`. */
-export function parseMembership(parser: Parser): Term {
+export function parseMembership(parser: Parser): RegoTerm {
   const first = parseTerm(parser);
   if (!parser.tokens.takes(',')) return first;
   const value = parseTerm(parser, 'in');
@@ -98,21 +98,21 @@ export function parseMembership(parser: Parser): Term {
 
 const MAX_DIGITS = 100;
 
-function parseNumber(tokens: TokenReader, sign: string): Term {
+function parseNumber(tokens: RegoTokenReader, sign: string): RegoTerm {
   const text = sign + tokens.peek().text;
   if (text.length > MAX_DIGITS || !Number.isFinite(Number(text))) tokens.fail('the number is too large');
   tokens.next();
   const isWhole = /^-?\d+$/.test(text);
-  if (isWhole || Number.isInteger(Number(text))) return scalar(normalizeInt(BigInt(isWhole ? text : Number(text))));
-  return scalar(Number(text));
+  if (isWhole || Number.isInteger(Number(text))) return scalarTerm(normalizeInt(BigInt(isWhole ? text : Number(text))));
+  return scalarTerm(Number(text));
 }
 
-function parseString(tokens: TokenReader): Term {
+function parseString(tokens: RegoTokenReader): RegoTerm {
   const { text } = tokens.peek();
   const value = text.startsWith('`') ? text.slice(1, -1) : unquoted(text);
   if (value === undefined) return tokens.fail('the string has an escape that JSON lacks; write it in backquotes');
   tokens.next();
-  return scalar(value);
+  return scalarTerm(value);
 }
 
 function unquoted(text: string): string | undefined {
@@ -127,22 +127,22 @@ function unquoted(text: string): string | undefined {
  * Parses a collection or a comprehension, after its opening bracket. What begins like a set is an object if it is empty
  * or has a colon.
  */
-function parseCollection(parser: Parser, shape: 'array' | 'set', close: string): Term {
+function parseCollection(parser: Parser, shape: 'array' | 'set', close: string): RegoTerm {
   const { tokens } = parser;
   if (tokens.takes(close)) return shape === 'array' ? { kind: shape, items: [] } : { kind: 'object', entries: [] };
 
-  const comprehension = (made: Shape, key: Term, value: Term): Term => {
+  const comprehension = (made: CollectionKind, key: RegoTerm, value: RegoTerm): RegoTerm => {
     return { kind: 'comprehension', shape: made, key, value, body: parser.body(close) };
   };
   const first = parseTerm(parser, '|');
-  if (tokens.takes('|')) return comprehension(shape, scalar(null), first);
+  if (tokens.takes('|')) return comprehension(shape, scalarTerm(null), first);
   if (shape === 'array' || !tokens.takes(':'))
     return { kind: shape, items: [first, ...parseLaterItems(tokens, close, () => parseTerm(parser))] };
 
   const value = parseTerm(parser, '|');
   if (tokens.takes('|')) return comprehension('object', first, value);
 
-  const entry = (): readonly [Term, Term] => {
+  const entry = (): readonly [RegoTerm, RegoTerm] => {
     const key = parseTerm(parser);
     tokens.expect(':');
     return [key, parseTerm(parser)];
@@ -152,7 +152,7 @@ function parseCollection(parser: Parser, shape: 'array' | 'set', close: string):
 }
 
 /** Parses the items after the first, and the closing bracket. The last item may have a comma too. */
-function parseLaterItems<Item>(tokens: TokenReader, close: string, read: () => Item): readonly Item[] {
+function parseLaterItems<Item>(tokens: RegoTokenReader, close: string, read: () => Item): readonly Item[] {
   const items: Item[] = [];
   while (tokens.takes(',') && !tokens.sees(close)) items.push(read());
   tokens.expect(close);
@@ -160,17 +160,17 @@ function parseLaterItems<Item>(tokens: TokenReader, close: string, read: () => I
 }
 
 /** Parses the arguments of a call, after the opening parenthesis. */
-export function parseArguments(parser: Parser): readonly Term[] {
+export function parseArguments(parser: Parser): readonly RegoTerm[] {
   if (parser.tokens.takes(')')) return [];
   return [parseTerm(parser), ...parseLaterItems(parser.tokens, ')', () => parseTerm(parser))];
 }
 
 /** Parses any number of `.name` and `[term]`. */
-export function parsePath(parser: Parser): readonly Term[] {
+export function parsePath(parser: Parser): readonly RegoTerm[] {
   const { tokens } = parser;
-  const path: Term[] = [];
+  const path: RegoTerm[] = [];
   for (;;) {
-    if (tokens.takesAttached('.')) path.push(scalar(tokens.name()));
+    if (tokens.takesAttached('.')) path.push(scalarTerm(tokens.name()));
     else if (tokens.takesAttached('[')) {
       path.push(parseTerm(parser));
       tokens.expect(']');
@@ -179,12 +179,12 @@ export function parsePath(parser: Parser): readonly Term[] {
 }
 
 /** Parses the path and the calls that follow a term, as in `a.b(c)[0]`. `set()` is the empty set. */
-function withSuffixes(parser: Parser, head: Term): Term {
+function withSuffixes(parser: Parser, head: RegoTerm): RegoTerm {
   const { tokens } = parser;
   const path = parsePath(parser);
   if (!tokens.takesAttached('(')) return path.length === 0 ? head : { kind: 'reference', head, path };
 
-  const parts = [head.kind === 'variable' ? head.name : undefined, ...path.map(stringIn)];
+  const parts = [head.kind === 'variable' ? head.name : undefined, ...path.map(stringInTerm)];
   if (parts.includes(undefined)) tokens.fail('only a name can be called');
 
   const name = parts.join('.');

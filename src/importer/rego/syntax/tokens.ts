@@ -1,9 +1,9 @@
 /** Splits Rego into tokens, and reads them one at a time. */
 
 import { type Input, refuse } from '../../input.ts';
-import { at, type RegoLine } from './ast.ts';
+import { type RegoLine, withRegoLine } from './ast.ts';
 
-export interface Token {
+export interface RegoToken {
   readonly kind: 'name' | 'number' | 'string' | 'symbol' | 'end';
   /** As written: a string has its quotes. */
   readonly text: string;
@@ -15,9 +15,9 @@ export interface Token {
 /** In characters, for one module. */
 export const MAX_LENGTH = 256 * 1024;
 /** How deep terms and bodies may nest. It keeps every later pass within the stack. */
-export const MAX_DEPTH = 100;
+export const MAX_REGO_DEPTH = 100;
 
-const PATTERNS: readonly (readonly [Token['kind'] | 'blank', RegExp])[] = [
+const PATTERNS: readonly (readonly [RegoToken['kind'] | 'blank', RegExp])[] = [
   ['blank', /[ \t\r\n\uFEFF]+|#[^\n]*/y],
   ['name', /[A-Za-z_]\w*/y],
   ['number', /(?:\d+(?:\.\d+)?|\.\d+)(?:[eE][-+]?\d+)?/y],
@@ -26,12 +26,12 @@ const PATTERNS: readonly (readonly [Token['kind'] | 'blank', RegExp])[] = [
 ];
 
 /** Splits a module into tokens, without white space and comments. The last token is `end`. */
-function tokensOf(source: Input): readonly Token[] {
+function tokensOf(source: Input): readonly RegoToken[] {
   const text = source.string();
-  const tokens: Token[] = [];
+  const tokens: RegoToken[] = [];
   let line = 1;
-  let gap: Token['gap'] = 'line';
-  const fail = (reason: string): never => at({ source, line }, () => refuse(reason));
+  let gap: RegoToken['gap'] = 'line';
+  const fail = (reason: string): never => withRegoLine({ source, line }, () => refuse(reason));
   if (text.length > MAX_LENGTH) fail(`the module has more than ${MAX_LENGTH} characters; split it into \`libs\``);
 
   for (let offset = 0; offset < text.length; ) {
@@ -50,7 +50,7 @@ function tokensOf(source: Input): readonly Token[] {
   return [...tokens, { kind: 'end', text: '', line, gap: 'line' }];
 }
 
-function matchAt(text: string, offset: number): readonly [Token['kind'] | 'blank', string] | undefined {
+function matchAt(text: string, offset: number): readonly [RegoToken['kind'] | 'blank', string] | undefined {
   for (const [kind, pattern] of PATTERNS) {
     pattern.lastIndex = offset;
     const found = pattern.exec(text);
@@ -65,9 +65,9 @@ function unreadableReason(character: string): string {
 }
 
 /** A cursor over the tokens of a module. Its constructor and methods throw `Unsupported`, with the line. */
-export class TokenReader {
+export class RegoTokenReader {
   private readonly source: Input;
-  private readonly tokens: readonly Token[];
+  private readonly tokens: readonly RegoToken[];
   private position = 0;
   private depth = 0;
 
@@ -80,11 +80,11 @@ export class TokenReader {
     return { source: this.source, line: this.peek().line };
   }
 
-  peek(ahead = 0): Token {
-    return this.tokens[Math.min(this.position + ahead, this.tokens.length - 1)] as Token;
+  peek(ahead = 0): RegoToken {
+    return this.tokens[Math.min(this.position + ahead, this.tokens.length - 1)] as RegoToken;
   }
 
-  next(): Token {
+  next(): RegoToken {
     const token = this.peek();
     this.position++;
     return token;
@@ -121,12 +121,13 @@ export class TokenReader {
   }
 
   fail(reason: string): never {
-    return at(this.place, () => refuse(reason));
+    return withRegoLine(this.place, () => refuse(reason));
   }
 
-  /** Runs `read` one level of nesting deeper, and fails beyond `MAX_DEPTH`. */
+  /** Runs `read` one level of nesting deeper, and fails beyond `MAX_REGO_DEPTH`. */
   nested<Result>(read: () => Result): Result {
-    if (++this.depth > MAX_DEPTH) this.fail(`more than ${MAX_DEPTH} levels of nesting; move a part into a rule`);
+    if (++this.depth > MAX_REGO_DEPTH)
+      this.fail(`more than ${MAX_REGO_DEPTH} levels of nesting; move a part into a rule`);
     const result = read();
     this.depth--;
     return result;

@@ -7,8 +7,8 @@
 
 import { Double, isList, isObject, type Json, numberOf, own } from '#engine/values';
 import { call, FALSE, identifier, literal, TRUE, typed } from '../../ir/expr.ts';
-import { compare, or } from '../../ir/logic.ts';
-import { BOOL, DOUBLE, DYN, type Expr, INTEGER, listType, STRING, type Type } from '../../ir/types.ts';
+import { buildComparison, or } from '../../ir/logic.ts';
+import { BOOL, DOUBLE, DYN, INTEGER, type IrExpr, listType, STRING, type Type } from '../../ir/types.ts';
 import { rootOf } from '../flow/measure.ts';
 
 /** In the order in which Rego sorts values of different types. Sets come last, but no value of CEL is one. */
@@ -20,7 +20,7 @@ const NULL_TYPE: Type = { kind: 'null', isNullable: true };
 const NOTHING: Type = { kind: 'dyn' };
 
 /** Returns the kinds that a value of this type can have. */
-export function kindsOf({ kind, isNullable }: Type): readonly Kind[] {
+export function possibleKindsOf({ kind, isNullable }: Type): readonly Kind[] {
   if (kind === 'dyn' || kind === 'virtual') return KINDS;
   const kinds: readonly Kind[] = kind === 'scalar' ? ['number', 'string'] : [kind];
   return isNullable && kind !== 'null' ? ['null', ...kinds] : kinds;
@@ -30,20 +30,20 @@ export function kindsOf({ kind, isNullable }: Type): readonly Kind[] {
  * Builds the condition that a value has a kind, such as `type(x) == string`. It is a literal if the static type
  * decides.
  */
-export function hasKind(expr: Expr, kind: Kind): Expr {
-  const kinds = kindsOf(expr.type);
+export function hasKind(expr: IrExpr, kind: Kind): IrExpr {
+  const kinds = possibleKindsOf(expr.type);
   if (!kinds.includes(kind)) return FALSE;
   if (kinds.length === 1) return TRUE;
-  if (kind === 'null') return compare(expr, '==', null);
-  if (kinds.length === 2 && kinds.includes('null')) return compare(expr, '!=', null);
+  if (kind === 'null') return buildComparison(expr, '==', null);
+  if (kinds.length === 2 && kinds.includes('null')) return buildComparison(expr, '!=', null);
 
   const numbers = expr.type.kind === 'scalar' ? ['int'] : ['int', 'double'];
   const names = kind === 'number' ? numbers : [kind];
-  return or(...names.map((name) => compare(call('type', DYN, expr), '==', identifier(name))));
+  return or(...names.map((name) => buildComparison(call('type', DYN, expr), '==', identifier(name))));
 }
 
 /** Gives an expression the static type that it has where `hasKind` holds. */
-export function narrowed(expr: Expr, kind: Kind): Expr {
+export function narrowToKind(expr: IrExpr, kind: Kind): IrExpr {
   const { type } = expr;
   if (type.kind === kind)
     return type.isNullable && kind !== 'null' ? typed(expr, { ...type, isNullable: false }) : expr;
@@ -84,7 +84,7 @@ export function unionOf(given: readonly Type[]): Type {
 }
 
 /**
- * Turns a nullable bool into `dyn`. `compare` of ../../ir/logic.ts folds `x == true` to `x` for a bool, which would
+ * Turns a nullable bool into `dyn`. `buildComparison` of ../../ir/logic.ts folds `x == true` to `x` for a bool, which would
  * fail for null.
  */
 export function checked(type: Type): Type {
@@ -119,12 +119,12 @@ function typeOfConstant(value: Json): Type {
  * Builds a literal with its exact type, which unlike that of `literal` tells ints from doubles and knows a map's
  * fields.
  */
-export function constantExpr(value: Json): Expr {
+export function constantExpr(value: Json): IrExpr {
   return typed(literal(value), typeOfConstant(value));
 }
 
 /** Whether CEL's checker takes the expression for `dyn`, which fits every other type. */
-export function isDynamic(expr: Expr): boolean {
+export function isDynamic(expr: IrExpr): boolean {
   if (expr.type.kind === 'dyn' || expr.type.kind === 'scalar') return true;
   const root = rootOf(expr);
   if (root.kind === 'method' && root.name === 'orValue') return root.args.slice(0, 1).every(isDynamic);
@@ -132,7 +132,7 @@ export function isDynamic(expr: Expr): boolean {
 }
 
 /** Wraps an expression in `dyn()`, unless CEL's checker takes it for that already. Its `Type` stays. */
-export function dynamic(expr: Expr): Expr {
+export function dynamic(expr: IrExpr): IrExpr {
   return isDynamic(expr) ? expr : call('dyn', expr.type, expr);
 }
 
@@ -148,8 +148,8 @@ function staticName(type: Type): string {
  * one type for both sides of `==` or `? :`, and for the items of a list. If they may not fit, the function wraps them
  * in `dyn()`.
  */
-export function aligned(exprs: readonly Expr[]): (expr: Expr) => Expr {
-  const isOfRequest = (expr: Expr): boolean => expr.type.kind === 'map' && rootOf(expr).name === 'request';
+export function aligned(exprs: readonly IrExpr[]): (expr: IrExpr) => IrExpr {
+  const isOfRequest = (expr: IrExpr): boolean => expr.type.kind === 'map' && rootOf(expr).name === 'request';
   const staticExprs = exprs.filter((expr) => !isDynamic(expr));
   // An empty list or map fits any other of its kind.
   const nonEmpty = staticExprs.filter(({ type }) => type.item !== NOTHING);

@@ -38,10 +38,10 @@ interface CheckParts {
 type CheckLimits = Partial<Pick<ReadContext, 'deadline' | 'documentsSignal' | 'snapshotSignal' | 'isSuperseded'>>;
 
 /** Checks a cluster. It does not reject: if the store fails, the cluster's state gets the `failure`. */
-export type Check = (name: string, signal: AbortSignal, limits?: CheckLimits) => Promise<void>;
+export type ClusterCheck = (name: string, signal: AbortSignal, limits?: CheckLimits) => Promise<void>;
 
 /** Creates the check. One that was superseded, and has failed or found nothing new, is neither kept nor reported. */
-export function createCheck(parts: CheckParts): Check {
+export function createCheck(parts: CheckParts): ClusterCheck {
   const { store, cache, head, states, unknownNames, routingUse, now, refreshMs, expected, onCheck } = parts;
   const channels = new Map<string, Stored<Channel>>();
 

@@ -19,10 +19,10 @@ import { abortable, type BundleStore, type Served, servedFor } from '#runtime/bu
 import { after, withDeadline } from '../deadline.ts';
 import type { Decider } from '../decide/decider.ts';
 import { type Cache, createCache } from './cache.ts';
-import { type Check, type CheckEvent, createCheck } from './checks.ts';
+import { type CheckEvent, type ClusterCheck, createCheck } from './checks.ts';
 import { createHeadWatch, type HeadWatch } from './head-watch.ts';
 import { createHeldStates, type HeldStates } from './held-states.ts';
-import { patienceFor, type Wait } from './patience.ts';
+import { patienceFor, type StoreWait } from './patience.ts';
 import { loadServing } from './read-cluster.ts';
 import { createRefresh, type Refresh } from './refresh.ts';
 import { createRoutingUse, type RoutingUse } from './routing-use.ts';
@@ -80,7 +80,7 @@ interface ClustersParts extends Pick<ClustersOptions, 'now' | 'refreshSeconds' |
   readonly refreshMs: number;
   readonly states: HeldStates;
   readonly cache: Cache;
-  readonly check: Check;
+  readonly check: ClusterCheck;
   readonly head: HeadWatch;
   readonly confirm: Refresh['confirm'];
   readonly unknownNames: UnknownNameLimit;
@@ -210,7 +210,7 @@ async function renewState(
   parts: ClustersParts,
   name: string,
   held: ClusterState,
-  { startedAt, budgetMs }: Wait,
+  { startedAt, budgetMs }: StoreWait,
   mayConfirm: boolean,
 ): Promise<void> {
   const { head, confirm, now, refreshMs } = parts;

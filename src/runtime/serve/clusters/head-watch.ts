@@ -6,8 +6,7 @@
  * All times are in milliseconds, and points in time count from the epoch.
  */
 
-import { HOUR_MS } from '#engine/values';
-import { timeSince } from '#engine/values';
+import { HOUR_MS, timeSince } from '#engine/values';
 import { type BundleStore, HEAD_KEY, HEAD_SETTLE_MS } from '#runtime/bundle';
 import type { SharedLoads } from './shared-load.ts';
 import { type ClusterState, clusterOf, isFailing } from './state.ts';

@@ -17,7 +17,7 @@ export interface Patience {
 }
 
 /** A review's wait for the store. It can begin with a wait for another request's read. */
-export interface Wait {
+export interface StoreWait {
   readonly startedAt: number;
   readonly budgetMs: number;
 }
@@ -31,7 +31,7 @@ const FALLBACK_MS = 500;
  */
 export function patienceFor(
   held: ClusterState,
-  { startedAt, budgetMs }: Wait,
+  { startedAt, budgetMs }: StoreWait,
   refreshMs: number,
   now: number,
 ): Patience {

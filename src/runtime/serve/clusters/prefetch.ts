@@ -14,7 +14,7 @@ import { after } from '../deadline.ts';
 import type { Cache } from './cache.ts';
 import type { HeadWatch } from './head-watch.ts';
 import type { HeldStates } from './held-states.ts';
-import { readFacts } from './read-facts.ts';
+import { loadClusterFacts } from './read-facts.ts';
 import { type ClusterState, clusterOf } from './state.ts';
 
 /** An instance is busy for this long after a review: two refresh periods of the default length. */
@@ -75,7 +75,8 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
       needsBase = key !== factsKey(name);
       return needsBase ? { kind: 'missing' } : store.get(key, options);
     };
-    const facts = cluster && (await readFacts({ store: { get }, cache, now }, name, cluster, held.facts, signal));
+    const facts =
+      cluster && (await loadClusterFacts({ store: { get }, cache, now }, name, cluster, held.facts, signal));
     if (needsBase) return;
 
     const latest = states.peek(name);

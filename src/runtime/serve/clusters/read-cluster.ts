@@ -24,7 +24,7 @@ import {
   servedFor,
 } from '#runtime/bundle';
 import type { Cache } from './cache.ts';
-import { readFacts } from './read-facts.ts';
+import { loadClusterFacts } from './read-facts.ts';
 import { readRetired } from './read-retired.ts';
 import { readsWithReserve } from './reserve-wait.ts';
 import {
@@ -149,7 +149,7 @@ export async function readClusterState(
     const channelName = document.value.channel;
     const factsRead =
       (isUnchanged && earlyFactsRead) ||
-      readFacts({ store, cache, now }, name, document.value, state.facts, snapshotSignal);
+      loadClusterFacts({ store, cache, now }, name, document.value, state.facts, snapshotSignal);
     const isGuessed = guessedName === channelName;
     const channel = await (isGuessed ? guessedChannelRead : readChannel(channelName, signal));
     if (!channel) throw new BundleError('missing', `the channel \`${channelName}\` does not exist`);
@@ -222,7 +222,7 @@ function readFactsEarly(
     const [got, document] = await Promise.all([store.get(key, options), documentRead]);
     return document?.etag === held.document?.etag ? got : { kind: 'missing' };
   };
-  return readFacts({ store: { get }, cache, now }, name, cluster, held.facts, signal);
+  return loadClusterFacts({ store: { get }, cache, now }, name, cluster, held.facts, signal);
 }
 
 /** A shadow's bundle could not be loaded. A shadow decides nothing, so the cluster goes on without it. */

@@ -34,7 +34,7 @@ interface FactsReadContext {
  * It never rejects, because a cluster without facts still decides what needs none. After a failure it returns the facts
  * from `before` with a `failure`, except that it drops them if the new snapshot is too large.
  */
-export async function readFacts(
+export async function loadClusterFacts(
   { store, cache, now }: FactsReadContext,
   name: string,
   cluster: Cluster,

@@ -9,7 +9,7 @@
 import { timeSince } from '#engine/values';
 import { after } from '../deadline.ts';
 import { createPrefetch, type Prefetch, type PrefetchParts } from './prefetch.ts';
-import { readFacts } from './read-facts.ts';
+import { loadClusterFacts } from './read-facts.ts';
 import type { SharedLoads } from './shared-load.ts';
 import { clusterOf, type FactsState, factsCheckedAt, freshAt, hasFactsFailedSince, isFailing } from './state.ts';
 
@@ -70,7 +70,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
     // Without an etag, the store sends the snapshot also if it has not changed.
     const known = isEvicted ? { ...held.facts, etag: '' } : held.facts;
     const factsReadAt = now();
-    const facts = await readFacts({ store, cache, now }, name, cluster, known, signal);
+    const facts = await loadClusterFacts({ store, cache, now }, name, cluster, known, signal);
     if (!facts) return;
 
     // Reads can overlap. The one that began last has the newest snapshot, unless it has failed.

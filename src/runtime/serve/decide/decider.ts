@@ -13,7 +13,7 @@ import {
   snapshotWithChanges,
   sourcesBehind,
 } from '#runtime/facts';
-import { type Credentials, createImageVerifier, type ImageReview, type ImageVerifier } from '#runtime/images';
+import { createImageVerifier, type ImageReview, type ImageVerifier, type RegistryCredentials } from '#runtime/images';
 import type { RegistryFetch } from '#runtime/images/http.ts';
 import { type LoadPolicies, loadEngine, MAX_STEPS, PROBE_REGISTRIES } from '#runtime/review';
 import type { PlatformLimits } from '../platform.ts';
@@ -113,7 +113,7 @@ export interface DeciderOptions extends Pick<PlatformLimits, 'memoryBytes' | 'ma
   /** The private key for Secrets in snapshots, in PEM. */
   readonly unsealingKey?: string;
   /** Logins for registries. */
-  readonly credentials?: Credentials | undefined;
+  readonly credentials?: RegistryCredentials | undefined;
   /** Whether reviews may wait for each other's requests to registries. */
   readonly sharesRequests?: boolean;
   /** In place of the platform's `fetch`. */

@@ -36,7 +36,7 @@ export interface DecodeContext<T> {
   readonly onGrowth: (heapBytes: number) => void;
 }
 
-export interface ObjectKind<T> {
+export interface CachedKind<T> {
   decode(bytes: Bytes, context: DecodeContext<T>): Promise<DecodedObject<T>>;
   /** Whether the stored bytes may be evicted. */
   readonly isEvictable: boolean;
@@ -57,7 +57,7 @@ export interface Section<T> {
 
 export interface ObjectCache {
   /** Returns the typed access to the objects of one kind. An id must be used with only one section. */
-  section<T>(kind: ObjectKind<T>): Section<T>;
+  section<T>(kind: CachedKind<T>): Section<T>;
   /** Returns an object's stored bytes, unless they were evicted. It does not count as a use. */
   bytesOf(id: string): Bytes | undefined;
   /** Forgets all objects but these. */
@@ -99,7 +99,7 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
     return [...entries].findLast(([other, entry]) => other.startsWith(prefix) && isCompact(entry))?.[1].decoded;
   };
 
-  const section = <T>({ decode, isEvictable }: ObjectKind<T>): Section<T> => {
+  const section = <T>({ decode, isEvictable }: CachedKind<T>): Section<T> => {
     /** Decodes an object unless it is decoded already, stores it, and evicts others to stay within the budget. */
     const decodeOnce = async (id: string, bytes: Bytes): Promise<T> => {
       // Another request may have decoded it meanwhile. INVARIANT: an id names its content.

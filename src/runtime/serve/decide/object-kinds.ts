@@ -12,14 +12,14 @@ import { type CompactTables, openTables, packTables, tableTexts } from '#runtime
 import type { LoadPolicies } from '#runtime/review';
 import { type Engines, enginesOf } from './engines.ts';
 import { decodeSnapshot, parseAtOnce, parseInPieces } from './fact-sources.ts';
-import { clusterOfId, type DecodedObject, type ObjectKind } from './object-cache.ts';
+import { type CachedKind, clusterOfId, type DecodedObject } from './object-cache.ts';
 
 /** Bytes in the heap for one byte of JSON. Policies become programs, and the rest stays plain objects. */
 const POLICY_EXPANSION = 8;
 const DATA_EXPANSION = 2;
 
 /** Tells the cache how to decode a bundle into its engines. A bundle's id is its digest, which is verified. */
-export function bundleKind(load: LoadPolicies): ObjectKind<Engines> {
+export function bundleKind(load: LoadPolicies): CachedKind<Engines> {
   return {
     isEvictable: false,
     async decode(bytes, { id: digest }) {
@@ -39,7 +39,7 @@ type SnapshotOrChanges = Snapshot | SnapshotChanges;
 const LARGE_BYTES = 3_000_000;
 
 /** Tells the cache how to decode snapshots, and when to compact them. `unsealingKey`, in PEM, opens the Secrets. */
-export function snapshotKind(unsealingKey: string | undefined): ObjectKind<SnapshotOrChanges> {
+export function snapshotKind(unsealingKey: string | undefined): CachedKind<SnapshotOrChanges> {
   /** The clusters whose reviews keep most of a snapshot decoded in any case. Compacting theirs would only cost time. */
   const uncompactedClusters = new Set<string>();
 

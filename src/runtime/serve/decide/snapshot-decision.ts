@@ -43,7 +43,7 @@ export interface SnapshotDecision {
 }
 
 /** What the decision needs to know of the calling webhook. */
-export interface Webhook {
+export interface CallingWebhook {
   /** Whether the API server admits the request when the call fails. */
   readonly failsOpen: boolean;
   /** Whether a binding denies what it cannot decide. */
@@ -61,7 +61,7 @@ export interface Webhook {
 export async function decideBySnapshot(
   question: EvaluationInput,
   stored: StoredFacts,
-  { failsOpen, isStrict }: Webhook,
+  { failsOpen, isStrict }: CallingWebhook,
   routings: RoutingScopes = [],
 ): Promise<SnapshotDecision> {
   const isRepair = restoresPermissions(question.request, 'snapshot', routings);

@@ -2,8 +2,7 @@
  * Caches each cluster's view, for `engines.ts`. A view is a bundle with only those bindings, params and exceptions that
  * apply to one cluster. It is made again only when the cluster's labels change or one of its exceptions ends.
  */
-import { viewExpiresAt } from '#engine/policy';
-import { type CompiledPolicies, hasGroups, type Viewpoint, viewOf } from '#engine/policy';
+import { type CompiledPolicies, hasGroups, type Viewpoint, viewExpiresAt, viewOf } from '#engine/policy';
 
 export interface ClusterView {
   readonly view: CompiledPolicies;

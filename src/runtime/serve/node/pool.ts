@@ -5,7 +5,7 @@
  */
 
 import { registryFetch } from '#runtime/http-client/registry-fetch.ts';
-import type { Credentials } from '#runtime/images';
+import type { RegistryCredentials } from '#runtime/images';
 import { reject } from '#runtime/review';
 import { errorAnswer, type ReviewAnswer } from '../decide/answer.ts';
 import { createDecider, type Decider, type LocalDecider, type PoolTask, type ReviewTask } from '../decide/decider.ts';
@@ -29,7 +29,7 @@ export interface PoolOptions {
   /** The private key for tokens of clusters, in PEM. Without it no cluster is asked for facts. */
   readonly unsealingKey?: string | undefined;
   /** Logins for registries. Only the main thread gets them. */
-  readonly credentials?: Credentials;
+  readonly credentials?: RegistryCredentials;
   /** Replaces `overloadDetector` in tests. */
   readonly isOverloaded?: () => boolean;
 }

@@ -14,7 +14,7 @@ import { deniesRequest, type ReviewAnswer } from '../decide/answer.ts';
 import type { ReviewTask } from '../decide/decider.ts';
 import type { FactsReference } from '../decide/fact-sources.ts';
 import type { Instance } from '../instance.ts';
-import { type Wait, waitAtCaller } from './repeat-call.ts';
+import { type SnapshotWait, waitAtCaller } from './repeat-call.ts';
 import type { WebhookCall } from './webhook-call.ts';
 
 /**
@@ -89,7 +89,7 @@ function awaitsSnapshot({ arrivedAt }: WebhookCall, { answer: { snapshotUse } }:
  * Most denials stay, and a webhook that fails open admits the violator if the answer comes too late. So a review leaves
  * half of its time for the network, and waits no longer than the sender needs for a change.
  */
-function waitOf({ arrivedAt, deadline }: WebhookCall, { answer }: Attempt): Wait {
+function waitOf({ arrivedAt, deadline }: WebhookCall, { answer }: Attempt): SnapshotWait {
   const { delayMs = Number.POSITIVE_INFINITY } = answer.snapshotUse?.awaited ?? {};
   const longestMs = Math.min(LONGEST_WAIT_MS, (deadline - arrivedAt) / 2);
 

@@ -26,7 +26,7 @@ const STORE_MS = 500;
 const SHORTEST_RETRY_MS = 1_000;
 
 /** Milliseconds from the first call of a review. */
-export interface Wait {
+export interface SnapshotWait {
   /** By then the next snapshot should have come. */
   readonly neededMs: number;
   /** The review must not wait beyond this. */
@@ -41,7 +41,7 @@ export async function waitAtCaller(
   { store, clusters, platform, now }: Instance,
   review: WebhookCall,
   { task, answer }: { readonly task: ReviewTask; readonly answer: ReviewAnswer },
-  { neededMs, longestMs }: Wait,
+  { neededMs, longestMs }: SnapshotWait,
 ): Promise<ReviewAnswer | { readonly until: number }> {
   const waitHere = { until: review.arrivedAt + neededMs };
 

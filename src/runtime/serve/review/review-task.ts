@@ -2,8 +2,9 @@
  * Builds the task that `review-steps.ts` hands to the decider: which bundle and facts to use, and which webhook calls.
  * A task must consist of plain data, because on Node it can be copied to another thread.
  */
-import { DAY_MS } from '#engine/values';
+
 import { clusterVersion } from '#engine/kubernetes';
+import { DAY_MS } from '#engine/values';
 import { isInEffect, type Served, urlRoutingOf } from '#runtime/bundle';
 import { type ClusterState, clusterOf, isFailing } from '../clusters/state.ts';
 import type { ReviewTask } from '../decide/decider.ts';

@@ -5,8 +5,9 @@
  * A small document is read by the same schema as its readers use, so that the sender learns of a fault at once. Of a
  * large one, only the beginning is parsed: more would hold up reviews, and each reader checks again.
  */
-import { MINUTE_MS } from '#engine/values';
+
 import type { JsonObject } from '#engine/values';
+import { MINUTE_MS } from '#engine/values';
 import {
   BundleError,
   type BundleStore,

@@ -5,8 +5,7 @@
  * its beginning. To that, this adds only what is known to be safe: fixed phrases (`ERROR_KINDS`), and the path of the
  * error with each word masked that the policy's own expressions do not have.
  */
-import { allPolicies } from '#engine/policy';
-import { type CompiledPolicies, type Decision, keepingNote } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, type Decision, keepingNote } from '#engine/policy';
 import { memo } from '#engine/values';
 import { PATCH_CAUSE } from '#runtime/review/patch-cause.ts';
 

@@ -23,8 +23,7 @@
  * Elsewhere, `flush` does.
  */
 
-import { MINUTE_MS } from '#engine/values';
-import { timeSince } from '#engine/values';
+import { MINUTE_MS, timeSince } from '#engine/values';
 import { withoutGeneratedName } from '#runtime/bundle';
 import { type BatchKeys, createBatchKeys, type RecordStore } from './batch-keys.ts';
 import {

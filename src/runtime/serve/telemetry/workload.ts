@@ -2,10 +2,10 @@
  * Names the workload that a request's object belongs to, such as `Deployment/web` for one of its Pods. The log and the
  * records use that to count the Pods of one workload together. It is inferred from the object alone.
  */
-import { DAY_MS } from '#engine/values';
+
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { isNamedAfter, withSampleSuffix, workloadsOf } from '#engine/policy';
-import { memo } from '#engine/values';
+import { DAY_MS, memo } from '#engine/values';
 import { cutText, type ReviewSubject } from './log.ts';
 
 /** Returns the object's topmost known controller as a field to spread, or no field if it has none. */

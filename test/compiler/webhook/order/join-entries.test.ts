@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { planEntries } from '#compiler/webhook/entries.ts';
 import { joinEntries } from '#compiler/webhook/order/join-entries.ts';
-import { digestOf, entryName } from '#engine/webhook';
+import { digestOfChecks, entryName } from '#engine/webhook';
 import { add, mutation, patching } from '../../../support/fixtures/manifests.ts';
 import { boundOf, has, mayDo, namesIn, rule, where, withBinding } from '../fixtures.ts';
 
@@ -13,7 +13,7 @@ const IGNORING = { failurePolicy: 'Ignore' };
 /** Like `not-b: all a, by a`: the name of each entry, its bindings, and the labels by which its requests will be split. */
 function joined(manifests, mostWebhooks = 16) {
   const bound = boundOf(manifests);
-  const labels = new Map(bound.map(({ checks, binding }) => [digestOf(checks), binding.name]));
+  const labels = new Map(bound.map(({ checks, binding }) => [digestOfChecks(checks), binding.name]));
 
   return joinEntries(planEntries(bound), { mostWebhooks, exceptions: [] }).map((plan) => {
     const name = entryName(plan.scope).replace(/(?<=-)\w+/g, (digest) => labels.get(digest));

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { namespaceSets, splitRequests, termsOfShare } from '#compiler/webhook/order/split-requests.ts';
-import { digestOf, entryName } from '#engine/webhook';
+import { digestOfChecks, entryName } from '#engine/webhook';
 import { mutation } from '../../../support/fixtures/manifests.ts';
 import { boundOf, has, is, NO_CHECKS, namesIn, rule, term, where } from '../fixtures.ts';
 
@@ -31,7 +31,7 @@ function split(manifests) {
   return splitRequests([plan]).map((one) => {
     const { scope, repeats } = one.share;
     const words = [
-      entryName(one.scope).replace(digestOf(selector), 'env'),
+      entryName(one.scope).replace(digestOfChecks(selector), 'env'),
       one.checks.namespace[0]?.operator,
       scope,
       one.reinvocationPolicy,

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { Duration, Uint } from '#engine/cel/runtime.ts';
-import { lists } from '#engine/policy/library/comparable-lists.ts';
+import { comparableLists } from '#engine/policy/library/comparable-lists.ts';
 import { Double } from '#engine/values';
 import { error, rows } from '../../../support/rows.ts';
 
-const run = rows(lists);
+const run = rows(comparableLists);
 const none = error('no such overload');
 
 type Row = readonly [rule: string, id: string, args: readonly unknown[], result: unknown];
@@ -48,6 +48,6 @@ describe('lists', () => {
   });
 
   it('the first overload of sum is that of ints, so that the sum of an empty list of unknown type is an int', () => {
-    expect(lists.overloads.find(({ name }) => name === 'sum')?.id).toBe('list_int_sum_int');
+    expect(comparableLists.overloads.find(({ name }) => name === 'sum')?.id).toBe('list_int_sum_int');
   });
 });

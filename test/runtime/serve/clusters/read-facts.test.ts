@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { BundleError, digestOf, factsBaseKey, factsKey, gzip, StoreError, toBytes } from '#runtime/bundle';
-import { readFacts, UNREADABLE_FACTS_PREFIX } from '#runtime/serve/clusters/read-facts.ts';
+import { loadClusterFacts, UNREADABLE_FACTS_PREFIX } from '#runtime/serve/clusters/read-facts.ts';
 
 const NOW = 100;
 const BYTES = gzip(toBytes('12345'));
@@ -17,7 +17,7 @@ function read({ objects = { [factsKey('prod')]: STORED }, decoded = {}, before, 
     return ifNoneMatch !== undefined && ifNoneMatch === object.etag ? { kind: 'unchanged' } : object;
   };
   const context = { store: { get }, cache: { loadFacts: async () => decoded }, now: () => NOW };
-  return readFacts(context, 'prod', facts ? { facts } : {}, before, undefined);
+  return loadClusterFacts(context, 'prod', facts ? { facts } : {}, before, undefined);
 }
 const storing = (object) => ({ [factsKey('prod')]: object });
 
