@@ -223,3 +223,11 @@ it.each([
 
   expect((await olderReaderIn(ci(), 'prod', await document(), 8))?.text).toBe(older);
 });
+
+it('a sender that has never reported holds nothing back', async () => {
+  const { join, sync, ci, document } = await exportedFleet();
+  await join();
+  await sync(PLAIN);
+
+  expect(await olderReaderIn(ci(), 'prod', await document(), 8)).toBeUndefined();
+});

@@ -143,7 +143,7 @@ it.each([
 });
 
 it('`connect` warns of a failing policy only the first time', async () => {
-  await world.publish([FAILING]);
+  await world.publish([policy('typo', 'object.dta.owner != ""', { clusters: 'env=prod' })]);
   const printed = [];
   const connect = () => connectCluster(world.fleet({ notify: (text) => printed.push(text) }), 'prod', {});
 
@@ -151,4 +151,16 @@ it('`connect` warns of a failing policy only the first time', async () => {
   await connect();
 
   expect(printed).toEqual([expect.stringContaining('typo would refuse every request')]);
+});
+
+it.each([
+  { fleet: 'no cluster yet', clusters: {}, selector: undefined, count: 1 },
+  { fleet: 'a cluster that it selects', clusters: { prod: { labels: { env: 'prod' } } }, selector: 'env', count: 1 },
+  { fleet: 'no cluster that it selects', clusters: { prod: { labels: { env: 'prod' } } }, selector: '!env', count: 0 },
+])('with $fleet, a failing binding gets $count warnings', async ({ clusters, selector, count }) => {
+  world.project.clusters = clusters;
+
+  const { warnings } = await world.publish([policy('typo', 'object.dta.owner != ""', { clusters: selector })]);
+
+  expect(warnings).toHaveLength(count);
 });

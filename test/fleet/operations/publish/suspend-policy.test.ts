@@ -402,3 +402,12 @@ it('`doctor` names a policy while it is suspended, without failing', async () =>
   await resume();
   expect(await findings()).toEqual([]);
 });
+
+it('--resume refuses an unknown name, but ends the suspension of a policy that is gone', async () => {
+  const { world, suspend, resume } = await night();
+  await suspend();
+  await world.sync([denying('guard')]);
+
+  await expect(resume('other')).rejects.toThrow('no policy `other` is published');
+  expect((await resume()).clusters).toEqual([{ name: 'prod' }]);
+});
