@@ -13,6 +13,8 @@ afterEach(() => {
 
 /** Starts the export, makes two spans, and stops. Returns whether there was an export, and the warnings. */
 async function exportWith(variables) {
+  // Only a stop or a full batch sends spans.
+  vi.stubEnv('OTEL_BSP_SCHEDULE_DELAY', '3600000');
   for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
   const warnings = [];
   const spans = await startSpanExport(
@@ -39,6 +41,7 @@ it.each([
       OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: `${url}/own`,
       OTEL_EXPORTER_OTLP_TRACES_PROTOCOL: 'http/protobuf',
       [PROTOCOL]: 'grpc',
+      OTEL_TRACES_EXPORTER: 'otlp',
       OTEL_SERVICE_NAME: 'admission',
     }),
     path: '/own',

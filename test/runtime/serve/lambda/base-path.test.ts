@@ -59,6 +59,7 @@ describe('a first segment with the name of the stage', () => {
 
   it.each([
     { kind: 'a load balancer', eventOf: loadBalancerEvent, path: '/undefined/status' },
+    { kind: 'a REST API whose event names no route', eventOf: restApiEvent, path: '/prod/status' },
     { kind: 'a function URL', eventOf: functionUrlEvent, path: '/$default/status' },
     { kind: 'the default stage of an HTTP API', eventOf: httpApiEvent, path: '/$default/status' },
     { kind: 'a REST API', eventOf: restApiEvent, path: '/prod/status', route: '/{proxy+}', proxy: 'prod/status' },
