@@ -117,6 +117,12 @@ describe.skipIf(!browserPath)('the site', () => {
       ['toleration', 'Add a toleration'],
       ['ingress-snippets', 'ingress-snippets'],
       ['roll back', 'Roll back'],
+      ['Datadog', 'Traces'],
+      ['CDK', 'SAM and the CDK'],
+      ['tracing', 'Traces'],
+      ['IAM permissions', 'SAM and the CDK'],
+      ['API Gateway', 'API Gateway'],
+      ['self-signed', 'Certificates'],
       ['signing key lost', 'The signing key is lost'],
     ]) {
       await page.getByRole('searchbox').fill(words);
