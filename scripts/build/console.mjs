@@ -24,7 +24,7 @@ const LATE = [
   [/\/configuration-warnings\.ts$/, ['configurationWarnings']],
   [/\/cluster-warnings\.ts$/, ['clusterWarnings', 'fieldWarnings']],
   [/^\.\/fields\/paths\.ts$/, ['formatFieldPath']],
-  [/\/url-parse\.ts$/, ['escapedPart', 'parseRequestUri', 'parseUrl', 'queryValues', 'splitHost', 'urlText']],
+  [/\/url-parse\.ts$/, ['escapedPart', 'parseRequestUri', 'parseUrl', 'queryValues', 'splitHostAndPort', 'urlText']],
   [/\/semver-version\.ts$/, ['compareVersions', 'parseLooseVersion', 'parseVersion', 'versionText']],
   [/^\.\/apply-patch\.ts$/, ['applyPatch']],
   [/^\.\/value-index\.ts$/, ['objectsWhere'], /facts\/snapshot/],
