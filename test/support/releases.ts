@@ -2,6 +2,7 @@
 
 /** The newest first. `commit` also names the release's frozen project in test/compat/fixtures. */
 export const RELEASES = [
+  { version: '0.12.0', commit: '0afd114a' },
   { version: '0.11.0', commit: 'f68f4b52' },
   { version: '0.10.0', commit: '614e45ff' },
   { version: '0.9.0', commit: '8c45964f' },

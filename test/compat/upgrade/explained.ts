@@ -4,6 +4,9 @@ import { VERSION } from './release.ts';
 
 /** Each is `[differences, words of their entry]`. */
 const EXPLANATIONS = [
+  // From 0.12.0.
+  [/^wrangler\.toml: \[observability\.traces\] (?:\S+|enabled = false): none -> written$/, '`[observability.traces]`'],
+
   // From 0.11.0.
   [/^policies[\w-]*\.yml: on\.workflow_dispatch\.inputs\.allow-failing\.type: none/, 'the input `allow-failing`'],
 
