@@ -26,9 +26,9 @@ export default defineConfig({
     cache: false,
     runner: 'test/mutants/stopping-runner.ts',
     sequence: { sequencer: AsListed },
-    // Some mutants make a test wait forever.
-    testTimeout: 20_000,
-    expect: { poll: { timeout: 10_000 } },
+    // Stryker ends a mutant that makes a test wait forever, by a limit that grows with the time of its tests.
+    testTimeout: 300_000,
+    expect: { poll: { timeout: 60_000 } },
     setupFiles: ['test/support/remove-folders.ts', 'test/support/restore.ts'],
     env: { ...NO_METADATA_SERVICE, CI: '' },
   },
