@@ -6,14 +6,13 @@
  *   has written since, the conditional write fails, and the next read asks the store.
  * - Its three loops begin their turns together, so they share one read of the cluster's document.
  */
+
 import { timeSince } from '#engine/values';
 import { type BundleStore, clusterKey, factsKey, type GetResult, type PutResult, probeKey } from '#runtime/bundle';
+import { LEAST_PAUSE_MS } from './pauses.ts';
 
-/**
- * How long the loops share one read of the cluster's document. It is half of `LEAST_PAUSE_MS`, so that a loop's next
- * turn reads the document again.
- */
-const SHARED_READ_MS = 500;
+/** How long the loops share one read of the cluster's document. A loop's next turn reads it again. */
+const SHARED_READ_MS = LEAST_PAUSE_MS / 2;
 
 /**
  * Wraps `store` in the cache. `now` gives milliseconds.

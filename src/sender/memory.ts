@@ -2,11 +2,12 @@
  * Computes how many facts fit into the sender's Pod. `run.ts` gives that budget to the mirrors, and to each audit.
  * Beyond it, the largest namespaces are left out (`snapshots/budget.ts`).
  */
+
 import { totalmem } from 'node:os';
+import { SENDER_MEMORY_MIB } from '#fleet/operations/for-sender.ts';
 import { MAX_BUNDLE_BYTES } from '#runtime/bundle';
 
-/** The sender's memory limit unless `pod.resources` has another. It must match `fleet/operations/pods/sender.ts`. */
-const DEFAULT_LIMIT_BYTES = 512 * 2 ** 20;
+const DEFAULT_LIMIT_BYTES = SENDER_MEMORY_MIB * 2 ** 20;
 /**
  * The bytes of memory to allow for each byte of the facts' JSON. The facts can be in memory several times at once: in
  * the mirrors, in a new listing, in a document, and in an audit, which needs them as objects. Garbage takes as much

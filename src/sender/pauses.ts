@@ -8,7 +8,7 @@ import { OtherCluster } from './identity.ts';
  * turn. Counted from the start, the write after a slow one would come too early.
  *
  * It is part of the `delayMs` that a snapshot promises (`send-snapshot.ts`), so a longer pause makes denials wait
- * longer. `SHARED_READ_MS` in `cached-store.ts` must stay below it.
+ * longer.
  */
 export const LEAST_PAUSE_MS = 1_000;
 

@@ -56,7 +56,8 @@ export interface FactList {
  * Returns the lists that a scope needs. That of the namespaces, if any, is first, which `directReader` relies on.
  *
  * An inventory can stand in for the API server, and finds a list by its exact query. So each query here must also come
- * from `queriesOf` or `sharedQueriesOf`, by which the sender fills the inventory.
+ * from `queriesOf` or `sharedQueriesOf`, by which the sender fills the inventory. test/snapshots/lists.test.ts checks
+ * that.
  */
 export function listsOf(scope: FactsScope): readonly FactList[] {
   return [

@@ -29,10 +29,7 @@ export interface MirrorTimes {
   readonly watchSeconds: number;
   /** The pause before the next listing, after a listing or a watch has failed. */
   readonly retryMs: number;
-  /**
-   * A copy counts as failing only after this time, so that one lost connection changes nothing. `GRACE_MS` in
-   * `fleet/operations/facts/send.ts` is the same time for a sender without mirrors.
-   */
+  /** A copy counts as failing only after this time, so that one lost connection changes nothing. */
   readonly graceMs: number;
   /** How often a list is read again while namespaces are left out of it. Only that shows whether they fit again. */
   readonly tooLargeRetryMs: number;

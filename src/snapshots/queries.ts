@@ -11,10 +11,9 @@ import {
   type ParamScope,
   partOfLookup,
   projection,
+  RBAC_GROUP,
   RBAC_RESOURCES,
 } from '#runtime/facts';
-
-export const RBAC_GROUP = 'rbac.authorization.k8s.io';
 
 /** Builds the query of a look-up, with the label selectors to which the scope narrows it. */
 export function lookupQuery(lookup: CompiledLookup, { narrowing }: FactsScope): Query {

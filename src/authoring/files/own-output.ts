@@ -3,7 +3,8 @@ import { open } from 'node:fs/promises';
 import { basename, dirname, join, sep } from 'node:path';
 import type { FoundFile } from './find-files.ts';
 
-const HEADER = '# Made by `postern sync --out`';
+/** Begins each exported file. Users' files have this text, so with another an export would refuse them as foreign. */
+export const EXPORT_MARK = '# Made by `postern sync --out`';
 export const OWN_OUTPUT = 'written by `postern sync --out`';
 
 /** The paths of such files among those found in folders. None if there is nothing else: then they are what the user asks about. */
@@ -21,6 +22,6 @@ export async function ownOutputAmong(files: readonly FoundFile[]): Promise<Reado
 /** False for a file that cannot be opened. */
 export async function isOwnOutput(path: string): Promise<boolean> {
   const file = await open(path).catch(() => undefined);
-  const read = await file?.read(Buffer.alloc(2 * HEADER.length)).finally(() => file.close());
-  return read?.buffer.includes(HEADER) ?? false;
+  const read = await file?.read(Buffer.alloc(2 * EXPORT_MARK.length)).finally(() => file.close());
+  return read?.buffer.includes(EXPORT_MARK) ?? false;
 }

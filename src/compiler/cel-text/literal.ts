@@ -85,3 +85,13 @@ function itemDocs(items: readonly Value[], style: LiteralStyle): readonly Doc[] 
 export function literalText(value: Value, style: LiteralStyle = READABLE): string {
   return flatText(literalDoc(value, style));
 }
+
+/**
+ * The replacements, innermost first, that turn a glob into the inside of `\Q…\E`, which RE2 takes literally. The
+ * importer writes them, and the prefilter recognises them.
+ */
+export const GLOB_QUOTING: readonly (readonly [string, string])[] = [
+  ['\\E', '\\E\\\\E\\Q'],
+  ['*', '\\E.*\\Q'],
+  ['?', '\\E.\\Q'],
+];

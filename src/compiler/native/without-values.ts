@@ -1,7 +1,7 @@
 /**
  * Writes the CEL that removes from a Pod what the `allow` of exceptions covers: added capabilities, host ports, host
- * paths and sysctls. without-parts.ts inserts it into a policy's expressions. It must agree with `withoutExceptedParts`
- * of the engine.
+ * paths and sysctls. without-parts.ts inserts it into a policy's expressions.
+ * test/compiler/compile/allowed-values.test.ts compares it with `withoutExceptedParts` of the engine.
  *
  * Other conditions of the exception ensure that a list has only allowed values, so all of its values can go.
  */
@@ -19,7 +19,8 @@ export interface Allowance {
   readonly namesContainers: boolean;
 }
 
-// CEL cannot copy a map without one key, so a copy names each field (k8s.io/api/core/v1, 1.37).
+// CEL cannot copy a map without one key, so a copy names each field of k8s.io/api/core/v1 in 1.37.
+// test/compiler/native/without-values.test.ts fails when a new Kubernetes version adds one.
 const CONTAINER_FIELDS = `name image command args workingDir ports envFrom env resources resizePolicy restartPolicy
   restartPolicyRules volumeMounts volumeDevices livenessProbe readinessProbe startupProbe lifecycle terminationMessagePath
   terminationMessagePolicy imagePullPolicy securityContext stdin stdinOnce tty targetContainerName`;

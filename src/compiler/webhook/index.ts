@@ -52,6 +52,7 @@ export {
   planRouting,
   type Routing,
   type RoutingOptions,
+  SYSTEM_NAMESPACES,
 } from './routing.ts';
 export { type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
 export { filterIn, subjectsOf } from './subjects.ts';

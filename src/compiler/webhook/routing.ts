@@ -102,7 +102,7 @@ export interface PlannedRouting {
  * The namespaces that are excluded by default. Without what runs there a cluster cannot repair itself, and nodes are
  * lost.
  */
-const SYSTEM_NAMESPACES: readonly string[] = ['kube-system', 'kube-node-lease'];
+export const SYSTEM_NAMESPACES: readonly string[] = ['kube-system', 'kube-node-lease'];
 export const DEFAULT_TIMEOUT_SECONDS = 5;
 
 export const PHASES: readonly Phase[] = ['mutate', 'validate'];

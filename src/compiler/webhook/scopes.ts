@@ -4,10 +4,10 @@
  *
  * Code that divides requests by namespace selectors, such as order/split-requests.ts, must treat those separately.
  */
+import { BUILTIN_GROUPS } from '#compiler/compile/kinds/matched-kinds.ts';
 import { BUILTIN_RESOURCES, splitResource } from '#engine/kubernetes';
 import { commonRule, EVERYTHING, type Rule } from '#engine/webhook';
 
-const BUILTIN_GROUPS = new Set(BUILTIN_RESOURCES.map(({ group }) => group));
 const NAMESPACED_RESOURCES = new Set(BUILTIN_RESOURCES.filter((row) => row.namespaced).map((row) => row.resource));
 
 /**

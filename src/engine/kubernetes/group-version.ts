@@ -21,6 +21,11 @@ export function parseApiVersion(text: string): { readonly group: string; readonl
   return second === undefined ? { group: '', version: first } : { group: first, version: second };
 }
 
+/** Returns `apps` for `apps/v1`, and the empty name of the core group for `v1`. */
+export function apiGroupOf(apiVersion: string): string {
+  return parseApiVersion(apiVersion)?.group ?? '';
+}
+
 /** `<group>/<version>, Kind=<kind>`; the core group is empty. */
 export function kindText(kind: GroupVersionKind): string {
   return `${kind.group}/${kind.version}, Kind=${kind.kind}`;

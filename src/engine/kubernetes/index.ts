@@ -11,6 +11,7 @@ export { defaultingSchema, withDefaults } from './custom-defaults.ts';
 export { DEPLOYER_LABELS } from './deployer-labels.ts';
 export { type FieldPath, fieldText } from './field-path.ts';
 export {
+  apiGroupOf,
   apiVersionOf,
   kindText,
   type ObjectKind,

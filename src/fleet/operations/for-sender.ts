@@ -20,7 +20,14 @@ export { auditScope, readSurroundings, withShadowGaps } from './audit/surroundin
 export { createArchive } from './bundles/archive.ts';
 export { existingChannel, iso } from './documents/channels.ts';
 export { existingCluster } from './documents/clusters.ts';
-export { connectionOf, contextOf, DEFAULT_OWNER_LABEL, isAudited, senderKeyOf } from './documents/connection.ts';
+export {
+  connectionOf,
+  contextOf,
+  DEFAULT_OWNER_LABEL,
+  isAudited,
+  SENDER_MEMORY_MIB,
+  senderKeyOf,
+} from './documents/connection.ts';
 export { readCopyNotice, readReport } from './documents/reports.ts';
 export { formatsOf } from './facts/readers.ts';
 export { GRACE_MS, type SendOptions, type SentFacts, sendFacts, sendFactsOnce } from './facts/send.ts';

@@ -18,49 +18,57 @@ import { entriesForLaterCluster } from './later-cluster.ts';
 import { type ClusterPolicies, type MergedClusters, mergeClusters } from './merge-clusters.ts';
 
 interface FleetLayout extends PolicyFiles, MergedClusters {
-  /** Of all sources. */
-  readonly saved: readonly ImportTranslation[];
-  /** Of the clusters that are still declared. */
+  /** The translation of each cluster that the folder has originals of, also of one that is no longer declared. */
+  readonly allTranslations: readonly ImportTranslation[];
+  /** The translations of the clusters that postern.yaml still declares. Only these get policies. */
   readonly translations: readonly ImportTranslation[];
+  /** The labels of each declared cluster, by its name. */
   readonly labels: ReadonlyMap<string, Labels>;
   readonly selectors: ClusterSelectors;
+  /** A sentence for each CustomResourceDefinition that differs between clusters. */
   readonly definitionNotes: readonly string[];
 }
 
-/** `scope` is the selector within which the policies are bound. Throws `InputError`. */
+/**
+ * Translates each source, and merges the policies of all clusters into one set of files. `scope` is the selector within
+ * which the policies are bound. Throws `InputError`.
+ */
 export function layOutFleet(
   sources: readonly ImportSource[],
   scope: string,
   translate: (source: ImportSource) => ImportTranslation,
   { folder, declared }: FleetInput,
 ): FleetLayout {
-  const saved = sources.map(translate);
-  const translations = saved.filter(({ source }) => declared.has(source.cluster));
+  const allTranslations = sources.map(translate);
+  const translations = allTranslations.filter(({ source }) => declared.has(source.cluster));
   const clusters = translations.map(({ source }) => source.cluster);
 
   const labels = new Map([...declared].map(([name, { target }]) => [name, target.labels ?? {}]));
   const selectors = clusterSelectors(labels, clusters, scope);
-  const bound = policiesByCluster(translations, entriesForLaterCluster(saved, translate));
-  const { versions, names } = mergeClusters(bound, selectors.of, earlierImport(folder).names);
+  const clusterPolicies = policiesByCluster(translations, entriesForLaterCluster(allTranslations, translate));
+  const { versions, names } = mergeClusters(clusterPolicies, selectors.of, earlierImport(folder).names);
 
   const policies = versions.flat().map(({ value }) => value);
-  const { chosen, notes } = chooseDefinitions(saved);
+  const { chosen, notes } = chooseDefinitions(allTranslations);
   const layout = { files: policyFiles(policies, chosen), placements: placementsOf(versions.flat()) };
-  return { ...layout, saved, translations, labels, selectors, versions, names, definitionNotes: notes };
+  return { ...layout, allTranslations, translations, labels, selectors, versions, names, definitionNotes: notes };
 }
 
-/** A cluster that has joined later keeps what it got then, for each rule of which it has no version of its own. */
+/**
+ * Lists the policies of each imported cluster, and those for any that joins after the import (`LATER_CLUSTER`). A
+ * cluster that has joined later keeps what it got then, for each rule of which it has no version of its own.
+ */
 function policiesByCluster(
   translations: readonly ImportTranslation[],
-  forLater: readonly ImportEntry[],
+  laterClusterEntries: readonly ImportEntry[],
 ): readonly ClusterPolicies[] {
   const policiesOf = (entries: readonly ImportEntry[]) => entries.flatMap(({ policies }) => policies);
   const imported = translations.map(({ source, entries }) => {
     const own = new Set(entries.map(entryKey));
-    const inherited = source.joinedLater ? forLater.filter((entry) => !own.has(entryKey(entry))) : [];
+    const inherited = source.joinedLater ? laterClusterEntries.filter((entry) => !own.has(entryKey(entry))) : [];
     return { cluster: source.cluster, policies: policiesOf([...entries, ...inherited]) };
   });
-  return [...imported, { cluster: LATER_CLUSTER, policies: policiesOf(forLater) }];
+  return [...imported, { cluster: LATER_CLUSTER, policies: policiesOf(laterClusterEntries) }];
 }
 
 /**

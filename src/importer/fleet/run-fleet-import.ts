@@ -66,7 +66,7 @@ export async function runFleetImport(options: FleetImportOptions, io: Io): Promi
   const translator = (isTrial: boolean) => (source: ImportSource) =>
     translateSource(source, isTrial, io.now(), choices);
   const layout = layOutFleet(sources, scope, translator(warn), options);
-  const { saved, translations, labels, selectors, versions, names } = layout;
+  const { allTranslations, translations, labels, selectors, versions, names } = layout;
   const clusters = translations.map(({ source }) => source.cluster);
   if (translations.every(({ entries }) => entries.length === 0))
     throw new InputError('found no policy of Kyverno or Gatekeeper, and no native one');
@@ -91,7 +91,7 @@ export async function runFleetImport(options: FleetImportOptions, io: Io): Promi
   const undeclared = sources.filter(({ cluster }) => !declared.has(cluster)).map((source) => ({ source, steps: [] }));
   const ofClusters = [...imports, ...undeclared].flatMap((handOver) => [...clusterFiles(handOver, folder.path)]);
   const files = new Map([...plan.files, ...ofClusters]);
-  await saveImport(folder, { ...plan, files }, saved, { selector: scope, names }, io);
+  await saveImport(folder, { ...plan, files }, allTranslations, { selector: scope, names }, io);
 
   const needLabel = versions.some(differsAndIsNotShared) ? clusters : selectors.named();
   const labelled = needLabel.filter((cluster) => labels.get(cluster)?.[selectors.ownKey] === undefined);

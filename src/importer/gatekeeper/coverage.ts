@@ -3,11 +3,11 @@
  * import.
  */
 
+import { SYSTEM_NAMESPACES } from '#compiler/webhook';
 import { NAMESPACE_NAME } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, valueAt } from '#engine/values';
 import type { ImportEntry } from '../entry.ts';
 import { unique } from '../kinds.ts';
-import { SYSTEM_NAMESPACES } from './match.ts';
 
 function strings(value: unknown): readonly string[] {
   return [value ?? []].flat().map(String);

@@ -7,6 +7,7 @@
  * start with `b-`.
  */
 
+import { SYSTEM_NAMESPACES } from '#compiler/webhook';
 import { BUILTIN_RESOURCES, NAMESPACE_NAME } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import { documentsOf, type ImportInventory, onlyVersion, readSpec } from '../entry.ts';
@@ -204,9 +205,6 @@ export function leavingNamespaces(
     ],
   };
 }
-
-/** postern's webhooks leave these out unless a cluster's `excludedNamespaces` says otherwise. */
-export const SYSTEM_NAMESPACES: readonly string[] = ['kube-system', 'kube-node-lease'];
 
 /** Adds a note if `match.namespaces` asks for one of `SYSTEM_NAMESPACES`. */
 export function noteSystemNamespaces(match: Input, note: NoteDifference): void {

@@ -4,6 +4,7 @@
  */
 
 import { RE2JS } from 're2js';
+import { GLOB_QUOTING } from '#compiler/cel-text';
 import { compareQuantities, parseQuantity } from '#engine/kubernetes';
 import { goJson, memo, stringifyJson } from '#engine/values';
 import { refuse } from '../input.ts';
@@ -78,16 +79,9 @@ function likeComputed(text: IrExpr, glob: IrExpr): IrExpr {
   return matchesPattern(text, glob);
 }
 
-/** The replacements that turn a glob into the inside of `\Q…\E`, which RE2 takes literally. */
-const QUOTING: readonly (readonly [string, string])[] = [
-  ['\\E', '\\E\\\\E\\Q'],
-  ['*', '\\E.*\\Q'],
-  ['?', '\\E.\\Q'],
-];
-
 /** Builds the CEL that converts a glob to a regular expression at run time, and matches it. */
 function matchesPattern(text: IrExpr, glob: IrExpr): IrExpr {
-  return method(text, 'matches', BOOL, concat('(?s)^\\Q', replaceAllPairs(glob, ...QUOTING), '\\E$'));
+  return method(text, 'matches', BOOL, concat('(?s)^\\Q', replaceAllPairs(glob, ...GLOB_QUOTING), '\\E$'));
 }
 
 /** Recognises the result of `matchesPattern`, and returns its text and its glob. Otherwise it returns `undefined`. */
@@ -95,7 +89,7 @@ export function comparedByLike(test: IrExpr): readonly [text: IrExpr, pattern: I
   const quoted = arg(arg(test, 1), 1);
   const text = arg(test, 0);
   // Unwrap one `replace` for each pair.
-  const pattern = QUOTING.reduce((expr) => arg(expr, 0), quoted);
+  const pattern = GLOB_QUOTING.reduce((expr) => arg(expr, 0), quoted);
   return same(test, matchesPattern(text, pattern)) ? [text, pattern] : undefined;
 }
 

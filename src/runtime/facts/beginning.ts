@@ -1,7 +1,6 @@
 /**
  * Reads a stored snapshot's time, version and slot from its first characters. Writers read no more than that of a
- * snapshot which they replace. The store routes take only the slot from here, and find the time with a pattern of their
- * own (`SIGNED_KINDS`), so change both together.
+ * snapshot which they replace.
  *
  * It relies on the order of the members: a stored snapshot must begin with `time`, `facts` and, if it has one, `base`,
  * without spaces, as in `{"time":"…","facts":8,"base":{"slot":0,…`. `changes.ts` explains bases and slots.
@@ -19,10 +18,11 @@ export interface SnapshotBeginning {
   readonly slot?: 0 | 1;
 }
 
-const BEGINNING = /^\{"time":"([^"]+)","facts":(\d+)(?:,"base":\{"slot":([01]))?/;
+/** Captures the time, the version and the slot. */
+export const SNAPSHOT_BEGINNING = /^\{"time":"([^"]+)","facts":(\d+)(?:,"base":\{"slot":([01]))?/;
 
 /** Reads the start of a snapshot's unpacked JSON. It never throws. */
 export function readBeginning(text: string): SnapshotBeginning {
-  const [, time = '', version, slot] = BEGINNING.exec(text) ?? [];
+  const [, time = '', version, slot] = SNAPSHOT_BEGINNING.exec(text) ?? [];
   return { time: Date.parse(time), version: Number(version), ...(slot && { slot: slot === '0' ? 0 : 1 }) };
 }

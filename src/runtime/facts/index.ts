@@ -6,7 +6,7 @@
  */
 
 export { type ApiCall, type CallApi, collectionPath, ReplyTooLong, versionPath } from './api-client.ts';
-export { readBeginning, type SnapshotBeginning } from './beginning.ts';
+export { readBeginning, SNAPSHOT_BEGINNING, type SnapshotBeginning } from './beginning.ts';
 export { type BoundedCache, createBoundedCache, type SingleFlight, singleFlight } from './cache.ts';
 export {
   type BaseReference,
@@ -38,7 +38,7 @@ export {
 export { createPieceParser } from './piece-parser.ts';
 export { ASSUMED_NAMESPACES, fromNameList, SEEN_NAMESPACES, toNameList, UNSERVED_KINDS } from './presence.ts';
 export { fieldsOfLookup, projection, projector, tooLarge } from './projection.ts';
-export { RBAC_RESOURCES, readRbac } from './rbac.ts';
+export { RBAC_GROUP, RBAC_RESOURCES, readRbac } from './rbac.ts';
 export {
   type FactsScope,
   holdsLookup,

@@ -11,6 +11,7 @@ import { FactError } from './fact-source.ts';
 import { type NameMap, objectKey, overlay, rbacSection, type SectionChanges, withChanges } from './sections.ts';
 
 export const RBAC_RESOURCES = ['clusterroles', 'clusterrolebindings', 'roles', 'rolebindings'];
+export const RBAC_GROUP = 'rbac.authorization.k8s.io';
 
 /** A cluster's roles and bindings, indexed for access checks. */
 export interface Rbac {

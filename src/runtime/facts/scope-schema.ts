@@ -5,6 +5,7 @@
  * It is a file of its own, because the playground reads no stored scope and need not load this.
  */
 import * as v from 'valibot';
+import type { CompiledLookup } from '#engine/policy';
 import type { Read } from '#engine/schema';
 import { NARROWING } from './narrowing.ts';
 
@@ -22,12 +23,12 @@ const PARAM_SCOPE = v.strictObject({
 });
 export type ParamScope = Read<typeof PARAM_SCOPE>;
 
-/** One look-up, with the paths of the fields that policies read. It must agree with the engine's `CompiledLookup`. */
+/** One look-up, with the paths of the fields that policies read. */
 const LOOKUP_SCOPE = v.strictObject({
   ...v.omit(PARAM_SCOPE, ['selector']).entries,
   verb: v.picklist(['get', 'list']),
   fields: v.array(v.array(v.string())),
-});
+} satisfies Record<keyof CompiledLookup, unknown>);
 
 export const FACTS_SCOPE = v.strictObject({
   /** Whether policies read namespaces. */

@@ -3,7 +3,8 @@
  * value use it, and so does the search for a namespace's params.
  *
  * A list is indexed at its first look-up, so later ones do not scan it. The index is cached by the array's identity:
- * pass the same array each time, and never change it. `namespace-index.ts` must agree with the rules for hosts here.
+ * pass the same array each time, and never change it. test/runtime/facts/namespace-index.test.ts checks that the index
+ * of namespaces follows the rules here.
  */
 import { comparedTextOf, type ValueFilter } from '#engine/policy';
 import { groupBy, isList, isObject, type Json, type JsonObject, own } from '#engine/values';

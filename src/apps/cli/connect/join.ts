@@ -8,7 +8,7 @@ import { kubectlClient, referenceOf, referenceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import type { Joined } from '#fleet/operations';
-import { declaredIn, joinCluster, manifestText, syncCommand } from '#fleet/operations';
+import { declaredIn, joinCluster, manifestText, syncCommand, tokenSecretIn } from '#fleet/operations';
 import {
   declareFields,
   deliveryTo,
@@ -143,7 +143,7 @@ function controllerLines(
     tokenNamespace,
     'get',
     'secret',
-    'postern-token',
+    tokenSecretIn(tokenNamespace).name,
     '-o',
     field,
   ]);

@@ -1,14 +1,9 @@
 /** A custom kind can have the name of a built-in one, as Knative's Service does. Only the group tells them apart. */
-import { BUILTIN_RESOURCES, parseApiVersion } from '#engine/kubernetes';
+import { apiGroupOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { type Json, stringAt } from '#engine/values';
-
-/** Empty for the core group. */
-export function apiGroupOf(object: Json): string {
-  return parseApiVersion(stringAt(object, 'apiVersion'))?.group ?? '';
-}
 
 /** The built-in resource of an object, in whichever version. `undefined` for a custom kind. */
 export function builtinResourceOf(object: Json): (typeof BUILTIN_RESOURCES)[number] | undefined {
-  const [group, kind] = [apiGroupOf(object), stringAt(object, 'kind')];
+  const [group, kind] = [apiGroupOf(stringAt(object, 'apiVersion')), stringAt(object, 'kind')];
   return BUILTIN_RESOURCES.find((row) => row.group === group && row.kind === kind);
 }

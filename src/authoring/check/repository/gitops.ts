@@ -62,12 +62,14 @@ function groupAndKind(object: JsonObject): string {
   return `${stringAt(object, 'apiVersion').split('/')[0]}/${stringAt(object, 'kind')}`;
 }
 
+const GROUP_SUFFIXES = ['toolkit.fluxcd.io', 'argoproj.io'] as const;
+
 /** A quick test of a document's text: it matches every document that `deliveriesIn` reads. */
-export const GITOPS_GROUPS = /toolkit\.fluxcd\.io|argoproj\.io/;
+export const GITOPS_GROUPS = new RegExp(GROUP_SUFFIXES.join('|').replaceAll('.', '\\.'));
 
 type Reader = (by: ObjectToJudge, repositories: readonly JsonObject[]) => readonly GitOpsDelivery[];
 
-/** The readers by `<group>/<kind>`. A new group must also match `GITOPS_GROUPS`, or its documents are never parsed. */
+/** The readers by `<group>/<kind>`. Only documents that match `GITOPS_GROUPS` are parsed. */
 const READERS: Readonly<Record<string, Reader>> = {
   'kustomize.toolkit.fluxcd.io/Kustomization': (by, repositories) => [
     {
@@ -90,7 +92,7 @@ const READERS: Readonly<Record<string, Reader>> = {
         ? { ...delivery, path: undefined, chart: undefined, unapplied: ['generators', ...(delivery.unapplied ?? [])] }
         : delivery,
     ),
-};
+} satisfies Record<`${string}${(typeof GROUP_SUFFIXES)[number]}/${string}`, Reader>;
 const REPOSITORY = 'source.toolkit.fluxcd.io/GitRepository';
 
 /** Collects the deliveries among the subjects. It keeps only their objects and the GitRepositories in memory. */

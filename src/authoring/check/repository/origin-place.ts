@@ -4,15 +4,16 @@
  * kustomize tells that only with `buildMetadata`, so a temporary kustomization with that setting includes the user's.
  * Its output has extra annotations and can have another order. So it supplies only the places, and is never judged.
  */
+
 import { mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { openText, type Package } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { readYaml } from '#compiler/manifest';
+import { apiGroupOf } from '#engine/kubernetes';
 import { groupBy, type Json, stringAt } from '#engine/values';
 import { type FileLine, isSkipped, type ObjectToJudge } from '../results.ts';
-import { apiGroupOf } from './builtin-kinds.ts';
 import { type PlaceFinder, readManifestDocuments, type TextInput } from './documents.ts';
 import { renderPackage } from './render.ts';
 
@@ -88,5 +89,5 @@ function manifestIdentity(object: Json): string {
 }
 
 function kindOf(object: Json): string {
-  return `${apiGroupOf(object)}/${stringAt(object, 'kind')}`;
+  return `${apiGroupOf(stringAt(object, 'apiVersion'))}/${stringAt(object, 'kind')}`;
 }

@@ -15,7 +15,8 @@
  * The *closed* webhook is the one whose requests an outage refuses. A *clause* is one condition under which a policy
  * objects (../binding-filter.ts), and a *check* is a named validation. precision.ts creates the `Marks`, and
  * ../tests.ts applies them. Marks are found by substring, so the spaces around each are part of the format. variant.ts
- * writes the tests for the longer forms, and must agree with `markOf` and `markedContainers`.
+ * writes the tests for the longer forms, which `markOf` and `markedContainers` make.
+ * test/compiler/compile/allowed-values.test.ts runs both.
  */
 import {
   type CompiledException,
@@ -115,7 +116,7 @@ export function marksFor(
 
     // In an update, an exception that holds for the new object also hides its containers in the old one. Not so if it
     // has allowed lists (`allow`): their condition tests the values of one object, and says nothing about the other.
-    // This must agree with `holdsForOld` in engine/policy/validating/apply-exceptions.ts.
+    // test/compiler/compile/allowed-values.test.ts compares this with the engine's `holdsForOld`.
     const followsNew = root === 'old' && allowedLists(exception).length === 0;
     return or(holds ?? TRUE, followsNew ? holdsFor(policy, exception, of, 'pod') : FALSE);
   };

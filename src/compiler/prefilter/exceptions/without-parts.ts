@@ -2,8 +2,9 @@
  * Rewrites a clause (a condition under which a policy objects) so that it ignores the containers and values that an
  * exception covers. marks.ts calls this, and variant.ts builds the tests for what is covered.
  *
- * It must agree with the function, which lets a validation pass if it does so without those parts
- * (`withoutExceptedParts`). CEL cannot remove them from the object, so the clause skips them:
+ * The function lets a validation pass if it does so without those parts (`withoutExceptedParts`), and
+ * test/compiler/compile/allowed-values.test.ts compares the two. CEL cannot remove them from the object, so the clause
+ * skips them:
  *
  *   containers.exists(c, bad(c))    becomes   containers.exists(c, bad(c) && !excepted(c))
  *   has(port.hostPort)              becomes   has(port.hostPort) && !allowed

@@ -10,6 +10,7 @@
  * `DOMAINS`, and check that ../cost/calls.ts bounds its cost. A domain itself must not fail for arguments of the right
  * types.
  */
+import { GLOB_QUOTING } from '#compiler/cel-text';
 import { isValidPattern } from '#engine/cel';
 import { DIFFERENCES } from '#engine/kubernetes';
 import { Double, double, MAX_INT64, MIN_INT64, normalizeInt } from '#engine/values';
@@ -165,16 +166,6 @@ const searchable =
 const isUsualUrl = (text: ComputedValue): Node => not(matches(text, '\\[|//[^/]*:[^/]*:'));
 
 /**
- * The replacements, innermost first, by which `postern import` turns a text with `*` and `?` into the inside of
- * `\Q…\E`. They must match the importer's CEL, or such policies are no longer filtered.
- */
-const QUOTING = [
-  ['\\E', '\\E\\\\E\\Q'],
-  ['*', '\\E.*\\Q'],
-  ['?', '\\E.\\Q'],
-];
-
-/**
  * Whether a pattern is `'(?s)^\Q' + text.replace(…) + '\E$'`. That compiles for any text, since all of the text is
  * quoted.
  */
@@ -183,7 +174,7 @@ function isQuotedWildcard(pattern: Node): boolean {
   const [start, quoted] = front && isCall(front, '_+_') ? front.args : [];
   const isReplacement = (tree: Node | undefined, [from, to]: readonly string[]): tree is Node =>
     tree?.name === 'replace' && tree.args.length === 3 && arg(tree, 1).value === from && arg(tree, 2).value === to;
-  const text = QUOTING.reduceRight((tree, step) => (isReplacement(tree, step) ? arg(tree) : undefined), quoted);
+  const text = GLOB_QUOTING.reduceRight((tree, step) => (isReplacement(tree, step) ? arg(tree) : undefined), quoted);
   return start?.value === '(?s)^\\Q' && end?.value === '\\E$' && text !== undefined;
 }
 

@@ -7,8 +7,10 @@
  * A *case* is one operation on one resource. `translator` in translate.ts records and looks up the translations. This
  * only saves time: a reused result must be the one that translating again would give.
  */
+
 import type { Node } from '../tree/node.ts';
 import type { Translated } from './values.ts';
+import { SHORT_FORMS } from './values.ts';
 
 /** The result of translating one whole expression, with what that depended on. */
 export interface ExpressionTranslation {
@@ -33,9 +35,6 @@ export function isReusable(
   return [...reads].every(([name, value]) => isSame(value, valueFor(name)));
 }
 
-/** All fields of `Translated` besides `value`. A new field must be listed here too. */
-const CONDITIONS = ['ok', 'isTrue', 'isFalse', 'isEmpty'] as const;
-
 /** Whether two translations are surely equal. It can return false for equal ones. */
 function isSame(a: Translated | undefined, b: Translated | undefined): boolean {
   if (a === b) return true;
@@ -46,6 +45,7 @@ function isSame(a: Translated | undefined, b: Translated | undefined): boolean {
     // The shape of a constant follows from its value.
     (left.shape === right.shape || (left.node.kind === 'const' && right.node.kind === 'const')) &&
     left.node.text === right.node.text &&
-    CONDITIONS.every((name) => a[name]?.text === b[name]?.text)
+    a.ok.text === b.ok.text &&
+    SHORT_FORMS.every((name) => a[name]?.text === b[name]?.text)
   );
 }

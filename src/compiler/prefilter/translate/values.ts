@@ -50,18 +50,15 @@ export type SegmentStep = { readonly guard: Node } | { readonly variable: Node; 
  *
  * INVARIANT: its conditions never fail, and are false in doubt.
  */
-export interface Translated {
+export interface Translated extends ShortForms {
   /** The expression has no error, and its result is `value`. Where this is false, the nodes of `value` can fail. */
   readonly ok: Node;
   readonly value: Symbolic;
-  /**
-   * Shorter forms of `ok && value`, `ok && !value` and `ok && size(value) == 0`. A new one must also be added to
-   * `guarded`, and to `CONDITIONS` in reuse.ts.
-   */
-  readonly isTrue?: Node | undefined;
-  readonly isFalse?: Node | undefined;
-  readonly isEmpty?: Node | undefined;
 }
+
+/** The fields for shorter forms of `ok && value`, `ok && !value` and `ok && size(value) == 0`. */
+export const SHORT_FORMS = ['isTrue', 'isFalse', 'isEmpty'] as const;
+type ShortForms = { readonly [Form in (typeof SHORT_FORMS)[number]]?: Node | undefined };
 
 /** A translated bool. `isTrue` and `isFalse` never fail, and both are false where the expression has an error. */
 export interface SymbolicBool extends Translated {
@@ -143,7 +140,7 @@ export function guarded(guard: Node, result: Translated): Translated {
     isTrue: isTrue && and(guard, isTrue),
     isFalse: isFalse && and(guard, isFalse),
     isEmpty: isEmpty && and(guard, isEmpty),
-  };
+  } satisfies Required<Translated>;
 }
 
 type Definite = Exclude<Symbolic, { readonly kind: 'choice' | 'none' }>;

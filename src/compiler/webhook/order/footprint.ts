@@ -99,8 +99,7 @@ function findFootprint(policy: CompiledPolicy): Footprint {
  * Finds what an exception reads: the fields in its match conditions and, if it names objects, the metadata that tells
  * which workload an object belongs to.
  *
- * The matching itself exists three times, and all must agree: in engine/policy/matching/exceptions.ts, in
- * compiler/prefilter/exceptions, and for native copies in compiler/native/exceptions.ts.
+ * The matching itself is in engine/policy/matching/exceptions.ts.
  */
 function findExceptionReads({ objects, matchConditions = [] }: CompiledException): Pick<Footprint, 'reads' | 'needs'> {
   const read = readsOf(matchConditions.map(({ expression }) => expression.source));

@@ -9,12 +9,7 @@ const OPERATORS = groupBy<TokenKind>(
   (kind) => kind.charAt(0),
 );
 
-const KEYWORDS: ReadonlyMap<string, TokenKind> = new Map([
-  ['in', 'in'],
-  ['true', 'true'],
-  ['false', 'false'],
-  ['null', 'null'],
-]);
+const KEYWORDS: readonly TokenKind[] = ['in', 'true', 'false', 'null'];
 
 const SPACE = /[\t \r\n\f]+|\/\/[^\n]*/y;
 const IDENTIFIER = /[A-Za-z_][A-Za-z0-9_]*/y;
@@ -25,7 +20,12 @@ const INTEGER = /(?:0x[0-9a-fA-F]+|[0-9]+)([uU]?)/y;
 const STRING_START = /([bB]?[rR]?)("""|'''|"|')/y;
 const ESCAPE = /\\(?:[abfnrtv"'\\?`]|[xX][0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8}|[0-3][0-7]{2})/y;
 
-/** The tokens of an expression, `EOF` last. Text that is not a token is reported and skipped. */
+/** Text that is no token. `badAt` is the offset of the first character that cannot belong to one. */
+interface BadText {
+  readonly badAt: number;
+}
+
+/** Returns the tokens of an expression, `EOF` last. Text that is not a token is reported and skipped. */
 export function tokenize(source: string, issues: Issue[]): Token[] {
   const tokens: Token[] = [];
   let at = 0;
@@ -36,10 +36,11 @@ export function tokenize(source: string, issues: Issue[]): Token[] {
       continue;
     }
     const token = readToken(source, at);
-    if (typeof token === 'number') {
-      const text = source.slice(at, token + 1);
+    if ('badAt' in token) {
+      const { badAt } = token;
+      const text = source.slice(at, badAt + 1);
       issues.push({ offset: at, code: 'unrecognized-text', text });
-      at = token + ((source.codePointAt(token) ?? 0) > 0xffff ? 2 : 1);
+      at = badAt + ((source.codePointAt(badAt) ?? 0) > 0xffff ? 2 : 1);
       continue;
     }
     tokens.push(token);
@@ -49,8 +50,7 @@ export function tokenize(source: string, issues: Issue[]): Token[] {
   return tokens;
 }
 
-/** The token at an offset, or the offset of the first character that cannot belong to a token there. */
-function readToken(source: string, at: number): Token | number {
+function readToken(source: string, at: number): Token | BadText {
   const operator = OPERATORS.get(source.charAt(at))?.find((candidate) => source.startsWith(candidate, at));
   // A dot can begin a number, as in `.5`.
   if (operator && (operator !== '.' || !matchAt(FLOAT, source, at)))
@@ -58,7 +58,8 @@ function readToken(source: string, at: number): Token | number {
   const string = readString(source, at);
   if (string !== undefined) return string;
   const word = matchAt(IDENTIFIER, source, at)?.[0];
-  if (word !== undefined) return { kind: KEYWORDS.get(word) ?? 'IDENTIFIER', text: word, start: at };
+  if (word !== undefined)
+    return { kind: KEYWORDS.find((keyword) => keyword === word) ?? 'IDENTIFIER', text: word, start: at };
   const float = matchAt(FLOAT, source, at)?.[0];
   if (float !== undefined) return { kind: 'NUM_FLOAT', text: float, start: at };
   const integer = matchAt(INTEGER, source, at);
@@ -66,12 +67,13 @@ function readToken(source: string, at: number): Token | number {
   const escaped = matchAt(ESCAPED_IDENTIFIER, source, at)?.[0];
   if (escaped !== undefined) return { kind: 'ESC_IDENTIFIER', text: escaped, start: at };
   const unclosed = matchAt(UNCLOSED_IDENTIFIER, source, at)?.[0];
-  if (unclosed !== undefined) return Math.min(at + unclosed.length, source.length - 1);
+  if (unclosed !== undefined) return { badAt: Math.min(at + unclosed.length, source.length - 1) };
   const first = source[at];
-  return (first === '&' || first === '|' || first === '=') && at + 1 < source.length ? at + 1 : at;
+  return { badAt: (first === '&' || first === '|' || first === '=') && at + 1 < source.length ? at + 1 : at };
 }
 
-function readString(source: string, at: number): Token | number | undefined {
+/** Reads a string or bytes. `undefined` if none begins here: the `r` of a broken `r'a` is then an identifier. */
+function readString(source: string, at: number): Token | BadText | undefined {
   const start = matchAt(STRING_START, source, at);
   if (!start) return undefined;
   const [opening, prefix = '', quote = ''] = start;
@@ -97,7 +99,7 @@ function readString(source: string, at: number): Token | number | undefined {
     // without a closing triple quote, its first two quotes are an empty string
     return { kind, text: source.slice(at, at + opening.length - 1), start: at };
   }
-  return prefix === '' ? index : undefined;
+  return prefix === '' ? { badAt: index } : undefined;
 }
 
 /** The length of an invalid escape sequence, without the character that makes it invalid. */

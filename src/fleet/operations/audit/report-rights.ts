@@ -2,9 +2,11 @@
  * The sender's rights to the reports of OpenReports. All its reports have the same name, so RBAC can keep it away from
  * those of other tools.
  */
+
 import type { JsonObject } from '#engine/values';
+import { rule } from '#runtime/facts/reader-rights.ts';
 import type { ClusterRecord } from '../documents/connection.ts';
-import { boundRole, rule } from '../facts/rights.ts';
+import { boundRole } from '../facts/rights.ts';
 
 export const REPORTS_ROLE = 'postern-reports';
 export const REPORTS_GROUP = 'openreports.io';

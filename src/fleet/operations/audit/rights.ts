@@ -6,9 +6,9 @@ import { BUILTIN_GROUPS } from '#compiler/compile';
 import { BUILTIN_RESOURCES, type NamedRule, resourceCovers, splitResource } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupBy, type JsonObject, memoFor, order } from '#engine/values';
-import { isReadByOlderRelease, RBAC_RESOURCES } from '#runtime/facts';
-import { RBAC_GROUP } from '#snapshots';
-import { readingRoles, rule } from '../facts/rights.ts';
+import { isReadByOlderRelease, RBAC_GROUP, RBAC_RESOURCES } from '#runtime/facts';
+import { rule } from '#runtime/facts/reader-rights.ts';
+import { readingRoles } from '../facts/rights.ts';
 import { auditScope } from './surroundings.ts';
 
 export const AUDIT_ROLE = 'postern-audit';
@@ -45,7 +45,7 @@ export function auditRights(
     .map(([group, groupResources]) =>
       rule(group, [...new Set(groupResources.map(({ resource }) => resource))].sort(), ['list']),
     );
-  return readingRoles(name, listing, auditScope(views), () => ['list'], subjects);
+  return readingRoles(name, { clusterRules: () => listing, verbsFor: () => ['list'] }, auditScope(views), subjects);
 }
 
 /**

@@ -8,6 +8,7 @@ import type { FleetRouting } from '../bundles/routings.ts';
 import type { Exported } from '../gitops/folder.ts';
 import {
   CHART,
+  type ExportFileName,
   FACTS,
   formatExportedYaml,
   KUSTOMIZATION,
@@ -42,7 +43,7 @@ export interface FileChange {
  * Renders each file of a cluster's export, and returns those whose text differs. A file to delete has no text.
  * `keptNative` are native policies that must stay although they are no longer wanted.
  *
- * A new file must also be in `ALL_FILES` (gitops/folder.ts), and have the header by which postern recognises its files.
+ * Each file needs the header by which postern recognises its files.
  */
 export function fileChanges(
   target: ClusterTarget,
@@ -61,7 +62,7 @@ export function fileChanges(
 
   const annotations = chartAnnotations(request, document);
 
-  const texts = {
+  const texts: Record<ExportFileName, string | undefined> = {
     ...resources,
     [KUSTOMIZATION]: withHeader(kustomizationText()),
     [TEMPLATE]: withHeader(`${tokenGuard(target)}${templateText(webhooks)}`),

@@ -158,6 +158,9 @@ export function storedConnection(connection: Connection): NonNullable<Cluster['c
 /** The label of a namespace that names its owner, unless postern.yaml has `ownerLabel`. */
 export const DEFAULT_OWNER_LABEL = 'team';
 
+/** The sender's memory limit, unless `pod.resources` has another. */
+export const SENDER_MEMORY_MIB = 512;
+
 /**
  * Whether a cluster's sender audits it. `audit` is on by default with `sender`, and `inventory` and `reports` need an
  * audit.

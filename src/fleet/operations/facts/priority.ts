@@ -2,9 +2,10 @@
  * Gives the account that reads facts its own level in the API server's Priority and Fairness. Without it, a burst of
  * requests that wait for the function can use up the seats (concurrent requests) that reading their facts needs.
  */
+
 import { minorOf } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
-import { FACTS_ACCOUNT } from './rights.ts';
+import { FACTS_ACCOUNT } from '#runtime/facts/reader-rights.ts';
 
 export const FLOW_CONTROL_GROUP = 'flowcontrol.apiserver.k8s.io';
 /** The first minor version of Kubernetes that serves `v1` of the group. */

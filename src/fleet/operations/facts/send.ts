@@ -12,6 +12,7 @@ import {
   directReader,
   findNamespaces,
   ListFailure,
+  MIRROR_TIMES,
   type Mirrors,
   namedNamespaces,
   type Readers,
@@ -39,9 +40,9 @@ const MOST_ATTEMPTS = 3;
 
 /**
  * How long a list must fail before its source is stored as old. That is two retries of a sender, so one lost connection
- * changes nothing. A mirror has its own timer of the same length.
+ * changes nothing.
  */
-export const GRACE_MS = 4_000;
+export const GRACE_MS = MIRROR_TIMES.graceMs;
 
 /** The options in which a sender's snapshot differs from a command's. */
 export interface SendOptions {

@@ -3,10 +3,9 @@
  * find nothing.
  */
 import type { ClusterClient } from '#cluster-client';
-import { hasGoTypes } from '#engine/kubernetes';
+import { apiGroupOf, hasGoTypes } from '#engine/kubernetes';
 import type { FactsScope } from '#runtime/facts';
 import { isServed } from '#snapshots';
-import { groupOf } from './rights.ts';
 
 /**
  * Returns one sentence for each such resource, for the plan and for `doctor`. A list that fails for another reason,
@@ -14,9 +13,9 @@ import { groupOf } from './rights.ts';
  */
 export async function unservedLookups(client: ClusterClient, { lookups = [] }: FactsScope): Promise<readonly string[]> {
   // The groups with Go types are those that are built into Kubernetes.
-  const custom = lookups.filter(({ apiVersion }) => !hasGoTypes(groupOf(apiVersion)));
+  const custom = lookups.filter(({ apiVersion }) => !hasGoTypes(apiGroupOf(apiVersion)));
   const byName = new Map(
-    custom.map((definition) => [`${definition.resource}.${groupOf(definition.apiVersion)}`, definition]),
+    custom.map((definition) => [`${definition.resource}.${apiGroupOf(definition.apiVersion)}`, definition]),
   );
 
   const notes = [...byName].map(async ([name, lookup]) =>

@@ -1,11 +1,11 @@
 /**
  * The folder that `sync --out` writes for a cluster. It is both a kustomization and a Helm chart, and has no secret.
  *
- * The files' content comes from diff/files.ts. A new file must be in `ALL_FILES`, or it is neither read nor removed. A
- * new manifest must be in `MANIFESTS` for Flux, and in `templateText` for Helm and Argo CD.
+ * The files' content comes from diff/files.ts.
  */
 
 import { join, relative } from 'node:path';
+import { EXPORT_MARK } from '#authoring/files/own-output.ts';
 import type { WebhookConfiguration } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, memo, parseJson, stringifyJson } from '#engine/values';
@@ -15,11 +15,6 @@ import { manifestText, parseManifestObjects } from '../objects/manifest-text.ts'
 import { SENDER_PARTS, sharedByClusters } from './shared-text.ts';
 import { webhooksIn } from './webhooks-file.ts';
 
-/**
- * Shows that a file is postern's. Files in users' repositories have this text, so with another one an export would
- * refuse them as foreign. `authoring/files/own-output.ts` has a copy, and looks for it at the start of a file.
- */
-const MARK = '# Made by `postern sync --out`';
 export const FACTS = 'facts.yaml';
 export const WEBHOOKS = 'webhooks.yaml';
 export const NATIVE = 'native.yaml';
@@ -28,8 +23,11 @@ export const KUSTOMIZATION = 'kustomization.yaml';
 export const TEMPLATE = 'templates/all.yaml';
 /** Exists while a change waits for the next sync. The generated workflow looks for this name (deploy/ci/job.sh). */
 export const WAITING = 'WAITING';
+/** The manifests, in the order in which to apply them. */
+const MANIFESTS = [FACTS, WEBHOOKS, NATIVE] as const;
 /** In the order of removal. The chart is last: it shows that the folder is postern's until all else is removed. */
-const ALL_FILES = [FACTS, WEBHOOKS, NATIVE, KUSTOMIZATION, TEMPLATE, WAITING, CHART];
+const ALL_FILES = [...MANIFESTS, KUSTOMIZATION, TEMPLATE, WAITING, CHART] as const;
+export type ExportFileName = (typeof ALL_FILES)[number];
 
 /** What the last export left. */
 export interface Exported {
@@ -73,20 +71,17 @@ export async function readExport(disk: Disk, folder: string, secrets: string): P
 
 /** Puts the comment before a file's text by which `isOwnFile` recognises it as postern's. */
 export function withHeader(text: string): string {
-  return `${MARK}. Do not edit.\n${text}`;
+  return `${EXPORT_MARK}. Do not edit.\n${text}`;
 }
 
 export function isOwnFile(text: string | undefined): boolean {
-  return text?.includes(MARK) === true;
+  return text?.includes(EXPORT_MARK) === true;
 }
 
 /** Returns what stands for the token in the files, such as `${POSTERN_TOKEN}`. Flux or Helm replaces it. */
 export function tokenPlaceholder(credentials?: CredentialsMode): string {
   return `\${${tokenVariable(credentials?.kind === 'joined' ? credentials.newest : {})}}`;
 }
-
-/** The manifests, in the order in which to apply them. */
-const MANIFESTS = [FACTS, WEBHOOKS, NATIVE];
 
 /** Builds the text of kustomization.yaml. `more` are further fields of it. */
 export function kustomizationText(more: JsonObject = {}): string {
@@ -101,12 +96,8 @@ export function kustomizationText(more: JsonObject = {}): string {
  */
 export function templateText(webhooks: string): string {
   const [placeholder = tokenPlaceholder()] = /\$\{POSTERN_TOKEN\w*\}/.exec(webhooks) ?? [];
-  return `{{ .Files.Get "${FACTS}" }}
----
-{{ .Files.Get "${WEBHOOKS}" | replace "${placeholder}" (required "set the value \`token\`" .Values.token | toString) }}
----
-{{ .Files.Get "${NATIVE}" }}
-`;
+  const withToken = ` | replace "${placeholder}" (required "set the value \`token\`" .Values.token | toString)`;
+  return MANIFESTS.map((file) => `{{ .Files.Get "${file}"${file === WEBHOOKS ? withToken : ''} }}\n`).join('---\n');
 }
 
 /**

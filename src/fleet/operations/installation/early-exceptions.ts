@@ -5,12 +5,14 @@
  * revision, which lacks the exception for those roles. So they get a match condition that skips just this object with
  * just this content. It ends with those webhooks.
  */
+
 import { referenceOf } from '#cluster-client';
 import { singleQuoted } from '#compiler/cel-text';
 import { scopedRules, type Webhook, type WebhookConfiguration } from '#compiler/webhook';
 import type { MatchCondition } from '#engine/kubernetes';
+import { apiGroupOf } from '#engine/kubernetes';
 import { type JsonObject, stringAt } from '#engine/values';
-import { groupOf, resourceOf } from '../facts/rights.ts';
+import { resourceOf } from '../facts/rights.ts';
 import { isMutatingConfiguration } from '../objects/installed.ts';
 import { DIGEST_ANNOTATION } from '../objects/objects.ts';
 import { canMatchWrite, type ObjectWrite } from './own-denials.ts';
@@ -38,7 +40,7 @@ export function buildEarlyException(write: ObjectWrite, content: JsonObject | un
     `request.?name.orValue('') == ${singleQuoted(name)}`,
     // k8s: the request for a Namespace can have its name as the namespace.
     ...(kind === 'Namespace' ? [] : [`request.?namespace.orValue('') == ${singleQuoted(namespace)}`]),
-    `request.resource.group == ${singleQuoted(groupOf(apiVersion))}`,
+    `request.resource.group == ${singleQuoted(apiGroupOf(apiVersion))}`,
     `request.resource.resource == ${singleQuoted(resourceOf(kind))}`,
     ...(content ? [writeContentCondition(content)] : []),
   ];

@@ -6,10 +6,11 @@ import type { JsonObject } from '#engine/values';
 import type { DeclaredCluster, Project } from '#fleet/project';
 import { isAddress } from '#fleet/project';
 import type { FactsScope } from '#runtime/facts';
+import { FACTS_ACCOUNT } from '#runtime/facts/reader-rights.ts';
 import type { ReportAccess } from '../audit/report-rights.ts';
 import { canDeploySender } from '../documents/connection.ts';
 import { priorityObjects } from '../facts/priority.ts';
-import { FACTS_ACCOUNT, liveRights } from '../facts/rights.ts';
+import { liveRights } from '../facts/rights.ts';
 import { marked } from '../objects/objects.ts';
 import type { CopyReserve } from '../pods/copy-reserve.ts';
 import { COPY_NAME, localCopyManifests } from '../pods/local-copy.ts';
@@ -19,9 +20,8 @@ import { senderAccount, senderKey, senderManifests } from '../pods/sender.ts';
 export type FactsSource = 'none' | 'live' | 'snapshot';
 
 /**
- * All that determines which objects postern installs in a cluster, except the scope of the facts. roles/roles.ts builds
- * one too, to find the rights that a sync needs, and own-objects.ts to list the names of all objects. So a
- * field that adds objects must be switched on in both.
+ * All that determines which objects postern installs in a cluster, except the scope of the facts. Code that needs all
+ * possible objects builds a `Required<Installation>`, so the compiler asks there for a new field.
  */
 export interface Installation {
   readonly project: Pick<Project, 'store' | 'url' | 'publicKeys' | 'sealingKey' | 'image'>;

@@ -1,13 +1,15 @@
 /** Predicts whether policies deny a write of one of postern's own objects. */
+
 import { clusterKindsFor, decideThroughPhases, impersonate, RequestError, submit } from '#authoring/simulate';
 import { referenceOf } from '#cluster-client';
 import type { NamedRule } from '#engine/kubernetes';
+import { apiGroupOf } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, memoFor } from '#engine/values';
 import { commonRule, isExcluded } from '#engine/webhook';
 import type { FactSource } from '#runtime/facts';
 import { type Engine, loadEngine } from '#runtime/review';
-import { groupOf, resourceOf } from '../facts/rights.ts';
+import { resourceOf } from '../facts/rights.ts';
 
 /** The creation of an object, or with `oldObject` its update. */
 export interface ObjectWrite {
@@ -68,7 +70,7 @@ export function canMatchWrite(
   if (namespace !== undefined && isExcluded(excluded, namespace)) return false;
 
   const request: NamedRule = {
-    apiGroups: [groupOf(apiVersion)],
+    apiGroups: [apiGroupOf(apiVersion)],
     apiVersions: ['*'],
     operations: [oldObject ? 'UPDATE' : 'CREATE'],
     resources: [resourceOf(kind)],

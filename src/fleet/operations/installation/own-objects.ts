@@ -7,10 +7,10 @@
 import type { ObjectReference } from '#cluster-client';
 import type { OwnObjects } from '#compiler/native';
 import { excludedNamespacesOf } from '#compiler/webhook';
-import { DEFAULT_VERSION } from '#engine/kubernetes';
+import { apiGroupOf, DEFAULT_VERSION } from '#engine/kubernetes';
 import type { FactsScope } from '#runtime/facts';
 import { type Connection, OWN_NAMESPACE, routingOptionsOf } from '../documents/connection.ts';
-import { groupOf, resourceOf } from '../facts/rights.ts';
+import { resourceOf } from '../facts/rights.ts';
 import { type Installation, installedReferences } from './installation.ts';
 
 /** A param in another namespace gets a Role there. */
@@ -21,7 +21,7 @@ const SCOPE: FactsScope = {
 };
 
 /** Everything is switched on. Only the kinds and names of its objects are used, so the values are placeholders. */
-const EVERYTHING: Omit<Installation, 'source' | 'credentials'> = {
+const EVERYTHING: Omit<Required<Installation>, 'source' | 'credentials'> = {
   project: { store: 's3://bucket', url: 'https://function.invalid', publicKeys: [], image: 'postern' },
   name: 'cluster',
   settings: { sender: true },
@@ -30,6 +30,9 @@ const EVERYTHING: Omit<Installation, 'source' | 'credentials'> = {
   reports: 'write',
   hasPriority: true,
   hasCopy: true,
+  lacksPodRights: false,
+  certificate: undefined,
+  reserve: undefined,
   kubernetes: DEFAULT_VERSION,
 };
 
@@ -44,7 +47,7 @@ function possibleObjects(): readonly ObjectReference[] {
 function summarize(references: readonly ObjectReference[]): OwnObjects {
   const distinct = (values: readonly string[]): readonly string[] => [...new Set(values)].sort();
   return {
-    apiGroups: distinct(references.map(({ apiVersion }) => groupOf(apiVersion))),
+    apiGroups: distinct(references.map(({ apiVersion }) => apiGroupOf(apiVersion))),
     resources: distinct(references.map(({ kind }) => resourceOf(kind))),
     names: distinct(references.map(({ name }) => name)),
   };

@@ -1,8 +1,8 @@
 /**
  * Reads the webhook configurations and native copies that a cluster has, and what the webhooks' URLs say.
  *
- * `compiler/native/own-requests.ts` repeats the names of these configurations, so that native copies do not deny a sync
- * that writes them. A new configuration needs its name there, and in `SYNC_RULES` (roles/rules.ts).
+ * A new configuration needs its name in `SYNC_RULES` (roles/rules.ts). test/compiler/native/own-requests.test.ts then
+ * checks that native copies do not deny the sync that writes it.
  */
 
 import { type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#cluster-client';

@@ -7,10 +7,7 @@ import { OWN_NAMESPACE } from '../documents/connection.ts';
 /** Flux reads variables from a Secret in the namespace of its Kustomization. */
 export const FLUX_NAMESPACE = 'flux-system';
 
-/**
- * Flux's Kustomizations in clusters refer to this name, and the commands that `apps/cli/connect/join.ts` prints repeat
- * it.
- */
+/** Returns the reference of the Secret. Its name must stay, because Flux's Kustomizations in clusters refer to it. */
 export function tokenSecretIn(namespace: string): ObjectReference & { readonly namespace: string } {
   return { apiVersion: 'v1', kind: 'Secret', namespace, name: 'postern-token' };
 }

@@ -51,7 +51,7 @@ export function observeBySender(
   const { time, objects, ...details } = proof;
   const isConfiguration = (object: JsonObject): boolean => stringAt(object, 'kind').endsWith('WebhookConfiguration');
   return {
-    ...details,
+    ...(details satisfies Pick<Observation, keyof typeof details>),
     installed: installedAmong(asConfigurations(objects.filter(isConfiguration)), name),
     natives: objects.filter((object) => !isConfiguration(object)),
     reported: { isSilent: false, time },

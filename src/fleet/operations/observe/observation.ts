@@ -10,8 +10,8 @@ import type { Installed } from '../objects/installed.ts';
 import type { ProbeResult } from './probe.ts';
 
 /**
- * An absent field is unknown. Through kubectl, directly.ts fills it for a plan, and state/read-state.ts for `status`.
- * Otherwise by-sender.ts copies the fields of the sender's `Proof`, so those must have the same names.
+ * What is known of a cluster. An absent field is unknown. Through kubectl, directly.ts fills it for a plan, and
+ * state/read-state.ts for `status`. Otherwise by-sender.ts copies the fields of the sender's `Proof`.
  */
 export interface Observation {
   /** The address of its API server, and the version that this reports. */

@@ -1,7 +1,9 @@
 /** What a sender may do in order to probe. */
+
 import { POLICY_GROUP } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
-import { boundRole, rule, UID_RULE } from '../facts/rights.ts';
+import { rule, UID_RULE } from '#runtime/facts/reader-rights.ts';
+import { boundRole } from '../facts/rights.ts';
 import { nativeResources } from '../objects/foreign-policies.ts';
 import { NATIVE_RESOURCES, WEBHOOK_RESOURCES } from '../objects/installed.ts';
 

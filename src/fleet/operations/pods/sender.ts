@@ -2,6 +2,7 @@
  * Builds the manifests of the sender: a Deployment that runs `postern facts watch` for its own cluster, with its
  * service account and roles.
  */
+
 import { createHash } from 'node:crypto';
 import type { ObjectReference } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
@@ -10,9 +11,11 @@ import type { JsonObject } from '#engine/values';
 import { PROJECT_FILE, type Project } from '#fleet/project';
 import { CLUSTER_KEY_FILES } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
+import { FACTS_ACCOUNT, SENDER_ACCOUNT } from '#runtime/facts/reader-rights.ts';
 import { type ReportAccess, reportRights } from '../audit/report-rights.ts';
 import { AUDIT_ROLE, auditRights } from '../audit/rights.ts';
-import { FACTS_ACCOUNT, SENDER_ACCOUNT, snapshotRoles } from '../facts/rights.ts';
+import { SENDER_MEMORY_MIB } from '../documents/connection.ts';
+import { snapshotRoles } from '../facts/rights.ts';
 import { probeRights } from '../observe/rights.ts';
 import { nodeAction, type PodSettings, podTemplate, secretVolume } from './pod-template.ts';
 
@@ -197,7 +200,7 @@ function senderWorkload({ project, cluster, credentials, account, pod }: Sender)
       timeoutSeconds: PROBE_TIMEOUT_SECONDS,
       terminationGracePeriodSeconds: 2,
     },
-    resources: { requests: { cpu: '10m', memory: '128Mi' }, limits: { memory: '512Mi' } },
+    resources: { requests: { cpu: '10m', memory: '128Mi' }, limits: { memory: `${SENDER_MEMORY_MIB}Mi` } },
     volumeMounts: [
       { name: 'project', mountPath: '/project', readOnly: true },
       { name: 'tmp', mountPath: '/tmp' },

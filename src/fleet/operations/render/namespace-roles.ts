@@ -5,11 +5,12 @@
  * So until a namespace is known to exist, the rules of its Role go into the ClusterRole of the same name. A param that
  * appears there later counts at once, and the next sync narrows the right.
  */
+
 import { referenceOf } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
 import { isList, type JsonObject, objectsAt } from '#engine/values';
+import { FACTS_ACCOUNT, rule } from '#runtime/facts/reader-rights.ts';
 import { mayLackNamespace } from '#snapshots';
-import { FACTS_ACCOUNT, rule } from '../facts/rights.ts';
 import type { FactsSource } from '../installation/installation.ts';
 import type { RenderInput } from './input.ts';
 

@@ -6,23 +6,24 @@
 
 import { referenceOf } from '#cluster-client';
 import { nativeCopiesOf } from '#compiler/native';
-import { DEFAULT_VERSION } from '#engine/kubernetes';
+import { apiGroupOf, DEFAULT_VERSION } from '#engine/kubernetes';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { credentialsModeOf, type DeclaredCluster, type FactsMode, factsModeOf, type Project } from '#fleet/project';
 import { type Cluster, readChannel } from '#runtime/bundle';
 import { type FactsScope, isEmptyScope, scopeOf } from '#runtime/facts';
+import { rule } from '#runtime/facts/reader-rights.ts';
 import { reportAccessOf } from '../audit/report-rights.ts';
 import { auditRights } from '../audit/rights.ts';
 import { unlessLost } from '../bundles/archive.ts';
 import { rollbackTarget } from '../documents/channels.ts';
 import { readCluster } from '../documents/clusters.ts';
 import { connectionOf, isAudited, OWN_NAMESPACE } from '../documents/connection.ts';
-import { boundRole, groupOf, rule, snapshotRoles } from '../facts/rights.ts';
+import { boundRole, snapshotRoles } from '../facts/rights.ts';
 import { providedScope } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
 import type { FactsSource } from '../installation/installation.ts';
-import { installedObjects, installedSecrets } from '../installation/installation.ts';
+import { type Installation, installedObjects, installedSecrets } from '../installation/installation.ts';
 import { tokenSecretIn } from '../objects/token-secret.ts';
 import { firstLabels, sideView } from '../rollout/views.ts';
 import { type Grant, PLAN_RULES, SYNC_RULES, TOKEN_GRANT, writeGrant } from './rules.ts';
@@ -135,7 +136,7 @@ function installationGrants(
   const objects = sources.flatMap((source) =>
     stores.flatMap((keys) => {
       const credentials = { senderKey: '', derivedKey: { salt: '', pem: '' }, keys };
-      const installation = {
+      const installation: Required<Installation> = {
         project,
         name,
         settings,
@@ -146,6 +147,9 @@ function installationGrants(
         reports: reportAccessOf(settings.reports, record),
         hasPriority: true,
         hasCopy: settings.localCopy === true,
+        lacksPodRights: false,
+        certificate: undefined,
+        reserve: undefined,
         kubernetes: DEFAULT_VERSION,
       };
       return [...installedObjects(installation, scope), ...installedSecrets(installation)];
@@ -181,6 +185,6 @@ function nativeGrants(view: CompiledPolicies): readonly Grant[] {
         stringAt(object, 'spec', 'paramKind', 'apiVersion') === apiVersion &&
         stringAt(object, 'spec', 'paramKind', 'kind') === kind,
     );
-    return isRead ? [{ rule: rule(groupOf(apiVersion), [resource.name], ['get']) }] : [];
+    return isRead ? [{ rule: rule(apiGroupOf(apiVersion), [resource.name], ['get']) }] : [];
   });
 }

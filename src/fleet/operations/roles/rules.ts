@@ -1,13 +1,14 @@
 /** What each job may do in a cluster. The cluster tests run with exactly these rules. */
+
 import type { ObjectReference } from '#cluster-client';
-import { POLICY_GROUP } from '#engine/kubernetes';
+import { apiGroupOf, POLICY_GROUP } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
-import { RBAC_RESOURCES } from '#runtime/facts';
-import { RBAC_GROUP } from '#snapshots';
+import { RBAC_GROUP, RBAC_RESOURCES } from '#runtime/facts';
+import { FACTS_ACCOUNT, rule, SENDER_ACCOUNT } from '#runtime/facts/reader-rights.ts';
 import { REPORTS_ROLE } from '../audit/report-rights.ts';
 import { AUDIT_ROLE } from '../audit/rights.ts';
 import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
-import { FACTS_ACCOUNT, groupOf, resourceOf, rule, SENDER_ACCOUNT } from '../facts/rights.ts';
+import { resourceOf } from '../facts/rights.ts';
 import { FIRST, LATE, NATIVE_RESOURCES, PREFLIGHT, WEBHOOK_RESOURCES } from '../objects/installed.ts';
 import { PROBE_ROLE } from '../observe/rights.ts';
 import { COPY_NAME } from '../pods/local-copy.ts';
@@ -66,6 +67,6 @@ export const TOKEN_GRANT: Grant = {
 export function writeGrant({ apiVersion, kind, namespace, name }: ObjectReference): Grant {
   return {
     namespace,
-    rule: rule(groupOf(apiVersion), [resourceOf(kind)], ['get', ...WRITE], [name]),
+    rule: rule(apiGroupOf(apiVersion), [resourceOf(kind)], ['get', ...WRITE], [name]),
   };
 }

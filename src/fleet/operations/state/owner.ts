@@ -2,13 +2,14 @@
  * Whether the webhooks in a cluster belong to this project. They say so in two ways: by their token, which outlasts a
  * new URL and a lost key, and by the function that they call, which outlasts a lost bucket. Every release wrote both.
  */
+
 import { type ClusterReader, hasCode } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { stringAt } from '#engine/values';
 import { PROJECT_FILE, type Project, trustOf } from '#fleet/project';
+import { FACTS_ACCOUNT } from '#runtime/facts/reader-rights.ts';
 import { readCluster } from '../documents/clusters.ts';
 import { declaredIn, OWN_NAMESPACE, serviceReference } from '../documents/connection.ts';
-import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import type { Fleet } from '../fleet.ts';
 import { type Installed, installedIn, serviceAddress, webhookEndpointOf } from '../objects/installed.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';

@@ -8,11 +8,12 @@ import { ClusterError, type ClusterReader, hasCode, type ObjectReference, refere
 import { InputError } from '#engine/diagnostics';
 import { hasAccess } from '#fleet/project';
 import { type Cluster, clusterKey } from '#runtime/bundle';
+import { FACTS_ACCOUNT } from '#runtime/facts/reader-rights.ts';
 import { updateRecord } from '../deliver/record.ts';
 import { changeCluster, existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, lastDeliveryOf, senderKeyOf } from '../documents/connection.ts';
 import { priorityObjects } from '../facts/priority.ts';
-import { FACTS_ACCOUNT, liveRights } from '../facts/rights.ts';
+import { liveRights } from '../facts/rights.ts';
 import type { Fleet } from '../fleet.ts';
 import { removeExport } from '../gitops/folder.ts';
 import { deliveryFor, leavingFix } from '../hints.ts';

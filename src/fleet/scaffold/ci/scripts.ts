@@ -24,7 +24,10 @@ export function jobCommand(job: 'test' | 'plan' | 'sync' | 'doctor' | 'alarm' | 
   return `bash postern/ci/job.sh ${job}`;
 }
 
-/** The text of `postern/ci/project.sh`. */
+/**
+ * Builds the text of `postern/ci/project.sh`, whose variables the scripts of `deploy/ci` read.
+ * test/fleet/scaffold/scripts.test.ts checks that both have the same names.
+ */
 export function projectScript({ name, address, out = '', branch = '', defaultBranch }: ProjectValues): string {
   const { id, prefix, workflow, dataset } = namesOf(name);
   const variables = {

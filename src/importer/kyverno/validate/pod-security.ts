@@ -4,6 +4,7 @@
  */
 
 import { exceptionVariableName } from '#compiler/compile';
+import { CONTAINER_LISTS } from '#engine/policy';
 import { type Group, groupBy, groupsOf } from '#engine/values';
 import { EMPTY_LIST, FALSE, local, named, select, TRUE } from '../../ir/expr.ts';
 import { and, buildComparison, concat, implies, not, or } from '../../ir/logic.ts';
@@ -15,7 +16,6 @@ import { isOneOf } from '../../request.ts';
 import { newAndOld, podIn, type RuleView } from '../autogen.ts';
 import { distinctName, exceptionApplies, exceptionsFor, requireNoEnd } from '../exceptions/exceptions.ts';
 import { type KyvernoRule, ruleViewOf } from '../rule.ts';
-import { CONTAINER_LISTS } from '../variables/images.ts';
 import {
   baselineControls,
   checkOfControl,

@@ -6,6 +6,7 @@
  * becomes string operations on the `image` of the container `web`.
  */
 
+import { CONTAINER_LISTS } from '#engine/policy';
 import { refuse } from '../../input.ts';
 import { arg, literal, method, same, select, stringLiteralOf, typed } from '../../ir/expr.ts';
 import { buildComparison, choose, concat, implies, sizeExpr } from '../../ir/logic.ts';
@@ -15,8 +16,6 @@ import { like } from '../../ir/strings.ts';
 import { BOOL, type IrExpr, listType, type OptionalValue, PLAIN, type Type } from '../../ir/types.ts';
 import { ABSENT, alwaysPresent, itemAt, optionalFieldOf, virtual } from '../../ir/value.ts';
 import { podIn, type RuleView } from '../autogen.ts';
-
-export const CONTAINER_LISTS = ['containers', 'initContainers', 'ephemeralContainers'];
 
 /** The type of one entry. Its expression is the container, and a read of a field gives that part of its image. */
 const IMAGE: Type = {

@@ -4,6 +4,7 @@
  *
  * Worker pools from npm hand each task to any thread and know no turns between clusters.
  */
+import { REPLY_MARGIN_MS } from '../deadline.ts';
 import { createFairQueue, type QueueTicket } from './fair-queue.ts';
 import type { ThreadData } from './thread.ts';
 import { startThread, type Thread, ThreadEnded } from './thread-client.ts';
@@ -24,9 +25,9 @@ export interface Threads {
 
 /**
  * How long after its deadline a running job's answer is still awaited. A review stops by itself at the deadline, and
- * then needs a moment to answer. This must be less than `MARGIN_MS` in `deadline.ts`.
+ * then needs a moment to answer. The rest of the margin is for the way back.
  */
-const GRACE_MS = 200;
+const GRACE_MS = REPLY_MARGIN_MS - 300;
 /** A thread that is still busy so long after the deadline is stuck. */
 const STUCK_MS = 2_000;
 /** The pause before a thread that ended is replaced, so that one that cannot start does not keep the server busy. */

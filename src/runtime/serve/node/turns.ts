@@ -4,6 +4,7 @@
  *
  * A job that has started is never interrupted, so `work` must be short.
  */
+import { REPLY_MARGIN_MS } from '../deadline.ts';
 import { createFairQueue, type QueueTicket } from './fair-queue.ts';
 
 export interface Turns {
@@ -31,8 +32,8 @@ const BURST_JOBS = 2_000;
 const REFILL_MS = 60_000;
 /** How many jobs of a cluster may be under way. There are more than a few only while they wait for its API. */
 const MAX_JOBS_PER_CLUSTER = 32;
-/** How long after its deadline a job may still start. This must be less than `MARGIN_MS` in `deadline.ts`. */
-const GRACE_MS = 350;
+/** How long after its deadline a job may still start. The rest of the margin is for the way back. */
+const GRACE_MS = REPLY_MARGIN_MS - 150;
 
 interface Job extends QueueTicket {
   start(): void;

@@ -26,7 +26,14 @@ import {
   verifiedDocument,
   violationsKey,
 } from '#runtime/bundle';
-import { FactError, isChangesDocument, readBeginning, readChanges, readSnapshot } from '#runtime/facts';
+import {
+  FactError,
+  isChangesDocument,
+  readBeginning,
+  readChanges,
+  readSnapshot,
+  SNAPSHOT_BEGINNING,
+} from '#runtime/facts';
 import { auditIn, copyNoticeIn, inventoryIn, senderReportIn } from '#runtime/report-schemas';
 import { type Rejection, reject } from '#runtime/review';
 import { gunzipStart, MAX_STEP_OUTPUT } from './gunzip-start.ts';
@@ -51,7 +58,7 @@ const beginningOf = (kind: string): RegExp => new RegExp(`^\\{"${kind}":\\d+,"ti
 /** How to check each signed kind. An upload of a kind that is missing here is refused, unless it is `violations`. */
 const SIGNED_KINDS: Partial<Record<ClusterRight['kind'], SignedKind>> = {
   snapshot: {
-    beginning: /^\{"time":"([^"]+)","facts":\d+[,}]/,
+    beginning: new RegExp(`${SNAPSHOT_BEGINNING.source}[,}]`),
     read(document) {
       // The marker for a snapshot that is too large has no facts to check.
       if (document['isTooLarge'] === true) return;
