@@ -28,7 +28,7 @@ import {
   isWholeException,
   namesValues,
 } from '#engine/policy';
-import { allowedLists } from '#engine/policy/matching/allowed-lists.ts';
+import { extendsToOldObject, allowedLists } from '#engine/policy/matching/allowed-lists.ts';
 import { groupBy, groupsOf } from '#engine/values';
 import type { FilterClause } from '../binding-filter.ts';
 import type { Case } from '../cases.ts';
@@ -114,10 +114,7 @@ export function marksFor(
     const holds = conditionsHold(exception.matchConditions, of, root, evaluator);
     if (!holds) widened.add(policy);
 
-    // In an update, an exception that holds for the new object also hides its containers in the old one. Not so if it
-    // has allowed lists (`allow`): their condition tests the values of one object, and says nothing about the other.
-    // test/compiler/compile/allowed-values.test.ts compares this with the engine's `holdsForOld`.
-    const followsNew = root === 'old' && allowedLists(exception).length === 0;
+    const followsNew = root === 'old' && extendsToOldObject(exception);
     return or(holds ?? TRUE, followsNew ? holdsFor(policy, exception, of, 'pod') : FALSE);
   };
 

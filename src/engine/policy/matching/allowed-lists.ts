@@ -25,7 +25,15 @@ const READS: readonly (readonly [AllowedList, string])[] = [
   ['sysctls', '.?sysctls.orValue('],
 ];
 
-/** Empty for an exception without `allow`. */
+/**
+ * Whether an exception that holds for the new object of an update thereby holds for the old one. Not so with `allow`:
+ * its condition tests the values of one object, and says nothing about the other.
+ */
+export function extendsToOldObject(exception: CompiledException): boolean {
+  return allowedLists(exception).length === 0;
+}
+
+/** Returns the lists in which an exception allows values. Empty for an exception without `allow`. */
 export function allowedLists({ matchConditions, containerValues = {} }: CompiledException): readonly AllowedList[] {
   const last = matchConditions?.at(-1);
   const isGenerated = last?.name === ALLOW_CONDITION && last.expression.source.startsWith(ALLOW_PREFIX);

@@ -8,7 +8,7 @@ import type { CompiledException, CompiledValidatingBinding } from '../compiled/f
 import type { LoadedValidatingPolicy } from '../compiled/policy-set.ts';
 import type { Dispatch } from '../evaluation/dispatch.ts';
 import { traceTo } from '../evaluation/trace.ts';
-import { allowedLists, isForParts } from '../matching/allowed-lists.ts';
+import { extendsToOldObject, allowedLists, isForParts } from '../matching/allowed-lists.ts';
 import { exceptsCheck, exempts, isWholeException } from '../matching/exceptions.ts';
 import { checkOf, OTHER_CHECKS } from './checks.ts';
 import { withoutExceptedParts } from './excepted-parts.ts';
@@ -114,9 +114,8 @@ function trialWithout(
   const { object, oldObject } = evaluation.environment('validations');
   const { work } = evaluation.dispatch;
 
-  // The condition of `allow` tests the values of one object, so it says nothing about those of the other.
   const holdsForOld = (exception: CompiledException): boolean =>
-    (holding.includes(exception) && allowedLists(exception).length === 0) || holdsFor(evaluation, exception, oldObject);
+    (holding.includes(exception) && extendsToOldObject(exception)) || holdsFor(evaluation, exception, oldObject);
   const reduced = withoutExceptedParts(
     object,
     exceptions.filter((exception) => holding.includes(exception)),
