@@ -55,6 +55,6 @@ export function encodeJson(value: unknown): string {
   try {
     return JSON.stringify(value) ?? 'null';
   } catch (error) {
-    throw new InputError(`the input is not JSON: ${(error as Error).message}`);
+    throw new InputError(`the input is not JSON: ${(error as Error).message}`, { cause: error });
   }
 }

@@ -107,6 +107,6 @@ function parse(args: readonly string[], flags: Readonly<Record<string, Flag>>, w
   try {
     return parseArgs({ args: [...args], options, allowPositionals: true, strict: true });
   } catch (error) {
-    throw new InputError(error instanceof Error ? error.message : String(error));
+    throw new InputError(error instanceof Error ? error.message : String(error), { cause: error });
   }
 }

@@ -100,7 +100,7 @@ async function named<T>(path: string, read: () => Promise<T>): Promise<T> {
   try {
     return await read();
   } catch (error) {
-    if (error instanceof BundleError) throw new InputError(`\`${path}\`: ${error.message}`);
+    if (error instanceof BundleError) throw new InputError(`\`${path}\`: ${error.message}`, { cause: error });
     throw error;
   }
 }

@@ -36,7 +36,7 @@ export function viewFor(compiled: CompiledPolicies, request: ViewRequest, io: Io
   if (request.cluster === undefined && hasGroups(compiled)) {
     if (withoutGroups(compiled).params.length < compiled.params.length)
       throw new InputError('the params differ between groups of clusters: choose one with --cluster');
-    io.err('the bindings of all groups of clusters count; --cluster chooses one\n');
+    io.err('the bindings of all groups of clusters count; to choose one cluster, add --cluster\n');
   }
   return clusterView(compiled, request);
 }

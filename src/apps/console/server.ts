@@ -53,7 +53,9 @@ export async function servePages(
     .route('/', await pageRoutes(new URL('console/', built)));
   const server = createServer(getRequestListener(app.fetch));
   await new Promise<void>((resolve, reject) => {
-    server.once('error', (error) => reject(new InputError(`cannot listen on port ${port}: ${error.message}`)));
+    server.once('error', (error) =>
+      reject(new InputError(`cannot listen on port ${port}: ${error.message}`, { cause: error })),
+    );
     server.listen(port, '127.0.0.1', resolve);
   });
   return {

@@ -31,7 +31,7 @@ export async function readCopyFiles(folder: string): Promise<Map<string, string>
     try {
       files.set(name, await readFile(path, 'utf8'));
     } catch (error) {
-      throw new InputError(`cannot read \`${path}\`: ${reasonOf(error)}`);
+      throw new InputError(`cannot read \`${path}\`: ${reasonOf(error)}`, { cause: error });
     }
   }
   return files;

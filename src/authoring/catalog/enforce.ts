@@ -193,7 +193,7 @@ function applyDifferences(merge: Merge, path: readonly string[], mine: Json | un
 function documentsIn(path: string, text: string): readonly Document[] {
   const documents = parseAllDocuments(text);
   const [error] = documents.flatMap(({ errors }) => errors);
-  if (error) throw new InputError(`${path}: ${error.message}`);
+  if (error) throw new InputError(`${path}: ${error.message}`, { cause: error });
 
   const bindings = documents.filter(hasBinding);
   if (bindings.length === 0) throw byHand(path, 'it has no binding');

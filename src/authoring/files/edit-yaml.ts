@@ -38,7 +38,8 @@ export function assignValues(file: string, text: string, assignments: readonly A
   const document = parseDocument(text, SAFE_STRINGS);
   const what = assignments.map(({ path }) => `\`${path.join('.')}\``).join(', ');
   const [error] = document.errors;
-  if (error) throw new InputError(`\`${file}\` cannot be edited, so set ${what} by hand: ${error.message}`);
+  if (error)
+    throw new InputError(`\`${file}\` cannot be edited, so set ${what} by hand: ${error.message}`, { cause: error });
 
   let [expected = null] = readYamlValues(text);
   for (const assignment of assignments) {

@@ -13,7 +13,7 @@ export async function readFactsFile(path: string, io: Io): Promise<JsonObject> {
   try {
     readSnapshot(document);
   } catch (error) {
-    if (error instanceof FactError) throw new InputError(`\`${path}\`: ${error.message}`);
+    if (error instanceof FactError) throw new InputError(`\`${path}\`: ${error.message}`, { cause: error });
     throw error;
   }
   return isObject(document) ? document : {};

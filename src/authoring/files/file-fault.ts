@@ -20,5 +20,5 @@ export function reasonOf(error: unknown): string | undefined {
 }
 
 export function unreadable(path: string, error: unknown): InputError {
-  return new InputError(`cannot read \`${path}\`: ${reasonOf(error) ?? String(error)}`);
+  return new InputError(`cannot read \`${path}\`: ${reasonOf(error) ?? String(error)}`, { cause: error });
 }

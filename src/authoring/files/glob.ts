@@ -18,7 +18,9 @@ export function pathMatcher(glob: string): (path: string) => boolean {
     const matches = picomatch(normal(glob), { dot: true, nonegate: true, strictBrackets: true, debug: true });
     return (path) => matches(normal(path));
   } catch (error) {
-    throw new InputError(`\`${glob}\` is not a valid pattern: ${error instanceof Error ? error.message : error}`);
+    throw new InputError(`\`${glob}\` is not a valid pattern: ${error instanceof Error ? error.message : error}`, {
+      cause: error,
+    });
   }
 }
 

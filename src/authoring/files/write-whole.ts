@@ -27,6 +27,6 @@ export async function writeWhole(
     await rename(draft, target);
   } catch (error) {
     await rm(draft, { force: true });
-    throw new InputError(`cannot write \`${path}\`: ${reasonOf(error) ?? String(error)}`);
+    throw new InputError(`cannot write \`${path}\`: ${reasonOf(error) ?? String(error)}`, { cause: error });
   }
 }

@@ -86,7 +86,7 @@ function inTest<T>(place: string, read: () => T): T {
     return read();
   } catch (error) {
     if (!(error instanceof InputError) || error instanceof RequestError) throw error;
-    throw new InputError(`${place}: ${error.message}`);
+    throw new InputError(`${place}: ${error.message}`, { cause: error });
   }
 }
 

@@ -72,7 +72,7 @@ async function secondChange(
   });
   if (again.kind === 'undecided' || again.outcome.patch.length === 0) return [];
   const paths = again.outcome.patch.map(({ op, path }) => `${op} ${path}`).join(', ');
-  return [`not idempotent: a second run makes another change (${paths}); \`idempotent: false\` allows that`];
+  return [`not idempotent: a second run makes another change (${paths}). If you mean that, set \`idempotent: false\``];
 }
 
 function compareVerdict(outcome: Outcome, expect: Expectation): readonly string[] {
@@ -181,6 +181,6 @@ export function regExp(pattern: string): RegExp {
   try {
     return new RegExp(pattern, 'u');
   } catch (error) {
-    throw new InputError(error instanceof Error ? error.message : String(error));
+    throw new InputError(error instanceof Error ? error.message : String(error), { cause: error });
   }
 }

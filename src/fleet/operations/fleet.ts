@@ -128,7 +128,7 @@ export const DISK: Disk = {
       return entries.map((entry) => ({ name: entry.name, isFolder: entry.isDirectory() }));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-      throw new InputError(`cannot read \`${path}\`: ${reasonOf(error)}`);
+      throw new InputError(`cannot read \`${path}\`: ${reasonOf(error)}`, { cause: error });
     }
   },
   async writeFile(path, text, options) {

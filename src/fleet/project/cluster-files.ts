@@ -28,6 +28,7 @@ export async function withClusterFiles(declared: Clusters, folder: string, skip:
   const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
     throw new InputError(
       `cannot read \`${folder}\`, the \`clusterFolder\` of postern.yaml: ${reasonOf(error)}. Git keeps no empty folder, so give it a README`,
+      { cause: error },
     );
   });
   const clusters = new Map(Object.entries(declared));

@@ -110,9 +110,10 @@ export async function findProject(given: string | undefined): Promise<string | u
 /** The certificate that the clusters of the project trust, if it is not one of a public authority. */
 export async function trustOf({ certificate }: Project): Promise<{ readonly certificate?: string }> {
   if (certificate === undefined) return {};
-  const bytes = await readBytes(certificate).catch(({ message }: Error) => {
+  const bytes = await readBytes(certificate).catch((cause: Error) => {
     throw new InputError(
-      `${message}. It is public: whoever ran \`postern init\` can commit it with \`git add --force\``,
+      `${cause.message}. It is public: whoever ran \`postern init\` can commit it with \`git add --force\``,
+      { cause },
     );
   });
   // The webhooks hold these bytes, so a checkout with CRLF must come to the same ones.

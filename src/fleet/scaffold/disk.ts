@@ -31,7 +31,7 @@ export async function writeNew(folder: string, name: string, text: string): Prom
     await writeFile(path, text, { flag: 'wx', mode: dirname(name) === SECRETS ? 0o600 : publicMode });
     return text;
   } catch (error) {
-    throw new InputError(`cannot write \`${path}\`: ${reasonOf(error)}`);
+    throw new InputError(`cannot write \`${path}\`: ${reasonOf(error)}`, { cause: error });
   }
 }
 
@@ -46,6 +46,6 @@ export async function replaceText(path: string, text: string): Promise<void> {
     await writeFile(draft, text, { mode });
     await rename(draft, target);
   } catch (error) {
-    throw new InputError(`cannot write \`${path}\`: ${reasonOf(error)}`);
+    throw new InputError(`cannot write \`${path}\`: ${reasonOf(error)}`, { cause: error });
   }
 }

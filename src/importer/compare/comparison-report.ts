@@ -75,7 +75,7 @@ function detailsOf({ differences, causes, isMutating }: RuleComparison, isVerbos
     `${objectText(object)}: ${isMutating ? 'postern would still change it' : `only ${foundBy} finds a violation`}: ${message}`;
   return [
     ...listed.map(differenceText),
-    ...(more > 0 ? [`and ${more} more; --verbose lists all`] : []),
+    ...(more > 0 ? [`and ${more} more; to list all, add --verbose`] : []),
     ...causes.map(({ cause, count, objects: [first] }) =>
       first ? `${objectText(first)}${count > 1 ? ` and ${count - 1} more` : ''}: ${cause}` : cause,
     ),

@@ -102,7 +102,7 @@ export async function readImportRecord(folder: string): Promise<ImportRecord> {
     return parseRecord(text, path);
   } catch (error) {
     const advice = 'Restore it from Git, or remove it and import the clusters with --update';
-    throw new InputError(`\`${path}\` cannot be read: ${(error as Error).message}. ${advice}`);
+    throw new InputError(`\`${path}\` cannot be read: ${(error as Error).message}. ${advice}`, { cause: error });
   }
 }
 
@@ -186,7 +186,7 @@ export async function readOriginals(folder: string): Promise<OriginalFiles> {
     const text = decodeText(await readBytes(path), path);
     const { documents, diagnostics } = loadManifests([{ name: path, text }]);
     const fault = diagnostics.find(({ severity }) => severity === 'error');
-    if (fault) throw new InputError(`\`${path}\` cannot be read: ${fault.message}`);
+    if (fault) throw new InputError(`\`${path}\` cannot be read: ${fault.message}`, { cause: fault });
 
     texts.set(name, text);
     all = mergeSources(all, firstImportSource({ cluster: '', context: undefined, isCluster: false }, documents));

@@ -75,7 +75,7 @@ export function parseViolations(text: string): ViolationBatch {
   const format = own(sums, 'violations');
   if (typeof format === 'number' && format > FORMAT)
     throw new BundleError('newer-format', 'a newer version of postern wrote the violations');
-  if (format !== FORMAT) throw new BundleError('corrupt', 'the violations do not say their version');
+  if (format !== FORMAT) throw new BundleError('corrupt', 'a file of violations has no known version');
   const matched = objectAt(sums, 'matched') ?? {};
   const throttled = countAt(sums, 'throttled');
   const droppedPatches = countAt(sums, 'droppedPatches');

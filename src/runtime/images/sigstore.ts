@@ -93,5 +93,5 @@ function verifyKeyless(entity: SignedEntity, material: TrustMaterial, { transpar
 
 function requireLogEntry({ tlogEntries }: SignedEntity): void {
   if (tlogEntries.length === 0)
-    throw new Error('it is not in the transparency log, and the attestor does not say `transparencyLog: false`');
+    throw new Error('it is not in the transparency log (to accept that, set `transparencyLog: false` in the attestor)');
 }

@@ -16,6 +16,7 @@ export function loadSigstore(): Promise<typeof import('./sigstore.ts')> {
   return import('./sigstore.ts').catch((error: unknown) => {
     throw new ImageFailure(
       `the function cannot load sigstore.mjs (${excerpt(error)}): deploy it as docs/guides/images.md says`,
+      { cause: error },
     );
   });
 }

@@ -49,7 +49,7 @@ export async function openClusterStore(url: string, variables: object): Promise<
     caPath === ''
       ? undefined
       : readFile(caPath, 'utf8').catch((error: Error) => {
-          throw new Error(`POSTERN_STORE_CA cannot be read: ${error.message}`);
+          throw new Error(`POSTERN_STORE_CA cannot be read: ${error.message}`, { cause: error });
         });
   const signers = (): Promise<readonly Signer[]> => readClusterKeys(keyPath);
   await Promise.all([signers(), readCertificate()]);

@@ -55,7 +55,9 @@ export function withClientCa(tls: Tls | undefined, variables: object): Tls | und
     new X509Certificate(ca);
     return { ...tls, ca };
   } catch (error) {
-    throw new Error(`POSTERN_TLS_CLIENT_CA must be a file with certificates in PEM: ${(error as Error).message}`);
+    throw new Error(`POSTERN_TLS_CLIENT_CA must be a file with certificates in PEM: ${(error as Error).message}`, {
+      cause: error,
+    });
   }
 }
 
@@ -67,6 +69,8 @@ function readTls(certPath: string, keyPath: string): Tls {
     createSecureContext(tls);
     return tls;
   } catch (error) {
-    throw new Error(`POSTERN_TLS_CERT and POSTERN_TLS_KEY cannot be used: ${(error as Error).message}`);
+    throw new Error(`POSTERN_TLS_CERT and POSTERN_TLS_KEY cannot be used: ${(error as Error).message}`, {
+      cause: error,
+    });
   }
 }

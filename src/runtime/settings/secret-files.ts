@@ -16,7 +16,9 @@ export function readSecretFiles(variables: object): Readonly<Record<string, stri
     );
     return Object.fromEntries(names.map((name) => [name, readFileSync(join(folder, name), 'utf8').trim()]));
   } catch (error) {
-    throw new Error(`POSTERN_SECRETS_DIR must be a folder with a file for each variable: ${(error as Error).message}`);
+    throw new Error(`POSTERN_SECRETS_DIR must be a folder with a file for each variable: ${(error as Error).message}`, {
+      cause: error,
+    });
   }
 }
 

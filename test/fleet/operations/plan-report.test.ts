@@ -72,7 +72,7 @@ it('names each denial that a cluster loses, and the narrowest flag for a deletio
       testIo(),
     );
 
-  await expect(plan([WARNS], false)).rejects.toThrow('`--allow-deletion` publishes that');
+  await expect(plan([WARNS], false)).rejects.toThrow('If you mean that, add `--allow-deletion`');
   expect((await plan([WARNS], true)).match(/loses Deny binding/g)).toHaveLength(7);
   expect((await plan([WARNS, ...manyPolicies(['Warn'])])).match(/from Deny to Warn/g)).toHaveLength(7);
 });

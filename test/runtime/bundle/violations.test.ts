@@ -89,7 +89,7 @@ it.each([
 });
 
 it.each([
-  { text: '{"violations":"2"}', error: 'the violations do not say their version' },
+  { text: '{"violations":"2"}', error: 'a file of violations has no known version' },
   { text: '{', error: 'is not JSON' },
   { text: '[]', error: 'is not an object' },
 ])('the error for $text says what is wrong', ({ text, error }) => {

@@ -438,7 +438,13 @@ describe('facts', () => {
       facts,
       { time: '2025-12-31T23:58:59Z', namespaces },
     ],
-    ['a snapshot without its time cannot tell', 500, /do not say their `time`/, facts, { time: undefined, namespaces }],
+    [
+      'a snapshot without its time cannot tell',
+      500,
+      /snapshot has no `time` field/,
+      facts,
+      { time: undefined, namespaces },
+    ],
     ['a missing snapshot cannot tell', 500, /no snapshot/, facts, undefined],
     ['a broken snapshot cannot tell', 500, /cannot be read/, facts, { namespaces: 'all' }],
     [

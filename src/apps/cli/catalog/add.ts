@@ -72,7 +72,7 @@ export const addVerb: Verb = defineVerb({
     if (args.given('enforce')) return enforce(args.paths, standard, to, workloads, io);
 
     if (args.given('deny') && (standard !== undefined || args.paths.some((name) => existsSync(join(to, name)))))
-      io.err('--deny is for new copies; --enforce switches those that you have\n');
+      io.err('--deny is for new copies. To switch those that you have, use --enforce\n');
     const names = [...args.paths, ...(standard === undefined ? [] : await missingFor(standard, to, io))];
     if (names.length === 0) return 0;
     const options = { names, to, deny: args.given('deny'), workloads, projectPaths: await projectPaths(to) };
@@ -80,7 +80,7 @@ export const addVerb: Verb = defineVerb({
     for (const { folder, patch } of existing) {
       io.out(patch);
       const state =
-        patch === '' ? 'up to date' : 'differs from this release; --update merges that, and keeps your edits';
+        patch === '' ? 'up to date' : 'differs from this release; to merge that and keep your edits, use --update';
       io.err(`postern: \`${folder}\` is there already, and ${state}\n`);
     }
     if (existing.length > 0) return 2;
@@ -121,7 +121,9 @@ async function update(named: readonly string[], standard: string | undefined, to
   const names = [...named, ...(named.length === 0 || standard !== undefined ? await copiedFor(standard, to, io) : [])];
   if (named.length === 0) for (const line of await misplacedCopies(to, io)) io.out(`${line}\n`);
   if (names.length === 0)
-    throw new InputError(`\`${to}\` has no copy to update; --to names the folder that has a folder for each policy`);
+    throw new InputError(
+      `\`${to}\` has no copy to update: with --to, name the folder that has a folder for each policy`,
+    );
 
   const states = new Set<string>();
   for await (const { folder, state, outcome, effects = [] } of updatePolicies(names, to, await projectPaths(to), io)) {

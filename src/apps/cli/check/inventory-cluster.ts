@@ -20,11 +20,13 @@ export async function inventoryCluster(project: Project, name: string, cause: Er
   try {
     const store = await openProjectStore(project, io);
     const document = await readCluster(store, name);
-    if (!document) throw new InputError('it is not connected yet');
+    if (!document) throw new InputError('the cluster is not connected yet');
     const inventory = await readInventory(store, name, document, io.now());
     const { context, provider } = connectionOf(name, document);
     const reader = inventoryReader(inventory);
-    io.err(`it does not answer, so this is by its inventory, which is ${age(inventory.time, io.now())} old\n`);
+    io.err(
+      `the cluster does not answer, so the check uses its inventory, which is ${age(inventory.time, io.now())} old\n`,
+    );
     const facts: LiveCluster['facts'] = async (needed) => {
       const { document: found, failures } = await readFacts(reader, needed, provider);
       // The bindings that need one of these are undecided.

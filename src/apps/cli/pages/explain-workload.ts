@@ -84,7 +84,7 @@ async function fromCluster(
   const [version = '', group] = apiVersion.split('/').reverse();
   const resource = (group === undefined ? kind : `${kind}.${version}.${group}`).toLowerCase();
   // Anybody who can create a Pod can name its owner: none may be a flag of kubectl.
-  if (!/^[a-z][a-z0-9.-]*$/.test(resource)) throw new InputError('its kind has no valid name');
+  if (!/^[a-z][a-z0-9.-]*$/.test(resource)) throw new InputError("the workload's kind has no valid name");
   const subjects = await subjectsOfLine({ resource, namespace, name }, context, io);
   if (subjects.length === 0) throw new InputError(`the cluster no longer has the ${workloadText(workload)}`);
   let explanation = '';

@@ -72,7 +72,7 @@ async function objectNow(
   if (resource.includes('/') || name === '') return undefined;
 
   // Whoever can write to the bucket can write violations: none may be a flag of kubectl.
-  if (!/^[a-z][a-z0-9.-]*$/.test(resource)) throw new InputError('its resource has no valid name');
+  if (!/^[a-z][a-z0-9.-]*$/.test(resource)) throw new InputError("the violation's resource has no valid name");
   const prefix = name.endsWith('*') ? name.slice(0, -1) : undefined;
   const subjects = await subjectsOfLine({ resource, namespace, name: prefix === undefined ? name : '' }, context, io);
   const found = subjects.find(

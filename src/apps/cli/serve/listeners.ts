@@ -24,9 +24,10 @@ export async function openListeners(app: App, first: ListenAddress, firstTls: Tl
   let tls = firstTls;
 
   const open = async (address: ListenAddress): Promise<Listening> => {
-    const socket = await listen(app, { ...address, ...(tls && { tls }) }).catch(({ message }: Error) => {
+    const socket = await listen(app, { ...address, ...(tls && { tls }) }).catch((cause: Error) => {
       throw new InputError(
-        `cannot listen on port ${address.port}: ${message}. Stop what uses it, or give another --port`,
+        `cannot listen on port ${address.port}: ${cause.message}. Stop what uses it, or give another --port`,
+        { cause },
       );
     });
     sockets.set(address, socket);

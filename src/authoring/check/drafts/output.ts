@@ -69,7 +69,7 @@ async function writeNewFile(folder: string, stem: string, text: string): Promise
     await mkdir(folder, { recursive: true });
     await writeFile(path, text, { flag: 'wx' });
   } catch (error) {
-    throw new InputError(`cannot write ${path}: ${(error as Error).message}`);
+    throw new InputError(`cannot write ${path}: ${(error as Error).message}`, { cause: error });
   }
   return path;
 }

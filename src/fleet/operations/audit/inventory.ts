@@ -21,7 +21,7 @@ export async function readInventory(
   const found = await signedReport(store, inventoryKey(name), reportSigners(name, cluster), parse)
     .then((document) => document && inventoryIn(document))
     .catch(returnIfUnusable);
-  if (!found) throw new InputError('it has no inventory yet; the log of its sender says why');
+  if (!found) throw new InputError("the cluster has no inventory yet: see its sender's log");
   if (found instanceof Error) throw new InputError(`its inventory cannot be used: ${found.message}`);
 
   const problem = timeProblem(found, now, 'inventory');

@@ -78,7 +78,9 @@ export async function verifyStore(fleet: Fleet): Promise<readonly HealthFinding[
     ...(await clusterNames(store)).map((name): HealthCheck => [`cluster ${name}`, () => checkCluster(name)]),
   ];
   if (checks.length === 0)
-    checks.push(rejectedCheck('store', new Error(`it has no channel: ${publishCommand(project)} makes one`)));
+    checks.push(
+      rejectedCheck('store', new Error(`the store has no channel: to make one, run ${publishCommand(project)}`)),
+    );
   return runChecks(checks, progress);
 }
 

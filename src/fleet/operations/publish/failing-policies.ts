@@ -37,7 +37,10 @@ export function failureObjection(
   if (lines.length === 0) return undefined;
 
   const warning = lines.join('\n');
-  return { warning, error: new InputError(`nothing was published: ${warning}\n\`--allow-failing\` publishes that`) };
+  return {
+    warning,
+    error: new InputError(`nothing was published: ${warning}\nTo publish anyway, add \`--allow-failing\``),
+  };
 }
 
 /** Drops the bindings whose selector matches none of the sets of labels. */

@@ -149,10 +149,12 @@ export function refuseLoss(
 ): void {
   const hasBinding = allPolicies(compiled).some(({ bindings }) => bindings.length > 0);
   if (!hasBinding)
-    throw new InputError('no policy has a binding, so everything would be admitted; `--allow-any-loss` publishes that');
+    throw new InputError(
+      'no policy has a binding, so everything would be admitted. If you mean that, add `--allow-any-loss`',
+    );
 
   const removed = changes.filter((change) => change.sign === '-' && change.decides).map(({ object }) => object);
   const flag = allowDeletion === undefined ? '--allow-any-loss' : '--allow-deletion';
   if (removed.length > 0 && !allowDeletion)
-    throw new InputError(`${shortened(removed, 10).join(', ')} would be removed; \`${flag}\` publishes that`);
+    throw new InputError(`${shortened(removed, 10).join(', ')} would be removed. If you mean that, add \`${flag}\``);
 }

@@ -103,7 +103,7 @@ export async function decodeSnapshot(
   const secrets = sealed === '' ? undefined : await unseal(unsealingKey, sealed).then(parseJson, () => undefined);
   const snapshot = readSnapshot(secrets ? withSecretParams(document, secrets) : document);
 
-  if (snapshot.time === undefined) throw new FactError('unavailable', 'they do not say their `time`');
+  if (snapshot.time === undefined) throw new FactError('unavailable', "the cluster's snapshot has no `time` field");
 
   // A writer has no key. It gets the sealed text, to store that again if it cannot list the Secrets.
   const staysSealed = sealed !== '' && !secrets;

@@ -15,7 +15,8 @@ function unpackWithin(bytes: Uint8Array, maxBytes: number): Uint8Array {
   try {
     return gunzipSync(bytes, Number.isFinite(maxBytes) ? { maxOutputLength: maxBytes } : {});
   } catch (cause) {
-    if (cause instanceof RangeError) throw new BundleError('too-large', `more than ${maxBytes} bytes once unpacked`);
+    if (cause instanceof RangeError)
+      throw new BundleError('too-large', `more than ${maxBytes} bytes once unpacked`, cause);
     throw new BundleError('corrupt', 'the bytes are not whole gzip data', cause);
   }
 }
