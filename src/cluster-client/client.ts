@@ -5,7 +5,9 @@ import type { ClusterInfo } from './cluster-info.ts';
 
 export interface ClusterClient extends ClusterLister {
   info(): Promise<ClusterInfo>;
-  /** In a Pod, `onPage` gets what is kept of each page. It throws to end a listing that grows too large. */
+  /**
+   * Lists objects. In a Pod, `onPage` gets what is kept of each page. It throws to end a listing that grows too large.
+   */
   list(query: Query, onPage?: (objects: readonly JsonObject[]) => void): Promise<readonly JsonObject[]>;
   /** The same objects a page at a time and with all their fields, so that a caller need not hold them all. */
   readonly pages?: ((query: Query) => AsyncIterable<readonly JsonObject[]>) | undefined;
@@ -50,7 +52,7 @@ export interface DiscoveredResource {
 
 export interface PageRequest {
   readonly served: DiscoveredResource;
-  /** By default all. */
+  /** The namespace to list. By default all. */
   readonly namespace?: string | undefined;
   /** The most objects in the page. */
   readonly limit: number;
@@ -61,11 +63,14 @@ export interface PageRequest {
 }
 
 export interface Page {
-  /** Without `managedFields`, except for roles and bindings: these tell whether somebody has edited one of Kubernetes' own. */
+  /**
+   * The objects, without `managedFields`. Roles and bindings keep those, which tell whether somebody has edited one of
+   * Kubernetes' own.
+   */
   readonly objects: readonly JsonObject[];
   /** The length of its JSON. */
   readonly size: number;
-  /** Absent on the last page. The API server accepts it for about five minutes. */
+  /** The token for the next page, if there is one. The API server accepts it for about five minutes. */
   readonly token?: string;
 }
 
@@ -73,15 +78,18 @@ export interface Page {
 export type ClusterReader = Pick<ClusterClient, 'list' | 'get'>;
 
 export interface Query {
-  /** As kubectl takes it: `configmaps`, `widgets.v1.example.com`. */
+  /** The resource as kubectl takes it: `configmaps`, `widgets.v1.example.com`. */
   readonly resource: string;
-  /** By default all. */
+  /** The namespace to list. By default all. */
   readonly namespace?: string;
   readonly name?: string;
   readonly selector?: string;
-  /** Only the fields that this look-up reads are needed. A client may drop the others, and reject with `FactError` when they are too many. */
+  /**
+   * The look-up whose fields alone are needed. A client may drop the others, and reject with `FactError` when they are
+   * too many.
+   */
   readonly lookup?: CompiledLookup;
-  /** With `lookup`: the client may leave out the objects that match none of these selectors. */
+  /** Selectors for a `lookup`. The client may leave out the objects that match none of them. */
   readonly anySelector?: readonly string[];
 }
 

@@ -10,7 +10,7 @@ import { kubectl } from './kubectl.ts';
 const TOKEN_DURATION = '8760h';
 const WAIT_MS = 10_000;
 
-/** Throws `InputError`. */
+/** Reads a context's endpoint, and gets a token of the service account there. Throws `InputError`. */
 export async function readContextCredentials(
   io: ClientIo,
   context: string,

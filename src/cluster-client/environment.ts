@@ -34,7 +34,10 @@ export function withoutGitHookVariables(env: ClientIo['env']): ClientIo['env'] {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !GIT_HOOK_VARIABLES.has(name)));
 }
 
-/** Without Git's hook variables and postern's secrets, and without an R2 token in the variables of AWS: one that looks like it, or that opens `store`. */
+/**
+ * Returns the environment for other programs. It lacks Git's hook variables, postern's secrets, and an R2 token in the
+ * variables of AWS: one that looks like it, or that opens `store`.
+ */
 export function toolEnvironment(env: ClientIo['env'], store = ''): ClientIo['env'] {
   const keyId = env['AWS_ACCESS_KEY_ID']?.trim() ?? '';
   const opensR2 = store.startsWith('r2://') && keyId === (env['POSTERN_STORE_ACCESS_KEY_ID'] || keyId);

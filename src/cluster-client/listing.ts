@@ -174,8 +174,8 @@ export async function presentVersion(read: ReadText, path: string, kind: Version
 }
 
 /**
- * For all look-ups of a snapshot together; `length` is in characters of JSON. A Worker reads snapshots of up to 16 MB, which also hold
- * namespaces and params.
+ * The limits for all look-ups of a snapshot together; `length` is in characters of JSON. A Worker reads snapshots of up
+ * to 16 MB, which also hold namespaces and params.
  */
 export const SNAPSHOT_LIMITS = { objects: Number.POSITIVE_INFINITY, length: 12_000_000 } as const;
 

@@ -23,7 +23,7 @@ export interface ApiRequest {
   /** The time until the whole answer must have arrived, not only its headers. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
-  /** For `exchange`: a longer body is a `ResponseTooLong`. */
+  /** The limit for the body in `exchange`. A longer one is a `ResponseTooLong`. */
   readonly maxBytes?: number | undefined;
 }
 
@@ -43,7 +43,7 @@ export class StatusError extends ClusterError {
   }
 }
 
-/** `undefined` outside a Pod, and where `KUBECONFIG` names another way to a cluster. */
+/** Returns the API of the Pod's own cluster. `undefined` outside a Pod, and where `KUBECONFIG` is set. */
 export function podApi(env: ClientIo['env']): PodApi | undefined {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, KUBECONFIG: kubeconfig } = env;
   if (!host || !port || kubeconfig) return undefined;
@@ -134,7 +134,7 @@ export function statusError(path: string, { response, text }: Exchange): StatusE
   return new StatusError(response.statusCode ?? 0, path, stringAt(objectIn(text), 'message'), retryAfterMs);
 }
 
-/** `undefined` for anything but a JSON object. */
+/** Parses a JSON object. `undefined` for any other text. */
 export function objectIn(text: string): JsonObject | undefined {
   try {
     return objectAt(parseDeepJson(text));

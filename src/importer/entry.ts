@@ -18,7 +18,7 @@ export interface ImportEntry {
   readonly rule?: string;
   readonly policies: readonly NativePolicy[];
   readonly notes: readonly string[];
-  /** By policy: the oldest minor version whose API server runs it. One that needs the function has none. */
+  /** The oldest minor version whose API server runs each policy. One that needs the function has none. */
   readonly kubernetes?: ReadonlyMap<string, number>;
   /** Its policies, as verify.ts has compiled them. */
   readonly compiled?: CompiledPolicies | undefined;
@@ -37,7 +37,7 @@ export interface ImportInventory {
   /** The definitions are all that a cluster has. */
   readonly isComplete: boolean;
   readonly settings: Settings;
-  /** No ConfigMap becomes a param. */
+  /** Whether ConfigMaps are looked up, so that none becomes a param. */
   readonly looksUpConfigMaps?: boolean;
   /** The time of the import, in milliseconds since the epoch. */
   readonly now: number;

@@ -13,7 +13,7 @@ export class Unsupported extends Error {
   input: Input | undefined;
 }
 
-/** Throws `Unsupported`. The nearest `Input.within` adds the place. */
+/** Gives up a translation by throwing `Unsupported`. The nearest `Input.within` adds the place. */
 export function refuse(reason: string): never {
   throw new Unsupported(reason);
 }

@@ -77,7 +77,7 @@ export interface Logic {
 export interface KnownDifference {
   /** What differs, and how to end that. */
   readonly text: string;
-  /** It shows only while a param is missing, so it ends when the project has that param. */
+  /** Whether it shows only while a param is missing, and so ends when the project has that param. */
   readonly isAboutParams?: boolean;
   /** The `paramRef` of the ConfigMap without which a binding that denies or mutates is skipped. */
   readonly skippedWithout?: JsonObject | undefined;

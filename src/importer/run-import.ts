@@ -43,9 +43,9 @@ export interface ImportOptions {
   readonly paths: readonly string[];
   /** A context of the kubeconfig. With `paths`, only its CustomResourceDefinitions and Kyverno's settings are read. */
   readonly context: string | undefined;
-  /** Without a folder, the policies go to standard output. */
+  /** Where the policies go. Without a folder, they go to standard output. */
   readonly folder: ImportFolder | undefined;
-  /** For a trial beside the old engine: bindings warn instead of denying, and mutating policies are not written. */
+  /** Makes a trial beside the old engine: bindings warn instead of denying, and mutating policies are not written. */
   readonly warn: boolean;
   /** The clusters that will run the policies, as far as they are known. */
   readonly targets: readonly TargetCluster[];

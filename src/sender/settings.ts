@@ -17,7 +17,7 @@ import { cachedStore } from './cached-store.ts';
 
 export interface SenderTarget {
   readonly name: string;
-  /** As `--context` gives it. The empty one, in a Pod, is the Pod's own cluster. */
+  /** The context that `--context` names. The empty one, in a Pod, is the Pod's own cluster. */
   readonly context: string | undefined;
   /** Reads the project's settings anew. Throws `InputError`. */
   readProject(): Promise<Project>;

@@ -11,7 +11,9 @@ import { type SnapshotDraft, sortedText, toBuffer } from './document.ts';
 import { isOfSecrets } from './table.ts';
 
 export interface SealedDraft extends SnapshotDraft {
-  /** To be spread into the document: `secrets` is the encrypted list. Empty without Secrets, or without a key. */
+  /**
+   * The fields to spread into the document: `secrets` is the encrypted list. Empty without Secrets, or without a key.
+   */
   readonly sealed: { readonly secrets?: string };
 }
 

@@ -46,7 +46,7 @@ export class ListFailure extends InputError {
 }
 
 export interface SentSnapshot {
-  /** False if another writer replaced the snapshot first. */
+  /** Whether it was stored: false if another writer replaced the snapshot first. */
   readonly isStored: boolean;
   /** What the snapshot holds. */
   readonly scope: FactsScope;
@@ -56,7 +56,7 @@ export interface SentSnapshot {
   readonly failures: readonly string[];
 }
 
-/** Rejects with `InputError` or `StoreError`. */
+/** Lists a cluster's facts and stores their snapshot. Rejects with `InputError` or `StoreError`. */
 export type SendSnapshot = (request: SnapshotRequest, target: SnapshotTarget) => Promise<SentSnapshot>;
 
 /** Creates the function that sends snapshots. It remembers what it has stored, so keep one for each cluster. */

@@ -43,7 +43,10 @@ interface NamespaceGroup {
 
 export class ObjectTable {
   readonly part: ListPart;
-  /** If true, `get` and `entries`, from which all documents are made, return no object. Only `revealSecrets` does. */
+  /**
+   * Whether it holds Secrets, which only `revealSecrets` returns. `get` and `entries`, from which all documents are
+   * made, then return no object.
+   */
   readonly holdsSecrets: boolean;
   bytes = 0;
   /**

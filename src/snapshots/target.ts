@@ -13,7 +13,7 @@ import type { StoredHead } from './stored.ts';
 
 /** What all readers of a cluster's snapshots understand. The readers are the function and its local copies. */
 export interface Readers {
-  /** They know store format 8: a state for each source, and a base with changes. */
+  /** Whether they know store format 8: a state for each source, and a base with changes. */
   readonly knowFormat8: boolean;
   /** The most bytes of JSON that they read, if that is less than `MAX_BUNDLE_BYTES`. */
   readonly maxBytes?: number | undefined;
@@ -27,7 +27,7 @@ export interface SnapshotTarget {
   readonly head: StoredHead;
   /** Milliseconds since the epoch. */
   readonly now: number;
-  /** Without `read`, the most that the function reads: `readers` tells that. */
+  /** The size limits, except `read`: `readers` tells the most that the function reads. */
   readonly limits: Omit<SnapshotLimits, 'read'>;
   /** Finds out what the readers understand. It is called only for a snapshot that is large, old or incomplete. */
   readers(): Promise<Readers>;

@@ -22,7 +22,9 @@ import { writeOlder, writeWholeSnapshot } from './write-whole.ts';
 /** From this many bytes of JSON on, a snapshot is large. Below, the calls for a base cost more than sending it all. */
 const LARGE_BYTES = 512 * 1024;
 
-/** Rejects with `StoreError`, and with `InputError` if it has stored that the snapshot is too large. */
+/**
+ * Stores a snapshot. Rejects with `StoreError`, and with `InputError` if it has stored that the snapshot is too large.
+ */
 export type WriteSnapshot = (draft: SnapshotDraft, target: SnapshotTarget) => Promise<WriteResult>;
 
 /**

@@ -16,7 +16,7 @@ export interface DecideOptions {
   readonly oldObject?: object;
   /** Sends the update to the `status` subresource. It needs `oldObject`. */
   readonly subResource?: 'status';
-  /** Without `groups`, the user gets those of `kubectl --as`, such as `system:authenticated`. */
+  /** Who sends the request. Without `groups`, the user gets those of `kubectl --as`, such as `system:authenticated`. */
   readonly user?: { readonly username: string; readonly groups?: readonly string[] };
 }
 
@@ -92,7 +92,7 @@ export type Answer<Body> = unknown extends Body
     ? string
     : AdmissionReview & { readonly response: AdmissionResponse };
 
-/** Both methods reject with `InputError` or `UndecidedError`. */
+/** Compiled policies that decide requests. Both methods reject with `InputError` or `UndecidedError`. */
 export interface Policies {
   /** The compiler's warnings. */
   readonly warnings: readonly string[];

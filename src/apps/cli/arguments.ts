@@ -14,7 +14,7 @@ export interface Flag {
   /** All allowed values. */
   readonly choices?: readonly string[];
   readonly help: string;
-  /** It only keeps older scripts working. */
+  /** Whether the help leaves the flag out. Such a flag only keeps older scripts working. */
   readonly hidden?: boolean;
   /** The name that a switch had in an earlier release. That still works. */
   readonly formerly?: string;
@@ -55,7 +55,7 @@ export function readArguments(
   };
 }
 
-/** With a hidden flag for each former name that the command does not list itself. */
+/** Adds a hidden flag for each former name that the command does not list itself. */
 export function withFormerNames(flags: Readonly<Record<string, Flag>>): Readonly<Record<string, Flag>> {
   const former = Object.entries(flags).flatMap(([name, { formerly }]) =>
     formerly === undefined || formerly in flags

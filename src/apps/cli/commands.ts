@@ -107,7 +107,7 @@ export const TASKS: Readonly<Record<string, Commands>> = {
   },
 };
 
-/** Only `postern help --all` and the reference list these. Daily work needs none of them. */
+/** The commands that only `postern help --all` and the reference list. Daily work needs none of them. */
 export const HIDDEN: Readonly<Record<string, Commands>> = {
   'for editors, shells and Pods': {
     lsp: {

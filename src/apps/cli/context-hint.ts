@@ -4,7 +4,10 @@ import { contextNames } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { loadProject } from '#fleet/project';
 
-/** For a command that has failed. It prints nothing unless the kubeconfig surely lacks a context of that name. */
+/**
+ * Prints a cluster's context after a command has failed with the cluster's name in its place. It prints nothing unless
+ * the kubeconfig surely lacks a context of that name.
+ */
 export async function printContextHint(given: string, projectFolder: string | undefined, io: Io): Promise<void> {
   const context = await declaredContext(given, projectFolder);
   if (context === undefined || context === given) return;

@@ -38,7 +38,7 @@ export function overview(byTitle: Readonly<Record<string, Commands>>, showsAll: 
   ].join('\n');
 }
 
-/** With `showsAll`, it has the hidden flags and the former names too. */
+/** Formats a command's help. With `showsAll`, it has the hidden flags and the former names too. */
 export function formatVerbHelp(verb: ListedVerb, showsAll: boolean): string {
   const { name, usage, summary, description, examples } = verb;
   return [

@@ -19,8 +19,8 @@ export async function readChosenProject(args: Arguments<'project'>, cluster?: st
 }
 
 /**
- * For an emergency: an error gets only a warning, unless it is in a field of postern.yaml that the command `needs`.
- * `skipped` has the clusters whose settings are not known. Throws `InputError`.
+ * Reads the project in an emergency: an error gets only a warning, unless it is in a field of postern.yaml that the
+ * command `needs`. `skipped` has the clusters whose settings are not known. Throws `InputError`.
  */
 export async function readUsableProject(
   args: Arguments<'project'>,

@@ -3,7 +3,7 @@ import { InputError } from '#engine/diagnostics';
 import { parseSelectorText, type Selector } from '#engine/kubernetes';
 import type { Arguments } from './arguments.ts';
 
-/** `undefined` without the flag. Throws `InputError`. */
+/** Parses `--selector`. `undefined` without the flag. Throws `InputError`. */
 export function selectorOf(args: Arguments<'selector'>): Selector | undefined {
   const labels = args.text('selector');
   const selector = labels === undefined ? undefined : parseSelectorText(labels);

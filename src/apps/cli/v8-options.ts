@@ -31,7 +31,7 @@ const OPTIONS: ReadonlyMap<string, readonly string[]> = new Map([
   ['test', SHORT_RUN],
 ]);
 
-/** This changes the whole process, so only `main.ts` calls it. */
+/** Sets the V8 options of a command. That changes the whole process, so only `main.ts` calls it. */
 export function setV8Options(verb: string): void {
   for (const option of OPTIONS.get(verb) ?? []) setFlagsFromString(option);
 }

@@ -10,7 +10,7 @@ export interface Verb<Name extends string = string> {
   /** A paragraph. */
   readonly description: string;
   readonly flags: Readonly<Record<Name, Flag>>;
-  /** For a command with many flags: those of ordinary use. The help lists them first, and the others apart. */
+  /** The flags of ordinary use, for a command that has many. The help lists them first, and the others apart. */
   readonly usualFlags?: readonly NoInfer<Name>[];
   readonly examples: readonly (readonly [command: string, what: string])[];
   run(args: Arguments<NoInfer<Name>>, io: Io): Promise<ExitCode>;

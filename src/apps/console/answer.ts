@@ -88,11 +88,11 @@ export interface ExpressionView {
 /** A part of an expression, or a turn of a macro. */
 export interface PartView {
   readonly text: string;
-  /** Absent for a turn. */
+  /** Where the part is in the document. Absent for a turn. */
   readonly place?: DocumentRange;
-  /** Absent when the engine did not need this part. */
+  /** The part's value as text. Absent when the engine did not need this part. */
   readonly value?: string;
-  /** With the costs of its own parts. */
+  /** The CEL cost, including that of its own parts. */
   readonly cost?: number;
   readonly parts: readonly PartView[];
 }

@@ -8,7 +8,7 @@ export async function encodeFragment(state: object): Promise<string> {
   return `1.${btoa(text).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')}`;
 }
 
-/** `undefined` for a fragment that is not a state. */
+/** Decodes the state in a link's fragment. `undefined` for a fragment that is not a state. */
 export async function decodeFragment(fragment: string): Promise<unknown> {
   const [, encoded] = /^1\.([\w-]+)$/.exec(fragment) ?? [];
   if (encoded === undefined) return undefined;

@@ -29,7 +29,7 @@ export const STATES: readonly ShownState[] = [
 /** Fewer are easier to read by their names. */
 const LEAST_GROUP = 4;
 
-/** In the order of `STATES`, then of names. */
+/** Sorts clusters in the order of `STATES`, then by name. */
 export function byUrgency(clusters: readonly MatrixRow[]): readonly MatrixRow[] {
   return clusters.toSorted(
     (a, b) =>
@@ -53,7 +53,7 @@ export function clusterGroups(
   });
 }
 
-/** By cluster and then by policy, the findings that are denied, warned about or audited. */
+/** Counts the findings that are denied, warned about or audited, by cluster and then by policy. */
 export function violationCounts(audits: Audits | undefined): ReadonlyMap<string, ReadonlyMap<string, number>> {
   const counts = new Map<string, Map<string, number>>();
   for (const { policy, result, clusters } of audits?.findings ?? []) {

@@ -10,7 +10,10 @@ export interface Headline {
   readonly text: string;
 }
 
-/** It is `good` only if `postern status` would exit with 0, and a probe has shown that each cluster enforces its revision. */
+/**
+ * Sums up the fleet in one line. It is `good` only if `postern status` would exit with 0, and a probe has shown that
+ * each cluster enforces its revision.
+ */
 export function headlineOf({ channels, clusters: all, healthy }: FleetMatrix, audits?: Audits): Headline {
   const clusters = all.filter(({ removed }) => !removed);
   const share = ({ length }: readonly MatrixRow[]): string => `${length} of ${plural(clusters.length, 'cluster')}`;

@@ -20,7 +20,7 @@ export interface PolicyDetails {
   readonly bindings: readonly BindingDetails[];
   /** The YAML of the policy and its bindings. It is written from the bundle, which keeps no YAML comments. */
   readonly source: string;
-  /** Absent if the project's files do not have the policy. */
+  /** The policy as the project's files have it. Absent if they do not. */
   readonly written?: WrittenPolicy | undefined;
 }
 

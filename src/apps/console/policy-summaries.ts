@@ -20,7 +20,7 @@ export interface FleetPolicySummary {
   readonly violators: number | undefined;
   /** How many stored workloads pass it only because of an exception. */
   readonly excepted: number;
-  /** No validating policy has its name, so nothing can violate it. */
+  /** Whether no validating policy has its name, so nothing can violate it. */
   readonly onlyMutates: boolean;
 }
 

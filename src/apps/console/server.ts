@@ -15,7 +15,7 @@ import type { Json } from '#engine/values';
 export type ConsoleApi = Readonly<Record<string, (body: Json) => Promise<object>>>;
 
 export interface PageServer {
-  /** With a slash at its end. */
+  /** The server's address, with a slash at its end. */
   readonly url: string;
   /** Whoever asks the `ConsoleApi` must know it. */
   readonly token: string;

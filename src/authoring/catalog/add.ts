@@ -17,7 +17,7 @@ export interface AddOptions {
   /** The folder that has a folder for each policy. */
   readonly to: string;
   readonly deny: boolean;
-  /** With `deny`: workloads are denied too, and not only their Pods. */
+  /** Whether `deny` covers workloads too, and not only their Pods. */
   readonly workloads: boolean;
   /** The folders and files of the whole project, with the team's own bindings, params and exceptions. */
   readonly projectPaths: readonly string[];

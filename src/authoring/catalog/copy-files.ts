@@ -13,7 +13,7 @@ export const DENY_OFF = 'deny.yaml.off';
 export const OLD_DENY = 'deny.yaml';
 export const PARAMS = 'params.yaml';
 export const TESTS = 'test/tests.yaml';
-/** It trusts the signatures of the tests' images. */
+/** The file of the attestor that trusts the signatures of the tests' images. */
 export const TEST_ATTESTOR = 'test/attestor.yaml.off';
 /** What users fill in. */
 export const SETTINGS = [PARAMS, 'attestor.yaml'];

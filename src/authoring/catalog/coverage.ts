@@ -30,13 +30,16 @@ export interface CoveringPolicy {
 }
 
 export interface PoliciesOfProject {
-  /** With `activeExceptions`. */
+  /** The project's policies, with `activeExceptions`. */
   readonly compiled: CompiledPolicies;
   /** The manifests of the policies, for their annotations. */
   readonly manifests: readonly JsonObject[];
 }
 
-/** Only validating policies with a binding count: a mutation sets a default, which an author can override. */
+/**
+ * Works out which controls of a standard a project covers. Only validating policies with a binding count: a mutation
+ * sets a default, which an author can override.
+ */
 export function coverageOf(
   standard: Standard,
   project: PoliciesOfProject | undefined,

@@ -93,8 +93,8 @@ export function isDenying(name: string, text: string): boolean {
 }
 
 /**
- * For a release that splits one denying binding into several. Each gets the team's edits, such as a selector, which a
- * merge by lines would give only to one. `undefined` for any other change, and if the edits collide.
+ * Merges a release that splits one denying binding into several. Each gets the team's edits, such as a selector, which
+ * a merge by lines would give only to one. `undefined` for any other change, and if the edits collide.
  */
 export function withNewBindings(name: string, versions: MergeVersions): string | undefined {
   try {

@@ -36,7 +36,9 @@ export function outdatedFiles(policy: string, { copy, origin, shipped }: Version
     });
 }
 
-/** Rejects with `InputError` if that needs Git, and Git fails. */
+/**
+ * Merges a release's version of one file into the team's copy. Rejects with `InputError` if Git is needed and fails.
+ */
 export async function mergeFile(
   policy: string,
   { name, source }: OutdatedFile,

@@ -42,7 +42,7 @@ export async function shippedOrigin(name: string, io: Io): Promise<CopyOrigin> {
   };
 }
 
-/** Rejects with `InputError`. */
+/** Writes the record of what a copy was made from. Rejects with `InputError`. */
 export function writeOrigin(folder: string, { files, changes, conflicts }: CopyOrigin): Promise<void> {
   const record = { format: 1, changes, files: Object.fromEntries(files), conflicts };
   return writeWhole(join(folder, RECORD_FILE), `${JSON.stringify(record, null, 2)}\n`);
@@ -54,7 +54,9 @@ export async function recordedFolders(to: string): Promise<readonly string[]> {
   return (await filesAt(to, { names: /^\.origin$/, ignores })).map(dirname);
 }
 
-/** For a new copy of the shipped policy that has the name of the folder. Rejects with `InputError`. */
+/**
+ * Records the origin of a new copy of the shipped policy that has the name of the folder. Rejects with `InputError`.
+ */
 export async function recordCopy(folder: string, source: string): Promise<void> {
   const changes = listPolicyChanges(basename(folder)).length;
   await writeOrigin(folder, { files: normalized(await readCopyFiles(source)), changes });

@@ -8,7 +8,7 @@ import { isBinding, loadFiles, type ProjectFiles, readPolicyFolders, withEdits }
 import { allowingScaling, denyingWorkloads } from './workload-bindings.ts';
 
 export interface PlannedCopy {
-  /** Of the shipped policy. */
+  /** The name of the shipped policy. */
   readonly name: string;
   readonly folder: string;
   readonly shipped: CopyFiles;

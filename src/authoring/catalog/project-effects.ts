@@ -15,7 +15,7 @@ import {
 } from './project-files.ts';
 
 export interface ProjectEffects {
-  /** For the user. */
+  /** The effects, in words for the user. */
   readonly lines: readonly string[];
   /** The policy or a binding would no longer compile. */
   readonly error?: string;

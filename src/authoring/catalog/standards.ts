@@ -145,7 +145,7 @@ export const STANDARDS: readonly Standard[] = [
   },
 ];
 
-/** By its id, or by the first word of that: `cis`. Throws `InputError`. */
+/** Finds a standard by its id, or by the first word of that: `cis`. Throws `InputError`. */
 export function standardNamed(name: string): Standard {
   const word = name.toLowerCase().replace(/[ /]/g, '-');
   const found = STANDARDS.find(({ id }) => id === word || id.split('-')[0] === word);
@@ -196,7 +196,7 @@ export function parseCheckControls(text: string): ReadonlyMap<string, ReturnType
   );
 }
 
-/** For people: `CIS 5.1.1, 5.1.7; NIST 800-53 AC-6`. */
+/** Formats controls for people: `CIS 5.1.1, 5.1.7; NIST 800-53 AC-6`. */
 export function controlsText(controls: Controls): string {
   return STANDARDS.flatMap(({ id, prefix }) => (controls[id] ? `${prefix} ${controls[id].join(', ')}` : [])).join('; ');
 }

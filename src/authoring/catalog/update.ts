@@ -32,7 +32,7 @@ export interface Updated {
   readonly folder: string;
   /** Somebody must act after `stopped`, where the copy is unchanged, and after `unfinished`, where the project does not compile with it. */
   readonly state: 'updated' | 'current' | 'foreign' | 'declined' | 'stopped' | 'unfinished';
-  /** For the user. It completes a sentence that begins with the folder. */
+  /** What happened, for the user. It completes a sentence that begins with the folder. */
   readonly outcome: string;
   /** A line for each thing that the update has changed in this project. */
   readonly effects?: readonly string[];

@@ -27,7 +27,7 @@ interface ReplayedRequest {
 /** These fields are part of the JSON output, so they must keep their names. */
 export interface ReplayComparison {
   readonly logged: Pick<LoggedReview, 'result' | 'time' | 'cluster' | 'revision' | 'phase' | 'reasons'>;
-  /** Empty if the replay agrees. */
+  /** What differs from the logged answer. Empty if the replay agrees. */
   readonly differences: readonly string[];
   /** What the function had for the real request, and the replay did not. */
   readonly lacked: readonly string[];

@@ -32,7 +32,7 @@ export type UndeployedRole = 'upgrade' | 'unused' | 'unused-part';
 
 /** What is known of the object to which a manifest is applied. At least one field is set. */
 export interface Previous {
-  /** As a cluster has it, with its mutations. */
+  /** The object as a cluster has it, with its mutations. */
   readonly stored?: JsonObject | undefined;
   /** The manifest that was applied last. */
   readonly manifest?: JsonObject | undefined;
@@ -51,7 +51,7 @@ export interface ObjectToJudge {
   readonly role?: UndeployedRole;
   /** Where it is written; absent for objects of a cluster. */
   readonly place?: FileLine;
-  /** For objects of a cluster: the resource that listed it. */
+  /** The resource that listed the object, if it is from a cluster. */
   readonly resource?: string;
   /** The namespace from `--namespace`, Flux or Argo CD. With `isRequired`, an object that names another is refused. */
   readonly target?: { readonly namespace: string; readonly isRequired: boolean };
@@ -121,7 +121,7 @@ export interface Violator extends DraftName {
 }
 
 export interface ObjectFinding extends Partial<Pick<Decision, 'binding' | 'check' | 'ignored'>> {
-  /** Empty when it is not about a policy: the API server refuses the object, or nobody can decide. */
+  /** The policy's name. Empty if there is none: the API server refuses the object, or nobody can decide. */
   readonly policy: string;
   /**
    * Three of the actions are not violations.

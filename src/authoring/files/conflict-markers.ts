@@ -1,7 +1,7 @@
 /** Git can merge lines without a conflict into a file that is wrong. Its `.conflict` file needs markers all the same. */
 import { diffLines } from 'diff';
 
-/** Both texts end with a line break. Each place where they differ becomes a conflict, with Git's markers. */
+/** Turns each place where two texts differ into a conflict, with Git's markers. Both must end with a line break. */
 export function markDifferences(yours: string, proposed: string): string {
   let text = '';
   let [removed, added] = ['', ''];

@@ -21,7 +21,7 @@ export interface FoundFile {
 
 /** The extensions that kubectl reads, and the one name of a kustomization that has none. */
 export const MANIFESTS = /\.(?:ya?ml|json)$|^Kustomization$/;
-/** For policies, which postern itself delivers: `e.YAML` must not be left out. */
+/** Matches the names of policy files. postern itself delivers those, so `e.YAML` must not be left out. */
 export const MANIFESTS_IN_ANY_CASE = new RegExp(MANIFESTS, 'i');
 /** Near misses of those: `.yam`, `.ymal`, `.jsn`, a space at the end, and the `.txt` that Notepad adds. */
 const NEAR_MISSES = /\.(?:y[aml]{2,4}|js[no]{1,3})(?:\.txt| +)?$/i;
@@ -59,7 +59,7 @@ export function excluding(patterns: readonly string[]): (path: string) => boolea
   return (path) => matchers.some((matches) => matches(path));
 }
 
-/** Throws `InputError`. */
+/** Lists the files that a file's path, a folder or a glob stands for. Throws `InputError`. */
 export async function filesAt(path: string, search: FileSearch): Promise<readonly string[]> {
   const found = await stat(path).catch((error: unknown) => {
     if (isGlob(path)) return undefined;

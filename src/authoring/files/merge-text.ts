@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Io } from '#authoring/output';
 import { withoutGitHookVariables } from '#cluster-client';
 
-/** In the order of the arguments of `git merge-file`. */
+/** The texts to merge, in the order of the arguments of `git merge-file`. */
 export type MergeVersions = readonly [yours: string, oldTemplate: string, newTemplate: string];
 
 const LABELS = ['yours', 'old-template', 'new-template'];
@@ -15,12 +15,12 @@ const LABELS = ['yours', 'old-template', 'new-template'];
 const MOST_CONFLICTS = 127;
 
 export interface MergedText {
-  /** With Git's markers where both sides have changed the same lines. */
+  /** The merged text, with Git's markers where both sides have changed the same lines. */
   readonly text: string;
   readonly hasConflict: boolean;
 }
 
-/** `undefined` if Git is needed, and fails or is not installed. */
+/** Merges three versions of a text by lines. `undefined` if Git is needed, and fails or is not installed. */
 export async function mergeText(versions: MergeVersions, { env }: Io): Promise<MergedText | undefined> {
   const [yours, oldTemplate, newTemplate] = versions;
   if (yours === oldTemplate) return { text: newTemplate, hasConflict: false };

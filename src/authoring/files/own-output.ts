@@ -19,7 +19,7 @@ export async function ownOutputAmong(files: readonly FoundFile[]): Promise<Reado
   return found.size === files.length ? new Set() : found;
 }
 
-/** False for a file that cannot be opened. */
+/** Whether `postern sync --out` wrote a file. False if it cannot be opened. */
 export async function isOwnOutput(path: string): Promise<boolean> {
   const file = await open(path).catch(() => undefined);
   const read = await file?.read(Buffer.alloc(2 * EXPORT_MARK.length)).finally(() => file.close());

@@ -6,7 +6,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import { type ManifestFile, mentionsPolicy } from './input.ts';
 
 export interface LoadedPolicyFiles extends Loaded {
-  /** As warnings: what is wrong in the other files that seem to have an object which a simulated cluster reads. */
+  /** Warnings about what is wrong in the other files that seem to have an object which a simulated cluster reads. */
   readonly ofContext: readonly Diagnostic[];
 }
 

@@ -37,7 +37,7 @@ function isManifestBelow(root: string, path: string): boolean {
   );
 }
 
-/** Only the path, the line and the name of the rule. */
+/** Reduces a diagnostic to the path, the line and the name of the rule. */
 export function withoutQuotes({ severity, code, span }: Diagnostic): Diagnostic {
   const place = span && spanToFilePosition(span);
   const where = place ? ` in ${place.file}:${place.line}` : '';

@@ -45,7 +45,10 @@ export function takeInCustom(
   }
 }
 
-/** For a kind whose definition is not known. Every resource has the same Go type for its metadata. */
+/**
+ * Normalises only the metadata, for a kind whose definition is not known. Every resource has the same Go type for its
+ * metadata.
+ */
 export function takeInUndefined(object: JsonObject, types: NativeSchema): JsonObject {
   const read = readMetadata(own(object, 'metadata') ?? null, types);
   return 'error' in read ? object : withMember(object, 'metadata', read.metadata);

@@ -28,7 +28,7 @@ export interface IntakeOptions {
   readonly generated?: Generated;
   /** Whether Pods get their service account and the volume with its token. Default: true. */
   readonly hasServiceAccounts?: boolean;
-  /** For a cluster that is newer than postern's types, and may have such fields. They still get their warnings. */
+  /** Keeps unknown fields, for a cluster that is newer than postern's types. They still get their warnings. */
   readonly keepsUnknownFields?: boolean;
 }
 

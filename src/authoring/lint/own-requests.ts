@@ -9,7 +9,7 @@ export interface OwnRequest {
   readonly what: string;
   /** Completes "…, so". */
   readonly harm: string;
-  /** As in a `tests.yaml`. */
+  /** The request, as in a `tests.yaml`. */
   readonly request: JsonObject;
   /** The object takes its labels from one that people write. */
   readonly hasChosenLabels?: true;

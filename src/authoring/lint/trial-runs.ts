@@ -19,7 +19,7 @@ import { TEAM_NAMESPACE } from './own-requests.ts';
 /** Each tag has a digest, so that a mutation can pin it. */
 export const ANY_REGISTRY = { images: () => ({ digest: `sha256:${'0'.repeat(64)}` }) };
 
-/** With only its bindings that deny, for any namespace. */
+/** Returns the policy with only its bindings that deny, each widened to all namespaces. */
 export function denyingEverywhere(policy: CompiledValidatingPolicy): CompiledValidatingPolicy {
   const bindings = policy.bindings.filter(({ validationActions }) => validationActions.includes('Deny'));
   return inEveryNamespace({ ...policy, bindings });

@@ -44,7 +44,7 @@ function findSharedWarnings(diagnostics: readonly Diagnostic[]): readonly (reado
   );
 }
 
-/** For `expires: 14d`, adds the date to write to the help. `now` is in milliseconds since the epoch. */
+/** Adds the date to write to the help about `expires: 14d`. `now` is in milliseconds since the epoch. */
 export function withExpiryDate({ expiresInMs, ...diagnostic }: Diagnostic, now: number): Diagnostic {
   if (expiresInMs === undefined) return diagnostic;
 

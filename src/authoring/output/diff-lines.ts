@@ -10,7 +10,7 @@ const CONTEXT = 3;
 /** Longer texts are compared without looking for common lines in their middle. */
 const MAX_CELLS = 4_000_000;
 
-/** Empty when the texts are equal. */
+/** Compares two texts line by line. Empty when they are equal. */
 export function diffLines(before: string, after: string): readonly DiffLine[] {
   if (before === after) return [];
   const [old, now] = [before.split('\n'), after.split('\n')];

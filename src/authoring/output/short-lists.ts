@@ -7,7 +7,7 @@ export function shortMessage({ message, lists = [] }: Diagnostic): string {
   return lists.reduce((text, names) => text.replace(names.join(', '), () => someOf(names, 'names')), message);
 }
 
-/** That message and the help, in one line. */
+/** Formats a diagnostic's short message and its help in one line. */
 export function formatShortWarning(diagnostic: Diagnostic): string {
   return [shortMessage(diagnostic), ...(diagnostic.help ? [diagnostic.help] : [])].join('; ');
 }

@@ -5,7 +5,7 @@ import type { Labels } from '#engine/kubernetes';
 import { type CompiledPolicies, hasGroups, paramConflicts, viewOf, withoutGroups } from '#engine/policy';
 
 export interface ViewRequest {
-  /** Without it every binding applies, and no exception that is for some clusters only. */
+  /** The cluster to judge for. Without it every binding applies, and no exception that is for some clusters only. */
   readonly cluster?: string | undefined;
   /** The clusters of postern.yaml. A name without labels must be one of them, if there are any or if labels matter. */
   readonly declared?: Readonly<Record<string, { readonly labels?: Labels }>> | undefined;
@@ -13,7 +13,10 @@ export interface ViewRequest {
   readonly now: number;
 }
 
-/** Throws `InputError` for an unknown cluster, and when two params of one name apply to it. */
+/**
+ * Returns the policies, params and exceptions that apply to a cluster. Throws `InputError` for an unknown cluster, and
+ * when two params of one name apply to it.
+ */
 export function clusterView(compiled: CompiledPolicies, request: ViewRequest): CompiledPolicies {
   const { now } = request;
   if (!request.cluster) {

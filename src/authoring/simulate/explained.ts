@@ -5,7 +5,7 @@ import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import type { Admission } from './whole-admission.ts';
 
-/** Throws `InputError` when the policies cannot run. */
+/** Creates the explainer for these policies. Throws `InputError` when they cannot run. */
 export function explainerOf(compiled: CompiledPolicies): Explainer {
   const explainer = createExplainer(compiled);
   if ('error' in explainer) throw new InputError(`the engine refuses the policies: ${explainer.error}`);

@@ -50,7 +50,7 @@ export function simulate(compiled: Partial<CompiledPolicies>, manifests: readonl
 
 export interface Submission {
   readonly request: AdmissionRequest;
-  /** For `admission`: what the API server does to the object between the phases. */
+  /** Changes the object as the API server does between the phases. Only for `admission`. */
   prepare?(object: JsonObject): JsonObject;
 }
 

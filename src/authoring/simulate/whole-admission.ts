@@ -63,7 +63,7 @@ function result(outcome: Outcome, object: JsonObject | undefined): Omit<Admissio
   return { kind: 'admission', allowed, outcome, object: allowed ? object : undefined };
 }
 
-/** Both phases as one outcome: the patch of the first, the verdict of the second, the warnings of both. */
+/** Combines both phases into one outcome: the patch of the first, the verdict of the second, the warnings of both. */
 export function combinePhases({ outcome, mutated }: Admission): Outcome {
   if (!mutated || mutated === outcome) return outcome;
   const { verdict } = outcome;

@@ -12,7 +12,7 @@ import {
   valueAt,
 } from '#engine/values';
 
-/** In place of the hash of a Pod template. */
+/** The stand-in for the hash of a Pod template. */
 export const REVISION_HASH = '5d8f7c9b6d';
 /** In place of the id of an owner that does not exist yet. */
 const NO_UID = '00000000-0000-0000-0000-000000000000';

@@ -7,7 +7,7 @@ import { lineOf, type Source } from '#engine/diagnostics';
 import type { FieldPath } from '#engine/kubernetes';
 
 export interface CoveredFile {
-  /** From the present folder. */
+  /** The path, relative to the present folder. */
   readonly path: string;
   readonly text: string;
   readonly expressions: readonly LocatedExpression[];

@@ -2,7 +2,7 @@
 import { annotation, junitText } from '#authoring/output';
 import { countText, type SuiteResult } from './test-suite.ts';
 
-/** By the value of `--output`. */
+/** The formatters of test results, by the value of `--output`. */
 export const TEST_REPORTS: Readonly<Record<'json' | 'junit' | 'github', (suite: SuiteResult) => string>> = {
   json: ({ results, failed }) => `${JSON.stringify({ passed: results.length - failed, failed, results }, null, 2)}\n`,
   junit: ({ results }) =>

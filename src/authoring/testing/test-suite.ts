@@ -63,7 +63,7 @@ export interface SuiteOptions {
   readonly filter?: RegExp;
   /** The version of Kubernetes that decides. */
   readonly kubernetes?: string | undefined;
-  /** For files that name no `cluster` or `time` themselves. */
+  /** The view for files that name no `cluster` or `time` themselves. */
   readonly view?: ViewRequest;
   /** Puts the mutations in the order of the cluster of `view`. By default they run by name. */
   readonly ordered?: (view: CompiledPolicies) => CompiledPolicies;

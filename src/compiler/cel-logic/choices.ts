@@ -4,7 +4,7 @@ import type { NodeAdapter, Tree } from './nodes.ts';
 /** Doubles are left out: `1.0` equals `1` in CEL, but is another constant here. */
 export type ChoiceValue = string | number;
 
-/** It holds if `subject` is one of the values; or with `isAmong: false`, if it is none of them. */
+/** A condition that holds if `subject` is one of the values or, with `isAmong: false`, none of them. */
 export interface Choice<T> {
   readonly subject: T;
   readonly values: readonly ChoiceValue[];
@@ -15,7 +15,7 @@ function isScalar(value: unknown): value is ChoiceValue {
   return typeof value === 'string' || Number.isInteger(value);
 }
 
-/** `undefined` for any other tree. */
+/** Reads a condition as a `Choice`. `undefined` if it has another form. */
 export function choiceOf<T extends Tree<T>>(tree: T, nodes: NodeAdapter<T>): Choice<T> | undefined {
   const symbol = nodes.operatorOf(tree);
   const [left, right] = tree.args;

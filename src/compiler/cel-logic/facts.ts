@@ -18,7 +18,7 @@ export class KnownConditions<T extends Tree<T>> {
     this.#choices = new TreeMap(nodes);
   }
 
-  /** `undefined` if the facts do not decide the condition. */
+  /** Returns the value of a condition, or `undefined` if the facts do not decide it. */
   valueOf(condition: T): boolean | undefined {
     const test = choiceOf(condition, this.#nodes);
     if (!test) return this.#conditions.get(condition);

@@ -34,14 +34,14 @@ function asciiQuoted(text: string): string {
   return `'${escaped}'`;
 }
 
-/** For webhook configurations. */
+/** The style for webhook configurations. */
 export const PORTABLE: LiteralStyle = {
   string: asciiQuoted,
   wholeDouble: (number) => `${Object.is(number, -0) ? '-' : ''}${number.toExponential()}`,
   isUniform: areScalarsOfOneType,
 };
 
-/** For policies that people read. */
+/** The style for policies that people read. */
 export const READABLE: LiteralStyle = {
   string: (text) => JSON.stringify(text),
   wholeDouble: (number) => String(number).replace(/^-?\d+$/, '$&.0'),
@@ -53,7 +53,10 @@ export const READABLE: LiteralStyle = {
   },
 };
 
-/** For an object in the place of one that the API server would read: no part has a static type, and `1.0` is `1`. */
+/**
+ * The style for an object in the place of one that the API server would read: no part has a static type, and `1.0` is
+ * `1`.
+ */
 export const UNTYPED: LiteralStyle = { ...READABLE, wholeDouble: String, isUniform: () => false };
 
 /** The entries of a map; `undefined` for other values. */
@@ -81,7 +84,7 @@ function itemDocs(items: readonly Value[], style: LiteralStyle): readonly Doc[] 
   return style.isUniform(items) ? docs : docs.map((doc) => callDoc('dyn', [doc]));
 }
 
-/** On one line. */
+/** Writes a value as a CEL literal on one line. */
 export function literalText(value: Value, style: LiteralStyle = READABLE): string {
   return flatText(literalDoc(value, style));
 }

@@ -4,9 +4,9 @@ import type { CompiledExpression, CompiledPolicy, CompiledVariable } from '#engi
 
 export interface PolicyExpression {
   readonly policy: string;
-  /** As in the records of an outcome: `spec.validations[0].expression`. */
+  /** Its field, as in the records of an outcome: `spec.validations[0].expression`. */
   readonly field: string;
-  /** Of a variable or a match condition. */
+  /** The name of a variable or a match condition. */
   readonly name?: string;
   readonly expression: CompiledExpression;
 }

@@ -9,7 +9,7 @@ import type { PolicyExpression } from './expressions.ts';
 
 export interface ExpressionRun extends PolicyExpression {
   readonly result: Value | CelError;
-  /** As the API server counts it. */
+  /** The CEL cost, as the API server counts it. */
   readonly cost: number;
   /** The expression with the values of its parts. */
   readonly part?: Part;

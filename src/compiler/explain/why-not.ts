@@ -12,7 +12,10 @@ export interface Reason {
   readonly message: string;
 }
 
-/** `undefined` when the request is taken, or when the fields have an error. `path` is the place of `resources`. */
+/**
+ * Finds the field that keeps a request from matching. `undefined` when the request is taken, or when the fields have an
+ * error. `path` is the place of `resources`.
+ */
 export function whyNotMatched(resources: MatchResources, subject: MatchSubject, path: string): Reason | undefined {
   const all = { ...resources, excludeResourceRules: [], namespaceSelector: {}, objectSelector: {} };
   for (const { field, change, message } of stepsOf(resources, subject)) {

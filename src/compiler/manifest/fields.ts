@@ -127,7 +127,7 @@ function webhookConfiguration(more: Readonly<Record<string, ManifestFieldType>>)
   return object({ apiVersion: 'string', kind: 'string', metadata, webhooks: listOf(webhook) });
 }
 
-/** Of v1. */
+/** The fields of webhook configurations in v1. */
 export const WEBHOOK_KINDS: Readonly<Record<string, ManifestFieldType>> = {
   ValidatingWebhookConfiguration: webhookConfiguration({}),
   MutatingWebhookConfiguration: webhookConfiguration({ reinvocationPolicy: 'string' }),

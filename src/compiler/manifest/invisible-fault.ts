@@ -5,8 +5,8 @@ import { SyntaxFault } from './yaml-events.ts';
 const ALL = new RegExp(INVISIBLE_CHARACTER, 'gu');
 
 /**
- * For a text that does not parse: the fault of the invisible character that causes it, if the text parses without such characters.
- * Those in comments and strings are harmless, so a bisection looks for the first one that the text cannot keep.
+ * Finds the invisible character that keeps a text from parsing, if the text parses without such characters. Those in
+ * comments and strings are harmless, so a bisection looks for the first one that the text cannot keep.
  */
 export function invisibleFault(text: string, parses: (text: string) => boolean): SyntaxFault | undefined {
   const found = [...text.matchAll(ALL)];

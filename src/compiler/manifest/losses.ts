@@ -9,7 +9,7 @@ import type { YamlNode } from './yaml-nodes.ts';
 
 export interface Loss {
   readonly message: string;
-  /** In the text of the document. */
+  /** The offset in the text of the document. */
   readonly offset: number;
   /** The kind and name of the object, if a whole one is lost. */
   readonly object?: string;

@@ -7,7 +7,7 @@ import { parseYaml, SyntaxFault } from './yaml-events.ts';
 import { buildNodes, type Remark, type YamlNode } from './yaml-nodes.ts';
 
 export interface ParsedDocument {
-  /** None for an empty document; several only after a line `...`. */
+  /** The top nodes: none for an empty document; several only after a line `...`. */
   readonly roots: readonly YamlNode[];
   readonly remarks: readonly Remark[];
   /** Converts an offset of a node into one in the text of the document. */

@@ -33,7 +33,7 @@ export const MAX_YAML_DEPTH = 200;
 /** Bounds the characters that are parsed again after rewrites. */
 const MAX_REPARSED = 200_000_000;
 
-/** Throws `SyntaxFault`. */
+/** Parses a YAML text into events. Throws `SyntaxFault`. */
 export function parseYaml(given: string): Parsed {
   let text = (given.endsWith('\n') ? given : `${given}\n`).replaceAll('\u0085', '\n');
   /** The rewrites of each round, the latest round first. */

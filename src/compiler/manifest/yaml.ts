@@ -43,7 +43,7 @@ export function readYaml(source: Source): YamlFile {
   }
 }
 
-/** Only the values, for a caller that reports no errors. A document with an error is left out. */
+/** Reads only the values, for a caller that reports no errors. A document with an error is left out. */
 export function readYamlValues(text: string): readonly Json[] {
   const { documents } = readYaml({ name: '', text });
   return documents

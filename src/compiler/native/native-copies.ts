@@ -19,7 +19,7 @@ export interface NativeCopies {
   readonly objects: readonly JsonObject[];
   /** The names of the policies that have a copy. */
   readonly policies: readonly string[];
-  /** For each marked policy that only the function runs, its name and the reason. */
+  /** The name of each marked policy that only the function runs, with the reason. */
   readonly leftOut: readonly string[];
 }
 

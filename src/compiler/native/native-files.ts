@@ -14,7 +14,7 @@ import { mutationWithExceptions, withConditionsOf, withExceptions } from './with
 export interface NativeFiles {
   /** Objects by the name of their file: each policy with its bindings, and `params`. */
   readonly files: Readonly<Record<string, readonly JsonObject[]>>;
-  /** For each policy that the version refuses, its name and the reason. */
+  /** The name of each policy that the version refuses, with the reason. */
   readonly leftOut: readonly string[];
 }
 

@@ -70,7 +70,7 @@ export interface Case {
   readonly family: string;
   /** The shapes of `object`, `oldObject` and `request`. */
   readonly roots: Roots;
-  /** For a built-in kind with one API version, that version. Other kinds have shapes that fit any object. */
+  /** The API version of a built-in kind that has only one. Other kinds have shapes that fit any object. */
   readonly version?: string;
   /**
    * The fields that lead to the Pod template. The shapes assume that it is there, with `containers`. `withTemplates` in

@@ -37,7 +37,7 @@ export interface ShardFilter extends Pick<Shard, 'name' | 'rules'> {
 }
 
 export interface EntryFilter<M> {
-  /** Empty for a webhook that is not needed. */
+  /** The filters of the closed and of the open webhook. Empty for one that is not needed. */
   readonly closed: readonly ShardFilter[];
   readonly open: readonly ShardFilter[];
   /** The room that its webhooks take. */

@@ -27,7 +27,7 @@ import { readTree } from './tree/read.ts';
 import { hasLiteral } from './tree/text.ts';
 
 export interface PolicyTrees {
-  /** By their whole names, `variables.x`. */
+  /** The variables by their whole names, `variables.x`. */
   readonly variables: ReadonlyMap<string, Node>;
   /** The match conditions. This list and the next two have the policy's order, so an index identifies an item. */
   readonly conditions: readonly Node[];

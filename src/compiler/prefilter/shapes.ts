@@ -35,7 +35,7 @@ export interface Shape {
   readonly maxLength?: number;
   /** A double that arithmetic has made. Those of JSON are finite. */
   readonly mayBeInfinite?: boolean;
-  /** Never held as a Go type, which Kubernetes 1.37 refuses to compare with other types. */
+  /** Whether it is never held as a Go type, which Kubernetes 1.37 refuses to compare with other types. */
   readonly isPlain?: boolean;
 }
 

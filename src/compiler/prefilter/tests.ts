@@ -44,7 +44,7 @@ export interface FilterTest {
   readonly when: Node;
   /** The policy objects to the request. */
   readonly objection: Node;
-  /** No exception covers the objection. */
+  /** The condition that no exception covers the objection. */
   readonly unexcepted: Node;
   /** The policy whose exceptions the test reads. */
   readonly excepts?: string;

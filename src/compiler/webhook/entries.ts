@@ -53,7 +53,7 @@ export interface PolicyWithBinding {
 export interface EntrySettings {
   /** Namespaces that no policy is enforced in. */
   readonly excluded: readonly string[];
-  /** Without it, all entries ignore failures. */
+  /** Whether entries may fail closed. Otherwise all ignore failures. */
   readonly failClosed: boolean;
   /** What the cluster cannot evaluate in a webhook: any match `conditions`, or `selectors` in access checks. */
   readonly lacks?: Lacking;
@@ -66,7 +66,7 @@ export interface EntrySettings {
  */
 export const MOST_CHECKED = 8;
 
-/** With a prefilter, the most selectors of `Deny` bindings that get an entry. docs/reference/limits.md states it. */
+/** The most selectors of `Deny` bindings that get an entry with a prefilter. docs/reference/limits.md states it. */
 export const MOST_DENY_SELECTORS = 64;
 
 /** The checks of an entry for which the API server checks nothing. */

@@ -262,7 +262,7 @@ export function widenedWarnings({ entries }: OutageRouting): readonly Diagnostic
   ];
 }
 
-/** For each level of widening, its effect in an outage. The text completes a message that ends in "…, so". */
+/** The effect of each level of widening in an outage. The text completes a message that ends in "…, so". */
 export const WIDENED: Readonly<Record<NonNullable<Exactness['widened']>, string>> = {
   containers: 'an outage also admits the other containers and values of excepted workloads',
   namespaces: 'an outage also admits the neighbours of excepted workloads in their namespaces',

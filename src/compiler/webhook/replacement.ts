@@ -14,7 +14,7 @@ import { isEnforcing } from './subjects.ts';
 export interface Replacement {
   /** Why the copy does not enforce what it is written for, so that the original must stay. */
   readonly obstacle: string | undefined;
-  /** While the function does not answer, requests pass without some binding of the copy. */
+  /** Whether requests pass without some binding of the copy while the function does not answer. */
   readonly isSkippedInOutage: boolean;
 }
 

@@ -41,7 +41,7 @@ const LONGEST_NAME_IN_SERVICE_PATH = 200;
 
 /** What the address of the webhooks means for their number. */
 export interface AddressLimits {
-  /** In base64, from `caBundleLengthOf`. Each webhook has its own copy. */
+  /** The length of the CA in base64, from `caBundleLengthOf`. Each webhook has its own copy. */
   readonly caBundleLength: number;
   /** The webhooks call a Service, whose path limits the length of an entry's name. */
   readonly callsService: boolean;

@@ -23,7 +23,7 @@ export interface RoutingEntry {
   readonly terms: readonly MatchTerm[];
   /** The plain webhook, without a prefilter and without the address. Use `webhooksOf` for what is really installed. */
   readonly webhook: Omit<Webhook, 'clientConfig'>;
-  /** If set, these webhooks are installed in place of `webhook`. Each takes the fields that it lacks from there. */
+  /** The webhooks to install in place of `webhook`. Each takes the fields that it lacks from there. */
   readonly parts?: readonly EntryShard[];
   readonly prefilter?: Prefilter;
   /**
@@ -58,7 +58,7 @@ export interface Share {
 export interface EntryShard extends Required<Pick<Webhook, 'name' | 'matchConditions' | 'failurePolicy'>> {
   /** The rules of a shard, which has only some of the entry's resources. */
   readonly rules?: readonly WebhookRule[];
-  /** It is in the second mutating configuration, which runs after the webhooks of others. */
+  /** Set if it is in the second mutating configuration, which runs after the webhooks of others. */
   readonly isLate?: true;
   /** Set if a request can go to both a closed and an open webhook. It lets the function count each decision once. */
   readonly pair?: Pair;
@@ -75,7 +75,9 @@ export interface Prefilter {
   readonly closing: readonly string[];
   /** Those that also send compliant requests, each with the reason. */
   readonly unfiltered: Readonly<Record<string, string>>;
-  /** Absent in store format 3, whose closed webhook also gets requests that are no violators. */
+  /**
+   * How exact the filter is. Absent in store format 3, whose closed webhook also gets other requests than violators.
+   */
   readonly exact?: Exactness;
 }
 

@@ -22,7 +22,10 @@ export interface Document {
   container(tokens: readonly string[]): Container | undefined;
   /** The same container for writing. Call it only where `container` finds a list or a map. */
   writable(tokens: readonly string[]): unknown[] | Record<string, unknown>;
-  /** Must be called when a value is put into a second place: from then on, every container is copied again before a write. */
+  /**
+   * Notes that a value was put into a second place, which callers must do. From then on, every container is copied
+   * again before a write.
+   */
   shared(): void;
 }
 

@@ -74,7 +74,7 @@ export interface Status {
 export interface StatusDetails {
   readonly name?: string;
   readonly group?: string;
-  /** For denials of policies: the plural name of the resource. */
+  /** The plural name of the resource, in the denial of a policy. */
   readonly kind?: string;
   readonly causes?: readonly StatusCause[];
 }

@@ -75,7 +75,10 @@ export class Work {
   }
 }
 
-/** For callers that trust their input: tests, and commands on the author's own machine. */
+/**
+ * Returns a budget without a limit, for callers that trust their input: tests, and commands on the author's own
+ * machine.
+ */
 export function unbounded(): Work {
   return new Work(Number.POSITIVE_INFINITY);
 }

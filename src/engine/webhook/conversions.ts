@@ -33,7 +33,7 @@ function rulesOf({ matchConstraints }: CompiledPolicy): string {
 
 export type ConversionWord = 'versions' | 'events' | 'rules';
 
-/** From the word that makes the fewest entries to the one that makes the most. */
+/** The ways to group policies, from the one that makes the fewest entries to the one that makes the most. */
 export const CONVERSION_WORDS: readonly (readonly [ConversionWord, (policy: CompiledPolicy) => string])[] = [
   ['versions', versionsOf],
   ['events', eventGroupsOf],

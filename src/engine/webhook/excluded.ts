@@ -14,7 +14,10 @@ export function outsideOfNames(excluded: readonly string[]): readonly LabelSelec
   return values.length === 0 ? [] : [{ key: NAMESPACE_NAME, operator: 'NotIn', values }];
 }
 
-/** For patterns such as `openshift-*`. k8s: a request for a Namespace has its name in `request.namespace`, so it is left out as well. */
+/**
+ * Builds the match condition that leaves out namespaces by patterns such as `openshift-*`. k8s: a request for a
+ * Namespace has its name in `request.namespace`, so it is left out as well.
+ */
 export function outsideOfPatterns(excluded: readonly string[]): readonly MatchCondition[] {
   const patterns = excluded.filter(isPattern).map(regexOfName);
   if (patterns.length === 0) return [];

@@ -76,7 +76,7 @@ export interface Fleet {
   requireLease(): Promise<unknown>;
   /** Reads a file of an export. Returns `undefined` if it cannot be read. */
   readFile(path: string): Promise<string | undefined>;
-  /** Empty for a folder that does not exist. Throws `InputError` for one that cannot be read. */
+  /** Lists a folder's entries: none if it does not exist. Throws `InputError` if it cannot be read. */
   listFolder(path: string): Promise<readonly { readonly name: string; readonly isFolder: boolean }[]>;
   writeFile(path: string, text: string, options: { readonly mode?: number }): Promise<void>;
   /** Removes a file, and also its folder if that is then empty. */
@@ -99,7 +99,7 @@ export interface FleetOptions {
   readonly isDeployed?: boolean;
   /** Accepts a signing key that the function trusts for the facts of one cluster only. */
   readonly anyKey?: boolean;
-  /** In place of the project's store. */
+  /** The store to use in place of the project's. */
   readonly store?: BundleStore;
 }
 

@@ -29,7 +29,7 @@ export function rolesCommand(job: 'plan' | 'sync'): string {
   return `\`postern sync --roles ${job}\``;
 }
 
-/** For a cluster whose sender does not do its job. */
+/** The advice for a cluster whose sender does not do its job. */
 export const SENDER_LOGS = '`kubectl -n postern logs deployment/postern-facts` in the cluster says why';
 
 /** Ends a message about old facts. */

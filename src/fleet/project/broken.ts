@@ -7,7 +7,7 @@ import { PROJECT_SCHEMA } from './schema.ts';
 /** Why each declaration cannot be used, by the name of its cluster, or of a stray file without its extension. */
 export type BrokenClusters = ReadonlyMap<string, string>;
 
-/** For work that needs the settings of this cluster, or without a name those of all. Throws `InputError`. */
+/** Throws `InputError` if this cluster's settings cannot be read or, without a name, those of any cluster. */
 export function refuseBroken({ broken }: { readonly broken?: BrokenClusters }, name?: string): void {
   for (const [cluster, message] of broken ?? [])
     if (name === undefined || name === cluster) throw new InputError(message);

@@ -9,7 +9,7 @@ import { PROJECT_FILE, type Project } from './project.ts';
 
 export const COMMIT = v.object({
   id: v.pipe(v.string(), v.regex(/^[0-9a-f]{40,64}$/)),
-  /** Of the committer, in seconds since the epoch. */
+  /** The committer's time, in seconds since the epoch. */
   time: v.number(),
   /** The nearest ones. */
   ancestors: v.array(v.string()),
@@ -27,7 +27,10 @@ export interface Checkout {
 
 const MOST_ANCESTORS = 50;
 
-/** `undefined` outside a repository, and before its first commit. This and `has` reject with `InputError` when Git fails. */
+/**
+ * Reads the project's Git checkout. `undefined` outside a repository, and before its first commit. This and `has`
+ * reject with `InputError` when Git fails.
+ */
 export async function checkoutOf({ folder, policies, clusterFolder }: Project, io: Io): Promise<Checkout | undefined> {
   if (repositoryOf(folder) === undefined && !io.env['GIT_DIR']) return undefined;
   // `tryGit` is for questions that fail when the answer is no, or when the clone lacks the commit.

@@ -11,7 +11,7 @@ import { isObject, type Json, objectAt, stringAt } from '#engine/values';
 import { findProject, PROJECT_FILE, type Project } from './project.ts';
 import type { DeclaredCluster } from './schema.ts';
 
-/** Throws `InputError` when the file cannot be written. */
+/** Adds clusters to postern.yaml. Throws `InputError` when the file cannot be written. */
 export async function declareClusters({ folder }: Project, clusters: Project['clusters']): Promise<void> {
   const assignments = Object.entries(clusters).map(([name, cluster]) => ({
     path: ['clusters', name],

@@ -11,7 +11,7 @@ export type Git = (...args: readonly string[]) => Promise<string>;
 
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 
-/** For guards: rejects with `InputError` when Git fails or is not installed. */
+/** Returns a runner of Git for guards. It rejects with `InputError` when Git fails or is not installed. */
 export function strictGitIn(folder: string, { env }: Io): Git {
   // With a hook's GIT_DIR, Git would take `folder` for the root. But a checkout without `.git` has only that variable to go by.
   const options = {
@@ -28,7 +28,7 @@ export function strictGitIn(folder: string, { env }: Io): Git {
     );
 }
 
-/** For what is only nice to know: the output is empty when Git fails or is not installed. */
+/** Returns a runner of Git whose output is empty when Git fails or is not installed. Guards must not use it. */
 export function gitIn(folder: string, io: Io): Git {
   const git = strictGitIn(folder, io);
   return (...args) => git(...args).catch(() => '');

@@ -8,14 +8,17 @@ import type { Project } from './project.ts';
 const NETWORK_REMOTE = /^(?!file:)[^/\\]{2,}:/;
 
 export interface ManifestSource {
-  /** As Git has it for the remote `origin`. */
+  /** The URL of the remote `origin`, as Git has it. */
   readonly remote: string;
   readonly branch: string;
   /** The folder of one cluster, from the root of that branch. */
   readonly path: string;
 }
 
-/** `undefined` for a project without `out`, or whose remote `origin` is missing or a folder. */
+/**
+ * Finds where Git has a cluster's manifests. `undefined` for a project without `out`, or whose remote `origin` is
+ * missing or a folder.
+ */
 export async function manifestSourceOf(
   { folder, out, branch }: Project,
   cluster: string,

@@ -14,7 +14,10 @@ export const IMAGE_FILE = 'image.txt';
 export const NO_IMAGE =
   'postern.yaml has no `image`, and the folder postern/ is not from a release. Install a release and run `postern init --upgrade .`, or build an image (docs/start/install.md#a-clone)';
 
-/** `undefined` when the project was made by a build from a clone. Throws `InputError` for a file that names no image. */
+/**
+ * Reads the image of the project's release. `undefined` when the project was made by a build from a clone. Throws
+ * `InputError` for a file that names no image.
+ */
 export async function releasedImage(folder: string): Promise<string | undefined> {
   const path = join(folder, 'postern', IMAGE_FILE);
   if (!existsSync(path)) return undefined;

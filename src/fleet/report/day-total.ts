@@ -8,12 +8,12 @@ import { type Rollup, readRollup, rollupKey, writeRollup } from './rollup.ts';
 
 const totalKey = (cluster: string, day: string): string => rollupKey(cluster, `${day}.total`);
 
-/** It is not complete if it is missing or damaged. Rejects with `StoreError`. */
+/** Reads a day's total, which is incomplete if it is missing or damaged. Rejects with `StoreError`. */
 export function readTotal(store: BundleStore, cluster: string, day: string): Promise<Rollup> {
   return readRollup(store, totalKey(cluster, day));
 }
 
-/** Rejects with `StoreError`. */
+/** Stores a day's total, merged from the hours of its complete roll-up. Rejects with `StoreError`. */
 export async function writeTotal(store: BundleStore, cluster: string, day: string, complete: Rollup): Promise<void> {
   const merger = createBatchMerger(true);
   for (const { batch } of complete.hours.values()) merger.add(batch);

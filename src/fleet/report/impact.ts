@@ -16,7 +16,7 @@ export interface ImpactRow {
   readonly reasons: readonly string[];
 }
 
-/** In the order of the report. */
+/** The words for each effect, in the order of the report. */
 export const EFFECT_WORDS: Readonly<Record<ImpactRow['effect'], string>> = {
   denies: 'denies',
   undecided: 'cannot decide',
@@ -63,7 +63,7 @@ export function impactSentences(rows: readonly ImpactRow[]): readonly string[] {
   });
 }
 
-/** For a summary. Empty unless the audits of these clusters come from senders before 0.10.0. */
+/** Returns a summary's remark on clusters whose audits come from senders before 0.10.0. Empty if there is none. */
 export function omittedAuditsTexts(clusters: readonly string[]): readonly string[] {
   if (clusters.length === 0) return [];
   return [`leaves out bindings that only audit in ${someOf(clusters, 'clusters')}, whose sender is older`];

@@ -20,8 +20,9 @@ export interface BatchMerger {
 }
 
 /**
- * With `isDetailed`, the result has the same records however the batches are ordered and grouped, so that it can be
- * cached. Only the Pods of a workload then count together, under the name of the earliest.
+ * Creates a merger of batches of records. With `isDetailed`, the result has the same records however the batches are
+ * ordered and grouped, so that it can be cached. Only the Pods of a workload then count together, under the name of the
+ * earliest.
  *
  * Without it, violations lose their revision, workload and `deniedByError`, so that a day has one for each object and
  * message. The Jobs of a CronJob count together too, and equal patches of all days and revisions are one.

@@ -13,7 +13,7 @@ export interface ObjectEvent extends Omit<RequestRecord, 'time' | 'last'> {
   readonly cluster: string;
   /** `failed` is an error of the policy. */
   readonly result: 'denied' | 'failed' | 'undecided' | 'warned' | 'audited' | 'patched' | 'excepted';
-  /** For `failed` and `undecided`: that has denied the request. Functions before 0.8.0 do not tell. */
+  /** Set if `failed` or `undecided` has denied the request. Functions before 0.8.0 do not tell. */
   readonly deniedByError?: true;
   /** The records fit the object only by a name, so they may be those of another. */
   readonly uncertain?: true;

@@ -4,7 +4,7 @@ import type { PatchSummary } from './patch-summary.ts';
 
 const MOST_ROWS = 200;
 
-/** Empty without patches. */
+/** Builds the page's section about patches. Empty without any. */
 export function patchesSection({ workloads, dropped }: PatchSummary): Markup {
   if (workloads.length + dropped === 0) return html``;
 

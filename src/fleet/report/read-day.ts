@@ -17,7 +17,10 @@ import { readTotal } from './day-total.ts';
 import { createBatchMerger } from './merge-batches.ts';
 import { type Hour, type Rollup, readRollup, rollupKey } from './rollup.ts';
 
-/** So many clusters are read at the same time, and so many files of each. That is about twice the 50 connections of the AWS SDK. */
+/**
+ * How many clusters are read at the same time, and how many files of each. That is about twice the 50 connections of
+ * the AWS SDK.
+ */
 export const CLUSTERS_AT_ONCE = 4;
 const FILES_AT_ONCE = 24;
 
@@ -29,7 +32,7 @@ export interface Period {
 }
 
 export interface RecordedDay {
-  /** With the files of the period that the stored one lacks. */
+  /** The day's roll-up, with the files of the period that the stored one lacks. */
   readonly rollup: Rollup;
   readonly addedFiles: number;
   readonly unreadable: number;

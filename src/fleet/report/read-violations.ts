@@ -21,7 +21,7 @@ import { type Rollup, rollupKey, writeRollup } from './rollup.ts';
 import type { ClusterViolations } from './summary.ts';
 
 export interface ViolationReadOptions extends Period {
-  /** Empty for all clusters. */
+  /** The clusters to read. Empty for all. */
   readonly names: readonly string[];
   /** Keeps the revisions, workloads and last times of violations. */
   readonly isDetailed?: boolean;
@@ -84,7 +84,7 @@ export async function readViolations(
   return found;
 }
 
-/** Without `names`, all. Throws `InputError` for an unknown cluster. */
+/** Returns the named clusters, or all if `names` is empty. Throws `InputError` for an unknown cluster. */
 export async function resolveClusterNames(store: BundleStore, names: readonly string[]): Promise<readonly string[]> {
   const known = await clusterNames(store);
   const unknown = names.find((name) => !known.includes(name));

@@ -22,11 +22,11 @@ export interface Hour {
 }
 
 export interface Rollup {
-  /** By the name of their folder: `2026-12-17t12`. */
+  /** The hours by the name of their folder: `2026-12-17t12`. */
   readonly hours: ReadonlyMap<string, Hour>;
   /** Whether the day is over, and all its files are in it. */
   readonly isComplete: boolean;
-  /** Of the stored object; absent when there is none. */
+  /** The etag of the stored object; absent when there is none. */
   readonly etag?: string;
 }
 
@@ -45,7 +45,7 @@ export const ROLLUPS = 'rollups';
 export const rollupKey = (cluster: string, day: string): string =>
   `${FOLDERS.violations}${cluster}/${ROLLUPS}/${day}.json.gz`;
 
-/** Empty when it is missing or damaged. Rejects with `StoreError`. */
+/** Reads a roll-up, which is empty when it is missing or damaged. Rejects with `StoreError`. */
 export async function readRollup(store: BundleStore, key: string): Promise<Rollup> {
   const got = await store.get(key, { maxBytes: MAX_BYTES }).catch((error: unknown) => {
     if (!(error instanceof StoreError && error.code === 'too-large')) throw error;
@@ -65,7 +65,7 @@ export async function readRollup(store: BundleStore, key: string): Promise<Rollu
   }
 }
 
-/** Of two reports at the same time one wins; both roll-ups are right. Rejects with `StoreError`. */
+/** Stores a roll-up. Of two writers at once one wins, and both are right. Rejects with `StoreError`. */
 export async function writeRollup(store: BundleStore, key: string, rollup: Rollup): Promise<void> {
   const { isComplete, etag } = rollup;
   const hours = [...rollup.hours].map(([hour, { files, batch }]) => ({ hour, files, batch: violationsText(batch) }));

@@ -10,7 +10,9 @@ export interface PolicyInfo {
   readonly helpUrl?: string | undefined;
   /** `cis-1.12 5.2.1`. */
   readonly controls: readonly string[];
-  /** By check. A control that stands here belongs only to the checks that have it, and any other to all. */
+  /**
+   * The controls by check. A control that stands here belongs only to the checks that have it, and any other to all.
+   */
   readonly checkControls?: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -39,7 +41,7 @@ export interface StandingCluster extends Partial<Pick<Audit, 'time' | 'revision'
 }
 
 export interface TrendDay {
-  /** In UTC. */
+  /** The day in UTC. */
   readonly day: string;
   /** Denied, warned and audited ones. */
   readonly violations: number;
@@ -76,7 +78,7 @@ export interface StandingRow extends AuditFinding {
 /** The audit of a cluster after a filter. */
 export interface Selected extends ClusterAudit {
   readonly findings: readonly AuditFinding[];
-  /** Empty for a namespace without an owner. */
+  /** Returns a namespace's owner. Empty if it has none. */
   ownerOf(namespace: string): string;
   isKept(namespace: string): boolean;
 }
@@ -132,7 +134,7 @@ function controlsOf(info: PolicyInfo | undefined, check: string): readonly strin
   return controls.filter((control) => !ofSome.includes(control) || checkControls.get(check)?.includes(control));
 }
 
-/** In the order of the workloads. */
+/** Merges the clusters' equal findings into rows, in the order of the workloads. */
 export function standingRows(all: readonly Selected[]): readonly StandingRow[] {
   const rows = new Map<string, StandingRow & { readonly clusters: string[] }>();
   for (const { cluster, findings, ownerOf } of all) {

@@ -27,7 +27,10 @@ export function stateText(cluster: Cluster): string {
   return notes.length > 0 ? `${text} (${notes.join(', ')})` : text;
 }
 
-/** Empty unless the state comes from the cluster's sender. `now` is in milliseconds since the epoch. */
+/**
+ * Says when the cluster's sender last reported. Empty unless the state comes from the cluster's sender. `now` is in
+ * milliseconds since the epoch.
+ */
 export function senderText({ sender }: Cluster, now: number): string {
   if (!sender) return '';
   if (sender.time === undefined) return 'no report from its sender';

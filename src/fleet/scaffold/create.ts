@@ -62,7 +62,7 @@ export interface Created {
 
 const FIRST_POLICY = 'policies/latest-tag';
 
-/** Throws `InputError`. */
+/** Writes the files of a new project into `folder`. Throws `InputError`. */
 export async function createProject(folder: string, options: CreateOptions): Promise<Created> {
   const { source, store, contexts, detected, isGitOps = false, out = isGitOps ? OUT : undefined } = options;
   const target = deploymentTargetOf(store ?? 'store', options.url);

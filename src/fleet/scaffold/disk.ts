@@ -8,7 +8,7 @@ import { SECRETS } from '#fleet/project';
 
 export const HOOK = '.githooks/pre-commit';
 
-/** With Unix line ends. `undefined` if the file cannot be read. */
+/** Reads a text file, with Unix line ends. `undefined` if it cannot be read. */
 export function readTextIfPresent(path: string): Promise<string | undefined> {
   return readFile(path, 'utf8').then(
     (text) => text.replaceAll('\r\n', '\n'),

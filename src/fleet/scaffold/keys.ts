@@ -12,7 +12,7 @@ interface PublicHalves {
   readonly sealingKey: string | undefined;
 }
 
-/** Throws `InputError`. */
+/** Writes the project's missing keys and status token, and returns their public halves. Throws `InputError`. */
 export async function writeKeys(folder: string, unseals: boolean): Promise<PublicHalves> {
   const secret = (name: string, text: string): Promise<string> => writeNew(folder, `${SECRETS}/${name}`, text);
 

@@ -16,7 +16,7 @@ interface Fields
   readonly prefilter?: boolean | undefined;
 }
 
-/** Throws `InputError` for an empty context. */
+/** Builds the text of a new postern.yaml. Throws `InputError` for an empty context. */
 export function projectText(fields: Fields): string {
   const { store, url, publicKeys, sealingKey, hasCertificate } = fields;
   const sections = [

@@ -25,7 +25,7 @@ export interface DeploymentTarget {
 export interface CentralChart {
   readonly name: string;
   readonly tlsSecret: string;
-  /** Empty if it needs none. */
+  /** The Secret with its variables. Empty if it needs none. */
   readonly envSecret: string;
   readonly port: string;
   /** The name that Prometheus verifies in its certificate. Up to 0.7.0, `init` left it empty. */
@@ -35,7 +35,7 @@ export interface CentralChart {
 }
 
 export interface ProjectValues extends DeploymentTarget {
-  /** Only for an upgrade. A new project derives it from the other values. */
+  /** The chart that an upgrade has found. A new project derives it from the other values. */
   readonly centralChart?: CentralChart | undefined;
   readonly ci: CiName;
   /** The host of the Git remote. */
@@ -46,9 +46,9 @@ export interface ProjectValues extends DeploymentTarget {
   readonly image?: string | undefined;
   /** An upgrade keeps the project's wrangler, because a newer one can need a newer Node. */
   readonly wranglerVersion?: string | undefined;
-  /** As in postern.yaml. */
+  /** The project's `name` in postern.yaml. */
   readonly name?: string | undefined;
-  /** As in postern.yaml. */
+  /** The setting `rollUps` of postern.yaml. */
   readonly rollUps?: boolean | undefined;
   /** The branch whose merges the workflow syncs. */
   readonly defaultBranch: string;
@@ -78,7 +78,7 @@ const FOLDER: StoreAddress = { scheme: '', bucket: '', prefix: '', account: '', 
 /** The hosts that Lambda, Workers and Cloud Run give a function. */
 const PLATFORM_HOST = /\.(?:lambda-url\.[\w-]+\.on\.aws|workers\.dev|run\.app)$/;
 
-/** Throws `InputError`. */
+/** Parses the store and the function's URL, which decide the platform. Throws `InputError`. */
 export function deploymentTargetOf(store: string, url: string | undefined): DeploymentTarget {
   if (url !== undefined && !(/^https?:\/\//.test(url) && URL.canParse(url)))
     throw new InputError(`--url must be a URL with https://, not \`${url}\``);

@@ -9,9 +9,9 @@ import type { Original } from '../originals/original.ts';
 import type { GroupKind, ReportedResult } from './reported.ts';
 
 export interface KyvernoResults {
-  /** By the uid of the object. */
+  /** The results of each object, by its uid. */
   readonly objects: ReadonlyMap<string, ObjectResults>;
-  /** For each rule that has a result, by its index: the kinds of its violators. */
+  /** The kinds of the violators of each rule that has a result, by the rule's index. */
   readonly violatorKinds: ReadonlyMap<number, ReadonlyMap<string, GroupKind>>;
 }
 

@@ -20,11 +20,11 @@ export interface OwnResult {
   readonly message?: string;
 }
 
-/** By the name of the policy. One that does not match the object has no result. */
+/** The result of each policy, by its name. One that does not match the object has no result. */
 export type OwnResults = ReadonlyMap<string, OwnResult>;
 
 export interface OwnJudge {
-  /** Throws `RequestError`. */
+  /** Builds the request by which an object is judged. Throws `RequestError`. */
   requestFor(object: JsonObject, resource: string): AdmissionRequest;
   validate(request: AdmissionRequest): Promise<OwnResults>;
   /** Runs the mutating policies of these names. */

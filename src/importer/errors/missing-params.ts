@@ -18,7 +18,9 @@ import {
 export interface ParamUse {
   /** What it tests before that. */
   readonly conditions: readonly Pick<NamedCondition, 'expression'>[];
-  /** For each request that meets the conditions, a missing param is an error, and the failure policy decides. */
+  /**
+   * Whether a missing param is an error for each request that meets the conditions. The failure policy then decides.
+   */
   readonly alwaysFails: boolean;
 }
 

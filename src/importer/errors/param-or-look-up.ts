@@ -12,7 +12,7 @@ import { importedPolicies, originalKey, originalOf } from '../originals/original
 export interface ParamChoices {
   /** The ConfigMaps among its policies. */
   readonly copies: readonly JsonObject[];
-  /** By `originalKey`: whether the existing policy has a param. It keeps its form. */
+  /** Whether the existing policy has a param, by `originalKey`. It keeps its form. */
   readonly hasParam: ReadonlyMap<string, boolean>;
 }
 

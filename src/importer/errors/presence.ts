@@ -15,7 +15,7 @@ export interface PresenceReading {
   /** CEL conditions, of which each may rely on those before it. The expression fails unless all hold. */
   readonly tests: readonly string[];
   readonly type: Type;
-  /** It comes from `.?`, so a further selection cannot fail. */
+  /** Whether it comes from `.?`, so that a further selection cannot fail. */
   readonly isOptional?: boolean | undefined;
 }
 

@@ -20,7 +20,7 @@ export interface FleetInput {
   readonly selector: string | undefined;
   /** The ConfigMaps among the project's policies. */
   readonly params: readonly Manifest[];
-  /** Throws `InputError`. */
+  /** Reads the originals of one cluster. Throws `InputError`. */
   readCluster(io: Io, context: string, known: KnownObjects): Promise<readonly Manifest[]>;
 }
 
@@ -31,7 +31,10 @@ interface FleetSources {
   readonly scope: string;
 }
 
-/** Throws `InputError` if a cluster cannot be read, or does not fit the folder. */
+/**
+ * Reads the originals of the chosen clusters. Throws `InputError` if a cluster cannot be read, or does not fit the
+ * folder.
+ */
 export async function readFleetSources(
   input: FleetInput,
   state: FolderState | undefined,

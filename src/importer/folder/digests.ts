@@ -5,7 +5,7 @@ import { Lexer } from 'yaml';
 import { readYaml } from '#compiler/manifest';
 import { canonicalJson } from '#runtime/bundle';
 
-/** For each path below the folder: the digests of the texts that an import has written or offered for it. */
+/** The digests of the texts that an import has written or offered, for each path below the folder. */
 export type Digests = ReadonlyMap<string, readonly string[]>;
 
 /** Git may check a file out with other line ends, which does not count as an edit. */

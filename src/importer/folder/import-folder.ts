@@ -11,7 +11,7 @@ export interface ImportFolder {
   readonly record: ImportRecord;
 }
 
-/** Throws `InputError`. */
+/** Opens the folder of an import, and reads its record. Throws `InputError`. */
 export async function openFolder(path: string, isUpdate: boolean): Promise<ImportFolder> {
   return { path, isUpdate, record: await readImportRecord(path) };
 }

@@ -12,10 +12,10 @@ import { engineOf, isSupporting, originalNamespaceOf, originalOf } from '../orig
 import { withFormerRules } from './former-rules.ts';
 
 export interface ImportSource {
-  /** In an import of several clusters, the name of this one. Otherwise empty. */
+  /** The cluster's name in an import of several. Otherwise empty. */
   readonly cluster: string;
   readonly context: string | undefined;
-  /** It is all that a cluster has, and not some files. */
+  /** Whether it is all that a cluster has, and not some files. */
   readonly isCluster: boolean;
   /** An earlier import bound its policies to this cluster without having read it. */
   readonly joinedLater: boolean;

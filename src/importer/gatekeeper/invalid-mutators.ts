@@ -16,7 +16,7 @@ const IMAGE_PARTS: readonly (readonly [string, RegExp, string])[] = [
   ['assignTag', /^(?::\w[\w.-]{0,127}|@[a-z][a-z\d]*(?:[-_+.][a-z][a-z\d]*)*:[\da-f]{32,})$/i, '`:tag` or `@digest`'],
 ];
 
-/** Throws `Unsupported` for such a mutator. `segments` are those of its `location`. */
+/** Throws `Unsupported` for a mutator that Gatekeeper refuses. `segments` are those of its `location`. */
 export function refuseInvalid(mutator: Input, segments: readonly LocationSegment[]): void {
   const fault = faultOf(mutator, segments);
   if (fault !== undefined) mutator.refuse(`Gatekeeper refuses it, so it has no effect there: ${fault}`);

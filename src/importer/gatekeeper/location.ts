@@ -52,7 +52,7 @@ export function parseLocation(input: Input): readonly LocationSegment[] {
 
 export interface LocationWalk {
   readonly segments: readonly LocationSegment[];
-  /** By the index of a segment: true if it must exist, and false if it must not. */
+  /** Whether a segment must exist (true) or must not (false), by its index. */
   readonly tests: ReadonlyMap<number, boolean>;
   /** Builds the steps for the end of the path, where that is there. */
   readonly update: (target: PatchTarget) => readonly PatchStep[];

@@ -1,6 +1,6 @@
 /** Suggests a shipped policy for a constraint that cannot be translated. */
 
-/** By the name of a shipped policy: the kinds of gatekeeper-library that it resembles, without `K8s`. */
+/** The kinds of gatekeeper-library that each shipped policy resembles, without `K8s`. */
 export const NEAREST: Readonly<Record<string, readonly string[]>> = {
   'anonymous-access': ['DisallowAnonymous'],
   'default-service-account': ['PSPAutomountServiceAccountTokenPod'],

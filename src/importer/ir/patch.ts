@@ -43,9 +43,9 @@ export interface PatchStep {
   readonly when: IrExpr;
   /** An expression for a list of `JSONPatch`. */
   readonly operations: IrExpr;
-  /** It creates an empty parent, so it must not run again after the parent is filled. */
+  /** Whether it creates an empty parent. It must then not run again after the parent is filled. */
   readonly isSetup?: boolean;
-  /** It shifts the indexes of a list, so it must run after the steps that use them. */
+  /** Whether it shifts the indexes of a list. It must then run after the steps that use them. */
   readonly shifts?: boolean;
 }
 

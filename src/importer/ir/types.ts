@@ -135,7 +135,7 @@ export interface IrExpr {
 
 /** A value that may be absent (value.ts). */
 export interface OptionalValue {
-  /** Can only be evaluated where `present` holds. */
+  /** The value. It can only be evaluated where `present` holds. */
   readonly expr: IrExpr;
   /** The condition that it is there, and not null. */
   readonly present: IrExpr;

@@ -33,7 +33,7 @@ export interface MoveState {
   readonly enforcement: Omit<Enforcement, 'imported'> | undefined;
   /** A probe has just shown that the cluster runs that. Otherwise it may lack the webhooks. */
   readonly isProved: boolean;
-  /** In a dry run, the view that the cluster would get. */
+  /** The view that the cluster would get, in a dry run. */
   readonly planned?: CompiledPolicies | undefined;
   readonly now: number;
 }
@@ -43,7 +43,7 @@ export interface MoveWarning {
   readonly message: string;
   /** The command for this one step. `cutOver` does the same for all. */
   readonly command?: string | undefined;
-  /** Only what Kyverno alone can do is left, so nobody has to act. */
+  /** Set if only what Kyverno alone can do is left, so nobody has to act. */
   readonly isSettled?: boolean;
   /** A report in text has it as one plain line for all clusters. */
   readonly isRemark?: boolean;
@@ -59,7 +59,7 @@ export interface LeftToDo {
 const DOUBLE_PATCH = 'so a patch that appends is applied twice';
 const NOT_PROVED = 'is not proved to run in this cluster: `postern doctor` probes it';
 
-/** Throws `InputError`. */
+/** Works out the steps that remain of a move from the old engine, and its warnings. Throws `InputError`. */
 export function leftToDo(state: MoveState): LeftToDo {
   const { manifests, context, engines, enforcement, imported, isProved, now } = state;
   const inventory = collectInventory(manifests, true, now);

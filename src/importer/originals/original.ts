@@ -12,7 +12,7 @@ export interface Original {
   readonly kind: string;
   /** `namespace/name` if it has a namespace, as in Kyverno's reports. */
   readonly name: string;
-  /** Only a ClusterPolicy or a Policy has rules. */
+  /** The rule's name. Only a ClusterPolicy or a Policy has rules. */
   readonly rule?: string;
 }
 

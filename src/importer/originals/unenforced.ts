@@ -13,7 +13,7 @@ export interface SavedOriginals {
   readonly folder: string;
   /** The originals, with the settings and definitions that their translation needs. */
   readonly manifests: readonly Manifest[];
-  /** False if they may be those of another cluster. A rule that only the old engine can run is then not missed. */
+  /** Whether they are surely this cluster's. If not, a rule that only the old engine can run is not missed. */
   readonly isOwn: boolean;
 }
 

@@ -16,7 +16,7 @@ import type { Restored } from './restored.ts';
 /** What postern has taken over. */
 export interface Baseline {
   readonly saved: readonly Manifest[];
-  /** They are all that a cluster had, so a setting of Gatekeeper that they lack is new, and not just newly read. */
+  /** Whether they are all that a cluster had. A setting of Gatekeeper that they lack is then new, not newly read. */
   readonly isComplete: boolean;
   /** The namespaces whose requests postern does not get. */
   readonly unsent: readonly string[];

@@ -14,7 +14,7 @@ import { POLICY_SUSPENSION } from './suspensions.ts';
 
 /** Which of several documents of a cluster is the newest. A function that runs never goes back to an older one. */
 export interface Revision {
-  /** It goes up by one with each change, except one of the suspensions. */
+  /** The document's revision. It goes up by one with each change, except one of the suspensions. */
   readonly revision?: number;
   /** RFC 3339. */
   readonly createdAt?: string;

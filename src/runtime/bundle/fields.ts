@@ -27,11 +27,14 @@ export const LABELS = v.record(v.string(), v.string());
 export const PIN_FIELDS = {
   /** The id of the routing. */
   routing: v.string(),
-  /** For URLs that name no routing. `routing` is then the one that store format 1 has for what the cluster ran. */
+  /** Set for URLs that name no routing. `routing` is then the one that store format 1 has for what the cluster ran. */
   legacy: v.exactOptional(v.literal(true)),
   revision: REVISION,
   digest: DIGEST,
-  /** They choose the cluster's view of the bundle. A channel before format 3 leaves them to the cluster's document. */
+  /**
+   * The labels that choose the cluster's view of the bundle. A channel before format 3 leaves them to the cluster's
+   * document.
+   */
   labels: v.exactOptional(LABELS),
   /** The shadow of the channel, if the routing covers it. */
   shadow: v.exactOptional(DIGEST),

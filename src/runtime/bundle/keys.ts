@@ -35,7 +35,7 @@ export const factsKey = (cluster: string): string => `${FOLDERS.facts}${cluster}
 /** The base of a large snapshot. The function may delete nothing, so two keys take turns. */
 export const factsBaseKey = (cluster: string, slot: 0 | 1): string => `${FOLDERS.facts}${cluster}/base-${slot}.json.gz`;
 export const probeKey = (cluster: string): string => `${FOLDERS.probes}${cluster}.json.gz`;
-/** In the folder of probes, so that the roles which may read and write those need no change. */
+/** Returns the key of a cluster's copy notice. It is among the probes, so that their roles need no change. */
 export const copyNoticeKey = (cluster: string): string => `${FOLDERS.probes}${cluster}/copy.json.gz`;
 /**
  * The marker of a review that waits for a snapshot. The function may write below `probes/`, but delete nothing. So the

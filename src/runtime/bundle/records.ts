@@ -28,13 +28,16 @@ export interface RequestRecord {
 
 export interface Violation extends RequestRecord {
   readonly binding?: string;
-  /** As in `Decision`. Older functions do not write it. */
+  /** The check's name, as in `Decision`. Older functions do not write it. */
   readonly check?: string;
   readonly action: 'Deny' | 'Warn' | 'Audit' | 'Error' | 'Undecided';
   readonly message: string;
-  /** For `Error` and `Undecided`: that has denied the request. Of format 9, and older readers ignore it. */
+  /** Set if `Error` or `Undecided` has denied the request. Of format 9, and older readers ignore it. */
   readonly deniedByError?: true;
-  /** It counts all objects whose names the workload has generated, and `name` is one of them. Of format 9, and older readers ignore it. */
+  /**
+   * Set if it counts all objects whose names the workload has generated, and `name` is one of them. Of format 9, and
+   * older readers ignore it.
+   */
   readonly byWorkload?: true;
 }
 
@@ -94,12 +97,12 @@ const PATCH_FIELDS: RecordFields<PatchRecord> = {
   expires: [optionalTextAt, IDENTITY],
 };
 
-/** Throws `BundleError` for a line without a valid time or action. */
+/** Reads a stored violation. Throws `BundleError` for a line without a valid time or action. */
 export function readViolation(line: JsonObject): Violation {
   return readRecord<Violation>(VIOLATION_FIELDS, line);
 }
 
-/** Throws `BundleError` for a line without a valid time. */
+/** Reads a stored patch. Throws `BundleError` for a line without a valid time. */
 export function readPatch(line: JsonObject): PatchRecord {
   return readRecord<PatchRecord>(PATCH_FIELDS, line);
 }

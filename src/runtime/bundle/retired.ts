@@ -12,7 +12,7 @@ import { DOCUMENT_FORMAT, parseDocument, readFields, toBytes } from './document.
 const RETIRED = v.strictObject({ pin: v.exactOptional(CLUSTER_ROUTING) });
 export type Retired = Read<typeof RETIRED>;
 
-/** In place of an id, without a pin: the cluster has had routings that were lost with a store, or dropped before format 3. */
+/** Stands in place of an id, without a pin, for routings that were lost with a store, or dropped before format 3. */
 export const LOST_ROUTINGS = 'lost';
 
 export function encodeRetired(retired: Retired): Uint8Array<ArrayBuffer> {
@@ -20,7 +20,7 @@ export function encodeRetired(retired: Retired): Uint8Array<ArrayBuffer> {
   return toBytes(`${JSON.stringify({ retired: format, ...retired })}\n`);
 }
 
-/** Throws `BundleError`. */
+/** Decodes and validates a `retired` document. Throws `BundleError`. */
 export function decodeRetired(bytes: Uint8Array): Retired {
   return readFields(RETIRED, parseDocument(bytes, 'retired', DOCUMENT_FORMAT), 'retired');
 }

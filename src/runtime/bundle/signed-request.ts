@@ -15,7 +15,9 @@ import { isSignedBy, MAX_SIGNATURES_BYTES, type Signer } from './signing.ts';
 
 /** The path of a store route is this, then `/<cluster>/<key>`. */
 export const STORE_PATH = '/v1/store';
-/** On each answer to a request with a valid signature. Without it, a proxy's answer could read as "no such object". */
+/**
+ * The header of each answer to a validly signed request. Without it, a proxy's answer could read as "no such object".
+ */
 export const ANSWER_HEADER = 'postern-store';
 /** Keys of retired routings, separated by spaces, of which one may name the bundle that is asked for. */
 export const RETIRED_HEADER = 'postern-retired';
@@ -39,7 +41,7 @@ export interface SignedParts {
 
 export interface RequestSignature {
   readonly publicKey: string;
-  /** By the signer's clock, in milliseconds since the epoch. */
+  /** When it was made by the signer's clock, in milliseconds since the epoch. */
   readonly createdAt: number;
 }
 
@@ -56,7 +58,10 @@ export async function signatureHeaders(
   return { 'signature-input': `postern=${parameters}`, signature: `postern=:${encodeBase64(signature)}:` };
 }
 
-/** `undefined` unless one of `keys` has signed all that must be signed. The caller checks the time, and the body against its digest. */
+/**
+ * Verifies a request's signature. `undefined` unless one of `keys` has signed all that must be signed. The caller
+ * checks the time, and the body against its digest.
+ */
 export async function verifyRequest(
   request: SignedParts,
   keys: readonly string[],

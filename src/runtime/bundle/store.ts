@@ -11,7 +11,7 @@ export interface GetOptions {
   readonly trusted?: readonly string[];
   /** Returns the object as it is stored, without a check of its signature: for a caller that replaces it. */
   readonly isUnverified?: boolean;
-  /** If set, an object from the function's reserve will do when the store fails, or takes longer than this. */
+  /** How long to wait before an object from the function's reserve will do. It also does when the store fails. */
   readonly reserveAfterMs?: number;
 }
 
@@ -44,9 +44,9 @@ export interface BundleStore {
   list(prefix: string): Promise<readonly string[]>;
   /** The same keys with their etags, where a listing has them. It shows every write that ended before it began. */
   readonly listEtags?: (prefix: string) => Promise<ReadonlyMap<string, string | undefined>>;
-  /** Only a store that checks signatures has this: the store beneath it, which returns documents with their signatures. */
+  /** The store beneath one that checks signatures. It returns documents with their signatures. */
   readonly unverified?: BundleStore;
-  /** Only a store that checks signatures has this: the public keys that it accepts for every document. */
+  /** The public keys that a store which checks signatures accepts for every document. */
   readonly trusted?: readonly string[];
   /** The name of a cluster, if this store has only what that cluster may read. */
   readonly cluster?: string;
@@ -70,7 +70,7 @@ export function checkSize(key: string, size: number, maxBytes: number | undefine
   }
 }
 
-/** Rejects with the signal's reason when the signal comes first. For work that does not watch the signal itself. */
+/** Waits for work that does not watch the signal itself. Rejects with the signal's reason if that comes first. */
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (!signal) return promise;
   return new Promise((resolve, reject) => {

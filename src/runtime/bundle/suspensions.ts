@@ -8,7 +8,7 @@ import { TIME } from './fields.ts';
 
 export const POLICY_SUSPENSION = v.strictObject({
   policy: v.string(),
-  /** Only for people. A function whose clock is behind must not wait for this time. */
+  /** When it began, only for people. A function whose clock is behind must not wait for this time. */
   since: TIME,
   until: TIME,
   author: v.exactOptional(v.string()),

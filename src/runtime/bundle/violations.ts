@@ -33,7 +33,7 @@ export interface ViolationBatch {
    * Never 0. It is of store format 7, and older readers ignore it.
    */
   readonly throttled?: number;
-  /** Of format 8. A function leaves it out when it is empty. */
+  /** The recorded patches, since format 8. A function leaves it out when it is empty. */
   readonly patches?: readonly PatchRecord[];
   /** Patches that did not fit. Never 0. */
   readonly droppedPatches?: number;

@@ -39,7 +39,7 @@ export interface SnapshotChanges {
   readonly time: number;
   readonly base: BaseReference;
   readonly sender: SenderNote;
-  /** By the name of each section (`sections.ts`): all that has changed since the base, not since the last upload. */
+  /** All that has changed since the base, not since the last upload, by the name of its section (`sections.ts`). */
   readonly sections: ReadonlyMap<string, SectionChanges>;
   /** As in a `Snapshot`, and `undefined` for a namespace that is deleted. */
   readonly created: ReadonlyMap<string, number | undefined>;

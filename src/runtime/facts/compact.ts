@@ -37,7 +37,7 @@ export interface PackedTables {
   readonly keptLength: number;
   readonly hasNamespaces: boolean;
   readonly hasCreated: boolean;
-  /** Without its roles and bindings. */
+  /** The snapshot's `rbac`, without its roles and bindings. */
   readonly rbac: Omit<NonNullable<Snapshot['rbac']>, 'lists' | 'roles' | 'bindings'> | undefined;
 }
 

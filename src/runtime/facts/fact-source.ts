@@ -18,7 +18,7 @@ export interface FactSource {
   atHand?(namespace: string | undefined): Facts;
   /** Answers all needs. Rejects with `FactError` when it cannot. */
   answer(needs: Needs, request?: AdmissionRequest): Promise<Facts>;
-  /** For a review that is given no other source of images. */
+  /** The source of images for a review that is given no other. */
   readonly images?: ImageSource | undefined;
 }
 

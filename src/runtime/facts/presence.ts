@@ -12,7 +12,7 @@ import { type JsonObject, stringAt } from '#engine/values';
 export const UNSERVED_KINDS = 'postern.dev/v1/UnservedKind';
 /** The namespaces that the sender has seen to exist, of those that params and look-ups name. */
 export const SEEN_NAMESPACES = 'postern.dev/v1/SeenNamespace';
-/** Only the facts of `serve -f` have this list. As in `check`, each unknown namespace then exists, unless it is listed. */
+/** The list of absent namespaces, which only the facts of `serve -f` have. As in `check`, all others then exist. */
 export const ASSUMED_NAMESPACES = 'postern.dev/v1/AssumedNamespace';
 
 /** Wraps names as objects, sorted, because each entry of `params` must be an object with metadata. */

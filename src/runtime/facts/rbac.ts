@@ -17,9 +17,9 @@ export const RBAC_GROUP = 'rbac.authorization.k8s.io';
 export interface Rbac {
   /** The lists of the document, by resource. */
   readonly lists: ReadonlyMap<string, readonly JsonObject[]>;
-  /** By name; Roles by `<namespace>/<name>`. */
+  /** ClusterRoles by name, and Roles by `<namespace>/<name>`. */
   readonly roles: NameMap<JsonObject>;
-  /** By namespace; ClusterRoleBindings are in `''`. */
+  /** The bindings by namespace; ClusterRoleBindings are in `''`. */
   readonly bindings: Pick<NameMap<readonly JsonObject[]>, 'get'>;
   /** The cluster also asks others, like the IAM of its provider. What RBAC does not allow is then not known. */
   readonly otherAuthorizers: boolean;

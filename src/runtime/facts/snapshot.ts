@@ -51,7 +51,7 @@ export interface Snapshot {
   /** When the facts were read, in milliseconds since the epoch. */
   readonly time?: number;
   readonly namespaces?: NameMap<JsonObject>;
-  /** By `<apiVersion>/<Kind>`. */
+  /** The params by `<apiVersion>/<Kind>`. */
   readonly params: ReadonlyMap<string, readonly JsonObject[]>;
   /** A list for each look-up of the scope, in its order. */
   readonly objects?: readonly (readonly JsonObject[])[];
@@ -67,11 +67,11 @@ export interface Snapshot {
   readonly sender?: SenderNote;
   /** Its Secrets, if the reader has no key for them. */
   readonly sealedSecrets?: string;
-  /** By section: what has changed in `params` and `objects` (changes.ts). */
+  /** What has changed in `params` and `objects`, by section (changes.ts). */
   readonly changes?: ReadonlyMap<string, SectionChanges>;
 }
 
-/** No snapshot is read that has more bytes than this in the store. */
+/** The most bytes that a snapshot may have in the store. A larger one is not read. */
 export const MAX_PACKED_FACTS_BYTES = 16 * 1024 * 1024;
 
 /**

@@ -13,7 +13,7 @@ export interface HttpRequest {
   readonly body?: string | Uint8Array | undefined;
   /** PEM. Absent: the authorities that Node trusts. */
   readonly certificate?: string | undefined;
-  /** By default that of `agentFor`. Any other bypasses the proxy. */
+  /** The agent, by default that of `agentFor`. Any other bypasses the proxy. */
   readonly agent?: Agent | undefined;
   /** The time until the whole response must have arrived, not only its headers. */
   readonly timeoutMs?: number | undefined;
@@ -25,7 +25,7 @@ export type Agents = Readonly<Record<'http' | 'https', Agent>>;
 
 const GLOBAL_AGENTS: Agents = { http: httpAgent, https: httpsAgent };
 
-/** With `HTTPS_PROXY`, the proxy's agent takes the place of `agents.https`. */
+/** Chooses the agent for a URL. With `HTTPS_PROXY`, the proxy's takes the place of `agents.https`. */
 export function agentFor(url: string, agents: Agents = GLOBAL_AGENTS): Agent {
   return isPlain(url) ? agents.http : (proxyAgent() ?? agents.https);
 }
@@ -94,7 +94,7 @@ export async function readWhole(
   return Buffer.concat(chunks);
 }
 
-/** In the form that `Response` takes. */
+/** Returns a message's headers in the form that `Response` takes. */
 export function headersOf({ headers }: IncomingMessage): [string, string][] {
   return Object.entries(headers).map(([name, value]) => [name, String(value)]);
 }

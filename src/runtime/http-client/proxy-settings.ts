@@ -6,15 +6,15 @@ import { BlockList, isIP } from 'node:net';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Empty without a proxy. A SOCKS proxy, as of `ssh -D`, is left to kubectl. */
+/** Returns the address in `HTTPS_PROXY`, or an empty string. A SOCKS proxy, as of `ssh -D`, is left to kubectl. */
 export function proxyAddress(env: Variables = process.env): string {
   const address = (env['HTTPS_PROXY'] || env['https_proxy'] || '').trim();
   return /^socks\w*:\/\//i.test(address) ? '' : address;
 }
 
 /**
- * `undefined` for a direct connection. Throws for a proxy that cannot be used; the message lacks its address, which can
- * hold a password.
+ * Returns the proxy for a host. `undefined` for a direct connection. Throws for a proxy that cannot be used; the
+ * message lacks its address, which can hold a password.
  */
 export function proxyFor(hostname: string, port: number, env: Variables = process.env): URL | undefined {
   const address = proxyAddress(env);

@@ -5,7 +5,7 @@ import type { RouteCall } from '#runtime/store/function.ts';
 import { type HttpRequest, headersOf, openResponse, readWhole } from './client.ts';
 
 export interface RequestOptions extends Pick<HttpRequest, 'headers' | 'certificate' | 'agent'> {
-  /** With a body it is a POST. */
+  /** The body, which makes the request a POST. */
   readonly body?: string;
   readonly timeoutMs: number;
   /** Gets the size of each part of the response as it arrives, in bytes. */

@@ -33,7 +33,7 @@ export interface Dated {
 /** Fetches one piece, or a manifest that lists further ones. `undefined` when it is something else. Rejects with `ImageFailure`. */
 export type EvidenceCandidate = () => Promise<Evidence | Postponed | Dated | (EvidenceCandidate | Dated)[] | undefined>;
 
-/** In the bundle format, a signature is a statement of this type. */
+/** The type of the statement that a signature is in the bundle format. */
 export const SIGNATURE_TYPE = 'https://sigstore.dev/cosign/sign/v1';
 
 const BUNDLE = 'application/vnd.dev.sigstore.bundle';

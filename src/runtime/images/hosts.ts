@@ -56,7 +56,7 @@ const KNOWN: readonly (readonly [RegExp, Hosts])[] = [
   ],
 ];
 
-/** As for Docker, only a registry on loopback speaks plain HTTP. */
+/** Returns a registry's origin. As for Docker, only one on loopback speaks plain HTTP. */
 export function registryOriginOf(host: string): string {
   const scheme = /^(?:localhost|127\.0\.0\.1)(?::\d+)?$/.test(host) ? 'http' : 'https';
   return new URL(`${scheme}://${host === 'docker.io' ? 'registry-1.docker.io' : host}`).origin;

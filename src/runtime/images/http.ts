@@ -117,7 +117,7 @@ async function bodyOf(
   return new Uint8Array(await new Blob(chunks).arrayBuffer());
 }
 
-/** `null` for anything but JSON: the error of a parser would quote the text. */
+/** Parses JSON, and returns `null` for anything else: the error of a parser would quote the text. */
 export function jsonOf(bytes: Uint8Array): Json {
   try {
     return parseJson(new TextDecoder().decode(bytes));

@@ -5,7 +5,7 @@ import { fromBase64 } from '#runtime/bundle/encoding.ts';
 import type { Evidence } from './evidence.ts';
 import { jsonOf } from './http.ts';
 
-/** Rejects when the annotations are malformed. */
+/** Builds a Sigstore bundle from the annotations of cosign's older format. Rejects when they are malformed. */
 export async function legacyBundle({
   kind,
   layer,

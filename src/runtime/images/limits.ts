@@ -5,7 +5,7 @@ import { ImageFailure, LimitExceeded } from './failure.ts';
 export const MAX_SIGNATURES = 100;
 export const MAX_PAGES = 20;
 export const MAX_REDIRECTS = 3;
-/** Of a manifest, a signature or an attestation. */
+/** The size limit of a manifest, a signature or an attestation. */
 export const MAX_BODY_BYTES = 4 * 2 ** 20;
 /** A larger bundle is an attestation, such as an SBOM, and is not fetched for a signature. */
 export const MAX_SIGNATURE_BYTES = 256 * 1024;

@@ -14,14 +14,14 @@ export interface Session extends Bounds {
   readonly credentials: RegistryCredentials;
   /** Values of `Authorization`, by repository. */
   readonly tokens: BoundedCache<string>;
-  /** By host: whether its referrers had to be taken from the fallback tag. */
+  /** Whether a host's referrers had to be taken from the fallback tag. */
   readonly withoutApi: BoundedCache<boolean>;
   readonly once: SingleFlight;
   /** What this review has read by digest, so that its questions about one image share the requests. */
   readonly reads: Map<string, Promise<Uint8Array<ArrayBuffer> | undefined>>;
   /** What referrers have turned out to be (`evidence.ts`). They are named by digest, so that never changes. */
   readonly referrerNotes: BoundedCache<ReferrerNote>;
-  /** By digest: how many signatures and attestations a recent search had before it, if they were more than a few. */
+  /** How many signatures and attestations a recent search had before it, by digest, if they were more than a few. */
   readonly piles: BoundedCache<number>;
 }
 

@@ -14,7 +14,7 @@ export interface Registry {
   resolve(tag: string): Promise<string | undefined>;
   /** The manifest of a tag; `undefined` when there is none. */
   tagged(tag: string): Promise<{ readonly digest: string; readonly manifest: JsonObject } | undefined>;
-  /** `undefined` when it was deleted. */
+  /** Fetches a manifest or a blob. `undefined` when it was deleted. */
   content(kind: 'manifests' | 'blobs', digest: string): Promise<Uint8Array<ArrayBuffer> | undefined>;
   /** The beginning of a blob, which cannot be checked against its digest; `undefined` when it was deleted. */
   beginning(digest: string, bytes: number): Promise<Uint8Array | undefined>;
@@ -48,7 +48,7 @@ const MANIFESTS = [
   'application/vnd.docker.distribution.manifest.v2+json',
 ].join(', ');
 
-/** Throws `ImageFailure` for a host that the attestor does not name. */
+/** Opens a reader of one repository. Throws `ImageFailure` for a host that the attestor does not name. */
 export function openRegistry(session: Session, place: ImageRepository): Registry {
   const { host, repository } = place;
   if (!registriesOf(session.attestor).includes(host)) throw new ImageFailure(`the attestor does not name ${host}`);

@@ -10,7 +10,7 @@ import { ImageFailure, LimitExceeded, TimedOut, Unavailable } from './failure.ts
 export interface EvidenceSearch {
   /** Whether all evidence must be seen. Otherwise large blobs are downloaded one at a time. */
   readonly needsAll: boolean;
-  /** May reject, which counts as an error of the search. */
+  /** Examines one piece of evidence. A rejection counts as an error of the search. */
   examine(evidence: Evidence): Promise<void>;
   isDone(): boolean;
   /** Gets the length of each list of candidates that is longer than a few. */

@@ -20,9 +20,9 @@ export interface CertifiedSigner {
 
 export interface Signed {
   readonly payload: Uint8Array;
-  /** That of the envelope; absent for a signature of the artifact. */
+  /** The type of the envelope; absent for a signature of the artifact. */
   readonly payloadType?: string;
-  /** Absent for a key. */
+  /** Who has signed, by the certificate. Absent for a key. */
   readonly signer?: CertifiedSigner;
 }
 

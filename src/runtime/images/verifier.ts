@@ -22,7 +22,7 @@ export interface VerifierOptions {
   readonly sharesRequests?: boolean | undefined;
   /** How many responses one review may wait for at a time, where the platform limits that. */
   readonly maxConnections?: number | undefined;
-  /** In place of the platform's `fetch`. */
+  /** Replaces the platform's `fetch`. */
   readonly registryFetch?: RegistryFetch | undefined;
   /** Milliseconds since the epoch. */
   readonly now?: () => number;

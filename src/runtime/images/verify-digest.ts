@@ -11,7 +11,7 @@ import { searchNewest } from './search-newest.ts';
 /** As long as the longest review. Those that join a search must learn of its pile too. */
 const PILE_MS = 30_000;
 
-/** Rejects with `ImageFailure` where the library cannot run. */
+/** Loads the Sigstore library. Rejects with `ImageFailure` where it cannot run. */
 export function loadSigstore(): Promise<typeof import('./sigstore.ts')> {
   return import('./sigstore.ts').catch((error: unknown) => {
     throw new ImageFailure(
@@ -22,8 +22,8 @@ export function loadSigstore(): Promise<typeof import('./sigstore.ts')> {
 }
 
 /**
- * Rejects with `ImageFailure` when the answer depends on something that could not be read. `now` is in milliseconds
- * since the epoch.
+ * Verifies the signature or the attestations of an image's digest. Rejects with `ImageFailure` when the answer depends
+ * on something that could not be read. `now` is in milliseconds since the epoch.
  */
 export async function verifyDigest(
   session: Session,

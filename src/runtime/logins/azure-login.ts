@@ -7,7 +7,7 @@ import type { LoginResult } from './login-cache.ts';
 /** The same in all of Azure's clouds. */
 const SCOPE = 'https://storage.azure.com/.default';
 
-/** Rejects if there are no credentials, or Microsoft Entra ID refuses them. */
+/** Gets an access token for Azure. Rejects if there are no credentials, or Microsoft Entra ID refuses them. */
 export async function signInToAzure(): Promise<AccessToken> {
   const { token, expiresOnTimestamp } = await createCredential().getToken(SCOPE);
   return { token, expiresAt: expiresOnTimestamp };

@@ -10,7 +10,7 @@ const SCOPE = 'https://www.googleapis.com/auth/cloud-platform';
 // The library sends even plain HTTP to `HTTPS_PROXY`. A proxy would answer with the identity of its own machine, or fail.
 gaxios.instance.defaults.noProxy = [/^http:\/\/[^/]+\/computeMetadata\/v1\//];
 
-/** Rejects if there are no credentials, or Google refuses them. */
+/** Gets an access token for Google Cloud. Rejects if there are no credentials, or Google refuses them. */
 export async function signInToGoogle(): Promise<AccessToken> {
   // Objects are addressed without a project. If none is given, the library looks one up, which needs another right.
   const client = await new GoogleAuth({ scopes: SCOPE, projectId: '_' }).getClient().catch((error: unknown) => {

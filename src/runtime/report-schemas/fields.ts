@@ -1,7 +1,7 @@
 /** Schemas of the fields that several reports have. */
 import * as v from 'valibot';
 
-/** Also a revision. That becomes part of a key in the store, which `-1` or `1.5` would make invalid. */
+/** A count or a revision. The latter becomes part of a key in the store, which `-1` or `1.5` would make invalid. */
 export const COUNT = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 
 /** RFC 3339, by the clock of the sender. The pattern alone lets through a time that has no age, such as one with the offset `+02`. */

@@ -188,9 +188,9 @@ const WITH_PROOF = v.object({ ...PROOF.entries, sender: v.exactOptional(SENDER_S
 const WITHOUT_PROOF = v.object({ time: SENDER_TIME, sender: SENDER_STATUS });
 
 export interface SenderReport {
-  /** Absent from a sender that has never probed. */
+  /** The last probe. Absent from a sender that has never probed. */
   readonly proof?: Proof | undefined;
-  /** Absent from a sender of store format 4. */
+  /** The sender's own status. Absent in store format 4. */
   readonly sender?: SenderStatus | undefined;
 }
 

@@ -24,8 +24,8 @@ export interface Retry {
 }
 
 /**
- * `undefined` for an HTTP status that another attempt would get too, such as 403 or 501 Not Implemented. Pass a
- * `schedule` for a server whose 429 means that it is overloaded.
+ * Decides how to retry after a response. `undefined` for an HTTP status that another attempt would get too, such as 403
+ * or 501 Not Implemented. Pass a `schedule` for a server whose 429 means that it is overloaded.
  */
 export function retryForStatus(
   status: number,

@@ -28,7 +28,7 @@ export interface EvaluationInput {
   readonly source?: FactSource | undefined;
   /** Answers of the authorizer that are known already. */
   readonly access?: Facts['access'] | undefined;
-  /** By default that of `source`. */
+  /** The source of images, by default that of `source`. */
   readonly images?: ImageSource | undefined;
   /** Gets what is missing before anything is fetched. It may throw to end the decision. */
   readonly onNeeds?: ((needs: Needs & { readonly denial?: Outcome }) => void) | undefined;

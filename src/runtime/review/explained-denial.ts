@@ -22,7 +22,7 @@ const TOTAL_LENGTH = 3_500;
 /** The limit for one message, in characters, so that a long one does not hide the others. */
 const MESSAGE_LENGTH = 400;
 
-/** For an outcome of the validating phase that denies. */
+/** Adds the policy's help to a denial of the validating phase, and the other reasons as warnings. */
 export function explainedDenial({ verdict, decisions }: Outcome, { helpOf, mayBeHidden }: DenialContext): Verdict {
   const { status, rawWarnings } = verdict;
   const reasons = reasonsAmong(decisions);

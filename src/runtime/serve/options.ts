@@ -27,7 +27,7 @@ export interface AppOptions {
   readonly statusTokens?: readonly string[];
   /** A cluster's state that is older than this is checked in the store before it answers; 15 by default. */
   readonly refreshSeconds?: number;
-  /** While the store fails, reviews get a 503 once the last good check is older than this. No limit by default. */
+  /** The age of the last good check beyond which reviews get a 503 while the store fails. No limit by default. */
   readonly maxStaleSeconds?: number;
   /** Largest request body in bytes; 32 MiB by default, which holds every review of an API server. */
   readonly maxBodyBytes?: number;

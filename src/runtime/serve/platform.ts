@@ -42,8 +42,8 @@ export interface PlatformLimits {
   /** The most JSON objects and arrays in a request body. An empty one takes ten times its size in memory. */
   readonly maxContainers?: number;
   /**
-   * For a platform that limits the calls of a request: the most snapshots of other clusters that one review refreshes,
-   * and the most times that it reads its own again.
+   * The most snapshots of other clusters that one review refreshes, and the most times that it reads its own again. It
+   * is for a platform that limits the calls of a request.
    */
   readonly maxSnapshotReads?: number;
 }

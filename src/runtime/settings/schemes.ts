@@ -4,9 +4,9 @@ import type { BundleStore } from '#runtime/bundle';
 /** The parts of an address. Those that it does not have are empty. */
 export interface StoreAddress {
   readonly scheme: string;
-  /** On Azure, the container. */
+  /** The bucket or, on Azure, the container. */
   readonly bucket: string;
-  /** Without a slash at either end. */
+  /** The prefix of all keys, without a slash at either end. */
   readonly prefix: string;
   readonly account: string;
   readonly jurisdiction: string;

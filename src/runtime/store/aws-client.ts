@@ -3,7 +3,7 @@ import { Agent } from 'node:https';
 import { trustingAlso } from '#runtime/http-client/ca-bundle.ts';
 import { proxyAgent } from '#runtime/http-client/proxy.ts';
 
-/** As in the SDK's own agents. */
+/** The options of the SDK's own agents. */
 export const AGENT_OPTIONS = { keepAlive: true, maxSockets: 50 };
 
 /** A login that hangs must not hold up all later requests. With `clientConfig` it inherits no timeout. */

@@ -36,7 +36,7 @@ export interface FunctionStoreOptions {
   readonly cluster: string;
   /** The cluster's keys, the preferred one first. A request that the function refuses is sent again with the next. */
   readonly signers: () => Promise<readonly Signer[]>;
-  /** Rejects when the function does not answer in time. */
+  /** Calls the function. Rejects when that does not answer in time. */
   readonly fetch: (url: string, call: RouteCall) => Promise<Response>;
   /** Milliseconds since the epoch. */
   readonly now?: () => number;
@@ -52,7 +52,10 @@ const CODES: Readonly<Record<number, StoreErrorCode>> = {
   413: 'too-large',
 };
 
-/** It reads and writes what `CLUSTER_RIGHTS` allows, and rejects with `denied` for anything else, also for a listing. */
+/**
+ * Creates a store that goes through the function's store routes. It reads and writes what `CLUSTER_RIGHTS` allows, and
+ * rejects with `denied` for anything else, also for a listing.
+ */
 export function functionStore(options: FunctionStoreOptions): BundleStore {
   const { url, cluster, signers, fetch, now = Date.now } = options;
   /** The retired routings that were read last. Only they tell the function that this cluster may read their bundles. */

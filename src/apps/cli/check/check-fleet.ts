@@ -114,7 +114,7 @@ export async function checkFleet(
   return fleetExitCode(checked);
 }
 
-/** Throws `InputError` when the cluster does not answer. */
+/** Opens a check of one declared cluster, or of its inventory. Throws `InputError` when the cluster does not answer. */
 export async function openCluster(
   args: FleetArguments,
   project: Project,

@@ -8,7 +8,7 @@ export const DRAFT_FILE_FLAGS = {
   'by-owner': { help: 'with --out: one file for each owner instead' },
 } satisfies Readonly<Record<string, Flag>>;
 
-/** `undefined` for standard output. Throws `InputError`. */
+/** Reads the flags for the files of a draft. `undefined` for standard output. Throws `InputError`. */
 export function draftFiles(
   args: Arguments<keyof typeof DRAFT_FILE_FLAGS | 'draft-exceptions'>,
 ): DraftFiles | undefined {

@@ -25,7 +25,7 @@ const OF_CLUSTERS = ['context', 'all', 'selector'] as const;
 /** These need a verdict of each policy. */
 const OF_WHOLE_VERDICTS = ['outage', 'draft-exceptions'] as const;
 
-/** Throws `InputError` for flags that do not go together. */
+/** Reads the flags for checking files. Throws `InputError` for flags that do not go together. */
 export function fileOptions(
   args: Arguments<
     keyof typeof FILE_FLAGS | 'render' | (typeof OF_CLUSTERS)[number] | (typeof OF_WHOLE_VERDICTS)[number]

@@ -16,7 +16,7 @@ import { readChosenProject } from '../project-flag.ts';
 
 export interface JudgingCluster extends Pick<ViewRequest, 'declared'> {
   readonly view: ViewRequest;
-  /** Of the flags, else of postern.yaml, else as the store has recorded it. */
+  /** The cluster's version: from the flags, else from postern.yaml, else as the store has recorded it. */
   readonly kubernetes: string | undefined;
   /** How its webhooks are generated for `enforced`. Without a cluster, with a prefilter. */
   readonly webhooks: OutageOptions;
@@ -25,8 +25,8 @@ export interface JudgingCluster extends Pick<ViewRequest, 'declared'> {
 }
 
 /**
- * With a `line` of the log, its cluster is the default, and the exceptions of its time hold. Without `mayReadStore`, only postern.yaml
- * describes the cluster. Throws `InputError`.
+ * Works out for which cluster a check judges. With a `line` of the log, its cluster is the default, and the exceptions
+ * of its time hold. Without `mayReadStore`, only postern.yaml describes the cluster. Throws `InputError`.
  */
 export async function judgingCluster(
   args: Arguments<'cluster' | 'context' | 'kubernetes' | 'project'>,

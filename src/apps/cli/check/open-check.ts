@@ -23,15 +23,15 @@ export type CheckFlag = keyof typeof TARGET_FLAGS | 'output' | 'owner' | 'projec
 
 export interface OpenedCheck {
   readonly targets: Targets;
-  /** As the cluster enforces them. */
+  /** The policies as the cluster enforces them. */
   readonly policies: JudgePolicies;
-  /** For `--draft-exceptions`. `expires` is the last day. */
+  /** Builds the options for `--draft-exceptions`. `expires` is the last day. */
   draftOptions(expires: string): Promise<ExceptionDraftOptions>;
-  /** For `--outage`. It reads the webhooks that the cluster has now. */
+  /** Builds the options for `--outage`, from the webhooks that the cluster has now. */
   outageOptions(): Promise<OutageOptions>;
 }
 
-/** Without `cluster`, it judges the files of the command line. Throws `InputError`. */
+/** Opens the objects to judge: those of `cluster`, or else the files of the command line. Throws `InputError`. */
 export async function openCheck(
   args: Arguments<CheckFlag>,
   all: JudgePolicies,

@@ -14,7 +14,10 @@ import { rollupAdvice } from '../report/roll-up.ts';
 /** The buckets that `postern init` describes keep violations this long. */
 const DAYS = 30;
 
-/** Without records the draft can lack violators, so that is said on standard error. A draft does not need the store otherwise. */
+/**
+ * Reads the cluster's recorded violations for a draft. Without records the draft can lack violators, so that is said on
+ * standard error. A draft does not need the store otherwise.
+ */
 export async function recordedViolations(
   args: Arguments<'namespace' | 'project'>,
   view: ViewRequest,

@@ -44,7 +44,7 @@ export const WITHOUT_CLUSTER_FLAG: Flag = {
   help: 'need no access to the cluster, which is then not checked; not for a cluster that has joined',
 };
 
-/** Throws an error again. If it says that kubectl does not reach the cluster, it gets the flag that needs no access. */
+/** Rethrows an error. If it says that kubectl does not reach the cluster, adds the flag that needs no access. */
 export function rethrowWithAccessAdvice(error: Error): never {
   if (!hasCode(error, 'other')) throw error;
   throw new InputError(

@@ -6,7 +6,10 @@ import { InputError } from '#engine/diagnostics';
 import type { HealthFinding } from '#fleet/operations';
 import type { Project } from '#fleet/project';
 
-/** Only warnings. There are none from the copy of the command in a project, which comes without the shipped policies. */
+/**
+ * Warns of updates to the project's copies of shipped policies. There are none from the copy of the command in a
+ * project, which comes without the shipped policies.
+ */
 export async function policyUpdates({ policies }: Project, io: Io): Promise<readonly HealthFinding[]> {
   if (!(await hasPackage(io))) return [];
 

@@ -7,7 +7,7 @@ export interface WebhookUrls {
   readonly name: string;
   readonly mutateUrl: string;
   readonly validateUrl: string;
-  /** In base64, as in a webhook's `clientConfig`. Absent for a public certificate authority. */
+  /** The CA in base64, as in a webhook's `clientConfig`. Absent for a public certificate authority. */
   readonly caBundle?: string;
 }
 

@@ -63,7 +63,7 @@ export function impactLines(workloads: readonly ImpactRow[]): readonly string[] 
   ]);
 }
 
-/** It has as many rows as fit into `room` characters, and says how many are left out. */
+/** Formats an impact as Markdown, with the rows that fit into `room` characters and a count of the others. */
 export function impactMarkdown({ summary, workloads, clusters }: Impact, room: number): string {
   const gaps = gapLines(clusters);
   const notes = [

@@ -14,7 +14,10 @@ const MAX_COMMENT = 65_536;
 /** The first rows of the impact are shown even after a plan that is longer than that. */
 const LEAST_ROOM = 10_000;
 
-/** In Markdown the impact comes first, because a reviewer must not miss it. In a terminal it comes last, for the same reason. */
+/**
+ * Formats a sync's result and its impact. In Markdown the impact comes first, because a reviewer must not miss it. In a
+ * terminal it comes last, for the same reason.
+ */
 export function syncReport(result: SyncResult, format: string, isDryRun: boolean, io: Io, impact?: Impact): string {
   if (format === 'json') return `${JSON.stringify({ ...jsonOf(result, isDryRun), impact }, null, 2)}\n`;
   const plan = planText(result, format, isDryRun, io);

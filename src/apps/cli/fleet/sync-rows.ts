@@ -12,7 +12,7 @@ export interface Row {
   readonly title: string;
   /** The clusters that the title counts. Empty when the title is one cluster's name, or stands for all clusters. */
   readonly names: readonly string[];
-  /** Absent in a row of lines that the clusters share. */
+  /** The cluster's state. Absent in a row of lines that the clusters share. */
   readonly state?: { readonly text: string; readonly colour: 'red' | 'yellow' | 'green' | 'bold' };
   readonly lines: readonly string[];
 }

@@ -8,7 +8,10 @@ import { presentPins } from '#fleet/operations/rollout/pins.ts';
 import type { MoveState } from '#importer';
 import { type Cluster, isInEffect } from '#runtime/bundle';
 
-/** `undefined` for a cluster that was never synced. Throws `InputError`, `StoreError` or `BundleError`. */
+/**
+ * Reads what postern enforces in a cluster. `undefined` for a cluster that was never synced. Throws `InputError`,
+ * `StoreError` or `BundleError`.
+ */
 export async function readEnforcement(
   { store, archive, now }: Fleet,
   name: string,

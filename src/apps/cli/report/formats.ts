@@ -32,10 +32,10 @@ export interface Report {
   readonly audits: readonly Selected[];
   /** The sum of `audits`. Absent when no cluster is audited. */
   readonly standing: Standing | undefined;
-  /** By the name of the policy. Empty unless a cluster is audited, or the format has `needsInfos`. */
+  /** What is known of each policy, by its name. Empty unless a cluster is audited, or the format has `needsInfos`. */
   readonly infos: ReadonlyMap<string, PolicyInfo>;
   readonly isFiltered: boolean;
-  /** Present for a page that is not filtered. */
+  /** The list of exemptions, for a page that is not filtered. */
   readonly exemptions?: ExemptionList | undefined;
   /** A format with one table should have the findings of the audits, and not the violations of requests. */
   readonly wantsFindings: boolean;
@@ -54,7 +54,7 @@ interface ReportFormat {
 
 const TEXT: ReportFormat = { print: printText, includesNotes: true };
 
-/** By the value of `--output`. */
+/** The formats of a report, by the value of `--output`. */
 export const REPORT_FORMATS: Readonly<Record<string, ReportFormat>> = {
   text: TEXT,
   json: { print: printJson },
@@ -71,12 +71,12 @@ export const REPORT_FORMATS: Readonly<Record<string, ReportFormat>> = {
   },
 };
 
-/** Without `--output`, text. */
+/** Returns the format that `--output` names, by default text. */
 export function reportFormat(output = 'text'): ReportFormat {
   return REPORT_FORMATS[output] ?? TEXT;
 }
 
-/** Empty without native policies. */
+/** Returns the note that a report cannot see native denials. Empty without native policies. */
 export function nativeNote(native: readonly string[]): string {
   if (native.length === 0) return '';
   return `The report cannot see native denials, by ${native.join(', ')}: the API server denies before it calls the function. Its audit log has them.`;

@@ -3,7 +3,7 @@ import { oneLine, someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { Selected, Summary } from '#fleet/report';
 
-/** Throws `InputError`. */
+/** Checks that each owner has a namespace in some audit. Throws `InputError`. */
 export function requireOwners(owners: readonly string[], audits: readonly Selected[]): void {
   if (owners.length === 0) return;
   const known = new Set(audits.flatMap(({ audit }) => audit?.owners.map(([, owner]) => owner) ?? []));

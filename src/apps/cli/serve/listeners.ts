@@ -18,7 +18,7 @@ export interface Listeners extends Listening {
   add(address: ListenAddress): Promise<string | undefined>;
 }
 
-/** Rejects with `InputError`. */
+/** Starts to listen on `first`. More addresses can be added later. Rejects with `InputError`. */
 export async function openListeners(app: App, first: ListenAddress, firstTls: Tls | undefined): Promise<Listeners> {
   const sockets = new Map<ListenAddress, Listening>();
   let tls = firstTls;

@@ -13,7 +13,7 @@ import { requireOwnFile, webhooksWriter } from './webhooks-file.ts';
 
 type Flags = Arguments<'cluster' | 'facts' | 'host' | 'http' | 'policies' | 'url' | 'webhooks'>;
 
-/** Throws `InputError`. */
+/** Prepares to serve the policy files of the command line from a store in memory. Throws `InputError`. */
 export async function servedFiles(args: Flags, io: Io): Promise<ServedProject> {
   requireFittingFlags(args);
   const url = args.text('url')?.replace(/\/$/, '');

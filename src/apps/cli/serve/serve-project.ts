@@ -12,7 +12,7 @@ import { addressFor, type ServedProject } from './served.ts';
 
 export const ANY_CLUSTER_PATH = '/v1/clusters/<cluster>/<token>';
 
-/** Throws `InputError`. */
+/** Prepares to serve a project's store, with the settings of its postern.yaml. Throws `InputError`. */
 export async function servedProject(args: Arguments<'host' | 'port' | 'project'>, io: Io): Promise<ServedProject> {
   const project = await readChosenProject(args);
   const { url, certificate } = project;

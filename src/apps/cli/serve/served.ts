@@ -21,7 +21,7 @@ export interface ServedProject {
   readonly statusTokens?: readonly string[];
   readonly unsealingKey?: string;
   readonly refreshSeconds?: number;
-  /** It counts unless POSTERN_VIOLATIONS is set. */
+  /** Whether violations are recorded. POSTERN_VIOLATIONS overrides it. */
   readonly keepsRecords?: boolean;
   /** Follows the user's files once the server listens. Resolves to how to stop, or rejects with `InputError`. */
   follow?(listeners: Listeners, tls: Tls | undefined): Promise<() => Promise<void>>;

@@ -47,7 +47,7 @@ export function reasonsForNothing(search: Search): readonly string[] {
   ].filter((reason) => reason !== false);
 }
 
-/** For an answer that has events, but no denial. */
+/** The note for an answer that has events, but no denial. */
 export const NOTE_ON_DRY_RUNS =
   'A dry run leaves no record, even if it is denied. Flux stops at such a denial: `flux get kustomizations` has the message.';
 

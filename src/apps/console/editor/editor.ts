@@ -20,7 +20,7 @@ import { yamlWithCel } from './yaml-with-cel.ts';
 
 export interface EditorOptions {
   readonly text: string;
-  /** For screen readers. */
+  /** The editor's name for screen readers. */
   readonly label: string;
   readonly onChange: (text: string) => void;
   /** Reads the values of an expression's parts, for the one under the pointer. */

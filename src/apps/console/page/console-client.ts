@@ -30,7 +30,7 @@ async function ask(path: string, body: string): Promise<unknown> {
   throw new Error(response.status === 403 ? 'Open the address that `postern console` printed.' : String(answer));
 }
 
-/** With `probes`, the answer waits for every cluster. */
+/** Fetches the fleet's state. With `probes`, the answer waits for every cluster. */
 export async function readFleet(probes: boolean): Promise<FleetMatrix> {
   return (await ask('api/fleet', JSON.stringify(probes))) as FleetMatrix;
 }

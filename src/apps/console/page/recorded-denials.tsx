@@ -10,7 +10,7 @@ import { Words } from './words.tsx';
 
 const MAX_ROWS = 5;
 
-/** It reads the records once, so give it the cluster as its `key`. */
+/** Lists a policy's recorded denials. It reads the records once, so give it the cluster as its `key`. */
 export function RecordedDenials({ policy, cluster }: { readonly policy: string; readonly cluster: string }) {
   const [summary, setSummary] = useState<Summary | Error>();
   useEffect(() => {

@@ -39,8 +39,9 @@ export interface WorkloadEdit {
 }
 
 /**
- * Rejects with `InputError` if a sample shows that the edit denies workloads elsewhere than their Pods, or changes another
- * verdict. Otherwise it gives what to add to the outcome: warnings, and what was not checked. That is usually empty.
+ * Tries an edit on sample objects. Rejects with `InputError` if a sample shows that the edit denies workloads elsewhere
+ * than their Pods, or changes another verdict. Otherwise it gives what to add to the outcome: warnings, and what was
+ * not checked. That is usually empty.
  */
 export async function checkWorkloadEdit(
   { policy, before, after, shipped, copy, isUnchanged }: WorkloadEdit,

@@ -47,7 +47,7 @@ export interface SearchResult {
   readonly guessed: readonly VerdictMismatch[];
   /** What the samples have met in the project before the edit. */
   readonly met: Met;
-  /** Without a test object that violates the policy, the check says little. */
+  /** Whether a test object violates the policy. Without one, the check says little. */
   readonly hasViolator: boolean;
 }
 

@@ -27,7 +27,7 @@ export interface TrialSituation {
 export interface Identity {
   /** The name of the workload. */
   readonly name?: string;
-  /** Only workloads of this kind are tried. */
+  /** The only kind of workloads to try. */
   readonly kind?: string;
   /** The labels and annotations of the workload itself, and those of its Pods. */
   readonly ofWorkload?: JsonObject;

@@ -73,7 +73,10 @@ function judgementOf(decisions: readonly Decision[]): Judgement {
   };
 }
 
-/** With its param. A test object can violate two params alike, while another object violates only one of them. */
+/**
+ * Names a decision's check together with its param. A test object can violate two params alike, while another object
+ * violates only one of them.
+ */
 export function checkIn({ action, check = '', param = '' }: Decision): string {
   return action === 'Error' ? 'error' : `${check} ${param}`;
 }

@@ -27,8 +27,8 @@ export function namesToExcept(object: JsonObject, creator?: JsonObject): readonl
 }
 
 /**
- * If the violator is the object itself and its name is generated, replaces the name with a pattern such as `migrate-*`,
- * because the next object gets another name. If the object has neither a name nor a `generateName`, the name is empty.
+ * Replaces a generated name with a pattern such as `migrate-*`, because the next object gets another name. That is done
+ * only if the violator is the object itself. If the object has neither a name nor a `generateName`, the name is empty.
  */
 export function withGeneratedName<Named extends DraftName>(violator: Named, object: JsonObject): Named {
   const { kind, name } = kindAndName(object);

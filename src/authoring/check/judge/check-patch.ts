@@ -7,7 +7,7 @@ import type { Outcome } from '#engine/policy';
 import { type JsonObject, withBareNumbers } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 
-/** Throws when the patch does not lead from `original` to the object of the outcome. */
+/** Checks that the outcome's patch leads from `original` to its object. Throws otherwise. */
 export function checkPatch(original: JsonObject, { patch, object, verdict }: Outcome): void {
   if (!verdict.allowed || !object) return;
   if (patch.length === 0 && object === original) return;

@@ -14,7 +14,7 @@ import { type ObjectResult, type ObjectToJudge, reportCopy, type SkippedInput } 
 import { judgeEach, judgeFor, type Setup } from './judge.ts';
 
 export interface JudgeThread {
-  /** Rejects when the thread fails. */
+  /** Judges a batch in the thread. Rejects when the thread fails. */
   judge(batch: readonly (ObjectToJudge | SkippedInput)[]): Promise<readonly ObjectResult[]>;
   /** The number of batches that it has not answered. */
   pending(): number;

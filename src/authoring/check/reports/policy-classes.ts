@@ -12,7 +12,7 @@ interface PolicyClass {
   readonly helpUrl?: string | undefined;
 }
 
-/** By the name of the policy. */
+/** The class of each policy, by its name. */
 export type PolicyClasses = ReadonlyMap<string, PolicyClass>;
 
 /**

@@ -9,7 +9,7 @@ import type { ObjectToJudge } from '../results.ts';
 import { representatives } from './workloads.ts';
 
 export interface ClusterScope {
-  /** Without it, all namespaces and the cluster-scoped objects. */
+  /** The one namespace to read. Without it, all namespaces and the cluster-scoped objects are read. */
   readonly namespace?: string | undefined;
   /** Also reads workloads that no policy matches: one that has no Pod now can have some later. */
   readonly withWorkloads?: boolean;

@@ -46,7 +46,7 @@ const KNOWN_ANNOTATION =
 const builtin = once(() => linkNative(builtinNative(NEWEST_VERSION)).kinds);
 
 export interface Redaction {
-  /** As kubectl names it: `pods`, `deployments.apps`. */
+  /** The resource as kubectl names it: `pods`, `deployments.apps`. */
   readonly resource: string;
   /** The setting `inventoryFields`: the ends of the paths whose values are kept, such as `env.value`. */
   readonly fields: readonly string[];

@@ -13,7 +13,10 @@ export interface ValueFix {
   readonly change: TextChange;
 }
 
-/** Only the fields that the diagnostics name are changed, and not others that share their text through an anchor. */
+/**
+ * Computes a document's value after the fixes. Only the fields that the diagnostics name are changed, and not others
+ * that share their text through an anchor.
+ */
 export function computeFixedValue(document: YamlDocument, fixes: readonly ValueFix[]): Json {
   const { places } = document;
 

@@ -22,7 +22,7 @@ export interface ParamFormat {
 export interface ShippedParams {
   /** The keys that the policy reads by their names. */
   readonly keys?: Readonly<Record<string, ParamFormat>>;
-  /** For a policy that takes other keys too: what they must be, and what they hold. */
+  /** The format of further keys and their values, if the policy takes any. */
   readonly others?: ParamFormat & { readonly key: ValueFormat };
 }
 
@@ -102,7 +102,7 @@ const POD_SECURITY: ShippedParams = {
   },
 };
 
-/** By the name of the policy. */
+/** The formats of the shipped policies' params, by the name of the policy. */
 export const SHIPPED_PARAMS: ReadonlyMap<string, ShippedParams> = new Map(
   Object.entries({
     'cluster-admins': { keys: { subjects: trimmedListOf(SUBJECT) } },

@@ -9,7 +9,7 @@ import type { ParsedExpression, Readings } from './readings.ts';
 export interface TrapPolicy extends Readings {
   readonly document: PolicyDocument;
   readonly spec: PolicySpec;
-  /** Of all its expressions. */
+  /** A query over all its expressions. */
   readonly query: ExpressionQuery;
   /** The specs of its bindings among the documents. */
   readonly bindings: readonly Partial<ValidatingAdmissionPolicyBinding['spec']>[];

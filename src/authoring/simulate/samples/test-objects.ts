@@ -7,7 +7,7 @@ import type { JsonObject } from '#engine/values';
 import type { AssumedCluster } from '../assumed-cluster.ts';
 import type { Simulation } from '../simulation.ts';
 
-/** For a namespace whose name no selector mentions. */
+/** The namespace of samples. No selector mentions its name. */
 export const SAMPLE_NAMESPACE = 'example';
 
 /** A `tests.yaml`. */
@@ -19,7 +19,10 @@ export interface TestText {
 export interface TestObject {
   /** The test as it was written. */
   readonly test: JsonObject;
-  /** Such as `tests[2] of policies/team/tests.yaml`. It quotes nothing of the file, because a plan can be public. */
+  /**
+   * Where it is, such as `tests[2] of policies/team/tests.yaml`. It quotes nothing of the file, because a plan can be
+   * public.
+   */
   readonly place: string;
   readonly namespace: string;
   /** What the test says of its cluster, such as namespaces, images and look-ups. */

@@ -2,7 +2,10 @@
 import type { CompiledPolicies, PolicyClass } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 
-/** By the name of the policy. Of a mutating and a validating policy with one name, the validating one makes the findings. */
+/**
+ * Reads each policy's class, by its name. Of a mutating and a validating policy with one name, the validating one makes
+ * the findings.
+ */
 export function classesIn(objects: readonly JsonObject[]): ReadonlyMap<string, PolicyClass> {
   const policies = ['MutatingAdmissionPolicy', 'ValidatingAdmissionPolicy'].flatMap((kind) =>
     objects.filter((one) => one['kind'] === kind),

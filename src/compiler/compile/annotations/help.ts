@@ -3,7 +3,7 @@ import type { CompiledPolicies, Help } from '#engine/policy';
 import { stringAt } from '#engine/values';
 import type { PolicyDocument } from '../policy-document.ts';
 
-/** Both become part of a message, which must be one line. */
+/** The forms of a policy's help. Both fields become part of a message, which must be one line. */
 export const HELP_FIELDS = {
   url: { form: /^https?:\/\/[!-~]{1,200}$/, expected: 'an address with https://, of at most 200 characters' },
   contact: { form: /^\P{Cc}{1,100}$/u, expected: 'one line of at most 100 characters' },

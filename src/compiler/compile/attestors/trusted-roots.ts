@@ -9,7 +9,7 @@ export const BUILT_IN_ROOT = PUBLIC_GOOD_ROOT as unknown as JsonObject;
 /** The day of that release of @sigstore/tuf. */
 const BUILT_IN_FETCHED = '2026-12-02';
 
-/** On a TrustedRoot: the day on which `postern add --trusted-root` wrote it. */
+/** A TrustedRoot's annotation with the day on which `postern add --trusted-root` wrote it. */
 export const FETCHED_ANNOTATION = 'postern/fetched';
 
 /** The lists of a root, each with what it holds. */
@@ -50,7 +50,10 @@ export interface RootState {
 
 export const RENEW_ROOT = 'renew it with `postern add --trusted-root`, see docs/guides/images.md';
 
-/** `undefined` for an attestor that uses no root. `now` is in milliseconds since the epoch. */
+/**
+ * Judges how current an attestor's trusted root is. `undefined` for an attestor that uses no root. `now` is in
+ * milliseconds since the epoch.
+ */
 export function rootStateOf(attestor: Trust, now: number): RootState | undefined {
   const sections = neededSections(attestor);
   if (sections.length === 0) return undefined;

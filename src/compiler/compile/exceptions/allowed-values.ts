@@ -11,7 +11,7 @@ import type { ExpressionQuery } from '../expressions/queries.ts';
 
 export interface AllowedHostPath {
   readonly path: string;
-  /** Without it, each mount must be read-only. */
+  /** Whether mounts may write. Otherwise each must be read-only. */
   readonly writable?: boolean;
   /** Names or patterns of the containers that may mount it. Absent: all that the exception names. */
   readonly containers?: readonly string[];

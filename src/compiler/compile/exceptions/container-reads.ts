@@ -21,7 +21,10 @@ export type ContainerReader = (source: string) => readonly ContainerRead[];
 
 const readers = memoFor<ContainerReader>();
 
-/** It sees the lists where they are selected or indexed by their name, but not `spec[list]`. */
+/**
+ * Finds where a policy reads lists of containers. It sees them where they are selected or indexed by their name, but
+ * not `spec[list]`.
+ */
 export function containerReader(
   { variables }: CompiledValidatingPolicy,
   lists: readonly string[] = CONTAINER_LISTS,

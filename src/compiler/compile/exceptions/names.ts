@@ -5,7 +5,7 @@ import type { PolicyDocument } from '../policy-document.ts';
 
 type NameField = 'policies' | 'mutations';
 
-/** By the field of an exception: the names of policies. */
+/** The names of policies, by the field of an exception. */
 export type PolicyNames = Readonly<Record<NameField, readonly string[]>>;
 
 const FIELDS = {

@@ -77,8 +77,8 @@ export function isForValuesOfPod(scope: Scope, validating: readonly CompiledVali
 }
 
 /**
- * Without `checks`, an exception with `allow` is for the checks that read its lists. They are written into the bundle,
- * because a function of 0.5.0 would let a Pod with these values pass all others too.
+ * Lists the checks of an exception with `allow` and without `checks`: those that read its lists. They are written into
+ * the bundle, because a function of 0.5.0 would let a Pod with these values pass all others too.
  */
 export function impliedChecks(
   scope: Scope,

@@ -4,12 +4,12 @@ import { dottedNameOf, type Expr, parse, partsOf } from '#engine/cel';
 import { type CompiledPolicy, expressionsOf, isExtension } from '#engine/policy';
 
 export interface ExtensionCall {
-  /** Such as `images.verify`. */
+  /** The function's name, such as `images.verify`. */
   readonly name: string;
   readonly args: readonly Expr[];
 }
 
-/** None for a text that is not CEL. */
+/** Lists an expression's calls of postern's extensions. None for a text that is not CEL. */
 export function extensionCalls(source: string): readonly ExtensionCall[] {
   const result = parse(source, { quotedNames: true });
   if ('issues' in result) return [];

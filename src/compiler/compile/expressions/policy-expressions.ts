@@ -37,7 +37,8 @@ export interface WrittenExpression {
 }
 
 /**
- * With `asNew` expressions must pass the API's checks for new policies; otherwise they compile as in a stored policy.
+ * Creates the compiler for one policy's expressions. With `asNew` expressions must pass the API's checks for new
+ * policies; otherwise they compile as in a stored policy.
  */
 export function expressionCompiler(
   document: PolicyDocument,

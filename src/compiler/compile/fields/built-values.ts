@@ -28,7 +28,7 @@ export interface Member {
   readonly values: Alternatives;
 }
 
-/** Empty for `optional.none()`. An optional counts as its value. */
+/** The values that an expression can have. Empty for `optional.none()`. An optional counts as its value. */
 export type Alternatives = readonly BuiltValue[];
 
 export type BuiltRecord = Extract<BuiltValue, { readonly kind: 'record' }>;

@@ -3,7 +3,7 @@
 /** A field with all that is below it. `*` stands for any key or index, and the empty path for the whole object. */
 export type Path = readonly string[];
 
-/** In a JSON Pointer or a path that is read: any number of further steps. */
+/** Stands for any number of further steps, in a JSON Pointer or a path that is read. */
 export const ANY_STEPS = '**';
 
 /** Whether a field of one list is, contains or is part of a field of the other. */
@@ -36,7 +36,7 @@ export function deepestReads(paths: readonly Path[]): readonly Path[] {
   return paths.filter((path) => !passed.has(String(path)));
 }
 
-/** For a message: `spec.containers[*].image`. The whole object is `object`. */
+/** Formats a path for a message: `spec.containers[*].image`. The whole object is `object`. */
 export function formatFieldPath(path: Path): string {
   const steps = path.map((step) => (/^\w+$/.test(step) ? `.${step}` : `[${step === '*' ? step : `'${step}'`}]`));
   return steps.join('').replace(/^\./, '') || 'object';

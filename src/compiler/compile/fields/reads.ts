@@ -30,7 +30,7 @@ export interface Reads {
 export type KnownParams = readonly JsonObject[] | undefined;
 
 export interface FieldReadOptions {
-  /** With them, a key that comes from a param is not any key. */
+  /** The known params. With them, a key that comes from a param is not any key. */
   readonly params?: KnownParams;
   /** Leaves out what is read only to compare it with `oldObject`. */
   readonly isCreation?: boolean;

@@ -13,7 +13,7 @@ import { nameOfVariableRead, type Reads } from './reads.ts';
 export interface FieldEdit {
   /** A new item of a list, a field that was missing, or any new value of a field. */
   readonly kind: 'item' | 'field' | 'value';
-  /** Such as `spec.containers.*` for an item. */
+  /** The edited path, such as `spec.containers.*` for an item. */
   readonly path: Path;
   /** Whether the maps on the way can be new too. */
   readonly makesParents: boolean;
@@ -32,7 +32,7 @@ const OPPOSITE: Readonly<Record<Direction, Direction>> = { none: 'none', up: 'do
 /** Their result moves with each of their operands. */
 const FOLLOWING: ReadonlySet<string> = new Set(['dyn', 'or', 'orValue', 'value', '_+_', '_&&_', '_||_']);
 
-/** In doubt the answer is yes. */
+/** Whether an edit of a field can make the expressions pass. In doubt the answer is yes. */
 export function canPassAfter(reads: Reads, edit: FieldEdit): boolean {
   const trends = new Trends(reads, edit);
   return reads.trees.some((tree) => ['up', 'any'].includes(trends.of(tree, new Map())[0] ?? 'none'));

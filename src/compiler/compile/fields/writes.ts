@@ -21,12 +21,12 @@ import {
 import { ANY_STEPS, isSameField, knownPart, type Path } from './paths.ts';
 import type { KnownParams } from './reads.ts';
 
-/** In `FieldWrite.steps`: an item of a list. */
+/** Stands for an item of a list in `FieldWrite.steps`. */
 export const ITEM_STEP = '[]';
 
 /** One target of a JSON Patch, or one leaf of an ApplyConfiguration. */
 export interface FieldWrite {
-  /** As far as it is known. An index is `*`, because another patch can shift the items. */
+  /** The written path, as far as it is known. An index is `*`, because another patch can shift the items. */
   readonly path: Path;
   /** The same with `ITEM_STEP` for an index. A step can have `*` for a computed name, and `**` for any text. */
   readonly steps: readonly string[];
@@ -39,19 +39,19 @@ export interface FieldWrite {
   readonly effect: 'set' | 'create' | 'append' | 'read';
   /** The innermost fields that the written value names, as `steps`. */
   readonly leaves: readonly Path[];
-  /** For an ApplyConfiguration: the items on the way that it selects by a literal `name`. */
+  /** The items on the way that an ApplyConfiguration selects by a literal `name`. */
   readonly namedItems: readonly NamedItem[];
   /** The field, or one on the way to it, that must be missing for this write to happen. */
   readonly missing?: Path | undefined;
   /** The pointer of a patch, or the value of a leaf. */
   readonly node: Expr;
   readonly value: Expr | undefined;
-  /** For a JSON Patch. `op` is `*` if it is computed; `appends` says that the pointer ends with `/-`. */
+  /** The operation of a JSON Patch. `op` is `*` if it is computed; `appends` says that the pointer ends with `/-`. */
   readonly patch?: { readonly op: string; readonly appends: boolean; readonly member: 'path' | 'from' };
 }
 
 export interface NamedItem {
-  /** Such as `spec.containers.*`. */
+  /** The item's path, such as `spec.containers.*`. */
   readonly path: Path;
   readonly names: readonly string[];
 }
@@ -59,7 +59,7 @@ export interface NamedItem {
 /** An expression of a mutating policy. Those with any other `use` than these two write nothing. */
 export interface MutationPart {
   readonly use: 'matchCondition' | 'variable' | 'applyConfiguration' | 'jsonPatch' | (string & {});
-  /** Of a variable. */
+  /** The name, if it is a variable. */
   readonly name?: string | undefined;
   readonly expr: Expr;
 }

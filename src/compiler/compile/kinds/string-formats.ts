@@ -6,7 +6,7 @@ import type { CelType } from '#engine/cel';
 
 export type StringFormat = 'bytes' | 'date' | 'duration' | 'quantity' | 'time';
 
-/** By the `format` of a string in a CustomResourceDefinition. */
+/** The formats by the `format` of a string in a CustomResourceDefinition. */
 export const SCHEMA_FORMATS: ReadonlyMap<string, StringFormat> = new Map([
   ['byte', 'bytes'],
   ['date', 'date'],
@@ -14,7 +14,7 @@ export const SCHEMA_FORMATS: ReadonlyMap<string, StringFormat> = new Map([
   ['duration', 'duration'],
 ]);
 
-/** By the kind of a scalar in a built-in type. */
+/** The formats by the kind of a scalar in a built-in type. */
 export const NATIVE_FORMATS: ReadonlyMap<string, StringFormat> = new Map([
   ['bytes', 'bytes'],
   ['microtime', 'time'],

@@ -34,7 +34,9 @@ export class PossibleKeys {
     if (variable !== undefined) this.#variables.set(variable, this.#variables.has(variable) ? undefined : values);
   }
 
-  /** For a part of an expression that was added. `undefined` if it can be any key, or the index of a list. */
+  /**
+   * Lists the keys that a part of an added expression can be. `undefined` if it can be any key, or the index of a list.
+   */
   of(expr: Expr): readonly string[] | undefined {
     const values = this.#found.get(expr);
     return values?.every((value) => typeof value === 'string') ? values : undefined;

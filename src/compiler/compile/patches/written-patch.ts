@@ -6,9 +6,9 @@ import { nameOfVariableRead } from '../fields/reads.ts';
 /** The syntax trees of a policy's variables, by name. */
 export type Definitions = ReadonlyMap<string, Expr>;
 
-/** In a pointer, this stands for a computed index or key, such as `string(i)`. */
+/** Stands for a computed index or key in a pointer, such as `string(i)`. */
 export const COMPUTED_STEP = '\0';
-/** This stands for any other computed text, which can have slashes. */
+/** Stands for any other computed text, which can have slashes. */
 export const COMPUTED_TEXT = '\u0001';
 
 export interface WrittenOperation {

@@ -9,7 +9,7 @@ import { parseExpression } from '../expressions/parse-expression.ts';
 export interface Feature {
   /** A call by its shape, such as `_.slice(_, _)` or `lists.range(_)`; the name of a type; or a member of `SYNTAX`. */
   readonly key: string;
-  /** For messages. */
+  /** The feature's name in messages. */
   readonly text: string;
 }
 
@@ -31,7 +31,7 @@ export function callFeature(name: string, isMethod: boolean, arity: number): Fea
   return { key: `${isMethod ? '_.' : ''}${name}(${Array(arity).fill('_').join(', ')})`, text: `\`${name}\`` };
 }
 
-/** None for a text that is not CEL. */
+/** Lists the features of CEL that an expression uses. None for a text that is not CEL. */
 export function featuresOf(source: string): readonly Feature[] {
   const plain = parseExpression(source);
   const result = 'issues' in plain ? parseExpression(source, { quotedNames: true }) : plain;

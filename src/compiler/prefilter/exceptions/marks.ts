@@ -28,7 +28,7 @@ import {
   isWholeException,
   namesValues,
 } from '#engine/policy';
-import { extendsToOldObject, allowedLists } from '#engine/policy/matching/allowed-lists.ts';
+import { allowedLists, extendsToOldObject } from '#engine/policy/matching/allowed-lists.ts';
 import { groupBy, groupsOf } from '#engine/values';
 import type { FilterClause } from '../binding-filter.ts';
 import type { Case } from '../cases.ts';

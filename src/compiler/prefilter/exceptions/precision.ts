@@ -28,7 +28,7 @@ export interface ExceptionPrecision {
   readonly open: Level;
 }
 
-/** From the most exact to the shortest. */
+/** The precisions to try, from the most exact to the shortest. */
 export const PRECISIONS: readonly ExceptionPrecision[] = [
   { closed: 'containers', open: 'workloads' },
   { closed: 'containers', open: 'namespaces' },

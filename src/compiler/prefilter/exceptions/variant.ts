@@ -34,7 +34,7 @@ export interface ExceptionVariant {
   readonly hasConditions: boolean;
   /** Builds the CEL of its match conditions, for the new or the old object. */
   holds(root: Root): Node;
-  /** It has images or match conditions, and one of the exceptions names no containers. */
+  /** Whether it has images or match conditions, and one of the exceptions names no containers. */
   readonly isForAll: boolean;
 }
 

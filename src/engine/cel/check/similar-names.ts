@@ -11,8 +11,8 @@ const STANDARD_NAMES: readonly string[] = [
 ];
 
 /**
- * At most two known names: those with the fewest edits from `name`, or else those that begin with it. A name with a dot
- * is only compared with others that have one. For a known name, the result is that name.
+ * Finds at most two known names: those with the fewest edits from `name`, or else those that begin with it. A name with
+ * a dot is only compared with others that have one. For a known name, the result is that name.
  */
 export function similarNames(name: string, { variables, functions, unlisted }: Env): readonly string[] {
   const listed = [...functions.keys()].filter((known) => !unlisted.has(known));

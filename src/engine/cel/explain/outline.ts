@@ -23,7 +23,7 @@ export interface Outline extends Range {
   readonly isObvious: boolean;
   readonly code: Code;
   readonly parts: readonly Outline[];
-  /** Of a macro with variables. */
+  /** The body of a macro with variables. */
   readonly body?: OutlineBody;
 }
 

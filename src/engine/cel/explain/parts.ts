@@ -13,10 +13,10 @@ export interface Part {
   readonly outline: Outline;
   /** Absent when the evaluation did not need the part. */
   readonly result?: Result;
-  /** With the costs of what is in it. */
+  /** The CEL cost, including that of what is in it. */
   readonly cost: number;
   readonly parts: readonly Part[];
-  /** Of a macro with variables: one for each item, up to the one that decides. */
+  /** The turns of a macro with variables: one for each item, up to the one that decides. */
   readonly turns: readonly LoopTurn[];
 }
 

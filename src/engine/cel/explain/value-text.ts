@@ -5,8 +5,8 @@ import { mapEntries } from '../values/maps.ts';
 import { CelError, CelMap, isMap, Opaque, Optional, type Result, Uint, type Value } from '../values/values.ts';
 
 /**
- * For example `[{"name": "app", …}, …]`, `optional.none()`, `error: no such key: a`. `most` limits the length: of long texts and long
- * lists only the beginning is shown.
+ * Formats a value for people, such as `[{"name": "app", …}, …]`, `optional.none()`, `error: no such key: a`. `most`
+ * limits the length: of long texts and long lists only the beginning is shown.
  */
 export function formatCelValue(value: Result, most: number): string {
   const text = value instanceof CelError ? `error: ${value.message}` : write(value, most);

@@ -23,9 +23,9 @@ export interface Overload {
   readonly signature: string;
   /** A variable whose value `run` gets after the arguments: for functions that ask the host. */
   readonly slot?: string;
-  /** Only dialects without this rule have the overload. */
+  /** The rule of the dialects that no longer have the overload. */
   readonly until?: keyof Dialect;
-  /** Only dialects with this rule have the overload. */
+  /** The rule that a dialect needs to have the overload. */
   readonly from?: keyof Dialect;
   /** Set if the result is made of the Go slice of the target, which matters with the rule `unconvertedSlices`. */
   readonly copiesSlice?: true;

@@ -2,8 +2,8 @@
 
 export interface PatternPiece {
   /**
-   * For example `a`, `\n`, `\p{Lu}`, `(`, `(?P<name>`, `{2,5}`; the start of a class (`[`, `[^`, `[^]`) and each part of it;
-   * quoted text with its `\Q` and without its `\E`.
+   * The piece's source, such as `a`, `\n`, `\p{Lu}`, `(`, `(?P<name>`, `{2,5}`; the start of a class (`[`, `[^`, `[^]`)
+   * and each part of it; quoted text with its `\Q` and without its `\E`.
    */
   readonly text: string;
   /** Whether it is inside of a class, which ends with the piece `]`. */

@@ -44,7 +44,7 @@ export type TokenKind = (typeof TOKEN_KINDS)[number];
 
 export interface Token {
   readonly kind: TokenKind;
-  /** As written; `<EOF>` at the end of the expression. */
+  /** The token as written; `<EOF>` at the end of the expression. */
   readonly text: string;
   /** UTF-16 offset. */
   readonly start: number;

@@ -6,7 +6,10 @@ import { countReading } from './size.ts';
 import { timestampParts } from './time.ts';
 import { CelMap, Duration, Opaque, Optional, Timestamp, TypeValue, Uint, type Value } from './values.ts';
 
-/** For example `1e+06`, `{a: 1}`, `1m30s`, and `[97 98]` for bytes. Host types have their own `toString()`. */
+/**
+ * Formats a value as Go prints it, such as `1e+06`, `{a: 1}`, `1m30s`, and `[97 98]` for bytes. Host types have their
+ * own `toString()`.
+ */
 export function formatValue(value: Value, work: Work): string {
   work.spend(1);
   countReading(value, work);

@@ -230,7 +230,7 @@ function fillCount(request: JsonObject): JsonObject {
 
 const count = (type: string): readonly [string, DefaultRule] => [type, { sets: [`${type}.count`], fill: fillCount }];
 
-/** By Go type. */
+/** The defaults that depend on other fields, by Go type. */
 export const DEPENDING_DEFAULTS: ReadonlyMap<string, DefaultRule> = new Map<string, DefaultRule>([
   ['v1.Container', { sets: ['v1.Container.imagePullPolicy'], fill: pullPolicy('imagePullPolicy', 'image') }],
   [

@@ -33,13 +33,13 @@ type Fields = Readonly<Record<string, number>>;
 export interface StoredStruct {
   /** The Go type's name, `v1.PodSpec`. */
   readonly g: string;
-  /** Not written when zero: empty, 0, false. */
+  /** The fields that are not written when zero: empty, 0, false. */
   readonly o?: Fields;
-  /** Not written when absent or null; a zero is written. */
+  /** The fields that are not written when absent or null; a zero is written. */
   readonly p?: Fields;
-  /** Always written: as zero when absent (null for lists, maps and times, `{}` for structs). */
+  /** The fields that are always written: as zero when absent (null for lists, maps and times, `{}` for structs). */
   readonly r?: Fields;
-  /** Always written: as null when absent. */
+  /** The fields that are always written: as null when absent. */
   readonly n?: Fields;
   /** Embedded Go struct → its fields. Error texts have its name in the path. */
   readonly e?: Readonly<Record<string, readonly string[]>>;

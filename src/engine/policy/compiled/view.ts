@@ -5,7 +5,7 @@ import { type JsonObject, memo, memoFor, objectAt, stringAt } from '#engine/valu
 import { allPolicies } from './all-policies.ts';
 import type { CompiledBinding, CompiledException, CompiledPolicies } from './format.ts';
 
-/** On a binding, a param or an exception: a label selector of the clusters that it is for. */
+/** The annotation that selects the clusters of a binding, a param or an exception by their labels. */
 export const CLUSTERS_ANNOTATION = 'postern/clusters';
 
 export interface Viewpoint {

@@ -165,9 +165,9 @@ function defaultOptions(operation: Attributes['operation']): JsonObject | null {
 
 /** The two forms of `namespaceObject`: each is made when it is first used. */
 export interface NamespaceViews {
-  /** For mutations and audit annotations. */
+  /** Returns the namespace as mutations and audit annotations see it. */
   stored(namespace: JsonObject | null): JsonObject | null;
-  /** For validations and their messages. */
+  /** Returns the namespace as validations and their messages see it. */
   reduced(namespace: JsonObject | null): JsonObject | null;
 }
 

@@ -70,8 +70,8 @@ export interface ValueFilter {
   /** Numbers and booleans are written as strings. */
   readonly values: readonly string[];
   /**
-   * With `host`, a wildcard such as `*.example.com` on either side matches all names below it. With `wildcards`, the first `*` or `?` on
-   * either side matches the whole rest of the other text.
+   * How values are compared. With `host`, a wildcard such as `*.example.com` on either side matches all names below it.
+   * With `wildcards`, the first `*` or `?` on either side matches the whole rest of the other text.
    */
   readonly match: 'equal' | 'host' | 'wildcards';
 }
@@ -80,14 +80,14 @@ export interface ValueFilter {
 export interface ImageNeed {
   /** Equal for equal questions to one bundle. */
   readonly key: string;
-  /** As the object spells it. It can be invalid. */
+  /** The image as the object spells it. It can be invalid. */
   readonly image: string;
   readonly attestor: CompiledAttestor;
   /** `attestation` is answered by any one of the type. `attestations` asks for the statements of all. */
   readonly asks: 'digest' | 'signature' | 'attestation' | 'attestations';
   /** Empty unless it asks for attestations. */
   readonly predicateType: string;
-  /** With `attestations`, it asks only for those with the newest time in this field of their predicate. */
+  /** A field of the predicate. With `attestations`, only those with the newest time in it are asked for. */
   readonly timeField?: string | undefined;
 }
 

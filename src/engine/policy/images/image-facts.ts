@@ -50,7 +50,10 @@ export class ImageFacts extends Opaque {
     return found.find((one) => name === undefined || one.name === name);
   }
 
-  /** Throws `UnaskedRegistry`, and `OutOfWork` for too many images. */
+  /**
+   * Returns what is known of an image's signature or attestations. Throws `UnaskedRegistry`, and `OutOfWork` for too
+   * many images.
+   */
   read(
     image: string,
     attestor: CompiledAttestor,

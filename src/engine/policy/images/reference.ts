@@ -1,7 +1,7 @@
 /** Image references as container runtimes read them (distribution/reference ParseDockerRef), and the globs that select them. */
 
 export interface ImageReference {
-  /** In lower case, without the default port. All names of Docker Hub are `docker.io`. */
+  /** The registry in lower case, without the default port. All names of Docker Hub are `docker.io`. */
   readonly host: string;
   readonly repository: string;
   readonly tag: string;
@@ -16,7 +16,7 @@ const HOST = /^[a-z0-9][a-z0-9.-]*(:\d{1,5})?$/;
 const COMPONENT = /^[a-z0-9]+(?:(?:\.|__?|-+)[a-z0-9]+)*$/;
 const NAME = /^([^:@]+)(?::(\w[\w.-]{0,127}))?(?:@(sha256:[0-9a-f]{64}))?$/;
 
-/** `undefined` for an invalid reference, and for a digest that is not SHA-256. */
+/** Parses an image reference. `undefined` for an invalid one, and for a digest that is not SHA-256. */
 export function parseImage(text: string): ImageReference | undefined {
   if (text.length > MAX_LENGTH) return undefined;
   const { host, path } = splitHost(text);

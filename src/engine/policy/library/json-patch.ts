@@ -2,7 +2,7 @@
 import type { Library } from '#engine/cel/runtime.ts';
 import { escapeToken } from '#engine/jsonpatch';
 
-/** Only mutations have it (API server: pkg/cel/library/jsonpatch.go). */
+/** The library for JSON Patches, which only mutations have (API server: pkg/cel/library/jsonpatch.go). */
 export const jsonPatch: Library = {
   name: 'kubernetes.jsonpatch',
   overloads: [

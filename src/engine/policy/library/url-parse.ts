@@ -9,12 +9,12 @@ export interface Url {
   readonly opaque: string;
   /** Escaped, with its `@`. */
   readonly userinfo: string;
-  /** Not escaped, with the port. */
+  /** The host and the port, not escaped. */
   readonly host: string;
   /** Whether there is no `//` before the path. */
   readonly omitHost: boolean;
   readonly path: Encoded;
-  /** As written, without the `?`. */
+  /** The query as written, without the `?`. */
   readonly query: string;
   /** Whether there is a `?` without a query. */
   readonly forceQuery: boolean;

@@ -25,7 +25,7 @@ export interface LookupCall extends Pick<ObjectNeed, 'apiVersion' | 'resource' |
 
 export class ObjectFacts extends Opaque {
   override readonly typeName = 'postern.Objects';
-  /** None or one for a name. Throws `NeedsFact`, `CannotDecide` and `OutOfWork`. */
+  /** Returns a look-up's objects: none or one for a name. Throws `NeedsFact`, `CannotDecide` and `OutOfWork`. */
   readonly read: (call: LookupCall) => readonly JsonObject[];
 
   constructor(read: ObjectFacts['read']) {

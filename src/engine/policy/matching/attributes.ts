@@ -19,7 +19,7 @@ export interface Attributes {
   readonly kind: GroupVersionKind;
   readonly resource: GroupVersionResource;
   readonly subresource: string;
-  /** For a Namespace object its own name. */
+  /** The request's namespace. For a Namespace object, that is its own name. */
   readonly namespace: string;
   readonly name: string;
   readonly userInfo: UserInfo;

@@ -116,7 +116,7 @@ function coversName(exception: Workloads, resource: string, name: string): boole
   return pattern !== undefined && name.length <= MAX_NAME && new RegExp(pattern).test(name);
 }
 
-/** By resource: a regular expression for the objects that are named after the exception's workloads. */
+/** Builds, by resource, a regular expression for the objects that are named after an exception's workloads. */
 export const GENERATED_NAMES: ReadonlyMap<string, (exception: Workloads) => string | undefined> = new Map([
   ['pods', podPattern],
   ['persistentvolumeclaims', claimPattern],

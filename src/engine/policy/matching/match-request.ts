@@ -45,7 +45,10 @@ export interface MatchedAs {
 /** `MatchResources` with parsed selectors. */
 export interface Matcher {
   readonly resources: MatchResources;
-  /** It is that of a binding, whose rules say whether a request matches, but not in which version the policy sees it. */
+  /**
+   * Whether it is that of a binding, whose rules say whether a request matches, but not in which version the policy
+   * sees it.
+   */
   readonly isOfBinding: boolean;
   readonly namespaceSelector: Selector | { readonly error: string };
   readonly objectSelector: Selector | { readonly error: string };

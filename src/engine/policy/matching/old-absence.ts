@@ -8,7 +8,7 @@ import { meetsConditions } from '../validating/exception-values.ts';
 import { isForParts } from './allowed-lists.ts';
 import { exempts } from './exceptions.ts';
 
-/** False for a binding without `Deny`, and for a request that is excepted from the whole policy. */
+/** Whether a binding is meant to deny this request: it has `Deny`, and no exception covers the whole policy. */
 export function isMeantToDeny(
   dispatch: Dispatch,
   policy: string,

@@ -32,7 +32,10 @@ const OF_SCHEDULE = '-[0-9]{8,}';
 
 type RestoredForm = readonly [kind: string, label: string, workload: string, suffix: string];
 
-/** In the long name of a Deployment's Pod, Kubernetes cuts the hash and the dash after it. */
+/**
+ * The labels and name suffixes that tie an object to its workload. In the long name of a Deployment's Pod, Kubernetes
+ * cuts the hash and the dash after it.
+ */
 export const RESTORED_FORMS: readonly RestoredForm[] = [
   ['Pod', STATEFUL_LABEL, 'StatefulSet', `${ORDINAL}$`],
   ['Pod', HASH_LABELS.Rollout, 'Rollout', `${OF_TEMPLATE}-?${RANDOM}$`],

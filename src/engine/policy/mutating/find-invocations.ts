@@ -16,7 +16,7 @@ export interface Invocation {
   readonly binding: CompiledBinding;
   readonly as: MatchedAs;
   readonly param: Param;
-  /** As `paramName` gives it. */
+  /** The param's name, as `paramName` gives it. */
   readonly paramName: string | undefined;
 }
 

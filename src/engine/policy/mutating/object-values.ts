@@ -8,7 +8,7 @@ import { goType } from '../library/go-type.ts';
 
 export class ObjectValue extends Opaque {
   override readonly typeName: string;
-  /** In the order of the literal. */
+  /** The fields, in the order of the literal. */
   readonly fields: ReadonlyMap<string, Value>;
 
   constructor(typeName: string, fields: ReadonlyMap<string, Value>) {

@@ -1,11 +1,11 @@
 /** Decides what the second pass runs again (API server: plugin/policy/mutating/reinvocationcontext.go). */
 import type { Invocation } from './find-invocations.ts';
 
-/** It is kept from the first pass to the second. */
+/** Tracks which mutations must run again. It is kept from the first pass to the second. */
 export interface Reinvocation {
-  /** Must be called after an invocation ran. Only those with reinvocationPolicy IfNeeded can run again. */
+  /** Notes that an invocation ran, which callers must do. Only those with reinvocationPolicy IfNeeded can run again. */
   ran(invocation: Invocation): void;
-  /** Must be called when the object changed: what ran before the change has to run again. */
+  /** Notes that the object changed, which callers must do: what ran before has to run again. */
   objectChanged(): void;
   /** Whether the second pass has to run an invocation. */
   isRequired(invocation: Invocation): boolean;

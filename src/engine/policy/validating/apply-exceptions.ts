@@ -8,7 +8,7 @@ import type { CompiledException, CompiledValidatingBinding } from '../compiled/f
 import type { LoadedValidatingPolicy } from '../compiled/policy-set.ts';
 import type { Dispatch } from '../evaluation/dispatch.ts';
 import { traceTo } from '../evaluation/trace.ts';
-import { extendsToOldObject, allowedLists, isForParts } from '../matching/allowed-lists.ts';
+import { allowedLists, extendsToOldObject, isForParts } from '../matching/allowed-lists.ts';
 import { exceptsCheck, exempts, isWholeException } from '../matching/exceptions.ts';
 import { checkOf, OTHER_CHECKS } from './checks.ts';
 import { withoutExceptedParts } from './excepted-parts.ts';

@@ -13,7 +13,7 @@ import { type PodValue, withoutValues } from './pod-values.ts';
 const MAX_TRIALS = 64;
 
 export interface NearMisses {
-  /** Without each value that an exception would cover if it were the only one. */
+  /** The object without each value that an exception would cover if it were the only one. */
   readonly object: JsonObject | null;
   /** The exceptions that lack one of the other values. */
   readonly close: readonly CompiledException[];

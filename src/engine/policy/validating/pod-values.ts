@@ -19,7 +19,7 @@ export interface PodValue {
   readonly item: Json;
   /** The containers that it affects: its own, those that mount the volume, or all for a sysctl. */
   readonly containers: readonly JsonObject[];
-  /** It is a mount of a host path, and not the volume. */
+  /** Set for a mount of a host path, as opposed to the volume. */
   readonly isMount?: true;
 }
 

@@ -17,7 +17,7 @@ export interface WorkloadChange extends StoredWorkload {
   readonly effect: ChangeEffect;
   /** `<policy>: <message>`, or the paths that are patched otherwise. */
   readonly reasons: readonly string[];
-  /** It violates a binding that only audits. `effect` is then `warns`, which older commands can read. */
+  /** Set if it violates a binding that only audits. `effect` is then `warns`, which older commands can read. */
   readonly onlyAudits?: true;
 }
 

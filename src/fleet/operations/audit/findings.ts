@@ -41,7 +41,7 @@ export interface AuditGap {
    */
   readonly what: string;
   readonly reason: string;
-  /** Only the shadow needs what is missing. Older commands count it against the whole audit. */
+  /** Set if only the shadow needs what is missing. Older commands count it against the whole audit. */
   readonly isOfShadow?: true;
 }
 

@@ -33,7 +33,7 @@ export interface ClusterImpact {
    * `unchanged`: no policy that judges stored objects differs, so nothing was read. `none`: the impact is not known.
    */
   readonly source: 'cluster' | 'sender' | 'inventory' | 'unchanged' | 'none';
-  /** For `sender` and `inventory`: when the listing began, RFC 3339. Later objects are not in the result. */
+  /** When the listing of a `sender` or an `inventory` began, RFC 3339. Later objects are not in the result. */
   readonly auditedAt?: string;
   /** The objects that were read. */
   readonly objects: number;

@@ -11,7 +11,10 @@ import { boundRole } from '../facts/rights.ts';
 export const REPORTS_ROLE = 'postern-reports';
 export const REPORTS_GROUP = 'openreports.io';
 export const REPORT_RESOURCES: readonly string[] = ['reports', 'clusterreports'];
-/** It is not `postern`, because `-o openreports` gives that name to the reports that it prints for `kubectl apply`. */
+/**
+ * The name of the audit's reports. It is not `postern`, because `-o openreports` gives that name to the reports that it
+ * prints for `kubectl apply`.
+ */
 export const REPORT_NAME = 'postern-audit';
 
 /**
@@ -20,7 +23,7 @@ export const REPORT_NAME = 'postern-audit';
  */
 export type ReportAccess = 'write' | 'remove';
 
-/** `undefined` for a cluster that has never had reports. */
+/** Decides whether the sender writes reports or removes them. `undefined` for a cluster that has never had any. */
 export function reportAccessOf(isOn: boolean | undefined, { hadReports }: ClusterRecord): ReportAccess | undefined {
   if (isOn) return 'write';
   return hadReports ? 'remove' : undefined;

@@ -37,7 +37,9 @@ export interface RoutingRequest extends RoutingOptions {
    * The names of the exceptions that hold in the cluster now. Only a prefilter and the order of mutations need them.
    */
   readonly exceptions?: readonly string[];
-  /** For the routing that a cluster of store format 1 is assumed to have: whether it was connected without facts. */
+  /**
+   * Whether a cluster of store format 1 was connected without facts. That selects the routing it is assumed to have.
+   */
   readonly lacksFacts?: boolean;
   /** Whether the facts come in a snapshot, which keeps only what policies read. */
   readonly narrowsFacts?: boolean;

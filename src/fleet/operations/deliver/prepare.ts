@@ -47,7 +47,7 @@ export interface DeliveryResult {
   readonly failure?: string;
   /** The `failure` is an outage of the function, and the changes were delivered in spite of it. */
   readonly delivered?: true;
-  /** With a `failure`: the objects that the cluster has denied before it. */
+  /** The objects that the cluster had denied before the `failure`. */
   readonly denied?: DeniedWritesError | undefined;
 }
 

@@ -16,7 +16,7 @@ export function hasNewRanges({ before, document }: Plan): boolean {
 }
 
 /**
- * After a failed probe, gives the stored `cluster` the ranges that it had before the plan. Returns what to add to the
+ * Gives the stored `cluster` the ranges that it had before the plan, after a failed probe. Returns what to add to the
  * failure.
  */
 export async function restoreRanges(fleet: Fleet, plan: Plan, cluster: Cluster): Promise<string> {

@@ -28,7 +28,7 @@ export interface Changes {
   readonly rights: ObjectChanges;
   readonly webhooks: ObjectChanges;
   readonly native: ObjectChanges;
-  /** In an export, these take the place of the objects. */
+  /** The changed files of an export, which take the place of the objects. */
   readonly files: readonly FileChange[];
 }
 

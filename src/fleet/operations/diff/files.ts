@@ -35,7 +35,7 @@ import type { ClusterTarget, PresentState } from './sides.ts';
 export interface FileChange {
   /** Its name in the cluster's folder. */
   readonly file: string;
-  /** Absent for a file that must go. */
+  /** The new text. Absent for a file that must go. */
   readonly text: string | undefined;
 }
 

@@ -19,15 +19,16 @@ import { handWrittenSettings } from './hand-written-settings.ts';
 import type { ClusterTarget, PresentState } from './sides.ts';
 
 export interface SettingChange {
-  /** For the plan: `timeout: 5 s to 10 s`. */
+  /** The change as the plan shows it: `timeout: 5 s to 10 s`. */
   readonly text: string;
   /**
-   * For `status`: `its timeout is still 5 s`. Absent when the cluster enforces what is declared without this change.
+   * The change as `status` shows it: `its timeout is still 5 s`. Absent when the cluster enforces what is declared
+   * without this change.
    */
   readonly pending?: string | undefined;
   /** The name of its row in `SETTINGS`. */
   readonly setting?: SettingName;
-  /** It must not reach a cluster while the function does not answer. */
+  /** Whether the change must wait while the function does not answer. */
   readonly needsProbe?: boolean;
 }
 

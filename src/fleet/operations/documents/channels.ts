@@ -131,9 +131,7 @@ export async function revisionOf(store: BundleStore, name: string, number: numbe
   const hint = `\`postern history ${name}\` lists those for --to`;
   const revision = await readRevision(store, name, number).catch((error: Error) => {
     if (error instanceof StoreError && error.code === 'unavailable') throw error;
-    throw new InputError(`revision ${number} of the channel \`${name}\` cannot be read: ${error.message}; ${hint}`, {
-      cause: error,
-    });
+    throw new InputError(`revision ${number} of the channel \`${name}\` cannot be read: ${error.message}; ${hint}`);
   });
   if (revision) return revision;
   throw new InputError(`the channel \`${name}\` has no revision ${number}; ${hint}`);

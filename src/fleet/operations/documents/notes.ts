@@ -19,7 +19,7 @@ export interface StoredNote<Value> {
   /** Absent when there is no note, or a damaged one. */
   readonly value: Value | undefined;
   readonly etag: string | undefined;
-  /** False when somebody else has written the note since it was read. */
+  /** Writes the note. Resolves to false when somebody else has written it since it was read. */
   replace(value: Value): Promise<boolean>;
 }
 

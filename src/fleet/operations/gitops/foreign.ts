@@ -17,8 +17,9 @@ const FLUX_ROOT_FILE = 'flux-system/gotk-sync.yaml';
 const KUSTOMIZATIONS = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
 
 /**
- * Throws `InputError` if a first export to `<out>/<name>` would hide other manifests, or would be applied with them.
- * For a folder that postern has written before, it returns a warning about a hidden manifest instead.
+ * Checks the folder of an export. Throws `InputError` if a first export to `<out>/<name>` would hide other manifests,
+ * or would be applied with them. For a folder that postern has written before, it returns a warning about a hidden
+ * manifest instead.
  */
 export async function checkExportFolder(
   disk: Disk,

@@ -36,11 +36,9 @@ export interface Health extends OutageRisks {
   readonly failClosed?: boolean;
   /** What an outage would do. Present if the cluster's routing has a prefilter. */
   readonly outage?: ClusterOutage;
-  /**
-   * For a cluster that is enforcing, but whose prefilter was made for other rules or exceptions: how to update that.
-   */
+  /** How to update the prefilter of an enforcing cluster, if that was made for other rules or exceptions. */
   readonly fix?: string;
-  /** After `postern suspend`. The state is `failing`. */
+  /** Set after `postern suspend`. The state is `failing`. */
   readonly suspended?: true;
   /** The native bindings that still deny in a suspended cluster. Absent if none was seen. */
   readonly remainingBindings?: readonly string[];

@@ -20,7 +20,7 @@ export interface MatrixCell {
    * `suspended` during a suspension.
    */
   readonly action: 'deny' | 'warn' | 'audit' | 'mutate' | 'removed' | 'suspended';
-  /** It is a MutatingAdmissionPolicy. `action` does not show that while it is removed or suspended. */
+  /** Whether it is a MutatingAdmissionPolicy. `action` does not show that while it is removed or suspended. */
   readonly isMutating: boolean;
   /** The cluster does not have this version of the policy yet. */
   readonly pending: boolean;

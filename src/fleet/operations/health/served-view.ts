@@ -8,7 +8,7 @@ import { lastRouting } from '../state/read-state.ts';
 
 export interface ServedView {
   readonly view: CompiledPolicies;
-  /** Absent if the cluster has no webhooks yet. */
+  /** What its webhooks are pinned to. Absent if the cluster has none yet. */
   readonly pin: Awaited<ReturnType<typeof presentPins>>[number] | undefined;
 }
 

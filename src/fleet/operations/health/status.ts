@@ -45,7 +45,7 @@ export interface FleetStatus {
    * sender is silent.
    */
   readonly healthy: boolean;
-  /** No failure is known, but a cluster is `unanswered`. */
+  /** Set if no failure is known, but a cluster is `unanswered`. */
   readonly undecided?: true;
 }
 
@@ -54,9 +54,9 @@ export interface ClusterStatus extends Health {
   readonly channel: string;
   /** How many tokens the function accepts for it: more than one during a rotation, and 0 without a usable document. */
   readonly tokens: number;
-  /** It has two tokens, and neither this machine nor a sender can see which one it uses. */
+  /** Set if it has two tokens, and neither this machine nor a sender can see which one it uses. */
   readonly unseenRotation?: true;
-  /** With `unseenRotation`: it may have hand-written webhooks, which need new URLs. */
+  /** Set with `unseenRotation` if it may have hand-written webhooks, which need new URLs. */
   readonly mayBeHandWritten?: true;
   readonly kubernetes?: string | undefined;
   /** Whether it should run the candidate of its channel. */
@@ -76,7 +76,7 @@ export interface ClusterStatus extends Health {
   readonly problem?: string | undefined;
   /** `sync` reaches it directly, but the probe could not be made. The state is `not verified`. */
   readonly unanswered?: true;
-  /** It got its manifests through Git, and is no longer declared. The state is `not verified`. */
+  /** Set if it got its manifests through Git, and is no longer declared. The state is `not verified`. */
   readonly removed?: true;
 }
 

@@ -9,11 +9,14 @@ import { readExistingObjects } from '../objects/objects.ts';
 export interface JoiningPolicies {
   /** Compiles the project's policies as this cluster sees them. Resolves to `undefined` if that fails. */
   readView(): Promise<CompiledPolicies | undefined>;
-  /** In milliseconds since the epoch. */
+  /** The time, in milliseconds since the epoch. */
   readonly now: number;
 }
 
-/** Throws `ClusterError`. If the project's policies deny objects, its message has an exception for each. */
+/**
+ * Applies the objects of a join. Throws `ClusterError`. If the project's policies deny objects, its message has an
+ * exception for each.
+ */
 export async function applyJoinObjects(
   client: ClusterClient,
   objects: readonly JsonObject[],

@@ -36,7 +36,7 @@ export interface JoinRequest extends JoiningPolicies {
   readonly wantsLocalCopy: boolean;
   /** Only returns the objects, without applying them. Somebody else delivers them. */
   readonly isPrinted: boolean;
-  /** Absent for a project that exports no manifests, or has no remote. */
+  /** Where the manifests are. Absent for a project that exports no manifests, or has no remote. */
   readonly source: ManifestSource | undefined;
   readonly certify: Certify;
 }

@@ -39,7 +39,7 @@ interface NamedExpression {
 /** Something that keeps a policy from requests that its rules match, or from denying them. */
 export interface Restriction {
   readonly digest: string;
-  /** For a message, such as "the match condition `is-new`". */
+  /** Its name in a message, such as "the match condition `is-new`". */
   readonly description: string;
 }
 

@@ -35,7 +35,7 @@ export const DIGEST_ANNOTATION = 'postern/digest';
 export const REVIEW_PATH: RegExp = /\/v1\/clusters\/([^/]+)\/([^/]+)\/\w+(?:\/(.+))?/;
 
 export interface ObjectChanges {
-  /** In order; namespaces that are missing come first. */
+  /** The objects to apply, in order. Namespaces that are missing come first. */
   readonly apply: readonly JsonObject[];
   /** Objects among `apply` that exist, and that postern did not make. */
   readonly foreign: readonly ObjectReference[];

@@ -11,7 +11,7 @@ export type PodSettings = NonNullable<DeclaredCluster['pod']>;
 export interface BasePod {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Without `containers`. */
+  /** The Pod's spec, without `containers`. */
   readonly spec: JsonObject & { readonly volumes: readonly JsonObject[]; readonly affinity?: JsonObject };
   readonly container: JsonObject & {
     readonly env: readonly JsonObject[];

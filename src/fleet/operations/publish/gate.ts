@@ -20,7 +20,7 @@ export interface SignedWrite {
   readonly replaces: readonly string[];
   /** A dry run takes no lease, and needs no signing key. With one, it stops where the real run would. */
   readonly isDryRun?: boolean | undefined;
-  /** By default, warnings are printed at once. */
+  /** Takes each warning. By default, they are printed at once. */
   readonly warn?: ((text: string) => void) | undefined;
 }
 
@@ -42,8 +42,9 @@ export async function throughGate<Result>(
 }
 
 /**
- * Throws `InputError` if the function says that it distrusts the signing key, and returns a warning if it does not say.
- * It asks only if another key has signed one of the documents in `replaces`: otherwise the write makes nothing worse.
+ * Checks that the function trusts the signing key. Throws `InputError` if the function says that it distrusts the
+ * signing key, and returns a warning if it does not say. It asks only if another key has signed one of the documents in
+ * `replaces`: otherwise the write makes nothing worse.
  */
 export async function checkKey(fleet: Fleet, way: Way, replaces: readonly string[]): Promise<readonly string[]> {
   const { signer } = fleet;

@@ -85,7 +85,7 @@ export interface MoveTarget {
   readonly found: StoredChannel | undefined;
   /** The fields of the next revision. Its `restored` is the number of the revision that a rollback goes back to. */
   readonly content: Pick<Channel, 'digest' | 'labels' | 'candidate' | 'reason' | 'restored'>;
-  /** In a rollback, the revision that it goes back to. */
+  /** The revision that a rollback goes back to. */
   readonly restored?: Channel;
 }
 

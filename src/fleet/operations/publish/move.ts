@@ -66,7 +66,7 @@ export interface MovePlan extends MoveTarget, Effects {
   readonly held: readonly OlderReader[];
   /** The command that gives pending clusters their webhooks without undoing this move, in backticks. */
   readonly sync: string;
-  /** For each pending cluster that postern.yaml lacks, by name: how it gets its webhooks. */
+  /** How each pending cluster that postern.yaml lacks gets its webhooks, by its name. */
   readonly connectFixes: ReadonlyMap<string, string>;
   /** What the guards have found that does not stop this way of writing. */
   readonly warnings: readonly string[];

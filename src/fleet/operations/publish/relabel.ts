@@ -19,7 +19,7 @@ export interface RelabelOptions {
   readonly allowRemoval?: boolean;
   /** `--republish`: gives clusters their declared labels even if a rollback took those back. */
   readonly republishes?: boolean;
-  /** For the command that a message names. */
+  /** How the project delivers, which decides the command that a message names. */
   readonly delivery: SyncDelivery;
   /** The bundle of the checkout, which this channel gets only with a later promotion. */
   readonly bundle?: { readonly digest: string };

@@ -107,24 +107,24 @@ export interface Preconditions {
    * render.
    */
   readonly isExport: boolean;
-  /** For an export: the webhooks of the last render, and their routing. */
+  /** The webhooks of an export's last render, and their routing. */
   readonly lastRendered?: { readonly installed: Installed; readonly routing: FleetRouting | undefined };
-  /** For an export: the namespaces in which the last render has Roles. */
+  /** The namespaces in which an export's last render has Roles. */
   readonly exportedRoles?: readonly string[];
-  /** For an export: the native copies of the last render. */
+  /** The native copies of an export's last render. */
   readonly exportedNatives?: Observation['natives'];
   /**
-   * For an export: changes of postern's own objects that the cluster would refuse, and that must stay out of the files.
+   * Changes of postern's own objects that the cluster would refuse, and that must stay out of an export's files.
    * `waitsFor` completes "it waits for …", and is set if a later sync can see that they will pass.
    */
   readonly heldBack?: { readonly writes: readonly ObjectWrite[]; readonly waitsFor: string | undefined };
-  /** With access to the cluster: the namespaces that need a Role, and that the cluster does not have. */
+  /** The namespaces that need a Role, and that the cluster does not have. Known only with access to it. */
   readonly absentNamespaces?: readonly string[];
   /**
    * The kubeconfig has another certificate authority for the cluster than the stored credentials for live facts have.
    */
   readonly hasNewAuthority?: boolean;
-  /** No FlowSchema for facts can be applied, because the user's role is of an older release. */
+  /** Set if no FlowSchema for facts can be applied, because the user's role is of an older release. */
   readonly lacksFlowControl?: boolean;
   /** The user's role is too old for the ResourceQuota of postern's Pods, and for the NetworkPolicy of a local copy. */
   readonly lacksPodRights?: boolean;

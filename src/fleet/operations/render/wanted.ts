@@ -62,8 +62,8 @@ export interface WantedFacts {
    */
   readonly areDelivered: boolean;
   /**
-   * Present when read rights are taken away: the same objects with the old rights too. Those must hold until the
-   * cluster's document stops promising the facts, because a backup can bring back any of its routings.
+   * The same objects with the old rights too, when read rights are taken away. Those must hold until the cluster's
+   * document stops promising the facts, because a backup can bring back any of its routings.
    */
   readonly interim?: readonly JsonObject[] | undefined;
 }

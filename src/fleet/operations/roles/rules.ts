@@ -24,7 +24,7 @@ export interface Grant {
 const WRITE = ['create', 'patch', 'delete'];
 
 /**
- * For `sync --dry-run`, `doctor` and `status`, whatever the policies are.
+ * The rules for `sync --dry-run`, `doctor` and `status`, whatever the policies are.
  *
  * A new object that postern installs needs a `get` here, or plans fail. Users keep the roles that an older release has
  * printed until they apply new ones, so see `missingRights` in plan/present.ts for how to go on without a right.

@@ -43,9 +43,9 @@ export interface PinTarget {
   readonly wanted: Required<View>;
   /** When the pin is written, RFC 3339. */
   readonly movedAt: string;
-  /** Before format 3, a channel cannot change the labels of a pin. */
+  /** Whether the pin's labels must stay. Before format 3, a channel cannot change them. */
   readonly keepsLabels?: boolean;
-  /** In a rollback, the revision that it goes back to. */
+  /** The revision that a rollback goes back to. */
   readonly restored?: Channel | undefined;
 }
 

@@ -47,7 +47,7 @@ export interface ObservedClusterState extends ObservedCluster {
   readonly areNativeCopiesDue?: boolean;
   /** Present when its webhooks were read, and still follow the channel. */
   readonly drift?: Drift | undefined;
-  /** Present if all its webhooks are hand-written: what the policies match, and their `rules` do not send. */
+  /** What the policies match, and the webhooks' `rules` do not send. Only if all its webhooks are hand-written. */
   readonly missedRules?: Readonly<Record<Phase, readonly MissedResource[]>> | undefined;
   /** Set if postern's field manager keeps Flux or Argo CD from removing fields. It has the repair. */
   readonly leftoverProblem?: string | undefined;

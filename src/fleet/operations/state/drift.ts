@@ -49,7 +49,7 @@ export interface DriftInput {
   readonly routing: FleetRouting;
   readonly routingId: string;
   readonly installed: Installed;
-  /** `undefined` when they were not read. */
+  /** The cluster's native copies. `undefined` when they were not read. */
   readonly natives: readonly JsonObject[] | undefined;
   readonly kubernetes: string | undefined;
   /** Milliseconds since the epoch. */

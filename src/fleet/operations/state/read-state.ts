@@ -37,7 +37,7 @@ export interface StateRequest {
   readonly name: string;
   readonly cluster: Cluster;
   readonly channel: Channel;
-  /** Without one, only the store is asked. */
+  /** The cluster's client. Without one, only the store is asked. */
   readonly client: ClusterClient | undefined;
   /** Why the function does not answer this machine. */
   readonly functionOutage: string | undefined;

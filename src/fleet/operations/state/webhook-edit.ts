@@ -8,7 +8,7 @@ import { isEquivalent } from '../objects/objects.ts';
 
 export interface WebhookEdit {
   readonly kind: string;
-  /** As in the cluster. */
+  /** The webhook's name in the cluster. */
   readonly name: string;
   /** Like `webhooks[0].objectSelector`. Empty if the configuration, or a whole webhook, was deleted. */
   readonly fields: readonly string[];

@@ -40,8 +40,8 @@ export interface Disconnection {
   readonly isDone: boolean;
   readonly context: string;
   /**
-   * Without `isDone`, the webhook configurations that the user must delete first. With it, the other objects that
-   * postern made in the cluster.
+   * What is still in the cluster. Without `isDone`, the webhook configurations that the user must delete first. With
+   * it, the other objects that postern made in the cluster.
    */
   readonly left: readonly ObjectReference[];
   /** Describes the webhooks of other servers that the configurations in `left` have too. */

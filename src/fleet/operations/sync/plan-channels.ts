@@ -22,9 +22,9 @@ import { firstLabels, sideView, wantedView } from '../rollout/views.ts';
 export interface SyncRequest {
   readonly compiled: CompiledPolicies;
   readonly bundle: EncodedBundle;
-  /** Only these clusters change: for them, new policies are a canary. */
+  /** Selects the only clusters that change. For them, new policies are a canary. */
   readonly selector?: Selector | undefined;
-  /** Only the clusters with these names change. It needs `keepsChannels`. */
+  /** The names of the only clusters that change. It needs `keepsChannels`. */
   readonly only?: readonly string[];
   readonly isDryRun?: boolean;
   /** The policies become a shadow: they are compared, and decide nothing. */
@@ -70,7 +70,7 @@ export interface PlannedChannels {
   readonly plans: readonly ChannelPlan[];
   /** The channels by name, as they will be after the moves. */
   readonly channels: Map<string, Channel>;
-  /** By the name of each selected cluster. */
+  /** What each selected cluster gains, by its name. */
   readonly gains: ReadonlyMap<string, Gains>;
   /** Each cluster's views before and after. For a shadow, the view after is what the shadow would enforce. */
   readonly transitions: readonly Transition[];

@@ -73,7 +73,7 @@ const CLOUDS: Readonly<Record<string, (names: ProjectNames, prefix: string) => C
   }),
 };
 
-/** `undefined` for a folder, which runners cannot reach. */
+/** Returns how CI reaches the cloud of a store. `undefined` for a folder, which runners cannot reach. */
 export function ciCloudOf(scheme: string, names: ProjectNames, prefix: string = names.prefix): CiCloud | undefined {
   return CLOUDS[scheme]?.(names, prefix);
 }

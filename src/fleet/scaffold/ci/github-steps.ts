@@ -24,7 +24,7 @@ export function secret(name: string): string {
   return expression(`secrets.${name}`);
 }
 
-/** For steps that run `gh`. */
+/** The environment of steps that run `gh`. */
 export const GH_TOKEN: Readonly<Record<string, string>> = { GH_TOKEN: expression('github.token') };
 
 /** GitHub repeats a run with its old commit, so it would deploy the code and the public keys of that time. */
@@ -57,7 +57,10 @@ export function findChanges(workflow: string): object {
   };
 }
 
-/** Before the checkout. The token is only for this repository, and ends with the job. */
+/**
+ * The step before the checkout that gets a GitHub App's token. The token is only for this repository, and ends with the
+ * job.
+ */
 export const APP_TOKEN: object = {
   id: 'app',
   if: 'vars.POSTERN_APP_ID',

@@ -19,7 +19,7 @@ git fetch --quiet origin "refs/heads/$CI_COMMIT_BRANCH"
 git diff --quiet HEAD FETCH_HEAD -- . || { echo 'error: The project has newer commits, which this job would undo.'; exit 1; }
 `;
 
-/** From the root of the repository. */
+/** Returns the path of the pipeline's file, from the root of the repository. */
 export function pipelinePath(name: string | undefined): string {
   return `.gitlab/${namesOf(name).workflow}.yml`;
 }

@@ -17,7 +17,7 @@ ${CHECKS.join('\n')}
 /** The actions that change no file and take no lease, so they need not queue behind a sync. */
 export const POLICY_ACTIONS: readonly string[] = ['suspend-policy', 'resume-policy'];
 
-/** It has a job of its own, which gets no signing key, and for which no sync waits. */
+/** The action that rolls up records. It has its own job, which gets no signing key, and for which no sync waits. */
 export const ROLL_UP_ACTION = 'roll-up';
 
 export function jobCommand(job: 'test' | 'plan' | 'sync' | 'doctor' | 'alarm' | 'rollup'): string {

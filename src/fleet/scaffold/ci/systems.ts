@@ -40,7 +40,7 @@ export const CI_SYSTEMS: Readonly<Record<CiName, CiSystem>> = {
   },
 };
 
-/** From the project. */
+/** Returns the path of the workflow's file, from the project. */
 export function workflowPath({ ci, subfolder, name }: Pick<ProjectValues, 'ci' | 'subfolder' | 'name'>): string {
   return fromRoot(subfolder, `${CI_SYSTEMS[ci].folder}/${namesOf(name).workflow}.yml`);
 }

@@ -144,9 +144,10 @@ const INTERNAL_LOAD_BALANCER = `  type: LoadBalancer
     service.beta.kubernetes.io/azure-load-balancer-internal: "true"`;
 
 /**
- * By the name of an annotation of the Service: its value in YAML, and what happens without it. The sources are
- * "Connections time out for requests from a target to its load balancer" in the troubleshooting guide of AWS for Network
- * Load Balancers, and `ServiceAnnotationILBAllowGlobalAccess` in Google's cloud provider for Kubernetes.
+ * The annotations of the Service that let all clusters reach it. Each has its value in YAML, and what happens without
+ * it. The sources are "Connections time out for requests from a target to its load balancer" in the troubleshooting
+ * guide of AWS for Network Load Balancers, and `ServiceAnnotationILBAllowGlobalAccess` in Google's cloud provider for
+ * Kubernetes.
  */
 export const REACH_ANNOTATIONS = {
   'service.beta.kubernetes.io/aws-load-balancer-target-group-attributes': {

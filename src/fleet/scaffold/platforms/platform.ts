@@ -21,7 +21,7 @@ export interface PlatformScaffold {
   canUse(store: StoreAddress): boolean;
   /** Whether `init` may choose it for this URL. Absent if any will do. */
   suitsUrl?(target: DeploymentTarget): boolean;
-  /** For the error if it does not suit. */
+  /** What the platform needs, for the error if it does not suit. */
   readonly needs: string;
   /** Paths of the package that a project has in `postern/`. The first tells it from other platforms for its store. */
   readonly copies: readonly string[];
@@ -37,7 +37,7 @@ export interface PlatformScaffold {
   readonly isCentral: boolean;
   /** The files that configure it, by name: the template in the package, and how to fill it. */
   readonly files: Readonly<Record<string, readonly [string, (template: string, values: ProjectValues) => string]>>;
-  /** From a new project to a function that answers. */
+  /** Lists the steps from a new project to a function that answers. */
   steps(values: ProjectValues): readonly SetupStep[];
   /** The same by a script that also sets up GitHub for Flux or Argo CD. `undefined` if the store has no such script. */
   setup?(values: ProjectValues): readonly SetupStep[] | undefined;

@@ -6,12 +6,18 @@ export const SET_URL =
   'write the address that it prints into postern.yaml, as `url`, or give it to `postern connect --url`';
 
 export const BUILD_FLAGS = '--file postern/Dockerfile --build-arg BUILT=postern --tag "$IMAGE" --push .';
-/** It replaces an earlier `image`, so that the step can be repeated. `sed -i` differs between Linux and macOS. */
+/**
+ * The command that sets `image` in postern.yaml. It replaces an earlier one, so that it can be repeated. `sed -i`
+ * differs between Linux and macOS.
+ */
 export const SET_IMAGE = `{ grep -v '^image:' postern.yaml; echo "image: $IMAGE"; } > .postern/edited && mv .postern/edited postern.yaml`;
 export const LACKS_IMAGE =
   'this postern is not a release, so it has no image, and this step builds one: set IMAGE to a <registry>/postern:<tag> that clusters can pull';
 
-/** None for a release. A project with a branch has senders, which need the image too. */
+/**
+ * Lists the steps that build the image: none for a release. A project with a branch has senders, which need the image
+ * too.
+ */
 export function imageSteps({ image, branch }: ProjectValues): readonly SetupStep[] {
   if (image !== undefined) return [];
   return [[`docker build ${BUILD_FLAGS}${branch ? ` && ${SET_IMAGE}` : ''}`, LACKS_IMAGE]];

@@ -15,7 +15,10 @@ const PATHS: Readonly<Record<string, string>> = {
   'pre-commit': '.githooks/pre-commit',
 };
 
-/** By their paths in the project; those of other platforms too. `source` is the folder of the package. */
+/**
+ * Renders the older templates by their paths in the project, those of other platforms too. `source` is the folder of
+ * the package.
+ */
 export async function olderTemplates(
   source: string,
   { tool }: PlatformScaffold,

@@ -20,7 +20,10 @@ interface Evidence {
   readonly isCentralChart: boolean;
 }
 
-/** Only a store that its platform cannot use, such as a bucket in place of a folder, gives a project another one. */
+/**
+ * Finds the platform that a project has. Only a store that its platform cannot use, such as a bucket in place of a
+ * folder, gives a project another one.
+ */
 export function presentPlatform(
   target: DeploymentTarget,
   { folder, record, workflow, isCentralChart }: Evidence,

@@ -15,7 +15,7 @@ import { runningCentralChart, runningLambdaUnseals } from './running-names.ts';
 
 export interface Present extends Pick<TemplateRecord, 'templates' | 'unmerged'> {
   readonly platform: PlatformScaffold;
-  /** For the templates of this version. */
+  /** The values for the templates of this version. */
   readonly values: ProjectValues;
 }
 

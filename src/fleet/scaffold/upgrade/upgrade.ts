@@ -22,7 +22,7 @@ import { type Present, readPresentProject } from './present.ts';
 import { imageWarning, publicUrlWarning, reachWarning } from './warnings.ts';
 
 export interface MergedFile {
-  /** From the project. */
+  /** The path, relative to the project. */
   readonly path: string;
   /** A line for each setting whose value has changed, and for each step of the user that runs at another time. */
   readonly changes: readonly string[];

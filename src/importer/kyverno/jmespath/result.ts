@@ -13,15 +13,13 @@ import { DYN, type IrExpr, type OptionalValue, type Type } from '../../ir/types.
 import { perBranch, satisfies, valueOrElse } from '../../ir/value.ts';
 
 export interface QueryResult extends OptionalValue {
-  /**
-   * No key on its path is missing. Operators and functions read a missing key as null; a whole variable fails on it.
-   */
+  /** Holds if no key on its path is missing. Operators and functions read one as null; a whole variable fails on it. */
   readonly found: IrExpr;
-  /** No function got an argument that it refuses. */
+  /** Holds if no function got an argument that it refuses. */
   readonly valid: IrExpr;
   /** The members of a multi-select list. */
   readonly members?: readonly QueryResult[];
-  /** Of `&&` and `||`: whether the result counts as true, in a shorter form. */
+  /** A shorter form of the test whether the result of `&&` or `||` counts as true. */
   readonly truth?: IrExpr;
 }
 

@@ -17,7 +17,7 @@ export type IsListed = (text: IrExpr) => IrExpr;
 
 /** What a control demands of one field. A control with several fields has several of these, with the same name. */
 export interface PodSecurityControl {
-  /** As in `controlName` of an exclusion. */
+  /** Its name, as in `controlName` of an exclusion. */
   readonly name: string;
   /** Whether the field is in the spec of the Pod, in each container, or in both. */
   readonly place: 'pod' | 'container' | 'both';

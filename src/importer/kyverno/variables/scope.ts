@@ -27,7 +27,7 @@ export interface VariableScope extends RuleView {
   readonly failsOpen: boolean;
   /** The ConfigMap that becomes the params, by `namespace/name`. It has at most one, and context.ts fills it. */
   readonly configMaps: Map<string, JsonObject>;
-  /** No ConfigMap becomes the params. */
+  /** Whether ConfigMaps are looked up, so that none becomes the params. */
   readonly looksUpConfigMaps?: boolean | undefined;
   /** The CustomResourceDefinitions that were given. */
   readonly definitions: readonly JsonObject[];

@@ -15,7 +15,7 @@ import { computed, fromJson, type RegoValue } from '../values/value.ts';
  */
 export interface Builtin {
   readonly arity: number;
-  /** At most one solution. Throws `Unsupported`. */
+  /** Translates a call, which has at most one solution. Throws `Unsupported`. */
   readonly translate: (args: readonly RegoValue[], note: NoteDifference) => Flow<RegoValue>;
 }
 

@@ -18,7 +18,7 @@ export interface RegoEvaluator {
   readonly note: NoteDifference;
   /** The arrays and sets of constants that got a name, in the order in which that happened. */
   readonly namedConstants: Map<RegoValue, string>;
-  /** By whole name, the rules and functions that have had a result. */
+  /** The rules and functions that have had a result, by their whole names. */
   readonly usedRules: Map<string, UsedRule>;
   /** The solutions of a body. `results` are the terms that are evaluated in each of them. */
   solve(body: RegoBody, scope: RegoScope, results: readonly RegoTerm[]): Flow<RegoScope>;

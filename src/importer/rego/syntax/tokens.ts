@@ -5,14 +5,14 @@ import { type RegoLine, withRegoLine } from './ast.ts';
 
 export interface RegoToken {
   readonly kind: 'name' | 'number' | 'string' | 'symbol' | 'end';
-  /** As written: a string has its quotes. */
+  /** The token as written: a string has its quotes. */
   readonly text: string;
   readonly line: number;
   /** What stands between it and the token before: `a[0]` is a reference, but `a [0]` is two terms. */
   readonly gap: 'none' | 'space' | 'line';
 }
 
-/** In characters, for one module. */
+/** The most characters of one module. */
 export const MAX_LENGTH = 256 * 1024;
 /** How deep terms and bodies may nest. It keeps every later pass within the stack. */
 export const MAX_REGO_DEPTH = 100;

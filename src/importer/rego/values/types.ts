@@ -11,7 +11,7 @@ import { buildComparison, or } from '../../ir/logic.ts';
 import { BOOL, DOUBLE, DYN, INTEGER, type IrExpr, listType, STRING, type Type } from '../../ir/types.ts';
 import { rootOf } from '../flow/measure.ts';
 
-/** In the order in which Rego sorts values of different types. Sets come last, but no value of CEL is one. */
+/** The types, in the order in which Rego sorts their values. Sets come last, but no value of CEL is one. */
 export const KINDS = ['null', 'bool', 'number', 'string', 'list', 'map'] as const;
 export type Kind = (typeof KINDS)[number];
 

@@ -11,8 +11,8 @@ export function unwrapPointer(fields: JsonObject): JsonObject {
 }
 
 /**
- * In format 1 a canary has a `percent` and names no clusters. This number from 0 to 99 chooses them. It only depends on the name, so a
- * cluster stays in a share that grows.
+ * Returns a cluster's number from 0 to 99, by which a canary of format 1 chooses its `percent` of the clusters. It only
+ * depends on the name, so a cluster stays in a share that grows.
  */
 export function shareOf(name: string): number {
   let hash = 0;

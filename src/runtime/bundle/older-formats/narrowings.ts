@@ -4,7 +4,7 @@
  */
 import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 
-/** From the fields of a cluster to those that are stored. */
+/** Moves the narrowings of a cluster's routings to where they are stored. */
 export function withNarrowingsApart(cluster: JsonObject): JsonObject {
   const narrowings: Record<string, JsonObject> = {};
   const routings = objectsAt(cluster, 'routings').map((routing) => {

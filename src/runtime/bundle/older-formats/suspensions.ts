@@ -4,7 +4,7 @@
  */
 import { type JsonObject, objectAt } from '#engine/values';
 
-/** From the fields of a cluster to those that are stored. */
+/** Moves a cluster's suspensions into `connection`, where they are stored. */
 export function withSuspensionsApart({ suspensions, ...cluster }: JsonObject): JsonObject {
   return suspensions ? { ...cluster, connection: { ...objectAt(cluster, 'connection'), suspensions } } : cluster;
 }

@@ -11,7 +11,7 @@ import { type ClusterState, freshAt, isFailing } from './state.ts';
 
 /** Time limits in milliseconds. Both count from the start of the wait, so they do not add up. */
 export interface Patience {
-  /** For the first round trip: the cluster's document and its channel. */
+  /** The wait for the first round trip: the cluster's document and its channel. */
   readonly documentsMs: number;
   readonly snapshotMs: number;
 }

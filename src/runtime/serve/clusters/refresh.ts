@@ -34,7 +34,7 @@ export interface RefreshParts extends PrefetchParts {
   readonly onConfirmed: (name: string) => void;
 }
 
-/** None of these rejects. */
+/** Keeps the clusters' states current. No method rejects. */
 export interface Refresh extends Pick<Prefetch, 'noteReview'> {
   /**
    * Renews a state by the head of the store, and reads its snapshot if that is due. Resolves to whether the state is

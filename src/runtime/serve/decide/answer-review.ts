@@ -52,9 +52,9 @@ export interface AnswerInput {
   readonly work: Work;
   readonly source?: FactSource;
   readonly images?: ImageSource | undefined;
-  /** With a live `source`: the cluster's routings, which show the permissions that it needs. */
+  /** The cluster's routings, which show the permissions that a live `source` needs. */
   readonly routings?: RoutingScopes | undefined;
-  /** In place of `source`, for a cluster with snapshots. */
+  /** Decides in place of `source`, for a cluster with snapshots. */
   readonly bySnapshot?: ((question: EvaluationInput) => Promise<SnapshotDecision>) | undefined;
   /** What the API server's authorizers have answered before this call. */
   readonly carriedAccess?: ((request: AdmissionRequest) => Facts['access']) | undefined;

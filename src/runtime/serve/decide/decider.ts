@@ -45,7 +45,7 @@ export interface ReviewTask extends EngineChoice {
   readonly digest: string;
   /** Absent for a cluster whose document names no facts. */
   readonly facts?: FactsReference;
-  /** For a cluster with facts. They show which permissions are needed to read those. */
+  /** The routings of a cluster with facts. They show which permissions are needed to read those. */
   readonly routings?: RoutingScopes;
   /** Milliseconds until the answer must be there. */
   readonly budgetMs: number;
@@ -116,7 +116,7 @@ export interface DeciderOptions extends Pick<PlatformLimits, 'memoryBytes' | 'ma
   readonly credentials?: RegistryCredentials | undefined;
   /** Whether reviews may wait for each other's requests to registries. */
   readonly sharesRequests?: boolean;
-  /** In place of the platform's `fetch`. */
+  /** Replaces the platform's `fetch`. */
   readonly registryFetch?: RegistryFetch;
 }
 

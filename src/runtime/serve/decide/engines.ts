@@ -49,7 +49,7 @@ export interface Engines {
   readonly attestors: CompiledPolicies['attestors'];
   /** Returns the engine for a call, cached. `now`, in milliseconds since the epoch, decides which exceptions hold. */
   engineFor(choice: EngineChoice, now: number): EntryEngine;
-  /** Throws `BundleError` when any part of the bundle cannot run. */
+  /** Checks that each part of the bundle can run. Throws `BundleError` otherwise. */
   check(): void;
   /** Does ahead of time what the first reviews of a cluster would wait for. Never throws. */
   prepare(choice: EngineChoice, now: number): void;

@@ -24,7 +24,7 @@ export interface SnapshotUse {
   readonly awaited?: {
     /** The present snapshot has every change before this time, in milliseconds since the epoch. 0 if unknown. */
     readonly completeUntil: number;
-    /** If no newer one comes within this time, nothing has changed. */
+    /** The sender's promise: if no newer snapshot comes within this time, nothing has changed. */
     readonly delayMs?: number | undefined;
     /**
      * Whether the API server may be asked to repeat the call (`review/repeat-call.ts`). Not if the policies verify

@@ -54,7 +54,7 @@ export interface SnapshotSource extends FactSource {
 export interface StoredFacts {
   readonly reference: FactsReference;
   readonly snapshot: Snapshot | undefined;
-  /** By the name of a source: an earlier snapshot that has a newer state of it. */
+  /** An earlier snapshot that has a newer state of a source, by that source's name. */
   readonly kept?: ReadonlyMap<string, Snapshot | undefined> | undefined;
   readonly now: number;
 }

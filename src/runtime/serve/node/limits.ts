@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { DEFAULT_MEMORY_BYTES } from '../decide/memory.ts';
 
 export interface MachineLimits {
-  /** Can be a fraction. */
+  /** The number of cores, which can be a fraction. */
   readonly cores: number;
   readonly memoryBytes: number;
 }

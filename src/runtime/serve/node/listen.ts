@@ -30,7 +30,7 @@ export interface ListenOptions {
 export interface Tls {
   readonly cert: string;
   readonly key: string;
-  /** With it, reviews need a client certificate that one of these authorities has signed. */
+  /** The authorities for client certificates. With it, reviews need a certificate that one of them has signed. */
   readonly ca?: string;
 }
 

@@ -23,7 +23,7 @@ export interface Claim {
   readonly cluster: Cluster;
   readonly key: string;
   readonly access: Access;
-  /** From a header: keys of the cluster's retired routings, of which one may name the bundle. Not yet verified. */
+  /** Keys of the cluster's retired routings from a header, of which one may name the bundle. Not yet verified. */
   readonly retired: readonly string[];
 }
 

@@ -88,7 +88,7 @@ export interface ReviewLogRecord extends Partial<ReviewSubject>, TraceIds {
   readonly seconds: number;
   /** The parts of `seconds` in which it waited. Absent if it did not. */
   readonly waited?: Waited;
-  /** Of a review below the log level: the share of such reviews that is logged. */
+  /** The share of such reviews that is logged, for a review below the log level. */
   readonly sampled?: number;
 }
 

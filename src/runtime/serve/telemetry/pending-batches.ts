@@ -25,15 +25,15 @@ export interface PendingBatch {
   dropped: number;
   /** How many reviews each policy has matched. After a write it stays with 0, so that its next match is no news. */
   readonly matched: Map<string, number>;
-  /** By everything that tells violations apart. */
+  /** The violations, by everything that tells them apart. */
   violations: Map<string, Violation>;
   /** Characters of the keys of `violations`. */
   textLength: number;
-  /** It has a violation, a policy's first match, or the dropped violations of a batch that was not written. */
+  /** Whether it has a violation, a policy's first match, or the dropped violations of a batch that was not written. */
   hasNews: boolean;
-  /** It has a policy's first match, or a violation not known to be in the store. */
+  /** Whether it has a policy's first match, or a violation not known to be in the store. */
   hasNewRecord: boolean;
-  /** It has such a violation. Only then is it written in a crowded hour. */
+  /** Whether it has a violation not known to be in the store. Only then is it written in a crowded hour. */
   hasNewViolation: boolean;
   /** When the last batch was taken, whether or not the store then accepted it. */
   writtenAt: number;

@@ -7,14 +7,14 @@ import { type RestResponse, TransferTimeout } from './transfer.ts';
 
 export interface StoreCall {
   readonly operation: 'get' | 'put' | 'list';
-  /** For a listing, the prefix. */
+  /** The object's key, or the prefix of a listing. */
   readonly key: string;
 }
 
 /** A proxy can answer with a whole page, and Azure's login lists each source that it has tried. */
 const MAX_DETAIL_LENGTH = 1_000;
 
-/** For a response that the call cannot use. */
+/** Builds the error for a response that the call cannot use. */
 export function responseError(protocol: StoreProtocol, call: StoreCall, response: RestResponse): StoreError {
   const { status, headers } = response;
   const { kind, message } = protocol.parseFailure(response);
@@ -32,7 +32,7 @@ export function responseError(protocol: StoreProtocol, call: StoreCall, response
   return new StoreUnavailable(explain(reason), retryForStatus(status, headers['retry-after']));
 }
 
-/** For a request without a whole response. */
+/** Builds the error for a request without a whole response. */
 export function transferError({ service }: StoreProtocol, call: StoreCall, cause: unknown): StoreError {
   if (cause instanceof StoreError) return cause;
 

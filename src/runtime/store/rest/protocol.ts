@@ -3,7 +3,7 @@ import type { RestRequest, RestResponse } from './transfer.ts';
 
 export interface ListingPage {
   readonly objects: readonly { readonly name: string; readonly etag: string }[];
-  /** Empty on the last page. */
+  /** The cursor for the next page. Empty on the last. */
   readonly cursor: string;
 }
 
@@ -12,7 +12,7 @@ export type FailureKind = 'missing-object' | 'missing-bucket' | 'conflict' | 'ot
 
 /** Names and prefixes are whole: they begin with the prefix of the store. */
 export interface StoreProtocol {
-  /** For errors: the service, the bucket, the roles that allow reads and writes, and how to sign in. */
+  /** The words for errors: the service, the bucket, the roles that allow reads and writes, and how to sign in. */
   readonly service: string;
   readonly bucket: string;
   readonly roles: { readonly read: string; readonly write: string };
@@ -22,7 +22,7 @@ export interface StoreProtocol {
   readonly etagPattern: RegExp;
 
   getRequest(name: string, ifNoneMatch: string | undefined): RestRequest;
-  /** Without an etag, the object must not exist yet. */
+  /** Builds a conditional write. Without an etag, the object must not exist yet. */
   putRequest(name: string, body: Uint8Array, ifMatch: string | undefined): RestRequest;
   listRequest(prefix: string, cursor: string): RestRequest;
 

@@ -13,9 +13,11 @@ export type Login = () => Promise<AccessToken>;
 export interface TokenCache {
   /** Requests at the same time share one login. One that failed is not kept. */
   get(): Promise<string>;
-  /** For a token that the store has refused. */
+  /** Forgets a token that the store has refused. */
   clear(): void;
-  /** For a token that lacks a permission: the credentials may have changed. It stays in use until a login succeeds. */
+  /**
+   * Doubts a token that lacks a permission: the credentials may have changed. It stays in use until a login succeeds.
+   */
   doubt(): void;
 }
 

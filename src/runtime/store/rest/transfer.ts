@@ -17,7 +17,7 @@ export interface RestResponse {
 }
 
 export interface TransferLimits {
-  /** For a request without bodies. Each body adds time for its size. */
+  /** The time for a request without bodies. Each body adds time for its size. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
   /** Throws if a response with this status may not have so many bytes. */
