@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { moveChannel, publish, storeBundle } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
 import { memoryStore } from '#runtime/store/memory.ts';
@@ -135,7 +135,6 @@ async function watchedApp({ verifiesImages = true, ...options } = {}) {
     return real.decide(task);
   }
   async function get(key, getOptions) {
-    await new Promise((resolve) => setTimeout(resolve, 5));
     await seen.beforeRead?.();
     seen.events.push('read');
     return inner.get(key, getOptions);
@@ -166,6 +165,13 @@ it.each([
   if (row.revokes) await putCluster(app.store, 'prod', ['another']);
   app.tick(3_600);
   app.events.length = 0;
+
+  // A read waits for a decision that should begin without it, and otherwise leaves time for a wrong one.
+  const hasDecided = () => expect(app.events).toContain('decision');
+  app.beforeRead = () =>
+    row.first === 'decision'
+      ? vi.waitFor(hasDecided, { interval: 1, timeout: 5_000 })
+      : new Promise((done) => setTimeout(done, 5));
 
   expect(await resultOf(app.post(row.path ?? VALIDATE, review()))).toMatch(row.result);
   expect(app.events[0]).toBe(row.first);
