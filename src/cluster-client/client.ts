@@ -127,3 +127,8 @@ export function referenceOf(object: JsonObject): ObjectReference {
 export function referenceText({ kind, namespace, name }: ObjectReference): string {
   return `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
 }
+
+/** Returns the `referenceText` of an object, which also serves as its key. */
+export function objectReferenceText(object: JsonObject): string {
+  return referenceText(referenceOf(object));
+}

@@ -5,6 +5,7 @@ export {
   type DiscoveredResource,
   KUBE_SYSTEM,
   type ObjectReference,
+  objectReferenceText,
   type Query,
   referenceOf,
   referenceText,

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { isObject, type JsonObject, objectAt, objectsAt, parseJson, stringAt, stringifyJson } from '#engine/values';
 import { collectionPath } from '#runtime/facts';
-import { type ClusterClient, type ObjectReference, type Query, referenceOf, referenceText } from './client.ts';
+import { type ClusterClient, type ObjectReference, objectReferenceText, type Query, referenceOf } from './client.ts';
 import { ClusterError, isRefusedByRbac, isUnknownPath } from './cluster-error.ts';
 import { clusterInfo } from './cluster-info.ts';
 import { readContextCredentials, readContextEndpoint } from './credentials.ts';
@@ -41,23 +41,25 @@ export function kubectlClient(io: ClientIo, context: string): ClusterClient {
     delete: async (references) =>
       void (await write(io, context, ['delete', '--ignore-not-found'], references.map(stubOf))),
     async apply(objects) {
-      const versions = new Map(objects.map((one) => [keyOf(one), stringAt(one, 'metadata', 'resourceVersion')]));
+      const versions = new Map(
+        objects.map((one) => [objectReferenceText(one), stringAt(one, 'metadata', 'resourceVersion')]),
+      );
       const present = await get(objects.map(referenceOf));
       const manager = managerFor(present);
 
       for (const existing of present) {
-        const [patch, version] = [ownershipPatch(existing, manager), versions.get(keyOf(existing))];
+        const [patch, version] = [ownershipPatch(existing, manager), versions.get(objectReferenceText(existing))];
         if (!patch) continue;
         const args = ['patch', '--type=merge', '--output=json', `--patch=${stringifyJson(atVersion(patch, version))}`];
         const [patched] = objectsIn(await write(io, context, args, [stubOf(referenceOf(existing))]));
-        if (version) versions.set(keyOf(existing), stringAt(patched, 'metadata', 'resourceVersion'));
+        if (version) versions.set(objectReferenceText(existing), stringAt(patched, 'metadata', 'resourceVersion'));
       }
 
       await write(
         io,
         context,
         [...APPLY, `--field-manager=${manager}`],
-        objects.map((one) => atVersion(withLastApplied(atVersion(one, '')), versions.get(keyOf(one)))),
+        objects.map((one) => atVersion(withLastApplied(atVersion(one, '')), versions.get(objectReferenceText(one)))),
       );
     },
     async checkRights(objects) {
@@ -172,10 +174,6 @@ function queryArguments({ resource, namespace, name, selector }: Query): readonl
     ...(name === undefined ? [] : [`--field-selector=${nameSelector(name)}`]),
     ...(selector ? [`--selector=${selector}`] : []),
   ];
-}
-
-function keyOf(object: JsonObject): string {
-  return referenceText(referenceOf(object));
 }
 
 /** With this `resourceVersion`, or without any. */

@@ -9,8 +9,7 @@
 
 import { MINUTE_MS, timeSince } from '#engine/values';
 import { connectionOf, type Fleet, formatsOf } from '#fleet/operations/for-sender.ts';
-import type { Cluster } from '#runtime/bundle';
-import { FIRST_FORMAT } from '#runtime/bundle';
+import { type Cluster, FIRST_FORMAT } from '#runtime/bundle';
 import type { Readers } from '#snapshots';
 
 /** How long an answer of the function is used. It is a billed call. */

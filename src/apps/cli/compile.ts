@@ -1,8 +1,7 @@
 /** `postern compile`: makes a bundle of policies, bindings, params and custom resource definitions. */
 
 import { compileSources, readManifests, writeWhole } from '#authoring/files';
-import type { ExitCode, Io } from '#authoring/output';
-import { plain, printDiagnostics } from '#authoring/output';
+import { type ExitCode, type Io, plain, printDiagnostics } from '#authoring/output';
 import type { Manifest } from '#compiler/manifest';
 import type { Diagnostic } from '#engine/diagnostics';
 import { allPolicies } from '#engine/policy';

@@ -11,8 +11,7 @@ import {
   spanToFilePosition,
   withExpiryDate,
 } from '#authoring/output';
-import type { Diagnostic, Source } from '#engine/diagnostics';
-import { InputError } from '#engine/diagnostics';
+import { type Diagnostic, InputError, type Source } from '#engine/diagnostics';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { plural } from '#engine/values';
 import { namespacesWithoutPolicies } from '#fleet/operations/documents/connection.ts';

@@ -1,7 +1,6 @@
 /** A condition of an exception that limits the values of `containers`, and so leaves those of init and ephemeral containers open. */
 
-import type { PolicyDocument } from '#compiler/compile';
-import { queryExpressions } from '#compiler/compile';
+import { type PolicyDocument, queryExpressions } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
 import { CONTAINER_LISTS } from '#engine/policy';
 import { objectsAt, stringAt } from '#engine/values';

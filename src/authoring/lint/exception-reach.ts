@@ -2,8 +2,7 @@
 
 import { someOf } from '#authoring/output';
 import { couldMatch } from '#authoring/simulate';
-import type { PolicyDocument } from '#compiler/compile';
-import { queryExpressions } from '#compiler/compile';
+import { type PolicyDocument, queryExpressions } from '#compiler/compile';
 import { listsReadBy } from '#compiler/compile/exceptions/allowed-values.ts';
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CompiledPolicies, type CompiledValidatingPolicy, checkOf, exceptsCheck } from '#engine/policy';

@@ -6,8 +6,7 @@
 import { assumedCluster, buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { BARE_POD, listPodVariants, wrapTemplate } from '#authoring/simulate/samples';
 import { queryExpressions } from '#compiler/compile';
-import type { AdmissionRequest } from '#engine/kubernetes';
-import { POD_KIND, WORKLOAD_KINDS } from '#engine/kubernetes';
+import { type AdmissionRequest, POD_KIND, WORKLOAD_KINDS } from '#engine/kubernetes';
 import {
   admit,
   type CompiledPolicies,

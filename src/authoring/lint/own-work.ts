@@ -4,8 +4,7 @@
  */
 
 import { buildRequest, clusterKindsFor } from '#authoring/simulate';
-import type { PolicyDocument } from '#compiler/compile';
-import { queryExpressions } from '#compiler/compile';
+import { type PolicyDocument, queryExpressions } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CompiledPolicies, type CompiledValidatingPolicy, viewOf, withoutGroups } from '#engine/policy';
 import { OWN_REQUESTS, type OwnRequest } from './own-requests.ts';

@@ -5,11 +5,9 @@
 
 import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { BARE_POD, listPodVariants, usualImages, wrapTemplate } from '#authoring/simulate/samples';
-import type { PolicyDocument } from '#compiler/compile';
-import { queryExpressions } from '#compiler/compile';
+import { type PolicyDocument, queryExpressions } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
-import type { AdmissionRequest } from '#engine/kubernetes';
-import { WORKLOAD_KINDS } from '#engine/kubernetes';
+import { type AdmissionRequest, WORKLOAD_KINDS } from '#engine/kubernetes';
 import { type CompiledPolicies, type Decision, viewOf, withoutGroups } from '#engine/policy';
 import { groupsOf, type JsonObject, objectAt, once } from '#engine/values';
 import { TEAM_NAMESPACE } from './own-requests.ts';

@@ -11,8 +11,7 @@ import {
   resourceCovers,
   WORKLOAD_KINDS,
 } from '#engine/kubernetes';
-import type { CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
+import { allPolicies, type CompiledMutatingPolicy, type CompiledPolicies } from '#engine/policy';
 import { editAt, isList, isObject, type Json, type JsonObject } from '#engine/values';
 import { requirementsOf } from '#engine/webhook';
 

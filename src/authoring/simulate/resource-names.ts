@@ -1,8 +1,7 @@
 /** The resources of kinds that are neither stable built-in ones nor defined by a CustomResourceDefinition at hand. */
 
 import { type NamedRule, resourceCovers, splitResource } from '#engine/kubernetes';
-import type { CompiledPolicies } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
+import { allPolicies, type CompiledPolicies } from '#engine/policy';
 
 export interface ResourceName {
   readonly resource: string;

@@ -6,30 +6,28 @@
 import { type Outline, outlineOf, partEvaluator } from '#engine/cel';
 import type { EncodedExpression } from '#engine/cel/runtime.ts';
 import { type AdmissionRequest, excludedFromPolicies, type Status } from '#engine/kubernetes';
-import type {
-  Answer,
-  CompiledBinding,
-  CompiledPolicies,
-  Decision,
-  ExceptedMutation,
-  Facts,
-  Outcome,
-  Phase,
-} from '#engine/policy';
 import {
+  type Answer,
   admit,
   allPolicies,
   attributesOf,
   CannotDecide,
+  type CompiledBinding,
+  type CompiledPolicies,
   type CompiledPolicy,
   collectParams,
+  type Decision,
   type EvaluatedCode,
+  type ExceptedMutation,
+  type Facts,
   factsReader,
   labelReader,
   languageOf,
   loadPolicies,
   type MatchSubject,
+  type Outcome,
   PER_CALL_LIMIT,
+  type Phase,
   PLAIN_SLOT,
   SLOTS,
 } from '#engine/policy';

@@ -1,5 +1,4 @@
-export type { LoopTurn, Part } from '#engine/cel';
-export { formatCelValue } from '#engine/cel';
+export { formatCelValue, type LoopTurn, type Part } from '#engine/cel';
 export { type CoveredCondition, type CoveredExpression, createCoverage } from './coverage.ts';
 export { type Application, createExplainer, type Explainer } from './explainer.ts';
 export type { ExpressionRun } from './runs.ts';

@@ -2,8 +2,7 @@
 import type { Part } from '#engine/cel';
 import type { CelError, Value } from '#engine/cel/runtime.ts';
 import { type DiffOperation, diff } from '#engine/jsonpatch';
-import type { DecisionRecord, EvaluatedCode, Outcome } from '#engine/policy';
-import { SLOTS } from '#engine/policy';
+import { type DecisionRecord, type EvaluatedCode, type Outcome, SLOTS } from '#engine/policy';
 import { isObject, type JsonObject, unbounded } from '#engine/values';
 import type { PolicyExpression } from './expressions.ts';
 

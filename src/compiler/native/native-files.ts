@@ -5,8 +5,7 @@
 
 import { lowestVersion, whyNotNative } from '#compiler/compile';
 import { minorOf } from '#engine/kubernetes';
-import type { CompiledPolicies } from '#engine/policy';
-import { allPolicies, type CompiledPolicy } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, type CompiledPolicy } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import { nativeManifestsOf } from './manifests.ts';
 import { mutationWithExceptions, withConditionsOf, withExceptions } from './with-exceptions.ts';

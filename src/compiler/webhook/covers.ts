@@ -8,8 +8,7 @@
  * In doubt a binding counts as not covered. A wrong "no" costs a sync, but a wrong "yes" lets requests bypass a policy.
  */
 
-import type { CompiledPolicies, Phase } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, type Phase } from '#engine/policy';
 import { coversRule, digestOfChecks, mergeRules, policiesOfEntry } from '#engine/webhook';
 import { needOtherConversions } from './conversions.ts';
 import { boundIn, type PolicyWithBinding } from './entries.ts';

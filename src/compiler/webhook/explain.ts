@@ -32,8 +32,7 @@ import {
   type ServedResource,
 } from '#engine/policy';
 import { type JsonObject, objectAt, unbounded } from '#engine/values';
-import type { Webhook, WebhookConfiguration } from '#engine/webhook';
-import { requirementsOf } from '#engine/webhook';
+import { requirementsOf, type Webhook, type WebhookConfiguration } from '#engine/webhook';
 import { PREFILTER } from './parts.ts';
 
 /** What the API server does with one webhook for the request. In this file, an entry is an item of `webhooks`. */

@@ -8,8 +8,7 @@
 
 import type { Diagnostic } from '#engine/diagnostics';
 import type { FieldPath } from '#engine/kubernetes';
-import type { CompiledPolicies, Phase } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, type Phase } from '#engine/policy';
 import { encodeBase64, encodeUtf8, memo, memoFor } from '#engine/values';
 import type { ClientConfig, ServiceReference, Webhook, WebhookConfiguration } from '#engine/webhook';
 import { CACHED_ENTRIES, type Caller, callerText, policiesOfEntry } from '#engine/webhook';

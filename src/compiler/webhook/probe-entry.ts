@@ -10,8 +10,7 @@
  * object.
  */
 import type { JsonObject } from '#engine/values';
-import type { Webhook } from '#engine/webhook';
-import { PROBE } from '#engine/webhook';
+import { PROBE, type Webhook } from '#engine/webhook';
 import { clientConfig, type WebhookAddress } from './generate.ts';
 import { DEFAULT_TIMEOUT_SECONDS } from './routing.ts';
 

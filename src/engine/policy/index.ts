@@ -21,8 +21,7 @@ export type {
   PolicyClass,
 } from './compiled/format.ts';
 export { type EvaluatedCode, languageOf, loadPolicies } from './compiled/load-policies.ts';
-export type { PolicySet } from './compiled/policy-set.ts';
-export { withDataOf } from './compiled/policy-set.ts';
+export { type PolicySet, withDataOf } from './compiled/policy-set.ts';
 export {
   activeExceptions,
   CLUSTERS_ANNOTATION,

@@ -3,8 +3,7 @@
  * (gatekeeper-audit.ts).
  */
 
-import type { JsonObject } from '#engine/values';
-import { HOUR_MS } from '#engine/values';
+import { HOUR_MS, type JsonObject } from '#engine/values';
 
 /** A stored object, with what the comparison needs of its metadata. */
 export interface StoredObject {

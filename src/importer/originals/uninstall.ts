@@ -1,8 +1,7 @@
 /** Says whether an old engine can be uninstalled. */
 
 import { someOf } from '#authoring/output';
-import type { CompiledPolicies } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
+import { allPolicies, type CompiledPolicies } from '#engine/policy';
 import { unique } from '../kinds.ts';
 import type { Settings } from '../kyverno/settings.ts';
 import { type ReadObject, unbundledParams } from './enforced.ts';

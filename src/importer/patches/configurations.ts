@@ -5,7 +5,8 @@
  * A configuration that touches an atomic or undeclared field fails even if it changes nothing, and that failure can
  * deny. So the walk follows the merge schemas, and a part that they do not show to be safe counts as a change.
  */
-import { type Expr as Cel, constantString } from '#engine/cel';
+import { listMembers } from '#compiler/compile/patches/written-patch.ts';
+import type { Expr as Cel } from '#engine/cel';
 import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { link, type MergeNode } from '#engine/merge';
 import { builtinSchema } from '#engine/merge/builtin-schema.ts';
@@ -82,7 +83,7 @@ function changesAt(place: Place, given: Cel, context: PathSurroundings): IrExpr 
 }
 
 function someFieldChanges({ field, typeName, schemas }: Place, value: Cel, context: PathSurroundings): IrExpr {
-  const members = membersOf(value);
+  const members = listMembers(value);
   // An empty one adds itself where it is missing.
   if (members.length === 0) return TRUE;
 
@@ -98,19 +99,6 @@ function someFieldChanges({ field, typeName, schemas }: Place, value: Cel, conte
     return changesAt(place, inner, context);
   });
   return or(...changes);
-}
-
-interface Member {
-  /** `undefined` for a key that is computed. */
-  readonly name: string | undefined;
-  readonly optional: boolean;
-  readonly value: Cel;
-}
-
-/** The fields of a struct, or the entries of a map. Any other expression has none. */
-function membersOf(expr: Cel): readonly Member[] {
-  if (expr.kind === 'struct') return expr.fields;
-  return expr.kind === 'map' ? expr.entries.map((entry) => ({ ...entry, name: constantString(entry.key) })) : [];
 }
 
 /** A valid object has each name once in these. With a name twice, as `env` allows, a loop over the list fails. */

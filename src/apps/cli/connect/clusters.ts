@@ -1,7 +1,6 @@
 /** `postern clusters`: the connected clusters and how they are connected. */
 
-import type { ExitCode } from '#authoring/output';
-import { table } from '#authoring/output';
+import { type ExitCode, table } from '#authoring/output';
 import { clusterNames, connectionSummary, readCluster } from '#fleet/operations';
 import { openProjectStore } from '#fleet/project';
 import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';

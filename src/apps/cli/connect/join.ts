@@ -2,13 +2,11 @@
 
 import { relative } from 'node:path';
 import { readPolicies } from '#authoring/check';
-import type { ExitCode, Io } from '#authoring/output';
-import { shellCommand } from '#authoring/output';
+import { type ExitCode, type Io, shellCommand } from '#authoring/output';
 import { kubectlClient, referenceOf, referenceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
-import type { Joined } from '#fleet/operations';
-import { declaredIn, joinCluster, manifestText, syncCommand, tokenSecretIn } from '#fleet/operations';
+import { declaredIn, type Joined, joinCluster, manifestText, syncCommand, tokenSecretIn } from '#fleet/operations';
 import {
   declareFields,
   deliveryTo,

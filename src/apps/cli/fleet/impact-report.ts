@@ -3,8 +3,7 @@
 import { workloadText } from '#authoring/check';
 import { markdownCell, oneLine, someOf } from '#authoring/output';
 import { cutUtf8, groupsOf, plural } from '#engine/values';
-import type { ClusterImpact } from '#fleet/operations';
-import { rolesCommand } from '#fleet/operations';
+import { type ClusterImpact, rolesCommand } from '#fleet/operations';
 import { EFFECT_WORDS, gapTexts, type ImpactRow, impactRows, impactSentences, omittedAuditsTexts } from '#fleet/report';
 
 export interface Impact {

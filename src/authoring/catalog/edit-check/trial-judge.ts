@@ -2,8 +2,7 @@
 
 import { type AssumedCluster, assumedCluster, decideThroughPhases, type Submission } from '#authoring/simulate';
 import { type Labels, NAMESPACE_NAME } from '#engine/kubernetes';
-import type { EvaluatedCode } from '#engine/policy';
-import { type CompiledPolicies, type Decision, notedExceptions, viewOf } from '#engine/policy';
+import { type CompiledPolicies, type Decision, type EvaluatedCode, notedExceptions, viewOf } from '#engine/policy';
 import { groupBy, type JsonObject, memoFor, stringAt } from '#engine/values';
 import { type Engine, loadEngine } from '#runtime/review';
 import type { TrialSituation } from './situations.ts';

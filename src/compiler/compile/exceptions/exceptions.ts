@@ -6,8 +6,7 @@
 import * as v from 'valibot';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { ExactVersion } from '#engine/kubernetes';
-import type { CompiledException, CompiledPolicies } from '#engine/policy';
-import { clusterSelectorOf } from '#engine/policy';
+import { type CompiledException, type CompiledPolicies, clusterSelectorOf } from '#engine/policy';
 import { described, readBy } from '#engine/schema';
 import { DAY_MS, HOUR_MS, stringAt, WEEK_MS } from '#engine/values';
 import type { PolicyDocument } from '../policy-document.ts';

@@ -3,8 +3,7 @@
 import { type Env, types } from '#engine/cel';
 import { type Diagnostic, spanAt } from '#engine/diagnostics';
 import { DEFAULT_VERSION, type ExactVersion, type FieldPath, fieldText, type VariableSpec } from '#engine/kubernetes';
-import type { CompiledExpression, CompiledVariable } from '#engine/policy';
-import { SLOTS } from '#engine/policy';
+import { type CompiledExpression, type CompiledVariable, SLOTS } from '#engine/policy';
 import { goQuote, goTrim } from '#engine/values';
 import type { PolicyDocument } from '../policy-document.ts';
 import {

@@ -7,8 +7,7 @@ import { types as celTypes, constantString, dottedNameOf, type Expr, partsOf, se
 import { linkNative, NEWEST_VERSION, type ObjectKind } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { link } from '#engine/merge';
-import type { CompiledBinding, CompiledPolicies } from '#engine/policy';
-import { allPolicies, type CompiledPolicy } from '#engine/policy';
+import { allPolicies, type CompiledBinding, type CompiledPolicies, type CompiledPolicy } from '#engine/policy';
 import { once } from '#engine/values';
 import { syntaxOf } from '../expressions/parse-expression.ts';
 import { listExactKinds } from '../kinds/exact-kinds.ts';

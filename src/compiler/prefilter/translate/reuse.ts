@@ -9,8 +9,7 @@
  */
 
 import type { Node } from '../tree/node.ts';
-import type { Translated } from './values.ts';
-import { SHORT_FORMS } from './values.ts';
+import { SHORT_FORMS, type Translated } from './values.ts';
 
 /** The result of translating one whole expression, with what that depended on. */
 export interface ExpressionTranslation {

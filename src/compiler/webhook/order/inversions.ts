@@ -47,9 +47,7 @@ export function inversionsIn(routing: RoutingOutline, compiled: CompiledPolicies
   return dependenciesIn(routing, compiled).filter(({ isInverted }) => isInverted);
 }
 
-/**
- * Lists the mutations that run at the wrong time: against the order of names, or too late for their selectors.
- */
+/** Lists the mutations that run at the wrong time: against the order of names, or too late for their selectors. */
 export function misplacedIn(routing: RoutingOutline, compiled: CompiledPolicies): readonly PolicyWithBinding[] {
   return [...inversionsIn(routing, compiled).map(({ second }) => second), ...lateSelectorsIn(routing, compiled)];
 }

@@ -2,8 +2,7 @@
 
 import { gzipSync } from 'node:zlib';
 import { InputError } from '#engine/diagnostics';
-import type { JsonObject } from '#engine/values';
-import { HOUR_MS } from '#engine/values';
+import { HOUR_MS, type JsonObject } from '#engine/values';
 import { auditKey, BundleError, type BundleStore, type Cluster, FIRST_FORMAT } from '#runtime/bundle';
 import { type Audit, auditIn } from '#runtime/report-schemas';
 import { reportSigners, returnIfUnusable, signedReport } from '../documents/reports.ts';

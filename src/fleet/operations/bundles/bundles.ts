@@ -1,6 +1,5 @@
 /** Reads bundles from the store. */
-import type { Bundle, BundleStore } from '#runtime/bundle';
-import { BundleError, bundleKey, decodeBundle, MAX_BUNDLE_BYTES } from '#runtime/bundle';
+import { type Bundle, BundleError, type BundleStore, bundleKey, decodeBundle, MAX_BUNDLE_BYTES } from '#runtime/bundle';
 
 /** A decoded bundle, with its gzipped bytes as the store has them. */
 export interface OpenBundle {

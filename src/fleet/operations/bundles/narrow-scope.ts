@@ -1,8 +1,7 @@
 /** Narrows the scope of a snapshot to the annotations, fields and looked-up objects that policies can read. */
 
 import { factsReadBy } from '#compiler/compile';
-import type { CompiledPolicies } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
+import { allPolicies, type CompiledPolicies } from '#engine/policy';
 import { groupBy, memoFor, stringAt, stringifyJson } from '#engine/values';
 import { type FactsScope, isEmptyScope, joinScopes, partOfLookup, scopeOf, VOLATILE_FIELDS } from '#runtime/facts';
 

@@ -8,12 +8,10 @@
  * 5. Remove what is no longer needed.
  */
 
-import type { ObjectReference } from '#cluster-client';
-import { referenceOf } from '#cluster-client';
+import { type ObjectReference, referenceOf } from '#cluster-client';
 import { isParamWatch, mayDenyFirstConfiguration } from '#compiler/native';
 import { hasRange } from '#engine/webhook';
-import type { Cluster } from '#runtime/bundle';
-import { FIRST_FORMAT } from '#runtime/bundle';
+import { type Cluster, FIRST_FORMAT } from '#runtime/bundle';
 import { PROBE_FORMAT } from '#runtime/review';
 import { changeLines } from '../diff/diff.ts';
 import { RENEW_CREDENTIALS } from '../diff/settings.ts';
@@ -22,8 +20,7 @@ import type { Fleet } from '../fleet.ts';
 import { configurationAsJson, installedIn, isVacated, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, joinReferences, refuseForeign } from '../objects/objects.ts';
 import { retryWhileDenied } from '../objects/suspend.ts';
-import type { ProbeFailure, ProbeResult } from '../observe/probe.ts';
-import { awaitServing, probeCluster, SETTLE_MS } from '../observe/probe.ts';
+import { awaitServing, type ProbeFailure, type ProbeResult, probeCluster, SETTLE_MS } from '../observe/probe.ts';
 import { explainProbeFailure } from '../observe/probe-cause.ts';
 import { observeSnapshot } from '../observe/snapshot.ts';
 import type { Plan } from '../plan/plan.ts';

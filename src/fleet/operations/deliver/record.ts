@@ -4,11 +4,9 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Cluster } from '#runtime/bundle';
-import { canonicalJson, clusterKey } from '#runtime/bundle';
+import { type Cluster, canonicalJson, clusterKey } from '#runtime/bundle';
 import { changeCluster } from '../documents/clusters.ts';
-import type { ClusterRecord } from '../documents/connection.ts';
-import { connectionOf, storedConnection } from '../documents/connection.ts';
+import { type ClusterRecord, connectionOf, storedConnection } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Installed } from '../objects/installed.ts';
 import { without } from '../without.ts';

@@ -4,8 +4,7 @@
  */
 
 import { relative } from 'node:path';
-import type { ObjectReference } from '#cluster-client';
-import { referenceOf } from '#cluster-client';
+import { type ObjectReference, referenceOf } from '#cluster-client';
 import type { JsonObject } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';
@@ -16,10 +15,8 @@ import { actionsOf, joinReferences, marked, NO_CHANGES, objectChanges } from '..
 import { hasUnmarkedRights } from '../objects/older-rights.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import type { WantedState } from '../render/wanted.ts';
-import type { FileChange } from './files.ts';
-import { exportedPath, fileChanges } from './files.ts';
-import type { SettingChange } from './settings.ts';
-import { settingChanges } from './settings.ts';
+import { exportedPath, type FileChange, fileChanges } from './files.ts';
+import { type SettingChange, settingChanges } from './settings.ts';
 import type { ClusterTarget, PresentState } from './sides.ts';
 
 export interface Changes {

@@ -2,8 +2,7 @@
 
 import { join } from 'node:path';
 import { referenceOf } from '#cluster-client';
-import type { JsonObject } from '#engine/values';
-import { objectAt } from '#engine/values';
+import { type JsonObject, objectAt } from '#engine/values';
 import type { FleetRouting } from '../bundles/routings.ts';
 import type { Exported } from '../gitops/folder.ts';
 import {

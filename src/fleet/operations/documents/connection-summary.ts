@@ -2,8 +2,7 @@
 
 import type { Cluster } from '#runtime/bundle';
 import { without } from '../without.ts';
-import type { Connection } from './connection.ts';
-import { connectionOf } from './connection.ts';
+import { type Connection, connectionOf } from './connection.ts';
 
 export interface ConnectionSummary extends Omit<Connection, 'facts' | 'record'> {
   /** Where the function gets the cluster's facts now, which can differ from the setting `facts`. */

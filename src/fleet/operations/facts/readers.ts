@@ -1,8 +1,7 @@
 /** Finds out which snapshots the function can read. */
 
 import { parseJson, valueAt } from '#engine/values';
-import type { Cluster } from '#runtime/bundle';
-import { FIRST_FORMAT } from '#runtime/bundle';
+import { type Cluster, FIRST_FORMAT } from '#runtime/bundle';
 import type { Readers } from '#snapshots';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';

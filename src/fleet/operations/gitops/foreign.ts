@@ -5,11 +5,9 @@
  */
 
 import { dirname, join, relative, resolve } from 'node:path';
-import type { Diagnostic } from '#engine/diagnostics';
-import { InputError } from '#engine/diagnostics';
+import { type Diagnostic, InputError } from '#engine/diagnostics';
 import type { Disk } from '../fleet.ts';
-import type { Exported } from './folder.ts';
-import { CHART, isOwnFile, KUSTOMIZATION } from './folder.ts';
+import { CHART, type Exported, isOwnFile, KUSTOMIZATION } from './folder.ts';
 
 const FIX = 'set `out` in postern.yaml to a folder of its own, such as `postern-clusters`';
 /** `flux bootstrap` writes this file into the folder that it applies. */

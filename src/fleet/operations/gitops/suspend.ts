@@ -3,13 +3,11 @@
 import { join, relative } from 'node:path';
 import { InputError } from '#engine/diagnostics';
 import { stringAt } from '#engine/values';
-import type { Disk } from '../fleet.ts';
-import { DISK } from '../fleet.ts';
+import { DISK, type Disk } from '../fleet.ts';
 import { withEntries } from '../objects/installed.ts';
 import { parseManifestObjects } from '../objects/manifest-text.ts';
 import { DIGEST_ANNOTATION } from '../objects/objects.ts';
-import type { Suspension } from '../objects/suspend.ts';
-import { isSuspended, SUSPENDED } from '../objects/suspend.ts';
+import { isSuspended, SUSPENDED, type Suspension } from '../objects/suspend.ts';
 import {
   formatExportedYaml,
   KUSTOMIZATION,

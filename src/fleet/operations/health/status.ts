@@ -15,8 +15,7 @@ import { type Channel, type Cluster, isCanary, isInEffect, type PolicySuspension
 import { unlessLost } from '../bundles/archive.ts';
 import { readClusters, relevantChannelNames } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
-import type { ConnectionSummary } from '../documents/connection-summary.ts';
-import { connectionSummary } from '../documents/connection-summary.ts';
+import { type ConnectionSummary, connectionSummary } from '../documents/connection-summary.ts';
 import { formatOfFunction } from '../documents/deployed.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { isExportSuspended } from '../gitops/suspend.ts';

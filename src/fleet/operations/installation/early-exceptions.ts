@@ -9,8 +9,7 @@
 import { referenceOf } from '#cluster-client';
 import { singleQuoted } from '#compiler/cel-text';
 import { scopedRules, type Webhook, type WebhookConfiguration } from '#compiler/webhook';
-import type { MatchCondition } from '#engine/kubernetes';
-import { apiGroupOf } from '#engine/kubernetes';
+import { apiGroupOf, type MatchCondition } from '#engine/kubernetes';
 import { type JsonObject, stringAt } from '#engine/values';
 import { resourceOf } from '../facts/rights.ts';
 import { isMutatingConfiguration } from '../objects/installed.ts';

@@ -3,8 +3,7 @@
 import { type ObjectReference, referenceOf } from '#cluster-client';
 import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
-import type { DeclaredCluster, Project } from '#fleet/project';
-import { isAddress } from '#fleet/project';
+import { type DeclaredCluster, isAddress, type Project } from '#fleet/project';
 import type { FactsScope } from '#runtime/facts';
 import { FACTS_ACCOUNT } from '#runtime/facts/reader-rights.ts';
 import type { ReportAccess } from '../audit/report-rights.ts';

@@ -8,8 +8,7 @@ import { type Outage, outageOf, WIDENED } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
-import type { View } from '../bundles/archive.ts';
-import { unlessLost } from '../bundles/archive.ts';
+import { unlessLost, type View } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
 import { wantedNativeCopies } from './native-copies.ts';
 

@@ -2,8 +2,7 @@
 
 import { clusterKindsFor, decideThroughPhases, impersonate, RequestError, submit } from '#authoring/simulate';
 import { referenceOf } from '#cluster-client';
-import type { NamedRule } from '#engine/kubernetes';
-import { apiGroupOf } from '#engine/kubernetes';
+import { apiGroupOf, type NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, memoFor } from '#engine/values';
 import { commonRule, isExcluded } from '#engine/webhook';

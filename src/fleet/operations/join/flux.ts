@@ -3,10 +3,8 @@
  * GitRepository and Kustomization, both `v1`.
  */
 
-import type { ClusterReader, ObjectReference } from '#cluster-client';
-import { hasCode } from '#cluster-client';
-import type { JsonObject } from '#engine/values';
-import { objectAt, objectsAt, stringAt } from '#engine/values';
+import { type ClusterReader, hasCode, type ObjectReference } from '#cluster-client';
+import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import type { ManifestSource } from '#fleet/project';
 import { marked } from '../objects/objects.ts';
 import { FLUX_NAMESPACE, secretField, tokenSecretIn } from '../objects/token-secret.ts';

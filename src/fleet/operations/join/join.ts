@@ -3,28 +3,23 @@
  * needs access to the cluster, but neither the store nor the signing key.
  */
 
-import type { ClusterClient, ObjectReference } from '#cluster-client';
-import { referenceOf, referenceText } from '#cluster-client';
+import { type ClusterClient, type ObjectReference, referenceOf, referenceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import type { JsonObject } from '#engine/values';
-import { objectAt } from '#engine/values';
+import { type JsonObject, objectAt } from '#engine/values';
 import { type DeclaredCluster, deliveryTo, hasAccess, type ManifestSource, type Project } from '#fleet/project';
 import { readSigningKey } from '#runtime/bundle';
 import type { Certify } from '../certificates/renewal.ts';
 import { declaredIn, OWN_NAMESPACE } from '../documents/connection.ts';
 import { changesFor, indexObjects, namespaceObjectsFor } from '../objects/objects.ts';
 import { FLUX_NAMESPACE, secretField, TOKEN_SECRETS, tokenSecretIn } from '../objects/token-secret.ts';
-import type { DirectObservation } from '../observe/directly.ts';
-import { observe } from '../observe/directly.ts';
+import { type DirectObservation, observe } from '../observe/directly.ts';
 import { LOCAL_HOST, LOCAL_TLS_SECRET } from '../pods/local-copy.ts';
 import { SENDER_KEY_FILE, senderKey } from '../pods/sender.ts';
 import { refuseOldVersion } from '../render/guards.ts';
 import { claimantOf, otherOwnerError, otherOwnerOf, TAKE_OVER_FIX } from '../state/owner.ts';
 import { applyJoinObjects, type JoiningPolicies } from './apply-objects.ts';
-import type { FluxObjects } from './flux.ts';
-import { fluxObjects, fluxRepositories, GIT_SECRET, knowsDeletionPolicy } from './flux.ts';
-import type { FoundSecrets, OwnSecrets } from './own-secrets.ts';
-import { ownSecrets, tokenSecret } from './own-secrets.ts';
+import { type FluxObjects, fluxObjects, fluxRepositories, GIT_SECRET, knowsDeletionPolicy } from './flux.ts';
+import { type FoundSecrets, type OwnSecrets, ownSecrets, tokenSecret } from './own-secrets.ts';
 
 export interface JoinRequest extends JoiningPolicies {
   readonly name: string;

@@ -4,10 +4,8 @@
  */
 
 import { InputError } from '#engine/diagnostics';
-import type { JsonObject } from '#engine/values';
-import { objectAt } from '#engine/values';
-import type { ClusterCredential } from '#fleet/project';
-import { generationIn, tokenVariable } from '#fleet/project';
+import { type JsonObject, objectAt } from '#engine/values';
+import { type ClusterCredential, generationIn, tokenVariable } from '#fleet/project';
 import { CLUSTER_KEY_FILES, createSigningKey, readSigningKey } from '#runtime/bundle';
 import { OWN_NAMESPACE } from '../documents/connection.ts';
 import { secretField, tokenSecretIn } from '../objects/token-secret.ts';

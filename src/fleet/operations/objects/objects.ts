@@ -1,6 +1,12 @@
 /** Compares the objects that a cluster should have with those that it has. */
 import { createHash } from 'node:crypto';
-import { type ClusterReader, type ObjectReference, referenceOf, referenceText } from '#cluster-client';
+import {
+  type ClusterReader,
+  type ObjectReference,
+  objectReferenceText,
+  referenceOf,
+  referenceText,
+} from '#cluster-client';
 import { NO_AKS_EXEMPTIONS, type Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import {
@@ -61,7 +67,7 @@ export function marked(object: JsonObject): JsonObject {
 export type ExistingObjects = ReadonlyMap<string, JsonObject>;
 
 export function indexObjects(objects: readonly JsonObject[]): ExistingObjects {
-  return new Map(objects.map((object) => [referenceKey(object), object]));
+  return new Map(objects.map((object) => [objectReferenceText(object), object]));
 }
 
 /** Reads what `objectChanges` needs. Throws `InputError`. */
@@ -86,19 +92,21 @@ export function objectChanges(
   provider: Provider = 'self-managed',
 ): ObjectChanges {
   const namespaces = namespaceObjectsFor(wanted);
-  const keys = new Set(wanted.map(referenceKey));
+  const keys = new Set(wanted.map(objectReferenceText));
   const unwanted = owned.filter((reference) => !keys.has(referenceText(reference)));
 
-  const apply = namespaces.filter((namespace) => !existing.has(referenceKey(namespace)));
+  const apply = namespaces.filter((namespace) => !existing.has(objectReferenceText(namespace)));
   for (const object of wanted) {
-    const actual = existing.get(referenceKey(object));
+    const actual = existing.get(objectReferenceText(object));
     if (!isCurrent(object, actual, provider)) apply.push(withResourceVersion(actual, object));
   }
 
   return {
     apply,
     foreign: apply
-      .filter((object) => existing.has(referenceKey(object)) && !isOwn(existing.get(referenceKey(object))))
+      .filter(
+        (object) => existing.has(objectReferenceText(object)) && !isOwn(existing.get(objectReferenceText(object))),
+      )
       .map(referenceOf),
     // Delete in reverse order: a binding before its policy, and the policy before its params.
     prune: unwanted.filter((reference) => isOwn(existing.get(referenceText(reference)))).reverse(),
@@ -198,10 +206,6 @@ export function withResourceVersion(actual: JsonObject | undefined, object: Json
   const resourceVersion = stringAt(actual, 'metadata', 'resourceVersion');
   if (resourceVersion === '' || !/(WebhookConfiguration|Binding|Role)$/.test(stringAt(object, 'kind'))) return object;
   return { ...object, metadata: { ...objectAt(object, 'metadata'), resourceVersion } };
-}
-
-function referenceKey(object: JsonObject): string {
-  return referenceText(referenceOf(object));
 }
 
 /** Whether `actual` has all that `wanted` has. Its maps may have more keys, but lists must have the same length. */

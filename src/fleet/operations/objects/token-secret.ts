@@ -1,7 +1,6 @@
 /** The Secret with a cluster's webhook token. */
 import type { ObjectReference } from '#cluster-client';
-import type { JsonObject } from '#engine/values';
-import { stringAt } from '#engine/values';
+import { type JsonObject, stringAt } from '#engine/values';
 import { OWN_NAMESPACE } from '../documents/connection.ts';
 
 /** Flux reads variables from a Secret in the namespace of its Kustomization. */

@@ -7,10 +7,8 @@
  *   format only while a bundle needs it.
  */
 
-import type { Channel, StoredChannel } from '#runtime/bundle';
-import { BUNDLE_FORMATS, bundleFormatOf, FIRST_FORMAT } from '#runtime/bundle';
-import type { Archive } from '../bundles/archive.ts';
-import { unlessLost } from '../bundles/archive.ts';
+import { BUNDLE_FORMATS, bundleFormatOf, type Channel, FIRST_FORMAT, type StoredChannel } from '#runtime/bundle';
+import { type Archive, unlessLost } from '../bundles/archive.ts';
 import type { StoredClusters } from '../documents/clusters.ts';
 import { reasonToDeploy, requireDeployed } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';

@@ -5,7 +5,7 @@
  * export keeps such a change out of its files until the cluster's policies admit it.
  */
 import { someOf } from '#authoring/output';
-import { referenceOf, referenceText } from '#cluster-client';
+import { objectReferenceText, referenceOf } from '#cluster-client';
 import { compilePolicies } from '#compiler/compile';
 import { manifestOf } from '#compiler/manifest';
 import { excludedNamespacesOf } from '#compiler/webhook';
@@ -123,10 +123,10 @@ function listWrites(target: ClusterTarget, present: PresentState): readonly Obje
   if (exported) return listChangedObjects(target.facts.objects, exported);
   if (!objects) return [];
 
-  const changed = rightsChanges(target, { ...present, objects }).apply.map(nameObject);
+  const changed = rightsChanges(target, { ...present, objects }).apply.map(objectReferenceText);
   return [...namespaceObjectsFor(target.facts.objects), ...target.facts.objects]
-    .filter((object) => changed.includes(nameObject(object)))
-    .map((object) => ({ object, oldObject: objects.get(nameObject(object)) }));
+    .filter((object) => changed.includes(objectReferenceText(object)))
+    .map((object) => ({ object, oldObject: objects.get(objectReferenceText(object)) }));
 }
 
 /**
@@ -209,11 +209,7 @@ function warnOfUnchecked(writes: readonly ObjectWrite[]): Diagnostic {
 
 function nameWrites(writes: readonly ObjectWrite[]): string {
   return someOf(
-    writes.map(({ object }) => nameObject(object)),
+    writes.map(({ object }) => objectReferenceText(object)),
     'objects',
   );
-}
-
-function nameObject(object: JsonObject): string {
-  return referenceText(referenceOf(object));
 }

@@ -4,17 +4,13 @@
  */
 
 import { join } from 'node:path';
-import type { Diagnostic } from '#engine/diagnostics';
-import { InputError } from '#engine/diagnostics';
+import { type Diagnostic, InputError } from '#engine/diagnostics';
 import { credentialsModeOf, hasAccess, isWithoutCluster } from '#fleet/project';
-import type { Channel, Cluster } from '#runtime/bundle';
-import { clusterFormatOf, FIRST_FORMAT } from '#runtime/bundle';
+import { type Channel, type Cluster, clusterFormatOf, FIRST_FORMAT } from '#runtime/bundle';
 import { findNamespaces } from '#snapshots';
 import { newestFeatureOf } from '../bundles/entry-formats.ts';
-import type { Changes } from '../diff/diff.ts';
-import { diffCluster } from '../diff/diff.ts';
-import type { ClusterTarget, PresentState } from '../diff/sides.ts';
-import { renderTarget } from '../diff/sides.ts';
+import { type Changes, diffCluster } from '../diff/diff.ts';
+import { type ClusterTarget, type PresentState, renderTarget } from '../diff/sides.ts';
 import { readCluster } from '../documents/clusters.ts';
 import { reasonToDeploy, refuseOlderFunction } from '../documents/deployed.ts';
 import { providedScope } from '../facts/send.ts';

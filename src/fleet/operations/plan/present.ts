@@ -6,10 +6,8 @@
  * that state (../diff), and last `requireSwitchRights`.
  */
 
-import type { ClusterClient, ClusterReader, ObjectReference } from '#cluster-client';
-import { hasCode, referenceOf } from '#cluster-client';
-import type { JsonObject } from '#engine/values';
-import { stringAt } from '#engine/values';
+import { type ClusterClient, type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
+import { type JsonObject, stringAt } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
 import { isPublic, ownedWebhooks, wantedWebhooks } from '../diff/diff.ts';
 import type { ClusterTarget, PresentState } from '../diff/sides.ts';

@@ -5,16 +5,14 @@ import type { BundleStore, Channel, Cluster, ClusterRouting, Pin } from '#runtim
 import { readChannel, urlRoutingOf } from '#runtime/bundle';
 import { isEmptyScope } from '#runtime/facts';
 import { readRetired } from '#runtime/serve';
-import type { LoadedView } from '../bundles/archive.ts';
-import { unlessLost } from '../bundles/archive.ts';
+import { type LoadedView, unlessLost } from '../bundles/archive.ts';
 import { iso, rollbackTarget } from '../documents/channels.ts';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Installed } from '../objects/installed.ts';
 import type { ClusterRequest, PublishedState } from '../render/input.ts';
 import { nextPin, presentPins } from '../rollout/pins.ts';
-import type { Side } from '../rollout/views.ts';
-import { firstLabels, sideView, wantedView } from '../rollout/views.ts';
+import { firstLabels, type Side, sideView, wantedView } from '../rollout/views.ts';
 
 /**
  * Reads the bundles and pins that a cluster's plan depends on. `channel` is the one that the cluster should follow.

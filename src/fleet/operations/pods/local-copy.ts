@@ -12,8 +12,7 @@ import { OWN_NAMESPACE } from '../documents/connection.ts';
 import { urlOf } from '../fleet.ts';
 import { tokenDigest } from '../tokens.ts';
 import { type CopyReserve, RESERVE_FILE, RESERVE_STAMP } from './copy-reserve.ts';
-import type { BasePod, PodSettings } from './pod-template.ts';
-import { nodeAction, podTemplate, secretVolume } from './pod-template.ts';
+import { type BasePod, nodeAction, type PodSettings, podTemplate, secretVolume } from './pod-template.ts';
 import { SENDER_KEY_FILE, SENDER_KEY_SECRET } from './sender.ts';
 
 /** The name of each object of a local copy: its Deployment, Service, ConfigMap and so on. */

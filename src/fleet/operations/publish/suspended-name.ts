@@ -7,8 +7,7 @@ import { someOf } from '#authoring/output';
 import { withInlineParams } from '#compiler/native';
 import { InputError } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
-import type { CompiledPolicies } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
+import { allPolicies, type CompiledPolicies } from '#engine/policy';
 
 /** An element is `undefined` if the store has lost that bundle. */
 export type Bundles = readonly (CompiledPolicies | undefined)[];

@@ -11,8 +11,7 @@ import {
   type WebhookAddress,
   type WebhookConfiguration,
 } from '#compiler/webhook';
-import type { CompiledPolicies } from '#engine/policy';
-import { viewOf } from '#engine/policy';
+import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { type Connection, serviceReference } from '../documents/connection.ts';
 import { urlOf } from '../fleet.ts';
 import { PREFLIGHT, reviewPath } from '../objects/installed.ts';

@@ -4,10 +4,8 @@
  */
 
 import type { Labels } from '#engine/kubernetes';
-import type { DeclaredCluster, Project } from '#fleet/project';
-import { CONNECTION_FIELDS, isWithoutCluster, portablePath } from '#fleet/project';
-import type { ClusterRecord, Connection } from '../documents/connection.ts';
-import { connectionOf, isAudited } from '../documents/connection.ts';
+import { CONNECTION_FIELDS, type DeclaredCluster, isWithoutCluster, type Project, portablePath } from '#fleet/project';
+import { type ClusterRecord, type Connection, connectionOf, isAudited } from '../documents/connection.ts';
 import { handWrittenIn } from '../objects/hand-written.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { isSameLabels } from '../rollout/views.ts';

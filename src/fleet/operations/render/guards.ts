@@ -4,11 +4,9 @@
  */
 
 import { clusterWarnings } from '#compiler/compile';
-import type { Diagnostic } from '#engine/diagnostics';
-import { InputError } from '#engine/diagnostics';
+import { type Diagnostic, InputError } from '#engine/diagnostics';
 import { minorOf } from '#engine/kubernetes';
-import type { CompiledPolicies } from '#engine/policy';
-import { viewOf } from '#engine/policy';
+import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { isExcluded } from '#engine/webhook';
 import { type FactsMode, isAddress } from '#fleet/project';
 import { isSecret } from '#runtime/facts';

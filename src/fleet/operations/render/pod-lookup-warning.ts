@@ -1,8 +1,7 @@
 /** Warns of a snapshot that holds all Pods. Pods change all the time, and each change causes an upload. */
 
 import type { Diagnostic } from '#engine/diagnostics';
-import type { CompiledPolicies } from '#engine/policy';
-import { allPolicies } from '#engine/policy';
+import { allPolicies, type CompiledPolicies } from '#engine/policy';
 import { type FactsScope, partOfLookup } from '#runtime/facts';
 import { narrowScopeOf } from '../bundles/narrow-scope.ts';
 

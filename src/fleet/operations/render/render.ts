@@ -27,17 +27,14 @@ import { indexObjects, joinReferences } from '../objects/objects.ts';
 import { tokenDigest } from '../tokens.ts';
 import { addressOf, orderedConfigurations, preflightConfiguration } from './configurations.ts';
 import { nextConnection } from './connection.ts';
-import type { AcceptedCredentials } from './credentials.ts';
-import { renderCredentials } from './credentials.ts';
+import { type AcceptedCredentials, renderCredentials } from './credentials.ts';
 import { factsField, factsSource } from './facts.ts';
 import { lacksSecretParams, refuseUnworkable, renderingWarnings } from './guards.ts';
 import type { RenderInput } from './input.ts';
 import { copyStageOf, copyWarnings, heldAddress, reserveOf } from './local-copy.ts';
 import { isReportedBySender, unseenNamespaces, withApplicableRoles } from './namespace-roles.ts';
-import type { ClusterRoutings } from './routings.ts';
-import { coveredPrevious, routingsOf, withoutFilters } from './routings.ts';
-import type { Stage } from './stages.ts';
-import { stageOf } from './stages.ts';
+import { type ClusterRoutings, coveredPrevious, routingsOf, withoutFilters } from './routings.ts';
+import { type Stage, stageOf } from './stages.ts';
 import type { WantedFacts, WantedState } from './wanted.ts';
 
 /** The fallback when a cluster's version is unknown: webhooks for this version are valid in all later ones. */

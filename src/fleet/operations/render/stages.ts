@@ -3,11 +3,9 @@
  * says what it waits for. Waiting is a state, not a failure.
  */
 
-import type { FactsScope } from '#runtime/facts';
-import { holdsScope, isEmptyScope } from '#runtime/facts';
+import { type FactsScope, holdsScope, isEmptyScope } from '#runtime/facts';
 import type { MadeRouting } from '../bundles/routings.ts';
-import type { Connection } from '../documents/connection.ts';
-import { canDeploySender, connectionOf } from '../documents/connection.ts';
+import { type Connection, canDeploySender, connectionOf } from '../documents/connection.ts';
 import { exceedsLastState } from '../facts/narrow-sources.ts';
 import { providedScope } from '../facts/send.ts';
 import { FACTS } from '../gitops/folder.ts';

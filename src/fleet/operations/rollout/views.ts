@@ -5,8 +5,7 @@
 
 import { InputError } from '#engine/diagnostics';
 import type { Labels } from '#engine/kubernetes';
-import type { CompiledPolicies } from '#engine/policy';
-import { paramConflicts } from '#engine/policy';
+import { type CompiledPolicies, paramConflicts } from '#engine/policy';
 import { type Channel, type Cluster, canonicalJson, isCanary } from '#runtime/bundle';
 import type { View } from '../bundles/archive.ts';
 import { connectionOf } from '../documents/connection.ts';

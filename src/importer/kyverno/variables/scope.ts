@@ -17,9 +17,7 @@ import { type QueryResult, resultOf } from '../jmespath/result.ts';
 import { imagesOf } from './images.ts';
 
 export interface VariableScope extends RuleView {
-  /**
-   * The variables by name. Each is translated when it is read, so an unused one has no effect, as in Kyverno.
-   */
+  /** The variables by name. Each is translated when it is read, so an unused one has no effect, as in Kyverno. */
   readonly names: ReadonlyMap<string, () => QueryResult>;
   /** The loops around, outermost first. */
   readonly loops: readonly PatchIteration[];

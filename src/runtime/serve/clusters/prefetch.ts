@@ -54,9 +54,7 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
   let startedAt = Number.NEGATIVE_INFINITY;
   let reviewedAt = Number.NEGATIVE_INFINITY;
 
-  /**
-   * Whether a cluster is active, has a snapshot without a failure, and has documents that the head confirms.
-   */
+  /** Whether a cluster is active, has a snapshot without a failure, and has documents that the head confirms. */
   const isCandidate = (state: ClusterState): boolean =>
     state.facts?.id !== undefined &&
     state.facts.failure === undefined &&

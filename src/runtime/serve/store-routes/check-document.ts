@@ -6,8 +6,7 @@
  * large one, only the beginning is parsed: more would hold up reviews, and each reader checks again.
  */
 
-import type { JsonObject } from '#engine/values';
-import { MINUTE_MS } from '#engine/values';
+import { type JsonObject, MINUTE_MS } from '#engine/values';
 import {
   BundleError,
   type BundleStore,
