@@ -113,7 +113,6 @@ export async function pageOf(
   };
 }
 
-/** The selectors of a query, as the parameters of a URL. */
 export function selectorParameters({ name, selector }: Query): URLSearchParams {
   return new URLSearchParams({
     ...(name !== undefined && { fieldSelector: nameSelector(name) }),

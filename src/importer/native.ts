@@ -32,7 +32,6 @@ export interface NamedCondition {
   readonly scope?: readonly string[];
 }
 
-/** A validation. */
 export interface DraftValidation {
   /** The name by which an exception refers to it. */
   readonly name?: string;
@@ -42,7 +41,6 @@ export interface DraftValidation {
   readonly fields?: ManifestFields;
 }
 
-/** A mutation. */
 export interface DraftMutation {
   readonly patchType: 'JSONPatch' | 'ApplyConfiguration';
   readonly expression: IrExpr;
@@ -112,7 +110,6 @@ export interface NativePolicy {
   readonly comments?: readonly Comment[];
 }
 
-/** All documents of a policy. */
 export function policyDocumentsOf({
   policy,
   bindings,

@@ -23,7 +23,6 @@ import {
 } from '#runtime/facts';
 import { lookupQuery, paramQuery, rbacQuery, withOnlyAccessFields } from './queries.ts';
 
-/** One entry of a scope. */
 export type ScopeEntry =
   | { readonly kind: 'namespaces' }
   | { readonly kind: 'params'; readonly param: ParamScope }

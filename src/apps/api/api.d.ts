@@ -94,7 +94,6 @@ export type Answer<Body> = unknown extends Body
 
 /** Compiled policies that decide requests. Both methods reject with `InputError` or `UndecidedError`. */
 export interface Policies {
-  /** The compiler's warnings. */
   readonly warnings: readonly string[];
   /** Decides one manifest: defaults, mutations, validations. A namespace that the sources lack is assumed to have no labels. */
   decide(manifest: object, options?: DecideOptions): Promise<Decision>;
@@ -130,5 +129,4 @@ export class InputError extends Error {}
 /** There is no verdict: a fact is missing, or the request is past a limit. */
 export class UndecidedError extends Error {}
 
-/** The version of postern. */
 export const version: string;

@@ -181,7 +181,6 @@ export const ALL: Readonly<Record<string, Commands>> = { ...TASKS, ...HIDDEN };
 
 export const COMMANDS: ReadonlyMap<string, Command> = new Map(Object.values(ALL).flatMap(Object.entries));
 
-/** Loads the code of a command. */
 export async function loadVerb({ summary, load }: Command): Promise<ListedVerb> {
   return { ...(await load()), summary };
 }

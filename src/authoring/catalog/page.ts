@@ -29,7 +29,6 @@ CIS numbers are those of the CIS Kubernetes Benchmark 1.12. Which policy serves 
 runs it for clusters of any version.
 `;
 
-/** The page of these policies. */
 export function policiesPage(policies: readonly ShippedPolicy[]): string {
   const categories = byCategory(policies);
   const contents = categories.map(

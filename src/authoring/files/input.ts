@@ -17,7 +17,6 @@ import { OWN_OUTPUT, ownOutputAmong } from './own-output.ts';
 import { findPackages, renderCommand } from './packages.ts';
 import { decodeText, readBytes, textChunks } from './read-text.ts';
 
-/** The name of test files. */
 export const TESTS_FILE = 'tests.yaml';
 
 /** Begins the file in which an import saves the policies of Kyverno and Gatekeeper. A fleet has one for each cluster. */

@@ -27,7 +27,6 @@ export interface AdmissionOptions {
   prepare?(object: JsonObject): JsonObject;
 }
 
-/** Decides a request through the given phases. */
 export async function decideThroughPhases(
   engine: Engine,
   request: AdmissionRequest,

@@ -25,7 +25,6 @@ export function whyNotMatched(resources: MatchResources, subject: MatchSubject, 
   return undefined;
 }
 
-/** Why a binding has no params. */
 export function whyNoParams(
   { paramRef }: CompiledBinding,
   { kind }: CompiledParamKind,

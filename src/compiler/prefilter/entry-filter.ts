@@ -55,7 +55,6 @@ export interface Room {
   readonly bytes: number;
   /** What a webhook takes besides its rules and its filter. */
   readonly bytesPerShard: number;
-  /** The rules of the entry. */
   readonly rules: readonly Rule[];
   /** The minor version of the API server, if it is known. */
   readonly kubernetes: string | undefined;

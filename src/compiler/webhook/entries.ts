@@ -35,7 +35,6 @@ export interface EntryPlan {
   readonly share?: Share;
 }
 
-/** A policy with one of its bindings. */
 export interface PolicyWithBinding {
   readonly policy: CompiledPolicy;
   readonly binding: CompiledBinding;

@@ -32,7 +32,6 @@ export function editAt(
   return isObject(inner) ? withMember(object, name, editAt(inner, rest, change)) : object;
 }
 
-/** Changes each object of a list. */
 export function editItems(object: JsonObject, name: string, change: (item: JsonObject) => JsonObject): JsonObject {
   const list = own(object, name);
   if (!isList(list)) return object;

@@ -38,7 +38,6 @@ export interface ProjectValues extends DeploymentTarget {
   /** The chart that an upgrade has found. A new project derives it from the other values. */
   readonly centralChart?: CentralChart | undefined;
   readonly ci: CiName;
-  /** The host of the Git remote. */
   readonly gitHost?: string | undefined;
   /** The stage of the jobs on GitLab, unless it is `test`. */
   readonly stage?: string | undefined;

@@ -35,7 +35,6 @@ const PUBLIC_KEY = /^ed25519:[A-Za-z0-9_-]{43}$/;
 /** Room for the line of signatures in addition to the limit of the caller. */
 export const MAX_SIGNATURES_BYTES = 4_096;
 
-/** Whether a text is a public key. */
 export function isPublicKey(text: string): boolean {
   return PUBLIC_KEY.test(text);
 }

@@ -41,7 +41,6 @@ export function statusOfRejection({ code, message }: Rejection): Status {
   return { metadata: {}, status: 'Failure', message: `postern: ${message}`, reason: REASONS[code], code };
 }
 
-/** The HTTP response of a rejection. */
 export function rejectionResponse(rejection: Rejection): Response {
   const { code, retryAfter } = rejection;
   const status = { kind: 'Status', apiVersion: 'v1', ...statusOfRejection(rejection) };

@@ -61,7 +61,6 @@ const FIXED_SETTINGS: S3ClientConfig = {
   defaultUserAgentProvider: async () => [['aws-sdk-js'], ['postern']],
 };
 
-/** The store in a bucket. */
 export function s3Store(options: S3Options): BundleStore {
   const { timeoutMs = 3000 } = options;
   const shared = awsClientConfig(options.caBundle);

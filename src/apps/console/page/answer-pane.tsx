@@ -24,7 +24,6 @@ interface AnswerProps {
   readonly onTry: (request: NonNullable<Decided['pod']>) => void;
 }
 
-/** The title and colour of an answer. */
 export function answerTitle(answer: PlaygroundAnswer): { readonly title: string; readonly tone: string } {
   switch (answer.kind) {
     case 'faulty':

@@ -70,7 +70,6 @@ export function json(value: unknown): string {
   return `${text.replace(new RegExp(`"${mark}(-?\\d+)"`, 'g'), '$1')}\n`;
 }
 
-/** A result in JSON output. */
 export function jsonRow(judged: ObjectResult): object {
   if (isSkipped(judged)) return skippedRow(judged);
   const { name, subject, result, findings, excepted, assumedNamespace } = judged;

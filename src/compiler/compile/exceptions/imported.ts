@@ -14,7 +14,6 @@ import { compileExpression } from '../expressions/compile-expression.ts';
 import { queryExpressions } from '../expressions/queries.ts';
 
 export interface ImportedException {
-  /** The name of the PolicyException. */
   readonly name: string;
   readonly form: 'condition' | 'variable';
   /** The name of its match condition or variable. */

@@ -96,7 +96,6 @@ export function kubernetesStructs(variables: ReadonlyMap<string, CelType>, patch
   };
 }
 
-/** The names of a type's fields. */
 export function declaredFields(type: string): readonly string[] {
   return Object.keys(type === 'JSONPatch' ? JSON_PATCH : (own(STRUCTS, type) ?? {}));
 }

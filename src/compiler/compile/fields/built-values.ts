@@ -162,7 +162,6 @@ export class BuiltValues {
   }
 }
 
-/** The values of the members with this key. */
 export function memberValues(members: readonly Member[], key: string): Alternatives {
   return members.flatMap((member) => ([member.key, key].includes('*') || member.key === key ? member.values : []));
 }

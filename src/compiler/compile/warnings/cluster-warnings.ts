@@ -46,7 +46,6 @@ function cidrWarnings(policy: CompiledPolicy, kubernetes: string): readonly Diag
   return [{ severity: 'warning', code: 'function-in-cluster', message, help }];
 }
 
-/** The warnings of fields for one policy. */
 export function fieldWarnings(
   policy: CompiledMutatingPolicy,
   types: NativeSchema,

@@ -89,7 +89,6 @@ export function literalExtent(entries: readonly (readonly [Extent, Extent])[]): 
 
 const strings = memo<Extent>(10_000);
 
-/** Returns the extent of a constant. */
 export function extentOfValue(value: Value): Extent {
   return typeof value === 'string' ? strings(value, () => measured(value)) : measured(value);
 }

@@ -71,7 +71,6 @@ export interface SymbolicBool extends Translated {
 export class Inexpressible extends Error {}
 
 export const SYMBOLIC_NONE: Symbolic = { kind: 'none' };
-/** An expression that always fails. */
 export const ALWAYS_FAILS: Translated = { ok: FALSE, value: SYMBOLIC_NONE };
 
 /** Wraps a value as an expression that never fails. */

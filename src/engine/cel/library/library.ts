@@ -95,7 +95,6 @@ export function comparing(runWith: (host?: HostEquality) => Overload['run']): Pi
   return { run: runWith(), runWith };
 }
 
-/** The overloads of a library in a dialect. */
 export function overloadsIn({ overloads }: Library, dialect: Dialect): readonly Overload[] {
   return overloads
     .filter(({ until, from }) => !(until && dialect[until]) && !(from && !dialect[from]))

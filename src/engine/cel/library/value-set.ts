@@ -32,7 +32,6 @@ export class ValueSet {
     else this.#groups.set(key, [value]);
   }
 
-  /** Whether the value is equal to one of the set. */
   has(value: Value): boolean {
     const key = keyOf(value, this.#work, this.#host !== undefined);
     const isAmong = (group: readonly Value[]): boolean =>

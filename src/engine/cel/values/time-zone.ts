@@ -97,7 +97,6 @@ function intlOffset(format: Intl.DateTimeFormat, seconds: number): number {
   return days * 86_400 + number('hour') * 3600 + number('minute') * 60 + number('second') - seconds;
 }
 
-/** The date and time of a timestamp in a time zone. */
 export function civilTime(timestamp: Timestamp, zone: TimeZone, work: Work): CivilTime {
   return civilFromSeconds(Number(unixSeconds(timestamp)) + zone(timestamp, work));
 }

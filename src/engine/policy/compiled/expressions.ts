@@ -1,7 +1,6 @@
 import { hasCall, hasIdentifier } from '#engine/cel/runtime.ts';
 import type { CompiledExpression, CompiledPolicy } from './format.ts';
 
-/** All expressions of a policy. */
 export function expressionsOf(policy: CompiledPolicy): readonly CompiledExpression[] {
   const named = [...policy.matchConditions, ...policy.variables].map(({ expression }) => expression);
   if ('mutations' in policy) return [...named, ...policy.mutations.flatMap(({ expression }) => expression ?? [])];

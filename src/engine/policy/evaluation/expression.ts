@@ -27,7 +27,6 @@ export type Expression = {
 
 export type LoadExpression = (compiled: CompiledExpression, field: string) => Expression;
 
-/** Loads the expressions of one policy. */
 export function expressionLoader(policy: string, plan: Planner): LoadExpression {
   let count = 0;
   return (compiled, field) => {

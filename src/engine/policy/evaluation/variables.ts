@@ -14,7 +14,6 @@ import { PER_CALL_LIMIT } from './budget.ts';
 import type { Expression } from './expression.ts';
 import type { Trace } from './trace.ts';
 
-/** A variable of a policy. */
 export type Variable = { readonly name: string } & Expression;
 
 interface Known extends Evaluation {

@@ -34,7 +34,6 @@ export interface Facts {
   readonly images?: (need: ImageNeed) => ImageFact | undefined;
 }
 
-/** No facts at all. */
 export const NO_FACTS: Facts = { namespaces: new Map(), params: new Map(), access: new Map() };
 
 export interface AccessAnswer {

@@ -166,7 +166,6 @@ export function maskBytes(bytes: readonly number[], bits: number): readonly numb
   return bytes.map((byte, index) => byte & (0xff00 >> Math.max(0, Math.min(8, bits - index * 8))));
 }
 
-/** Whether an address is in a network. */
 export function prefixContains(prefix: Prefix, address: IpAddress): boolean {
   const { bytes } = prefix.address;
   if (bytes.length !== address.bytes.length) return false;

@@ -83,7 +83,6 @@ export interface MatchSubject {
   readonly attributes: Attributes;
   readonly equivalents: Equivalents;
   readonly facts: FactsReader;
-  /** The labels of an object. */
   readonly labels: (object: JsonObject) => Labels;
 }
 

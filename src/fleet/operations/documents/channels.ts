@@ -50,7 +50,6 @@ export async function existingChannel(store: BundleStore, name: string): Promise
   throw new InputError(`the channel \`${name}\` does not exist; ${known}`);
 }
 
-/** The names of all channels. */
 export async function channelNames(store: BundleStore): Promise<readonly string[]> {
   return listDocumentNames(store, FOLDERS.channels);
 }
@@ -82,7 +81,6 @@ export function channelBeforeHolding(name: string): string {
   return start.length < KEPT_OF_NAME ? start : name;
 }
 
-/** The names of the documents in a folder of the store. */
 export async function listDocumentNames(store: BundleStore, folder: string): Promise<readonly string[]> {
   const names = (await store.list(folder)).map((key) => key.slice(folder.length));
   return names.filter((name) => !name.includes('/')).map((name) => name.replace(/\.json$/, ''));

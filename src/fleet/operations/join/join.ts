@@ -50,7 +50,6 @@ export interface Joined extends Pick<OwnSecrets, 'isStillRotating'>, Pick<FluxOb
   readonly replaces: string | undefined;
   /** The project's other entries that seem to be this same cluster. */
   readonly otherNames: readonly string[];
-  /** The namespace of the Secret with the token. */
   readonly tokenNamespace: string;
   /**
    * What became of Flux's objects. `own`: the team has its own Kustomization `postern`. `no-source`: the request has no

@@ -142,7 +142,6 @@ export interface Secrets {
   readonly salt: string;
   /** The bearer token that lets a probe come from outside `sourceRanges`. */
   readonly probeToken: string;
-  /** The public key of the sender. */
   readonly senderKey: string;
   /**
    * The sender's private key, and its salt. Absent when only the cluster has that key: a joined cluster makes its own,

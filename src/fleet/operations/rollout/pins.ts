@@ -38,7 +38,6 @@ export async function presentPins(
 export interface PinTarget {
   /** The revision of the channel that the pin is for. */
   readonly channel: Channel;
-  /** The name of the cluster. */
   readonly name: string;
   readonly wanted: Required<View>;
   /** When the pin is written, RFC 3339. */

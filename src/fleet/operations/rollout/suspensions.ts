@@ -32,7 +32,6 @@ export function describeSuspension(suspension: FleetSuspension, now: number): st
   return `${policy} ${state}${author === undefined ? '' : `, by ${author}`}`;
 }
 
-/** A line for each suspension that is in effect. */
 export function suspensionLines(clusters: SuspendingClusters, now: number): readonly string[] {
   return suspensionsIn(clusters)
     .filter((suspension) => isInEffect(suspension, now))

@@ -10,7 +10,6 @@ import { BundleError } from '#runtime/bundle';
 import { createDecider } from '../decide/decider.ts';
 import { clusterApi } from './cluster-api.ts';
 
-/** A call of one of the decider's methods. */
 export interface DeciderCall {
   readonly id: number;
   readonly method: 'loadBundle' | 'checkBundle' | 'loadFacts' | 'retain' | 'decideOrDefer';
