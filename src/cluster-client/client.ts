@@ -5,9 +5,7 @@ import type { ClusterInfo } from './cluster-info.ts';
 
 export interface ClusterClient extends ClusterLister {
   info(): Promise<ClusterInfo>;
-  /**
-   * Lists objects. In a Pod, `onPage` gets what is kept of each page. It throws to end a listing that grows too large.
-   */
+  /** Lists objects. In a Pod, `onPage` gets what is kept of each page, and throws if the listing grows too large. */
   list(query: Query, onPage?: (objects: readonly JsonObject[]) => void): Promise<readonly JsonObject[]>;
   /** The same objects a page at a time and with all their fields, so that a caller need not hold them all. */
   readonly pages?: ((query: Query) => AsyncIterable<readonly JsonObject[]>) | undefined;
@@ -84,10 +82,7 @@ export interface Query {
   readonly namespace?: string;
   readonly name?: string;
   readonly selector?: string;
-  /**
-   * The look-up whose fields alone are needed. A client may drop the others, and reject with `FactError` when they are
-   * too many.
-   */
+  /** The look-up that is served. A client may drop other fields, and reject with `FactError` if too many are left. */
   readonly lookup?: CompiledLookup;
   /** Selectors for a `lookup`. The client may leave out the objects that match none of them. */
   readonly anySelector?: readonly string[];

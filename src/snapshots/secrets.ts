@@ -11,9 +11,7 @@ import { type SnapshotDraft, sortedText, toBuffer } from './document.ts';
 import { isOfSecrets } from './table.ts';
 
 export interface SealedDraft extends SnapshotDraft {
-  /**
-   * The fields to spread into the document: `secrets` is the encrypted list. Empty without Secrets, or without a key.
-   */
+  /** The fields to spread into the document: `secrets` is the encrypted list. Empty without Secrets or a key. */
   readonly sealed: { readonly secrets?: string };
 }
 

@@ -36,9 +36,7 @@ export function outdatedFiles(policy: string, { copy, origin, shipped }: Version
     });
 }
 
-/**
- * Merges a release's version of one file into the team's copy. Rejects with `InputError` if Git is needed and fails.
- */
+/** Merges a release's version of a file into the team's copy. Rejects with `InputError` if Git is needed and fails. */
 export async function mergeFile(
   policy: string,
   { name, source }: OutdatedFile,

@@ -54,9 +54,7 @@ export async function recordedFolders(to: string): Promise<readonly string[]> {
   return (await filesAt(to, { names: /^\.origin$/, ignores })).map(dirname);
 }
 
-/**
- * Records the origin of a new copy of the shipped policy that has the name of the folder. Rejects with `InputError`.
- */
+/** Records the origin of a new copy. `folder` has the shipped policy's name. Rejects with `InputError`. */
 export async function recordCopy(folder: string, source: string): Promise<void> {
   const changes = listPolicyChanges(basename(folder)).length;
   await writeOrigin(folder, { files: normalized(await readCopyFiles(source)), changes });

@@ -45,10 +45,7 @@ export function takeInCustom(
   }
 }
 
-/**
- * Normalises only the metadata, for a kind whose definition is not known. Every resource has the same Go type for its
- * metadata.
- */
+/** Normalises only the metadata, whose Go type all resources share. It is for a kind without a known definition. */
 export function takeInUndefined(object: JsonObject, types: NativeSchema): JsonObject {
   const read = readMetadata(own(object, 'metadata') ?? null, types);
   return 'error' in read ? object : withMember(object, 'metadata', read.metadata);

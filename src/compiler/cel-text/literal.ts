@@ -53,10 +53,7 @@ export const READABLE: LiteralStyle = {
   },
 };
 
-/**
- * The style for an object in the place of one that the API server would read: no part has a static type, and `1.0` is
- * `1`.
- */
+/** The style for a stand-in of an object that the API server reads: no part has a static type, and `1.0` is `1`. */
 export const UNTYPED: LiteralStyle = { ...READABLE, wholeDouble: String, isUniform: () => false };
 
 /** The entries of a map; `undefined` for other values. */

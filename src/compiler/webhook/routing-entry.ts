@@ -75,9 +75,7 @@ export interface Prefilter {
   readonly closing: readonly string[];
   /** Those that also send compliant requests, each with the reason. */
   readonly unfiltered: Readonly<Record<string, string>>;
-  /**
-   * How exact the filter is. Absent in store format 3, whose closed webhook also gets other requests than violators.
-   */
+  /** How exact the filter is. Absent in store format 3, whose closed webhook gets more requests than violators. */
   readonly exact?: Exactness;
 }
 

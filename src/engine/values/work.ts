@@ -75,10 +75,7 @@ export class Work {
   }
 }
 
-/**
- * Returns a budget without a limit, for callers that trust their input: tests, and commands on the author's own
- * machine.
- */
+/** Returns an unlimited budget, for callers that trust their input: tests, and commands on the author's machine. */
 export function unbounded(): Work {
   return new Work(Number.POSITIVE_INFINITY);
 }

@@ -15,10 +15,7 @@ export interface ManifestSource {
   readonly path: string;
 }
 
-/**
- * Finds where Git has a cluster's manifests. `undefined` for a project without `out`, or whose remote `origin` is
- * missing or a folder.
- */
+/** Finds where Git has a cluster's manifests. `undefined` without `out`, or if `origin` is missing or a folder. */
 export async function manifestSourceOf(
   { folder, out, branch }: Project,
   cluster: string,

@@ -17,10 +17,7 @@ import { readTotal } from './day-total.ts';
 import { createBatchMerger } from './merge-batches.ts';
 import { type Hour, type Rollup, readRollup, rollupKey } from './rollup.ts';
 
-/**
- * How many clusters are read at the same time, and how many files of each. That is about twice the 50 connections of
- * the AWS SDK.
- */
+/** How many clusters are read at once, and how many files of each: about twice the 50 connections of the AWS SDK. */
 export const CLUSTERS_AT_ONCE = 4;
 const FILES_AT_ONCE = 24;
 

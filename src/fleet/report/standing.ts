@@ -10,9 +10,7 @@ export interface PolicyInfo {
   readonly helpUrl?: string | undefined;
   /** `cis-1.12 5.2.1`. */
   readonly controls: readonly string[];
-  /**
-   * The controls by check. A control that stands here belongs only to the checks that have it, and any other to all.
-   */
+  /** The controls by check. One that stands here belongs only to the checks that have it, and any other to all. */
   readonly checkControls?: ReadonlyMap<string, readonly string[]>;
 }
 

@@ -7,9 +7,7 @@ import { CI_SYSTEMS, workflowPath } from './ci/systems.ts';
 import { clusterNameForContext } from './project-file.ts';
 import { fromRoot, type ProjectValues, type SetupStep } from './values.ts';
 
-/**
- * The default folder for manifests. It is not `clusters`, where `flux bootstrap` usually keeps a team's own manifests.
- */
+/** The default folder for manifests. `clusters` is where `flux bootstrap` usually keeps a team's own. */
 export const OUT = 'postern-clusters';
 
 /** The folder with one file for each cluster. */

@@ -18,9 +18,7 @@ import {
 export interface ParamUse {
   /** What it tests before that. */
   readonly conditions: readonly Pick<NamedCondition, 'expression'>[];
-  /**
-   * Whether a missing param is an error for each request that meets the conditions. The failure policy then decides.
-   */
+  /** Whether a missing param is an error for each request that meets the conditions. The failure policy decides. */
   readonly alwaysFails: boolean;
 }
 

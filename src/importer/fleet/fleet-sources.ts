@@ -31,10 +31,7 @@ interface FleetSources {
   readonly scope: string;
 }
 
-/**
- * Reads the originals of the chosen clusters. Throws `InputError` if a cluster cannot be read, or does not fit the
- * folder.
- */
+/** Reads the chosen clusters' originals. Throws `InputError` if one cannot be read, or does not fit the folder. */
 export async function readFleetSources(
   input: FleetInput,
   state: FolderState | undefined,

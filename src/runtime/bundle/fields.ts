@@ -31,10 +31,7 @@ export const PIN_FIELDS = {
   legacy: v.exactOptional(v.literal(true)),
   revision: REVISION,
   digest: DIGEST,
-  /**
-   * The labels that choose the cluster's view of the bundle. A channel before format 3 leaves them to the cluster's
-   * document.
-   */
+  /** The labels that choose the cluster's view. A channel before format 3 leaves them to the cluster's document. */
   labels: v.exactOptional(LABELS),
   /** The shadow of the channel, if the routing covers it. */
   shadow: v.exactOptional(DIGEST),

@@ -15,9 +15,7 @@ import { isSignedBy, MAX_SIGNATURES_BYTES, type Signer } from './signing.ts';
 
 /** The path of a store route is this, then `/<cluster>/<key>`. */
 export const STORE_PATH = '/v1/store';
-/**
- * The header of each answer to a validly signed request. Without it, a proxy's answer could read as "no such object".
- */
+/** The header of each answer to a validly signed request. Without it, a proxy's could read as "no such object". */
 export const ANSWER_HEADER = 'postern-store';
 /** Keys of retired routings, separated by spaces, of which one may name the bundle that is asked for. */
 export const RETIRED_HEADER = 'postern-retired';

@@ -15,10 +15,7 @@ import { stringAt } from '#engine/values';
 import type { Project } from '#fleet/project';
 import type { PolicyInfo } from '#fleet/report';
 
-/**
- * Reads what a report says of each policy, by its name. Files that cannot be read cost only these labels, so that is a
- * note.
- */
+/** Reads what a report says of each policy, by its name. Unreadable files cost only these labels, and get a note. */
 export async function policyInfos({ policies, help }: Project, io: Io): Promise<ReadonlyMap<string, PolicyInfo>> {
   const files = await readManifests(policies, io).catch((error: unknown) => {
     if (!(error instanceof InputError)) throw error;

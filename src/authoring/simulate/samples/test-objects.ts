@@ -19,10 +19,7 @@ export interface TestText {
 export interface TestObject {
   /** The test as it was written. */
   readonly test: JsonObject;
-  /**
-   * Where it is, such as `tests[2] of policies/team/tests.yaml`. It quotes nothing of the file, because a plan can be
-   * public.
-   */
+  /** Where it is: `tests[2] of policies/team/tests.yaml`. It quotes nothing of the file, as a plan can be public. */
   readonly place: string;
   readonly namespace: string;
   /** What the test says of its cluster, such as namespaces, images and look-ups. */

@@ -34,9 +34,7 @@ export class PossibleKeys {
     if (variable !== undefined) this.#variables.set(variable, this.#variables.has(variable) ? undefined : values);
   }
 
-  /**
-   * Lists the keys that a part of an added expression can be. `undefined` if it can be any key, or the index of a list.
-   */
+  /** Lists the keys that a part of an added expression can be. `undefined` for any key, or the index of a list. */
   of(expr: Expr): readonly string[] | undefined {
     const values = this.#found.get(expr);
     return values?.every((value) => typeof value === 'string') ? values : undefined;

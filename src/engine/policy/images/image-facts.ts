@@ -50,10 +50,7 @@ export class ImageFacts extends Opaque {
     return found.find((one) => name === undefined || one.name === name);
   }
 
-  /**
-   * Returns what is known of an image's signature or attestations. Throws `UnaskedRegistry`, and `OutOfWork` for too
-   * many images.
-   */
+  /** Answers a question about an image. Throws `UnaskedRegistry`, and `OutOfWork` for too many images. */
   read(
     image: string,
     attestor: CompiledAttestor,

@@ -45,10 +45,7 @@ export interface MatchedAs {
 /** `MatchResources` with parsed selectors. */
 export interface Matcher {
   readonly resources: MatchResources;
-  /**
-   * Whether it is that of a binding, whose rules say whether a request matches, but not in which version the policy
-   * sees it.
-   */
+  /** Whether it is a binding's. Its rules then say if a request matches, but not which version the policy sees. */
   readonly isOfBinding: boolean;
   readonly namespaceSelector: Selector | { readonly error: string };
   readonly objectSelector: Selector | { readonly error: string };

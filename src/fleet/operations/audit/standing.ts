@@ -30,10 +30,7 @@ export interface ClusterAudit {
   readonly state: AuditState;
   /** Why it is not `current`, with the fix. */
   readonly problem?: string;
-  /**
-   * The last audit, for `current`, `partial` and `old`. Its `shadow` is absent once the channel has another one, or
-   * none.
-   */
+  /** The audit, for `current`, `partial` and `old`. It has no `shadow` once the channel has another one, or none. */
   readonly audit?: Audit;
   /** The channel has a shadow that the audit has not compared, or not for all objects. */
   readonly lacksShadow?: true;

@@ -37,9 +37,7 @@ export interface RoutingRequest extends RoutingOptions {
    * The names of the exceptions that hold in the cluster now. Only a prefilter and the order of mutations need them.
    */
   readonly exceptions?: readonly string[];
-  /**
-   * Whether a cluster of store format 1 was connected without facts. That selects the routing it is assumed to have.
-   */
+  /** Whether a cluster of store format 1 was connected without facts. That selects its assumed routing. */
   readonly lacksFacts?: boolean;
   /** Whether the facts come in a snapshot, which keeps only what policies read. */
   readonly narrowsFacts?: boolean;

@@ -15,10 +15,7 @@ export function hasNewRanges({ before, document }: Plan): boolean {
   return document.sources !== undefined && rangesText(before) !== rangesText(document);
 }
 
-/**
- * Gives the stored `cluster` the ranges that it had before the plan, after a failed probe. Returns what to add to the
- * failure.
- */
+/** Restores the ranges that the stored `cluster` had before the plan. Returns what to add to the probe's failure. */
 export async function restoreRanges(fleet: Fleet, plan: Plan, cluster: Cluster): Promise<string> {
   if (!plan.before || !hasNewRanges(plan)) return '';
 

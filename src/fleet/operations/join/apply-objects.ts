@@ -14,8 +14,7 @@ export interface JoiningPolicies {
 }
 
 /**
- * Applies the objects of a join. Throws `ClusterError`. If the project's policies deny objects, its message has an
- * exception for each.
+ * Applies the objects of a join. Throws `ClusterError`, with an exception for each that the project's policies deny.
  */
 export async function applyJoinObjects(
   client: ClusterClient,

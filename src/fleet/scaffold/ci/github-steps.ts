@@ -57,10 +57,7 @@ export function findChanges(workflow: string): object {
   };
 }
 
-/**
- * The step before the checkout that gets a GitHub App's token. The token is only for this repository, and ends with the
- * job.
- */
+/** The step before the checkout that gets an App's token, which is only for this repository and ends with the job. */
 export const APP_TOKEN: object = {
   id: 'app',
   if: 'vars.POSTERN_APP_ID',

@@ -14,10 +14,7 @@ export const SET_IMAGE = `{ grep -v '^image:' postern.yaml; echo "image: $IMAGE"
 export const LACKS_IMAGE =
   'this postern is not a release, so it has no image, and this step builds one: set IMAGE to a <registry>/postern:<tag> that clusters can pull';
 
-/**
- * Lists the steps that build the image: none for a release. A project with a branch has senders, which need the image
- * too.
- */
+/** Lists the steps that build the image: none for a release. With a branch, the project's senders need it too. */
 export function imageSteps({ image, branch }: ProjectValues): readonly SetupStep[] {
   if (image !== undefined) return [];
   return [[`docker build ${BUILD_FLAGS}${branch ? ` && ${SET_IMAGE}` : ''}`, LACKS_IMAGE]];

@@ -15,10 +15,7 @@ const PATHS: Readonly<Record<string, string>> = {
   'pre-commit': '.githooks/pre-commit',
 };
 
-/**
- * Renders the older templates by their paths in the project, those of other platforms too. `source` is the folder of
- * the package.
- */
+/** Renders the older templates of all platforms, by their paths in the project. `source` is the package's folder. */
 export async function olderTemplates(
   source: string,
   { tool }: PlatformScaffold,

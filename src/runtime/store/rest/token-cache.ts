@@ -15,9 +15,7 @@ export interface TokenCache {
   get(): Promise<string>;
   /** Forgets a token that the store has refused. */
   clear(): void;
-  /**
-   * Doubts a token that lacks a permission: the credentials may have changed. It stays in use until a login succeeds.
-   */
+  /** Doubts a token that lacks a permission, as the credentials may have changed. It is used until a login works. */
   doubt(): void;
 }
 
