@@ -145,6 +145,8 @@ describe('while the store hangs, the first review of a cluster with snapshots', 
     });
 
     if (readsAtStart) app.warm();
+    // The reads of the start must have begun, or they would count as the review's and move the clock.
+    await new Promise(setImmediate);
     hasReview = true;
     const { status } = await post(`${VALIDATE}?timeout=${timeout}`, review());
     return { status, ms: time - arrivedAt };
