@@ -19,13 +19,14 @@ export interface Allowance {
   readonly namesContainers: boolean;
 }
 
-// CEL cannot copy a map without one key, so a copy names each field of k8s.io/api/core/v1 in 1.37.
+// CEL cannot copy a map without one key, so a copy names each field of k8s.io/api/core/v1 in 1.38.
 // test/compiler/native/without-values.test.ts fails when a new Kubernetes version adds one.
 const CONTAINER_FIELDS = `name image command args workingDir ports envFrom env resources resizePolicy restartPolicy
   restartPolicyRules volumeMounts volumeDevices livenessProbe readinessProbe startupProbe lifecycle terminationMessagePath
-  terminationMessagePolicy imagePullPolicy securityContext stdin stdinOnce tty targetContainerName`;
+  terminationMessagePolicy imagePullPolicy securityContext stdin stdinOnce tty targetContainerName
+  hostCgroupNamespace`;
 const CONTEXT_FIELDS = `capabilities privileged seLinuxOptions windowsOptions runAsUser runAsGroup runAsNonRoot
-  readOnlyRootFilesystem allowPrivilegeEscalation procMount seccompProfile appArmorProfile`;
+  readOnlyRootFilesystem allowPrivilegeEscalation procMount seccompProfile appArmorProfile cgroupOptions`;
 
 /**
  * Writes the CEL for a copy of the map `holder` with only these `fields`, which are separated by white space. For

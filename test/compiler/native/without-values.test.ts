@@ -17,9 +17,6 @@ function fieldsAt(path) {
   return [...struct.fields.keys()];
 }
 
-/** The copies still lose these fields, which only the libraries of 1.38 have. */
-const NOT_COPIED_YET = ['hostCgroupNamespace', 'cgroupOptions'];
-
 it.each([
   ['spec.containers', 'c', []],
   ['spec.ephemeralContainers', 'c', []],
@@ -29,7 +26,7 @@ it.each([
 ])(
   'the copy of %s loses what an exception allows, and no field that a new Kubernetes version adds',
   (path, holder, lost) => {
-    const fields = fieldsAt(path).filter((field) => !NOT_COPIED_YET.includes(field));
+    const fields = fieldsAt(path);
 
     expect(fields.filter((field) => !CEL.includes(`?'${field}': ${holder}.?${field}`))).toEqual(lost);
   },
