@@ -58,26 +58,34 @@ export async function checkKey(fleet: Fleet, way: Way, replaces: readonly string
     throw new InputError(
       `nothing was written, because ${distrustText(fleet)}. ${trustFix(fleet)}, and run this again (${KEY_CHANGE_GUIDE})`,
     );
-  if (answer.keys) return [];
-
-  return [
-    `the signing key ${signer.publicKey} is new, and the function has not confirmed that it trusts it (${answer.failure ?? 'it is too old to tell'}). Unless it was deployed with that key in POSTERN_PUBLIC_KEYS, each new instance answers 503`,
-  ];
+  return answer.keys ? [] : [unconfirmedKeyText(fleet, answer)];
 }
 
 /** What the function makes of a write. Each field is absent if all is well, and also if the function does not say. */
 export interface WriteCheck {
   /** Why the write has no effect, and what to do. */
   readonly unseen?: string;
-  /** The guard that has found that. */
+  /** The guard that has found that. Absent if the function has only left it open. */
   readonly guard?: 'trustedKey' | 'readableFormat' | 'sameStore';
 }
 
 /** A command has done its work by now, so it does not wait long for a function that hangs. */
 const AFTER_WRITE_TIMEOUT_MS = 5_000;
 
-/** Asks the function whether it can use what was just written, which has the store format `format`. Never rejects. */
-export async function checkAfterWrite(fleet: Fleet, way: Way, format = 1): Promise<WriteCheck> {
+/** What a write has changed without asking the function first. */
+export interface UncheckedWrite {
+  /** Its store format. */
+  readonly format?: number;
+  /** Whether another key had signed the document that it replaced. */
+  readonly hasNewKey?: boolean;
+}
+
+/** Asks the function whether it can use what was just written. Never rejects. */
+export async function checkAfterWrite(
+  fleet: Fleet,
+  way: Way,
+  { format = 1, hasNewKey }: UncheckedWrite = {},
+): Promise<WriteCheck> {
   const { url, store } = fleet.project;
   const ask = (): Promise<FunctionAnswer> => askFunction(fleet, { withHead: true, timeoutMs: AFTER_WRITE_TIMEOUT_MS });
   const answer = await ask();
@@ -93,6 +101,8 @@ export async function checkAfterWrite(fleet: Fleet, way: Way, format = 1): Promi
       unseen: `the function is older than these policies, and cannot read them. Deploy the newer function`,
       guard: 'readableFormat',
     };
+
+  if (hasNewKey && !answer.keys) return { unseen: unconfirmedKeyText(fleet, answer) };
 
   const warning = `the function at ${url} reads another store than ${store}, so it does not see this change. Correct \`store\` or \`url\` in postern.yaml, or deploy the function with this store`;
   const checkStore = async () => ((await readsOtherStore(fleet, answer, ask)) ? { warning } : undefined);
@@ -135,6 +145,10 @@ function trustFix({ project, signer }: Fleet): string {
 
 function distrustsKey({ signer }: Fleet, { keys }: FunctionAnswer): boolean {
   return signer !== undefined && keys !== undefined && !keys.includes(signer.publicKey);
+}
+
+function unconfirmedKeyText({ signer }: Fleet, { failure = 'it is too old to tell' }: FunctionAnswer): string {
+  return `the signing key ${signer?.publicKey} is new, and the function has not confirmed that it trusts it (${failure}). Unless it was deployed with that key in POSTERN_PUBLIC_KEYS, each new instance answers 503`;
 }
 
 function distrustText({ project, signer }: Fleet): string {

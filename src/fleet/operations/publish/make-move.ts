@@ -88,6 +88,7 @@ async function rollBack(fleet: Fleet, intent: Rollback, { warn }: MoveOptions): 
   // before that.
   requireSigner(fleet);
   await planMove(fleet, intent);
+  const hasNewKey = !(await fleet.hasPresentSignature(channelKey(intent.channel)));
 
   let targetRevision = intent.to;
   let written: MovePlan | undefined;
@@ -113,7 +114,10 @@ async function rollBack(fleet: Fleet, intent: Rollback, { warn }: MoveOptions): 
   });
 
   // After the write, because a rollback never waits for a function that hangs.
-  const { unseen, guard } = await checkAfterWrite(fleet, 'rollback', channelFormatOf(plan.channel));
+  const { unseen, guard } = await checkAfterWrite(fleet, 'rollback', {
+    format: channelFormatOf(plan.channel),
+    hasNewKey,
+  });
   if (guard && GUARDS[guard].rollback === 'after')
     throw new InputError(`${intent.channel} was rolled back in the store, but ${unseen}. ${wayBack(plan, guard)}`);
   if (unseen) warn?.(unseen);

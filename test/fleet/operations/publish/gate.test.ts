@@ -85,7 +85,7 @@ describe('after a write', () => {
     { function: 'is of the last release', answer: { documents: 10 } },
     { function: 'reads just this format', answer: { documents: 8 } },
   ])('nothing is held against a function that $function', async ({ answer }) => {
-    expect(await checkAfterWrite(world.fleet(answeringFormats(world, answer)), 'publish', 8)).toEqual({});
+    expect(await checkAfterWrite(world.fleet(answeringFormats(world, answer)), 'publish', { format: 8 })).toEqual({});
   });
 
   it('a function with another store is named', async () => {

@@ -54,6 +54,20 @@ describe('a rollback', () => {
     await expect(move(await machine(world), { kind: 'rollback' })).rejects.toThrow(fix);
   });
 
+  it.each([
+    { key: 'a new key', function: 'is down', answer: new Error('refused'), warnings: [/is new.*refused.*503/] },
+    { key: 'a new key', function: 'lists no keys', answer: { documents: 10 }, warnings: [/is new.*too old.*503/] },
+    { key: 'the same key', function: 'is down', answer: new Error('refused'), warnings: [] },
+  ])('with $key, while the function $function, warns of $warnings', async ({ key, answer, warnings }) => {
+    for (const manifests of [[MAPS], MORE]) await world.publish(manifests);
+    const machine = { ...(key === 'a new key' && (await withNewKey(world))), ...answeringFormats(world, answer) };
+    const printed = [];
+
+    await move(machine, { kind: 'rollback' }, { warn: (text) => printed.push(text) });
+
+    expect(printed).toEqual(warnings.map((text) => expect.stringMatching(text)));
+  });
+
   it('that the function cannot read is undone by the printed command', async () => {
     await world.publish(NEWER);
     await world.publish([MAPS]);
