@@ -190,7 +190,7 @@ export async function findSigner(
     `the signing key is not one of \`publicKeys\` in ${PROJECT_FILE}. If you are changing the key, keep this order (${KEY_CHANGE_GUIDE}):
   1. add ${signer.publicKey} to \`publicKeys\`, and to POSTERN_PUBLIC_KEYS in the function's settings
   2. deploy the function; if clusters have postern's Pods, also sync with the old key
-  3. publish or sync with the new key, until \`postern doctor\` names nothing that has only the old signature
+  3. publish or sync with the new key, until \`postern doctor\` says that nothing needs the old one
   4. remove the old key from both places, and deploy again`,
   );
 }

@@ -37,6 +37,7 @@ import { orderChecks } from './order-checks.ts';
 import { registryChecks, reportedRegistryChecks, rootChecks } from './registry-checks.ts';
 import { functionOutage } from './running.ts';
 import { reportedSenderChecks, senderChecks } from './sender-checks.ts';
+import { signingKeyFindings } from './signing-keys.ts';
 import { snapshotChecks } from './snapshot-checks.ts';
 import { verifyStore } from './verify.ts';
 
@@ -101,10 +102,17 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
 
   return {
     function: await runChecks(checks, progress),
-    ...(name === undefined && { store: failuresOrSummary(await verifyStore(fleet)) }),
+    ...(name === undefined && { store: await storeFindings(fleet) }),
     exceptions: await runChecks(await exceptionChecks(fleet, channels), progress),
     clusters,
   };
+}
+
+async function storeFindings(fleet: Fleet): Promise<readonly HealthFinding[]> {
+  const keys = await signingKeyFindings(fleet).catch((error: unknown) =>
+    runChecks([rejectedCheck('signing key', error)], fleet.progress),
+  );
+  return [...failuresOrSummary(await verifyStore(fleet)), ...keys];
 }
 
 /** Warns of the exceptions that end soon. It skips a channel that cannot be read: its clusters' checks report that. */
