@@ -1,7 +1,7 @@
 /** Says which documents depend on which signing key, so that nobody removes a key that is still needed. */
 
 import pMap from 'p-map';
-import { channelKey, clusterKey, factsKey, type PublicKey, verifiedDocument } from '#runtime/bundle';
+import { channelKey, clusterKey, factsKey, verifiedDocument } from '#runtime/bundle';
 import { readClusters, relevantChannelNames } from '../documents/clusters.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import type { HealthFinding } from './checks.ts';
@@ -34,7 +34,7 @@ export async function signingKeyFindings(fleet: Fleet): Promise<readonly HealthF
 }
 
 /** Returns `undefined` for a missing document, and for one that no key of the project has signed, such as a sender's. */
-async function keyThatSigned({ store, project }: Fleet, document: string): Promise<PublicKey | undefined> {
+async function keyThatSigned({ store, project }: Fleet, document: string): Promise<string | undefined> {
   const got = await store.get(document, { isUnverified: true });
   if (got.kind !== 'object') return undefined;
 
