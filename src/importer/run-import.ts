@@ -11,7 +11,7 @@ import { groupsOf, stringifyJson } from '#engine/values';
 import { isKyvernos, readClusterOriginals, withConfigMaps } from './cluster.ts';
 import { addReading } from './folder/add-reading.ts';
 import { type FolderState, paramChoicesIn } from './folder/folder-state.ts';
-import { earlierImport, type ImportFolder, readEarlierFiles, requireWholeRecord } from './folder/import-folder.ts';
+import { earlierImport, type ImportFolder, readEarlierFiles, requireCompleteImport } from './folder/import-folder.ts';
 import { placementsOf } from './folder/placements.ts';
 import { documentsAfter, type PolicyFiles, planFolder } from './folder/plan-folder.ts';
 import { saveImport } from './folder/save-import.ts';
@@ -139,7 +139,7 @@ async function readSource(
     throw new InputError(`\`${folder?.path}\` has the import of several clusters: give --all or --selector`);
 
   if (isCluster && context === undefined) {
-    if (folder?.isUpdate) requireWholeRecord(folder, 'their files, --context or --all');
+    if (folder?.isUpdate) requireCompleteImport(folder, 'their files, --context or --all');
     if (!earlier) throw new InputError('no file or folder is given, and no --context');
     return earlier;
   }

@@ -15,23 +15,26 @@ export const CLUSTER_FLAG: Flag = {
   help: 'use the bindings, params and exceptions of this cluster of postern.yaml, or of labels like `env=prod`',
 };
 
-/** The cluster of the flag; else the one that postern.yaml declares with the `implied` context. Throws `InputError`. */
+/** Chooses the cluster of the flag, or else the one that postern.yaml gives `kubeContext`. Throws `InputError`. */
 export async function viewRequest(
   args: Arguments<'cluster' | 'project'>,
   io: Io,
-  implied?: string,
+  kubeContext?: string,
 ): Promise<ViewRequest> {
   const project = (await findProject(args.text('project')))
     ? await readChosenProject(args, args.text('cluster'))
     : undefined;
   const declared = project?.clusters ?? {};
-  const [name] = Object.entries(declared).find(([one, { context = one }]) => context === implied) ?? [];
+  const [name] = Object.entries(declared).find(([one, { context = one }]) => context === kubeContext) ?? [];
   // The context may be that of a cluster whose file cannot be read.
-  if (project && implied !== undefined && name === undefined && !args.given('cluster')) refuseBroken(project);
+  if (project && kubeContext !== undefined && name === undefined && !args.given('cluster')) refuseBroken(project);
   return { cluster: args.text('cluster') ?? name, declared, now: io.now() };
 }
 
-/** The view, for a command that judges objects. It warns when the result differs by cluster and `--cluster` is missing. */
+/**
+ * Returns a cluster's view: the policies with only the bindings, params and exceptions that apply to it. It warns if
+ * views differ and `--cluster` is missing.
+ */
 export function viewFor(compiled: CompiledPolicies, request: ViewRequest, io: Io): CompiledPolicies {
   if (request.cluster === undefined && hasGroups(compiled)) {
     if (withoutGroups(compiled).params.length < compiled.params.length)
@@ -41,8 +44,8 @@ export function viewFor(compiled: CompiledPolicies, request: ViewRequest, io: Io
   return clusterView(compiled, request);
 }
 
-/** `inClusterOrder` for the cluster of the flag, for a command that does not read the store. Throws `InputError`. */
-export async function declaredOrder(
+/** Returns a function that sorts mutations as postern.yaml does for the cluster of the flag. Throws `InputError`. */
+export async function loadMutationSorter(
   args: Arguments<'project'>,
   request: ViewRequest,
 ): Promise<(view: CompiledPolicies) => CompiledPolicies> {

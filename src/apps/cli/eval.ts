@@ -19,7 +19,7 @@ import type { FactSource } from '#runtime/facts';
 import { decodeReview, type Engine, encodeReview, loadEngine } from '#runtime/review';
 import type { Arguments } from './arguments.ts';
 import { engineOfFile } from './bundle-file.ts';
-import { CLUSTER_FLAG, declaredOrder, viewFor, viewRequest } from './cluster-flag.ts';
+import { CLUSTER_FLAG, loadMutationSorter, viewFor, viewRequest } from './cluster-flag.ts';
 import { KUBERNETES_FLAG } from './kubernetes-version.ts';
 import { PROJECT_FLAG } from './project-flag.ts';
 import { defineVerb, type Verb } from './verb.ts';
@@ -94,7 +94,7 @@ async function engineFrom(
   io: Io,
 ): Promise<Engine | Explainer | undefined> {
   const view = await viewRequest(args, io);
-  const ordered = await declaredOrder(args, view);
+  const ordered = await loadMutationSorter(args, view);
   const load = (compiled: CompiledPolicies): Engine =>
     (args.given('explain') ? explainerOf : loadEngine)(ordered(viewFor(compiled, view, io)));
 

@@ -20,7 +20,7 @@ import {
 import { InputError } from '#engine/diagnostics';
 import { plural } from '#engine/values';
 import type { Arguments } from './arguments.ts';
-import { CLUSTER_FLAG, declaredOrder, viewRequest } from './cluster-flag.ts';
+import { CLUSTER_FLAG, loadMutationSorter, viewRequest } from './cluster-flag.ts';
 import { EXCLUDE_FLAG } from './exclude-flag.ts';
 import { KUBERNETES_FLAG } from './kubernetes-version.ts';
 import { readPathDefinitions } from './project-definitions.ts';
@@ -84,7 +84,7 @@ export const test: Verb = defineVerb({
       definitions: await readPathDefinitions(paths, io, exclude),
       view,
       explainsErrors: true,
-      ordered: await declaredOrder(args, view),
+      ordered: await loadMutationSorter(args, view),
     };
     if (args.given('update')) {
       const count = await updateTests(files, io, options);

@@ -50,7 +50,7 @@ export async function checkObjects(
   }
 
   // In an application's CI job, a run that could not judge its files also says which input of the job to change.
-  const needsAdvice = targets.isOfApplication && (failingSkips.length > 0 || foundNothing(statuses));
+  const needsAdvice = targets.isAppRepositoryCheck && (failingSkips.length > 0 || foundNothing(statuses));
   const advice = needsAdvice ? inputAdvice(failingSkips) : undefined;
   // Print the advice before the report, because GitHub shows only the first ten errors.
   if (advice && format === 'github') io.out(annotation({ level: 'error', title: 'postern', text: advice }));

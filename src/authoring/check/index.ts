@@ -57,7 +57,7 @@ export {
   matchesDependents,
   objectsInCluster,
   PLUGIN_RESOURCES,
-  pluginObjects,
+  readAdmissionPluginObjects,
 } from './stored/cluster-objects.ts';
 export { withoutFreeText } from './stored/free-text.ts';
 export { LEFT_OUT, refuseMissingInventoryField, withoutPrivateValues } from './stored/left-out.ts';
@@ -67,4 +67,4 @@ export { believingRealPods } from './stored/real-pods.ts';
 export { storedRules, unjudgedRequests } from './stored/stored-requests.ts';
 export { type StoredWorkload, workloadOf, workloadText } from './stored/workloads.ts';
 export { dependsOnWriter } from './stored/writers.ts';
-export { type LiveCluster, openTargets, requireTargetOptions, type TargetOptions, type Targets } from './targets.ts';
+export { type ClusterToCheck, openTargets, requireTargetOptions, type TargetOptions, type Targets } from './targets.ts';

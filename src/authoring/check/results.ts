@@ -48,6 +48,7 @@ export interface ObjectToJudge {
   readonly isDeleted?: true;
   /** Placeholders for the Namespaces that the parser may have lost from its document. */
   readonly lostNamespaces?: readonly JsonObject[];
+  /** Why an install does not deploy it. */
   readonly role?: UndeployedRole;
   /** Where it is written; absent for objects of a cluster. */
   readonly place?: FileLine;

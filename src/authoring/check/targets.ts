@@ -18,13 +18,18 @@ import type { MissingFacts } from './judge/missing-facts.ts';
 import { type ManifestRepository, openRepository } from './repository/repository.ts';
 import type { RepositoryOptions } from './repository/survey.ts';
 import { failsCheck, isSkipped, type ObjectToJudge, type Previous, type SkippedInput, skipped } from './results.ts';
-import { type ClusterScope, needsDefaultsOf, objectsInCluster, pluginObjects } from './stored/cluster-objects.ts';
+import {
+  type ClusterScope,
+  needsDefaultsOf,
+  objectsInCluster,
+  readAdmissionPluginObjects,
+} from './stored/cluster-objects.ts';
 import { storedRules } from './stored/stored-requests.ts';
 import type { StoredWorkload } from './stored/workloads.ts';
 
 export interface TargetOptions extends RepositoryOptions {
   /** A cluster to read instead of `paths`. */
-  readonly cluster?: LiveCluster | undefined;
+  readonly cluster?: ClusterToCheck | undefined;
   /** The manifests before a change. */
   readonly old: readonly string[];
   /** Files with objects of the cluster, which policies read. They are not judged. */
@@ -35,7 +40,7 @@ export interface TargetOptions extends RepositoryOptions {
 }
 
 /** A cluster to read objects and facts from, directly or through its stored inventory. */
-export interface LiveCluster extends Omit<ClusterScope, 'namespace'> {
+export interface ClusterToCheck extends Omit<ClusterScope, 'namespace'> {
   readonly context: string;
   readonly reader: ClusterLister & Pick<ClusterClient, 'list'>;
   /** `reader` has the cluster's inventory, which leaves out values. */
@@ -45,7 +50,7 @@ export interface LiveCluster extends Omit<ClusterScope, 'namespace'> {
   /** The objects to judge. By default, all objects of the cluster that a policy could match. */
   readonly subjects?: readonly ObjectToJudge[] | undefined;
   /** The objects of `paths` are judged, with the facts of this cluster. */
-  readonly isOnlyContext?: boolean;
+  readonly suppliesFactsOnly?: boolean;
 }
 
 /**
@@ -76,8 +81,8 @@ export interface Targets {
   storedObject(object: Omit<StoredWorkload, 'apiVersion'>): Promise<JsonObject | undefined>;
   /** The user of `--as`: a name, or `{username, groups}`. Without one, requests come from the placeholder `tester`. */
   readonly user: string | JsonObject | undefined;
-  /** Whether the flags are those with which the Action, GitLab's job and the hook check an application's repository. */
-  readonly isOfApplication?: boolean;
+  /** Whether the flags are those of the GitHub Action, the GitLab CI job and the pre-commit hook. */
+  readonly isAppRepositoryCheck?: boolean;
 }
 
 /**
@@ -88,7 +93,7 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
   const { paths, cluster, namespace } = options;
   if (paths.length === 0 && !cluster)
     throw new InputError('give files or folders, `-` for standard input, or --context');
-  if (paths.length > 0 && cluster && !cluster.isOnlyContext)
+  if (paths.length > 0 && cluster && !cluster.suppliesFactsOnly)
     throw new InputError('--context reads the objects of the cluster: give either that or files');
   requireTargetOptions(options);
 
@@ -126,10 +131,10 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
 
   return {
     user,
-    isOfApplication: options.render === true && options.missingFacts !== undefined,
+    isAppRepositoryCheck: options.render === true && options.missingFacts !== undefined,
 
     async *subjects() {
-      const judgedCluster = cluster?.isOnlyContext ? undefined : cluster;
+      const judgedCluster = cluster?.suppliesFactsOnly ? undefined : cluster;
       const chosen = judgedCluster?.subjects;
       const subjects = judgedCluster ? (chosen ?? subjectsInCluster(judgedCluster, namespace, sets, io)) : repository();
       for await (const subject of subjects)
@@ -173,7 +178,7 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
       return {
         isInventory: cluster.isInventory,
         facts: await cluster.facts(scopeOf(policies.compiled)),
-        objects: await pluginObjects(cluster.reader, namespace, ({ resource }, { message }) => {
+        objects: await readAdmissionPluginObjects(cluster.reader, namespace, ({ resource }, { message }) => {
           const reason = `objects are judged without their defaults: ${message}`;
           if (needsDefaultsOf(resource, boundRules(compiled)))
             unread.set(resource, skipped('unchecked', reason, undefined, resource));
@@ -191,7 +196,7 @@ export function requireTargetOptions({ namespace, user, groups }: TargetOptions)
 }
 
 async function* subjectsInCluster(
-  cluster: LiveCluster,
+  cluster: ClusterToCheck,
   namespace: string | undefined,
   sets: readonly CompiledPolicies[],
   io: Io,

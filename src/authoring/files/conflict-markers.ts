@@ -1,4 +1,4 @@
-/** Git can merge lines without a conflict into a file that is wrong. Its `.conflict` file needs markers all the same. */
+/** Builds postern's `.conflict` file for a template that Git has merged cleanly, but into a file that is wrong. */
 import { diffLines } from 'diff';
 
 /** Turns each place where two texts differ into a conflict, with Git's markers. Both must end with a line break. */

@@ -1,5 +1,5 @@
 /**
- * What the rules need to know of a kind of node. There are two kinds because they carry different things: the importer's nodes have
+ * What the Boolean simplifier needs from an expression tree. There are two representations: the importer's nodes have
  * static types and names for readers, and the prefilter's have their text, which makes comparing large trees cheap.
  */
 
@@ -32,7 +32,7 @@ interface Entry<T, V> {
   value: V | undefined;
 }
 
-/** Most maps hold the few operands of one chain. Comparing with each of those is faster than hashing a long text. */
+/** Most maps hold the few operands of one chain. A scan of those is faster than a `Map` with long keys. */
 const MOST_UNHASHED = 8;
 
 /** A map whose keys are trees. */

@@ -15,8 +15,8 @@ export type { PatchSummary, WorkloadPatches } from './patch-summary.ts';
 export { prometheusText } from './prometheus.ts';
 export { countExceptedApart, type ShownAction, type ShownCount, showAction } from './shown-action.ts';
 export {
+  type FilteredAudit,
   type PolicyInfo,
-  type Selected,
   type Standing,
   type StandingRow,
   selected,

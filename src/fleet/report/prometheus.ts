@@ -1,5 +1,5 @@
 /** A report in the text format of Prometheus, version 0.0.4: for the textfile collector of node_exporter, or a Pushgateway. */
-import type { PolicyInfo, Selected } from './standing.ts';
+import type { FilteredAudit, PolicyInfo } from './standing.ts';
 import type { ObjectViolation } from './summary.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -10,7 +10,7 @@ type Sample = readonly [labels: Labels, value: number];
  * report counts from zero.
  */
 export function prometheusText(
-  audits: readonly Selected[],
+  audits: readonly FilteredAudit[],
   requests: readonly ObjectViolation[],
   infos: ReadonlyMap<string, PolicyInfo>,
 ): string {

@@ -74,14 +74,14 @@ export interface StandingRow extends AuditFinding {
 }
 
 /** The audit of a cluster after a filter. */
-export interface Selected extends ClusterAudit {
+export interface FilteredAudit extends ClusterAudit {
   readonly findings: readonly AuditFinding[];
   /** Returns a namespace's owner. Empty if it has none. */
   ownerOf(namespace: string): string;
   isKept(namespace: string): boolean;
 }
 
-export function selected(found: ClusterAudit, filter: ReportFilter): Selected {
+export function selected(found: ClusterAudit, filter: ReportFilter): FilteredAudit {
   const owners = new Map(found.audit?.owners);
   const ownerOf = (namespace: string): string => owners.get(namespace) ?? '';
   const isKept = (namespace: string): boolean =>
@@ -92,7 +92,11 @@ export function selected(found: ClusterAudit, filter: ReportFilter): Selected {
 }
 
 /** `from` is the first day of the trend. */
-export function standingOf(all: readonly Selected[], infos: ReadonlyMap<string, PolicyInfo>, from: string): Standing {
+export function standingOf(
+  all: readonly FilteredAudit[],
+  infos: ReadonlyMap<string, PolicyInfo>,
+  from: string,
+): Standing {
   const [owners, checks] = [new Map<string, Results>(), new Map<string, Map<string, Results>>()];
   const clusters = all.map(({ cluster, state, problem, audit, findings, ownerOf }): StandingCluster => {
     const head = { cluster, state, ...(problem !== undefined && { problem }) };
@@ -133,7 +137,7 @@ function controlsOf(info: PolicyInfo | undefined, check: string): readonly strin
 }
 
 /** Merges the clusters' equal findings into rows, in the order of the workloads. */
-export function standingRows(all: readonly Selected[]): readonly StandingRow[] {
+export function standingRows(all: readonly FilteredAudit[]): readonly StandingRow[] {
   const rows = new Map<string, StandingRow & { readonly clusters: string[] }>();
   for (const { cluster, findings, ownerOf } of all) {
     for (const finding of findings) {
@@ -169,7 +173,7 @@ function summed(counts: readonly ResultCount[]): readonly ResultCount[] {
   return sums.sort((a, b) => violationsIn(b.results) - violationsIn(a.results) || order(a.name, b.name));
 }
 
-function trendOf(all: readonly Selected[], from: string): readonly TrendDay[] {
+function trendOf(all: readonly FilteredAudit[], from: string): readonly TrendDay[] {
   const days = all.flatMap(({ audit, isKept }) => {
     const kept = audit?.history.namespaces.map(isKept) ?? [];
     return (audit?.history.days ?? [])
@@ -190,7 +194,7 @@ function trendOf(all: readonly Selected[], from: string): readonly TrendDay[] {
     .sort((a, b) => order(a.day, b.day));
 }
 
-function shadowOf(all: readonly Selected[]): Pick<Standing, 'shadow'> {
+function shadowOf(all: readonly FilteredAudit[]): Pick<Standing, 'shadow'> {
   const shadowed = all.filter(({ audit, lacksShadow }) => lacksShadow || audit?.shadow);
   if (shadowed.length === 0) return {};
   const changed = shadowed.map(({ cluster, audit, ownerOf, isKept }) => ({

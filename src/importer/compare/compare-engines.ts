@@ -7,7 +7,7 @@
  * must need no further change.
  */
 
-import { type JudgePolicies, type LiveCluster, objectsInCluster, type Targets } from '#authoring/check';
+import { type ClusterToCheck, type JudgePolicies, objectsInCluster, type Targets } from '#authoring/check';
 import type { Io } from '#authoring/output';
 import { boundRules, clusterKindsFor } from '#authoring/simulate';
 import type { ClusterLister } from '#cluster-client';
@@ -45,7 +45,7 @@ interface Mutation extends Pair {
  * the policies that the cluster gets, with the objects of their files. Throws `InputError`.
  */
 export async function compareEngines(
-  { context, reader: client }: Pick<LiveCluster, 'context' | 'reader'>,
+  { context, reader: client }: Pick<ClusterToCheck, 'context' | 'reader'>,
   targets: Pick<Targets, 'surroundings'>,
   { compiled: all, objects = [] }: JudgePolicies,
   io: Io,

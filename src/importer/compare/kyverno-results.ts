@@ -133,6 +133,7 @@ function ruleFinder(rules: readonly Original[]): (result: JsonObject) => number 
   // The empty prefix comes last, so that a rule which is really named `autogen-…` wins.
   for (const prefix of ['autogen-', 'autogen-cronjob-', '']) {
     rules.forEach(({ kind, name, rule }, index) => {
+      // Kyverno's CEL policies have no rules, and their results have a source such as `KyvernoValidatingPolicy`.
       const source = rule === undefined ? `kyverno${kind.replace(/^Namespaced/, '').toLowerCase()}` : 'kyverno';
       indexes.set(ruleKey(source, name, prefix ? `${prefix}${rule}`.slice(0, MAX_RULE_NAME) : (rule ?? '')), index);
     });

@@ -7,7 +7,7 @@ import { InputError } from '#engine/diagnostics';
 import type { KnownObjects } from '../cluster.ts';
 import { addReading } from '../folder/add-reading.ts';
 import type { FolderState } from '../folder/folder-state.ts';
-import { earlierImport, type ImportFolder, requireWholeRecord } from '../folder/import-folder.ts';
+import { earlierImport, type ImportFolder, requireCompleteImport } from '../folder/import-folder.ts';
 import { firstImportSource, type ImportSource } from '../folder/source.ts';
 import type { TargetCluster } from '../plan-import.ts';
 import { scopeSelectsLabels, widenScope } from './cluster-selectors.ts';
@@ -48,7 +48,7 @@ export async function readFleetSources(
     (name) => selector !== undefined && scopeSelectsLabels(selector, labelsOf(name)),
   );
   const unread = [...sources.keys()].filter((name) => declared.has(name) && !chosen.includes(name));
-  if (unread.length > 0) requireWholeRecord(folder, `--all, or a selector for ${unread.join(', ')} too`);
+  if (unread.length > 0) requireCompleteImport(folder, `--all, or a selector for ${unread.join(', ')} too`);
 
   const isFirst = sources.size === 0 || !earlier.isWhole;
   const labels = [...unread, ...chosen].map(labelsOf);

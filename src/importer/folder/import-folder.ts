@@ -37,7 +37,7 @@ export function earlierImport(folder: ImportFolder | undefined): ImportRecord {
 }
 
 /** Throws `InputError` unless the folder has all that a translation needs. `what` is what the user must give. */
-export function requireWholeRecord({ path, record }: ImportFolder, what: string): void {
+export function requireCompleteImport({ path, record }: ImportFolder, what: string): void {
   if (!record.isWhole || record.sources.length === 0)
     throw new InputError(`\`${join(path, RECORD_FILE)}\` is missing, so the originals must be read once: give ${what}`);
 }

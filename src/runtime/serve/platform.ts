@@ -40,7 +40,7 @@ export interface PlatformLimits {
   /** The default of `POSTERN_MAX_BODY_BYTES`. */
   readonly maxBodyBytes?: number;
   /** The most JSON objects and arrays in a request body. An empty one takes ten times its size in memory. */
-  readonly maxContainers?: number;
+  readonly maxJsonCollections?: number;
   /**
    * The most snapshots of other clusters that one review refreshes, and the most times that it reads its own again. It
    * is for a platform that limits the calls of a request.

@@ -32,7 +32,7 @@ const WORKERS: Platform = {
     maxConnections: 6,
     // A review is in memory as bytes, as a string of up to twice that size, and as objects.
     maxBodyBytes: 8 * 1024 * 1024,
-    maxContainers: 500_000,
+    maxJsonCollections: 500_000,
     // Cloudflare allows a request 32 invocations, and each call of the store Worker is one. Twice this number leaves
     // room for this Worker itself, 3 other reads (the head, a listing, the snapshot), and 11 calls to store violations.
     // Those come last, so if a publish needs further reads at that moment, only a batch in a crowded hour is at risk.

@@ -287,7 +287,7 @@ describe('requests that are too much', () => {
     [
       'too many objects',
       review({ object: { items: Array(60).fill([{}]) } }),
-      { platform: { limits: { maxContainers: 100 } } },
+      { platform: { limits: { maxJsonCollections: 100 } } },
     ],
     ['nested too deeply', review().replace('"containers":[]', `"deep":${deep}`), {}],
     [

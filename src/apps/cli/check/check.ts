@@ -129,12 +129,12 @@ export const checkVerb: Verb = defineVerb({
 
     const judging = await judgingCluster(args, io, line, ofFiles.missingFacts === undefined);
     const found = await policiesFrom(args, line, judging, io);
-    const isOnlyContext = line !== undefined && args.paths.length > 0;
+    const suppliesFactsOnly = line !== undefined && args.paths.length > 0;
     const cluster = options.cluster && {
       ...options.cluster,
       withWorkloads: expires !== undefined || args.given('outage'),
-      isOnlyContext,
-      subjects: line && !isOnlyContext ? await storedSubjectsOfLine(line, options.cluster.context, io) : undefined,
+      suppliesFactsOnly,
+      subjects: line && !suppliesFactsOnly ? await storedSubjectsOfLine(line, options.cluster.context, io) : undefined,
     };
     const { targets, policies, draftOptions, outageOptions } = await openCheck(
       args,

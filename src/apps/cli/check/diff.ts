@@ -9,7 +9,7 @@ import { PROJECT_FLAG } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { judgingCluster } from './judging-cluster.ts';
 import { policySetNamed } from './policy-source.ts';
-import { isPublished, TARGET_FLAGS, targetOptions } from './targets.ts';
+import { isOutputPublic, TARGET_FLAGS, targetOptions } from './targets.ts';
 
 export const diffVerb: Verb = defineVerb({
   name: 'diff',
@@ -43,7 +43,7 @@ export const diffVerb: Verb = defineVerb({
     const options = targetOptions(args, args.texts('over'), io);
     const read = async (name: string): Promise<JudgePolicies> => {
       const set = await policySetNamed(name, args, kubernetes, io);
-      return { ...set, compiled: enforced(set.compiled), withoutDetails: isPublished(args, options.cluster) };
+      return { ...set, compiled: enforced(set.compiled), withoutDetails: isOutputPublic(args, options.cluster) };
     };
     const [old, current] = [await read(before), await read(after)];
     const targets = await openTargets(options, [old.compiled, current.compiled], io);

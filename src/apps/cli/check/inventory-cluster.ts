@@ -1,5 +1,5 @@
 /** For `check --all`: the inventory of a cluster that this machine cannot reach. */
-import type { LiveCluster } from '#authoring/check';
+import type { ClusterToCheck } from '#authoring/check';
 import { factSourceOf } from '#authoring/files';
 import { age, type Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
@@ -10,7 +10,7 @@ import { BundleError, StoreError } from '#runtime/bundle';
 import { readFacts } from '#snapshots';
 
 export interface FoundCluster {
-  readonly cluster: LiveCluster;
+  readonly cluster: ClusterToCheck;
   /** Its minor version, if it is known. */
   readonly kubernetes: string | undefined;
 }
@@ -27,7 +27,7 @@ export async function inventoryCluster(project: Project, name: string, cause: Er
     io.err(
       `the cluster does not answer, so the check uses its inventory, which is ${age(inventory.time, io.now())} old\n`,
     );
-    const facts: LiveCluster['facts'] = async (needed) => {
+    const facts: ClusterToCheck['facts'] = async (needed) => {
       const { document: found, failures } = await readFacts(reader, needed, provider);
       // The bindings that need one of these are undecided.
       for (const { message } of failures) io.err(`${message}\n`);

@@ -1,9 +1,9 @@
 /** What `check` judges, and by which policies: the same for files, for `--context`, and for each cluster of `--all`. */
 
 import {
+  type ClusterToCheck,
   type ExceptionDraftOptions,
   type JudgePolicies,
-  type LiveCluster,
   type OutageOptions,
   openTargets,
   type Targets,
@@ -17,7 +17,7 @@ import { readChosenProject } from '../project-flag.ts';
 import type { FileOptions } from './file-flags.ts';
 import { withInstalled } from './installed-webhooks.ts';
 import type { JudgingCluster } from './judging-cluster.ts';
-import { isPublished, type TARGET_FLAGS, targetOptions } from './targets.ts';
+import { isOutputPublic, type TARGET_FLAGS, targetOptions } from './targets.ts';
 
 export type CheckFlag = keyof typeof TARGET_FLAGS | 'output' | 'owner' | 'project' | 'verify-images';
 
@@ -36,11 +36,11 @@ export async function openCheck(
   args: Arguments<CheckFlag>,
   all: JudgePolicies,
   { view, webhooks, enforced, kubernetes }: JudgingCluster,
-  cluster: LiveCluster | undefined,
+  cluster: ClusterToCheck | undefined,
   io: Io,
   ofFiles: FileOptions = {},
 ): Promise<OpenedCheck> {
-  const policies = { ...all, compiled: enforced(all.compiled), withoutDetails: isPublished(args, cluster) };
+  const policies = { ...all, compiled: enforced(all.compiled), withoutDetails: isOutputPublic(args, cluster) };
   const targets = await openTargets(
     { ...targetOptions(args, args.paths, io), ...ofFiles, cluster, kubernetes },
     [policies.compiled],

@@ -1,6 +1,6 @@
 /** The flags that say what `check`, `diff` and `upgrade-check` judge. */
 
-import type { LiveCluster, TargetOptions } from '#authoring/check';
+import type { ClusterToCheck, TargetOptions } from '#authoring/check';
 import { factSourceOf } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { clusterInfo, kubectlClient, providerByMarks } from '#cluster-client';
@@ -51,11 +51,11 @@ export function targetOptions(
 }
 
 /** CI publishes the formats other than text, so the errors in them must not quote the objects of a cluster. */
-export function isPublished(args: Arguments<'output'>, cluster: LiveCluster | undefined): boolean {
+export function isOutputPublic(args: Arguments<'output'>, cluster: ClusterToCheck | undefined): boolean {
   return cluster !== undefined && (args.text('output') ?? 'text') !== 'text';
 }
 
-export function liveCluster(context: string, io: Io): LiveCluster {
+export function liveCluster(context: string, io: Io): ClusterToCheck {
   return { context, reader: kubectlClient(io, context), facts: (needed) => factsOf(context, needed, io) };
 }
 

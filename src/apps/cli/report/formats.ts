@@ -4,10 +4,10 @@ import { iso } from '#fleet/operations';
 import {
   type ExemptionList,
   exemptionsSection,
+  type FilteredAudit,
   type PolicyInfo,
   prometheusText,
   reportPage,
-  type Selected,
   type Standing,
   type Summary,
   standingRows,
@@ -29,7 +29,7 @@ export interface Report {
   readonly hasRequests: boolean;
   /** The policies that API servers run too, whose denials the report cannot see. */
   readonly native: readonly string[];
-  readonly audits: readonly Selected[];
+  readonly audits: readonly FilteredAudit[];
   /** The sum of `audits`. Absent when no cluster is audited. */
   readonly standing: Standing | undefined;
   /** What is known of each policy, by its name. Empty unless a cluster is audited, or the format has `needsInfos`. */

@@ -1,10 +1,10 @@
 /** A mistyped owner or namespace must not read as one without violations. */
 import { oneLine, someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import type { Selected, Summary } from '#fleet/report';
+import type { FilteredAudit, Summary } from '#fleet/report';
 
 /** Checks that each owner has a namespace in some audit. Throws `InputError`. */
-export function requireOwners(owners: readonly string[], audits: readonly Selected[]): void {
+export function requireOwners(owners: readonly string[], audits: readonly FilteredAudit[]): void {
   if (owners.length === 0) return;
   const known = new Set(audits.flatMap(({ audit }) => audit?.owners.map(([, owner]) => owner) ?? []));
   const unknown = owners.find((owner) => owner !== '' && !known.has(owner));
@@ -17,7 +17,7 @@ export function requireOwners(owners: readonly string[], audits: readonly Select
 /** Lines for standard error. It is not an error, because an audit names only the namespaces that have an owner or a finding. */
 export function unknownNamespaces(
   namespaces: readonly string[],
-  audits: readonly Selected[],
+  audits: readonly FilteredAudit[],
   { objects, patches }: Summary,
 ): readonly string[] {
   const isKnown = (name: string): boolean =>

@@ -11,12 +11,12 @@ import {
 import { InputError } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { asFinding } from '#fleet/operations/audit/findings.ts';
-import type { ObjectViolation, PolicyInfo, Selected, Summary } from '#fleet/report';
+import type { FilteredAudit, ObjectViolation, PolicyInfo, Summary } from '#fleet/report';
 
 /** `time` is in RFC 3339. Throws `InputError` for several clusters: a report is an object of one of them. */
 export function violationsAsOpenReports(
   { clusters, objects }: Summary,
-  audits: readonly Selected[],
+  audits: readonly FilteredAudit[],
   infos: ReadonlyMap<string, PolicyInfo>,
   time: string,
 ): string {
@@ -27,7 +27,7 @@ export function violationsAsOpenReports(
 }
 
 /** What the audit lacks is a skip, so that a dashboard does not show the cluster as clean. */
-function resultsOf({ problem, audit, findings }: Selected): readonly ObjectResult[] {
+function resultsOf({ problem, audit, findings }: FilteredAudit): readonly ObjectResult[] {
   return [
     ...(problem === undefined ? [] : [skipped('unchecked', problem, undefined, 'the audit')]),
     ...(audit?.gaps ?? []).map(({ what, reason }) => skipped('unchecked', reason, undefined, what)),

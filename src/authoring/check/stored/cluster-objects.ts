@@ -140,7 +140,7 @@ async function* objectsInVersion(
 }
 
 /** The objects of `PLUGIN_RESOURCES`. `onFailure` gets each resource that cannot be listed. */
-export async function pluginObjects(
+export async function readAdmissionPluginObjects(
   client: ClusterLister,
   namespace: string | undefined,
   onFailure: (resource: DiscoveredResource, error: InputError) => void,

@@ -13,7 +13,7 @@ import type { PolicyDocument } from '../policy-document.ts';
 import { narrowingOf } from './allowed-values.ts';
 import { compileConditions } from './conditions.ts';
 import { namingErrors, unknownNames } from './names.ts';
-import { impliedChecks, isForValuesOfPod, scopeFaults } from './scope.ts';
+import { coversOnlyPodLevelLists, impliedChecks, scopeFaults } from './scope.ts';
 
 const UNIT_MS: Readonly<Record<string, number>> = { h: HOUR_MS, d: DAY_MS, w: WEEK_MS };
 const TIME = 'a date like 2027-03-31, or a time like 2027-03-31T12:00:00Z';
@@ -136,7 +136,7 @@ export function compileExceptions(
     const scope = { ...given, ...(checks && { checks }) };
     const { matchConditions: written = [], allow = {}, containers, images, ...spec } = scope;
     const named = { ...(containers && { containers }), ...(images && { images }) };
-    const narrowing = narrowingOf(allow, named, isForValuesOfPod(scope, validating));
+    const narrowing = narrowingOf(allow, named, coversOnlyPodLevelLists(scope, validating));
     const conditions = compileConditions(document, [...written, ...narrowing.conditions], kubernetes);
     const clusterSelector = clusterSelectorOf(document.object);
     exceptions.push({

@@ -66,8 +66,11 @@ function readingsOf({ policies, checks }: Scope, validating: readonly CompiledVa
   );
 }
 
-/** Whether an exception names containers or images, while each of its checks reads none of them, but values of the Pod that `allow` lists. */
-export function isForValuesOfPod(scope: Scope, validating: readonly CompiledValidatingPolicy[]): boolean {
+/**
+ * Whether an exception names containers or images, although none of its checks reads containers. Each reads only what
+ * `allow` has for the whole Pod: `hostPaths` or `sysctls`.
+ */
+export function coversOnlyPodLevelLists(scope: Scope, validating: readonly CompiledValidatingPolicy[]): boolean {
   const { allow, containers, images } = scope;
   if (!allow || (!containers && !images)) return false;
   return readingsOf(scope, validating).every(
@@ -78,7 +81,7 @@ export function isForValuesOfPod(scope: Scope, validating: readonly CompiledVali
 
 /**
  * Lists the checks of an exception with `allow` and without `checks`: those that read its lists. They are written into
- * the bundle, because a function of 0.5.0 would let a Pod with these values pass all others too.
+ * the bundle, because postern 0.5.0 takes missing `checks` for all checks, and would exempt the Pod from unrelated ones.
  */
 export function impliedChecks(
   scope: Scope,
@@ -116,7 +119,7 @@ function unreadLists(scope: Scope, policies: readonly CompiledValidatingPolicy[]
 /** With `containers` or `images`, a check that reads none would stay as it is. */
 function uselessContainers(scope: Scope, policies: readonly CompiledValidatingPolicy[]): readonly Fault[] {
   const { checks, containers, images } = scope;
-  if ((!containers && !images) || isForValuesOfPod(scope, policies)) return [];
+  if ((!containers && !images) || coversOnlyPodLevelLists(scope, policies)) return [];
   const field = containers ? 'containers' : 'images';
   const reading = policies.flatMap((policy) =>
     policy.validations.filter(({ expression }) => containerReader(policy)(expression.source).length > 0).map(checkOf),
@@ -129,7 +132,7 @@ function uselessContainers(scope: Scope, policies: readonly CompiledValidatingPo
   const known = policies.flatMap(checksOf);
   return checks.flatMap((check, index): readonly Fault[] => {
     if (reading.includes(check) || !known.includes(check)) return [];
-    if (isForValuesOfPod({ ...scope, checks: [check] }, policies)) {
+    if (coversOnlyPodLevelLists({ ...scope, checks: [check] }, policies)) {
       const message = `the check \`${check}\` is about the whole Pod, so it cannot share \`${field}\` with the other checks`;
       const help = `move it and its list of \`allow\` to a second exception with the same \`${field}\``;
       return [{ ...fault, path: ['checks', index], message, help }];
@@ -147,7 +150,8 @@ function matchesEverything(name: string): boolean {
 function widePatterns(scope: Scope): readonly Fault[] {
   const code = 'pattern-matches-everything';
   const every = (pattern: string): string => `\`${pattern}\` matches ${/^\*+$/.test(pattern) ? '' : 'almost '}every`;
-  // These are errors, because leaving out the field says the same, and an exception with `namespaces` is trusted further.
+  // These are errors, because leaving out the field says the same. And only an exception with `namespaces` extends from
+  // a controller of an unknown kind to its Pods.
   const ofLists = (['namespaces', 'containers'] as const).flatMap((field) =>
     (scope[field] ?? []).flatMap((name, index): readonly Fault[] => {
       const message = `${every(name)} ${field.slice(0, -1)}`;

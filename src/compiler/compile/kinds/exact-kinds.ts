@@ -4,8 +4,8 @@ import { BUILTIN_GROUPS, matchedKinds } from './matched-kinds.ts';
 import type { ServedKind } from './mutated-kinds.ts';
 
 /**
- * Lists the matched kinds if no cluster can have another, and otherwise none. So each group must be known, and no group,
- * resource or subresource may be `*`: `pods/*` also gets a PodExecOptions.
+ * Lists the matched kinds, or none if the rules could match further kinds in some cluster. So each group must be known,
+ * and no group, resource or subresource may be `*`: `pods/*` also gets a PodExecOptions.
  */
 export function listExactKinds(
   match: MatchResources | undefined,

@@ -22,7 +22,7 @@ import { type Attributes, namespaceOf } from '../matching/attributes.ts';
 import type { AppliedMutations, Patcher } from '../mutating/patcher.ts';
 import type { Phase, Skipped } from '../outcome.ts';
 import type { AccessValues } from './authorizer-values.ts';
-import type { LastScopes, NamespaceViews } from './environment.ts';
+import type { NamespaceViews, ScopeCache } from './environment.ts';
 import type { Journal, Trace, TraceContext } from './trace.ts';
 
 /** One pass over the policies of a phase. */
@@ -45,7 +45,7 @@ export interface Dispatch {
   readonly request: (resource: GroupVersionResource, kind: GroupVersionKind) => JsonObject;
   /** The labels of an object, read once. */
   readonly labels: (object: JsonObject) => Labels;
-  readonly scopes: LastScopes;
+  readonly scopes: ScopeCache;
   /** The patcher of a kind. Both passes have the same. */
   readonly patcher: (kind: GroupVersionKind) => Patcher;
   /** The lists and maps of the data that expressions could use so far, once a mutation asked for them (mutating/native-lists.ts). */

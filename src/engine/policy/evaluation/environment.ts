@@ -47,7 +47,7 @@ export interface RootValues {
   readonly requestResource?: Opaque | undefined;
   readonly objects?: ObjectFacts | undefined;
   readonly images?: ImageFacts | undefined;
-  /** The names of objects that are plain maps even for built-in kinds, with commas. Only counts since Kubernetes 1.37 (typed-data.ts). */
+  /** The CEL names whose values are untyped maps, as in `object,oldObject`. Since Kubernetes 1.37 (typed-data.ts). */
   readonly plain?: string;
 }
 
@@ -60,8 +60,8 @@ export interface Scope {
   takeVariableCost(): number;
 }
 
-/** The last values for the expressions of each policy, by its variables, with what the expressions gave. */
-export type LastScopes = Map<ReadonlyMap<string, Variable>, LastScope>;
+/** Caches each policy's last inputs and results. The key is the policy's map of variables. */
+export type ScopeCache = Map<ReadonlyMap<string, Variable>, LastScope>;
 
 interface LastScope {
   readonly slots: Scope['slots'];
@@ -71,7 +71,7 @@ interface LastScope {
 export interface ScopeContext {
   readonly trace: Trace;
   readonly work: Work;
-  readonly scopes: LastScopes;
+  readonly scopes: ScopeCache;
 }
 
 export function openScope(
@@ -109,7 +109,7 @@ function haveSameValues(one: Scope['slots'], other: Scope['slots']): boolean {
   return one.every((value, slot) => slot === VARIABLES_SLOT || value === other[slot]);
 }
 
-/** Makes the value of `request`, once for each resource and kind as which policies match the request. */
+/** Returns a function that builds the value of `request`, cached by the resource and kind that a policy matched. */
 export function requestValues(
   attributes: Attributes,
 ): (resource: GroupVersionResource, kind: GroupVersionKind) => JsonObject {

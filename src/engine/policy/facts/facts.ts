@@ -10,7 +10,7 @@ import type { CompiledAttestor, CompiledLookup } from '../compiled/format.ts';
 /** A value, that there is none, or the API server's error of reading it. */
 export type Fact<T> =
   | { readonly kind: 'found'; readonly value: T }
-  /** `doubt` is for a param that an old source lacks, and says why that may no longer be true. */
+  /** `doubt` is set if outdated facts lack a param, and says why it may exist by now. */
   | { readonly kind: 'absent'; readonly doubt?: string }
   | { readonly kind: 'error'; readonly message: string; readonly doubt?: string }
   /**
@@ -22,7 +22,7 @@ export type Fact<T> =
 export interface Facts {
   /** Stored namespaces by name. */
   readonly namespaces: ReadonlyMap<string, Fact<JsonObject>>;
-  /** Called when the decision depends on one of these. A caller that gives them unasked cannot tell otherwise. */
+  /** Called when the decision reads a namespace, so that a caller which preloads them learns that they were used. */
   readonly onNamespaceRead?: () => void;
   /** Param objects by the key of their `ParamNeed`: one object for a name, any number for a selector. */
   readonly params: ReadonlyMap<string, Fact<readonly JsonObject[]>>;
@@ -82,7 +82,7 @@ export interface ImageNeed {
   /** The image as the object spells it. It can be invalid. */
   readonly image: string;
   readonly attestor: CompiledAttestor;
-  /** `attestation` is answered by any one of the type. `attestations` asks for the statements of all. */
+  /** `attestation` asks whether there is one of `predicateType`. `attestations` asks for the statements of all such. */
   readonly asks: 'digest' | 'signature' | 'attestation' | 'attestations';
   /** Empty unless it asks for attestations. */
   readonly predicateType: string;

@@ -1,5 +1,5 @@
 /** What a scan reads before the objects: the facts, the defaults of admission plugins, and the owners of namespaces. */
-import { pluginObjects } from '#authoring/check';
+import { readAdmissionPluginObjects } from '#authoring/check';
 import { factSourceOf } from '#authoring/files';
 import type { Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
@@ -42,7 +42,7 @@ export async function readSurroundings(
 ): Promise<AuditSurroundings> {
   const { document, failures } = await readFacts(reader, auditScope(views), provider, reader.maxFactsBytes);
   const gaps = failures.map((error) => gapOf('facts', error));
-  const objects = await pluginObjects(reader, undefined, (served, error) =>
+  const objects = await readAdmissionPluginObjects(reader, undefined, (served, error) =>
     gaps.push(gapOf(groupResourceText(served), error)),
   );
 

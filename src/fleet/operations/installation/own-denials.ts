@@ -96,7 +96,7 @@ async function decideWrite(
     );
     return { kind: 'denied', policies: [...new Set(denials.map(({ policy }) => policy))], validated: result.validated };
   } catch (error) {
-    // The setting `pod` can have a field that is newer than the bundle's Kubernetes.
+    // `pod` in postern.yaml can give postern's Pods a field that the bundle's Kubernetes version does not know.
     if (error instanceof RequestError) return { kind: 'unknown' };
     throw error;
   }

@@ -211,9 +211,12 @@ async function readReviewText(instance: Instance, { request }: WebhookCall): Pro
   if (typeof body !== 'string')
     return body.kind === 'rejection' ? errorAnswer(body) : denyAsExcessive(headOf(body.head), body.rejection);
 
-  const { maxContainers = Number.POSITIVE_INFINITY } = instance.platform.limits ?? {};
-  if (hasMoreContainers(body, maxContainers))
-    return denyAsExcessive(headOf(body), reject(413, `the review has more than ${maxContainers} objects and arrays`));
+  const { maxJsonCollections = Number.POSITIVE_INFINITY } = instance.platform.limits ?? {};
+  if (hasMoreContainers(body, maxJsonCollections))
+    return denyAsExcessive(
+      headOf(body),
+      reject(413, `the review has more than ${maxJsonCollections} objects and arrays`),
+    );
 
   return body;
 }

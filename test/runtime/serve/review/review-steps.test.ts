@@ -22,8 +22,8 @@ it.each([
   { name: "the platform's limit of bytes", limits: { maxBodyBytes: BYTES }, result: 'admitted' },
   { name: 'one byte more', limits: { maxBodyBytes: BYTES - 1 }, result: 'denied 413' },
   { name: "the user's higher limit", limits: { maxBodyBytes: 1 }, maxBodyBytes: BYTES, result: 'admitted' },
-  { name: 'the limit of objects', limits: { maxContainers: CONTAINERS }, result: 'admitted' },
-  { name: 'one object more', limits: { maxContainers: CONTAINERS - 1 }, result: 'denied 413' },
+  { name: 'the limit of objects', limits: { maxJsonCollections: CONTAINERS }, result: 'admitted' },
+  { name: 'one object more', limits: { maxJsonCollections: CONTAINERS - 1 }, result: 'denied 413' },
 ])('a review with $name is $result', async ({ limits, maxBodyBytes, result }) => {
   const { post } = await testApp({ platform: { limits }, maxBodyBytes });
   expect(await resultOf(post(VALIDATE, review()))).toBe(result);
