@@ -159,3 +159,11 @@ it.each([{ snapshot: 'etag' }, {}])('the log names the snapshot only if the deci
   const { subject } = await answerWith(undefined, { bySnapshot });
   expect(Object.entries(subject).filter(([key]) => key === 'snapshot')).toEqual(Object.entries(read));
 });
+
+it.each([
+  { name: 'no patch', patch: [], annotation: undefined },
+  { name: 'a patch', patch: [{ op: 'add', path: '/a', value: 1 }], annotation: '[{"policy":"m","paths":["/a"]}]' },
+])("the API server's audit log learns which policy has patched: $name", async ({ patch, annotation }) => {
+  const { response } = await answerWith(outcome({}, { patch, changes: [{ policy: 'm' }] }), { phase: 'mutate' });
+  expect(response.auditAnnotations?.patches).toBe(annotation);
+});

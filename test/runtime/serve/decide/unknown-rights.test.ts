@@ -26,6 +26,7 @@ it.each([
   ['has an exception is admitted', [...policy('p', may('use')), EXCEPTION], admitted('old')],
   ['asks for three rights that do not matter is admitted', fiveRights().slice(0, 6), admitted()],
   ['asks for more rights than are tried is denied', fiveRights(), { allowed: false }],
+  ['asks for as many, in policies that ignore failures, is denied', fiveRights(IGNORE), { allowed: false }],
   ['asks for as many only for warnings is admitted', fiveRights(WARN), admitted()],
 ])('a request that %s', async (_, manifests, expected) => {
   expect(await ask(manifests, 'validate')).toMatchObject(expected);
