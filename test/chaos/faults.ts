@@ -198,8 +198,11 @@ export async function runFault(name: string): Promise<Row> {
     refreshSeconds: REFRESH_SECONDS,
   });
   const ask = async (): Promise<string> => {
-    const headers = { 'content-type': 'application/json' };
-    const request = new Request(`https://postern.test${VALIDATE}`, { method: 'POST', body: review(), headers });
+    // The API server says the length. Without it, each review would reserve the largest body's memory, and they would
+    // take turns just before their deadline.
+    const body = review();
+    const headers = { 'content-type': 'application/json', 'content-length': String(Buffer.byteLength(body)) };
+    const request = new Request(`https://postern.test${VALIDATE}`, { method: 'POST', body, headers });
     const response = await app.fetch(request);
     if (response.status !== 200) return String(response.status);
     const { response: verdict } = (await response.json()) as { response: { status: { message: string } } };
