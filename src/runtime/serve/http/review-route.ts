@@ -7,8 +7,9 @@
  */
 import type { Context, MiddlewareHandler } from 'hono';
 import { parseCaller } from '#engine/webhook';
+import { orAfter } from '#runtime/facts';
 import { rejectionResponse } from '#runtime/review';
-import { after, deadlineOf, withDeadline } from '../deadline.ts';
+import { deadlineOf } from '../deadline.ts';
 import { isHttpError } from '../decide/answer.ts';
 import type { Instance } from '../instance.ts';
 import { reviewSteps } from '../review/review-steps.ts';
@@ -92,10 +93,9 @@ async function storeViolations(
   if (!violations) return;
   if (platform.waitUntil) return void inBackground(violations.settle(cluster));
 
-  const limit = after(Math.min(LONGEST_WRITE_MS, deadline - now()));
   // Bare counts are not worth a round trip of their own. They go with the reads of the next call.
   const writes = [violations.hasRecords(cluster) && violations.settle(cluster), overdueWrites];
-  await withDeadline(Promise.all(writes), limit).catch(() => undefined);
+  await waitForWrites(Promise.all(writes), Math.min(LONGEST_WRITE_MS, deadline - now()));
 }
 
 /**
@@ -107,8 +107,18 @@ export function catchUpOnViolations({ violations, platform }: Instance): Middlew
     await next();
     if (!violations || platform.waitUntil) return;
 
-    await withDeadline(violations.catchUp(true), after(LONGEST_WRITE_MS)).catch(() => undefined);
+    await waitForWrites(violations.catchUp(true), LONGEST_WRITE_MS);
   };
+}
+
+/**
+ * Waits for writes, for at most `limitMs`. Never rejects: a verdict must not be lost for a record.
+ *
+ * It uses no `AbortSignal.timeout`, because that cannot be cancelled. Each would fire during a later review, and build
+ * an exception with a stack trace.
+ */
+async function waitForWrites(writes: Promise<unknown>, limitMs: number): Promise<void> {
+  await orAfter(limitMs, writes, () => undefined).catch(() => undefined);
 }
 
 function responseOf({ platform }: Instance, result: ReviewResult): Response {

@@ -1,5 +1,5 @@
-import { expect, it } from 'vitest';
-import { review, storeWithCluster, testApp, VALIDATE } from '../../../support/fixtures/served.ts';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { outcome, review, storeWithCluster, testApp, VALIDATE } from '../../../support/fixtures/served.ts';
 
 const START = Date.parse('2026-01-01T00:00:00Z');
 const reviewLines = (logs) => logs.filter(({ event }) => event === 'review');
@@ -44,4 +44,58 @@ it.each([
   await post(VALIDATE, review());
   await settle();
   expect(reads.length > 0).toBe(readsAhead);
+});
+
+describe('on a platform that freezes after a response', () => {
+  afterEach(() => vi.useRealTimers());
+
+  /** An app whose policy warns of each request, and whose writes wait for `write.end` once `write.hangs` is set. */
+  async function frozenApp() {
+    const inner = await storeWithCluster();
+    const write = { hangs: false };
+    const begun = new Promise((resolve) => (write.begin = resolve));
+    const ended = new Promise((resolve) => (write.end = resolve));
+    const putIfAbsent = async (...args) => {
+      if (write.hangs) {
+        write.begin();
+        await ended;
+      }
+      return inner.putIfAbsent(...args);
+    };
+
+    const admit = () => outcome({}, { decisions: [{ policy: 'p', binding: 'b', action: 'Warn', message: 'no' }] });
+    const app = await testApp({ store: { ...inner, putIfAbsent }, admit, runsAfter: false, keepsViolations: true });
+
+    // The first violation is stored at once. Its repetition waits in memory.
+    await app.post(VALIDATE, review());
+    await app.post(VALIDATE, review());
+    write.hangs = true;
+    return { ...app, begun, endWrite: write.end };
+  }
+
+  const newViolator = review({ name: 'other' });
+
+  it.each([
+    { name: 'a review', limitMs: 1_000, call: ({ post }) => post(VALIDATE, newViolator) },
+    {
+      name: 'a review with little time',
+      limitMs: 500,
+      call: ({ post }) => post(`${VALIDATE}?timeout=1s`, newViolator),
+    },
+    { name: 'a later call of another route', limitMs: 1_000, idleSeconds: 20, call: ({ get }) => get('/healthz') },
+  ])('$name waits $limitMs ms for a write that hangs, and then answers', async ({ limitMs, idleSeconds = 0, call }) => {
+    const app = await frozenApp();
+    app.tick(idleSeconds);
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+
+    let status = null;
+    call(app).then((response) => (status = response.status));
+    await app.begun;
+
+    await vi.advanceTimersByTimeAsync(limitMs - 1);
+    expect(status).toBeNull();
+    await vi.advanceTimersByTimeAsync(1);
+    expect(status).toBe(200);
+    app.endWrite();
+  });
 });
