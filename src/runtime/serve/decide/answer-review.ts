@@ -247,6 +247,13 @@ function describeSkipped(skipped: NonNullable<Undecided['skipped']>): string {
 /** Returns the names of the policies that applied: those of which more than the match conditions was evaluated. */
 function matchedPolicies(records: readonly DecisionRecord[]): readonly string[] {
   const names = new Set<string>();
-  for (const { policy, field } of records) if (!field?.startsWith('spec.matchConditions')) names.add(policy);
+  let lastAdded: string | undefined;
+
+  for (const { policy, field } of records) {
+    // A policy has a record for each expression, often dozens in a row. Comparing its name is the cheaper test.
+    if (policy === lastAdded || field?.startsWith('spec.matchConditions')) continue;
+    names.add(policy);
+    lastAdded = policy;
+  }
   return [...names];
 }

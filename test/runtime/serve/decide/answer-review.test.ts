@@ -132,7 +132,9 @@ it.each([
 ])('the policies that have matched are listed on request: $listsMatches', async ({ listsMatches, ...expected }) => {
   const records = [
     { policy: 'skipped', field: 'spec.matchConditions[0].expression' },
+    { policy: 'ran', field: 'spec.matchConditions[0].expression' },
     { policy: 'ran', field: 'spec.validations[0].expression' },
+    { policy: 'ran', field: 'spec.validations[1].expression' },
     { policy: 'patched' },
   ];
   const bySnapshot = async () => ({ result: { kind: 'decided', outcome: outcome({}, { records }) } });
