@@ -1,13 +1,13 @@
-/** Writes what was measured into docs/maintainers/benchmarks.md, between `<!-- <name> -->` and `<!-- end -->`. */
+/** Writes what was measured into a page, between `<!-- <name> -->` and `<!-- end -->`. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../bundle-module.mjs';
 
 /** The first row is the head. `note` stands above the table. */
-export function writeTable(name, [head, ...rows], note = '') {
+export function writeTable(name, [head, ...rows], note = '', path = 'docs/maintainers/benchmarks.md') {
   const line = (cells) => `| ${cells.join(' | ')} |`;
   const table = [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n');
-  const page = join(root, 'docs/maintainers/benchmarks.md');
+  const page = join(root, path);
   const section = new RegExp(`<!-- ${name} -->[\\s\\S]*?<!-- end -->`);
   const text = `<!-- ${name} -->\n${note === '' ? '' : `${note}\n\n`}${table}\n<!-- end -->`;
   writeFileSync(

@@ -4,7 +4,7 @@
  * `--platforms` adds the Worker and the Lambda handler. `--distances` are round-trip times in milliseconds.
  * `--floor` compares only the prefilter with its floor, and writes nothing.
  * `--mutations` replaces the shipped policies by one validation and so many mutations that must run in order.
- * `--write` puts the figures of `--peers` or `--mutations` into docs/maintainers/benchmarks.md.
+ * `--write` puts the figures of `--peers` or `--mutations` into docs/maintainers/benchmarks.md, and with `--peers --platforms` also into the README.
  */
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -26,7 +26,8 @@ const { values } = parseArgs({
 const { clusterPrograms } = await importSource('test/cluster/harness/programs.ts');
 const programs = await clusterPrograms(console.error);
 if (programs === undefined) process.exit(0);
-const { FLOOR, measureCluster } = await importSource('test/bench/cluster.ts');
+const { measureCluster } = await importSource('test/bench/cluster.ts');
+const tables = await importSource('scripts/bench/cluster-tables.ts');
 const { shippedForPods } = await importSource('test/support/fixtures/shipped.ts');
 const { sized } = await importSource('test/bench/size.ts');
 const { buildPeers } = await importSource('test/bench/run-peers.ts');
@@ -50,59 +51,32 @@ const figures = await measureCluster(programs, {
 });
 if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
 
-if (figures.some(({ mode, calls }) => mode === FLOOR && calls > 0)) throw new Error('the floor has called a webhook');
+if (figures.some(({ mode, calls }) => mode === tables.FALSE_CONDITIONS && calls > 0))
+  throw new Error('the floor has called a webhook');
 
-const number = (value) => value.toFixed(1);
 /** Added times scatter by about this much between runs, in milliseconds. The many rounds of `--floor` resolve more. */
-const NOISE_MS = values.floor ? 0.1 : 1;
-const BELOW_NOISE = 'below the noise';
-const addedText = (value) => (value < NOISE_MS ? `<${NOISE_MS}` : number(value));
-const ratioText = (ours, theirs) => (Math.min(ours, theirs) < NOISE_MS ? BELOW_NOISE : (ours / theirs).toFixed(2));
-const at = (mode, pod) => figures.find((row) => row.mode === mode && row.pod === pod);
-/** Beyond a cluster without policies. CPU is that of the API server and the webhook together. */
-const added = (mode, pod) => {
-  const [own, base] = [at(mode, pod), at('no policies', pod)];
-  return { latency: own.latency - base.latency, cpu: own.apiServer + own.webhook - base.apiServer };
-};
-const [modes, pods] = ['mode', 'pod'].map((key) => [...new Set(figures.map((row) => row[key]))]);
-const rows = modes.filter((mode) => mode !== 'no policies');
-const head = ['added ms: latency / CPU (calls)', ...pods, 'ms after an apply'];
-const cells = [
-  ...rows.map((mode) => [
-    mode,
-    ...pods.map((pod) => {
-      const { latency, cpu } = added(mode, pod);
-      return `${addedText(latency)} / ${addedText(cpu)} (${Math.round(at(mode, pod).calls * 100) / 100})`;
-    }),
-    String(Math.round(at(mode, 'small').pause)),
-  ]),
-  ...[
-    ['prefilter', 'native policies', 'native'],
-    ['prefilter and failClosed', 'native policies', 'native'],
-    // The floor is small, so a ratio to it needs the many rounds of `--floor`.
-    ...(values.floor ? [['prefilter', FLOOR, '`false`']] : []),
-  ]
-    .filter(([, other]) => modes.includes(other))
-    .map(([mode, other, label]) => [
-      `**${mode} ÷ ${label}**`,
-      ...pods.map((pod) => {
-        const [ours, theirs] = [added(mode, pod), added(other, pod)];
-        const ratios = ['latency', 'cpu'].map((key) => ratioText(ours[key], theirs[key]));
-        return ratios.every((text) => text === BELOW_NOISE) ? BELOW_NOISE : ratios.join(' / ');
-      }),
-      '',
-    ]),
-];
-const base = at('no policies', 'small');
+const noiseMs = values.floor ? 0.1 : 0.5;
+const base = figures.find(({ mode, pod }) => mode === tables.NO_POLICIES && pod === 'small');
 const note = [
-  `${policies.length + mutations} policies, medians of ${values.rounds} rounds of ${values.requests} Pods, load average ${number(loadavg()[1])}.`,
-  `Without policies a small Pod takes ${number(base.latency)} ms.`,
+  `${policies.length + mutations} policies, medians of ${values.rounds} rounds of ${values.requests} Pods, load average ${loadavg()[1].toFixed(1)}.`,
+  `Without policies a small Pod takes ${base.latency.toFixed(1)} ms.`,
 ].join(' ');
+const added = tables.addedTimesTable(figures, noiseMs);
+const ratios = tables.ratiosTable(figures, noiseMs);
 
-console.log(`${note}\n`);
-for (const [mode, ...rest] of [head, ...cells])
-  console.log(mode.padEnd(40) + rest.map((cell) => cell.padStart(22)).join(''));
+console.log(note);
+for (const table of [added, ratios]) {
+  console.log();
+  for (const [mode, ...cells] of table) console.log(mode.padEnd(40) + cells.map((cell) => cell.padStart(34)).join(''));
+}
 
-// The page has a table for each of these two kinds of run.
-const table = values.peers ? 'bench:peers' : mutations > 0 && 'bench:mutations';
-if (values.write && table && !values.floor) writeTable(table, [head, ...cells], note);
+if (values.write && !values.floor) {
+  if (values.peers) {
+    writeTable('bench:peers', added, note);
+    writeTable('bench:ratios', ratios);
+    const peerNames = peers.map(({ name }) => name);
+    if (values.platforms) writeTable('bench:speed', tables.readmeTable(figures, noiseMs, peerNames), '', 'README.md');
+  } else if (mutations > 0) {
+    writeTable('bench:mutations', added, note);
+  }
+}

@@ -8,31 +8,17 @@ import type { Manifest } from '#compiler/manifest';
 import { type RoutingOptions, type WebhookConfiguration, webhookConfigurations } from '#compiler/webhook';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
+import { FALSE_CONDITIONS, type Figures, hostModes, NATIVE, NO_POLICIES } from '../../scripts/bench/cluster-tables.ts';
 import { type Cluster, startCluster } from '../cluster/harness/cluster.ts';
 import { type Client, connect } from '../compiler/webhook/api-client.ts';
 import { shippedDocuments } from '../support/fixtures/shipped.ts';
-import { cpuTime, median } from './measuring.ts';
+import { EMPTY_WARNING } from './empty/answer.mjs';
+import { cpuTime, median, totalCpuTime } from './measuring.ts';
 import { orderedMutations } from './ordered-mutations.ts';
 import type { Peer } from './peers.ts';
 import { portable, startPeer } from './run-peers.ts';
 import { sized } from './size.ts';
-import { atDistance, startPostern, startScript, type Webhook } from './webhooks.ts';
-
-/** For one kind of Pod: medians of the rounds. Times are milliseconds for one request. */
-export interface Figures {
-  readonly mode: string;
-  readonly pod: string;
-  /** One at a time. */
-  readonly latency: number;
-  /** Webhook calls, and how many round trips follow each other: validating webhooks are called together. */
-  readonly calls: number;
-  readonly inRow: number;
-  /** CPU time with eight at a time: of the API server, and of the webhook's process. */
-  readonly apiServer: number;
-  readonly webhook: number;
-  /** The latency of the slowest request from an apply until the policies are in force. */
-  readonly pause: number;
-}
+import { atDistance, HOST_NAMES, type Host, startEmpty, startPostern, type Webhook } from './webhooks.ts';
 
 export interface Options {
   /** Folders below `policies/`. */
@@ -41,7 +27,7 @@ export interface Options {
   readonly mutations: number;
   /** Others to compare with. Then all policies must be such that they can run them, and that `BAD` breaks. */
   readonly peers: readonly Peer[];
-  /** Whether to add the Worker and the Lambda handler. */
+  /** Whether to add the Worker and the Lambda handler, each with an empty handler on its host. */
   readonly platforms: boolean;
   /** Round-trip times to the Node server, in milliseconds, besides the loopback. */
   readonly distances: readonly number[];
@@ -56,7 +42,9 @@ export interface Options {
 const REGISTRATION = 'apis/admissionregistration.k8s.io/v1';
 const PODS = 'api/v1/namespaces/shop/pods?dryRun=All';
 const IN_FLIGHT = 8;
-/** Node needs 2,000 reviews until it has compiled what they use. */
+/** The most that Kubernetes allows. On a busy machine, even one cold start of Lambda can exceed the default. */
+const TIMEOUT_SECONDS = 30;
+/** V8 needs 2,000 reviews in each process until it has compiled what they use. */
 const WARM_UP = sized(2_000, 8);
 
 const CONTAINER = {
@@ -120,68 +108,81 @@ export async function measureCluster(programs: string, options: Options): Promis
   const documents = options.peers.length === 0 ? written : portable(written);
   const { compiled } = compilePolicies(documents);
   if (!compiled) throw new Error('the policies do not compile');
-  const idle = await startScript('allow-all.mjs');
-  const postern = await startPostern('node', compiled);
-  const lanes: Record<string, Webhook> = { postern };
-  if (options.platforms) {
-    lanes['postern as a Worker'] = await startPostern('worker', compiled);
-    lanes['postern on Lambda'] = await startPostern('lambda', compiled);
-  }
-  const filtered: Record<string, Webhook> = { prefilter: postern };
-  for (const delay of options.distances) {
-    const distant = await atDistance(postern, delay);
-    lanes[`postern, ${delay} ms away`] = distant;
-    filtered[`prefilter, ${delay} ms away`] = distant;
-  }
   const mutateFirst = options.mutations > 0;
-  const configurations = (lane: Webhook, failMode: FailMode = FAIL_CLOSED): readonly WebhookConfiguration[] =>
-    configurationsFor(compiled, lane, { ...failMode, mutateFirst });
+  const configurations = (target: Webhook, failMode: FailMode): readonly WebhookConfiguration[] =>
+    configurationsFor(compiled, target, { ...failMode, mutateFirst });
+  const calling = (mode: string, target: Webhook, failMode: FailMode = FAIL_CLOSED): Setting =>
+    webhook(client, mode, target.pids, configurations(target, failMode));
   const pods = options.isFloorOnly || mutateFirst ? ['small'] : Object.keys(KINDS);
   const kinds = pods.filter((name) => compiled.mutating.length > 0 || name !== 'needs a patch');
   const apiServer = cluster.processes['kube-apiserver'] ?? 0;
+  const started: Pick<Webhook, 'stop'>[] = [cluster];
   try {
     await client.create('api/v1/namespaces', { metadata: { name: 'shop', labels: { env: 'prod' } } });
-    const engines: Setting[] = [
-      ...Object.entries(filtered).map(([mode, lane]) =>
-        webhook(client, mode, lane.pid, configurations(lane, PREFILTER)),
-      ),
-      webhook(client, 'prefilter and failClosed', postern.pid, configurations(postern, BOTH)),
-      ...Object.entries(lanes).map(([mode, lane]) => webhook(client, mode, lane.pid, configurations(lane))),
-      {
-        mode: 'native policies',
-        pid: 0,
-        start: () => inCluster(cluster, 'apply', documents),
-        end: () => inCluster(cluster, 'delete', documents),
-      },
+
+    const settings: Setting[] = [
+      { mode: NO_POLICIES, isFloor: true, pids: NO_PROCESSES, start: async () => {}, end: async () => {} },
     ];
+    const hosts: readonly Host[] = options.platforms ? ['worker', 'lambda', 'node'] : ['node'];
+    for (const host of hosts) {
+      const names = hostModes(HOST_NAMES[host]);
+      const [empty, postern] = [await startEmpty(host), await startPostern(host, compiled)];
+      started.push(empty, postern);
+      settings.push(
+        { ...calling(names.empty, empty), isFloor: true },
+        calling(names.unfiltered, postern),
+        calling(names.prefilter, postern, PREFILTER),
+      );
+      if (host !== 'node') continue;
+
+      // What these add does not depend on the host.
+      settings.push(calling(`${names.prefilter} and failClosed`, postern, BOTH));
+      for (const delay of options.distances) {
+        const distant = await atDistance(postern, delay);
+        started.push(distant);
+        settings.push(
+          calling(`${names.unfiltered}, ${delay} ms away`, distant),
+          calling(`${names.prefilter}, ${delay} ms away`, distant, PREFILTER),
+        );
+      }
+      const neverCalled = withFalseConditions(configurations(empty, PREFILTER));
+      settings.push({ ...webhook(client, FALSE_CONDITIONS, NO_PROCESSES, neverCalled), isFloor: true });
+    }
+
+    settings.push({
+      mode: NATIVE,
+      pids: NO_PROCESSES,
+      start: () => inCluster(cluster, 'apply', documents),
+      end: () => inCluster(cluster, 'delete', documents),
+    });
     const policies = documents.filter(({ kind }) => kind === 'ValidatingAdmissionPolicy');
     for (const peer of options.peers) {
       options.progress(`starting ${peer.name}`);
       const configuration = await startPeer(peer, cluster, client, policies);
-      engines.push(webhook(client, peer.name, cluster.processes[peer.program] ?? 0, [configuration]));
+      settings.push(webhook(client, peer.name, () => [cluster.processes[peer.program]], [configuration]));
     }
+    const engines = settings.filter(({ isFloor }) => !isFloor);
     if (options.peers.length > 0) await compareDecisions(client, engines, policies.length);
-    const floors: readonly Setting[] = [
-      { mode: 'no policies', pid: 0, start: async () => {}, end: async () => {} },
-      webhook(client, 'a webhook that does nothing', idle.pid, configurations(idle)),
-      webhook(client, FLOOR, 0, withFalseConditions(configurations(idle, PREFILTER))),
-    ];
-    const modes = [...floors, ...engines]
-      .filter(({ mode }) => !options.isFloorOnly || ['no policies', FLOOR, 'prefilter'].includes(mode))
+
+    const floorModes = [NO_POLICIES, FALSE_CONDITIONS, hostModes(HOST_NAMES.node).prefilter];
+    const modes = settings
+      .filter(({ mode }) => !options.isFloorOnly || floorModes.includes(mode))
       .map((setting) => ({ ...setting, runs: [] as Run[] }));
     const warm = new Set<number>();
     // Round 0 only warms up.
     for (let round = sized(0, 1); round <= options.rounds; round++) {
-      for (const { mode, pid, start, end, runs } of modes) {
+      for (const { mode, pids, start, end, runs } of modes) {
         options.progress(`${round === 0 ? 'warming up' : `round ${round} of ${options.rounds}`}: ${mode}`);
         await start();
-        const pause = await untilWarned(client, mode !== 'no policies');
-        // A prefilter would keep these requests from the webhook.
-        const isCold = !warm.has(pid) && pid !== 0 && !options.isFloorOnly;
-        await send(client, isCold ? 'violator' : 'small', isCold ? WARM_UP : sized(5, 1) * IN_FLIGHT, IN_FLIGHT);
+        const pause = await untilWarned(client, mode !== NO_POLICIES);
+
+        const [pid] = pids();
+        if (pid && !warm.has(pid) && !options.isFloorOnly) await warmUp(client, pids);
+        else await send(client, 'small', sized(5, 1) * IN_FLIGHT, IN_FLIGHT);
         warm.add(pid);
+
         for (const pod of round > 0 ? kinds : [])
-          runs.push({ pod, pause, ...(await measure(client, pod, options.requests, apiServer, pid)) });
+          runs.push({ pod, pause, ...(await measure(client, pod, options.requests, apiServer, pids)) });
         await end();
         await untilWarned(client, false);
       }
@@ -189,16 +190,29 @@ export async function measureCluster(programs: string, options: Options): Promis
     return modes.flatMap(({ mode, runs }) => kinds.map((pod) => ({ mode, ...medians(runs, pod) })));
   } finally {
     client.close();
-    await Promise.all([...Object.values(lanes), idle, cluster].map(({ stop }) => stop()));
+    await Promise.all(started.map(({ stop }) => stop()));
   }
 }
 
 interface Setting {
   readonly mode: string;
-  /** The process of the webhook; 0 when there is none. */
-  readonly pid: number;
+  /** Set if it evaluates no policy. */
+  readonly isFloor?: boolean;
+  readonly pids: Webhook['pids'];
   start(): Promise<void>;
   end(): Promise<void>;
+}
+
+const NO_PROCESSES = (): readonly number[] => [];
+
+/**
+ * Sends violators, which pass a prefilter, until each process of a webhook is warm. The requests in flight rise one by
+ * one: Lambda starts an instance for each, and on a busy machine eight starts at once exceed the webhook's timeout.
+ */
+async function warmUp(client: Client, pids: Webhook['pids']): Promise<void> {
+  for (let inFlight = 1; inFlight <= IN_FLIGHT; inFlight++) await send(client, 'violator', 10 * inFlight, inFlight);
+
+  await send(client, 'violator', WARM_UP * pids().length, IN_FLIGHT);
 }
 
 /** The fail modes. The manual recommends the first. With both settings, each mutating webhook has a twin, and that takes time. */
@@ -213,12 +227,16 @@ function configurationsFor(
   { url, certificate }: Webhook,
   settings: Omit<RoutingOptions, 'service'>,
 ): readonly WebhookConfiguration[] {
-  const options = { url, caBundle: certificate, name: 'bench', kubernetes: DEFAULT_VERSION, ...settings };
+  const options = {
+    url,
+    caBundle: certificate,
+    name: 'bench',
+    kubernetes: DEFAULT_VERSION,
+    timeoutSeconds: TIMEOUT_SECONDS,
+    ...settings,
+  };
   return webhookConfigurations(compiled, options).documents.map(({ object }) => object);
 }
-
-/** The least that a prefilter can cost. */
-export const FLOOR = 'the same webhooks with `false`';
 
 /** Only `BAD` passes the conditions, since a mode must show that it is in force. That costs about as little as `false`. */
 function withFalseConditions(all: readonly WebhookConfiguration[]): readonly WebhookConfiguration[] {
@@ -230,11 +248,16 @@ function withFalseConditions(all: readonly WebhookConfiguration[]): readonly Web
 }
 
 /** A mode in which the API server calls a webhook. */
-function webhook(client: Client, mode: string, pid: number, configurations: readonly WebhookConfiguration[]): Setting {
+function webhook(
+  client: Client,
+  mode: string,
+  pids: Webhook['pids'],
+  configurations: readonly WebhookConfiguration[],
+): Setting {
   const kinds = configurations.map((object) => ({ object, path: `${REGISTRATION}/${object.kind.toLowerCase()}s` }));
   return {
     mode,
-    pid,
+    pids,
     start: async () => {
       for (const { object, path } of kinds) await client.create(path, object);
     },
@@ -310,32 +333,29 @@ async function measure(
   pod: string,
   requests: number,
   apiServer: number,
-  webhook: number,
+  pids: Webhook['pids'],
 ): Promise<Omit<Run, 'pod' | 'pause'>> {
   const first = await callsSoFar(client);
   const serial = Math.ceil(requests / 4);
   const alone = await send(client, pod, serial, 1);
-  const before = [cpuTime(apiServer), cpuTime(webhook)] as const;
+  const before = [cpuTime(apiServer), totalCpuTime(pids())] as const;
   await send(client, pod, requests, IN_FLIGHT);
   const spent = {
     apiServer: (cpuTime(apiServer) - before[0]) / requests,
-    webhook: (cpuTime(webhook) - before[1]) / requests,
+    webhook: (totalCpuTime(pids()) - before[1]) / requests,
   };
-  const [mutating = 0, validating = 0] = (await callsSoFar(client)).map(
-    (calls, index) => (calls - (first[index] ?? 0)) / (serial + requests),
-  );
-  return { latency: median(alone), calls: mutating + validating, inRow: mutating + Math.min(1, validating), ...spent };
+  const calls = ((await callsSoFar(client)) - first) / (serial + requests);
+  return { latency: median(alone), calls, ...spent };
 }
 
-/** Calls of mutating and of validating webhooks, as the API server counts them. */
-async function callsSoFar(client: Client): Promise<readonly number[]> {
-  const lines =
-    (await client.send('GET', 'metrics')).text.match(/^apiserver_admission_webhook_request_total.*/gm) ?? [];
-  return ['admit', 'validating'].map((type) =>
-    lines
-      .filter((line) => line.includes(`type="${type}"`))
-      .reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0),
-  );
+/** Calls of webhooks, as the API server counts them. Throws if one has failed open, which can look like a fast one. */
+async function callsSoFar(client: Client): Promise<number> {
+  const { text } = await client.send('GET', 'metrics');
+  const [failures] = /^apiserver_admission_webhook_fail_open_count.*/m.exec(text) ?? [];
+  if (failures) throw new Error(`a call has failed, so the figures would be wrong: ${failures}`);
+
+  const lines = text.match(/^apiserver_admission_webhook_request_total.*/gm) ?? [];
+  return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
 }
 
 /** The latencies in milliseconds. */
@@ -348,7 +368,7 @@ async function send(client: Client, pod: string, requests: number, inFlight: num
       const { status, text, warnings } = await client.send('POST', PODS, KINDS[pod]);
       times.push(performance.now() - started);
       if (status !== 201) throw new Error(text);
-      if (pod !== 'violator' && warnings.some((warning) => warning !== IDLE))
+      if (pod !== 'violator' && warnings.some((warning) => warning !== EMPTY_WARNING))
         throw new Error(`a warning: ${warnings[0]}`);
     }
   };
@@ -363,12 +383,8 @@ function medians(runs: readonly Run[], pod: string): Run {
     pod,
     latency: of('latency'),
     calls: of('calls'),
-    inRow: of('inRow'),
     apiServer: of('apiServer'),
     webhook: of('webhook'),
     pause: of('pause'),
   };
 }
-
-/** What the webhook that does nothing says, so that one can see when it is called. */
-const IDLE = 'a webhook that does nothing';

@@ -11,6 +11,11 @@ export function cpuTime(pid: number): number {
   );
 }
 
+/** The same for several processes together. */
+export function totalCpuTime(pids: readonly number[]): number {
+  return pids.reduce((sum, pid) => sum + cpuTime(pid), 0);
+}
+
 export function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 }

@@ -5,12 +5,11 @@
 import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { loadavg } from 'node:os';
-import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { compiledOf } from '../support/images/documents.ts';
-import { cpuTime, median } from './measuring.ts';
+import { median, totalCpuTime } from './measuring.ts';
 import { sized } from './size.ts';
-import { startPostern, startScript, type Webhook } from './webhooks.ts';
+import { startEmpty, startPostern, type Webhook } from './webhooks.ts';
 
 const AT_A_TIME = 8;
 const ROUNDS = sized(9, 1);
@@ -59,17 +58,17 @@ async function microsecondsPerReview(candidate: Candidate): Promise<number> {
       if (!(await isAllowed(candidate, REVIEW))) throw new Error(`${candidate.name} denies a compliant Pod`);
   };
 
-  const before = cpuTime(candidate.webhook.pid);
+  const before = totalCpuTime(candidate.webhook.pids());
   await Promise.all(Array.from({ length: AT_A_TIME }, sendShare));
-  return (1000 * (cpuTime(candidate.webhook.pid) - before)) / REVIEWS_PER_ROUND;
+  return (1000 * (totalCpuTime(candidate.webhook.pids()) - before)) / REVIEWS_PER_ROUND;
 }
 
-const empty = candidateOf('a webhook that does nothing', await startScript('allow-all.mjs'));
+const empty = candidateOf('a webhook that does nothing', await startEmpty('node'));
 const candidates = [empty];
 
 try {
   for (const dist of ['dist', ...process.argv.slice(2)]) {
-    const candidate = candidateOf(dist, await startPostern('node', compiledOf([POLICY]), join(dist, 'node')));
+    const candidate = candidateOf(dist, await startPostern('node', compiledOf([POLICY]), dist));
     candidates.push(candidate);
     if (await isAllowed(candidate, REVIEW.replace(':1.29', ':latest'))) throw new Error(`${dist} admits a violator`);
   }

@@ -11,7 +11,7 @@ const RUNS = [
   ['audit report text', /text: \d+ ms of CPU/],
   ['cel --ms 0.01', /geomean postern: \d/],
   ['check --count 5 --only library,memory', /5 objects.*MB, [\d.]+ times/s],
-  ['cluster --rounds 1 --requests 2 --distances 1', /prefilter ÷ native/],
+  ['cluster --rounds 1 --requests 2 --distances 1', /violator ÷ native policies.*\nNode: prefilter /],
   ['cluster --rounds 1 --requests 2 --distances 1 --mutations 6', /prefilter, 1 ms away .* \(1\)/],
   ['facts 5', /'1 of 1'/],
   ['growth', /\d+ MB/],
@@ -31,6 +31,7 @@ const RUNS = [
   ['tail', /prefilter-4 \| \d/],
 ];
 const WITH_LAMBDA = [
+  ['cluster --rounds 1 --requests 2 --distances 1 --platforms', /Worker: empty handler .*Lambda: prefilter /s],
   ['cold --rounds 1', /the floor.*an empty Worker/s],
   ['runtime fleet', /'Worker' +│ 'with a canary' +│ \d.*'Lambda'/s],
 ];

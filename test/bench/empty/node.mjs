@@ -1,6 +1,7 @@
-/** A webhook that does nothing: it reads an AdmissionReview and allows it. `node allow-all.mjs <certificate> <key>` prints its port. */
+/** An empty Node server, which allows everything. `node node.mjs <certificate> <key>` prints its port. */
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
+import { allow, HEADERS } from './answer.mjs';
 
 const [cert, key] = process.argv.slice(2, 4).map((path) => readFileSync(path));
 // The API server keeps idle and unused connections for 90 s, and does not repeat a request on one that closes under it.
@@ -9,12 +10,8 @@ const server = createServer({ cert, key, ...limits }, (request, response) => {
   const parts = [];
   request.on('data', (part) => parts.push(part));
   request.on('end', () => {
-    const { uid } = JSON.parse(Buffer.concat(parts).toString()).request;
-    const review = { kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1' };
-    response.setHeader('content-type', 'application/json');
-    response.end(
-      JSON.stringify({ ...review, response: { uid, allowed: true, warnings: ['a webhook that does nothing'] } }),
-    );
+    response.setHeader('content-type', HEADERS['content-type']);
+    response.end(allow(Buffer.concat(parts).toString()));
   });
 });
 server.listen(0, '127.0.0.1', 5_000, () => console.log(server.address().port));
