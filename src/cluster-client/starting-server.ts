@@ -47,10 +47,10 @@ export async function requireStarted(read: ReadText): Promise<void> {
   if (hasFailedCheck) throw new ClusterError('other', 'the API server is still starting: try again in a minute');
 }
 
-/** Runs a discovery, and rejects with `ClusterError` if the API server was starting before or after it. */
+/** Runs a discovery, and rejects with `ClusterError` if the API server was starting before, during or after it. */
 export async function whileStarted<T>(read: ReadText, discover: () => Promise<T>): Promise<T> {
   await requireStarted(read);
-  const discovered = await discover();
+  const discovered = await withConfirmedRefusal(read, discover);
   await requireStarted(read);
   return discovered;
 }

@@ -58,6 +58,16 @@ it.each([
   expect(await outcomeOf(client.resources())).toBe(expected);
 });
 
+// The first request for /readyz can time out, or go to another server.
+it.each([
+  ['is not ready', { apis: status(403), readyz: [undefined, status(500)] }, 'other'],
+  ['has just loaded its roles', { apis: [status(403)] }, 'whole'],
+  ['is ready', { apis: status(403) }, 'forbidden'],
+])('a refusal of discovery by a server that %s', async (_, answers, expected) => {
+  answer(answers);
+  expect(await outcomeOf(client.resources())).toBe(expected);
+});
+
 // Callers take `forbidden` as final: a snapshot for an older reader then leaves the list out.
 describe.each([
   ['has not loaded its roles', { readyz: status(403), api: status(403) }, 'other'],
