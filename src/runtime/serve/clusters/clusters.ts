@@ -28,7 +28,7 @@ import { createRefresh, type Refresh } from './refresh.ts';
 import { createRoutingUse, type RoutingUse } from './routing-use.ts';
 import { CHECK_TIMEOUT_MS, createSharedLoads, type SharedLoads } from './shared-load.ts';
 import { type ClusterState, clusterOf, hasFactsFailedSince, isFailing, mainServing, type RoutingId } from './state.ts';
-import { ageOf, isInBackoff, stalenessOf } from './state-age.ts';
+import { ageOf, isInBackoff, isMoreRecent, stalenessOf } from './state-age.ts';
 import { createUnknownNameLimit, type UnknownNameLimit } from './unknown-names.ts';
 
 export interface ClustersOptions {
@@ -269,7 +269,7 @@ async function stateWithRouting(
   if (!findServed(state, name, routing) && isRecent && !deservesExtraRead) return state;
 
   // A check that began before this call did not know of the routing, so it cannot say that there is none.
-  const isEnough = (): boolean => latest().serving?.has(routing) || ageOf(latest(), now) < now() - startedAt;
+  const isEnough = (): boolean => latest().serving?.has(routing) || isMoreRecent(latest().checkedAt, startedAt, now());
   const check = (): Promise<void> => {
     const checkSignal = after(budgetMs / 2);
     return withDeadline(parts.check(name, checkSignal, { deadline: now() + budgetMs / 2 }), checkSignal);

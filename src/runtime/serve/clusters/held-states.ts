@@ -5,12 +5,11 @@
  * and that of a partial refresh (`refresh.ts`, `prefetch.ts`). Those overlap and end in any order, so `keep` is what
  * stops a slow read from bringing back an older token, revision or snapshot.
  */
-import { timeSince } from '#engine/values';
 import { refusalText } from '../decide/old-facts.ts';
 import type { Cache } from './cache.ts';
 import { newerFacts } from './newer-facts.ts';
 import { type ClusterState, type FactsState, objectIdsOf } from './state.ts';
-import { ageOf } from './state-age.ts';
+import { isMoreRecent } from './state-age.ts';
 
 interface HeldStatesOptions {
   /** Milliseconds since the epoch. */
@@ -54,7 +53,7 @@ export function createHeldStates(cache: Cache, options: HeldStatesOptions): Held
   const keep: HeldStates['keep'] = (name, read, isEvicted = false) => {
     const held = peek(name);
     // INVARIANT: checks of one cluster may overlap; the one that began last has the newest state.
-    if (held && (ageOf(held, now) < ageOf(read, now) || hasOlderDocument(read, held, now)))
+    if (held && (isMoreRecent(held.checkedAt, read.checkedAt, now()) || hasOlderDocument(read, held, now())))
       return hasMissingFacts(read, held) ? keep(name, { ...held, facts: read.facts }) : held;
 
     const facts = read.facts && newerFacts(isEvicted ? undefined : held?.facts, read.facts, now());
@@ -82,14 +81,11 @@ export function createHeldStates(cache: Cache, options: HeldStatesOptions): Held
 }
 
 /**
- * Whether `held` has another document than `state`, and has read it later. `ageOf` cannot tell: a failed check has no
- * `checkedAt` of its own, but it can have read a document with other tokens.
+ * Whether `held` has another document than `state`, and has read it later. `checkedAt` cannot tell: a failed check has
+ * none of its own, but it can have read a document with other tokens.
  */
-function hasOlderDocument(state: ClusterState, held: ClusterState, now: () => number): boolean {
-  return (
-    state.document?.etag !== held.document?.etag &&
-    timeSince(held.documentReadAt ?? 0, now()) < timeSince(state.documentReadAt ?? 0, now())
-  );
+function hasOlderDocument(state: ClusterState, held: ClusterState, now: number): boolean {
+  return state.document?.etag !== held.document?.etag && isMoreRecent(held.documentReadAt, state.documentReadAt, now);
 }
 
 /** Whether `state` has read the snapshot of the same document, after the later check of `held` has failed to. */

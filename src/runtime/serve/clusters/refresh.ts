@@ -12,6 +12,7 @@ import { createPrefetch, type Prefetch, type PrefetchParts } from './prefetch.ts
 import { loadClusterFacts } from './read-facts.ts';
 import type { SharedLoads } from './shared-load.ts';
 import { clusterOf, type FactsState, factsCheckedAt, freshAt, hasFactsFailedSince, isFailing } from './state.ts';
+import { isMoreRecent } from './state-age.ts';
 
 export interface SnapshotRead {
   /** A read that began less than this time ago will do. */
@@ -56,9 +57,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
   /** Whether the last check failed, or a wait of `patientMs` has timed out since the snapshot was last seen. */
   const isStoreDown = (name: string): boolean => {
     const state = peek(name) ?? {};
-    const sinceAnswerMs = timeSince(state.facts?.seenInStoreAt ?? 0, now());
-    const sinceTimeoutMs = timeSince(timedOutAt.get(name) ?? Number.NEGATIVE_INFINITY, now());
-    return isFailing(state) || sinceTimeoutMs < sinceAnswerMs;
+    return isFailing(state) || isMoreRecent(timedOutAt.get(name), state.facts?.seenInStoreAt, now());
   };
 
   /** Reads a cluster's snapshot alone, and keeps it unless a later read or another document has come meanwhile. */

@@ -22,6 +22,16 @@ export function stalenessOf(state: ClusterState, now: () => number): number {
   return timeSince(freshAt(state) ?? Number.NEGATIVE_INFINITY, now());
 }
 
+/**
+ * Whether `moment` is more recent than `other`. An absent moment counts as infinitely long ago.
+ *
+ * Use it in place of comparing two ages. Each of those reads the clock, so a tick between them makes one of two equal
+ * moments look older.
+ */
+export function isMoreRecent(moment: number | undefined, other: number | undefined, now: number): boolean {
+  return timeSince(moment ?? Number.NEGATIVE_INFINITY, now) < timeSince(other ?? Number.NEGATIVE_INFINITY, now);
+}
+
 /** Whether a failing state is in its backoff: 1, 2, 4, … seconds after each failure, `refreshSeconds` at most. */
 export function isInBackoff(state: ClusterState, refreshSeconds: number, now: () => number): boolean {
   if (!isFailing(state)) return false;

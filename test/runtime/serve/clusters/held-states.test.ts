@@ -5,7 +5,10 @@ function startStates() {
   const world = { refusals: [], released: [], inUse: () => [] };
   const cache = { touch: (id) => world.released.push(id), evict: (inUse) => (world.inUse = inUse) };
   const onRefusal = (cluster) => world.refusals.push(cluster);
-  return Object.assign(world, createHeldStates(cache, { now: () => 100, onRefusal }));
+
+  // A real clock can advance between any two readings.
+  let time = 100;
+  return Object.assign(world, createHeldStates(cache, { now: () => time++, onRefusal }));
 }
 
 /** The result of a check that began at `time`, and has read the document with this etag. */
@@ -21,6 +24,7 @@ const snapshot = (id, time, more = {}) => ({ id, etag: id, time, seenInStoreAt: 
 it.each([
   { read: 'a later check', states: [checked(10), checked(20)], wins: true },
   { read: 'a check of the same moment', states: [checked(10), checked(10, 'b')], wins: true },
+  { read: 'a refresh of the same check', states: [checked(10), checked(10, 'a', { factsReadAt: 20 })], wins: true },
   { read: 'an earlier check', states: [checked(20), checked(10)], wins: false },
   {
     read: 'an earlier check with a document that a failed one has outdated',

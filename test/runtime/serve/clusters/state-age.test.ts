@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ageOf, countFailures, isInBackoff, stalenessOf } from '#runtime/serve/clusters/state-age.ts';
+import { ageOf, countFailures, isInBackoff, isMoreRecent, stalenessOf } from '#runtime/serve/clusters/state-age.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -18,6 +18,16 @@ it.each([
 ])('after $count failures, the store is spared for $pauseMs ms', ({ count, pauseMs }) => {
   const isSparedAt = (time) => isInBackoff({ failure: { at: 0, count } }, 15, () => time);
   expect([pauseMs - 1, pauseMs].map(isSparedAt)).toEqual([true, false]);
+});
+
+it.each([
+  { name: 'a later moment', moments: [20, 10], expected: true },
+  { name: 'the same moment', moments: [10, 10], expected: false },
+  { name: 'a moment beside none', moments: [10, undefined], expected: true },
+  { name: 'no moment', moments: [undefined, 10], expected: false },
+  { name: 'a moment from before the clock was set back', moments: [101, 10], expected: false },
+])('$name is more recent: $expected', ({ moments, expected }) => {
+  expect(isMoreRecent(...moments, 100)).toBe(expected);
 });
 
 it('a success ends the backoff', () => {

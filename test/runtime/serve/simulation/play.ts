@@ -22,6 +22,8 @@ const ROUTINGS = { earlier: 'a'.repeat(24), newest: 'b'.repeat(24) };
 export const BUDGET_MS = 4_500;
 /** How long Lambda's start waits for its reads, before it takes the first review. */
 const START_MS = 1_000;
+/** A real clock can advance between any two readings, so this one always does. A power of two adds up exactly. */
+const TICK_MS = 2 ** -10;
 
 /** A policy that only warns, with this CEL as its text. */
 const telling = (name, messageExpression, resources) =>
@@ -48,7 +50,7 @@ export function versionFor({ isPending }, url, isPublished) {
 /** Returns a function that plays stories in the present test. The caller must have called `controlThreads`. */
 export function createPlayer() {
   const callers = new AsyncLocalStorage();
-  const clock = startVirtualClock(() => callers.getStore());
+  const clock = startVirtualClock(() => callers.getStore(), TICK_MS);
   return (story) => {
     clock.reset();
     return clock.run(play(story, clock, callers));

@@ -6,9 +6,9 @@ export const START = Date.parse('2027-01-01T00:00:00Z');
 
 /**
  * Starts a clock for the present test. `ownerOf` is asked when a timer is set, and the timer never fires if that owner
- * has `endsAt` before then.
+ * has `endsAt` before then. Each reading advances the clock by `tickMs`.
  */
-export function startVirtualClock(ownerOf = () => undefined) {
+export function startVirtualClock(ownerOf = () => undefined, tickMs = 0) {
   let time = START;
   /** The next one last. */
   let timers = [];
@@ -30,7 +30,7 @@ export function startVirtualClock(ownerOf = () => undefined) {
   });
 
   return {
-    now: () => time,
+    now: () => (time += tickMs),
     sleep,
 
     /** Moves the clock until `work` has ended, and returns its result. */
