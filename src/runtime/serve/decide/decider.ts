@@ -125,6 +125,7 @@ type SnapshotSection = Section<Snapshot | SnapshotChanges>;
 
 /** What all reviews of one decider share. */
 interface DeciderParts {
+  readonly cache: ObjectCache;
   /** By digest. */
   readonly bundles: Section<Engines>;
   readonly snapshots: SnapshotSection;
@@ -137,6 +138,14 @@ interface DeciderParts {
 
 /** A probe with less time left than this leaves the preparation of the policies to the next one. */
 const PREPARE_MS = 2_000;
+
+/** Up to so many characters, a parsed review fits beside a full cache. */
+const LARGE_REVIEW_LENGTH = 1_000_000;
+/**
+ * The bytes that the cache gives up for each character of a larger one. Objects with distinct keys take the most: in
+ * `npm run bench -- runtime worker`, 4.5 MB of them exhaust the heap beside 20 MB of decoded snapshots.
+ */
+const REVIEW_EXPANSION = 5;
 
 /**
  * Creates a decider that works in the calling thread.
@@ -173,7 +182,7 @@ export function createDecider({
   /** The digests of the bundles with attestors. The cache knows that only while a bundle is decoded. */
   const withAttestors = new Set<string>();
 
-  const parts: DeciderParts = { bundles, snapshots, live, images, now };
+  const parts: DeciderParts = { cache, bundles, snapshots, live, images, now };
   return {
     memoryBytes,
     images,
@@ -223,7 +232,7 @@ async function addSnapshot(
  * `snapshotUse` says so, and the caller can load the snapshot and ask again.
  */
 async function decideTask<Answer extends AnswerDetails>(
-  { bundles, snapshots, live, images, now }: DeciderParts,
+  { cache, bundles, snapshots, live, images, now }: DeciderParts,
   task: ReviewTask,
   onWait: (() => void) | undefined,
   runPolicies: (input: AnswerInput) => Promise<Answer>,
@@ -236,6 +245,9 @@ async function decideTask<Answer extends AnswerDetails>(
   const bundle = bundles.peek(digest) ?? (await restoreBundle(bundles, digest));
   const kept = facts?.kept?.length ? await restoreKept(snapshots, facts.kept) : undefined;
   const snapshot = facts?.id === undefined ? undefined : await restoreSnapshot(snapshots, facts.id, facts.baseId);
+
+  // Evict the bulky snapshots of other clusters if the review needs their memory.
+  if (text.length > LARGE_REVIEW_LENGTH) cache.onGrowth(REVIEW_EXPANSION * text.length);
 
   // Choose where facts come from: the API of the cluster if the decider can ask it, and otherwise the snapshots.
   const liveSource = facts?.live && live?.(cluster, facts.live, deadline, { onWait });

@@ -60,6 +60,8 @@ export interface ObjectCache {
   section<T>(kind: CachedKind<T>): Section<T>;
   /** Returns an object's stored bytes, unless they were evicted. It does not count as a use. */
   bytesOf(id: string): Bytes | undefined;
+  /** Call it before something outside the cache takes much of the heap. It spares what the last review has used. */
+  onGrowth(heapBytes: number): void;
   /** Forgets all objects but these. */
   retain(ids: ReadonlySet<string>): void;
   /** Sets the listener for objects that are decoded a third time or more. If that goes on, the cache thrashes. */
@@ -137,6 +139,7 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
 
   return {
     section,
+    onGrowth,
     bytesOf: (id) => entries.get(id)?.bytes,
     onMiss(listener) {
       reportMiss = listener;

@@ -4,7 +4,7 @@ import { encodeBundle, gzip, toBytes } from '#runtime/bundle';
 import { loadEngine, PROBE_FORMAT, PROBE_REGISTRIES, parseProbeReport } from '#runtime/review';
 import { createDecider } from '#runtime/serve';
 import { policies, validating } from '../../../support/fixtures/policies.ts';
-import { outcome, review } from '../../../support/fixtures/served.ts';
+import { bundleOf, outcome, review } from '../../../support/fixtures/served.ts';
 
 it('an entry of a webhook configuration only runs its own policies', async () => {
   const denyAll = (name: string, failurePolicy: string): string =>
@@ -317,4 +317,34 @@ describe('the report of a probe', () => {
       says.map((text) => expect.stringMatching(text)),
     );
   });
+});
+
+it.each([
+  { name: 'an ordinary review', length: 1_000_000, memoryBytes: 8e6, decoded: ['own', 'other'] },
+  { name: 'a large review', length: 1_000_001, memoryBytes: 16e6, decoded: ['own'] },
+  { name: 'a large review with room to spare', length: 1_000_001, memoryBytes: 17e6, decoded: ['own', 'other'] },
+])('$name leaves these snapshots decoded: $decoded', async ({ length, memoryBytes, decoded }) => {
+  // A snapshot that was decoded again has new objects.
+  const seen = [];
+  const admit = (_phase, _request, { namespaces }) => seen.push(namespaces.get('default').value) && outcome();
+  const decider = createDecider({ memoryBytes, load: () => ({ admit }) });
+  const { digest, bytes } = await bundleOf('one');
+  await decider.loadBundle(digest, bytes);
+
+  const namespaceOf = async (cluster, text = review()) => {
+    await decider.decide({ cluster, phase: 'validate', digest, budgetMs: 1000, facts: { id: `${cluster} 1` }, text });
+    return seen.pop();
+  };
+  const snapshot = { facts: 1, time: new Date().toISOString(), namespaces: [{ metadata: { name: 'default' } }] };
+  const before = new Map();
+  for (const cluster of ['own', 'other']) {
+    await decider.loadFacts(`${cluster} 1`, gzip(toBytes(JSON.stringify(snapshot))));
+    before.set(cluster, await namespaceOf(cluster));
+  }
+
+  await namespaceOf('own', review().padEnd(length));
+
+  const unchanged = [];
+  for (const [cluster, namespace] of before) if ((await namespaceOf(cluster)) === namespace) unchanged.push(cluster);
+  expect(unchanged).toEqual(decoded);
 });
