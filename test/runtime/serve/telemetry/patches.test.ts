@@ -177,6 +177,23 @@ describe('the records', () => {
     expect(await patches()).toHaveLength(2);
   });
 
+  it('on Lambda are stored by a call of another route, and not by a review of another cluster', async () => {
+    const { post, get, tick, store } = await appFor([mutation('one')]);
+    await putCluster(store, 'dev', [TOKEN]);
+    const storedPatches = async () => (await batchesIn(store)).flatMap(({ patches = [] }) => patches);
+
+    // The first patch is stored at once. The next one waits in memory.
+    await post(MUTATE, bodyOf());
+    await post(MUTATE, bodyOf({ name: 'other' }));
+    tick(20);
+
+    await post(VALIDATE.replace('prod', 'dev'), bodyOf());
+    expect(await storedPatches()).toHaveLength(1);
+
+    await get('/healthz');
+    expect(await storedPatches()).toHaveLength(2);
+  });
+
   it('on a quiet Lambda are stored before the response, also if the call has first written a bare count', async () => {
     const { add, settle, clock, patches } = await startedLog();
     add('prod', { matched: [] });
