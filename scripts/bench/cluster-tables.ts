@@ -54,7 +54,7 @@ export function addedTimesTable(figures: readonly Figures[], noiseMs: number): T
     });
     return [mode, ...cells, findFigures(figures, mode, 'small').pause.toFixed(0)];
   });
-  return [['added ms: latency / CPU (calls)', ...pods, 'ms after an apply'], ...rows];
+  return [['added ms: latency / CPU (calls)', ...pods, 'slowest ms after an apply'], ...rows];
 }
 
 /**
@@ -94,7 +94,7 @@ export function readmeTable(figures: readonly Figures[], noiseMs: number, peers:
   });
   const otherRows = [NATIVE, ...peers].map((mode) => [mode, latency(mode, 'small'), latency(mode, 'violator'), '']);
 
-  const head = ['checked by', 'a compliant Pod', 'a Pod that violates one policy', 'an empty webhook on the same host'];
+  const head = ['checked by', 'a compliant Pod', 'a Pod that violates one policy', 'of that, the bare webhook call'];
   return [head, ...hostRows, ...otherRows];
 }
 

@@ -19,7 +19,7 @@ const NODE = [
 
 it('each cell has what a mode adds, with the CPU time of both processes, and no figure below the noise', () => {
   expect(addedTimesTable([...BASE, ...NODE], NOISE_MS)).toEqual([
-    ['added ms: latency / CPU (calls)', 'small', 'violator', 'ms after an apply'],
+    ['added ms: latency / CPU (calls)', 'small', 'violator', 'slowest ms after an apply'],
     ['Node: empty handler', '1.0 / 2.0 (1)', '1.0 / 2.0 (1)', '12'],
     ['Node: prefilter', '<0.5 / 0.5 (0)', '2.5 / 4.0 (1)', '12'],
   ]);
