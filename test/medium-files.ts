@@ -13,6 +13,7 @@ export const MEDIUM_FILES = [
   'apps/cli/{check,why}-*',
   'fleet/operations/!(denials|facts|render|sync-guards)',
   'fleet/operations/publish/{failing-policies,guards,older-readers,suspend-policy,trial}',
+  'fleet/operations/sync/*',
 
   // Each takes a process of its own.
   'compat/format-8-*',

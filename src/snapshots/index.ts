@@ -16,7 +16,7 @@ export { sharedQueriesOf } from './lists.ts';
 export { MIRROR_TIMES } from './mirror.ts';
 export { type Mirrors, startMirrors } from './mirrors.ts';
 export { findNamespaces, mayLackNamespace, namedNamespaces } from './named-namespaces.ts';
-export { cutterFor, queriesOf } from './queries.ts';
+export { cutterFor, paramQuery, queriesOf } from './queries.ts';
 export { readFacts } from './read.ts';
 export { createSendSnapshot, ListFailure, type SendSnapshot } from './send.ts';
 export { FACTS_MAX_AGE_SECONDS, MAX_CAUSE } from './source-states.ts';

@@ -6,9 +6,9 @@
 import { types as celTypes, constantString, dottedNameOf, type Expr, partsOf, selectionOf } from '#engine/cel';
 import { linkNative, NEWEST_VERSION, type ObjectKind } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
-import { link } from '#engine/merge';
+import { link, type MergeSchema } from '#engine/merge';
 import { allPolicies, type CompiledBinding, type CompiledPolicies, type CompiledPolicy } from '#engine/policy';
-import { once } from '#engine/values';
+import { memoFor, once } from '#engine/values';
 import { syntaxOf } from '../expressions/parse-expression.ts';
 import { listExactKinds } from '../kinds/exact-kinds.ts';
 import { servedResources } from '../kinds/mutated-kinds.ts';
@@ -18,7 +18,7 @@ import { findFailingPatch } from '../patches/failing-patches.ts';
 import { findTypeError, listReachedNodes } from './certain-errors.ts';
 import { findCertainFault } from './configuration-warnings.ts';
 
-interface Cause {
+export interface Cause {
   /** Completes "it fails, because …". */
   readonly message: string;
   readonly help?: string | undefined;
@@ -26,33 +26,53 @@ interface Cause {
 
 /** Returns the cause for each such policy, by its kind and name: `ValidatingAdmissionPolicy a`. */
 export function findCertainFailures(compiled: CompiledPolicies): ReadonlyMap<string, Cause> {
-  const schema = once(() => link(compiled.mergeSchema));
   const causes = new Map<string, Cause>();
-
   for (const policy of allPolicies(compiled)) {
-    const isSwitchedOff = policy.matchConditions.some(({ expression }) => expression.source.trim() === 'false');
-    if (policy.bindings.length === 0 || isSwitchedOff) continue;
-
-    // Only built-in kinds count: a definition in a file can be outdated.
-    const kinds = listExactKinds(policy.matchConstraints, servedResources([]));
-    const isMutating = 'mutations' in policy;
-    const findError = (): Cause | undefined =>
-      findParamFault(policy, compiled) ??
-      findUnknownField(policy, kinds) ??
-      findWrongTypes(policy, kinds) ??
-      (isMutating ? findCertainFault(policy, schema(), compiled.customResources) : undefined);
-
-    let cause = policy.failurePolicy === 'Ignore' ? undefined : findError();
-    if (isMutating)
-      cause ??= findFailingPatch(policy, {
-        kinds,
-        native: builtinSchema(),
-        types: builtinTypes(),
-        awaited: listAwaitedFields(policy),
-      });
-    if (cause) causes.set(`${isMutating ? 'Mutating' : 'Validating'}AdmissionPolicy ${policy.name}`, cause);
+    const cause = findCertainFailure(policy, compiled);
+    if (cause) causes.set(policyText(policy), cause);
   }
   return causes;
+}
+
+/** Formats the kind and the name of a policy. */
+export function policyText(policy: CompiledPolicy): string {
+  return `${'mutations' in policy ? 'Mutating' : 'Validating'}AdmissionPolicy ${policy.name}`;
+}
+
+/** Whether a policy has no binding, or a condition that is always false. */
+export function isSwitchedOff({ bindings, matchConditions }: CompiledPolicy): boolean {
+  return bindings.length === 0 || matchConditions.some(({ expression }) => expression.source.trim() === 'false');
+}
+
+const mergeSchemas = memoFor<MergeSchema>();
+
+/** Returns the linked merge schema of a bundle. Its views share one. */
+export function mergeSchemaOf({ mergeSchema }: CompiledPolicies): MergeSchema {
+  return mergeSchemas(mergeSchema, '', () => link(mergeSchema));
+}
+
+/** Returns the cause for one policy. `compiled` gives only the definitions and schemas. */
+export function findCertainFailure(policy: CompiledPolicy, compiled: CompiledPolicies): Cause | undefined {
+  if (isSwitchedOff(policy)) return undefined;
+
+  // Only built-in kinds count: a definition in a file can be outdated.
+  const kinds = listExactKinds(policy.matchConstraints, servedResources([]));
+  const isMutating = 'mutations' in policy;
+  const findError = (): Cause | undefined =>
+    findParamFault(policy, compiled) ??
+    findUnknownField(policy, kinds) ??
+    findWrongTypes(policy, kinds) ??
+    (isMutating ? findCertainFault(policy, mergeSchemaOf(compiled), compiled.customResources) : undefined);
+
+  const cause = policy.failurePolicy === 'Ignore' ? undefined : findError();
+  if (cause || !isMutating) return cause;
+
+  return findFailingPatch(policy, {
+    kinds,
+    native: builtinSchema(),
+    types: builtinTypes(),
+    awaited: listAwaitedFields(policy),
+  });
 }
 
 function findParamFault(policy: CompiledPolicy, { customResources }: CompiledPolicies): Cause | undefined {

@@ -22,6 +22,7 @@ interface Finding {
     | 'type-mismatch'
     | 'literal-item'
     | 'missing-key'
+    | 'wrong-scalar'
     | 'unknown-definition';
   readonly message: string;
   readonly help?: string;
@@ -43,15 +44,17 @@ export function configurationWarnings(
     if (patchType !== 'ApplyConfiguration' || !expression || 'error' in expression) return [];
     const path = ['spec', 'mutations', index, 'applyConfiguration', 'expression'];
     const found = isUnknown ? withoutDefinition(expression.source) : findings(expression.source, roots);
-    return found.map((finding) => diagnostic(document, path, finding));
+    // ../patches/patch-warnings.ts warns of values of the wrong type.
+    return found.filter(({ code }) => code !== 'wrong-scalar').map((finding) => diagnostic(document, path, finding));
   });
 }
 
-/** Returns the first fault of an ApplyConfiguration for which the policy fails whenever it runs. */
+/** Returns the first fault of an ApplyConfiguration for which the policy fails whenever it runs, among `codes`. */
 export function findCertainFault(
   policy: CompiledMutatingPolicy,
   schema: MergeSchema,
   customResources: readonly CompiledCustomResource[],
+  codes: readonly Finding['code'][] = CERTAIN_CODES,
 ): Pick<Finding, 'message' | 'help'> | undefined {
   if (listExactKinds(policy.matchConstraints, servedResources(customResources)).length === 0) return undefined;
 
@@ -69,7 +72,7 @@ export function findCertainFault(
     )
     .filter((source) => syntaxOf(source).some(isUnconditional))
     .flatMap((source) => findings(source, roots))
-    .find(({ code }) => CERTAIN_CODES.includes(code));
+    .find(({ code }) => codes.includes(code));
 }
 
 /** ../patches/failing-patches.ts finds undeclared fields. */
@@ -183,6 +186,9 @@ function walkValue(value: Expr, node: MergeNode, place: Place): void {
     case 'struct':
       walkStruct(value, node, place);
       return;
+    case 'const':
+      checkScalar(value, node, place);
+      return;
     case 'list':
       walkList(value.elements, value.id, node, place);
       return;
@@ -202,6 +208,20 @@ function walkValue(value: Expr, node: MergeNode, place: Place): void {
     default:
       return;
   }
+}
+
+/** The class of scalar that the merge takes a constant for, by its JavaScript type. */
+const SCALAR_CLASSES: Readonly<Record<string, MergeNode['scalar']>> = {
+  string: 'string',
+  bigint: 'numeric',
+  number: 'numeric',
+  boolean: 'boolean',
+};
+
+function checkScalar({ id, value }: Extract<Expr, { kind: 'const' }>, { scalar }: MergeNode, place: Place): void {
+  const written = SCALAR_CLASSES[typeof value];
+  if (!written || !scalar || scalar === 'untyped' || scalar === written) return;
+  report(place, id, 'wrong-scalar', `${fieldPath(place)} takes a ${scalar} value, and not a ${written} one`);
 }
 
 /** A map literal can stand for a structure: `Object{spec: {'nodeSelector': …}}`. */

@@ -1,5 +1,5 @@
 /** Finds the policies that are known to refuse compliant requests too. */
-import { findCertainFailures } from '#compiler/compile/warnings/certain-failures.ts';
+import { type Cause, findCertainFailures } from '#compiler/compile/warnings/certain-failures.ts';
 import { InputError } from '#engine/diagnostics';
 import type { Labels } from '#engine/kubernetes';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
@@ -20,10 +20,7 @@ export function findFailures(compiled: CompiledPolicies, labelSets: readonly Lab
   if (findCertainFailures(compiled).size === 0) return [];
 
   const failures = findCertainFailures(keepBindingsFor(labelSets.length > 0 ? labelSets : [{}], compiled));
-  return [...failures].map(([policy, { message, help }]) => ({
-    policy,
-    reason: help ? `${message}; ${help}` : message,
-  }));
+  return [...failures].map(([policy, cause]) => ({ policy, reason: reasonOf(cause) }));
 }
 
 /** Objects to those of `failures` that are not `known`. */
@@ -34,13 +31,17 @@ export function failureObjection(
   const lines = failures
     .filter(({ policy }) => !known.some((other) => other.policy === policy))
     .map(({ policy, reason }) => `${policy} would refuse every request that it applies to, because ${reason}`);
-  if (lines.length === 0) return undefined;
+  return lines.length === 0 ? undefined : { warning: lines.join('\n'), error: failureError(lines) };
+}
 
-  const warning = lines.join('\n');
-  return {
-    warning,
-    error: new InputError(`nothing was published: ${warning}\nTo publish anyway, add \`--allow-failing\``),
-  };
+/** Builds the error that stops a command for such policies. */
+export function failureError(lines: readonly string[]): InputError {
+  return new InputError(`nothing was published: ${lines.join('\n')}\nTo publish anyway, add \`--allow-failing\``);
+}
+
+/** Formats a cause and its fix. */
+export function reasonOf({ message, help }: Cause): string {
+  return help ? `${message}; ${help}` : message;
 }
 
 /** Drops the bindings whose selector matches none of the sets of labels. */

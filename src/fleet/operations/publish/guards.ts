@@ -234,7 +234,7 @@ export const GUARDS = {
     pushFacts: 'off',
     sign: 'off',
   },
-  /** No policy begins to refuse every request that it applies to. */
+  /** No policy begins to refuse every request that it applies to. sync/new-refusals.ts adds what a cluster shows. */
   failingPolicy: {
     publish: 'warn',
     publishFile: 'stop',
@@ -255,7 +255,7 @@ export const GUARDS = {
     publish: 'warn',
     publishFile: 'warn',
     compile: 'warn',
-    sync: 'warn',
+    sync: 'stop',
     syncShadow: 'off',
     promoteChannel: 'warn',
     promoteCandidate: 'warn',

@@ -56,9 +56,10 @@ export async function guardPolicies(fleet: Fleet, given: GuardedMove): Promise<r
   if (!allowRemoval) warnings.push(...(await runGuard('idleBinding', way, () => checkIdleBindings(fleet, move))));
   warnings.push(...(await runGuard('newIdleBinding', way, () => checkNewBindings(fleet, move))));
 
-  if (bringsBundle && isEnforced && !allowFailing) warnings.push(...(await guardFailures(fleet, move, way)));
+  // This comes first, because a sync goes on after it. It then gives the clusters the webhooks for the rollback.
   if (isEnforced && !republishes)
     warnings.push(...(await runGuard('undoneRollback', way, () => checkRollbacks(fleet, move))));
+  if (bringsBundle && isEnforced && !allowFailing) warnings.push(...(await guardFailures(fleet, move, way)));
   if (bringsBundle && isEnforced)
     warnings.push(...(await runGuard('replacedFile', way, () => checkReplacedFile(fleet, move))));
 
@@ -179,7 +180,8 @@ async function guardFailures(fleet: Fleet, move: GuardedMove, way: Way): Promise
   const inCanary = await failuresIn(active?.candidate?.shadow ? undefined : active?.candidate);
 
   const fromCanary = failures.filter(({ policy }) => inCanary.some((known) => known.policy === policy));
-  const reachesAll = next === content;
+  // A sync knows which clusters the canary has left out: see sync/new-refusals.ts.
+  const reachesAll = next === content && !isSync;
   return [
     ...(await runGuard('failingPolicy', way, () => failureObjection(failures, [...inChannel, ...inCanary]))),
     ...(reachesAll ? await runGuard('failingCanary', way, () => failureObjection(fromCanary, inChannel)) : []),

@@ -8,6 +8,7 @@ import type { Fleet } from '../fleet.ts';
 import type { MovePlan } from '../publish/move.ts';
 import { isUnrelatedToCandidate } from '../publish/trial.ts';
 import type { CommitRecorder } from '../rollout/published-commit.ts';
+import { guardNewRefusals } from './new-refusals.ts';
 import { type PlannedChannels, planChannels, type SyncJob } from './plan-channels.ts';
 import type { ClusterSelection } from './select-clusters.ts';
 
@@ -26,10 +27,11 @@ export interface Publication extends PlannedChannels {
 export async function planPublication(
   fleet: Fleet,
   request: SyncJob,
-  { selected, stored }: ClusterSelection,
+  selection: ClusterSelection,
   commit: CommitRecorder,
 ): Promise<Publication> {
   const { project, store, archive } = fleet;
+  const { selected, stored } = selection;
   const active = (await readChannel(store, project.channel))?.channel;
   const isTrial = request.isShadow || request.keepsChannels || request.selector !== undefined;
 
@@ -50,6 +52,8 @@ export async function planPublication(
   const moves = planned.plans.flatMap(({ move }) => move ?? []);
   const withheld = planned.plans.flatMap((plan) => plan.withheld ?? []).join('; ');
 
+  const warnings = await guardNewRefusals(fleet, request, selection, planned);
+
   const recordCommit = async (): Promise<void> => {
     if (!active || !isTrial) return commit.published(keepsCandidate);
 
@@ -58,5 +62,5 @@ export async function planPublication(
     if (move || !active.candidate) await commit.tried(move?.channel.candidate?.digest);
   };
 
-  return { ...planned, moves, withheld, recordCommit };
+  return { ...planned, plans: [...planned.plans, { warnings }], moves, withheld, recordCommit };
 }

@@ -1,0 +1,125 @@
+/** Finds the requests that a change makes one cluster refuse although they comply. */
+import { type ClusterReader, hasCode } from '#cluster-client';
+import { policyText } from '#compiler/compile/warnings/certain-failures.ts';
+import { findRefusedResources } from '#compiler/compile/warnings/refused-resources.ts';
+import { InputError } from '#engine/diagnostics';
+import { allPolicies, type CompiledPolicies, type CompiledPolicy } from '#engine/policy';
+import { groupBy } from '#engine/values';
+import { canonicalJson } from '#runtime/bundle';
+import { type ParamScope, paramScopeOf } from '#runtime/facts';
+import { paramQuery } from '#snapshots';
+import { reasonOf } from '../publish/failing-policies.ts';
+
+/** What decides whether a cluster refuses a request. */
+export interface Enforcement {
+  /** The cluster's view of its bundle. */
+  readonly view: CompiledPolicies;
+  readonly failClosed: boolean;
+}
+
+export interface Refusal {
+  /** A sentence with the policy, the cause and the fix. */
+  readonly text: string;
+  /** False if it depends on a param that nobody could look for. */
+  readonly isCertain: boolean;
+}
+
+/** Lists the policies that refuse all requests for a resource in `after`, and in none of `before`. */
+export function findNewErrors(before: readonly Enforcement[], after: Enforcement): readonly Refusal[] {
+  return allPolicies(after.view).flatMap((policy) => {
+    const refused = refusedBy(policy, after);
+    if (refused.length === 0) return [];
+
+    const known = before.flatMap((state) =>
+      allPolicies(state.view)
+        .filter((other) => policyText(other) === policyText(policy))
+        .flatMap((other) => refusedBy(other, state).map(({ resource }) => resource)),
+    );
+    const added = refused.filter(({ resource }) => !known.includes(resource));
+
+    return [...groupBy(added, reasonOf)].map(([reason, group]) => {
+      const resources = [...new Set(group.map(({ resource }) => resource))].join(', ');
+      const text = `${policyText(policy)} would refuse every request for ${resources} that it applies to, because ${reason}`;
+      return { text, isCertain: true };
+    });
+  });
+}
+
+function refusedBy(policy: CompiledPolicy, { view, failClosed }: Enforcement): ReturnType<typeof findRefusedResources> {
+  return findRefusedResources(policy, view).filter(({ isUndecided }) => failClosed || !isUndecided);
+}
+
+/** A param that the cluster must have, or else a binding refuses every request. */
+interface RequiredParam {
+  readonly policy: string;
+  readonly binding: string;
+  readonly param: ParamScope;
+}
+
+/**
+ * Lists the bindings that lack their param in `after`, and in none of `before`. It asks the cluster only for a param
+ * that a binding did not need from it before. `cluster` is absent if it cannot be read.
+ */
+export async function findLostParams(
+  before: readonly Enforcement[],
+  after: Enforcement,
+  cluster: ClusterReader | undefined,
+): Promise<readonly Refusal[]> {
+  const requiredBefore = before.flatMap(({ view }) => listRequiredParams(view));
+  const refusals: Refusal[] = [];
+
+  for (const { policy, binding, param } of listRequiredParams(after.view)) {
+    const former = requiredBefore.filter((other) => other.policy === policy && other.binding === binding);
+    if (former.some((other) => canonicalJson(other.param) === canonicalJson(param))) continue;
+
+    const presence = await lookFor(param, cluster);
+    if (presence === 'present') continue;
+
+    const formerPresences = await Promise.all(former.map((other) => lookFor(other.param, cluster)));
+    const isCertain = presence === 'absent' && !formerPresences.includes('absent');
+    const cause =
+      presence === 'absent'
+        ? `because neither the cluster nor the files that its labels select have ${paramText(param)}; check its labels and \`postern/clusters\`, or create the param`
+        : `unless the cluster has ${paramText(param)}, which is not among the files that its labels select`;
+    refusals.push({ text: `binding ${binding} would refuse every request that it applies to, ${cause}`, isCertain });
+  }
+  return refusals;
+}
+
+/**
+ * k8s: a missing param is an error of the binding, so it denies whatever the binding's actions and the policy's
+ * conditions are. A param in each request's own namespace is left out: it denies only in the namespaces without one.
+ */
+function listRequiredParams(view: CompiledPolicies): readonly RequiredParam[] {
+  return allPolicies(view)
+    .filter(({ failurePolicy }) => failurePolicy !== 'Ignore')
+    .flatMap((policy) =>
+      policy.bindings.flatMap(({ name, paramRef }) => {
+        const param = paramRef?.parameterNotFoundAction === 'Deny' && paramScopeOf(view, policy.paramKind, paramRef);
+        if (!param || (param.namespaced && param.namespace === undefined)) return [];
+        return [{ policy: policyText(policy), binding: name, param }];
+      }),
+    );
+}
+
+async function lookFor(
+  param: ParamScope,
+  cluster: ClusterReader | undefined,
+): Promise<'present' | 'absent' | 'unknown'> {
+  if (!cluster) return 'unknown';
+
+  try {
+    return (await cluster.list(paramQuery(param))).length > 0 ? 'present' : 'absent';
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    return hasCode(error, 'not-served') ? 'absent' : 'unknown';
+  }
+}
+
+/** Formats a param, as in "the ConfigMap `shop/limits`". */
+function paramText({ kind, namespace, name, selector }: ParamScope): string {
+  if (name !== undefined) return `the ${kind} \`${namespace === undefined ? name : `${namespace}/${name}`}\``;
+
+  const labels = selector ? ` with the labels \`${selector}\`` : '';
+  return `a ${kind}${labels}${namespace === undefined ? '' : ` in \`${namespace}\``}`;
+}

@@ -1,0 +1,129 @@
+/**
+ * The guard `failingPolicy` for each cluster of a sync. It compares what a cluster enforces with what it will, so it
+ * also sees the harm of a new label, another channel or `failClosed`.
+ */
+import pMap from 'p-map';
+import { someOf } from '#authoring/output';
+import { viewOf } from '#engine/policy';
+import { groupBy } from '#engine/values';
+import { type DeclaredCluster, hasAccess } from '#fleet/project';
+import { type Channel, type Cluster, readChannel } from '#runtime/bundle';
+import { unlessLost, type View } from '../bundles/archive.ts';
+import { connectionOf } from '../documents/connection.ts';
+import { type Fleet, IN_PARALLEL } from '../fleet.ts';
+import { failureError } from '../publish/failing-policies.ts';
+import { guardStops } from '../publish/guards.ts';
+import { presentPins } from '../rollout/pins.ts';
+import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
+import { type Enforcement, findLostParams, findNewErrors, type Refusal } from './cluster-refusals.ts';
+import { type PlannedChannels, type SyncJob, syncWayOf } from './plan-channels.ts';
+import type { ClusterSelection } from './select-clusters.ts';
+
+/** A cluster whose channel the sync has planned. */
+interface ClusterChange {
+  readonly name: string;
+  /** Its document in the store. Absent for a new cluster. */
+  readonly cluster: Cluster | undefined;
+  /** Absent if the sync leaves the cluster's settings and webhooks alone, so that it only follows its channel. */
+  readonly settings: DeclaredCluster | undefined;
+  /** The channel that it follows now. For a new cluster, it is the project's channel. */
+  readonly present: Channel | undefined;
+  readonly next: Channel;
+}
+
+/**
+ * Throws `InputError` if a cluster would begin to refuse all requests of some kind. Returns warnings instead where that
+ * is in doubt, and for a sync that publishes nothing: it may be what completes a rollback.
+ */
+export async function guardNewRefusals(
+  fleet: Fleet,
+  request: SyncJob,
+  selection: ClusterSelection,
+  { channels, plans }: PlannedChannels,
+): Promise<readonly string[]> {
+  if (request.allowFailing || !guardStops('failingPolicy', syncWayOf(request))) return [];
+
+  const findIn = async (change: ClusterChange) =>
+    (await findRefusals(fleet, request, change)).map((refusal) => ({ ...refusal, name: change.name }));
+  const refusals = (await pMap(await listChanges(fleet, selection, channels), findIn, IN_PARALLEL)).flat();
+
+  const isWithheld = plans.some(({ withheld }) => withheld) && plans.every(({ move }) => move?.isUnchanged ?? true);
+  const certain = refusals.filter(({ isCertain }) => isCertain);
+  if (certain.length > 0 && !request.keepsChannels && !isWithheld) throw failureError(refusalLines(certain));
+  return refusalLines(refusals);
+}
+
+/** Formats one line for each text, with its clusters. */
+function refusalLines(refusals: readonly (Refusal & { readonly name: string })[]): readonly string[] {
+  return [...groupBy(refusals, ({ text }) => text)].map(([text, group]) => {
+    const names = group.map(({ name }) => name);
+    return `in ${someOf(names, 'clusters')}, ${text}`;
+  });
+}
+
+async function listChanges(
+  { project, store }: Fleet,
+  { all, selected, stored }: ClusterSelection,
+  channels: ReadonlyMap<string, Channel>,
+): Promise<readonly ClusterChange[]> {
+  const followed = new Set([project.channel, ...[...stored.values()].map(({ channel }) => channel)]);
+  const presentChannels = new Map<string, Channel | undefined>();
+  for (const name of followed) presentChannels.set(name, (await unlessLost(readChannel(store, name)))?.channel);
+
+  const settingsByName = new Map(selected);
+  return Object.keys(all).flatMap((name) => {
+    const cluster = stored.get(name);
+    const settings = settingsByName.get(name);
+    const nextName = settings ? (settings.channel ?? project.channel) : cluster?.channel;
+    const next = nextName === undefined ? undefined : channels.get(nextName);
+    const present = presentChannels.get(cluster?.channel ?? project.channel);
+    return next ? [{ name, cluster, settings, present, next }] : [];
+  });
+}
+
+async function findRefusals(fleet: Fleet, { delivery }: SyncJob, change: ClusterChange): Promise<readonly Refusal[]> {
+  const { name, cluster, settings, next } = change;
+  const wasClosed = cluster !== undefined && connectionOf(name, cluster).failClosed === true;
+  const failClosed = settings ? settings.failClosed === true : wasClosed;
+
+  const first = cluster ? firstLabels(name, cluster) : (settings?.labels ?? {});
+  const nextView = wantedView(next, name, first);
+  const formerViews = await listFormerViews(fleet, change);
+  if (failClosed === wasClosed && formerViews.some((view) => isSameView(view, nextView))) return [];
+
+  const load = async ({ digest, labels }: View, isClosed: boolean): Promise<Enforcement> => ({
+    view: viewOf(await fleet.archive.policies(digest), { labels }),
+    failClosed: isClosed,
+  });
+  const after = await unlessLost(load(nextView, failClosed));
+  const before = await unlessLost(Promise.all(formerViews.map((view) => load(view, wasClosed))));
+  // Nobody can tell what a lost bundle had, and this sync may be the one that restores it.
+  if (!before || !after) return [];
+
+  const reader = settings && hasAccess(delivery) ? fleet.cluster(settings.context ?? name) : undefined;
+  const lostParams = await findLostParams(before, after, reader);
+  return [
+    ...findNewErrors(before, after),
+    // The params of a new cluster often arrive after postern does.
+    ...lostParams.map((refusal) => (cluster ? refusal : { ...refusal, isCertain: false })),
+  ];
+}
+
+/**
+ * Lists the views whose refusals are not the work of this sync. That is the one which the cluster runs. It is also its
+ * channel's present one if a rollback has chosen that, or if the sync does not decide when the cluster gets it.
+ */
+async function listFormerViews(
+  { archive }: Fleet,
+  { name, cluster, settings, present }: ClusterChange,
+): Promise<readonly View[]> {
+  if (!cluster) {
+    // An earlier `publish` has judged the bundle for each declared cluster.
+    const listed = present?.labels?.find((entry) => entry.cluster === name);
+    return present && listed ? [wantedView(present, name, listed.labels)] : [];
+  }
+
+  const running = (await presentPins(archive, present, name, cluster)).slice(-1);
+  const countsChannel = running.length === 0 || !settings || present?.restored !== undefined;
+  return present && countsChannel ? [...running, wantedView(present, name, firstLabels(name, cluster))] : running;
+}

@@ -1,0 +1,167 @@
+/** A sync stops before a cluster that works begins to refuse all requests of some kind. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { ClusterError } from '#cluster-client';
+import { NOT_BAD, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { mergingPools } from '../../../support/fixtures/pools.ts';
+import { createWorld } from '../world.ts';
+
+const MAPS = policy('maps');
+const LIMITS = { name: 'limits', namespace: 'default' };
+const needing = (paramRef, more = {}) => {
+  const { spec, binding } = withParam(paramRef);
+  return policy('limit', NOT_BAD, { spec: { ...spec, ...more.spec }, binding: { ...binding, ...more.binding } });
+};
+const paramFor = (clusters) =>
+  object('ConfigMap', 'limits', 'default', { annotations: { 'postern/clusters': clusters } });
+const BY_LABEL = [needing(LIMITS), paramFor('env=prod')];
+const failingIn = (clusters) => policy('typo', 'object.dta.owner != ""', { clusters });
+const UNMERGED = mergingPools('Object{spec: Object.spec{weight: 10}}');
+const REFUSES = /would refuse every request/;
+
+async function worldWith(manifests, settings = {}, flags = {}) {
+  const world = await createWorld({ prod: { labels: { env: 'prod' }, ...settings } });
+  await world.sync(manifests, flags);
+  return world;
+}
+
+function mistypeLabel(world) {
+  world.project.clusters.prod.labels = { env: 'production' };
+}
+
+const refusalsOf = ({ warnings }) => warnings.filter((text) => REFUSES.test(text));
+
+it('a label that takes a param away stops a plan and a sync before any write, unless that is overruled', async () => {
+  const world = await worldWith(BY_LABEL);
+  mistypeLabel(world);
+  world.writes.length = 0;
+
+  for (const isDryRun of [true, false])
+    await expect(world.sync(BY_LABEL, { isDryRun })).rejects.toThrow(
+      /in prod, binding limit would refuse.*ConfigMap `default\/limits`.*\n.*--allow-failing/,
+    );
+  expect(world.writes).toEqual([]);
+  expect(await world.verdict('prod', 'ConfigMap', 'good')).toBe('admitted');
+
+  await world.sync(BY_LABEL, { allowFailing: true });
+  expect(await world.verdict('prod', 'ConfigMap', 'good')).toBe('denied');
+  expect((await world.sync([...BY_LABEL, MAPS])).moves[0].isUnchanged).toBe(false);
+});
+
+it.each([
+  ['a new binding', needing(LIMITS)],
+  ['a binding that only warns', needing(LIMITS, { binding: { validationActions: ['Warn'] } })],
+  ['a selector', needing({ namespace: 'default', selector: { matchLabels: { a: 'b' } } })],
+])('%s without its param stops a sync', async (_, manifests) => {
+  const world = await worldWith([MAPS]);
+
+  await expect(world.sync([MAPS, manifests])).rejects.toThrow(REFUSES);
+});
+
+it.each([
+  ['is in the cluster', needing({ name: 'own', namespace: 'default' })],
+  ['may be absent', needing({ ...LIMITS, parameterNotFoundAction: 'Allow' })],
+  ['is for a policy that ignores failures', needing(LIMITS, { spec: { failurePolicy: 'Ignore' } })],
+  ["is in each request's namespace", needing({ name: 'limits' })],
+])('a param that %s gets no warning', async (_, manifests) => {
+  const world = await worldWith([MAPS]);
+  world.cluster('prod').put(object('ConfigMap', 'own'));
+
+  expect(refusalsOf(await world.sync([MAPS, manifests]))).toEqual([]);
+});
+
+it('a mistyped name of a param stops a sync, unless the former param was missing too', async () => {
+  const world = await worldWith([needing(LIMITS)]);
+  const mistyped = [needing({ ...LIMITS, name: 'limit' })];
+  expect(refusalsOf(await world.sync(mistyped, { isDryRun: true }))).toHaveLength(1);
+
+  world.cluster('prod').put(object('ConfigMap', 'limits'));
+  await expect(world.sync(mistyped)).rejects.toThrow(REFUSES);
+});
+
+it('a new cluster gets a warning for a missing param, and stops a sync for a policy that fails', async () => {
+  const world = await worldWith([...BY_LABEL, failingIn('env=lab')]);
+
+  world.project.clusters.edge = {};
+  expect(refusalsOf(await world.sync([...BY_LABEL, failingIn('env=lab')]))).toEqual([
+    expect.stringMatching(/^in edge/),
+  ]);
+
+  world.project.clusters.lab = { labels: { env: 'lab' } };
+  await expect(world.sync([...BY_LABEL, failingIn('env=lab')])).rejects.toThrow(/in lab, .* typo would refuse/);
+});
+
+it('a cluster that cannot be read gets a warning', async () => {
+  const world = await worldWith(BY_LABEL);
+  mistypeLabel(world);
+  world.cluster('prod').client.list = () => Promise.reject(new ClusterError('forbidden', 'configmaps is forbidden'));
+
+  expect(refusalsOf(await world.sync(BY_LABEL, { isDryRun: true }))).toEqual([expect.stringContaining('unless')]);
+});
+
+it('an export gets a warning', async () => {
+  const out = await mkdtemp(join(tmpdir(), 'postern-refusals-'));
+  onTestFinished(() => rm(out, { recursive: true }));
+  const world = await createWorld({ prod: { labels: { env: 'prod' } } });
+  world.project.folder = out;
+  await world.sync(BY_LABEL, { out: join(out, 'clusters') });
+  mistypeLabel(world);
+
+  expect(refusalsOf(await world.sync(BY_LABEL, { out: join(out, 'clusters') }))).toHaveLength(1);
+});
+
+it.each([
+  ['the project', {}],
+  ['another channel', { channel: 'late' }],
+])('a label that selects a failing binding stops a sync for a cluster of %s', async (_, settings) => {
+  const manifests = [MAPS, failingIn('env=production')];
+  const world = await worldWith(manifests, settings);
+  mistypeLabel(world);
+
+  await expect(world.sync(manifests)).rejects.toThrow(/in prod, .* typo would refuse every request for configmaps/);
+});
+
+it('a change of channel stops a sync, and only warns with --no-publish', async () => {
+  const world = await worldWith([MAPS]);
+  await world.publish([MAPS, failingIn(undefined)], { channel: 'lab' });
+  world.project.clusters.prod.channel = 'lab';
+
+  await expect(world.sync([MAPS])).rejects.toThrow(REFUSES);
+  expect(refusalsOf(await world.sync([MAPS], { keepsChannels: true }))).toHaveLength(1);
+});
+
+it('a mutation without its definition stops a sync only for a cluster that fails closed, or begins to', async () => {
+  const closed = await worldWith([MAPS], { failClosed: true });
+  await expect(closed.sync([MAPS, UNMERGED])).rejects.toThrow(/weight would refuse every request for pools/);
+
+  const open = await worldWith([MAPS, UNMERGED]);
+  open.project.clusters.prod.failClosed = true;
+  await expect(open.sync([MAPS, UNMERGED])).rejects.toThrow(REFUSES);
+});
+
+it('a sync stops before it gives a pending cluster the webhooks for a failing policy', async () => {
+  const world = await worldWith([MAPS], { failClosed: true });
+  await world.publish([MAPS, UNMERGED]);
+
+  await expect(world.sync([MAPS, UNMERGED])).rejects.toThrow(REFUSES);
+});
+
+it('the sync after a rollback to a failing policy goes on', async () => {
+  const world = await worldWith([MAPS, UNMERGED], { failClosed: true }, { allowFailing: true });
+  await world.sync([MAPS], { forgets: true });
+  await world.move({ kind: 'rollback' });
+
+  expect((await world.sync([MAPS, UNMERGED])).clusters).toMatchObject([{ enforcing: 3 }]);
+});
+
+it('the sync after the rollback of a failing policy holds it back, and goes on', async () => {
+  const world = await worldWith([MAPS]);
+  await world.sync([MAPS, failingIn(undefined)], { allowFailing: true });
+  await world.move({ kind: 'rollback' });
+
+  const { withheld, clusters } = await world.sync([MAPS, failingIn(undefined)]);
+  expect(withheld).toContain('has rolled back');
+  expect(clusters).toMatchObject([{ enforcing: 3 }]);
+});
