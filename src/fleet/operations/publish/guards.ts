@@ -23,7 +23,7 @@ export type Way =
   | 'rollback'
   /** `connect`, and `rotate` unless it only ends a token */
   | 'connect'
-  /** `disconnect`, and `rotate --end-old-token` */
+  /** `disconnect`, `rotate --end-old-token`, and `keys resign` */
   | 'revoke'
   /** `suspend --policy`, also with `--resume` */
   | 'suspend'
