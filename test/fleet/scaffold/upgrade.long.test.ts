@@ -310,6 +310,17 @@ it('lines that merge into a duplicate key are a conflict', async () => {
   expect((await upgrade()).err).toContain('serverless.yml.conflict');
 });
 
+it('lines that merge into a repeated table of TOML are a conflict, and the file stays as it is', async () => {
+  await init(['--store=r2://abc/bundles']);
+  edit('postern/templates.json', /\[observability\.traces\]\\n.*?\\n/, '');
+  edit('wrangler.toml', /\[observability\.traces\]\n.*\n/, '');
+  fs.appendFileSync(join(folder, 'wrangler.toml'), '\n[observability.traces]\nenabled = false\n');
+  const before = read('wrangler.toml');
+
+  expect((await upgrade()).err).toContain('wrangler.toml.conflict');
+  expect(read('wrangler.toml')).toBe(before);
+});
+
 it('the workflow follows a new default branch of the remote, and never the branch that is checked out', async () => {
   await init(['--gitops', '--store=s3://bundles']);
   shell('git init -qb try-upgrade');

@@ -19,6 +19,7 @@ import { type CiName, type ProjectValues, subfolderOf } from '../values.ts';
 import { changedSettings } from './changed-settings.ts';
 import { type MergedWorkflow, mergeWorkflow, mergeYaml } from './merge.ts';
 import { type Present, readPresentProject } from './present.ts';
+import { withSyntaxCheck } from './syntax.ts';
 import { imageWarning, publicUrlWarning, reachWarning } from './warnings.ts';
 
 export interface MergedFile {
@@ -122,8 +123,8 @@ async function upgradeFile(
 
   const mergeSettings = /\.ya?ml$/.test(name) ? mergeYaml : mergeText;
   const merge = isWorkflow ? mergeWorkflow : mergeSettings;
-  const merged: MergedWorkflow | undefined = await merge([yours, oldTemplate, template], io);
-  if (merged === undefined)
+  const byLine: MergedWorkflow | undefined = await merge([yours, oldTemplate, template], io);
+  if (byLine === undefined)
     return {
       name,
       template: oldTemplate,
@@ -131,6 +132,7 @@ async function upgradeFile(
       warning: `cannot run \`git merge-file\` for ${path}: install Git, and run this again`,
     };
 
+  const merged: MergedWorkflow = withSyntaxCheck(name, yours, byLine);
   const text = withLineEndsOf(await readFile(path, 'utf8'), merged.text);
   await replaceText(merged.hasConflict ? conflictPath : path, text);
   if (merged.hasConflict) return { name, template, warning };
