@@ -56,43 +56,72 @@ function unknownClusters(
   if (names.length === 0) return [];
   const fleet = Object.values(declared).map(({ labels = {} }) => labels);
   return documents.flatMap(({ kind, object, span }) => {
-    const warning = (path: FieldPath, message: string, near?: string): Diagnostic => ({
+    const warning = (path: FieldPath, message: string, help: string): Diagnostic => ({
       severity: 'warning',
       code: 'unknown-cluster',
       message,
       span: span(path),
-      help: near === undefined ? 'compare it with `clusters` in postern.yaml' : `did you mean \`${near}\`?`,
+      help,
     });
-    const slip = selectorSlip(clusterSelectorOf(object) ?? '', fleet);
+    const selector = clusterSelectorOf(object) ?? '';
+    const slip = nameAsSelector(selector, declared) ?? selectorSlip(selector, fleet);
     const named = kind === 'Exception' ? stringsAt(object, 'spec', 'clusters') : [];
     return [
       ...(slip ? [warning(['metadata', 'annotations', CLUSTERS_ANNOTATION], ...slip)] : []),
       ...named.flatMap((name, index) =>
         names.includes(name)
           ? []
-          : warning(['spec', 'clusters', index], `there is no cluster \`${name}\``, nearest(name, names)),
+          : warning(['spec', 'clusters', index], `there is no cluster \`${name}\``, helpFor(nearest(name, names))),
       ),
     ];
   });
 }
 
+type Slip = readonly [message: string, help: string];
+
+function helpFor(near: string | undefined): string {
+  return near === undefined ? 'compare it with `clusters` in postern.yaml' : `did you mean \`${near}\`?`;
+}
+
+/** Finds a cluster's name in place of a label's key, as in `prod`, `!prod` or `dev,prod`. */
+function nameAsSelector(text: string, declared: NonNullable<ViewRequest['declared']>): Slip | undefined {
+  const selector = parseSelectorText(text);
+  if ('error' in selector) return undefined;
+
+  const keys = Object.values(declared).flatMap(({ labels = {} }) => Object.keys(labels));
+  const name = selector.requirements.find(({ key }) => Object.hasOwn(declared, key) && !keys.includes(key))?.key;
+  if (name === undefined) return undefined;
+
+  const [label] = Object.entries(declared[name]?.labels ?? {});
+  return [
+    `\`${name}\` is the name of a cluster, but \`${CLUSTERS_ANNOTATION}\` needs a label selector`,
+    label
+      ? `select by the \`labels\` in postern.yaml, such as \`${label.join('=')}\``
+      : `give it \`labels: {cluster: ${name}}\` in postern.yaml, and select \`cluster=${name}\``,
+  ];
+}
+
 /** `!legacy` is fine while no cluster has that label. `env!=prd` is not: it selects prod. */
-function selectorSlip(text: string, fleet: readonly Labels[]): readonly [message: string, near?: string] | undefined {
+function selectorSlip(text: string, fleet: readonly Labels[]): Slip | undefined {
   const selector = parseSelectorText(text);
   if ('error' in selector) return undefined;
   for (const { key, values } of selector.requirements) {
     const known = fleet.flatMap((labels) => (Object.hasOwn(labels, key) ? (labels[key] ?? []) : []));
     const nearKey = known.length === 0 && resembling(key, fleet.flatMap(Object.keys));
-    if (nearKey) return [`no cluster has the label \`${key}\``, nearKey];
+    if (nearKey) return [`no cluster has the label \`${key}\``, helpFor(nearKey)];
     for (const value of values.filter((one) => !known.includes(one))) {
       const near = resembling(
         value,
         known.filter((one) => !values.includes(one)),
       );
-      if (near) return [`no cluster has \`${key}=${value}\``, near];
+      if (near) return [`no cluster has \`${key}=${value}\``, helpFor(near)];
     }
   }
-  return fleet.some((labels) => selectorMatches(selector, labels)) ? undefined : [`\`${text}\` selects no cluster`];
+
+  const selectsAny = fleet.some((labels) => selectorMatches(selector, labels));
+  return selectsAny
+    ? undefined
+    : [`\`${text}\` selects no cluster`, 'compare it with the `labels` of the clusters in postern.yaml'];
 }
 
 /** Also `production` for `prod`. */

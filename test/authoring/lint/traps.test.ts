@@ -61,6 +61,11 @@ describe.each<readonly [string, readonly Row[]]>([
         'a field that the filter tests',
         check('object.spec.containers.filter(c, has(c.workingDir)).all(c, c.workingDir == "/")'),
       ],
+      [
+        'labels that only one of the kinds always has',
+        check('object.metadata.labels.?a.orValue("") == "b"', { rule: PODS.replace('pods', 'namespaces, pods') }),
+        'an object without `metadata.labels` is denied with an error',
+      ],
       ['labels behind has()', check('!has(object.metadata.labels) || !("a" in object.metadata.labels)')],
       [
         'one label, where only the map is tested',

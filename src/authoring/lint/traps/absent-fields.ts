@@ -1,7 +1,7 @@
 /** Fields that an object may not have. To read one is an error, and `failurePolicy` decides. */
-import { helpForJavaScriptName } from '#compiler/compile/expressions/javascript-habits.ts';
 import type { Expr } from '#engine/cel';
 import { isTested, mayBeAbsent } from './field-presence.ts';
+import { guardAdvice } from './guard-advice.ts';
 import type { ParsedExpression } from './readings.ts';
 import type { Trap, TrapFinding, TrapPolicy } from './trap.ts';
 
@@ -30,7 +30,7 @@ export const absentFields: Trap = {
         {
           place: { expression, node },
           message: `an object without \`${field}\` ${outcome}`,
-          help: helpFor(root, steps),
+          help: guardAdvice(root, steps, expression, policy),
         },
       ];
     });
@@ -49,15 +49,4 @@ function subResource(expression: ParsedExpression, node: Expr): TrapFinding {
     message: 'a request to the resource itself has no `request.subResource`: to read it is an error',
     help: 'write `request.?subResource.orValue("")`',
   };
-}
-
-function helpFor(root: string, steps: readonly string[]): string {
-  const last = steps.at(-1) ?? '';
-  if (last === 'length') return `to count the keys, ${helpForJavaScriptName(last)}`;
-
-  const parent = [root, ...steps.slice(0, -1)].join('.');
-  const [test, optional] = /^\w+(?:\[\])*$/.test(last)
-    ? [`has(${parent}.${last})`, `.?${last}`]
-    : [`${JSON.stringify(last)} in ${parent}`, `[?${JSON.stringify(last)}]`];
-  return `test it first: \`${test.includes('[]') ? 'has(…)' : test}\`, or read it with \`${optional}\` and \`.orValue(…)\``;
 }

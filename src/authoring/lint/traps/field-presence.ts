@@ -5,10 +5,9 @@ import type { NativeType } from '#engine/kubernetes';
 import type { ParsedExpression } from './readings.ts';
 import type { TrapPolicy } from './trap.ts';
 
-/** Whether all kinds with the field can lack it. */
+/** Whether one of the kinds with the field can lack it. */
 export function mayBeAbsent(steps: readonly string[], policy: TrapPolicy): boolean {
-  const found = fieldsAt(steps, policy);
-  return found.length > 0 && found.every(({ optional }) => optional);
+  return fieldsAt(steps, policy).some(({ optional }) => optional);
 }
 
 interface FoundField {

@@ -26,6 +26,8 @@ export interface Readings {
   readonly expressions: readonly ParsedExpression[];
   /** Fields whose absence is an error. */
   readonly reads: readonly FieldReading[];
+  /** Fields that are read or tested in such a way that they may be absent. */
+  readonly optionalReads: readonly Pick<FieldReading, 'expression' | 'steps'>[];
   /** Fields that are tested by `has`, `in` or `?`, or compared with null, each with the expressions that do so. */
   readonly tests: ReadonlyMap<string, readonly ParsedExpression[]>;
   /** Fields that are the argument of one of `WATCHED_FUNCTIONS`. The node is the call. */
@@ -42,7 +44,8 @@ export function readingsOf(written: readonly WrittenExpression[]): Readings {
   });
   const walker = new Walker();
   for (const expression of expressions) walker.read(expression);
-  return { expressions, reads: walker.reads, tests: walker.tests, passed: walker.passed };
+  const { reads, optionalReads, tests, passed } = walker;
+  return { expressions, reads, optionalReads, tests, passed };
 }
 
 /** A value that comes from an object. */
@@ -65,6 +68,7 @@ const MAX_PLACES = 64;
 
 class Walker {
   readonly reads: FieldReading[] = [];
+  readonly optionalReads: Readings['optionalReads'][number][] = [];
   readonly tests = new Map<string, ParsedExpression[]>();
   readonly passed: Readings['passed'][number][] = [];
   readonly #variables = new Map<string, Places>();
@@ -201,6 +205,7 @@ class Walker {
     const testing = this.tests.get(path) ?? [];
     if (this.#expression && testing.at(-1) !== this.#expression) testing.push(this.#expression);
     this.tests.set(path, testing);
+    if (this.#expression) this.optionalReads.push({ expression: this.#expression, steps });
   }
 }
 
