@@ -89,7 +89,10 @@ function emptyTableOf(part: ListPart): ObjectTable {
  * Whether the cluster serves the resource of a look-up in any version. Only the error `not-served` counts as no. For
  * the core group it says yes without asking.
  */
-export async function isServed(client: Lister, lookup: CompiledLookup): Promise<boolean> {
+export async function isServed(
+  client: Lister,
+  lookup: Pick<CompiledLookup, 'apiVersion' | 'resource' | 'namespace'>,
+): Promise<boolean> {
   const { apiVersion, resource, namespace } = lookup;
   const group = parseApiVersion(apiVersion)?.group;
   if (!group) return true;

@@ -26,7 +26,9 @@ beforeEach(async () => {
 
 it('runs in the cluster, and may read only what the bindings name', async () => {
   Object.assign(world.project, { store: 's3://bundles', image: 'postern:1' });
-  await world.sync([policy('maps', 'params != null', withParam({ name: 'p', namespace: 'default' }))]);
+  await world.sync([policy('maps', 'params != null', withParam({ name: 'p', namespace: 'default' }))], {
+    allowFailing: true,
+  });
   const verbs = ['list', 'watch'];
   expect([...prod.objects.values()].flatMap(({ rules = [] }) => rules)).toEqual([
     { apiGroups: [''], resources: ['namespaces'], verbs },
@@ -85,7 +87,9 @@ it.each([
 ])(
   'for a function of format %d, a param that is too large for the store routes denies, also under fail-open',
   async (documents, failures) => {
-    await world.sync([policy('maps', 'params != null', withParam({ name: 'p', namespace: 'default' }))]);
+    await world.sync([policy('maps', 'params != null', withParam({ name: 'p', namespace: 'default' }))], {
+      allowFailing: true,
+    });
     const [signer, before] = [await newSigner(), await readCluster(world.store, 'prod')];
     await changeCluster(world.store, 'prod', before, { ...before, keys: [signer.publicKey] });
     const fetch = async (url, init) => world.app.fetch(new Request(url, init));

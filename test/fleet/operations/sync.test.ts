@@ -194,6 +194,7 @@ describe('groups', () => {
     expect((await world.sync([limited, param('bad', 'env=dev'), lost], { isDryRun: true })).warnings).toEqual([
       'exception e: there is no cluster `prd`',
       expect.stringContaining('prod: its labels select no param `p`'),
+      expect.stringMatching(/^in prod, binding \S+ would refuse every request/),
     ]);
   });
 

@@ -3,11 +3,12 @@ import { type ClusterReader, hasCode } from '#cluster-client';
 import { policyText } from '#compiler/compile/warnings/certain-failures.ts';
 import { findRefusedResources } from '#compiler/compile/warnings/refused-resources.ts';
 import { InputError } from '#engine/diagnostics';
+import { hasGoTypes, type NamedRule, splitResource } from '#engine/kubernetes';
 import { allPolicies, type CompiledPolicies, type CompiledPolicy } from '#engine/policy';
 import { groupBy } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
-import { type ParamScope, paramScopeOf } from '#runtime/facts';
-import { paramQuery } from '#snapshots';
+import { isSecret, type ParamScope, paramScopeOf } from '#runtime/facts';
+import { isServed, paramQuery } from '#snapshots';
 import { reasonOf } from '../publish/failing-policies.ts';
 
 /** What decides whether a cluster refuses a request. */
@@ -54,6 +55,7 @@ interface RequiredParam {
   readonly policy: string;
   readonly binding: string;
   readonly param: ParamScope;
+  readonly rules: readonly NamedRule[];
 }
 
 /**
@@ -68,12 +70,12 @@ export async function findLostParams(
   const requiredBefore = before.flatMap(({ view }) => listRequiredParams(view));
   const refusals: Refusal[] = [];
 
-  for (const { policy, binding, param } of listRequiredParams(after.view)) {
+  for (const { policy, binding, param, rules } of listRequiredParams(after.view)) {
     const former = requiredBefore.filter((other) => other.policy === policy && other.binding === binding);
     if (former.some((other) => canonicalJson(other.param) === canonicalJson(param))) continue;
 
     const presence = await lookFor(param, cluster);
-    if (presence === 'present') continue;
+    if (presence === 'present' || (cluster && !(await servesRequests(cluster, rules)))) continue;
 
     const formerPresences = await Promise.all(former.map((other) => lookFor(other.param, cluster)));
     const isCertain = presence === 'absent' && !formerPresences.includes('absent');
@@ -97,7 +99,9 @@ function listRequiredParams(view: CompiledPolicies): readonly RequiredParam[] {
       policy.bindings.flatMap(({ name, paramRef }) => {
         const param = paramRef?.parameterNotFoundAction === 'Deny' && paramScopeOf(view, policy.paramKind, paramRef);
         if (!param || (param.namespaced && param.namespace === undefined)) return [];
-        return [{ policy: policyText(policy), binding: name, param }];
+        return [
+          { policy: policyText(policy), binding: name, param, rules: policy.matchConstraints?.resourceRules ?? [] },
+        ];
       }),
     );
 }
@@ -106,7 +110,8 @@ async function lookFor(
   param: ParamScope,
   cluster: ClusterReader | undefined,
 ): Promise<'present' | 'absent' | 'unknown'> {
-  if (!cluster) return 'unknown';
+  // A plan has no reason to read a Secret, and its account has no right to.
+  if (!cluster || isSecret(param)) return 'unknown';
 
   try {
     return (await cluster.list(paramQuery(param))).length > 0 ? 'present' : 'absent';
@@ -114,6 +119,20 @@ async function lookFor(
     if (!(error instanceof InputError)) throw error;
     return hasCode(error, 'not-served') ? 'absent' : 'unknown';
   }
+}
+
+/** False if the rules name only custom resources that the cluster lacks, as for an operator that it does not run. */
+async function servesRequests(cluster: ClusterReader, rules: readonly NamedRule[]): Promise<boolean> {
+  const named = rules.flatMap(({ apiGroups = [], resources = [] }) =>
+    apiGroups.flatMap((group) => resources.map((entry) => ({ group, resource: splitResource(entry).resource }))),
+  );
+
+  for (const { group, resource } of named) {
+    if (group === '*' || resource === '*' || hasGoTypes(group)) return true;
+    // `isServed` asks for any version.
+    if (await isServed(cluster, { apiVersion: `${group}/v1`, resource })) return true;
+  }
+  return false;
 }
 
 /** Formats a param, as in "the ConfigMap `shop/limits`". */

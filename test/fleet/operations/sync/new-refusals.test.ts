@@ -101,6 +101,20 @@ it('a cluster that cannot be read gets a warning', async () => {
   expect(refusalsOf(await world.sync(BY_LABEL, { isDryRun: true }))).toEqual([expect.stringContaining('unless')]);
 });
 
+it('a param is not missed for a custom resource that the cluster does not serve', async () => {
+  const world = await worldWith([MAPS]);
+  const { client } = world.cluster('prod');
+  const { list } = client;
+  client.list = (query) =>
+    query.resource === 'pools.example.com' ? Promise.reject(new ClusterError('not-served', 'no pools')) : list(query);
+  const forPools = needing(LIMITS, { spec: { matchConstraints: UNMERGED[0].spec.matchConstraints } });
+
+  expect(refusalsOf(await world.sync([MAPS, forPools], { isDryRun: true }))).toEqual([]);
+
+  client.list = list;
+  await expect(world.sync([MAPS, forPools])).rejects.toThrow(REFUSES);
+});
+
 it('an export gets a warning', async () => {
   const out = await mkdtemp(join(tmpdir(), 'postern-refusals-'));
   onTestFinished(() => rm(out, { recursive: true }));
