@@ -12,6 +12,7 @@ import type { OutageRisks } from '../render/outage-risks.ts';
 import type { ObservedClusterState } from '../state/cluster-state.ts';
 import type { UnmetCondition } from '../state/condition.ts';
 import { unmetConditions } from '../state/conditions.ts';
+import { lacksSender } from '../state/facts-condition.ts';
 import { hasOldWebhooks } from '../state/older-webhooks.ts';
 import { denyingBindings } from '../state/suspension.ts';
 
@@ -44,6 +45,8 @@ export interface Health extends OutageRisks {
   readonly remainingBindings?: readonly string[];
   /** Its webhooks have no probe entry, because they are hand-written or very old. */
   readonly lacksProbe?: true;
+  /** It needs snapshots, but postern has installed no sender there, and none reports. */
+  readonly lacksSender?: true;
   readonly missedRules?: ObservedClusterState['missedRules'];
   /** Present while another cluster has a copy of its Secrets. `time` is when that was last heard of. */
   readonly copy?: { readonly uid: string; readonly time: string };
@@ -82,6 +85,7 @@ export async function healthOf(fleet: Fleet, state: ObservedClusterState): Promi
     ...summarizeUnmet(unmet),
     ...(probed?.kind === 'answered' && { revision: probed.report.revision, reserve: probed.report.reserve }),
     ...(installed && hasOldWebhooks(installed) && { lacksProbe: true }),
+    ...(lacksSender(state) && { lacksSender: true }),
     ...(state.missedRules && { missedRules: state.missedRules }),
     ...(needsSync && {
       fix: await fixFor(fleet, name, cluster, { followed: channel, isRolledBack: channel.restored !== undefined }),

@@ -23,6 +23,7 @@ export function reminders(
     ...warnings,
     ...clusters.flatMap(({ name, missedRules }) => missedRulesLines(name, missedRules)),
     ...clusters.flatMap(({ name, missingParams = [] }) => missingParams.map((text) => `${name}: ${text}`)),
+    ...clusters.flatMap(senderReminders),
     ...clusters.flatMap(reserveReminders),
     ...clusters.flatMap(sharedSecretsReminders),
     ...clusters
@@ -31,6 +32,11 @@ export function reminders(
     ...clusters.flatMap(({ name, kubernetes }) => newerVersionWarnings(kubernetes).map((text) => `${name}: ${text}`)),
     ...exceptions.map((exception) => `exception ${describeEnding(exception, now)}`),
   ];
+}
+
+function senderReminders({ name, lacksSender }: ClusterStatus): readonly string[] {
+  if (!lacksSender) return [];
+  return [`${name}: no sender renews its snapshot of facts, so keep \`postern facts watch ${name}\` running`];
 }
 
 function reserveReminders({ name, reserve }: ClusterStatus): readonly string[] {

@@ -9,6 +9,7 @@ import { connectionOf } from '../documents/connection.ts';
 import { providedScope } from '../facts/send.ts';
 import { CHECK_FILES, NO_SENDER_FIX, OLD_FACTS_RUNBOOK, SENDER_LOGS, silentSenderFix } from '../hints.ts';
 import type { Installed } from '../objects/installed.ts';
+import { isRecent } from '../observe/by-sender.ts';
 import type { SnapshotState } from '../observe/observation.ts';
 import { isStale } from '../observe/snapshot.ts';
 import type { ObservedCluster } from './cluster-state.ts';
@@ -117,6 +118,16 @@ function gapProblem({
   const inUse = (cluster.routings ?? []).filter(({ routing }) => installed?.routings.includes(routing));
   if (holdsScope(snapshot.scope, providedScope(inUse, connectionOf(name, cluster).secretParams))) return undefined;
   return `the function lacks facts, because its sender cannot read them: ${withNextStep(sender.failures.snapshot, fix)}`;
+}
+
+/** Whether nothing is known to renew the snapshot that a cluster needs. It can still be fresh, as just after a sync. */
+export function lacksSender({ name, cluster, observed, now }: ObservedCluster): boolean {
+  const { installed, sender, snapshot, reported } = observed;
+  if (cluster.facts?.source !== 'snapshot' || !needsFacts(name, cluster, installed)) return false;
+
+  const isWatched = snapshot?.kind === 'stored' && snapshot.delayMs !== undefined;
+  const reports = reported?.isSilent === false || (sender !== undefined && isRecent(sender.time, now));
+  return !connectionOf(name, cluster).record.hasSender && !isWatched && !reports;
 }
 
 /**

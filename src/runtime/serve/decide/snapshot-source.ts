@@ -187,7 +187,7 @@ function noSnapshotError({ id, failure, isTooLarge, live }: FactsReference): Fac
   if (live)
     return new FactError(
       'unavailable',
-      'the function cannot ask the API of the cluster: it has no POSTERN_UNSEALING_KEY. On Cloudflare Workers, send a snapshot',
+      'the function cannot ask the API of the cluster: it has no POSTERN_UNSEALING_KEY. Give it that key, or send a snapshot',
     );
   if (id !== undefined) return new FactError('unavailable', failure ?? "the cluster's facts were evicted from memory");
   if (isTooLarge) return new FactError('too-large', failure ?? '');
