@@ -10,10 +10,12 @@
  */
 import { shellCommand } from '#authoring/output';
 import { deliveryTo, type Project, type SyncDelivery } from '#fleet/project';
-import { type BundleStore, type Channel, type Cluster, readChannel } from '#runtime/bundle';
+import { type Channel, type Cluster, readChannel } from '#runtime/bundle';
 import { connectionOf, declaredIn, lastDeliveryOf } from './documents/connection.ts';
 import { wasPublishedAsFile } from './documents/published-files.ts';
 import type { Fleet } from './fleet.ts';
+
+type ProjectWithStore = Pick<Fleet, 'project' | 'store'>;
 
 type ClusterEntries = Iterable<readonly [name: string, cluster: Cluster]>;
 
@@ -74,7 +76,7 @@ export function connectFix(name: string, cluster: Cluster): string {
 
   if (handWritten === undefined) return `run ${command}, and update its webhooks`;
   return handWritten
-    ? `run ${command}, and give its hand-written webhooks the \`rules\` of the file that it writes`
+    ? `run ${command}, and give its webhooks the \`rules\` of the file that it writes if they are hand-written, or else apply that file`
     : `run ${command}, and apply the file that it writes`;
 }
 
@@ -104,9 +106,11 @@ export function previewFix(project: Project, edit: string): string {
     : `${publishCommand(project, '--dry-run')} shows what ${edit} would change`;
 }
 
-/** Says how a store without clusters gets its first one. */
-export function firstClusterFix(project: Project): string {
-  if (declaresClusters(project)) return `${publishCommand(project)} adds those of postern.yaml`;
+/** Says how a store without clusters gets its first one. Never rejects. */
+export async function firstClusterFix(fleet: ProjectWithStore): Promise<string> {
+  const { project } = fleet;
+  if (declaresClusters(project))
+    return `${publishCommand(project, ...(await keepingFlags(fleet)))} adds those of postern.yaml`;
   return project.clusterFolder === undefined ? 'add one with `postern connect`' : 'add one with `postern join`';
 }
 
@@ -122,15 +126,19 @@ export function deliverFix(project: Project, delivery: SyncDelivery = deliveryTo
 }
 
 /** Formats the command that adds the connected clusters to postern.yaml, in backticks. Never rejects. */
-export async function adoptCommand({ project, store }: Fleet, delivery: SyncDelivery): Promise<string> {
-  const found = await readChannel(store, project.channel).catch(() => undefined);
-  const flags = (await syncWouldReplace(store, found?.channel)) ? ['--no-publish'] : [];
-  return syncCommand(project, delivery, '--adopt', ...flags);
+export async function adoptCommand(fleet: Fleet, delivery: SyncDelivery): Promise<string> {
+  return syncCommand(fleet.project, delivery, '--adopt', ...(await keepingFlags(fleet)));
+}
+
+/** Returns the flags with which a sync keeps what the project's channel has beside its sources. Never rejects. */
+async function keepingFlags(fleet: ProjectWithStore): Promise<readonly string[]> {
+  const found = await readChannel(fleet.store, fleet.project.channel).catch(() => undefined);
+  return (await syncWouldReplace(fleet, found?.channel)) ? ['--no-publish'] : [];
 }
 
 /** Says how to store a bundle again that is missing or damaged. Never rejects. */
-export async function restoreBundleFix({ project, store }: Fleet, digest: string): Promise<string> {
-  const isFile = await wasPublishedAsFile(store, digest).catch(() => false);
+export async function restoreBundleFix({ project, store }: Fleet, channel: string, digest: string): Promise<string> {
+  const isFile = await wasPublishedAsFile(store, channel, digest).catch(() => false);
   return isFile ? 'publish its file again to restore it' : `run ${publishCommand(project)} to restore it`;
 }
 
@@ -163,11 +171,13 @@ export function syncCommand(project: Project, delivery: SyncDelivery, ...flags: 
  * shadow, or a bundle that was published as a file. Never rejects.
  */
 export async function syncWouldReplace(
-  store: BundleStore,
+  { project, store }: ProjectWithStore,
   channel: Pick<Channel, 'digest' | 'candidate'> | undefined,
 ): Promise<boolean> {
   if (!channel) return false;
-  return channel.candidate !== undefined || wasPublishedAsFile(store, channel.digest).catch(() => false);
+  return (
+    channel.candidate !== undefined || wasPublishedAsFile(store, project.channel, channel.digest).catch(() => false)
+  );
 }
 
 /** What the user does after a sync, to complete "run `postern sync`". */
@@ -195,7 +205,7 @@ export async function syncFix(
     ? followed
     : (await readChannel(store, project.channel).catch(() => undefined))?.channel;
   const delivery = deliveryFor(project, clusters);
-  const keepsChannel = isRolledBack || (await syncWouldReplace(store, channel));
+  const keepsChannel = isRolledBack || (await syncWouldReplace({ project, store }, channel));
 
   if (project.branch !== undefined && !keepsChannel) return WORKFLOW_FIX;
   const command = syncCommand(project, delivery, ...(keepsChannel ? ['--no-publish'] : []));

@@ -4,6 +4,7 @@ import { connectCluster, fleetStatus, verifyStore } from '#fleet/operations';
 import { requireSigner } from '#fleet/operations/fleet.ts';
 import { deliverFix, firstClusterFix, previewFix, publishFix } from '#fleet/operations/hints.ts';
 import { bundleKey } from '#runtime/bundle';
+import { memoryStore } from '#runtime/store/memory.ts';
 import { NOT_BAD, policy } from '../../support/fixtures/manifests.ts';
 import { createWorld } from './world.ts';
 
@@ -44,11 +45,11 @@ it.each([
     deliver: 'start the workflow with the action `sync`',
     first: 'add one with `postern join`',
   },
-])('a project with $setUp gets commands that work there', ({ project, publish, preview, deliver, first }) => {
+])('a project with $setUp gets commands that work there', async ({ project, publish, preview, deliver, first }) => {
   expect(publishFix(project)).toBe(publish);
   expect(previewFix(project, 'that')).toContain(preview);
   expect(deliverFix(project)).toBe(deliver);
-  expect(firstClusterFix(project)).toBe(first);
+  expect(await firstClusterFix({ project: { channel: 'stable', ...project }, store: memoryStore() })).toBe(first);
 });
 
 describe('while the channel has a bundle that was published as a file', () => {
@@ -102,4 +103,11 @@ it('no other file of the commands tells a user to run a sync of its own wording'
   const advisesSync = (line) => /[Rr]un \\?`postern sync/.test(line) && !/^\s*(\/\/|\/?\*)/.test(line);
 
   expect(sources.filter((file) => readFileSync(file, 'utf8').split('\n').some(advisesSync))).toEqual([]);
+});
+
+it('the sync that adds the first cluster keeps a bundle that was published as a file', async () => {
+  const world = await createWorld({ prod: {} });
+  await world.publish(WIDER, { isFromFile: true });
+
+  expect(await firstClusterFix(world.fleet())).toBe('`postern sync --no-publish` adds those of postern.yaml');
 });

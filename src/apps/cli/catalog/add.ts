@@ -19,6 +19,9 @@ import { previewFix, publishFix } from '#fleet/operations/hints.ts';
 import { loadProject, type Project } from '#fleet/project';
 import { defineVerb, type Verb } from '../verb.ts';
 
+/** `add` works without the store, so it cannot tell what the channel has. */
+const REPLACES_FILE = 'That publishes all your sources, and replaces any bundle that was published as a file.';
+
 export const addVerb: Verb = defineVerb({
   name: 'add',
   usage: '[flags] <policy>... | --standard <name> | --update',
@@ -86,7 +89,7 @@ export const addVerb: Verb = defineVerb({
     if (existing.length > 0) return 2;
     for (const { folder, note } of added) io.out(`added ${folder}${note}\n`);
     const project = await findOwnProject();
-    const publishStep = project ? ` If that passes, ${publishFix(project)}.` : '';
+    const publishStep = project ? ` If that passes, ${publishFix(project)}.\n${REPLACES_FILE}` : '';
     io.out(`\nREADME.md in each folder says what to set. Then run \`postern test\`.${publishStep}\n`);
     return 0;
   },

@@ -34,12 +34,13 @@ export async function writeConnectionFiles(prepared: Preparation, out: string | 
     return 3;
   }
 
-  const isHandWritten =
-    request.asksForUrls || usesOnlyHandWritten(plan.observed.installed, cluster) || isKnownAsHandWritten(prepared);
+  const isSeen = usesOnlyHandWritten(plan.observed.installed, cluster);
+  const isHandWritten = request.asksForUrls || isSeen || isKnownAsHandWritten(prepared);
   const text = `${HEADER}${manifestText(plan.configurations)}`;
   const file = out ?? `${name}-webhooks.yaml`;
+  const byHand = `${handWrittenStep(prepared)}${isSeen ? '' : '. If the cluster has generated ones, apply it'}`;
   if (file === '-') io.out(text);
-  else await writeSecretFile(file, text, isHandWritten ? handWrittenStep(prepared) : applyStep(prepared, file), io);
+  else await writeSecretFile(file, text, isHandWritten ? byHand : applyStep(prepared, file), io);
   if (isHandWritten) return 0;
 
   const openMode = connection.prefilter ? 'with a prefilter' : 'failing open';

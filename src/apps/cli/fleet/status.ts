@@ -3,6 +3,7 @@
 import { age, allNamesHint, type ExitCode, type Io, oneLine, shortDigest, table } from '#authoring/output';
 import {
   candidateText,
+  type Fleet,
   type FleetStatus,
   firstClusterFix,
   fleetStatus,
@@ -10,7 +11,6 @@ import {
   publishCommand,
   reminders,
 } from '#fleet/operations';
-import type { Project } from '#fleet/project';
 import {
   outageLines,
   outageText,
@@ -44,15 +44,17 @@ export const status: Verb = defineVerb({
   examples: [['postern status', 'does everything run?']],
   async run(args, io): Promise<ExitCode> {
     const project = await readChosenProject(args);
-    const found = await fleetStatus(await openFleet(project, io), !args.given('no-probe'));
+    const fleet = await openFleet(project, io);
+    const found = await fleetStatus(fleet, !args.given('no-probe'));
     if (args.text('output') === 'json') io.out(`${JSON.stringify(found, null, 2)}\n`);
-    else print(found, project, args.text('output') === 'wide', io);
+    else await print(found, fleet, args.text('output') === 'wide', io);
     if (found.undecided) return 3;
     return found.healthy ? 0 : 1;
   },
 });
 
-function print(found: FleetStatus, project: Project, isWide: boolean, io: Io): void {
+async function print(found: FleetStatus, fleet: Fleet, isWide: boolean, io: Io): Promise<void> {
+  const { project } = fleet;
   const [{ channels, clusters }, now] = [found, io.now()];
   if (Object.keys(channels).length === 0)
     io.out(`no channel yet, or the store is gone; ${publishCommand(project)} makes one\n`);
@@ -77,7 +79,7 @@ function print(found: FleetStatus, project: Project, isWide: boolean, io: Io): v
     outageText(cluster),
     [stateText(cluster), senderText(cluster, now)].filter(Boolean).join(', '),
   ]);
-  if (clusters.length === 0) io.out(`\nno cluster yet; ${firstClusterFix(project)}\n`);
+  if (clusters.length === 0) io.out(`\nno cluster yet; ${await firstClusterFix(fleet)}\n`);
   else
     io.out(
       `\n${table([['CLUSTER', 'CHANNEL', 'REVISION', 'KUBERNETES', ...(isWide ? CONNECTION_TITLES : []), 'IN AN OUTAGE', 'STATE'], ...rows])}`,

@@ -47,7 +47,7 @@ export async function listExemptions(
   const chosen = await resolveClusterNames(store, period.names);
   if (chosen.length === 0)
     throw new InputError(
-      `the store has no cluster: check \`store\` in postern.yaml. If that is right, ${firstClusterFix(project)}`,
+      `the store has no cluster: check \`store\` in postern.yaml. If that is right, ${await firstClusterFix({ project, store })}`,
     );
   const clusters = await readExemptions(
     store,

@@ -70,8 +70,9 @@ const RECORD = v.object({
   /** The id of the routing that the cluster's webhooks had when a command last saw them. */
   applied: v.exactOptional(v.string()),
   /**
-   * Whether its webhooks are written by hand, as far as commands can tell: they were seen, or `connect` was asked for
-   * their URLs. Only messages depend on it. Absent for a cluster that an earlier release or a sync has connected.
+   * Whether its webhooks may be written by hand: they were seen, or `connect` was asked for their URLs. Only messages
+   * depend on it, and they must be right for generated webhooks too. Absent for a cluster that an earlier release or a
+   * sync has connected.
    */
   handWritten: v.exactOptional(v.boolean()),
   /** What its newest routing was made from, if that has a prefilter (`Archive.makeRouting`). */

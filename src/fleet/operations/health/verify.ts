@@ -39,7 +39,7 @@ export async function verifyStore(fleet: Fleet): Promise<readonly HealthFinding[
     if (isExpired(channel, now())) throw new Error(`it expired at ${channel.expires}: publish it again`);
 
     await checkBundle(channel.digest).catch((error: Error) =>
-      failWithFix(error, () => restoreBundleFix(fleet, channel.digest)),
+      failWithFix(error, () => restoreBundleFix(fleet, name, channel.digest)),
     );
     if (channel.candidate) await checkBundle(channel.candidate.digest);
     channels.set(name, channel);

@@ -6,6 +6,7 @@
 import { allPolicies } from '#engine/policy';
 import type { CheckoutOrigin } from '#fleet/project';
 import {
+  type BundleStore,
   bundleFormatOf,
   type Channel,
   canonicalJson,
@@ -41,6 +42,7 @@ import { holdClusters, type OlderReader, readersToHold } from './older-readers.t
 import { guardPolicies, guardSecrets } from './policy-guards.ts';
 import { commitOfBundle } from './restored-commit.ts';
 import { rollbackFields } from './rolled-back.ts';
+import { withoutUndoneRollbacks } from './undone-rollbacks.ts';
 
 export interface MovePlan extends MoveTarget, Effects {
   readonly intent: Intent;
@@ -150,6 +152,10 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   const neededFormat = Math.max(changesLabels ? FIRST_FORMAT.labels : 1, bundleFormatOf(compiled));
   const asksFunction = guardStops('readableFormat', way);
   const format = await formatFor(fleet, target.found, stored, neededFormat, asksFunction);
+  const remembered = await rollbackFields(store, intent, target);
+  const rollbacks =
+    remembered.rollbacks &&
+    (await withoutUndoneRollbacks(fleet, intent.channel, remembered.rollbacks, content, members));
   const next: Channel = {
     revision: await nextRevision(store, intent.channel, current),
     createdAt: iso(fleet.now()),
@@ -159,7 +165,8 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
     ...(await revisionOrigin(fleet, intent, target, comparedSide.digest)),
     // A rollback copies `relabels` from the revision that it restores, because a further rollback goes on from there.
     ...((target.restored ? target.restored.relabels : relabels) && { relabels: true }),
-    ...(await rollbackFields(store, intent, target)),
+    ...remembered,
+    ...(rollbacks && { rollbacks }),
   };
 
   // Add its pins, and choose the oldest format that holds it.
@@ -201,8 +208,10 @@ export async function applyMove(
     await storeBundle(store, intent.bundle);
     // Read it back, so that the channel never names a bundle that cannot be loaded.
     await fetchBundle(store, intent.bundle.digest);
-    await noteBundleOrigin(store, intent.bundle.digest, intent.isFromFile === true);
+    await noteBundleOrigin(store, intent.channel, intent.bundle.digest, intent.isFromFile === true);
   }
+  if (intent.kind === 'promote')
+    await noteBundleOrigin(store, intent.channel, channel.digest, await bringsFile(store, intent, channel.digest));
   if (isUnchanged) return channel;
 
   if (found && held.length > 0) await holdClusters(fleet, intent.channel, found.channel, held);
@@ -241,8 +250,13 @@ async function revisionOrigin(
     return { ...withoutCommit, ...(commit !== undefined && { commit }) };
   }
 
-  const isFromFile = intent.kind === 'publish' ? intent.isFromFile : await wasPublishedAsFile(fleet.store, digest);
-  return isFromFile ? withoutCommit : origin;
+  return (await bringsFile(fleet.store, intent, digest)) ? withoutCommit : origin;
+}
+
+/** Whether the bundle `digest` of a move was published as a file: now, or to the channel that it comes from. */
+async function bringsFile(store: BundleStore, intent: Intent, digest: string): Promise<boolean> {
+  if (intent.kind === 'publish') return intent.isFromFile === true;
+  return wasPublishedAsFile(store, intent.kind === 'promote' ? intent.from : intent.channel, digest);
 }
 
 /** Returns the sync command to suggest after a move: one that does not undo it. */
@@ -254,10 +268,11 @@ async function syncAfter(
 ): Promise<string> {
   const projectChannel =
     intent.channel === project.channel ? content : (await unlessLost(readChannel(store, project.channel)))?.channel;
-  const isFromFile = intent.kind === 'publish' && intent.isFromFile;
+  const isFromFile = !restored && (await bringsFile(store, intent, content.digest));
   // The note about this move's own bundle is not written yet.
-  const bringsSources = intent.kind === 'publish' && projectChannel === content && !content.candidate;
-  const mustKeep = restored || isFromFile || (!bringsSources && (await syncWouldReplace(store, projectChannel)));
+  const bringsSources = intent.kind !== 'relabel' && projectChannel === content && !content.candidate;
+  const mustKeep =
+    restored || isFromFile || (!bringsSources && (await syncWouldReplace({ project, store }, projectChannel)));
   const flags = [...(declaresClusters(project) ? [] : ['--adopt']), ...(mustKeep ? ['--no-publish'] : [])];
   return syncCommand(project, deliveryFor(project, clusters), ...flags);
 }

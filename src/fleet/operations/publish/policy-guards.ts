@@ -213,7 +213,7 @@ async function checkReplacedFile(
   if (!found) return undefined;
 
   const { digest, revision } = found.channel;
-  if (digest === next.digest || !(await wasPublishedAsFile(store, digest))) return undefined;
+  if (digest === next.digest || !(await wasPublishedAsFile(store, channel, digest))) return undefined;
   return {
     warning: `${channel} has a bundle that was published as a file, and these sources replace it. To get it back, run \`postern rollback ${channel} --to ${revision}\``,
   };

@@ -134,11 +134,13 @@ function hasHandWritten(
   { request, published, observed: { installed } }: RenderInput,
   known: ClusterRecord,
 ): boolean | undefined {
-  if (request.delivery.kind !== 'by-hand') return known.handWritten;
-  if (request.asksForUrls || handWrittenIn(installed, published.before).length > 0) return true;
+  const isSeen = handWrittenIn(installed, published.before).length > 0;
+  const hasOnlyGenerated = !isSeen && Boolean(installed?.configurations.length);
+  // A sync only corrects the mark.
+  if (request.delivery.kind !== 'by-hand') return known.handWritten && !hasOnlyGenerated;
 
-  const isNewOrGenerated = !published.before || Boolean(installed?.configurations.length);
-  return isNewOrGenerated ? false : known.handWritten;
+  if (request.asksForUrls || isSeen) return true;
+  return !published.before || hasOnlyGenerated ? false : known.handWritten;
 }
 
 /**

@@ -18,7 +18,7 @@ it.each([
     connected: 'for its URLs',
     options: { asksForUrls: true },
     next: WIDER,
-    fix: /hand-written webhooks the `rules` of the file that it writes$/,
+    fix: /the `rules` of the file that it writes if they are hand-written, or else apply that file$/,
   },
   { connected: 'for its URLs', options: { asksForUrls: true }, next: WITH_FACTS, fix: /do not wait.*new facts$/ },
   {
@@ -44,4 +44,15 @@ it.each([
   await world.connect('prod');
 
   expect((await world.publish(next)).connectFixes.size).toBe(0);
+});
+
+it('a sync that sees only generated webhooks ends the advice for hand-written ones', async () => {
+  const world = await createWorld();
+  await world.publish([MAPS]);
+  await world.connect('prod', {}, { asksForUrls: true });
+  world.project.clusters = { prod: {} };
+  await world.sync([MAPS]);
+  world.project.clusters = {};
+
+  expect((await world.publish(WIDER)).connectFixes.get('prod')).not.toContain('hand-written');
 });

@@ -193,6 +193,16 @@ describe('a bundle that was published as a file', () => {
     expect(sync).toBe('`postern sync --no-publish`');
   });
 
+  it.each([
+    { here: 'sources', own: {}, other: FILE, warnings: [] },
+    { here: 'a file', own: FILE, other: {}, warnings: [expect.stringContaining('published as a file')] },
+  ])('stays $here, however another channel gets the same bundle', async ({ own, other, warnings }) => {
+    await publish({}, [MAPS], own);
+    await publish({}, [MAPS], { ...other, channel: 'lab' });
+
+    expect((await publish({}, MORE)).warnings).toEqual(warnings);
+  });
+
   it('is kept by the advice after a move of another channel', async () => {
     await publish({}, MORE, FILE);
 
