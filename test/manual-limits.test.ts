@@ -134,7 +134,8 @@ it.each([
   },
   {
     promise: 'replicas have a limit',
-    manifests: example('guides/policies', '# policies/max-replicas'),
+    // The policy, its binding and the first param. The guide later replaces that param with one for each group.
+    manifests: example('guides/policies', '# policies/max-replicas').slice(0, 3),
     admits: { object: web(1) },
     denies: [
       { object: web(99), oldObject: web(1) },

@@ -18,7 +18,7 @@ const PAGES = [
   'guides/ci',
   'operate/upgrade',
   'guides/exceptions',
-  'reference/webhooks',
+  'guides/hand-written-webhooks',
 ];
 const clusters = {};
 
@@ -84,7 +84,7 @@ it.each(PAGES)('the commands of docs/%s.md work, one after the other', async (pa
   await write('pod.yaml', 'apiVersion: v1\nkind: Pod\nmetadata: {name: web}\n');
   await declare({
     dev: { labels: { env: 'dev' } },
-    ...(page !== 'reference/webhooks' && { prod: { labels: { env: 'prod' } } }),
+    ...(page !== 'guides/hand-written-webhooks' && { prod: { labels: { env: 'prod' } } }),
   });
   // Two bundles, so that there is one to go back to. A comment makes another one.
   await run("postern publish && echo '# later' >> policies/latest-tag/policy.yaml && postern sync");
@@ -119,6 +119,6 @@ it('the pages that follow one change, through an outage, print what they show', 
   expect(await runExamples('docs/guides/reports.md', { ...shell, run })).toBe(2);
   expect(await runExamples('docs/guides/fail-modes.md', shell)).toBeGreaterThan(0);
   await shell.start('postern serve');
-  expect(await runExamples('docs/operate/troubleshooting.md', shell)).toBeGreaterThan(0);
-  expect(await runExamples('docs/operate/teardown.md', shell)).toBeGreaterThan(0);
+  for (const page of ['troubleshooting', 'emergency', 'recovery', 'teardown'])
+    expect(await runExamples(`docs/operate/${page}.md`, shell)).toBeGreaterThan(0);
 });

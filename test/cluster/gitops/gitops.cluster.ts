@@ -172,7 +172,9 @@ describe('the ApplicationSet', async () => {
   });
 
   it('keeps the pause that the manual gives for `postern suspend` under Argo CD', async () => {
-    const [, annotation] = /annotate application \S+ (\S+)=true/.exec(await readFile('docs/guides/gitops.md', 'utf8'));
+    const [, annotation] = /annotate application \S+ (\S+)=true/.exec(
+      await readFile('docs/operate/emergency.md', 'utf8'),
+    );
     expect(preservedFields.annotations).toContain(annotation);
   });
 

@@ -1,6 +1,6 @@
 /**
  * postern's image under a real kubelet, scheduler and containerd. Its Pods reach the function only through tinyproxy. Each test goes on
- * from the one before. The counts that it prints are those of docs/reference/operation.md.
+ * from the one before. The counts that it prints are those of docs/operate/pods.md.
  */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';

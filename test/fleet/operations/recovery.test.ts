@@ -1,4 +1,4 @@
-/** Each recovery of docs/operate/troubleshooting.md, for a cluster that `sync` changes and for one that applies the files of `sync --out`. */
+/** Each recovery of docs/operate/recovery.md, for a cluster that `sync` changes and for one that applies the files of `sync --out`. */
 import { readFileSync } from 'node:fs';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
@@ -35,10 +35,17 @@ const POLICIES = [policy('maps', NOT_BAD, NATIVE), policy('frozen', 'namespaceOb
 const WIDER = [...POLICIES, policy('secrets', NOT_BAD, { resources: ['secrets'] })];
 const VALIDATING = 'ValidatingWebhookConfiguration postern';
 const SECRETS_FILE = '.postern/clusters/prod.yaml';
-/** These only help to find a cause. Certificates have their own tests. */
-const OTHERS = /what is wrong|was denied|are slow|does not match|is pending|is failing|is refused|certificate/;
+/** Certificates have their own tests, and the last section has no procedure. */
+const OTHERS = /certificate|Less common cases/;
+/** The procedures of the emergency runbook, of troubleshooting and of the teardown. */
+const ON_OTHER_PAGES = [
+  'A policy blocks production',
+  'Open a cluster in an outage',
+  'Facts are old',
+  'Remove postern from a cluster',
+];
 const headings = [
-  ...readFileSync(new URL('../../../docs/operate/troubleshooting.md', import.meta.url), 'utf8').matchAll(/^## (.*)/gm),
+  ...readFileSync(new URL('../../../docs/operate/recovery.md', import.meta.url), 'utf8').matchAll(/^## (.*)/gm),
 ]
   .map(([, text]) => text)
   .filter((text) => !OTHERS.test(text));
@@ -253,7 +260,7 @@ describe.each([
       expect(await readCluster(world.store, 'prod')).toBeUndefined();
     },
   };
-  it.each([...headings, 'Remove postern from a cluster'])('%s', (heading) => SECTIONS[heading]());
+  it.each([...headings, ...ON_OTHER_PAGES])('%s', (heading) => SECTIONS[heading]());
 
   it('the sender can start while facts are stale, and nothing else', async () => {
     world.tick(600);

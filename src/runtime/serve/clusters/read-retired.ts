@@ -3,7 +3,7 @@
  *
  * A routing is one version of a cluster's webhook configurations, and their URLs have its id. When the cluster's
  * document no longer lists one, `retired/<cluster>/<routing>.json` keeps its pin: the revision that answered it last.
- * See docs/reference/operation.md#old-webhooks.
+ * See docs/operate/recovery.md#old-webhooks.
  */
 import {
   type BundleStore,
