@@ -9,8 +9,9 @@
  * `object-kinds.ts` says how each kind is decoded.
  */
 import { unpackedSize } from '#runtime/bundle';
-import { DeadlineError } from '../deadline.ts';
+import { DeadlineError, pause } from '../deadline.ts';
 import { createMemoryBudget } from '../http/memory-budget.ts';
+import { createDecodeTurns } from './decode-turns.ts';
 import { type CachedObject, evict, isCompact, makeRoomIn, type Weight } from './eviction.ts';
 import type { MemoryShares } from './memory.ts';
 
@@ -79,10 +80,11 @@ export function clusterOfId(id: string): string {
 }
 
 /** Creates an empty cache within these shares of memory. `now` gives milliseconds. */
-export function createObjectCache(shares: MemoryShares, now: () => number): ObjectCache {
+export function createObjectCache(shares: MemoryShares, now: () => number, sleep = pause): ObjectCache {
   /** The least recently used first. */
   const entries = new Map<string, CacheEntry>();
   const decodingBudget = createMemoryBudget(shares.decoding, now);
+  const inTurn = createDecodeTurns(sleep);
   let reportMiss = (): void => undefined;
 
   /** Moves an entry to the most recently used end, and returns it. With `entry`, it stores that under the id. */
@@ -119,13 +121,17 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
     };
 
     /** Decodes an object once the budget for concurrent decoding has room for its JSON. */
-    const load = async (id: string, bytes: Bytes): Promise<T> => {
+    const decodeWithinBudget = async (id: string, bytes: Bytes): Promise<T> => {
+      if (entries.get(id)?.decoded) return decodeOnce(id, bytes);
+
       const loaded = await decodingBudget.reserve(id, unpackedSize(bytes), now() + LONGEST_WAIT_MS, () =>
         decodeOnce(id, bytes),
       );
       if (loaded === undefined) throw new DeadlineError('too much is being decoded at the same time');
       return loaded;
     };
+
+    const load = (id: string, bytes: Bytes): Promise<T> => inTurn(id, () => decodeWithinBudget(id, bytes));
 
     return {
       add: load,

@@ -39,6 +39,15 @@ it('an object that is decoded already is not decoded again', async () => {
   expect(await section.restore('a')).toMatchObject({ evictions: 1 });
 });
 
+it('requests that bring the same object at once get one decoding', async () => {
+  const cache = createObjectCache({ decoding: 10_000, decoded: 100, compressed: 10_000 }, () => 0);
+  let decodings = 0;
+  const decode = async () => ({ value: await ++decodings, heapBytes: () => 50 });
+  const section = cache.section({ decode, isEvictable: true });
+
+  expect(await Promise.all([1, 2, 3].map(() => section.add('a', BYTES)))).toEqual([1, 1, 1]);
+});
+
 it.each([
   { ids: 'a b c a b c', misses: 0 },
   { ids: 'a b c a b c c', misses: 0 },
