@@ -77,10 +77,12 @@ export function encodeDenial(
   rejection: Rejection,
   warnings: readonly string[] = [],
 ): string {
+  const { retryAfter } = rejection;
+  const details = retryAfter !== undefined && { details: { retryAfterSeconds: retryAfter } };
   const response = {
     uid,
     allowed: false,
-    status: statusOfRejection(rejection),
+    status: { ...statusOfRejection(rejection), ...details },
     ...(warnings.length > 0 && { warnings }),
   };
   return JSON.stringify({ kind: 'AdmissionReview', apiVersion, response });

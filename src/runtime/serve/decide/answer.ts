@@ -4,7 +4,7 @@
  * | kind | HTTP | why |
  * |---|---|---|
  * | `allowed`, `denied` | 200 | the verdict of the policies |
- * | `refused` | 200, denies | there is no verdict, for a cause that is no outage, such as a size limit |
+ * | `refused` | 200, denies | there is no verdict, for a cause that is no outage, such as a size limit or a lack of memory |
  * | `partial` | 200, admits | some bindings were not decided, no other denies, and the webhook fails open |
  * | `undecided` | 500 | some were not decided, and the webhook's `failurePolicy` applies |
  * | `error` | 4xx, 5xx | the policies did not run to an end: a wrong token, no bundle, an overload |

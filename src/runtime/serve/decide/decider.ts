@@ -91,6 +91,8 @@ export interface Decider {
   /** Forgets all bundles and snapshots but these. */
   retain(ids: ReadonlySet<string>): void;
   readonly onCacheMiss?: ObjectCache['onMiss'] | undefined;
+  /** Whether a `Deny` binding or a mutation could apply to the review that begins with this text. */
+  mayEnforce(task: EngineChoice & Pick<ReviewTask, 'digest'>, beginning: string): Promise<boolean>;
   /** Answers one review or probe. Calls `onWait` when it begins to wait for the API of the cluster. */
   decide(task: ReviewTask, onWait?: () => void): Promise<ReviewAnswer>;
 }
@@ -108,6 +110,8 @@ export interface DeciderOptions extends Pick<PlatformLimits, 'memoryBytes' | 'ma
   readonly load?: LoadPolicies;
   /** Milliseconds since the epoch. */
   readonly now?: () => number;
+  /** Replaces the timer in tests. */
+  readonly sleep?: (milliseconds: number) => Promise<unknown>;
   /** Connects to the API of a cluster. Absent where that is not possible. */
   readonly connectApi?: ConnectApi;
   /** The private key for Secrets in snapshots, in PEM. */
@@ -156,6 +160,7 @@ const REVIEW_EXPANSION = 5;
 export function createDecider({
   load = loadEngine,
   now = Date.now,
+  sleep,
   connectApi,
   registryFetch,
   unsealingKey,
@@ -165,7 +170,7 @@ export function createDecider({
   memoryBytes,
   maxFactsBytes = Number.POSITIVE_INFINITY,
 }: DeciderOptions = {}): LocalDecider {
-  const cache = createObjectCache(sharesOf(memoryBytes), now);
+  const cache = createObjectCache(sharesOf(memoryBytes), now, sleep);
   const bundles = cache.section(bundleKind(load));
   const snapshots = cache.section(snapshotKind(unsealingKey));
 
@@ -198,6 +203,10 @@ export function createDecider({
     verifiesImages: (digest) => withAttestors.has(digest),
     checkBundle: async (digest) => (bundles.peek(digest) ?? (await restoreBundle(bundles, digest))).check(),
     loadFacts: (id, bytes) => addSnapshot(snapshots, id, bytes, maxFactsBytes),
+    async mayEnforce(task, beginning) {
+      const bundle = bundles.peek(task.digest) ?? (await restoreBundle(bundles, task.digest));
+      return bundle.engineFor(task, now()).mayEnforce(beginning);
+    },
     decide: (task, onWait) => decideTask(parts, task, onWait, answerReview),
     decideOrDefer: (task, onWait) => decideTask(parts, task, onWait, (input) => answerOrDefer(input, task.fetched)),
   };

@@ -13,6 +13,7 @@ import type { PolicySuspension } from '#runtime/bundle';
 import type { DenialContext, Engine, LoadPolicies } from '#runtime/review';
 import { type PolicyWords, policyWords } from '../telemetry/error-cause.ts';
 import { denialContexts } from './denial-context.ts';
+import { mayEnforce } from './may-enforce.ts';
 import { rehearse } from './rehearsal.ts';
 import { clusterViews } from './views.ts';
 
@@ -43,6 +44,8 @@ export interface EntryEngine extends Engine {
   readonly carriedAccess: ReturnType<typeof carriedAccess>;
   /** Whether a binding denies what it cannot decide, where a user can cause that. */
   isStrict(binding: Skipped): boolean;
+  /** Whether a `Deny` binding or a mutation could apply to the review that begins with this text. */
+  mayEnforce(beginning: string): boolean;
 }
 
 export interface Engines {
@@ -106,6 +109,7 @@ export function enginesOf(compiled: CompiledPolicies, load: LoadPolicies): Engin
           policyWords: policyWords(policies),
           carriedAccess: carriedAccess(policies, phase, entry),
           isStrict: (binding) => isStrict(policies, phase, binding),
+          mayEnforce: (beginning) => mayEnforce(running, phase, beginning),
         };
       });
     },

@@ -1,7 +1,8 @@
 /**
- * Reads request bodies without holding more than a limit in memory: a review as text (`review/review-steps.ts`), and an
+ * Reads request bodies without holding more than a limit in memory: a review as text (`review/review-body.ts`), and an
  * upload as bytes (`store-routes/routes.ts`).
  */
+import { abortable } from '#runtime/bundle';
 import { type Rejection, reject } from '#runtime/review';
 
 /**
@@ -22,14 +23,43 @@ export interface LargeBody {
   readonly rejection: Rejection;
 }
 
+/** A body that has not come in time, with its first characters. */
+export interface LateBody {
+  readonly kind: 'late body';
+  readonly head: string;
+}
+
+/** The answer to a caller that has gone. Nobody reads it, but the log and the metrics count it as that caller's fault. */
+export const BROKEN_BODY: Rejection = reject(400, 'the caller did not send the whole body');
+
 /** The characters that are kept of a body that is too large, so that its denial can name the review. */
 const HEAD_LENGTH = 1_000;
 
-/** Reads a review's body as text. Returns a 415 for another type than JSON, and a `LargeBody` beyond `maxBytes`. */
-export async function readBody(request: ReviewHttpRequest, maxBytes: number): Promise<string | Rejection | LargeBody> {
+/**
+ * Reads a review's body as text. Returns a 415 for another type than JSON, `BROKEN_BODY` if the caller gives up, a
+ * `LargeBody` beyond `maxBytes`, and a `LateBody` at the signal. Rejects only if the body was read before.
+ */
+export async function readBody(
+  request: ReviewHttpRequest,
+  maxBytes: number,
+  signal?: AbortSignal,
+): Promise<string | Rejection | LargeBody | LateBody> {
   const type = request.headers.get('content-type') ?? '';
   if (!/^application\/json *(;|$)/i.test(type)) return reject(415, 'the content type must be application/json');
 
+  try {
+    return await readText(request, maxBytes, signal);
+  } catch (error) {
+    if (isUsedBodyError(error)) throw error;
+    return BROKEN_BODY;
+  }
+}
+
+async function readText(
+  request: ReviewHttpRequest,
+  maxBytes: number,
+  signal: AbortSignal | undefined,
+): Promise<string | LargeBody | LateBody> {
   const tooLarge = (text: string): LargeBody => {
     const rejection = reject(413, `the review has more than the ${maxBytes} bytes allowed`);
     return { kind: 'large body', head: text.slice(0, HEAD_LENGTH), rejection };
@@ -37,7 +67,7 @@ export async function readBody(request: ReviewHttpRequest, maxBytes: number): Pr
 
   // The usual case: a known length within the limit.
   const declaredBytes = Number(request.headers.get('content-length') ?? Number.NaN);
-  if (declaredBytes <= maxBytes) {
+  if (declaredBytes <= maxBytes && !signal) {
     // INVARIANT: every platform's HTTP parser ends a body where its content-length says.
     const text = await request.text();
     return text.length > maxBytes ? tooLarge(text) : text;
@@ -45,8 +75,8 @@ export async function readBody(request: ReviewHttpRequest, maxBytes: number): Pr
   if (declaredBytes > MAX_DRAINED_BYTES) return tooLarge('');
   if (!request.body) return '';
 
-  // The length is unknown (`NaN`) or too large, so read in chunks. Of a body that is too large, keep only the
-  // beginning. Then drain the rest if the length is known, and otherwise stop reading.
+  // The length is unknown (`NaN`) or too large, or the time is limited, so read in chunks. Of a body that is too large,
+  // keep only the beginning. Then drain the rest if the length is known, and otherwise stop reading.
   const decoder = new TextDecoder();
   const reader = request.body.getReader();
   let text = '';
@@ -54,7 +84,13 @@ export async function readBody(request: ReviewHttpRequest, maxBytes: number): Pr
   const isTooLarge = (): boolean => size > maxBytes || declaredBytes > maxBytes;
 
   for (;;) {
-    const { done, value } = await reader.read();
+    const chunk = await abortable(reader.read(), signal).catch((error: unknown) => {
+      if (!signal?.aborted) throw error;
+    });
+    // Do not cancel the stream here. On Node that closes the connection, which the response needs.
+    if (!chunk) return isTooLarge() ? tooLarge(text) : { kind: 'late body', head: text.slice(0, HEAD_LENGTH) };
+
+    const { done, value } = chunk;
     if (done) return isTooLarge() ? tooLarge(text) : text + decoder.decode();
 
     size += value.byteLength;

@@ -95,6 +95,7 @@ export function createPool(options: PoolOptions): Pool {
     loadBundle: local.loadBundle,
     loadFacts: local.loadFacts,
     verifiesImages: local.verifiesImages,
+    mayEnforce: local.mayEnforce,
     onCacheMiss: local.onCacheMiss,
     checkBundle: (digest) => checkInThread(local, threads, digest),
     retain(ids) {

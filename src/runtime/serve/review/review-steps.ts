@@ -3,7 +3,7 @@
  *
  * 1. Authenticate the caller (`authenticate.ts`). Nothing of the body is read before that.
  * 2. Find the revision of the policies that answers the caller's routing, which is its set of webhook configurations.
- * 3. Reserve memory for the body, and read it.
+ * 3. Reserve memory for the body, and read it (`review-body.ts`).
  * 4. Decide, and again if a newer snapshot can change the answer (`fresh-facts.ts`).
  * 5. Compare with the shadow, a bundle that is tried without being enforced (`shadow.ts`).
  * 6. Add warnings about late facts (`late-facts.ts`), and those of suspended policies (`suspended-warnings.ts`).
@@ -11,19 +11,18 @@
  * While steps 1 and 2 wait for the store, steps 3 and 4 can begin for a caller that was accepted before
  * (`head-start.ts`).
  *
- * On an HTTP error, a webhook that fails open admits the request. So what a user can cause with one request,
- * such as a body that is too large, is answered with a denial (`denyAsExcessive`).
+ * On an HTTP error, a webhook that fails open admits the request. So what a user can cause is answered with a denial:
+ * a body that is too large (`denyAsExcessive`), or too many large ones at once (`shed.ts`).
  */
 import type { Served } from '#runtime/bundle';
-import { headOf, type Rejection, reject } from '#runtime/review';
+import { type Rejection, reject } from '#runtime/review';
 import { type ClusterState, freshAt, isFailing, servedAt } from '../clusters/state.ts';
 import { TooManyUnknownNames } from '../clusters/unknown-names.ts';
 import { decisionBudgetMs } from '../deadline.ts';
 import { errorAnswer, type HttpError, type ReviewAnswer } from '../decide/answer.ts';
-import { denyAsExcessive } from '../decide/answer-review.ts';
 import type { ReviewTask } from '../decide/decider.ts';
 import { sharesOf } from '../decide/memory.ts';
-import { hasMoreContainers, isUsedBodyError, readBody, USED_BODY } from '../http/body.ts';
+import { isUsedBodyError, USED_BODY } from '../http/body.ts';
 import { createMemoryBudget } from '../http/memory-budget.ts';
 import type { Instance } from '../instance.ts';
 import { stackOf } from '../telemetry/log.ts';
@@ -31,16 +30,13 @@ import { type Authenticator, createAuthenticator } from './authenticate.ts';
 import { decideWithFreshFacts } from './fresh-facts.ts';
 import { answerOfHeadStart, beginHeadStart, callsOut } from './head-start.ts';
 import { withLateFactsWarning } from './late-facts.ts';
+import { bodyBytesOf, isLargeBody, readBeginning, readReviewText } from './review-body.ts';
 import { taskOf } from './review-task.ts';
 import { compareShadow } from './shadow.ts';
+import { shedReview } from './shed.ts';
 import { withSuspendedWarnings } from './suspended-warnings.ts';
 import { type InBackground, isProbe, type ReviewResult, type WebhookCall } from './webhook-call.ts';
 
-/**
- * The default limit for a body. An object has up to 3 MiB and a stored one half of that, but Go's JSON writes six
- * characters for each `<`.
- */
-const DEFAULT_BODY_BYTES = 32 * 1024 * 1024;
 /** The time limit for the shadow. Where nothing can run after a response, the response waits for it. */
 const LONGEST_SHADOW_MS = 1_000;
 
@@ -74,17 +70,21 @@ export function reviewSteps(instance: Instance): ReviewSteps {
       if ('rejection' in found) return found;
     }
 
-    // Read the body when there is memory for it, and decide.
-    const result = await memory.reserve(cluster, bodyBytesOf(instance, review), deadline, () =>
+    // Read the body when there is memory for it, and decide. Wait for half of the time at most: the body needs the
+    // rest to arrive, whether it is then decided or shed.
+    const bytes = bodyBytesOf(instance, review);
+    const account = isLargeBody(bytes) ? `${cluster} large` : cluster;
+    const decided = await memory.reserve(account, bytes, (now() + deadline) / 2, () =>
       decideBody(instance, review, held, finding, inBackground),
     );
+    const result = decided ?? (await readBeginning(instance, review));
 
     const found = await finding;
     if ('rejection' in found) return found;
-    return {
-      served: found.served,
-      ...(result ?? errorAnswer(reject(429, 'too many large reviews at the same time', 1))),
-    };
+
+    const { state, served } = found;
+    if (typeof result !== 'string') return { served, ...result };
+    return { served, ...(await shedReview(decider, taskOf(review, state, served, now()), result)) };
   };
 
   return (review, inBackground) => answer(review, inBackground).catch(failed);
@@ -124,6 +124,8 @@ async function revisionForHeadStart(
 /**
  * Reads the body, decides, compares with the shadow if there is one, and adds postern's own warnings. With `held`, it
  * begins to decide by that revision before `finding` has settled.
+ *
+ * If a large review finds no time on the link or in a thread, this resolves to its text, or to the beginning of that.
  */
 async function decideBody(
   instance: Instance,
@@ -131,11 +133,11 @@ async function decideBody(
   held: Revision | undefined,
   finding: Promise<Found>,
   inBackground: InBackground,
-): Promise<ReviewAnswer> {
+): Promise<ReviewAnswer | string> {
   const { decider, now } = instance;
 
   const text = await readReviewText(instance, review);
-  if (typeof text !== 'string') return text;
+  if (typeof text !== 'string') return text.kind === 'late body' ? text.head : text;
 
   let images: ReviewTask['images'];
   const taskFor = ({ state, served }: Revision): ReviewTask => {
@@ -165,6 +167,10 @@ async function decideBody(
   const attempt = await decideWithFreshFacts(instance, review, timedTask, earlyAnswer);
   if (attempt.answer.kind === 'postponed') return attempt.answer;
 
+  // The Node server answers 429 or 504 for a review that no thread has decided in time.
+  const isUnfinished = attempt.answer.kind === 'error' && [429, 504].includes(attempt.answer.rejection.code);
+  if (isUnfinished && isLargeBody(text.length)) return text;
+
   // Compare with the shadow before warnings are added, or those would count as a difference. Like the suspended
   // policies, it gets the facts that the verdict has used.
   const budgetMs = Math.min(LONGEST_SHADOW_MS, review.deadline - now());
@@ -190,35 +196,6 @@ function refuseOutdated({ now, maxStaleSeconds }: Instance, state: ClusterState)
 
   if (maxStaleSeconds === undefined || now() - (freshAt(state) ?? 0) <= maxStaleSeconds * 1000) return undefined;
   return reject(503, `the bundle was last found current more than ${maxStaleSeconds} seconds ago`, 1);
-}
-
-function maxBodyBytesOf({ maxBodyBytes, platform }: Instance): number {
-  return maxBodyBytes ?? platform.limits?.maxBodyBytes ?? DEFAULT_BODY_BYTES;
-}
-
-/**
- * Returns the bytes to reserve for a body. The API server always says the length, so a request without one counts as
- * the largest body.
- */
-function bodyBytesOf(instance: Instance, { request }: WebhookCall): number {
-  const maxBytes = maxBodyBytesOf(instance);
-  return Math.min(Number(request.headers.get('content-length') ?? maxBytes), maxBytes);
-}
-
-/** The body, or the answer to a body that cannot be read or exceeds a limit. */
-async function readReviewText(instance: Instance, { request }: WebhookCall): Promise<string | ReviewAnswer> {
-  const body = await readBody(request, maxBodyBytesOf(instance));
-  if (typeof body !== 'string')
-    return body.kind === 'rejection' ? errorAnswer(body) : denyAsExcessive(headOf(body.head), body.rejection);
-
-  const { maxJsonCollections = Number.POSITIVE_INFINITY } = instance.platform.limits ?? {};
-  if (hasMoreContainers(body, maxJsonCollections))
-    return denyAsExcessive(
-      headOf(body),
-      reject(413, `the review has more than ${maxJsonCollections} objects and arrays`),
-    );
-
-  return body;
 }
 
 /** Logs where the shadow decides otherwise. Never rejects. */

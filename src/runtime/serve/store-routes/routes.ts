@@ -30,7 +30,7 @@ import { NOT_FOUND, type Rejection, reject, rejectionResponse } from '#runtime/r
 import { CHECK_TIMEOUT_MS } from '../clusters/shared-load.ts';
 import { TooManyUnknownNames } from '../clusters/unknown-names.ts';
 import { after } from '../deadline.ts';
-import { readBodyBytes } from '../http/body.ts';
+import { BROKEN_BODY, isUsedBodyError, readBodyBytes } from '../http/body.ts';
 import type { AppOptions } from '../options.ts';
 import { createThrottledCounter } from '../telemetry/throttled-counter.ts';
 import { checkUpload, isBaseInUse, MAX_SKEW_MS } from './check-document.ts';
@@ -103,8 +103,12 @@ export function createStoreRoutes(
     if (!right) return reject(403, `the cluster \`${name}\` may not write this`);
 
     // Read the body.
-    const bytes = await readBodyBytes(request, MAX_ROUTED_BYTES);
+    const bytes = await readBodyBytes(request, MAX_ROUTED_BYTES).catch((error: unknown) => {
+      if (isUsedBodyError(error)) throw error;
+      return null;
+    });
     turn.charge(bytes?.byteLength ?? MAX_ROUTED_BYTES);
+    if (bytes === null) return BROKEN_BODY;
     if (!bytes) return reject(413, `an object may have ${MAX_ROUTED_BYTES} bytes`);
     if (request.headers.get('content-digest') !== (await contentDigest(bytes)))
       return reject(400, 'the body does not have the digest in `Content-Digest`');

@@ -89,8 +89,10 @@ function metricResult(answer: ReviewResult): MetricResult {
     case 'allowed':
       return 'allowed';
     case 'denied':
-    case 'refused':
       return 'denied';
+    case 'refused':
+      // A review that was shed is an overload, which alarms must see.
+      return answer.rejection.code === 429 ? 'unavailable' : 'denied';
     case 'error':
       // A 429 is the function's own overload, and no fault of the request.
       return answer.rejection.code < 500 && answer.rejection.code !== 429 ? 'invalid' : 'unavailable';

@@ -44,6 +44,17 @@ it.each([
   expect(await resultOf(answering)).toMatch(result);
 });
 
+it.each([
+  { size: 'small', headers: { 'content-length': `${BYTES}` } },
+  { size: 'large', headers: { 'content-length': '1000000' } },
+])('a caller that gives up during a $size body is no internal error', async ({ headers }) => {
+  const { post, logs } = await testApp();
+  const body = new ReadableStream({ pull: (stream) => stream.error(new Error('aborted')) }, { highWaterMark: 0 });
+
+  expect(await resultOf(post(VALIDATE, body, { ...JSON_TYPE, ...headers }))).toMatch(/^400 .*the whole body/);
+  expect(logs.filter(({ event }) => event !== 'check')).toMatchObject([{ event: 'review', result: 'invalid' }]);
+});
+
 async function storeWithChannel(content) {
   const store = memoryStore();
   const [enforced, trial] = [await bundleOf('enforced'), await bundleOf('trial')];

@@ -1,0 +1,91 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { publish, toBytes } from '#runtime/bundle';
+import { reject } from '#runtime/review';
+import { createDecider } from '#runtime/serve';
+import { memoryStore } from '#runtime/store/memory.ts';
+import { build, mutation, NOT_BAD, object, policy, requestOf } from '../../../support/fixtures/manifests.ts';
+import { MUTATE, putCluster, review, TOKEN, testApp, VALIDATE } from '../../../support/fixtures/served.ts';
+
+/** The bodies get an eighth: 1,000,000 bytes, of which one cluster's large ones may take half. */
+const MEMORY_BYTES = 8_000_000;
+const reviewOf = (name, bytes) =>
+  review(requestOf(object('ConfigMap', name, 'shop', { data: { a: 'a'.repeat(bytes) } })));
+const LARGE = reviewOf('bad', 124_000);
+const WARNING = policy('names', NOT_BAD, { binding: { validationActions: ['Warn'] } });
+
+/** An app whose clock stands still. `send` posts a body, of which only `sentBytes` come until the test ends. */
+async function startApp(policies, changes = {}) {
+  const store = memoryStore();
+  await publish(store, 'stable', (await build([policies])).bundle, '2026-01-01T00:00:00Z');
+  await putCluster(store, 'prod', [TOKEN]);
+  const app = await testApp({ store, decider: { ...createDecider({ memoryBytes: MEMORY_BYTES }), ...changes } });
+
+  const send = (path, text, sentBytes = text.length, onRead = () => undefined) => {
+    const chunks = [text.slice(0, 2_000), text.slice(2_000, sentBytes)].map(toBytes);
+    const pull = (stream) => {
+      onRead();
+      if (chunks.length > 0) return stream.enqueue(chunks.shift());
+      return sentBytes === text.length ? stream.close() : testEnd.then(() => stream.error(new Error('aborted')));
+    };
+    const headers = { 'content-type': 'application/json', 'content-length': `${text.length}` };
+    return app.post(path, new ReadableStream({ pull }, { highWaterMark: 0 }), headers);
+  };
+  const testEnd = new Promise((end) => onTestFinished(() => end()));
+
+  /** Four large bodies that never end take all memory of their kind. */
+  const flood = async () => {
+    for (let count = 0; count < 4; count++) await new Promise((onRead) => void send(VALIDATE, LARGE, 3_000, onRead));
+  };
+  return { ...app, send, flood };
+}
+
+async function resultOf(answering) {
+  const reply = await answering;
+  const { response } = await reply.json();
+  if (!response) return `HTTP ${reply.status}`;
+  return response.allowed ? 'admitted' : `denied ${response.status.code}`;
+}
+
+it('a review that gets no memory is denied so that its client retries, and counts as an overload', async () => {
+  const { send, flood, logs } = await startApp(policy('names'));
+  await flood();
+
+  const { response } = await (await send(`${VALIDATE}?timeout=1s`, LARGE)).json();
+  expect(response).toMatchObject({
+    uid: JSON.parse(LARGE).request.uid,
+    allowed: false,
+    status: { code: 429, reason: 'TooManyRequests', details: { retryAfterSeconds: 1 } },
+  });
+  expect(logs.at(-1)).toMatchObject({ result: 'unavailable', code: 429 });
+});
+
+it.each([
+  { name: 'an ordinary violator', text: reviewOf('bad', 20_000), result: 'denied 422' },
+  { name: 'an ordinary compliant review', text: reviewOf('good', 20_000), result: 'admitted' },
+  { name: 'a large one whose body does not end', sentBytes: 3_000, result: 'denied 429' },
+  { name: 'a large one for a mutation', policies: mutation('stamp'), path: MUTATE, result: 'denied 429' },
+  { name: 'a large one that only a warning applies to', policies: WARNING, result: 'HTTP 429' },
+  { name: 'a large one that no mutation applies to', path: MUTATE, result: 'HTTP 429' },
+])('during a flood, $name gets: $result', async (row) => {
+  const { policies = policy('names'), path = VALIDATE, text = LARGE, sentBytes } = row;
+  const { send, flood } = await startApp(policies);
+  await flood();
+
+  expect(await resultOf(send(`${path}?timeout=1s`, text, sentBytes))).toBe(row.result);
+});
+
+it('a large review that has its memory, but whose body is late, is denied', async () => {
+  const { send } = await startApp(policy('names'));
+  expect(await resultOf(send(`${VALIDATE}?timeout=1s`, LARGE, 3_000))).toBe('denied 429');
+});
+
+it.each([
+  { size: 'large', text: LARGE, code: 429, result: 'denied 429' },
+  { size: 'large', text: LARGE, code: 504, result: 'denied 429' },
+  { size: 'large', text: LARGE, code: 400, result: 'HTTP 400' },
+  { size: 'small', text: reviewOf('bad', 3_000), code: 429, result: 'HTTP 429' },
+])('a $size review for which the threads give $code gets: $result', async ({ text, code, result }) => {
+  const decide = async () => ({ kind: 'error', rejection: reject(code, 'not decided') });
+  const { send } = await startApp(policy('names'), { decide });
+  expect(await resultOf(send(VALIDATE, text))).toBe(result);
+});
