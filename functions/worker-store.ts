@@ -18,7 +18,10 @@ export default class extends WorkerEntrypoint<{ readonly BUNDLES: R2BucketLike }
     if (!object) return null;
     const { etag, size } = object;
     const arrayBuffer = object.arrayBuffer?.bind(object);
-    return { etag, size, ...(arrayBuffer ? { arrayBuffer } : {}) };
+
+    // To return the stream itself would lock it, and a function before 0.14.0 could no longer call `arrayBuffer`.
+    const openBody = async () => object.body;
+    return { etag, size, ...(arrayBuffer ? { arrayBuffer, openBody } : {}) };
   }
 
   async put(...[key, value, options]: Parameters<R2BucketLike['put']>): ReturnType<R2BucketLike['put']> {

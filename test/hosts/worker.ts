@@ -22,6 +22,8 @@ interface WorkerOptions {
   /** What `BUNDLES` is bound to. */
   readonly binding?: 'store worker' | 'bucket' | 'none';
   readonly compatibilityFlags?: readonly string[];
+  /** Returns the port of a proxy for R2's. */
+  readonly r2PortFor?: (port: number) => Promise<number>;
 }
 
 export async function startWorkerHost(options: WorkerOptions = {}) {
@@ -56,6 +58,7 @@ export async function startWorkerHost(options: WorkerOptions = {}) {
   const storage = await startBucket();
   storage.bucket.limitsWrites = true;
   const r2 = await startR2(storage.bucket, (method, key) => host.r2Fails(method, key));
+  const r2Port = (await options.r2PortFor?.(r2.port)) ?? r2.port;
   const { close, ...address } = await startFront(respond, tls);
 
   const host = {
@@ -73,7 +76,7 @@ export async function startWorkerHost(options: WorkerOptions = {}) {
 
     /** Replaces all isolates. They get only these variables. `code` is a folder with `index.mjs`. */
     async deploy(variables: Record<string, string>, code = 'dist/worker') {
-      deployment = { variables, code, binding, compatibilityFlags, r2Port: r2.port };
+      deployment = { variables, code, binding, compatibilityFlags, r2Port };
       host.logs.length = 0;
       await replaceIsolates(count);
     },

@@ -13,6 +13,13 @@ export interface GetOptions {
   readonly isUnverified?: boolean;
   /** How long to wait before an object from the function's reserve will do. It also does when the store fails. */
   readonly reserveAfterMs?: number;
+  /**
+   * A store behind a network calls this when an object's headers have come, and after each chunk. `part` is the share
+   * that has come, from 0 to 1, if the store can tell. To end the download, throw a `StoreError`.
+   */
+  readonly onProgress?: (etag: string, part: number | undefined) => void;
+  /** A store behind a network calls this for each try, with the function that sends one request. */
+  readonly aroundAttempt?: (attempt: BundleStore['get'], key: string, options: GetOptions) => Promise<GetResult>;
 }
 
 export type GetResult =

@@ -94,6 +94,26 @@ export async function readWhole(
   return Buffer.concat(chunks);
 }
 
+/** Like `readWhole`, but `onProgress` gets the bytes so far, and is first called with 0 before any is read. */
+export async function readWithProgress(
+  response: IncomingMessage,
+  onProgress: (totalBytes: number) => void,
+): Promise<Buffer> {
+  try {
+    onProgress(0);
+  } catch (error) {
+    response.destroy();
+    throw error;
+  }
+  return readWhole(response, (_, totalBytes) => onProgress(totalBytes));
+}
+
+/** Returns the share of a response's body that `totalBytes` are; `undefined` if it announces no length. */
+export function partOf({ headers }: Pick<IncomingMessage, 'headers'>, totalBytes: number): number | undefined {
+  const announcedBytes = Number(headers['content-length'] ?? 0);
+  return announcedBytes > 0 ? totalBytes / announcedBytes : undefined;
+}
+
 /** Returns a message's headers in the form that `Response` takes. */
 export function headersOf({ headers }: IncomingMessage): [string, string][] {
   return Object.entries(headers).map(([name, value]) => [name, String(value)]);

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { ReplyTooLong } from '#runtime/facts';
 import type { RouteCall } from '#runtime/store/function.ts';
-import { type HttpRequest, headersOf, openResponse, readWhole } from './client.ts';
+import { type HttpRequest, headersOf, openResponse, partOf, readWhole, readWithProgress } from './client.ts';
 
 export interface RequestOptions extends Pick<HttpRequest, 'headers' | 'certificate' | 'agent'> {
   /** The body, which makes the request a POST. */
@@ -43,15 +43,22 @@ export async function sendRequest(url: string, { onData, ...options }: RequestOp
 /** Calls a store route like `fetch`. `certificate` is PEM; without it, the authorities that Node trusts count. */
 export async function fetchTrusting(certificate: string | undefined, url: string, call: RouteCall): Promise<Response> {
   const response = await openResponse(url, { ...call, certificate, timeoutMs: STORE_TIMEOUT_MS });
-  const bytes = await readReply(response);
+  const head = { status: response.statusCode ?? 0, headers: new Headers(headersOf(response)) };
 
-  const head = { status: response.statusCode ?? 0, headers: headersOf(response) };
+  const bytes = await readWithProgress(response, (totalBytes) => {
+    checkLength(totalBytes);
+    call.onProgress?.(head, partOf(response, totalBytes));
+  });
   return new Response(bytes.length === 0 ? null : new Uint8Array(bytes), head);
 }
 
 function readReply(response: IncomingMessage, onData?: RequestOptions['onData']): Promise<Buffer> {
   return readWhole(response, (bytes, totalBytes) => {
     onData?.(bytes);
-    if (totalBytes > MAX_REPLY_BYTES) throw new ReplyTooLong('the reply is too long');
+    checkLength(totalBytes);
   });
+}
+
+function checkLength(totalBytes: number): void {
+  if (totalBytes > MAX_REPLY_BYTES) throw new ReplyTooLong('the reply is too long');
 }

@@ -49,7 +49,7 @@ export function createApp(options: AppOptions): App {
   // add a key to a cluster's document. A local copy (`store.cluster`) has only its own cluster's objects, and does not
   // offer them either.
   if (store.unverified && store.cluster === undefined) {
-    const storeRoutes = createStoreRoutes(options, store.unverified);
+    const storeRoutes = createStoreRoutes(options, instance.downloads.through(store.unverified));
     hono.on(['GET', 'PUT'], `${STORE_PATH}/*`, ({ req }) => storeRoutes(req.raw));
   }
 

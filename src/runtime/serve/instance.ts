@@ -3,6 +3,7 @@
  * all steps of a review share it.
  */
 import { type Clusters, createClusters } from './clusters/clusters.ts';
+import { createSharedDownloads, type SharedDownloads } from './clusters/shared-downloads.ts';
 import { pause } from './deadline.ts';
 import { type AppOptions, REFRESH_SECONDS } from './options.ts';
 import type { Platform } from './platform.ts';
@@ -21,6 +22,7 @@ export interface Instance extends Omit<AppOptions, 'clusters'> {
   readonly expectedClusters: readonly string[];
   /** What the instance has read from the store about each cluster. */
   readonly clusters: Clusters;
+  readonly downloads: SharedDownloads;
   readonly metrics: Metrics;
   /** Absent unless violations are recorded. */
   readonly violations: ViolationLog | undefined;
@@ -39,8 +41,9 @@ export function createInstance(options: AppOptions): Instance {
     missCounter.count('');
   });
 
+  const downloads = createSharedDownloads({ now, sleep });
   const clusters = createClusters({
-    store: withFailureLog(options),
+    store: downloads.through(withFailureLog(options)),
     decider,
     now,
     sleep,
@@ -68,5 +71,16 @@ export function createInstance(options: AppOptions): Instance {
       })
     : undefined;
 
-  return { ...options, platform, now, sleep, refreshSeconds, expectedClusters, clusters, metrics, violations };
+  return {
+    ...options,
+    platform,
+    now,
+    sleep,
+    refreshSeconds,
+    expectedClusters,
+    clusters,
+    downloads,
+    metrics,
+    violations,
+  };
 }

@@ -23,11 +23,15 @@ import {
 import { isBrokenConnection, RETRIES, retryForStatus } from '#runtime/retry';
 import { retryingStore, StoreUnavailable } from './retrying.ts';
 
+type ResponseHead = Pick<Response, 'status' | 'headers'>;
+
 export interface RouteCall {
   readonly method: 'GET' | 'PUT';
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: Uint8Array<ArrayBuffer>;
   readonly signal?: AbortSignal;
+  /** Gets the share of the response's body that has come, first with the headers. It throws to refuse the rest. */
+  readonly onProgress?: (head: ResponseHead, part: number | undefined) => void;
 }
 
 export interface FunctionStoreOptions {
@@ -101,13 +105,18 @@ export function functionStore(options: FunctionStoreOptions): BundleStore {
 
   return retryingStore({
     cluster,
-    get: (key, { ifNoneMatch, maxBytes, signal } = {}) =>
+    get: (key, { ifNoneMatch, maxBytes, signal, onProgress } = {}) =>
       guarded('get', key, async () => {
         const headers = {
           ...(ifNoneMatch !== undefined && { 'if-none-match': toEntityTag(ifNoneMatch) }),
           ...(key.startsWith(FOLDERS.bundles) && retired.length > 0 && { [RETIRED_HEADER]: retired.join(' ') }),
         };
-        const response = await send(key, { method: 'GET', headers, ...(signal && { signal }) });
+        const report = (head: ResponseHead, part: number | undefined): void => {
+          const arrivingEtag = fromEntityTag(head.headers.get('etag'));
+          if (isAnswer(head, 200) && arrivingEtag !== undefined) onProgress?.(arrivingEtag, part);
+        };
+
+        const response = await send(key, { method: 'GET', headers, onProgress: report, ...(signal && { signal }) });
         if (isAnswer(response, 204)) return { kind: 'missing' };
         if (isAnswer(response, 304)) return { kind: 'unchanged' };
         const etag = fromEntityTag(response.headers.get('etag'));
@@ -123,7 +132,7 @@ export function functionStore(options: FunctionStoreOptions): BundleStore {
   });
 }
 
-function isAnswer({ status, headers }: Response, expected: number): boolean {
+function isAnswer({ status, headers }: ResponseHead, expected: number): boolean {
   return status === expected && headers.has(ANSWER_HEADER);
 }
 

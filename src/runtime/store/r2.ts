@@ -1,6 +1,6 @@
 /** A store in a Cloudflare R2 bucket, through the Worker's binding. */
 
-import { abortable, type BundleStore, checkedKey, checkSize, StoreError } from '#runtime/bundle';
+import { abortable, type BundleStore, checkedKey, checkSize, type GetOptions, StoreError } from '#runtime/bundle';
 import { type Retry, retryForStatus } from '#runtime/retry';
 import { retryingStore, StoreUnavailable } from './retrying.ts';
 
@@ -27,6 +27,19 @@ interface R2ObjectLike {
   readonly etag: string;
   readonly size: number;
   arrayBuffer?(): Promise<ArrayBuffer>;
+  readonly body?: ByteStream | undefined;
+  /** The store Worker has this in place of `body`, from 0.14.0 on. */
+  openBody?(): Promise<ByteStream | undefined>;
+}
+
+type R2BodyLike = R2ObjectLike & Required<Pick<R2ObjectLike, 'arrayBuffer'>>;
+
+/** The part of `ReadableStream` that postern uses. A user's program can have Cloudflare's type for it, or Node's. */
+interface ByteStream {
+  getReader(): {
+    read(): Promise<{ readonly done: boolean; readonly value?: Uint8Array | undefined }>;
+    cancel(): Promise<void>;
+  };
 }
 
 /** The store in a bucket; `undefined` when the Worker has no such binding. R2 is strongly consistent: the next read sees a write. */
@@ -59,13 +72,9 @@ export function r2Store(bound: R2BucketLike | undefined, sleep?: (milliseconds: 
         if (!object) return { kind: 'missing' };
 
         try {
-          if (!object.arrayBuffer) return { kind: 'unchanged' };
+          if (!hasBody(object)) return { kind: 'unchanged' };
           checkSize(key, object.size, options.maxBytes);
-          return {
-            kind: 'object',
-            bytes: new Uint8Array(await abortable(object.arrayBuffer(), options.signal)),
-            etag: object.etag,
-          };
+          return { kind: 'object', bytes: await readObject(object, options), etag: object.etag };
         } finally {
           release(object);
         }
@@ -76,6 +85,37 @@ export function r2Store(bound: R2BucketLike | undefined, sleep?: (milliseconds: 
     listEtags,
   };
   return retryingStore(singleAttempts, sleep);
+}
+
+function hasBody(object: R2ObjectLike): object is R2BodyLike {
+  return object.arrayBuffer !== undefined;
+}
+
+/** Reads an object's body. With `onProgress`, it reads in chunks if the binding has a stream. */
+async function readObject(object: R2BodyLike, { onProgress, signal }: GetOptions): Promise<Uint8Array<ArrayBuffer>> {
+  const { etag, size } = object;
+  let reader: ReturnType<ByteStream['getReader']> | undefined;
+
+  try {
+    // Report before the store Worker is asked for its stream, because that begins to send at once.
+    reader = onProgress && object.body?.getReader();
+    onProgress?.(etag, reader || object.openBody ? 0 : undefined);
+    if (onProgress && object.openBody) reader = (await abortable(object.openBody(), signal))?.getReader();
+    if (!reader) return new Uint8Array(await abortable(object.arrayBuffer(), signal));
+
+    const bytes = new Uint8Array(size);
+    for (let received = 0; ; ) {
+      const { value: chunk } = await abortable(reader.read(), signal);
+      if (!chunk && received === size) return bytes;
+      if (!chunk) throw new Error('the response was cut short');
+
+      bytes.set(chunk, received);
+      received += chunk.byteLength;
+      onProgress?.(etag, received / size);
+    }
+  } finally {
+    reader?.cancel().catch(() => undefined);
+  }
 }
 
 function noBinding(operation: string, key: string): never {

@@ -20,8 +20,10 @@ export function retryingStore(store: BundleStore, sleep?: RetryOptions<unknown>[
   const { listEtags } = store;
   const options = { afterError: retryOf, sleep };
 
-  const get: BundleStore['get'] = (key, getOptions) =>
-    withRetries(() => store.get(key, getOptions), { ...options, signal: getOptions?.signal });
+  const get: BundleStore['get'] = (key, getOptions) => {
+    const attempt = () => getOptions?.aroundAttempt?.(store.get, key, getOptions) ?? store.get(key, getOptions);
+    return withRetries(attempt, { ...options, signal: getOptions?.signal });
+  };
 
   /** If only the response to a write was lost, its retry conflicts with the object of the first attempt. */
   const findOwnWrite = async (key: string, bytes: Uint8Array): Promise<PutResult> => {

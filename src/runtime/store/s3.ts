@@ -6,7 +6,7 @@
  * may not list the bucket.
  */
 import { createHash, getFips } from 'node:crypto';
-import { Agent as HttpAgent } from 'node:http';
+import { Agent as HttpAgent, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import {
   GetObjectCommand,
@@ -17,6 +17,7 @@ import {
   type S3ClientConfig,
 } from '@aws-sdk/client-s3';
 import { abortable, type BundleStore, checkedKey, checkSize, type PutResult, StoreError } from '#runtime/bundle';
+import { readWithProgress } from '#runtime/http-client/client.ts';
 import { closeIdleConnections, closeStaleConnections } from '#runtime/http-client/idle-connections.ts';
 import { AGENT_OPTIONS, awsClientConfig } from './aws-client.ts';
 import { retryingStore } from './retrying.ts';
@@ -95,12 +96,13 @@ export function s3Store(options: S3Options): BundleStore {
     try {
       return await withRenewal(run);
     } catch (error) {
-      if (statusOf(error) === undefined) for (const agent of Object.values(agents)) closeIdleConnections(agent);
+      const mayBeDisconnected = statusOf(error) === undefined && !(error instanceof StoreError);
+      if (mayBeDisconnected) for (const agent of Object.values(agents)) closeIdleConnections(agent);
       throw storeErrorOf({ operation, key, bucket: options.bucket, prefix: options.prefix ?? '' }, error);
     }
   };
 
-  const get: BundleStore['get'] = async (key, { ifNoneMatch, maxBytes, signal } = {}) => {
+  const get: BundleStore['get'] = async (key, { ifNoneMatch, maxBytes, signal, onProgress } = {}) => {
     const input = { ...place(key), ...(ifNoneMatch === undefined ? {} : { IfNoneMatch: ifNoneMatch }) };
     const limit = new AbortController();
     const abortSignal = signal ? AbortSignal.any([signal, limit.signal]) : limit.signal;
@@ -114,7 +116,10 @@ export function s3Store(options: S3Options): BundleStore {
 
       clearTimeout(timer);
       timer = setTimeout(() => limit.abort(), allowedMs(length));
-      const bytes = await abortable(body.transformToByteArray(), abortSignal);
+      const report = (receivedBytes: number): void => onProgress?.(etag, receivedBytes / Math.max(1, length));
+      // INVARIANT: on Node, the SDK's body is the response's stream.
+      const reading = onProgress ? readWithProgress(body as IncomingMessage, report) : body.transformToByteArray();
+      const bytes = await abortable<Uint8Array>(reading, abortSignal);
       checkSize(key, bytes.byteLength, maxBytes);
       if (bytes.byteLength !== length) throw new Error('the response was cut short');
       return { kind: 'object', bytes: new Uint8Array(bytes), etag };

@@ -32,6 +32,26 @@ describe('R2', () => {
     await expect(r2Store(broken).list('a')).rejects.toMatchObject({ code: 'unavailable' });
   });
 
+  const streamOf = (...texts) => ReadableStream.from(texts.map((text) => new TextEncoder().encode(text)));
+  const whole = { etag: 'e', size: 4, arrayBuffer: () => new Blob(['abcd']).arrayBuffer() };
+
+  it.each([
+    { binding: 'a bucket', stream: { body: streamOf('a', 'bcd') }, parts: [0, 0.25, 1] },
+    { binding: 'the store Worker', stream: { openBody: async () => streamOf('a', 'bcd') }, parts: [0, 0.25, 1] },
+    { binding: 'the store Worker of 0.13.0', stream: {}, parts: [undefined] },
+  ])('a read from $binding reports its progress', async ({ stream, parts }) => {
+    const reported = [];
+    const store = r2Store({ get: async () => ({ ...whole, ...stream }) });
+    const { bytes } = await store.get('a', { onProgress: (_, part) => reported.push(part) });
+
+    expect([new TextDecoder().decode(bytes), reported]).toEqual(['abcd', parts]);
+  });
+
+  it('a body that ends early is an error', async () => {
+    const store = r2Store({ get: async () => ({ ...whole, body: streamOf('ab') }) }, async () => undefined);
+    await expect(store.get('a', { onProgress: () => undefined })).rejects.toThrow('cut short');
+  });
+
   it('a long list comes in pages', async () => {
     const pages = { first: { objects: [{ key: 'a/1' }], cursor: 'next' }, next: { objects: [{ key: 'a/2' }] } };
     const bucket = {

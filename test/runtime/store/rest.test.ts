@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { StoreError } from '#runtime/bundle';
 import { openStore } from '#runtime/settings/open-store.ts';
 import { parseStoreAddress } from '#runtime/settings/schemes.ts';
 import { azureBlobProtocol } from '#runtime/store/rest/azure-blob.ts';
@@ -64,6 +65,22 @@ describe.each([GCS, AZURE])('$name', (cloud) => {
 
     await expect(store.get('a')).rejects.toThrow('bundles does not exist');
     await expect(store.putIfMatch('a', BYTES, cloud.etag)).rejects.toThrow('bundles does not exist');
+  });
+
+  it('a read reports its progress, and ends when its caller refuses the rest', async () => {
+    const headers = { etag: cloud.etag, 'x-goog-generation': cloud.etag, 'content-length': 4 };
+    const store = await open(cloud, (_, response) => response.writeHead(200, headers).write('a'));
+    const reports = [];
+    const onProgress = (etag, part) => {
+      reports.push([etag, part]);
+      if (part > 0) throw new StoreError('unavailable', 'enough');
+    };
+
+    await expect(store.get('a', { onProgress })).rejects.toThrow('enough');
+    expect(reports).toEqual([
+      [cloud.etag, 0],
+      [cloud.etag, 0.25],
+    ]);
   });
 
   it('a read with a current etag sends the condition, and takes 304 as unchanged', async () => {

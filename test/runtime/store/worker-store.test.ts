@@ -8,6 +8,7 @@ import type { R2BucketLike } from '#runtime/store/r2.ts';
 const TAKEN_OVER = `export default { async fetch(request, env) {
   const key = new URL(request.url).pathname.slice(1);
   if (key === 'list') return Response.json(await env.BUNDLES.list({ prefix: 'violations/' }));
+  if (key === 'read') return new Response(await (await env.BUNDLES.get('facts/whole')).arrayBuffer());
   return env.BUNDLES.put(key, new Uint8Array([1]), request.url.endsWith('?new') ? { onlyIf: { etagDoesNotMatch: '*' } } : {}).then(
     () => new Response('written'),
     (error) => new Response(error.message, { status: 403 }),
@@ -42,6 +43,11 @@ it('the Worker before the bucket lists keys', async () => {
   const { etag } = await bucket.put('violations/prod/2.gz', new Uint8Array());
   const response = await miniflare.dispatchFetch('http://localhost/list');
   expect(await response.json()).toEqual({ objects: expect.arrayContaining([{ key: 'violations/prod/2.gz', etag }]) });
+});
+
+it('the Worker before the bucket serves a function of 0.13.0, which reads an object at once', async () => {
+  await (await miniflare.getR2Bucket('BUNDLES', 'store')).put('facts/whole', 'bytes');
+  expect(await (await miniflare.dispatchFetch('http://localhost/read')).text()).toBe('bytes');
 });
 
 it('the Worker before the bucket has a fetch handler, which gives nothing away', async () => {

@@ -1,7 +1,8 @@
 /**
  * Decides who reads the store and who waits, when concurrent requests need the same thing. One request loads it, and
  * the others take the result. But none depends on that load: if it fails or is slow, the next request begins its own,
- * as in a hedged request, and the first result that is good enough ends the wait of all.
+ * as in a hedged request, and the first result that is good enough ends the wait of all. Loads that
+ * find the same version of a large object share its download (`shared-downloads.ts`).
  *
  * A load returns no value. It must put its result where all callers find it, such as the cluster's state.
  */
@@ -12,8 +13,8 @@ import { pause } from '../deadline.ts';
 /** The time limit for work on the store that no review's deadline bounds. */
 export const CHECK_TIMEOUT_MS = 10_000;
 /**
- * A load that is older keeps no other from beginning. So a load that hangs costs other reviews this much, and a store
- * that hangs gets five loads of one thing in a second, however many reviews wait.
+ * A load that is older keeps no other from beginning, so a load that hangs costs other reviews this much. The time
+ * doubles with each further load under way, so a store that hangs gets few reads, however many reviews wait.
  */
 const HEDGE_AFTER_MS = 200;
 /** A request stops waiting when so many loads that began after it have failed. Its own would most likely fail too. */
@@ -85,7 +86,8 @@ export function createSharedLoads({ now, sleep = pause, shareReads }: SharedLoad
     for (let polls = 0; !own?.hasEnded; polls++) {
       signal.throwIfAborted();
       const others = polls < MAX_POLLS ? underWay(id).filter((other) => other !== own) : [];
-      if (others.every((other) => ageOf(other) >= HEDGE_AFTER_MS)) own ??= begin(id, signal, load);
+      const hedgeAfterMs = HEDGE_AFTER_MS * 2 ** (others.length - 1);
+      if (others.every((other) => ageOf(other) >= hedgeAfterMs)) own ??= begin(id, signal, load);
       if (own && others.length === 0) break;
 
       const awaitable = [...(own ? [own] : []), ...(shareReads ? others : [])];

@@ -22,7 +22,7 @@ const LONGEST_WRITE_MS = 1_000;
 
 /** Creates the handler for `POST /v1/clusters/<cluster>/<token>/<phase>[/<entry>]`. */
 export function createReviewRoute(instance: Instance): (context: Context) => Promise<Response> {
-  const { clusters, platform, tracer } = instance;
+  const { clusters, downloads, platform, tracer } = instance;
   const { waitUntil } = platform;
   const answer = reviewSteps(instance);
 
@@ -37,6 +37,10 @@ export function createReviewRoute(instance: Instance): (context: Context) => Pro
     // Keep the review running if its client goes away. On Workers it would end there, and never give back its memory.
     waitUntil?.(answering, context);
     const result = await answering;
+
+    // Other reviews can be waiting for a download that this one has begun. On Workers, it would stop with the response.
+    const downloading = platform.sharesReads ? undefined : waitUntil && downloads.settled();
+    if (downloading) inBackground(downloading);
 
     // The API server will repeat a postponed call (`review/repeat-call.ts`), and only that repetition is a review.
     if (result.kind === 'postponed') {

@@ -27,7 +27,7 @@ export interface StoreProtocol {
   listRequest(prefix: string, cursor: string): RestRequest;
 
   /** These three read successful responses. They may throw for one that did not come from the service. */
-  etagOfGet(response: RestResponse): string;
+  etagOfGet(response: Pick<RestResponse, 'headers'>): string;
   etagOfPut(response: RestResponse): string;
   parseListing(response: RestResponse): ListingPage;
 

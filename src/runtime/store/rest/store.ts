@@ -9,7 +9,7 @@ import { retryingStore } from '../retrying.ts';
 import { loginError, responseError, type StoreCall, transferError } from './errors.ts';
 import type { StoreProtocol } from './protocol.ts';
 import { createTokenCache, type Login } from './token-cache.ts';
-import { type RestRequest, type RestResponse, transfer } from './transfer.ts';
+import { type RestRequest, type RestResponse, type TransferLimits, transfer } from './transfer.ts';
 
 export interface RestStoreOptions {
   readonly protocol: StoreProtocol;
@@ -26,6 +26,7 @@ interface Attempt<Result> extends StoreCall {
   readonly request: RestRequest;
   readonly maxBytes?: number | undefined;
   readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: TransferLimits['onProgress'];
   /** `undefined` for a response that is a failure. */
   readonly read: (response: RestResponse) => Result | undefined;
 }
@@ -44,7 +45,7 @@ export function restStore(options: RestStoreOptions): BundleStore {
     return etag;
   };
 
-  const get: BundleStore['get'] = async (key, { ifNoneMatch, maxBytes, signal } = {}) => {
+  const get: BundleStore['get'] = async (key, { ifNoneMatch, maxBytes, signal, onProgress } = {}) => {
     const request = protocol.getRequest(root + checkedKey(key), isEtag(ifNoneMatch) ? ifNoneMatch : undefined);
 
     const read = (response: RestResponse): GetResult | undefined => {
@@ -56,7 +57,10 @@ export function restStore(options: RestStoreOptions): BundleStore {
       if (etag === ifNoneMatch) return { kind: 'unchanged' };
       return { kind: 'object', bytes: new Uint8Array(response.body), etag };
     };
-    return attempt({ operation: 'get', key, request, maxBytes, signal, read });
+    const report: TransferLimits['onProgress'] = (head, part) => {
+      if (head.status === 200) onProgress?.(checkedEtag(protocol.etagOfGet(head)), part);
+    };
+    return attempt({ operation: 'get', key, request, maxBytes, signal, onProgress: report, read });
   };
 
   const put = async (key: string, bytes: Uint8Array, ifMatch?: string): Promise<PutResult> => {
@@ -98,7 +102,8 @@ export function restStore(options: RestStoreOptions): BundleStore {
 function createAttempts({ protocol, login, timeoutMs = 3_000 }: RestStoreOptions) {
   const tokens = createTokenCache(login);
 
-  return async <Result>({ request, maxBytes, signal, read, ...call }: Attempt<Result>): Promise<Result> => {
+  return async <Result>(attempt: Attempt<Result>): Promise<Result> => {
+    const { request, maxBytes, signal, onProgress, read, ...call } = attempt;
     const limitSize = (status: number, bytes: number): void => {
       if (status === 200) checkSize(call.key, bytes, maxBytes);
       if (status >= 400 && bytes > MAX_ERROR_BYTES) throw new Error(`the response ${status} is too long`);
@@ -108,7 +113,7 @@ function createAttempts({ protocol, login, timeoutMs = 3_000 }: RestStoreOptions
       const signingIn = tokens.get().catch((cause: unknown) => Promise.reject(loginError(protocol, call, cause)));
       const headers = { ...request.headers, authorization: `Bearer ${await abortable(signingIn, signal)}` };
 
-      const response = await transfer({ ...request, headers }, { timeoutMs, signal, checkSize: limitSize });
+      const response = await transfer({ ...request, headers }, { timeoutMs, signal, onProgress, checkSize: limitSize });
       if (response.status === 401) tokens.clear();
       if (response.status === 403) tokens.doubt();
 

@@ -1,7 +1,7 @@
 /** One HTTP request to an object store, with limits for its time and for the size of its response. */
 import { Agent as HttpAgent, type IncomingHttpHeaders } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
-import { agentFor, openResponse, readWhole } from '#runtime/http-client/client.ts';
+import { agentFor, openResponse, partOf, readWithProgress } from '#runtime/http-client/client.ts';
 
 export interface RestRequest {
   readonly method: 'GET' | 'POST' | 'PUT';
@@ -22,6 +22,8 @@ export interface TransferLimits {
   readonly signal?: AbortSignal | undefined;
   /** Throws if a response with this status may not have so many bytes. */
   readonly checkSize: (status: number, bytes: number) => void;
+  /** Gets the share of the body that has come, first with the headers. It throws to refuse the rest. */
+  readonly onProgress?: ((head: Omit<RestResponse, 'body'>, part: number | undefined) => void) | undefined;
 }
 
 export class TransferTimeout extends Error {}
@@ -57,8 +59,9 @@ export async function transfer({ url, ...request }: RestRequest, limits: Transfe
     allowTimeFor(announcedBytes, bodyBegan);
 
     // A chunked body, such as Azure's listing, announces no size. It earns its time as its bytes come.
-    const body = await readWhole(response, (_, totalBytes) => {
+    const body = await readWithProgress(response, (totalBytes) => {
       limits.checkSize(status, totalBytes);
+      limits.onProgress?.({ status, headers }, partOf(response, totalBytes));
       if (totalBytes > announcedBytes) allowTimeFor(totalBytes, bodyBegan);
     });
     return { status, headers, body };

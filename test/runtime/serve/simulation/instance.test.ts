@@ -1,6 +1,7 @@
 /**
  * Simulates one instance on each platform: concurrent and abandoned reviews at each kind of URL, while reads of the
- * store fail, hang or recover. `POSTERN_TEST_SEED` draws other stories, and `POSTERN_TEST_STEPS` more of them.
+ * store fail, hang or recover, and large objects share a link. `POSTERN_TEST_SEED` draws other stories, and
+ * `POSTERN_TEST_STEPS` more of them.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { controlThreads } from '../../../fleet/simulation/scheduler.ts';
@@ -61,6 +62,31 @@ const STANDING_STORIES = {
     ...SETTLED,
     latencyMs: 1_800,
     reviews: [callAt(0, { fault: { keys: /./, failsAfterMs: HANGS } }), callAt(40)],
+  },
+  'a burst needs a snapshot that takes three seconds': {
+    ...SETTLED,
+    idleMs: 3_000,
+    large: { keys: /^facts\/prod/, downloadMs: 3_000 },
+    reviews: [0, 0, 0, 100, 500].map((atMs) => callAt(atMs)),
+  },
+  'a burst at a new instance needs a bundle that takes two seconds': {
+    ...SETTLED,
+    earlierReviews: 0,
+    large: { keys: /^bundles/, downloadMs: 2_000 },
+    reviews: [0, 0, 0, 100, 500].map((atMs) => callAt(atMs)),
+  },
+  'a burst comes to a new instance with a reserve, and the store is slow': {
+    ...SETTLED,
+    earlierReviews: 0,
+    hasReserve: true,
+    latencyMs: 1_800,
+    reviews: Array(8).fill(callAt(0)),
+  },
+  "the first review's download crawls": {
+    ...SETTLED,
+    idleMs: 3_000,
+    large: { keys: /^facts\/prod/, downloadMs: 1_000 },
+    reviews: [callAt(0, { download: { ownMs: 7_000 } }), callAt(10), callAt(40)],
   },
   'each kind of URL calls a new instance with a reserve, while the store is down': {
     ...SETTLED,

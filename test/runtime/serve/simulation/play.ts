@@ -5,8 +5,10 @@ import { abortable, channelKey, encodeChannel, HEAD_KEY, StoreError, storeBundle
 import { createApp, createDecider } from '#runtime/serve';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { withReserve } from '#runtime/store/reserve.ts';
+import { retryingStore } from '#runtime/store/retrying.ts';
 import { build, namespace, object, policy, requestOf } from '../../../support/fixtures/manifests.ts';
 import { putCluster, putDocument, putFacts, review, TOKEN } from '../../../support/fixtures/served.ts';
+import { createLink } from './link.ts';
 import { URLS } from './stories.ts';
 import { startVirtualClock } from './virtual-clock.ts';
 
@@ -71,7 +73,7 @@ async function play(story, clock, callers) {
   let burstAt = Number.POSITIVE_INFINITY;
   /** When the instance has seen a read fail, or has given up on one. */
   const failedAtMs = [];
-  const get = async (key, options = {}) => {
+  const askStore = async (key, options) => {
     const got = await bucket.get(key, options);
     const atMs = now() - burstAt;
     if (atMs < 0) return got;
@@ -90,10 +92,31 @@ async function play(story, clock, callers) {
     throw new StoreError('unavailable', `get \`${key}\`: ${hasTimedOut ? 'timed out' : 'internal error'}`);
   };
 
+  // The body of a large object follows its headers over a link that all requests share.
+  const link = createLink((milliseconds) => callers.exit(() => sleep(milliseconds)));
+  const get = async (key, options = {}) => {
+    const got = await askStore(key, options);
+    if (got.kind !== 'object' || now() < burstAt || !story.large?.keys.test(key)) return got;
+
+    const caller = callers.getStore();
+    if (caller?.download) caller.hasMetFault = true;
+    const behaviour = { aloneMs: story.large.downloadMs, ...caller?.download, isGone: () => caller?.endsAt <= now() };
+
+    try {
+      await link.send(behaviour, (part) => options.onProgress?.(got.etag, part), options.signal);
+      return got;
+    } catch (error) {
+      if (error instanceof StoreError) throw error;
+      failedAtMs.push(now() - burstAt);
+      throw new StoreError('unavailable', `get \`${key}\`: timed out`);
+    }
+  };
+
   const platform = PLATFORMS[story.platform];
+  const store = retryingStore({ ...bucket, get });
   const app = createApp({
-    store: story.hasReserve ? withReserve({ ...bucket, get }, await writer.readReserve()) : { ...bucket, get },
-    decider: createDecider({ now }),
+    store: story.hasReserve ? withReserve(store, await writer.readReserve()) : store,
+    decider: createDecider({ now, sleep }),
     clusters: story.start ? CLUSTERS : [],
     log: ({ event, result }) => event === 'check' && result === 'failed' && failedAtMs.push(now() - burstAt),
     platform,
@@ -113,8 +136,8 @@ async function play(story, clock, callers) {
   await sleep(story.idleMs);
 
   // The burst.
-  const runAs = async ({ fault, abandonedAfterMs = Number.POSITIVE_INFINITY }, work) => {
-    const caller = { fault, endsAt: now() + abandonedAfterMs, hasMetFault: false };
+  const runAs = async ({ fault, download, abandonedAfterMs = Number.POSITIVE_INFINITY }, work) => {
+    const caller = { fault, download, endsAt: now() + abandonedAfterMs, hasMetFault: false };
     const running = callers.run(caller, work);
     return Number.isFinite(abandonedAfterMs) ? {} : { ...(await running), hasMetFault: caller.hasMetFault };
   };

@@ -30,7 +30,7 @@ export function drawStory({ int, pick, chance }, platform) {
     else review.fault = drawFault();
   }
 
-  return {
+  const story = {
     platform,
     /** So many reviews, a minute apart, came before. From the third on, the instance relies on the head. */
     earlierReviews: pick([0, 1, 3, 3]),
@@ -48,6 +48,23 @@ export function drawStory({ int, pick, chance }, platform) {
       outage: { ...drawFault(), keys: /./, untilMs: Number.POSITIVE_INFINITY },
     }[trouble],
     reviews,
+  };
+  return chance(0.4) ? withLargeObject(story, { pick, chance }) : story;
+}
+
+/** Makes one object take long, in a store that is near. The first review's own download can stall or crawl. */
+function withLargeObject(story, { pick, chance }) {
+  const [first, ...others] = story.reviews;
+  const download = chance(0.4) && pick([{ stallsAt: 0.5 }, { ownMs: 7_000 }, { ownMs: 30_000 }]);
+  const hasFault = download || story.start?.fault || story.storeFault || first.fault || first.abandonedAfterMs;
+
+  return {
+    ...story,
+    // Different objects would share the link, and so fare worse than alone under any design.
+    isPending: false,
+    large: { keys: pick([/^facts\/prod/, /^bundles/]), downloadMs: hasFault ? 300 : pick([1_000, 3_000]) },
+    latencyMs: pick([5, 30]),
+    reviews: [{ ...first, ...(download && { download }) }, ...others],
   };
 }
 

@@ -1,0 +1,66 @@
+/**
+ * Judges downloads by the bytes that have arrived, for `shared-downloads.ts`. A timer alone cannot tell a read that
+ * hangs from one that is large.
+ *
+ * All functions take the downloads of one version of an object. Times are milliseconds since the epoch.
+ */
+import { timeSince } from '#engine/values';
+
+export interface Download {
+  /** When its headers came. */
+  readonly startedAt: number;
+  /** When its last bytes came. */
+  progressAt: number;
+  /** The share that has come, from 0 to 1. `undefined` if the store cannot tell. */
+  part: number | undefined;
+  hasEnded: boolean;
+}
+
+/** A download without a byte for this long has stalled. It is above the pause for a lost TCP packet, 200 to 600 ms. */
+const STALLED_MS = 750;
+/** The same limit where the store reports no bytes. It leaves a review of five seconds time for a quick download. */
+const UNREPORTED_MS = 3_000;
+/** With `STALLED_MS` to gain speed, this is about the time that a review of five seconds has for a download. */
+const SLOWEST_MS = 3_500;
+
+/**
+ * Whether one of the downloads is worth waiting for: it neither stalls nor crawls.
+ *
+ * The limits double with each further download. If two are slow, the cause is most likely the link that they share,
+ * and a third would only slow them down.
+ */
+export function isArriving(downloads: readonly Download[], now: number): boolean {
+  const tolerance = 2 ** (downloads.length - 1);
+
+  return downloads.some(({ startedAt, progressAt, part, hasEnded }) => {
+    if (hasEnded) return false;
+
+    const silentMs = timeSince(progressAt, now);
+    if (part === undefined) return silentMs < tolerance * UNREPORTED_MS;
+
+    const allowedAgeMs = STALLED_MS + part * SLOWEST_MS;
+    return silentMs < tolerance * STALLED_MS && timeSince(startedAt, now) < tolerance * allowedAgeMs;
+  });
+}
+
+/**
+ * Whether another download will end before `own`, so that `own` should leave the link to it.
+ *
+ * If a connection crawls, the second download overtakes the first. If the whole link is slow, both get the same rate,
+ * and the first keeps its lead.
+ */
+export function isOutrun(own: Download, downloads: readonly Download[], now: number): boolean {
+  const ownLeftMs = timeLeftMs(own, now);
+  if (ownLeftMs === undefined) return false;
+
+  return downloads.some((other) => (timeLeftMs(other, now) ?? ownLeftMs) < ownLeftMs);
+}
+
+/** Estimates a download's remaining time by its rate so far. `undefined` if it is too young to tell, or not moving. */
+function timeLeftMs({ startedAt, progressAt, part, hasEnded }: Download, now: number): number | undefined {
+  const ageMs = timeSince(startedAt, now);
+  const isMoving = !hasEnded && timeSince(progressAt, now) < STALLED_MS;
+  if (!part || !isMoving || ageMs < STALLED_MS) return undefined;
+
+  return (ageMs * (1 - part)) / part;
+}

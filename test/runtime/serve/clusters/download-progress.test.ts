@@ -1,0 +1,48 @@
+import { expect, it } from 'vitest';
+import { isArriving, isOutrun } from '#runtime/serve/clusters/download-progress.ts';
+
+const NOW = 100_000;
+const download = (ageMs, part, silentMs = 0) => ({
+  startedAt: NOW - ageMs,
+  progressAt: NOW - silentMs,
+  part,
+  hasEnded: false,
+});
+const ENDED = { ...download(100, 0.9), hasEnded: true };
+
+it.each([
+  { name: 'that has just begun', downloads: [download(749, 0, 749)], result: true },
+  { name: 'that is silent for 0.75 seconds', downloads: [download(1_000, 0.9, 750)], result: false },
+  { name: 'that will take four seconds', downloads: [download(2_000, 0.5)], result: true },
+  { name: 'that will take five', downloads: [download(2_500, 0.5)], result: false },
+  { name: 'that has ended', downloads: [ENDED], result: false },
+  { name: 'from before the clock was set back', downloads: [download(-10, 0.5, -10)], result: false },
+  { name: 'without reports, within three seconds', downloads: [download(2_999, undefined, 2_999)], result: true },
+  { name: 'without reports, after those', downloads: [download(3_000, undefined, 3_000)], result: false },
+  { name: 'that is the second, and twice as slow', downloads: [ENDED, download(4_000, 0.5, 1_499)], result: true },
+  {
+    name: 'that is the second, and silent twice as long',
+    downloads: [ENDED, download(2_000, 1, 1_500)],
+    result: false,
+  },
+])('a download $name is arriving: $result', ({ downloads, result }) => {
+  expect(isArriving(downloads, NOW)).toBe(result);
+});
+
+it.each([
+  { name: 'will end sooner', other: download(1_000, 0.6), result: true },
+  { name: 'will end at the same time', other: download(1_000, 0.5), result: false },
+  { name: 'is further, but slower', other: download(9_000, 0.8), result: false },
+  { name: 'is too young to tell', other: download(749, 0.9), result: false },
+  { name: 'has stalled', other: download(1_000, 0.9, 750), result: false },
+  { name: 'has ended', other: { ...download(1_000, 0.9), hasEnded: true }, result: false },
+  { name: 'has no reports', other: download(1_000, undefined), result: false },
+])('a download gives way to one that $name: $result', ({ other, result }) => {
+  const own = download(1_000, 0.5);
+  expect(isOutrun(own, [other, own], NOW)).toBe(result);
+});
+
+it('a young download does not give way', () => {
+  const own = download(749, 0.01);
+  expect(isOutrun(own, [download(1_000, 0.9), own], NOW)).toBe(false);
+});
