@@ -33,7 +33,7 @@ const OPERATIONS = [
   ],
   ...['facts', 'objects', 'observe', 'audit', 'pods', 'installation', 'gitops', 'certificates', 'publish'],
   'for-sender.ts',
-  ...['render', 'diff', 'state', 'plan', 'deliver', 'sync', 'join', 'health', 'roles', 'index.ts'],
+  ...['render', 'diff', 'state', 'plan', 'deliver', 'sync', 'join', 'keys', 'health', 'roles', 'index.ts'],
 ];
 
 /** Files, what they must not import, and why. */

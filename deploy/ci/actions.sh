@@ -66,6 +66,7 @@ run_action() {
       suspend_target
       ;;
     rotate) update_clusters --rotate ${target:+--selector="$target"} ;;
+    resign) with_options deployed keys resign ;;
     disconnect) postern disconnect --force -- "${names[@]}" ;;
     finish) with_options 'allow-stale deployed' sync -o markdown --refresh ;;
     *) fail 2 "There is no action \"$ACTION\". See docs/guides/ci.md#run-it-by-hand of postern." ;;

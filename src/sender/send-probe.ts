@@ -182,9 +182,10 @@ async function storeReport(
   if (copy) await storeCopyNotice(fleet, name, cluster, { uid: copy.uid, replacesFacts: true });
 }
 
-function senderStatus({ now, signer }: Fleet, uid: string, failures: SenderStatus['failures']): SenderStatus {
+function senderStatus({ now, signer, project }: Fleet, uid: string, failures: SenderStatus['failures']): SenderStatus {
   const key = signer?.publicKey;
-  return { time: iso(now()), format: DOCUMENT_FORMAT, ...(key && { key }), ...(uid && { uid }), failures };
+  const trusted = [...project.publicKeys];
+  return { time: iso(now()), format: DOCUMENT_FORMAT, ...(key && { key }), trusted, ...(uid && { uid }), failures };
 }
 
 /**

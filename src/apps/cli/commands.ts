@@ -144,6 +144,10 @@ export const HIDDEN: Readonly<Record<string, Commands>> = {
       summary: 'explain which webhooks the API server calls for a request',
       load: async () => (await import('./connect/explain.ts')).webhooks,
     },
+    keys: {
+      summary: 'list the trusted signing keys, or change them: add, resign, remove',
+      load: async () => (await import('./keys/keys.ts')).keys,
+    },
     reserve: {
       summary: 'give a function the present policies, for a start while the store fails',
       load: async () => (await import('./fleet/reserve.ts')).reserve,

@@ -49,6 +49,9 @@ export {
   syncCommand,
 } from './hints.ts';
 export { type Joined, joinCluster } from './join/join.ts';
+export { planKeyRemoval } from './keys/remove.ts';
+export { type KeyReport, needsText, readKeyReport } from './keys/report.ts';
+export { type ResignPlan, resignStore } from './keys/resign.ts';
 export { usesOnlyHandWritten } from './objects/hand-written.ts';
 export { allWebhooks } from './objects/installed.ts';
 export { manifestText } from './objects/manifest-text.ts';

@@ -27,7 +27,6 @@ export {
   findSigner,
   hasPresentSignature,
   isAddress,
-  KEY_CHANGE_GUIDE,
   loadProject,
   openProjectStore,
   openRawStore,
@@ -39,5 +38,6 @@ export {
   trustOf,
 } from './project.ts';
 export { IMAGE_FILE, NO_IMAGE, releasedImage } from './released-image.ts';
+export { isFleetDocument, isLeaked, KEY_CHANGE_GUIDE } from './removed-keys.ts';
 export { CONNECTION_FIELDS, DECLARED_CLUSTER, type DeclaredCluster, SERVICE } from './schema.ts';
 export { projectOfStore } from './store-project.ts';

@@ -14,6 +14,7 @@ import { type BrokenClusters, type Emergency, usableSettings } from './broken.ts
 import { withClusterFiles, withDefaultSettings } from './cluster-files.ts';
 import { describeFault } from './describe-fault.ts';
 import { releasedImage } from './released-image.ts';
+import { KEY_CHANGE_GUIDE, withRemovedKeys } from './removed-keys.ts';
 import { PROJECT_SCHEMA } from './schema.ts';
 
 /** The fields of `postern.yaml`. Paths are absolute, except `policies` and `out`, which are from the working folder. `clusters` has all, with their defaults. */
@@ -25,8 +26,6 @@ export interface Project extends Read<typeof PROJECT_SCHEMA> {
 }
 
 export const PROJECT_FILE = 'postern.yaml';
-/** Where the manual has the steps that change the signing key. */
-export const KEY_CHANGE_GUIDE = 'docs/operate/security.md#keys';
 /** The folder of the project for keys and tokens. Git ignores it. */
 export const SECRETS = '.postern';
 
@@ -153,7 +152,8 @@ export async function openProjectStore(project: Project, io: Io, anyKey = false)
     return store;
   }
   const signer = await findSigner(project, io, anyKey);
-  return signedStore(store, { trusted: project.publicKeys, ...(signer ? { signer } : {}) });
+  const signed = signedStore(store, { trusted: project.publicKeys, ...(signer ? { signer } : {}) });
+  return withRemovedKeys(signed, project.leakedKeys);
 }
 
 /** Whether today's key signed a document that the project's store has accepted, and not only a key that is being replaced. */
@@ -163,7 +163,8 @@ export async function hasPresentSignature(
   signer: Signer | undefined,
   key: string,
 ): Promise<boolean> {
-  if (!signer || project.publicKeys.every((trusted) => trusted === signer.publicKey)) return true;
+  const possibleSigners = [...project.publicKeys, ...(project.leakedKeys ?? [])];
+  if (!signer || possibleSigners.every((publicKey) => publicKey === signer.publicKey)) return true;
   const store = signedStore(await openRawStore(project, io), { trusted: [signer.publicKey] });
   return store.get(key).then(
     () => true,
@@ -187,10 +188,6 @@ export async function findSigner(
   });
   if (anyKey || publicKeys.includes(signer.publicKey)) return signer;
   throw new InputError(
-    `the signing key is not one of \`publicKeys\` in ${PROJECT_FILE}. If you are changing the key, keep this order (${KEY_CHANGE_GUIDE}):
-  1. add ${signer.publicKey} to \`publicKeys\`, and to POSTERN_PUBLIC_KEYS in the function's settings
-  2. deploy the function; if clusters have postern's Pods, also sync with the old key
-  3. publish or sync with the new key, until \`postern doctor\` says that nothing needs the old one
-  4. remove the old key from both places, and deploy again`,
+    `the signing key is not one of \`publicKeys\` in ${PROJECT_FILE}. If that key was removed, sign with its successor. If it is a new key, run \`postern keys add ${signer.publicKey}\`, which also adds it to POSTERN_PUBLIC_KEYS, and deploy the function (${KEY_CHANGE_GUIDE})`,
   );
 }

@@ -301,6 +301,9 @@ export const PROJECT_SCHEMA = v.strictObject({
     described("A mirror of postern's image, or one that you built. By default that of the release.", v.string()),
   ),
   publicKeys: v.nullish(described('The function trusts what one of these keys has signed.', v.array(PUBLIC_KEY)), []),
+  leakedKeys: v.exactOptional(
+    described('Commands treat what these keys have signed as missing, and write it anew.', v.array(PUBLIC_KEY)),
+  ),
   sealingKey: v.exactOptional(described('Secrets for the function are encrypted with this key.', v.string())),
   signingKey: v.optional(described('File of the private key that signs.', v.string()), '.postern/signing-key.pem'),
   out: v.exactOptional(

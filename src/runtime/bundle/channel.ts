@@ -156,8 +156,9 @@ export async function nextRevision(store: BundleStore, name: string, current: Ch
 
 /** The last revision that has a copy, 0 when there is none. Revisions have no gaps, so few reads find it. */
 async function lastRevision(store: BundleStore, name: string): Promise<number> {
+  // A copy keeps its number even if the key that signed it is no longer trusted.
   const exists = async (revision: number): Promise<boolean> =>
-    (await store.get(revisionKey(name, revision))).kind === 'object';
+    (await store.get(revisionKey(name, revision), { isUnverified: true })).kind === 'object';
   let low = 0;
   let high = 1;
   while (await exists(high)) [low, high] = [high, high * 2];

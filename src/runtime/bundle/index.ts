@@ -59,6 +59,8 @@ export {
   factsKey,
   HEAD_KEY,
   inventoryKey,
+  isChannelKey,
+  isUnsigned,
   probeKey,
   retiredKey,
   routingKey,
@@ -90,6 +92,7 @@ export {
   readSigningKey,
   type Signer,
   signedStore,
+  signersOf,
   verifiedDocument,
 } from './signing.ts';
 export { isInRanges, SOURCE_RANGES } from './source-ranges.ts';

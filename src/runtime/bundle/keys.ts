@@ -27,6 +27,9 @@ export const isUnsigned = (key: string): boolean =>
 export const bundleKey = (digest: string): string => `${FOLDERS.bundles}${digest}.json.gz`;
 export const routingKey = (id: string): string => `${FOLDERS.routings}${id}.json.gz`;
 export const channelKey = (name: string): string => `${FOLDERS.channels}${name}.json`;
+/** Whether a key is that of a channel itself, and not of one of its revisions. */
+export const isChannelKey = (key: string): boolean =>
+  key.startsWith(FOLDERS.channels) && !key.includes('/', FOLDERS.channels.length);
 /** The copy of one revision. */
 export const revisionKey = (name: string, revision: number): string => `${FOLDERS.channels}${name}/${revision}.json`;
 export const clusterKey = (name: string): string => `${FOLDERS.clusters}${name}.json`;

@@ -84,6 +84,16 @@ export async function verifiedDocument(
   throw new StoreError('untrusted', `\`${key}\` has no signature of a trusted key`);
 }
 
+/** The public keys that have signed a stored document, whether or not anybody trusts them. */
+export async function signersOf(key: string, bytes: Uint8Array<ArrayBuffer>): Promise<readonly PublicKey[]> {
+  const named = signaturesIn(bytes.subarray(0, Math.max(bytes.indexOf(0x0a), 0))).map(({ publicKey }) => publicKey);
+
+  const signers: PublicKey[] = [];
+  for (const publicKey of new Set(named.filter(isPublicKey)))
+    if (await verifiedDocument(key, bytes, [publicKey]).catch(() => undefined)) signers.push(publicKey);
+  return signers;
+}
+
 export async function isSignedBy(
   publicKey: PublicKey,
   signature: Uint8Array<ArrayBuffer>,

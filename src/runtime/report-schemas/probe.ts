@@ -74,6 +74,8 @@ const ANSWER = v.object({
   reserve: v.exactOptional(COUNT),
   /** Format 8: the newest store format that it reads. */
   format: v.exactOptional(v.number()),
+  /** The public keys that it trusts, separated by commas. Absent up to 0.13.0. */
+  keys: v.exactOptional(v.string()),
 });
 
 const RULES = v.array(
@@ -168,6 +170,8 @@ const SENDER_STATUS = v.object({
   format: v.number(),
   /** The public key that it signs with. */
   key: v.exactOptional(v.string()),
+  /** The project's public keys that it trusts. Absent up to 0.13.0, whose readers ignore it. */
+  trusted: v.exactOptional(STRINGS),
   /** Format 6: the uid of `kube-system` in the cluster where the sender runs. */
   uid: v.exactOptional(UID),
   /** Format 6: a revision of its channel that it has seen, and that is newer than what the store has now. */

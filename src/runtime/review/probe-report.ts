@@ -22,6 +22,8 @@ export interface ProbeReport {
   readonly format?: number;
   /** Its policies have attestors. Only for a probe with `PROBE_FORMAT`, and absent before format 10. */
   readonly attestors?: true;
+  /** The public keys that it trusts, separated by commas. Only for a probe with `PROBE_FORMAT`, and absent up to 0.13.0. */
+  readonly keys?: string;
 }
 
 /**
@@ -42,7 +44,7 @@ export function parseProbeReport(text: string): ProbeReport | undefined {
   const fields = [...text.matchAll(/postern probe: (\w+)=(.*)$/gm)].map(
     ([, field = '', value]) => [field, value] as const,
   );
-  const { cluster, routing, revision, digest, facts, old, store, reserve, format, attestors } =
+  const { cluster, routing, revision, digest, facts, old, store, reserve, format, attestors, keys } =
     Object.fromEntries(fields);
   if (!cluster || !routing || !revision || !digest) return undefined;
   return {
@@ -56,6 +58,7 @@ export function parseProbeReport(text: string): ProbeReport | undefined {
     ...(reserve ? { reserve: Number(reserve) } : {}),
     ...(format ? { format: Number(format) } : {}),
     ...(attestors ? { attestors: true } : {}),
+    ...(keys ? { keys } : {}),
   };
 }
 

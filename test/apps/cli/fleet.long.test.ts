@@ -310,7 +310,9 @@ describe('verify', () => {
     await writeFile(file, (await readFile(file, 'utf8')).replace('"revision":1', '"revision":9'));
     expect(await run('verify')).toMatchObject({
       code: 1,
-      out: 'FAIL  channel stable: `channels/stable.json` has no signature of a trusted key\n',
+      out: expect.stringMatching(
+        /^FAIL {2}channel stable: `channels\/stable.json` has no signature of a trusted key\. If you removed its key too early.*\n$/,
+      ),
     });
   });
 });

@@ -36,6 +36,7 @@ it.each([
   [{ action: 'suspend', target: '*' }, ['suspend|--all']],
   [{ action: 'rotate', target: `a ${TEXT}` }, [`${SYNC}|--no-publish|--rotate|--selector=a ${TEXT}`]],
   [{ action: 'disconnect', target: '$HOME;*' }, ['disconnect|--force|--|$HOME;*']],
+  [{ action: 'resign', deployed: true }, ['keys|--deployed|resign']],
   [{ action: 'finish' }, [`${SYNC}|--refresh`]],
   [{ republish: true, 'allow-any-loss': false, deployed: false }, ['sync|--republish|-o|markdown|--allow-deletion']],
   [

@@ -35,9 +35,10 @@ export const reserve: Verb = defineVerb({
       await openRawStore(project, io),
       project.publicKeys,
       iso(io.now()),
+      project.leakedKeys,
     );
     await writeWhole(path, `export default ${JSON.stringify(written)};\n`);
-    await noteReserve(await openProjectStore(project, io), written.time).catch(({ message }: Error) =>
+    await noteReserve(await openProjectStore(project, io), written.time, written.objects).catch(({ message }: Error) =>
       io.err(`a sync cannot warn when this reserve is out of date: ${message}\n`),
     );
     io.out(`${folder} has a reserve for ${plural(clusters.length, 'cluster')}; deploy it now\n`);

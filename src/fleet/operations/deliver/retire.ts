@@ -22,11 +22,11 @@ import type { Plan } from '../plan/plan.ts';
  */
 export async function retireRoutings(
   fleet: Fleet,
-  { request: { name }, before, retired, hasLostRoutings }: Plan,
+  { request: { name }, retired, hasLostRoutings }: Plan,
 ): Promise<void> {
   const { store } = fleet;
   // The cluster's document is written after these, so its signature shows whether they have the present key's.
-  const isKeyChanged = before && !(await fleet.hasPresentSignature(clusterKey(name)));
+  const isKeyChanged = !(await fleet.hasPresentSignature(clusterKey(name)));
   if (isKeyChanged)
     await pMap(await store.list(`${FOLDERS.retired}${name}/`), (key) => signAgain(store, key), IN_PARALLEL);
 

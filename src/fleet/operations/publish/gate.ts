@@ -5,7 +5,7 @@
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
 import { KEY_CHANGE_GUIDE } from '#fleet/project';
-import { readHeadId, StoreError } from '#runtime/bundle';
+import { channelKey, readHeadId, StoreError, signersOf } from '#runtime/bundle';
 import { askFunction, type FunctionAnswer } from '../documents/deployed.ts';
 import { withLease } from '../documents/lease.ts';
 import { type Fleet, IN_PARALLEL, requireSigner } from '../fleet.ts';
@@ -44,21 +44,46 @@ export async function throughGate<Result>(
 /**
  * Checks that the function trusts the signing key. Throws `InputError` if the function says that it distrusts the
  * signing key, and returns a warning if it does not say. It asks only if another key has signed one of the documents in
- * `replaces`: otherwise the write makes nothing worse.
+ * `replaces`: otherwise the write makes nothing worse. A caller that needs the function's answer too passes `ask`, so
+ * that it waits only once for a function that hangs.
  */
-export async function checkKey(fleet: Fleet, way: Way, replaces: readonly string[]): Promise<readonly string[]> {
+export async function checkKey(
+  fleet: Fleet,
+  way: Way,
+  replaces: readonly string[],
+  ask = (): Promise<FunctionAnswer> => askFunction(fleet),
+): Promise<readonly string[]> {
   const { signer } = fleet;
   if (!signer || !guardStops('trustedKey', way)) return [];
 
   const hasSameKey = await pMap(replaces, (key) => fleet.hasPresentSignature(key), IN_PARALLEL);
   if (hasSameKey.every(Boolean)) return [];
 
-  const answer = await askFunction(fleet);
-  if (distrustsKey(fleet, answer))
+  const answer = await ask();
+  if (distrustsKey(fleet, answer) && !(await readsOtherStore(fleet)))
     throw new InputError(
       `nothing was written, because ${distrustText(fleet)}. ${trustFix(fleet)}, and run this again (${KEY_CHANGE_GUIDE})`,
     );
   return answer.keys ? [] : [unconfirmedKeyText(fleet, answer)];
+}
+
+/**
+ * Checks that the function trusts the signature of a channel that a cluster is about to follow, and that this command
+ * does not write. Throws `InputError` if the function says that it does not.
+ */
+export async function checkChannelKey(fleet: Fleet, way: Way, cluster: string, channel: string): Promise<void> {
+  const key = channelKey(channel);
+  if (!guardStops('trustedKey', way) || fleet.project.publicKeys.length < 2) return;
+
+  const got = await fleet.store.get(key, { isUnverified: true });
+  const signers = got.kind === 'object' ? await signersOf(key, got.bytes) : [];
+  if (signers.length === 0) return;
+
+  const { keys } = await askFunction(fleet);
+  if (!keys || signers.some((signer) => keys.includes(signer)) || (await readsOtherStore(fleet))) return;
+  throw new InputError(
+    `${cluster} cannot follow the channel \`${channel}\`, because the function at ${fleet.project.url} does not trust the key ${signers.join(', ')} that has signed it. Add that key to POSTERN_PUBLIC_KEYS and deploy the function, or run \`postern keys resign\` with a key that it trusts (${KEY_CHANGE_GUIDE})`,
+  );
 }
 
 /** What the function makes of a write. Each field is absent if all is well, and also if the function does not say. */
@@ -69,8 +94,12 @@ export interface WriteCheck {
   readonly guard?: 'trustedKey' | 'readableFormat' | 'sameStore';
 }
 
-/** A command has done its work by now, so it does not wait long for a function that hangs. */
-const AFTER_WRITE_TIMEOUT_MS = 5_000;
+/** A command has done its work by now, or has had an answer, so it does not wait long for a function that hangs. */
+const HEAD_TIMEOUT_MS = 5_000;
+
+function askWithHead(fleet: Fleet): Promise<FunctionAnswer> {
+  return askFunction(fleet, { withHead: true, timeoutMs: HEAD_TIMEOUT_MS });
+}
 
 /** What a write has changed without asking the function first. */
 export interface UncheckedWrite {
@@ -87,8 +116,13 @@ export async function checkAfterWrite(
   { format = 1, hasNewKey }: UncheckedWrite = {},
 ): Promise<WriteCheck> {
   const { url, store } = fleet.project;
-  const ask = (): Promise<FunctionAnswer> => askFunction(fleet, { withHead: true, timeoutMs: AFTER_WRITE_TIMEOUT_MS });
-  const answer = await ask();
+  const answer = await askWithHead(fleet);
+
+  // This comes first: the keys and the format of a function that does not read the write do not matter.
+  const warning = `the function at ${url} reads another store than ${store}, so it does not see this change. Correct \`store\` or \`url\` in postern.yaml, or deploy the function with this store`;
+  const checkStore = async () => ((await readsOtherStore(fleet, answer)) ? { warning } : undefined);
+  const [unseen] = await runGuard('sameStore', way, checkStore);
+  if (unseen) return { unseen, guard: 'sameStore' };
 
   if (distrustsKey(fleet, answer))
     return {
@@ -102,23 +136,17 @@ export async function checkAfterWrite(
       guard: 'readableFormat',
     };
 
-  if (hasNewKey && !answer.keys) return { unseen: unconfirmedKeyText(fleet, answer) };
-
-  const warning = `the function at ${url} reads another store than ${store}, so it does not see this change. Correct \`store\` or \`url\` in postern.yaml, or deploy the function with this store`;
-  const checkStore = async () => ((await readsOtherStore(fleet, answer, ask)) ? { warning } : undefined);
-  const [unseen] = await runGuard('sameStore', way, checkStore);
-  return unseen ? { unseen, guard: 'sameStore' } : {};
+  return hasNewKey && !answer.keys ? { unseen: unconfirmedKeyText(fleet, answer) } : {};
 }
 
 /**
  * Whether the function surely reads another store. Each write of a channel or a cluster gives `head.json` a new id, so
- * even a copy of the store has another one by now. False if either side cannot tell.
+ * after a write even a copy of the store has another one. False if either side cannot tell. `given` is an answer with
+ * the head that the caller has already.
  */
-async function readsOtherStore(
-  { store, sleep }: Fleet,
-  first: FunctionAnswer,
-  askAgain: () => Promise<FunctionAnswer>,
-): Promise<boolean> {
+async function readsOtherStore(fleet: Fleet, given?: FunctionAnswer): Promise<boolean> {
+  const { store, sleep } = fleet;
+  const first = given ?? (await askWithHead(fleet));
   if (first.head === undefined) return false;
 
   try {
@@ -127,7 +155,7 @@ async function readsOtherStore(
 
     // The function may have answered from its cache. Another command may also change the head meanwhile.
     await sleep(SETTLE_MS);
-    const { head } = await askAgain();
+    const { head } = await askWithHead(fleet);
     return head !== undefined && head !== ownHead && (await readHeadId(store)) === ownHead;
   } catch (error) {
     if (error instanceof StoreError) return false;

@@ -57,12 +57,12 @@ export async function rolledBackIn(
   for (const revision of rollbacks) {
     // `revision` is the rollback itself, so the one before it has what was taken back.
     const before = await revisionIfKept(store, name, revision - 1);
-    const restored =
-      revision === channel.revision ? present : await contentOf(await revisionIfKept(store, name, revision));
-    for (const side of before?.candidate ? [before, before.candidate] : [before]) {
+    const rollback = revision === channel.revision ? channel : await revisionIfKept(store, name, revision);
+    const restored = await contentOf(rollback);
+    for (const side of withdrawnSides(channel, before)) {
       const withdrawn = await contentOf(side);
       const bringsBack = (key: string): boolean => {
-        // If the withdrawn revision or its bundle is lost, any change may bring it back, so all count.
+        // If nothing shows what was withdrawn, any change may bring it back, so all count.
         if (!withdrawn) return true;
         const text = wanted?.get(key);
         return text === withdrawn.get(key) && text !== restored?.get(key);
@@ -71,6 +71,15 @@ export async function rolledBackIn(
     }
   }
   return [...found].sort();
+}
+
+/**
+ * Lists the bundles that a rollback took back from the revision `before`. If that revision cannot be read, as after a
+ * change of the signing key, the channel still names them. `undefined` stands for one that is not known.
+ */
+function withdrawnSides(channel: Channel, before: Channel | undefined): readonly (Side | undefined)[] {
+  if (before) return before.candidate ? [before, before.candidate] : [before];
+  return channel.withdrawn?.length ? channel.withdrawn.map((digest) => ({ ...channel, digest })) : [undefined];
 }
 
 /**

@@ -5,7 +5,7 @@
 
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
-import { MINUTE_MS } from '#engine/values';
+import { MINUTE_MS, once } from '#engine/values';
 import {
   type Cluster,
   clusterKey,
@@ -18,7 +18,7 @@ import {
 import { unlessLost } from '../bundles/archive.ts';
 import { iso } from '../documents/channels.ts';
 import { changeSuspensions } from '../documents/clusters.ts';
-import { formatOfFunction, olderFunctionText } from '../documents/deployed.ts';
+import { askFunction, type FunctionAnswer, olderFunctionText } from '../documents/deployed.ts';
 import { type Fleet, IN_PARALLEL, requireSigner } from '../fleet.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { checkAfterWrite, checkKey } from './gate.ts';
@@ -63,8 +63,12 @@ export async function suspendPolicy(
   const policy = policyNamed(bundles, typedName);
   const nameWarnings = checkPolicyName(bundles, policy);
   // A string is the reason why the function did not answer. That must not stop a suspension.
-  const format = await formatOfFunction(fleet);
-  const functionWarnings = [...checkFunction(fleet, format), ...(await checkKeyFor(fleet, clusters))];
+  const answer = await askFunction(fleet);
+  const format = answer.failure ?? answer.format;
+  const functionWarnings = [
+    ...checkFunction(fleet, format),
+    ...(await checkKeyFor(fleet, clusters, async () => answer)),
+  ];
 
   const { author } = await fleet.origin();
   const now = fleet.now();
@@ -112,17 +116,22 @@ export async function resumePolicy(
   }
 
   const suspendedIn = withSuspension(policy);
-  const keyWarnings = await checkKeyFor(fleet, suspendedIn);
+  const ask = once(() => askFunction(fleet));
+  const keyWarnings = await checkKeyFor(fleet, suspendedIn, ask);
   const results = await changeClusters(fleet, [...suspendedIn.keys()], (stored) => endSuspensions(stored, policy, now));
 
   const outageWarnings = localCopyWarnings(suspendedIn, 'end');
-  const isDown = outageWarnings.length > 0 && typeof (await formatOfFunction(fleet)) === 'string';
+  const isDown = outageWarnings.length + keyWarnings.length > 0 && (await ask()).failure !== undefined;
   const result = { policy, clusters: results, warnings: [...keyWarnings, ...(isDown ? outageWarnings : [])] };
   return isDown ? result : withWriteCheck(fleet, result);
 }
 
-function checkKeyFor(fleet: Fleet, clusters: ClustersByName): Promise<readonly string[]> {
-  return checkKey(fleet, 'suspend', [...clusters.keys()].map(clusterKey));
+function checkKeyFor(
+  fleet: Fleet,
+  clusters: ClustersByName,
+  ask: () => Promise<FunctionAnswer>,
+): Promise<readonly string[]> {
+  return checkKey(fleet, 'suspend', [...clusters.keys()].map(clusterKey), ask);
 }
 
 /** Asks the function whether it sees the write, and marks the result if it does not. */

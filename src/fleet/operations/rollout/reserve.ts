@@ -4,7 +4,8 @@ import * as v from 'valibot';
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { encodeBase64 } from '#engine/values';
-import { type BundleStore, digestFor, signedStore } from '#runtime/bundle';
+import { isLeaked } from '#fleet/project';
+import { type BundleStore, digestFor, fromBase64, isUnsigned, signedStore, signersOf } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';
 import type { Reserve } from '#runtime/store/reserve.ts';
 import { createArchive } from '../bundles/archive.ts';
@@ -22,9 +23,10 @@ export async function readReserve(
   unsigned: BundleStore,
   publicKeys: readonly string[],
   time: string,
+  leakedKeys: readonly string[] = [],
 ): Promise<{ readonly reserve: Reserve; readonly clusters: readonly string[] }> {
   const objects = new Map<string, string>();
-  const raw = recordingStore(unsigned, objects);
+  const raw = recordingStore(unsigned, objects, leakedKeys);
   const store = publicKeys.length === 0 ? raw : signedStore(raw, { trusted: publicKeys });
 
   const clusters: string[] = [];
@@ -54,28 +56,55 @@ export async function readReserve(
   return { reserve: { time, objects: Object.fromEntries([...objects].sort()) }, clusters };
 }
 
-/** Wraps a store so that it copies each object that is read into `objects`, as stored and in base64. */
-function recordingStore(store: BundleStore, objects: Map<string, string>): BundleStore {
+/**
+ * Wraps a store so that it copies each object that is read into `objects`, as stored and in base64. What one of
+ * `leakedKeys` has signed counts as missing, as for all commands.
+ */
+function recordingStore(store: BundleStore, objects: Map<string, string>, leakedKeys: readonly string[]): BundleStore {
   const get: BundleStore['get'] = async (key, options) => {
     const got = await store.get(key, options);
-    if (got.kind === 'object') objects.set(key, encodeBase64(got.bytes));
+    if (got.kind !== 'object') return got;
+    if (await isLeaked(key, got.bytes, leakedKeys)) return { kind: 'missing' };
+
+    objects.set(key, encodeBase64(got.bytes));
     return got;
   };
   return { ...store, get };
 }
 
-/** The routings and the digests of tokens that the last reserve knows, each as `<cluster> <id>`. */
-const RESERVE_NOTE = v.object({ time: v.string(), known: v.array(v.string()) });
+const RESERVE_NOTE = v.object({
+  time: v.string(),
+  /** The routings and the digests of tokens that the last reserve knows, each as `<cluster> <id>`. */
+  known: v.array(v.string()),
+  /** The public keys that have signed its documents. Absent up to 0.13.0. */
+  keys: v.exactOptional(v.array(v.string())),
+});
 
 /**
- * Notes the present tokens and routings of all clusters as those that the reserve made at `time` knows.
- * `reserveWarnings` compares later ones with them. Rejects with `StoreError`.
+ * Notes the present tokens and routings of all clusters as those that the reserve made at `time` knows, and the
+ * keys that have signed its `objects`. Without `objects`, it counts as needing all keys.
+ * `reserveWarnings` compares later tokens and routings with them. Rejects with `StoreError`.
  */
-export async function noteReserve(store: BundleStore, time: string): Promise<void> {
+export async function noteReserve(store: BundleStore, time: string, objects?: Reserve['objects']): Promise<void> {
   const known = [...(await readClusters(store)).clusters].flatMap(([name, { tokens, routings = [] }]) =>
     [...tokens, ...routings.map(({ routing }) => routing)].map((id) => noteEntry(name, id)),
   );
-  await (await readNote(store, 'reserve', RESERVE_NOTE)).replace({ time, known });
+
+  const documents = Object.entries(objects ?? {}).filter(([key]) => !isUnsigned(key));
+  const signers = await Promise.all(documents.map(([key, text]) => signersOf(key, fromBase64(text))));
+  const keys = [...new Set(signers.flat())];
+
+  await (await readNote(store, 'reserve', RESERVE_NOTE)).replace({ time, known, ...(objects && { keys }) });
+}
+
+/**
+ * Reads when the last reserve was made, and which keys it needs. `keys` is absent for a reserve of an earlier release.
+ * Resolves to `undefined` if no reserve was made. Rejects with `StoreError`.
+ */
+export async function lastReserve(
+  store: BundleStore,
+): Promise<{ readonly time: string; readonly keys?: readonly string[] } | undefined> {
+  return (await readNote(store, 'reserve', RESERVE_NOTE)).value;
 }
 
 /** Stored notes have this form. With another, each cluster would seem unknown to the reserve. */

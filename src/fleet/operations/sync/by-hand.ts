@@ -15,7 +15,7 @@ import { connectCommand, deliverFix } from '../hints.ts';
 import { handWrittenIn } from '../objects/hand-written.ts';
 import { installedIn } from '../objects/installed.ts';
 import { planCluster } from '../plan/plan.ts';
-import { checkKey, throughGate } from '../publish/gate.ts';
+import { checkChannelKey, checkKey, throughGate } from '../publish/gate.ts';
 import { guardStops } from '../publish/guards.ts';
 import { channelMembers } from '../publish/members.ts';
 import { applyMove } from '../publish/move.ts';
@@ -67,10 +67,13 @@ async function connect(
   await requireSourceAddress(fleet, [[name, settings]]);
   const isNewContext = changes.context !== undefined;
   const formerView = before && (await readWantedView(fleet, name, before));
-  if (before && !options.rotates) await relabel(fleet, name, before, settings.channel ?? fleet.project.channel);
+  const channelName = settings.channel ?? fleet.project.channel;
+  if (before && !options.rotates) await relabel(fleet, name, before, channelName);
   if (guardStops('readableFormat', 'connect')) await requireDeployed(fleet, formatForSettings(fleet.project, settings));
 
-  const { channel } = await existingChannel(fleet.store, settings.channel ?? fleet.project.channel);
+  const { channel } = await existingChannel(fleet.store, channelName);
+  if (before?.channel !== channelName) await checkChannelKey(fleet, 'connect', name, channelName);
+
   const mode = modeOf(fleet.project, settings, { kind: 'by-hand', withoutCluster });
   const plan = await planCluster(fleet, { name, settings, ...mode, ...options }, channel, { isNewContext });
   printWarnings(fleet, await guardNewView(name, formerView, plan.published.wanted));

@@ -29,6 +29,7 @@ import { type ClusterSelection, selectClusters } from './select-clusters.ts';
 import { requireSourceAddress } from './source-address.ts';
 import { type ClusterResult, deliverClusters, planClusters } from './sync-clusters.ts';
 import { misspeltFields, refuseSharedCredentials, unmatchedWarnings } from './unmatched.ts';
+import { checkUnwrittenChannels } from './unwritten-channels.ts';
 
 export interface SyncResult {
   readonly moves: readonly MovePlan[];
@@ -85,7 +86,8 @@ async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = fa
   const publication = await planPublication(fleet, request, selection, commit);
   const { moves, withheld, channels, gains, transitions } = publication;
 
-  const warnings = [...heldWarnings, ...(await fleetWarnings(fleet, request, selection, publication))];
+  const keyWarnings = await checkUnwrittenChannels(fleet, request, selection, moves);
+  const warnings = [...heldWarnings, ...keyWarnings, ...(await fleetWarnings(fleet, request, selection, publication))];
   const exceptions = await endingExceptions(fleet, channels);
   const adopt = await adoptCommand(fleet, delivery);
   const common = { undeclared: selection.undeclared, adopt, exceptions, transitions };

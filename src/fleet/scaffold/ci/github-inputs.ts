@@ -11,6 +11,7 @@ const ACTIONS = [
   ...POLICY_ACTIONS,
   'suspend',
   'rotate',
+  'resign',
   'disconnect',
   'finish',
 ];

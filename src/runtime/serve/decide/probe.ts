@@ -28,6 +28,8 @@ export interface ProbeTask {
   /** The facts that the routing's policies can ask for. Without it, none is tried. */
   readonly scope?: FactsScope | undefined;
   readonly hasAttestors?: boolean;
+  /** The public keys that the instance trusts. Absent if it checks no signatures. */
+  readonly trusted?: readonly string[] | undefined;
   readonly registries?: readonly RegistryReport[];
   /** Set if the instance refuses the store's snapshot, because that is dated before the one in use. */
   readonly refused?: FactsReference['refused'] | undefined;
@@ -41,7 +43,7 @@ type FactFailures = Pick<ProbeReport, 'facts' | 'old'>;
  * the scope, for which `namespace` should be one that the cluster has.
  */
 export async function answerProbe(
-  { report, scope, hasAttestors, registries = [], refused }: ProbeTask,
+  { report, scope, hasAttestors, trusted, registries = [], refused }: ProbeTask,
   text: string,
   source: FactSource | undefined,
   namespace = 'default',
@@ -56,6 +58,7 @@ export async function answerProbe(
   const asked = text.includes(PROBE_FORMAT) && {
     format: DOCUMENT_FORMAT,
     ...(hasAttestors && { attestors: true as const }),
+    ...(trusted && { keys: trusted.join(',') }),
   };
   const warnings = [...probeWarnings({ ...report, ...facts, ...asked }), ...registryWarnings(registries)];
   return {

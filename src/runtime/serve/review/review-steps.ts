@@ -151,7 +151,7 @@ async function decideBody(
       budgetMs: decisionBudgetMs(review.deadline, now()),
       listsMatches: instance.violations !== undefined,
       images,
-      ...taskOf(review, state, served, now()),
+      ...taskOf(review, state, served, now(), instance.store.trusted),
     };
   };
 

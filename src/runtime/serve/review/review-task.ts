@@ -19,12 +19,14 @@ const RESERVE_NOTE_MS = DAY_MS;
 
 /**
  * Copies what the decider needs from a review and from its cluster's state. Only suspensions in effect are included.
+ * `trusted` are the instance's public keys, which a probe reports.
  */
 export function taskOf(
   review: WebhookCall,
   state: ClusterState,
   served: Served,
   now: number,
+  trusted?: readonly string[],
 ): Omit<ReviewTask, 'text' | 'budgetMs'> {
   const { cluster, phase, entry, failsOpen, pair } = review;
   const { digest, labels } = served;
@@ -45,7 +47,7 @@ export function taskOf(
     ...(facts && { facts }),
     ...(facts && document?.routings && { routings: document.routings }),
     ...(suspensions.length > 0 && { suspensions }),
-    ...(isProbe(review) && { probe: probeTaskOf(review, state, served) }),
+    ...(isProbe(review) && { probe: { ...probeTaskOf(review, state, served), trusted } }),
   };
 }
 

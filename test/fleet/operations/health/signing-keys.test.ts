@@ -51,7 +51,7 @@ describe('during a change of the key', () => {
     expect(ofOldKey).toEqual({
       check: 'signing key',
       result: 'ok',
-      message: `nothing needs ${world.project.publicKeys[0]}`,
+      message: expect.stringContaining(`nothing needs ${world.project.publicKeys[0]}, unless an earlier revision does`),
     });
   });
 

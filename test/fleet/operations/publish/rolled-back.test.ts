@@ -49,6 +49,17 @@ it('any change counts while the withdrawn bundle is lost', async () => {
   expect((await world.publish([FIXED])).warnings).toEqual(BROUGHT_BACK);
 });
 
+it.each([
+  { next: 'the same change', manifests: [BAD, OTHER], warnings: BROUGHT_BACK },
+  { next: 'another change', manifests: [GOOD, OTHER], warnings: [] },
+])('without the earlier revisions, $next is judged by the withdrawn bundle', async ({ manifests, warnings }) => {
+  await withdraw([BAD]);
+  await world.publish([FIXED]);
+  for (const revision of [2, 3]) world.lost.add(`channels/stable/${revision}.json`);
+
+  expect((await world.publish(manifests)).warnings).toEqual(warnings);
+});
+
 it('a revision remembers rollbacks until a sync settles them, and withdrawn bundles until they come back', async () => {
   const bad = await withdraw([BAD]);
 

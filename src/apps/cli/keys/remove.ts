@@ -1,0 +1,48 @@
+/** `postern keys remove`. */
+
+import type { ExitCode, Io } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
+import { needsText, openFleet, planKeyRemoval } from '#fleet/operations';
+import { KEY_CHANGE_GUIDE } from '#fleet/project';
+import { changeTrustedKeys } from '#fleet/scaffold';
+import { isPublicKey } from '#runtime/bundle';
+import type { Arguments } from '../arguments.ts';
+import { readChosenProject } from '../project-flag.ts';
+import { changedFiles, deployStep, derivedLine, numberedSteps, uncheckedLines } from './steps.ts';
+
+/** The function is deployed after these, because until then it serves what the leaked key has signed. */
+const STEPS_AFTER_LEAK: readonly string[] = [
+  'for each channel that gets its policies by promotion, check out the policies that it should have, and run `postern publish --channel <name>`',
+  'run `postern sync`, and `postern connect` for each cluster that postern.yaml does not declare',
+];
+
+/** Stops trusting a key. Throws `InputError`. */
+export async function removeKey(
+  args: Arguments<'project' | 'leaked'>,
+  key: string | undefined,
+  io: Io,
+): Promise<ExitCode> {
+  if (key === undefined || !isPublicKey(key))
+    throw new InputError('give the public key to remove, like `ed25519:…`. `postern keys` lists them');
+
+  const isLeaked = args.given('leaked');
+  const project = await readChosenProject(args);
+  const { use, report } = await planKeyRemoval(await openFleet(project, io, { anyKey: true }), key, isLeaked);
+
+  const changed = await changeTrustedKeys(project, { removed: key, isLeaked });
+  io.out(`removed ${key} from ${changedFiles(changed)}\n`);
+  if (needsText(use) !== '') io.out(`given up: ${needsText(use)}\n`);
+  io.out(`${uncheckedLines(report.readers)}${derivedLine(report)}`);
+
+  if (!isLeaked) {
+    io.out(
+      numberedSteps([deployStep(changed), "if clusters have postern's Pods, sync, which gives them the new list"]),
+    );
+    return 0;
+  }
+
+  const reserveStep = use.reserve ? ['make a new reserve with `postern reserve`'] : [];
+  io.out(numberedSteps([...STEPS_AFTER_LEAK, ...reserveStep, deployStep(changed)]));
+  io.out(`Keep this order, or new instances answer 503 until the sync (${KEY_CHANGE_GUIDE}#after-a-leak)\n`);
+  return 0;
+}

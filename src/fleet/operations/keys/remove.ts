@@ -1,0 +1,46 @@
+/** Decides whether a signing key can be removed. It writes nothing: the lists of keys are in the project's files. */
+
+import { InputError } from '#engine/diagnostics';
+import { KEY_CHANGE_GUIDE } from '#fleet/project';
+import type { Fleet } from '../fleet.ts';
+import { type KeyReport, type KeyUse, needsText, readKeyReport } from './report.ts';
+
+export interface KeyRemoval {
+  /** What is given up with a leaked key. */
+  readonly use: KeyUse;
+  readonly report: KeyReport;
+}
+
+/**
+ * Throws `InputError` if `key` is unknown, is the one that signs, or is still needed. A key that `isLeaked` may go
+ * although it is needed, because what it has signed may be an attacker's. Rejects with `StoreError`.
+ */
+export async function planKeyRemoval(fleet: Fleet, key: string, isLeaked: boolean): Promise<KeyRemoval> {
+  const { publicKeys } = fleet.project;
+  const refuse = (reason: string): InputError => new InputError(`nothing was changed: ${reason} (${KEY_CHANGE_GUIDE})`);
+
+  if (publicKeys.every((trusted) => trusted === key))
+    throw refuse('no other key would be left. First run `postern keys add`');
+  if (fleet.signer?.publicKey === key)
+    throw refuse(`this machine still signs with ${key}. First make another trusted key the signing key`);
+
+  const report = await readKeyReport(fleet, [key]);
+  // INVARIANT: the report has each key that it was asked for
+  const use = report.keys.find((listed) => listed.key === key) as KeyReport['keys'][number];
+  const hasSigned = use.documents.length + use.revisions.length > 0;
+  if (use.trustedBy.length === 0 && !(isLeaked && hasSigned))
+    throw refuse(`${key} is not a trusted key. \`postern keys\` lists them`);
+
+  if (!isLeaked && needsText(use) !== '')
+    throw refuse(`${key} is needed for ${needsText(use)}. ${releaseAdvice(use)}. After a leak, add --leaked instead`);
+  return { use, report };
+}
+
+/** Says how to end the needs of a key. */
+export function releaseAdvice({ documents, revisions, reserve }: KeyUse): string {
+  const steps = [
+    ...(documents.length + revisions.length > 0 ? ['run `postern keys resign` with the new key'] : []),
+    ...(reserve ? ['make a new reserve with `postern reserve`'] : []),
+  ];
+  return `Before you remove that key, ${steps.join(', and then ')}`;
+}

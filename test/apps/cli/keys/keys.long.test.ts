@@ -1,0 +1,36 @@
+import { readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { runPostern } from '../../../support/run-postern.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
+
+const keysIn = (text) => [...new Set(text.match(/ed25519:[\w-]{43}/g))];
+
+it.each([
+  ['wrangler.toml', `r2://${'0'.repeat(32)}/bucket`],
+  ['serverless.yml', 's3://bucket'],
+])('`keys add` edits %s, and never replaces a private key', async (settings, store) => {
+  const folder = temporaryFolder('keys');
+  const read = (file) => readFileSync(join(folder, file), 'utf8');
+  await runPostern(['init', folder, '--store', store]);
+  const firstKey = read('.postern/signing-key.pem');
+
+  const { out } = await runPostern(['keys', 'add', '-C', folder]);
+  const secondKey = read('.postern/signing-key-2.pem');
+  await runPostern(['keys', 'add', '-C', folder]);
+  await runPostern(['init', '--upgrade', folder]);
+
+  expect(out).toMatch(new RegExp(`postern.yaml and ${settings}\nNext:\n  1. deploy the function with \`npx`));
+  expect([read('.postern/signing-key.pem'), read('.postern/signing-key-2.pem')]).toEqual([firstKey, secondKey]);
+  expect(statSync(join(folder, '.postern/signing-key-3.pem')).mode & 0o777).toBe(0o600);
+  expect(keysIn(read('postern.yaml'))).toHaveLength(3);
+  expect(keysIn(read(settings))).toEqual(keysIn(read('postern.yaml')));
+});
+
+it.each([
+  [['rotate'], 'write `keys`'],
+  [['add', '--dry-run'], '--dry-run is only for `postern keys resign`'],
+  [['remove'], 'give the public key'],
+])('`keys %j` is bad input', async (args, says) => {
+  expect(await runPostern(['keys', ...args])).toMatchObject({ code: 2, err: expect.stringContaining(says) });
+});
