@@ -119,7 +119,7 @@ it.each([
   },
   {
     promise: 'an urgent exception is for one Pod',
-    manifests: [shippedDenying(['privileged-containers']), example('start/production', 'hotfix')],
+    manifests: [shippedDenying(['privileged-containers']), example('operate/emergency', 'hotfix')],
     admits: pod('default/hotfix', PRIVILEGED),
     denies: [pod('default/hotfix-2', PRIVILEGED), pod('shop/hotfix', PRIVILEGED)],
   },

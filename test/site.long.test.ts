@@ -123,6 +123,8 @@ describe.skipIf(!browserPath)('the site', () => {
       ['IAM permissions', 'SAM and the CDK'],
       ['API Gateway', 'API Gateway'],
       ['self-signed', 'Certificates'],
+      ['alarms', 'Monitoring'],
+      ['new policy', 'Write policies'],
       ['signing key lost', 'The signing key is lost'],
     ]) {
       await page.getByRole('searchbox').fill(words);
@@ -131,7 +133,7 @@ describe.skipIf(!browserPath)('the site', () => {
 
     await hit('The signing key is lost').click();
     await page.locator('main').getByRole('heading', { name: 'The signing key is lost' }).waitFor();
-    expect(page.url()).toBe(`${address}docs/operate/troubleshooting.html#the-signing-key-is-lost`);
+    expect(page.url()).toBe(`${address}docs/operate/recovery.html#the-signing-key-is-lost`);
   });
 
   it("finds the section for the users' own words first, and no source file", async () => {
@@ -140,8 +142,8 @@ describe.skipIf(!browserPath)('the site', () => {
     const hits = () => page.locator('.results a').evaluateAll((links) => links.map((link) => link.href));
 
     for (const [words, section] of [
-      ['clientConfig url', 'start/step-by-step.html#hand-written-webhooks-clientconfigurl'],
-      ['caBundle', 'start/step-by-step.html#cabundle'],
+      ['clientConfig url', 'guides/hand-written-webhooks.html#write-the-webhooks-clientconfigurl'],
+      ['caBundle', 'guides/hand-written-webhooks.html#cabundle'],
       ['deploy lambda', 'deploy/aws.html#deploy-to-aws-lambda'],
       ['policy not matching', 'operate/troubleshooting.html#1-is-the-policy-not-matching-the-object'],
       ['function is down', 'operate/troubleshooting.html#the-function-is-down'],
@@ -150,8 +152,8 @@ describe.skipIf(!browserPath)('the site', () => {
       ['json patch', 'guides/recipes.html#by-a-json-patch'],
       ['logs', 'operate/function.html#logs'],
       ['multi-region', 'guides/migration.html#accounts-and-regions'],
-      ['break glass', 'operate/troubleshooting.html#open-a-cluster-in-an-outage'],
-      ['disable a policy', 'operate/troubleshooting.html#a-policy-blocks-production'],
+      ['break glass', 'operate/emergency.html#open-a-cluster-in-an-outage'],
+      ['disable a policy', 'operate/emergency.html#a-policy-blocks-production'],
       ['exclude a namespace', 'guides/fleet.html#exclude-a-namespace'],
       ['audit mode', 'guides/exceptions.html#begin-in-audit-mode'],
       ['background scan', 'guides/audit.html#audits-by-the-sender'],
@@ -159,7 +161,7 @@ describe.skipIf(!browserPath)('the site', () => {
       ['uninstall', 'operate/teardown.html#remove-postern'],
       ['EKS', 'start/kyverno-on-eks.html#from-kyverno-on-eks'],
       ['IRSA', 'start/kyverno-on-eks.html#3-test-the-roles-of-service-accounts-irsa'],
-      ['failurePolicy', 'guides/fail-modes.html#the-modes'],
+      ['failurePolicy', 'guides/fail-modes.html#which-mode-to-choose'],
       ['cost', 'operate/function.html#cost'],
       ['list exceptions', 'guides/exceptions.html#list-all-exceptions'],
       ['pricing', 'operate/function.html#cost'],

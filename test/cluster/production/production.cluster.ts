@@ -15,6 +15,7 @@ import { createTeam, DENIAL, manual, VIOLATOR } from './team.ts';
 import { startWorld, tools } from './world.ts';
 
 const WORKFLOW = '../.github/workflows/policies.yml';
+const RUNBOOK = 'docs/operate/emergency.md';
 let [world, team] = [];
 
 describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }, () => {
@@ -117,7 +118,7 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
     expect(await team.pod('prod', VIOLATOR, 'hotfix')).toContain('failed calling webhook');
     expect(await team.pod('edge', VIOLATOR)).toContain(DENIAL);
     await team.workflow('schedule', 'master', { doctor: 'failure' });
-    const [exception] = await manual('In an outage');
+    const [exception] = await manual('Let one workload through', RUNBOOK);
     await team.edit('policies/urgent.yaml', () => exception);
     await team.merge(undefined, { deploy: 'failure', sync: 'failure' });
     await soon(async () => expect(await team.pod('prod', VIOLATOR, 'hotfix')).toBe('admitted'));
@@ -125,7 +126,7 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
   });
 
   it('a suspension opens one cluster, until a sync after the outage', async () => {
-    await team.dispatch((await manual('In an outage'))[1]);
+    await team.dispatch((await manual('Suspend a cluster with Flux or Argo CD', RUNBOOK))[0]);
     await soon(async () => expect(await team.pod('prod', VIOLATOR)).toBe('admitted'));
     world.aws.lambda.isDown = false;
     await team.dispatch('gh workflow run policies.yml', { test: 'success', deploy: 'success', sync: 'success' });
