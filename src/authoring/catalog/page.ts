@@ -17,7 +17,7 @@ is, too: \`kubectl apply -f policies/<policy>\`. Those that [verify images](../g
 - **Each policy has limits.** Its "Exceptions" name the ways around it that stay open, and the ordinary work that it stops.
 - **Operators create objects that no chart shows.** Where a policy stops a common one, such as cert-manager's solver, the link
   "More about" below that policy leads to the setting or a ready exception.
-- **To update your copies,** run \`postern add --update\`. [It keeps your edits](../guides/policies.md#update-shipped-policies).
+- **To update your copies,** run \`postern add --update\`. [It keeps your edits](../operate/upgrade.md#update-shipped-policies).
 - **Settings** are in \`params.yaml\`, a ConfigMap with the policy's name in \`kube-system\`, where only administrators can change it.
 - **Do not delete the last policy with settings** from a cluster that runs policies itself: its API server (seen in 1.36) does not
   notice changes of ConfigMaps after that, until it restarts. postern does.

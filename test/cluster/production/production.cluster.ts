@@ -16,6 +16,13 @@ import { startWorld, tools } from './world.ts';
 
 const WORKFLOW = '../.github/workflows/policies.yml';
 const RUNBOOK = 'docs/operate/emergency.md';
+/** The steps that the manual gave before `postern keys` existed. They must keep working. */
+const MAKE_KEY_BY_HAND = `openssl genpkey -algorithm ed25519 -out .postern/new.pem
+echo "ed25519:$(openssl pkey -in .postern/new.pem -pubout -outform DER | tail -c 32 | base64 | tr '+/' '-_' | tr -d =)"
+`;
+const USE_NEW_KEY = `gh secret set POSTERN_SIGNING_KEY --env postern < .postern/new.pem
+gh workflow run policies.yml -f action=sync
+`;
 let [world, team] = [];
 
 describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }, () => {
@@ -135,14 +142,13 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
   });
 
   it('a new signing key stops no sender', async () => {
-    const [make, use] = await manual('Change the signing key');
-    const key = (await team.run(make)).trim();
+    const key = (await team.run(MAKE_KEY_BY_HAND)).trim();
     const old = (await team.run("grep -o 'ed25519:.*' postern.yaml")).trim();
     await team.edit('postern.yaml', (text) => text.replace(old, `${old}\n- ${key}`));
     await team.edit('serverless.yml', (text) => text.replace(old, `${old},${key}`));
     await team.mergeWithoutPlan();
     await team.expectEnforcing();
-    await team.dispatch(use, { test: 'success', deploy: 'success', sync: 'success' });
+    await team.dispatch(USE_NEW_KEY, { test: 'success', deploy: 'success', sync: 'success' });
     await team.edit('postern.yaml', (text) => text.replace(`- ${old}\n`, ''));
     await team.edit('serverless.yml', (text) => text.replace(`${old},`, ''));
     await team.mergeWithoutPlan();

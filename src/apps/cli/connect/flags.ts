@@ -48,7 +48,7 @@ export const WITHOUT_CLUSTER_FLAG: Flag = {
 export function rethrowWithAccessAdvice(error: Error): never {
   if (!hasCode(error, 'other')) throw error;
   throw new InputError(
-    `${error.message}\nCheck --context. If this machine is not meant to reach the cluster, add --without-cluster (docs/start/step-by-step.md#a-url-without-a-cluster)`,
+    `${error.message}\nCheck --context. If this machine is not meant to reach the cluster, add --without-cluster (docs/guides/hand-written-webhooks.md#a-url-without-a-cluster)`,
   );
 }
 

@@ -24,7 +24,7 @@ export async function explainProbeFailure(
   if (code === 'not-found' && cluster.sources)
     return `${reason}, or the API server is outside \`sourceRanges\`: then the function logs its address as \`rejected-source\``;
   if (await isRoutingLost(fleet, cluster, caller.routing))
-    return `${reason}; the store does not know its webhooks, as after a restore of the bucket (docs/operate/troubleshooting.md#the-bucket-is-lost-or-restored)`;
+    return `${reason}; the store does not know its webhooks, as after a restore of the bucket (docs/operate/recovery.md#the-bucket-is-lost-or-restored)`;
 
   const advice = await loopbackAdvice(fleet, name, cluster, reason);
   if (advice !== undefined) return `${reason}; ${advice}`;

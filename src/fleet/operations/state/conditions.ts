@@ -63,7 +63,7 @@ function storeProblem(state: ObservedClusterState): Problem | undefined {
   const { lostRevision } = state.observed.sender ?? {};
   if (lostRevision !== undefined)
     return failing(
-      `the store has lost revision ${lostRevision}, as after a restore of the bucket: ${state.fix} (docs/operate/troubleshooting.md#the-bucket-is-lost-or-restored)`,
+      `the store has lost revision ${lostRevision}, as after a restore of the bucket: ${state.fix} (docs/operate/recovery.md#the-bucket-is-lost-or-restored)`,
     );
 
   // The answer to a probe has `store` only to say why the store cannot be read.

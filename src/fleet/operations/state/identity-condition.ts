@@ -38,7 +38,7 @@ export function identityProblem(state: ObservedCluster): Problem | undefined {
 
 /** Words the reminder that another cluster, with this `uid`, uses the Secrets of a cluster that itself is well. */
 export function copyReminder(name: string, uid: string): string {
-  return `${name}: ${copyText(uid)}. Its sender stores nothing, and its requests are judged by the facts of ${name} (docs/operate/troubleshooting.md#a-recovery-drill)`;
+  return `${name}: ${copyText(uid)}. Its sender stores nothing, and its requests are judged by the facts of ${name} (docs/operate/recovery.md#a-recovery-drill)`;
 }
 
 function copyText(uid: string): string {
