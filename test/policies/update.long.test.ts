@@ -25,7 +25,7 @@ const COMMITS = { '0.5.0': 'cac01ea', '0.6.0': '1cfc54b' };
 const RELEASES = Object.fromEntries(
   Object.keys(COMMITS).map((release) => [
     release,
-    JSON.parse(gunzipSync(readFileSync(`deploy/policies-${release}.json.gz`))),
+    JSON.parse(gunzipSync(readFileSync(`deploy/upgrade-from/policies-${release}.json.gz`))),
   ]),
 );
 const NAMES = SHIPPED_NAMES;

@@ -24,7 +24,7 @@ const RECORD = v.object({
   conflicts: v.optional(v.array(CONFLICT)),
 });
 
-/** These releases kept no record, so the package has their policies: `deploy/policies-<release>.json.gz`. */
+/** These releases kept no record, so the package has their policies: `deploy/upgrade-from/`. */
 const UNRECORDED = ['0.5.0', '0.6.0'];
 
 export interface CopyOrigin {
@@ -97,7 +97,7 @@ interface Archive {
 }
 
 async function readArchive(release: string, io: Io): Promise<Archive> {
-  const bytes = await readFile(join(shippedFolder(io), `../deploy/policies-${release}.json.gz`));
+  const bytes = await readFile(join(shippedFolder(io), `../deploy/upgrade-from/policies-${release}.json.gz`));
   return { release, policies: JSON.parse(gunzipSync(bytes).toString()) };
 }
 

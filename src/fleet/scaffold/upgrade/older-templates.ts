@@ -6,7 +6,7 @@ import { workflowPath } from '../ci/systems.ts';
 import type { PlatformScaffold } from '../platforms/platform.ts';
 import type { ProjectValues } from '../values.ts';
 
-const FOLDER = 'deploy/templates-0.5.0';
+const FOLDER = 'deploy/upgrade-from/templates-0.5.0';
 
 /** The templates whose path in a project is not their name. */
 const PATHS: Readonly<Record<string, string>> = {
