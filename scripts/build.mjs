@@ -1,6 +1,6 @@
 /**
- * Builds everything that is shipped into `dist/`: each product as one file, and the pages. `meta/` has esbuild's account
- * of what is inside. `--only-worker` builds just the two Workers, for the tests that need no more.
+ * Builds everything that is shipped into `dist/`: the functions, the libraries, the command and the pages. `meta/` has
+ * esbuild's account of what is inside. `--only-worker` builds just the two Workers, for the tests that need no more.
  */
 import { chmod, copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -85,7 +85,7 @@ const products = [
   { entry: 'src/apps/api/index.ts', file: 'library/index.mjs', ...node, alias: libraryAlias, plugins: [lazyLogins] },
   { entry: 'src/apps/api/worker.ts', file: 'library/worker.mjs', ...worker, external: [], plugins: [lazyFiles] },
   { file: 'library/sigstore.mjs', ...sigstore },
-  { entry: 'src/apps/cli/main.ts', file: 'postern.mjs', ...node, banner: {}, make: makeCommand },
+  { entry: 'src/apps/cli/entry.ts', file: 'postern.mjs', ...node, make: makeCommand },
 ];
 
 const { removeStaleBuild, STAMP, START_STAMP, sourceDigest } = await importSource('scripts/build/freshness.ts');
@@ -140,10 +140,8 @@ if (!onlyWorker) {
   await writeFile(join(root, STAMP), digest);
 }
 
-async function makeCommand({ outfile, ...options }) {
-  const { text, metafile } = await (await importSource('scripts/build/command.ts')).buildCommand(options);
-  await writeFile(outfile, text);
-  return { metafile };
+async function makeCommand(options) {
+  return (await importSource('scripts/build/command.ts')).buildCommand(options);
 }
 
 function kilobytes(size) {

@@ -1,78 +1,131 @@
-/** Builds the command as one file that starts fast. docs/adr/0008-command-loader.md says why it has this form. */
-import { basename } from 'node:path';
-import { type BuildOptions, build, type Metafile, transform } from 'esbuild';
-
-const ENTRY = 'main.js';
-
 /**
- * Each chunk is a CommonJS module. `posternUrl` takes the place of `import.meta.url`. esbuild exports each name through two getters, which
- * took a twentieth of a plan's time. So the loader copies the values, and no module may export a variable that it assigns later.
+ * Builds the command: `postern.mjs`, and its modules in `command/`. docs/adr/0008-command-loader.md says why it has this
+ * form. Rolldown bundles the modules, because esbuild cannot be told which file goes where.
  */
-const LOADER = `const builtins = createRequire(import.meta.url);
-const loaded = new Map();
+import { createHash } from 'node:crypto';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname, join, relative, sep } from 'node:path';
+import { type BuildOptions, build, type Metafile, transform } from 'esbuild';
+import { build as bundle, type OutputChunk, type Plugin } from 'rolldown';
+import { assignModules, type Imports, packageOf, START } from './command-modules.ts';
 
-function codeOf(chunk) {
-  const text = String(chunk);
-  return JSON.parse(text.slice(text.indexOf('"'), text.lastIndexOf('"') + 1));
-}
+const MAIN = 'src/apps/cli/main.ts';
+const FOLDER = 'command';
 
-function load(specifier) {
-  const name = specifier.replace('./', '');
-  if (!Object.hasOwn(CHUNKS, name)) return builtins(specifier);
-  if (!loaded.has(name)) {
-    const module = { exports: {} };
-    const run = compileFunction(codeOf(CHUNKS[name]), ['module', 'require', 'posternUrl'], { filename: \`postern/\${name}\` });
-    run(module, load, import.meta.url);
-    const keys = Object.getOwnPropertyNames(module.exports);
-    loaded.set(name, Object.fromEntries(keys.map((key) => [key, module.exports[key]])));
+type CommandOptions = BuildOptions & Required<Pick<BuildOptions, 'absWorkingDir' | 'outfile' | 'define'>>;
+
+/** Takes esbuild's options for `postern.mjs`, and writes all files. Resolves to their account in esbuild's form. */
+export async function buildCommand(options: CommandOptions): Promise<{ readonly metafile: Metafile }> {
+  const { absWorkingDir: root, outfile, define } = options;
+  const { chunks, graph } = await bundleModules(root, define);
+
+  await mkdir(join(dirname(outfile), FOLDER));
+  const digests: Record<string, string> = {};
+  for (const chunk of chunks.toSorted((a, b) => a.fileName.localeCompare(b.fileName, 'en'))) {
+    const { code } = await transform(chunk.code, { minify: isMostlyLibraries(chunk), legalComments: 'none' });
+    const digest = createHash('sha256').update(code).digest('hex');
+
+    digests[chunk.fileName] = digest;
+    await writeFile(join(dirname(outfile), chunk.fileName), `${code}// postern.mjs expects this line: ${digest}\n`);
   }
-  return loaded.get(name);
-}
 
-await load('${ENTRY}').main();
-`;
-
-/** `options` must name one entry point, `main.ts`, which exports `main`. Resolves to the text of the file. */
-export async function buildCommand(
-  options: BuildOptions,
-): Promise<{ readonly text: string; readonly metafile: Metafile }> {
-  const { outputFiles, metafile } = await build({
+  await build({
     ...options,
-    define: { ...options.define, 'import.meta.url': 'posternUrl' },
-    outdir: 'dist',
-    splitting: true,
-    write: false,
-    metafile: true,
+    banner: { js: `#!/usr/bin/env node\nconst COMMAND_MODULES = ${JSON.stringify(digests, null, 2)};` },
+    plugins: [
+      {
+        name: 'start-module',
+        setup: ({ onResolve }) =>
+          onResolve({ filter: /^\.\/main\.ts$/ }, () => ({ path: `./${FOLDER}/${START}.mjs`, external: true })),
+      },
+    ],
   });
-
-  const chunks = outputFiles.map(async ({ path, text }) => {
-    const minify = isLibraryChunk(metafile, basename(path));
-    const { code } = await transform(text, { format: 'cjs', minify, supported: { 'dynamic-import': false } });
-    return `  ${JSON.stringify(basename(path))}: () => { // ${asciiLiteral(`'use strict';${code}`)}\n  },\n`;
-  });
-
-  const text = [
-    '#!/usr/bin/env node',
-    "import { createRequire } from 'node:module';",
-    "import { compileFunction } from 'node:vm';",
-    '',
-    `const CHUNKS = {\n${(await Promise.all(chunks)).join('')}};`,
-    '',
-    LOADER,
-  ];
-  return { text: text.join('\n'), metafile };
+  return { metafile: metafileOf(root, chunks, graph) };
 }
 
-/** Each start reads the whole file, so libraries are minified. Our own code keeps its names for stack traces. */
-function isLibraryChunk({ outputs }: Metafile, name: string): boolean {
+async function bundleModules(
+  root: string,
+  define: Readonly<Record<string, string>>,
+): Promise<{ readonly chunks: readonly OutputChunk[]; readonly graph: ReadonlyMap<string, Imports> }> {
+  const graph = new Map<string, Imports>();
+  let modules: ReadonlyMap<string, string> = new Map();
+
+  const planner: Plugin = {
+    name: 'command-modules',
+    // `debug` takes this package if it happens to be installed. Only our tools install it, so no audit would see it.
+    resolveId: { filter: { id: /^supports-color$/ }, handler: () => '\0supports-color' },
+    load: { filter: { id: /^\0supports-color$/ }, handler: () => 'module.exports = undefined;' },
+
+    buildEnd() {
+      for (const id of [...this.getModuleIds()].filter(isFile)) {
+        const { importedIds = [], dynamicallyImportedIds = [] } = this.getModuleInfo(id) ?? {};
+        const pathsOf = (ids: readonly string[]): string[] => ids.filter(isFile).map((other) => pathOf(root, other));
+        graph.set(pathOf(root, id), { eager: pathsOf(importedIds), lazy: pathsOf(dynamicallyImportedIds) });
+      }
+      modules = assignModules(graph, MAIN);
+    },
+  };
+
+  const { output } = await bundle({
+    cwd: root,
+    input: { [START]: MAIN },
+    platform: 'node',
+    resolve: { mainFields: ['module', 'main'] },
+    transform: { target: 'node20', define },
+    preserveEntrySignatures: 'allow-extension',
+    plugins: [planner],
+    write: false,
+    output: {
+      entryFileNames: `${FOLDER}/[name].mjs`,
+      chunkFileNames: `${FOLDER}/[name].mjs`,
+      minifyInternalExports: false,
+      codeSplitting: {
+        includeDependenciesRecursively: false,
+        groups: [{ debugName: FOLDER, name: (id) => modules.get(pathOf(root, id)) ?? START }],
+      },
+    },
+  });
+  return { chunks: output.filter((file) => file.type === 'chunk'), graph };
+}
+
+/** Node's own modules and the bundler's helpers have ids that are no paths. */
+function isFile(id: string): boolean {
+  return /^(\/|[A-Za-z]:)/.test(id);
+}
+
+function pathOf(root: string, id: string): string {
+  return relative(root, id).replaceAll(sep, '/');
+}
+
+/** Libraries are minified, to load faster. Our own code keeps its names and lines, for diffs and stack traces. */
+function isMostlyLibraries({ modules }: OutputChunk): boolean {
   const bytes = { own: 0, libraries: 0 };
-  for (const [path, { bytesInOutput }] of Object.entries(outputs[`dist/${name}`]?.inputs ?? {}))
-    bytes[path.includes('node_modules/') ? 'libraries' : 'own'] += bytesInOutput;
+  for (const [id, { renderedLength }] of Object.entries(modules))
+    bytes[packageOf(id.replaceAll(sep, '/')) ? 'libraries' : 'own'] += renderedLength;
 
   return bytes.libraries > 9 * bytes.own;
 }
 
-/** One character outside ASCII would make Node decode the whole file slowly, and V8 keep it in twice the memory. */
-function asciiLiteral(text: string): string {
-  return JSON.stringify(text).replace(/[^ -~]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+/** Lists what is inside as esbuild does for the other products. The notices and the SBOM are made from that. */
+function metafileOf(root: string, chunks: readonly OutputChunk[], graph: ReadonlyMap<string, Imports>): Metafile {
+  const metafile: Metafile = { inputs: {}, outputs: {} };
+
+  for (const [path, { eager, lazy }] of graph) {
+    const imports = [
+      ...eager.map((imported) => ({ path: imported, kind: 'import-statement' as const })),
+      ...lazy.map((imported) => ({ path: imported, kind: 'dynamic-import' as const })),
+    ];
+    metafile.inputs[path] = { bytes: 0, imports };
+  }
+
+  for (const { fileName, code, modules, imports, exports } of chunks) {
+    const files = Object.entries(modules).filter(([id]) => isFile(id));
+    metafile.outputs[`dist/${fileName}`] = {
+      bytes: code.length,
+      inputs: Object.fromEntries(files.map(([id, file]) => [pathOf(root, id), { bytesInOutput: file.renderedLength }])),
+      imports: imports.map((path) => ({ path, kind: 'import-statement' })),
+      exports,
+    };
+  }
+  return metafile;
 }

@@ -66,8 +66,12 @@ export async function renderTemplates(
   return { ...texts, 'package.json': `${JSON.stringify({ private: true, devDependencies }, null, 2)}\n` };
 }
 
+/** The modules that `postern.mjs` loads. */
+const COMMAND_MODULES = 'dist/command';
+
 /** The paths of the package that every project has in `postern/`. `PlatformScaffold.copies` adds to them. */
 const COMMON_COPIES = [
+  COMMAND_MODULES,
   'dist/postern.mjs',
   'dist/THIRD_PARTY_NOTICES.txt',
   'dist/sbom.cdx.json',
@@ -107,9 +111,19 @@ export async function copyBuilt(
     if (SCRIPT_FOLDERS.includes(path)) await normalizeScriptLineEnds(copyOf(folder, path));
   }
 
+  if (force) await removeFormerModules(source, folder);
   await writeGeneratedFiles(source, folder, values);
   if (copies.includes(APPLICATION_SET)) await writeApplicationSet(source, folder, values);
   await copyImageFile(source, folder, force);
+}
+
+/** Removes the modules of the command that only an earlier or later release has. */
+async function removeFormerModules(source: string, folder: string): Promise<void> {
+  const copy = copyOf(folder, COMMAND_MODULES);
+  const present = await readdir(join(source, COMMAND_MODULES));
+
+  for (const name of await readdir(copy))
+    if (name.endsWith('.mjs') && !present.includes(name)) await rm(join(copy, name), { force: true });
 }
 
 /** Writes the files in `postern/` that are not plain copies, apart from the ApplicationSet. */
