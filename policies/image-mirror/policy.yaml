@@ -36,13 +36,14 @@ spec:
         mirror.replace('https://', '').replace('http://', '').findAll('[^/\\s]+').join('/'))
   - name: images
     # Each new image with its path. To change one that is running would restart its container. `auto` is a placeholder
-    # that Istio replaces.
+    # that Istio replaces. A manifest that is applied again has the first name of a volume, which so gets its stored one back.
     expression: >-
       ['containers', 'initContainers', 'ephemeralContainers'].map(list, object.spec[?list].orValue([]).transformList(i, c,
         has(c.image) && c.image != 'auto' &&
         !oldObject.?spec[?list].orValue([]).exists(old, old.name == c.name && old.image == c.image),
         {'path': '/spec/' + list + '/' + string(i) + '/image', 'image': string(c.image)})).flatten() +
-      object.spec.?volumes.orValue([]).transformList(i, v, oldObject == null && v.?image.?reference.hasValue(),
+      object.spec.?volumes.orValue([]).transformList(i, v, v.?image.?reference.hasValue() && (oldObject == null ||
+        !oldObject.spec.?volumes.orValue([]).exists(old, old.name == v.name && old.?image.?reference.orValue('') == v.image.reference)),
         {'path': '/spec/volumes/' + string(i) + '/image/reference', 'image': string(v.image.reference)})
   - name: fullNames
     # nginx and docker.io/nginx are short for docker.io/library/nginx, and grafana/loki for docker.io/grafana/loki.
@@ -64,7 +65,9 @@ spec:
       (['containers', 'initContainers', 'ephemeralContainers'].map(list, object.spec[?list].orValue([]).map(c,
         has(c.image) && c.image != 'auto' &&
         !oldObject.?spec[?list].orValue([]).exists(old, old.name == c.name && old.image == c.image), c.image)).flatten() +
-      object.spec.?volumes.orValue([]).map(v, oldObject == null && v.?image.?reference.hasValue(), v.image.reference))
+      object.spec.?volumes.orValue([]).map(v, v.?image.?reference.hasValue() && (oldObject == null ||
+        !oldObject.spec.?volumes.orValue([]).exists(old, old.name == v.name && old.?image.?reference.orValue('') == v.image.reference)),
+        v.image.reference))
       .exists(image, !params.data.exists(host, image.startsWith(variables.mirrors[host] + '/')) &&
         [image.find('^([^/]*[.:A-Z][^/]*|localhost)/')].exists(host,
           (host in ['', 'index.docker.io/', 'registry-1.docker.io/'] ? 'docker.io/' : host.lowerAscii().replace(':443/', '/'))

@@ -110,3 +110,41 @@ tests:
             - matchExpressions: [{key: kubernetes.io/arch, operator: In, values: [arm64]}]
             - matchExpressions: [{key: node-pool, operator: In, values: [cpu]}]
   expect: {allowed: true, unchanged: true}
+
+- name: a manifest that is applied again gets back what the Pod has, also on a node and in another pool
+  raw: true
+  oldObject:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web, namespace: ml}
+    spec:
+      nodeName: node-1
+      nodeSelector: {node-pool: cpu}
+      tolerations: [{key: spot, operator: Exists}, {key: node-pool, operator: Equal, value: cpu, effect: NoSchedule}]
+      containers: [{name: app, image: "app:1"}]
+  object:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web, namespace: ml}
+    spec: {nodeName: node-1, tolerations: [{key: spot, operator: Exists}], containers: [{name: app, image: "app:1"}]}
+  expect:
+    allowed: true
+    patched:
+      spec:
+        nodeSelector: {node-pool: cpu}
+        tolerations: [{key: spot, operator: Exists}, {key: node-pool, operator: Equal, value: cpu, effect: NoSchedule}]
+
+- name: an update of a Pod from before the policy
+  oldObject:
+    apiVersion: v1
+    kind: Pod
+    status: {}
+    metadata: {name: web, namespace: ml}
+    spec: {containers: [{name: app, image: "app:1", resources: {}}]}
+  object:
+    apiVersion: v1
+    kind: Pod
+    status: {}
+    metadata: {name: web, namespace: ml, labels: {tier: web}}
+    spec: {containers: [{name: app, image: "app:1", resources: {}}]}
+  expect: {allowed: true, unchanged: true}

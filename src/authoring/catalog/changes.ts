@@ -136,6 +136,10 @@ const CHANGES: Readonly<Record<string, Readonly<Record<string, PolicyChange>>>> 
   '0.12.0': {
     'image-mirror': { changed: 'a mirror may be written with `https://` or a final slash' },
   },
+  '0.13.0': {
+    'image-mirror': { changed: 'a Pod with an image volume can be applied a second time' },
+    'namespace-scheduling': { changed: 'it also matches updates, so that a Pod can be applied a second time' },
+  },
 };
 
 /** All changes of a policy, the oldest first. With `release`, only those that its copies have. */

@@ -13,6 +13,7 @@ import { onPath } from '../../support/missing.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { freePort } from '../harness/cluster.ts';
 import { openProject } from '../harness/project.ts';
+import { APPLY_MODES } from './applied-pods.ts';
 
 const cosign = onPath('docker-registry') && (await openCosign());
 afterAll(() => cosign?.close());
@@ -76,6 +77,11 @@ it.skipIf(!cosign)('only signed images run, though the webhooks fail open', asyn
   await trust(await readFile(join(cosign.home, 'cosign.pub'), 'utf8'));
   expect(await run('postern sync')).toContain('would admit unsigned images in prod');
   expect(await create('signed', ['bundle', 'legacy'])).toBe(`${bundle} ${legacy}`);
+  for (const [mode, flags] of Object.entries(APPLY_MODES)) {
+    await write('again.json', JSON.stringify({ ...podOf([`${host}/shop/api:bundle`]), metadata: { name: mode } }));
+    const apply = `kubectl --context prod apply ${flags.join(' ')} -f again.json -o jsonpath='{.spec.containers[*].image}'`;
+    expect([await run(apply), await run(apply)]).toEqual([bundle, bundle]);
+  }
   const denial = `image ${unsigned} is not verified by attestor image-signatures: it has no signature`;
   expect(await create('mixed', ['bundle', 'unsigned'], 1)).toContain(denial);
   expect(await run(`kubectl --context prod debug signed --image ${host}/shop/api:unsigned`, 1)).toContain(denial);
