@@ -81,6 +81,26 @@ tests:
       volumes: [{name: tools, image: {reference: tools}}]
   expect: {patched: {spec: {volumes: [{image: {reference: m.example/hub/library/tools}}, {}]}}}
 
+- name: an image volume that is applied again gets its stored name back, and one from before the policy stays
+  params:
+  - {apiVersion: v1, kind: ConfigMap, metadata: {name: image-mirror, namespace: kube-system}, data: {docker.io: m.example/hub}}
+  raw: true
+  oldObject:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web}
+    spec:
+      containers: [{name: app, image: "app:1"}]
+      volumes: [{name: data, image: {reference: data}}, {name: tools, image: {reference: m.example/hub/library/tools}}]
+  object:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web}
+    spec:
+      containers: [{name: app, image: "app:1"}]
+      volumes: [{name: data, image: {reference: data}}, {name: tools, image: {reference: tools}}]
+  expect: {patched: {spec: {volumes: [{image: {reference: data}}, {image: {reference: m.example/hub/library/tools}}]}}}
+
 - name: an update mirrors only the new image
   params:
   - {apiVersion: v1, kind: ConfigMap, metadata: {name: image-mirror, namespace: kube-system}, data: {docker.io: m.example/hub}}

@@ -148,3 +148,68 @@ tests:
     metadata: {name: web, namespace: ml, labels: {tier: web}}
     spec: {containers: [{name: app, image: "app:1", resources: {}}]}
   expect: {allowed: true, unchanged: true}
+
+- name: a client-side apply keeps the selector, and tolerations for other taints do not count
+  raw: true
+  oldObject:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web, namespace: ml}
+    spec:
+      nodeSelector: {node-pool: gpu}
+      tolerations:
+      - {key: node-pool, operator: Exists, effect: NoExecute}
+      - {key: node-pool, operator: Equal, value: cpu, effect: NoSchedule}
+      - {key: node-pool, operator: Equal, value: gpu, effect: NoSchedule}
+      containers: [{name: app, image: "app:1"}]
+  object:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web, namespace: ml}
+    spec:
+      nodeSelector: {node-pool: gpu}
+      tolerations:
+      - {key: node-pool, operator: Exists, effect: NoExecute}
+      - {key: node-pool, operator: Equal, value: cpu, effect: NoSchedule}
+      containers: [{name: app, image: "app:1"}]
+  expect:
+    allowed: true
+    patched:
+      spec:
+        tolerations: [{effect: NoExecute}, {value: cpu}, {key: node-pool, operator: Equal, value: gpu, effect: NoSchedule}]
+
+- name: an update gets no toleration that the Pod lacks
+  oldObject: &own-pool
+    apiVersion: v1
+    kind: Pod
+    status: {}
+    metadata: {name: web, namespace: ml}
+    spec:
+      nodeSelector: {node-pool: gpu}
+      tolerations: [{key: node-pool, operator: Equal, value: gpu, effect: NoExecute}]
+      containers: [{name: app, image: "app:1", resources: {}}]
+  object: *own-pool
+  expect: {allowed: true, unchanged: true}
+
+- name: an update of a Pod that has only the selector
+  oldObject: &only-selector
+    apiVersion: v1
+    kind: Pod
+    status: {}
+    metadata: {name: web, namespace: ml}
+    spec: {nodeSelector: {node-pool: gpu}, containers: [{name: app, image: "app:1", resources: {}}]}
+  object: *only-selector
+  expect: {allowed: true, unchanged: true}
+
+- name: an update that drops nothing
+  oldObject: &whole
+    apiVersion: v1
+    kind: Pod
+    status: {}
+    metadata: {name: web, namespace: ml}
+    spec:
+      nodeSelector: {node-pool: gpu}
+      tolerations: [{key: node-pool, operator: Equal, value: gpu, effect: NoSchedule}]
+      containers: [{name: app, image: "app:1", resources: {}}]
+  object: *whole
+  expect: {allowed: true, unchanged: true}

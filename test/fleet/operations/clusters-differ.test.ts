@@ -167,16 +167,17 @@ it.each([
     const world = await createWorld({ prod: { facts } });
     world.cluster('prod').put(object('ConfigMap', 'names'));
     const lines = async () => reminders(await fleetStatus(world.fleet(), true), world.project, world.now());
+    const ofSender = facts === 'snapshot' ? [expect.stringContaining('postern facts watch')] : [];
     const message = `the binding listed does nothing, because its param is missing: the cluster has no ConfigMap ${words}`;
 
     await world.sync([reading(paramRef)]);
-    expect(await lines()).toEqual([`prod: ${message}`]);
+    expect(await lines()).toEqual([`prod: ${message}`, ...ofSender]);
     expect((await diagnose(world.fleet(), 'prod')).clusters[0].findings).toContainEqual(
       expect.objectContaining({ message }),
     );
 
     await world.sync([reading({ name: 'names', namespace: 'default' })]);
-    expect(await lines()).toEqual([]);
+    expect(await lines()).toEqual(ofSender);
   },
 );
 
