@@ -125,6 +125,7 @@ describe.skipIf(!browserPath)('the site', () => {
       ['self-signed', 'Certificates'],
       ['alarms', 'Monitoring'],
       ['new policy', 'Write policies'],
+      ['rotate key', 'Rotate the'],
       ['signing key lost', 'The signing key is lost'],
     ]) {
       await page.getByRole('searchbox').fill(words);
