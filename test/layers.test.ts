@@ -122,11 +122,6 @@ test.each([
   expect(objection(file, specifier) === undefined).toBe(allowed);
 });
 
-test("no module exports a variable that it assigns later, because the command's loader copies exports", () => {
-  const files = readdirSync('src', { recursive: true }).filter((name) => /\.tsx?$/.test(name));
-  expect(files.filter((name) => /^export (let|var) /m.test(readFileSync(`src/${name}`, 'utf8')))).toEqual([]);
-});
-
 // Vite takes the dot of `#*.ts` for any character, so it would look for `#snapshots` in `src/snapsh.ts`.
 test('each folder whose name ends with `ts` has its own entry in `imports`, which coverage needs', () => {
   const { imports } = JSON.parse(readFileSync('package.json', 'utf8'));

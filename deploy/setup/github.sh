@@ -107,6 +107,13 @@ check_environment() {
 # A key that CI has stays: the one on this machine can be older.
 check_signing_key() {
   local public
+  # With a key in a service, the private key on this machine is for emergencies, and must not reach CI.
+  if [[ $(setting signingKey) == *://* ]] || grep -q '^[^#]*ed25519-sha256:' postern.yaml; then
+    has_signing_key=true
+    ! has_line POSTERN_SIGNING_KEY "$secrets" ||
+      echo "warning: the secret POSTERN_SIGNING_KEY of $ENVIRONMENT signs in place of the key in a service" >&2
+    return 0
+  fi
   has_signing_key=$(variable "${VARIABLES}SIGNING_KEY_SECRET")
   if has_line POSTERN_SIGNING_KEY "$secrets"; then has_signing_key=true; fi
   [[ -z $has_signing_key ]] || return 0

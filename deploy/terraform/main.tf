@@ -27,6 +27,7 @@ locals {
     Branch         = var.default_branch
     Environment    = local.id
     FunctionStack  = local.stack
+    SigningKeyArn  = var.signing_key_arn
     ViolationDays  = var.violation_days
     OldVersionDays = var.old_version_days
   }))

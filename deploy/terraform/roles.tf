@@ -33,7 +33,13 @@ resource "aws_iam_role" "this" {
 resource "aws_iam_policy" "this" {
   for_each = toset(flatten(values(local.roles)[*].policies))
   name     = "${local.stack}-${local.region}-${each.key}"
-  policy   = jsonencode(local.policies.rights[each.key])
+  # The right to sign is no policy of its own, so that a plan works while the key's ARN is not known yet.
+  policy = jsonencode(merge(local.policies.rights[each.key], {
+    Statement = concat(
+      local.policies.rights[each.key].Statement,
+      [for statement in local.policies.signing : statement if each.key == "sync" && var.signing_key_arn != ""],
+    )
+  }))
 }
 
 resource "aws_iam_role_policy_attachment" "this" {

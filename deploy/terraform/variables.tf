@@ -63,6 +63,17 @@ variable "kms_key_arn" {
   default     = null
 }
 
+variable "signing_key_arn" {
+  description = "The ARN of a signing key in KMS, if the project has one. Only the role that writes may use it."
+  type        = string
+  default     = ""
+  nullable    = false
+  validation {
+    condition     = can(regex("^(arn:[\\w-]+:kms:[\\w-]+:\\d{12}:key/[\\w-]+)?$", var.signing_key_arn))
+    error_message = "Give the ARN of the key itself. IAM does not accept that of an alias."
+  }
+}
+
 variable "violation_days" {
   description = "How long the bucket keeps violations."
   type        = number

@@ -26,7 +26,7 @@ export async function terraformPolicies(): Promise<string> {
   const [bucket, github, serverless] = await Promise.all(
     paths.map(async (path) => parse(await readFile(path, 'utf8'), asInterpolation)),
   );
-  const { Reading, ReadRole, WriteRole } = github.Resources;
+  const { Reading, ReadRole, WriteRole, Signing } = github.Resources;
   const inline: readonly { PolicyName: string; PolicyDocument: object }[] = WriteRole.Properties.Policies;
   const policies = {
     trust: {
@@ -40,6 +40,7 @@ export async function terraformPolicies(): Promise<string> {
       reading: Reading.Properties.PolicyDocument,
       ...Object.fromEntries(inline.map((one) => [one.PolicyName, one.PolicyDocument])),
     },
+    signing: Signing.Properties.PolicyDocument.Statement,
     only_tls: bucket.Resources.OnlyTls.Properties.PolicyDocument,
     lifecycle: bucket.Resources.Store.Properties.LifecycleConfiguration.Rules,
   };

@@ -1,7 +1,8 @@
 /** The environment of kubectl and helm. Their login plugins inherit it, and `aws eks get-token` prefers its access key to every profile. */
 import type { ClientIo } from './io.ts';
 
-const OWN_SECRETS = /^POSTERN_(?:STORE_\w+|SIGNING_KEY|UNSEALING_KEY|STATUS_TOKEN|REGISTRY_AUTH|NOTIFY_URL)$/;
+const OWN_SECRETS =
+  /^POSTERN_(?:STORE_\w+|SIGNING_KEY|SIGNING_COMMAND|UNSEALING_KEY|STATUS_TOKEN|REGISTRY_AUTH|NOTIFY_URL)$/;
 const AWS_KEY = /^AWS_(?:ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN)$/;
 /** The access key ID of R2 is the ID of an API token. */
 const R2_KEY_ID = /^[0-9a-f]{32}$/;

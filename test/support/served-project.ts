@@ -11,7 +11,7 @@ import { sendRequest } from '#runtime/serve/node';
 import { object, policy, requestOf } from './fixtures/manifests.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
-async function freePort() {
+export async function freePort() {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address();
@@ -19,13 +19,18 @@ async function freePort() {
   return port;
 }
 
-/** Its policy denies the ConfigMap `debug`. `variables` are added to the environment of each command. */
-export async function servedProject(variables = {}) {
+/** Its policy denies the ConfigMap `debug`. `variables` are added to the environment of each command, and `folders` to its PATH. */
+export async function servedProject(variables = {}, folders = []) {
   const home = temporaryFolder('served-project');
   const folder = join(home, 'fleet');
   await mkdir(folder);
   await symlink(resolve('dist/postern.mjs'), join(home, 'postern'));
-  const env = { HOME: home, PATH: `${home}:${process.env['PATH']}`, POSTERN_THREADS: '1', ...variables };
+  const env = {
+    HOME: home,
+    PATH: [home, ...folders, process.env['PATH']].join(':'),
+    POSTERN_THREADS: '1',
+    ...variables,
+  };
   const read = (path) => readFileSync(join(folder, path), 'utf8');
   let server: ReturnType<typeof spawn> | undefined;
 

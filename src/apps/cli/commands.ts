@@ -64,6 +64,10 @@ export const TASKS: Readonly<Record<string, Commands>> = {
       summary: 'give a channel the bundle of another one, or its own candidate',
       load: async () => (await import('./fleet/promote.ts')).promote,
     },
+    keys: {
+      summary: 'list the trusted signing keys, or change them: add, resign, remove',
+      load: async () => (await import('./keys/keys.ts')).keys,
+    },
   },
   'see what holds': {
     status: {
@@ -143,10 +147,6 @@ export const HIDDEN: Readonly<Record<string, Commands>> = {
     webhooks: {
       summary: 'explain which webhooks the API server calls for a request',
       load: async () => (await import('./connect/explain.ts')).webhooks,
-    },
-    keys: {
-      summary: 'list the trusted signing keys, or change them: add, resign, remove',
-      load: async () => (await import('./keys/keys.ts')).keys,
     },
     reserve: {
       summary: 'give a function the present policies, for a start while the store fails',

@@ -17,13 +17,15 @@ import {
   checkoutOf,
   findSigner,
   hasPresentSignature,
+  isKeyAddress,
   openProjectStore,
   type Project,
   readCheckoutOrigin,
   readStatusToken,
+  remoteKeyOf,
   trustOf,
 } from '#fleet/project';
-import type { BundleStore, Signer } from '#runtime/bundle';
+import { type BundleStore, type Signer, StoreError } from '#runtime/bundle';
 import { isBrokenConnection, RETRIES, retryForStatus, withRetries } from '#runtime/retry';
 import { type Reply, type RequestOptions, sendRequest } from '#runtime/serve/node';
 import { type Archive, createArchive } from './bundles/archive.ts';
@@ -41,6 +43,8 @@ export interface Fleet {
   readonly archive: Archive;
   /** Absent on a machine without the signing key. */
   readonly signer: Signer | undefined;
+  /** Why the key's service does not sign for this machine. Only a write fails for that. */
+  readonly signerFault?: Error | undefined;
   /** The bearer token for the function's `/status`. Empty on a machine without it. */
   readonly statusToken: string;
   /** The user asserts that the deployed function has this version. Used only where the function cannot be asked. */
@@ -148,7 +152,7 @@ export async function openFleet(
   { isDeployed = false, anyKey = false, store: given }: FleetOptions = {},
 ): Promise<Fleet> {
   const store = given ?? (await openProjectStore(project, io, anyKey));
-  const signer = project.publicKeys.length === 0 ? undefined : await findSigner(project, io, anyKey);
+  const { signer, signerFault } = await openSigner(project, io, anyKey);
   const trust = once(() => trustOf(project));
   const toolIo = once((): Io => ({ ...io, env: toolEnvironment(io.env, project.store) }));
   const contexts = once(() => contextNames(toolIo()));
@@ -158,6 +162,7 @@ export async function openFleet(
     store,
     archive: createArchive(store),
     signer,
+    signerFault,
     statusToken: await readStatusToken(project, io),
     isDeployed,
     cluster: (context) => kubectlClient(toolIo(), context),
@@ -185,6 +190,27 @@ export async function openFleet(
   };
 }
 
+/** Finds the signer. If its service fails, the command goes on like one without the key. Throws `InputError`. */
+async function openSigner(project: Project, io: Io, anyKey: boolean): Promise<Pick<Fleet, 'signer' | 'signerFault'>> {
+  const remote = remoteKeyOf(project.signingKey, io.env);
+  // An unsigned folder needs no key, unless postern.yaml names one in a service.
+  if (project.publicKeys.length === 0 && !isKeyAddress(project.signingKey)) return { signer: undefined };
+
+  // A secret that was left in a workflow would otherwise go on signing in silence.
+  const replaced = remoteKeyOf(project.signingKey, { ...io.env, POSTERN_SIGNING_KEY: '' });
+  if (replaced && !remote && !anyKey)
+    io.err(
+      `warning: POSTERN_SIGNING_KEY signs in place of ${'address' in replaced ? replaced.address : 'POSTERN_SIGNING_COMMAND'}\n`,
+    );
+
+  try {
+    return { signer: await findSigner(project, io, anyKey) };
+  } catch (error) {
+    if (!remote || !(error instanceof InputError || error instanceof StoreError)) throw error;
+    return { signer: undefined, signerFault: error };
+  }
+}
+
 /** The address of the function. Throws `InputError`. */
 export function urlOf({ url }: Pick<Project, 'url'>): string {
   if (url === undefined)
@@ -196,9 +222,10 @@ export function urlOf({ url }: Pick<Project, 'url'>): string {
 
 /**
  * Throws `InputError` if the project needs a signing key and this machine lacks it. Call it before the first change, so
- * that an operation does not stop halfway.
+ * that an operation does not stop halfway. If the key's service has failed, it throws that error.
  */
-export function requireSigner({ signer, project }: Fleet): void {
+export function requireSigner({ signer, signerFault, project }: Fleet): void {
+  if (signerFault) throw signerFault;
   if (signer || project.publicKeys.length === 0) return;
 
   // A project that a flag has made up, as for `compile --publish`, reads no file.

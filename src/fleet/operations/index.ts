@@ -58,6 +58,7 @@ export { manifestText } from './objects/manifest-text.ts';
 export { namespaceObjectsFor } from './objects/objects.ts';
 export { type Suspension, suspendCluster, suspendClusters } from './objects/suspend.ts';
 export { tokenSecretIn } from './objects/token-secret.ts';
+export { refuseOlderReaders } from './publish/digest-keys.ts';
 export { throughGate } from './publish/gate.ts';
 export type { Intent } from './publish/intent.ts';
 export { makeMove } from './publish/make-move.ts';

@@ -1,11 +1,12 @@
 export { refuseBroken } from './broken.ts';
 export { type Checkout, COMMIT, type Commit, checkoutOf } from './checkout.ts';
 export { withDefaultSettings } from './cluster-files.ts';
-export { type ClusterCredential, generationIn, tokenVariable } from './credentials.ts';
+export { type ClusterCredential, generationIn, publicKeyOf, tokenVariable } from './credentials.ts';
 export { declareClusters, declareFields, declareLabel, declareTimeout, declareUrl } from './declare.ts';
 export { callFromHere } from './function-url.ts';
 export { defaultBranchOf, remoteOf, repositoryOf } from './git.ts';
 export { ignoredFiles, isAddable } from './ignored.ts';
+export type { KeyService } from './key-service.ts';
 export { type ManifestSource, manifestSourceOf } from './manifest-source.ts';
 export {
   type ClusterMode,
@@ -38,6 +39,7 @@ export {
   trustOf,
 } from './project.ts';
 export { IMAGE_FILE, NO_IMAGE, releasedImage } from './released-image.ts';
+export { identifyKey, isKeyAddress, openKeyService, remoteKeyOf } from './remote-signer.ts';
 export { isFleetDocument, isLeaked, KEY_CHANGE_GUIDE } from './removed-keys.ts';
 export { CONNECTION_FIELDS, DECLARED_CLUSTER, type DeclaredCluster, SERVICE } from './schema.ts';
 export { projectOfStore } from './store-project.ts';

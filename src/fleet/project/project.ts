@@ -14,6 +14,7 @@ import { type BrokenClusters, type Emergency, usableSettings } from './broken.ts
 import { withClusterFiles, withDefaultSettings } from './cluster-files.ts';
 import { describeFault } from './describe-fault.ts';
 import { releasedImage } from './released-image.ts';
+import { isKeyAddress, openRemoteSigner, remoteKeyOf } from './remote-signer.ts';
 import { KEY_CHANGE_GUIDE, withRemovedKeys } from './removed-keys.ts';
 import { PROJECT_SCHEMA } from './schema.ts';
 
@@ -77,7 +78,7 @@ export async function loadProject(given: string | undefined, emergency?: Emergen
     policies: (policies.length === 0 ? ['policies'] : policies).map((item) => relative('.', resolve(folder, item))),
     ...(url === undefined ? {} : { url: url.replace(/\/+$/, '') }),
     ...(certificate === undefined ? {} : { certificate: resolve(folder, certificate) }),
-    signingKey: resolve(folder, signingKey),
+    signingKey: isKeyAddress(signingKey) ? signingKey : resolve(folder, signingKey),
     ...(out && { out: relative('.', resolve(folder, out)) || '.' }),
     ...(clusterFolder && { clusterFolder }),
     clusters: all,
@@ -151,7 +152,9 @@ export async function openProjectStore(project: Project, io: Io, anyKey = false)
       throw new InputError(`${PROJECT_FILE} has no \`publicKeys\`; a bucket must be signed`);
     return store;
   }
-  const signer = await findSigner(project, io, anyKey);
+  // A command that only reads must not need the key's service.
+  const find = (): Promise<Signer | undefined> => findSigner(project, io, anyKey);
+  const signer = remoteKeyOf(project.signingKey, io.env) ? find : await find();
   const signed = signedStore(store, { trusted: project.publicKeys, ...(signer ? { signer } : {}) });
   return withRemovedKeys(signed, project.leakedKeys);
 }
@@ -175,12 +178,18 @@ export async function hasPresentSignature(
   );
 }
 
-/** The signing key, if this machine has it. Throws `InputError` for one that cannot be used. */
+/**
+ * The signing key, if this machine has it. Throws `InputError` for one that cannot be used, and `StoreError` if its
+ * service does not answer.
+ */
 export async function findSigner(
   { signingKey, publicKeys }: Project,
   io: Io,
   anyKey: boolean,
 ): Promise<Signer | undefined> {
+  const remote = remoteKeyOf(signingKey, io.env);
+  if (remote) return openRemoteSigner(remote, publicKeys, io.env);
+
   const pem = io.env['POSTERN_SIGNING_KEY'] || (await readFile(signingKey, 'utf8').catch(() => ''));
   if (pem === '') return undefined;
   const signer = await readSigningKey(pem).catch(() => {

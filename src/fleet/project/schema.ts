@@ -237,7 +237,7 @@ export const DECLARED_CLUSTER = v.strictObject({
 });
 export type DeclaredCluster = Read<typeof DECLARED_CLUSTER>;
 
-const PUBLIC_KEY = v.pipe(v.string(), v.regex(/^ed25519:[\w-]{43}$/, 'a key like `ed25519:…`'));
+const PUBLIC_KEY = v.pipe(v.string(), v.regex(/^ed25519(?:-sha256)?:[\w-]{43}$/, 'a key like `ed25519:…`'));
 
 export const CLUSTER_DEFAULTS = v.omit(DECLARED_CLUSTER, ['context', 'credentials', 'uid', 'localCertificate']);
 
@@ -305,7 +305,10 @@ export const PROJECT_SCHEMA = v.strictObject({
     described('Commands treat what these keys have signed as missing, and write it anew.', v.array(PUBLIC_KEY)),
   ),
   sealingKey: v.exactOptional(described('Secrets for the function are encrypted with this key.', v.string())),
-  signingKey: v.optional(described('File of the private key that signs.', v.string()), '.postern/signing-key.pem'),
+  signingKey: v.optional(
+    described('File of the private key that signs, or an address like `awskms:///alias/postern`.', v.string()),
+    '.postern/signing-key.pem',
+  ),
   out: v.exactOptional(
     described(
       '`sync` writes manifests into this folder instead of applying them.',

@@ -8,7 +8,7 @@ import { stringsAt } from '#engine/values';
 /** Gets a list of keys, and returns the list that replaces it. */
 export type KeyListEdit = (keys: readonly string[]) => readonly string[];
 
-const KEY = String.raw`ed25519:[\w-]{43}`;
+const KEY = String.raw`ed25519(?:-sha256)?:[\w-]{43}`;
 
 /**
  * POSTERN_PUBLIC_KEYS with its keys, outside a comment. It fits `NAME = "…"` in TOML, `NAME: …` in YAML or JSON, and

@@ -65,6 +65,9 @@ export const FIRST_FORMAT = {
 
   /** A policy calls `images.newestAttestations`. */
   newestAttestations: 10,
+
+  /** A trusted key can be like `ed25519-sha256:…`. No document has this format. */
+  digestKeys: 11,
 } as const;
 
 export type Capability = keyof typeof FIRST_FORMAT;

@@ -10,7 +10,7 @@ export function toBytes(text: string): Uint8Array<ArrayBuffer> {
 }
 
 /** The newest format of the store. `FIRST_FORMAT` in `capabilities.ts` says what each format has added. */
-export const DOCUMENT_FORMAT = 10;
+export const DOCUMENT_FORMAT = 11;
 
 /** Parses a document `{"<kind>": <version>, …}` and returns its other fields. Throws `BundleError`. */
 export function parseDocument(bytes: Uint8Array, kind: string, version: number): JsonObject {

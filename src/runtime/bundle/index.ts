@@ -87,8 +87,11 @@ export {
 } from './signed-request.ts';
 export {
   createSigningKey,
+  digestKeyOf,
+  isDigestKey,
   isPublicKey,
   isSigned,
+  isSignedBy,
   readSigningKey,
   type Signer,
   signedStore,

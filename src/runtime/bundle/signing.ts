@@ -7,13 +7,14 @@
  * have no signature: a signed channel names their digest. Violations have none either: nothing is decided by them.
  */
 import { encodeBase64, isList, isObject, own, parseJson } from '#engine/values';
+import { digestOf } from './digest.ts';
 import { toBytes } from './document.ts';
 import { fromBase64, fromPem, toPem } from './encoding.ts';
 import { StoreError } from './errors.ts';
 import { isUnsigned } from './keys.ts';
 import type { BundleStore } from './store.ts';
 
-/** `ed25519:` and 32 bytes in base64url. */
+/** `ed25519:` and 32 bytes in base64url. A project's key in a service has `ed25519-sha256:` instead: see `isDigestKey`. */
 export type PublicKey = string;
 
 export interface Signer {
@@ -24,14 +25,15 @@ export interface Signer {
 export interface SignedStoreOptions {
   /** Documents need the signature of one of these keys. Two during a change of the key. */
   readonly trusted: readonly PublicKey[];
-  /** Signs what is written. Without it the store can only be read. */
-  readonly signer?: Signer;
+  /** Signs what is written. Without it the store can only be read. A function is called only for a write. */
+  readonly signer?: Signer | (() => Promise<Signer | undefined>);
 }
 
 const ED25519 = { name: 'Ed25519' };
 /** RFC 8032. */
 const SIGNATURE_BYTES = 64;
 const PUBLIC_KEY = /^ed25519:[A-Za-z0-9_-]{43}$/;
+const DIGEST_KEY = /^ed25519-sha256:[A-Za-z0-9_-]{43}$/;
 /** Room for the line of signatures in addition to the limit of the caller. */
 export const MAX_SIGNATURES_BYTES = 4_096;
 
@@ -39,16 +41,30 @@ export function isPublicKey(text: string): boolean {
   return PUBLIC_KEY.test(text);
 }
 
+/**
+ * Whether a key signs the digests of documents, and not the documents themselves. AWS KMS signs at most 4,096 bytes, so
+ * a key in a service is trusted in this form. A cluster's own key never has it.
+ */
+export function isDigestKey(text: string): boolean {
+  return DIGEST_KEY.test(text);
+}
+
+/** Returns the form of a key that signs digests. `key` is a public key of either form, or only its part in base64url. */
+export function digestKeyOf(key: string): PublicKey {
+  return `ed25519-sha256:${base64Of(key)}`;
+}
+
 /** A store whose documents are signed. Reading an object without a valid signature rejects with `StoreError` `untrusted`. */
-export function signedStore(store: BundleStore, { trusted, signer }: SignedStoreOptions): BundleStore {
+export function signedStore(store: BundleStore, { trusted, signer: given }: SignedStoreOptions): BundleStore {
   const sealed = async (key: string, bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array<ArrayBuffer>> => {
     if (isUnsigned(key)) return bytes;
+    const signer = typeof given === 'function' ? await given() : given;
     if (!signer)
       throw new StoreError(
         'denied',
         `put \`${key}\`: the signing key is missing. Who ran \`postern init\` has it in .postern/signing-key.pem; put it there, or into POSTERN_SIGNING_KEY`,
       );
-    const signature = encodeBase64(await signer.sign(signedBytes(key, bytes)));
+    const signature = encodeBase64(await signer.sign(await signedBytes(signer.publicKey, key, bytes)));
     return join(toBytes(`${JSON.stringify({ signatures: [{ key: signer.publicKey, signature }] })}\n`), bytes);
   };
   return {
@@ -79,7 +95,7 @@ export async function verifiedDocument(
   const document = bytes.slice(end + 1);
   for (const { publicKey, signature } of signaturesIn(bytes.subarray(0, Math.max(end, 0)))) {
     if (!trusted.includes(publicKey)) continue;
-    if (await isSignedBy(publicKey, signature, signedBytes(key, document))) return document;
+    if (await isSignedBy(publicKey, signature, await signedBytes(publicKey, key, document))) return document;
   }
   throw new StoreError('untrusted', `\`${key}\` has no signature of a trusted key`);
 }
@@ -89,7 +105,7 @@ export async function signersOf(key: string, bytes: Uint8Array<ArrayBuffer>): Pr
   const named = signaturesIn(bytes.subarray(0, Math.max(bytes.indexOf(0x0a), 0))).map(({ publicKey }) => publicKey);
 
   const signers: PublicKey[] = [];
-  for (const publicKey of new Set(named.filter(isPublicKey)))
+  for (const publicKey of new Set(named.filter((name) => isPublicKey(name) || isDigestKey(name))))
     if (await verifiedDocument(key, bytes, [publicKey]).catch(() => undefined)) signers.push(publicKey);
   return signers;
 }
@@ -125,8 +141,13 @@ function signaturesIn(line: Uint8Array): readonly { publicKey: PublicKey; signat
   }
 }
 
-function signedBytes(key: string, document: Uint8Array): Uint8Array<ArrayBuffer> {
-  return join(toBytes(`${key}\n`), document);
+/**
+ * Returns what a key signs for a document. The name of the trusted key selects the form, and the document never does.
+ * The text with the digest has no line break, so it cannot be taken for the other form.
+ */
+async function signedBytes(publicKey: PublicKey, key: string, document: Uint8Array): Promise<Uint8Array<ArrayBuffer>> {
+  const whole = join(toBytes(`${key}\n`), document);
+  return isDigestKey(publicKey) ? toBytes(`postern document: ${await digestOf(whole)}`) : whole;
 }
 
 function join(first: Uint8Array, second: Uint8Array): Uint8Array<ArrayBuffer> {
@@ -153,5 +174,9 @@ export async function readSigningKey(pem: string): Promise<Signer> {
 }
 
 function rawKey(publicKey: PublicKey): Uint8Array<ArrayBuffer> {
-  return fromBase64(publicKey.slice('ed25519:'.length).replaceAll('-', '+').replaceAll('_', '/'));
+  return fromBase64(base64Of(publicKey).replaceAll('-', '+').replaceAll('_', '/'));
+}
+
+function base64Of(publicKey: PublicKey): string {
+  return publicKey.slice(publicKey.indexOf(':') + 1);
 }

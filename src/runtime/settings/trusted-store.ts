@@ -1,5 +1,5 @@
 /** Which signatures a function demands of its store. */
-import { type BundleStore, isPublicKey, signedStore } from '#runtime/bundle';
+import { type BundleStore, isDigestKey, isPublicKey, signedStore } from '#runtime/bundle';
 import { readVariableText, SettingError } from './variables.ts';
 
 /** The public keys in `POSTERN_PUBLIC_KEYS`, separated by commas. Throws when one is not valid. */
@@ -8,7 +8,7 @@ export function readPublicKeys(variables: object): readonly string[] {
     .split(',')
     .map((key) => key.trim())
     .filter((key) => key !== '');
-  if (!keys.every(isPublicKey))
+  if (!keys.every((key) => isPublicKey(key) || isDigestKey(key)))
     throw new SettingError('POSTERN_PUBLIC_KEYS must hold keys like `ed25519:…`, separated by commas');
   return keys;
 }

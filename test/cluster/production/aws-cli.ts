@@ -39,6 +39,7 @@ export function awsCli(account, onStack = () => undefined) {
       if (account.lacksUrls) throw new Error('Unable to determine service/operation name to be authorized');
       return `${account.url}\n`;
     },
+    'kms describe-key': ({ flag }) => `arn:aws:kms:${flag('--region')}:123456789012:key/1`,
     'iam list-roles': (call) => account.roles.filter((one) => one === asked(call, 'RoleName')).map(roleArn)[0],
     'iam list-open-id-connect-providers': () => (account.hasProvider ? '/token.actions.githubusercontent.com' : ''),
     'iam create-open-id-connect-provider': () => {

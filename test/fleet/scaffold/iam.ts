@@ -12,13 +12,25 @@ export function resolved(value, parameters) {
   if (name === 'Fn::Sub') return given.replace(/\$\{(.+?)\}/g, (_, variable) => parameters[variable]);
   if (name === 'Fn::Join') return given[1].join(given[0]);
   if (name === 'Fn::Split') return given[1].split(given[0]);
+  if (name === 'Fn::Equals') return given[0] === given[1];
+  if (name === 'Fn::Not') return !given[0];
   return Object.fromEntries(fields);
 }
 
-function propertiesIn({ Parameters = {}, Resources }, name, given) {
+function parametersOf({ Parameters = {} }, given) {
   const defaults = Object.fromEntries(Object.entries(Parameters).map(([key, { Default }]) => [key, Default]));
-  const parameters = { 'AWS::AccountId': ACCOUNT, 'AWS::Partition': 'aws', ...defaults, ...given };
-  return resolved(Resources[name].Properties, parameters);
+  return { 'AWS::AccountId': ACCOUNT, 'AWS::Partition': 'aws', ...defaults, ...given };
+}
+
+function propertiesIn(template, name, given) {
+  return resolved(template.Resources[name].Properties, parametersOf(template, given));
+}
+
+/** Whether a resource is a managed policy whose condition, if it has one, holds. */
+function isPresentPolicy(template, name, given) {
+  const { Type, Condition } = template.Resources[name];
+  if (Type !== 'AWS::IAM::ManagedPolicy') return false;
+  return !Condition || resolved(template.Conditions[Condition], parametersOf(template, given));
 }
 
 /** The statements of a managed policy in a template. */
@@ -31,7 +43,11 @@ export function roleIn(template, name, given) {
   const { Resources } = template;
   const propertiesOf = (resource) => propertiesIn(template, resource, given);
   const { AssumeRolePolicyDocument, ManagedPolicyArns = [], Policies = [] } = propertiesOf(name);
-  const policies = [...Policies, ...ManagedPolicyArns.filter((one) => one in Resources).map(propertiesOf)];
+  const attached = Object.keys(Resources).filter(
+    (one) => isPresentPolicy(template, one, given) && propertiesOf(one).Roles?.includes(name),
+  );
+  const managed = [...ManagedPolicyArns.filter((one) => one in Resources), ...attached];
+  const policies = [...Policies, ...managed.map(propertiesOf)];
   return {
     trust: AssumeRolePolicyDocument.Statement,
     rights: policies.flatMap(({ PolicyDocument }) => PolicyDocument.Statement),

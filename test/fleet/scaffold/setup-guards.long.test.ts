@@ -65,6 +65,17 @@ it('a stack whose creation has failed is replaced', async () => {
   expect(account.stacks['postern-bucket-one']).toEqual({ Bucket: 'one', Prefix: '' });
 });
 
+it('for a key in KMS, the roles get its ARN, and GitHub gets no private key', async () => {
+  const world = await start();
+  await world.run('echo signingKey: awskms:///alias/postern >> production/postern.yaml');
+
+  expect(await world.setUp()).toMatchObject({ code: 0 });
+  expect(Object.keys(world.secrets.postern)).toEqual(['POSTERN_DEPLOY_KEY']);
+  expect(Object.values(world.account.stacks)).toContainEqual(
+    expect.objectContaining({ SigningKeyArn: 'arn:aws:kms:eu-west-1:123456789012:key/1' }),
+  );
+});
+
 it('by itself, github.sh sets up the repository and nothing in a cloud', async () => {
   const world = await start();
   const { account } = world.state();

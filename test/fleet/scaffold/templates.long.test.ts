@@ -220,9 +220,9 @@ it('in each cloud, the central server may write exactly what clusters send', asy
 });
 
 describe('the roles of the workflow', () => {
-  async function rolesThat(Repository, permits) {
+  async function rolesThat(Repository, permits, more = {}) {
     const template = parse(await read('aws/postern/aws/github.yaml'));
-    const parameters = { Bucket: 'bundles', Prefix: 'fleet/', Repository, 'AWS::Region': 'us-west-2' };
+    const parameters = { Bucket: 'bundles', Prefix: 'fleet/', Repository, 'AWS::Region': 'us-west-2', ...more };
     return ['Read', 'Write'].filter((name) => permits(roleIn(template, `${name}Role`, parameters)));
   }
 
@@ -251,6 +251,15 @@ describe('the roles of the workflow', () => {
     const secret = `arn:aws:secretsmanager:us-west-2:${ACCOUNT}:secret:postern/bundles/fleet/signing-key-a1B2c3`;
     const reads = ({ rights }) => allows(rights, 'secretsmanager:GetSecretValue', secret);
     expect(await rolesThat('org/fleet', reads)).toEqual(['Write']);
+  });
+
+  it('only the role that writes signs with a key in KMS, and only with the one that is given', async () => {
+    const SigningKeyArn = `arn:aws:kms:us-west-2:${ACCOUNT}:key/1`;
+    const signsWith = (key) => (role) => allows(role.rights, 'kms:Sign', key);
+
+    expect(await rolesThat('org/fleet', signsWith(SigningKeyArn), { SigningKeyArn })).toEqual(['Write']);
+    expect(await rolesThat('org/fleet', signsWith(`${SigningKeyArn}0`), { SigningKeyArn })).toEqual([]);
+    expect(await rolesThat('org/fleet', signsWith(SigningKeyArn))).toEqual([]);
   });
 
   it.each(Object.values(FOLDERS))('both read %s, and one writes it', async (folder) => {

@@ -1,10 +1,48 @@
 import { describe, expect, it } from 'vitest';
 import { toBytes } from '#runtime/bundle';
-import { createSigningKey, isPublicKey, isSigned, readSigningKey, signedStore } from '#runtime/bundle/signing.ts';
+import {
+  createSigningKey,
+  digestKeyOf,
+  isPublicKey,
+  isSigned,
+  readSigningKey,
+  signedStore,
+} from '#runtime/bundle/signing.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 
 const signer = async () => readSigningKey(await createSigningKey());
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
+
+describe('a key that signs digests', () => {
+  async function storedBy(nameOf) {
+    const [inner, { publicKey, sign }, sizes] = [memoryStore(), await signer(), []];
+    const measuring = (bytes) => sizes.push(bytes.length) && sign(bytes);
+    const writer = signedStore(inner, { trusted: [], signer: { publicKey: nameOf(publicKey), sign: measuring } });
+    await writer.putIfAbsent('a', new Uint8Array(10_000));
+    return { stored: (await inner.get('a')).bytes, publicKey, sizes };
+  }
+
+  async function read(bytes, trusted, key = 'a') {
+    const inner = memoryStore();
+    await inner.putIfAbsent(key, bytes);
+    return signedStore(inner, { trusted: [trusted] }).get(key);
+  }
+
+  it('signs a short text for a long document, and that covers its place', async () => {
+    const { stored, publicKey, sizes } = await storedBy(digestKeyOf);
+
+    expect(sizes).toEqual([89]);
+    expect((await read(stored, digestKeyOf(publicKey))).bytes).toHaveLength(10_000);
+    await expect(read(stored, digestKeyOf(publicKey), 'b')).rejects.toThrow('no signature of a trusted key');
+  });
+
+  it('is not verified in the other form, even if the document names that', async () => {
+    const { stored, publicKey } = await storedBy(digestKeyOf);
+    const renamed = toBytes(text(stored).replace('ed25519-sha256:', 'ed25519:'));
+
+    await expect(read(renamed, publicKey)).rejects.toThrow('no signature of a trusted key');
+  });
+});
 
 describe('a signed store', () => {
   it('gives back the document without its signatures', async () => {

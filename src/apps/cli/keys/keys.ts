@@ -9,8 +9,13 @@ import { listKeys } from './list.ts';
 import { removeKey } from './remove.ts';
 import { resign } from './resign.ts';
 
-/** The action to which each flag belongs. The list has no name. */
-const ACTION_OF_FLAG = { output: '', 'dry-run': 'resign', deployed: 'resign', leaked: 'remove' } as const;
+/** The actions that take each flag. The list has no name. */
+const ACTIONS_OF_FLAG: readonly (readonly ['output' | 'dry-run' | 'deployed' | 'leaked', readonly string[]])[] = [
+  ['output', ['']],
+  ['dry-run', ['resign']],
+  ['deployed', ['resign', 'add']],
+  ['leaked', ['remove']],
+];
 
 export const keys: Verb = defineVerb({
   name: 'keys',
@@ -18,18 +23,22 @@ export const keys: Verb = defineVerb({
   description: [
     'Lists each trusted signing key, who trusts it, and what still needs it. Exit code 1: no trusted key has signed some document.',
     'To change the signing key, `add` a key, deploy the function, `resign` with the new key, and `remove` the old one.',
-    '`add` makes a key, or takes an existing one. `add` and `remove` edit postern.yaml and the settings of the function.',
+    '`add` makes a key, or takes an existing one, also in AWS KMS or behind POSTERN_SIGNING_COMMAND.',
+    '`add` and `remove` edit postern.yaml and the settings of the function.',
     '`resign` signs again what other trusted keys have signed, and changes no content. docs/operate/keys.md has the steps.',
   ].join(' '),
   flags: {
     project: FLEET_FLAGS.project,
     output: { short: 'o', value: 'format', choices: ['text', 'json'], help: 'the format of the list' },
     'dry-run': { help: 'for `resign`: show what it would sign, and change nothing' },
-    deployed: { help: 'for `resign`: confirm that the function trusts the key, if this machine cannot ask it' },
+    deployed: {
+      help: 'if this machine cannot ask the function: confirm that it trusts the key (`resign`), or has this version (`add`)',
+    },
     leaked: { help: 'for `remove`: give up what the key has signed, so that the next sync writes it anew from Git' },
   },
   examples: [
     ['postern keys add', 'make a key, and trust it'],
+    ['postern keys add awskms:///alias/postern', 'trust a key in AWS KMS'],
     ['postern keys resign', 'with the new key, once the function is deployed'],
     ['postern keys remove ed25519:…', 'stop trusting the old key'],
   ],
@@ -40,9 +49,10 @@ export const keys: Verb = defineVerb({
       throw new InputError('write `keys`, `keys add [<key>]`, `keys resign` or `keys remove <key>`');
 
     // A `--dry-run` that was ignored would change files.
-    for (const [flag, owner] of Object.entries(ACTION_OF_FLAG))
-      if (args.given(flag as keyof typeof ACTION_OF_FLAG) && owner !== action)
-        throw new InputError(`--${flag} is only for \`${`postern keys ${owner}`.trim()}\``);
+    for (const [flag, actions] of ACTIONS_OF_FLAG) {
+      const commands = actions.map((name) => `\`${`postern keys ${name}`.trim()}\``).join(' and ');
+      if (args.given(flag) && !actions.includes(action)) throw new InputError(`--${flag} is only for ${commands}`);
+    }
 
     if (action === 'add') return addKey(args, key, io);
     if (action === 'resign') return resign(args, io);

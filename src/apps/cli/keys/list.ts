@@ -12,7 +12,10 @@ export async function listKeys(args: Arguments<'project' | 'output'>, io: Io): P
   const project = await readChosenProject(args);
   if (project.publicKeys.length === 0) throw new InputError('postern.yaml has no `publicKeys`, so nothing is signed');
 
-  const report = await readKeyReport(await openFleet(project, io, { anyKey: true }));
+  const fleet = await openFleet(project, io, { anyKey: true });
+  if (fleet.signerFault) io.err(`this machine cannot sign: ${fleet.signerFault.message}\n`);
+
+  const report = await readKeyReport(fleet);
   io.out(args.text('output') === 'json' ? `${JSON.stringify(report, null, 2)}\n` : reportText(report));
   return report.untrusted.some(({ isLeaked }) => !isLeaked) ? 1 : 0;
 }

@@ -5,7 +5,7 @@ import { InputError } from '#engine/diagnostics';
 import { needsText, openFleet, planKeyRemoval } from '#fleet/operations';
 import { KEY_CHANGE_GUIDE } from '#fleet/project';
 import { changeTrustedKeys } from '#fleet/scaffold';
-import { isPublicKey } from '#runtime/bundle';
+import { digestKeyOf, isDigestKey, isPublicKey } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
 import { readChosenProject } from '../project-flag.ts';
 import { changedFiles, deployStep, derivedLine, numberedSteps, uncheckedLines } from './steps.ts';
@@ -22,7 +22,7 @@ export async function removeKey(
   key: string | undefined,
   io: Io,
 ): Promise<ExitCode> {
-  if (key === undefined || !isPublicKey(key))
+  if (key === undefined || !(isPublicKey(key) || isDigestKey(key)))
     throw new InputError('give the public key to remove, like `ed25519:…`. `postern keys` lists them');
 
   const isLeaked = args.given('leaked');
@@ -41,7 +41,10 @@ export async function removeKey(
     return 0;
   }
 
-  const reserveStep = use.reserve ? ['make a new reserve with `postern reserve`'] : [];
+  const otherName = changed.publicKeys.find((trusted) => digestKeyOf(trusted) === digestKeyOf(key));
+  if (otherName) io.err(`warning: ${otherName} is the same key: remove it too, with --leaked\n`);
+
+  const reserveStep = use.reserve ? ['make a new reserve (docs/operate/function.md#a-start-without-the-store)'] : [];
   io.out(numberedSteps([...STEPS_AFTER_LEAK, ...reserveStep, deployStep(changed)]));
   io.out(`Keep this order, or new instances answer 503 until the sync (${KEY_CHANGE_GUIDE}#after-a-leak)\n`);
   return 0;

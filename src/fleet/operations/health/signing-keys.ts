@@ -10,15 +10,20 @@ const CHECK = 'signing key';
 
 /**
  * Returns one finding for each of the project's `publicKeys`, or none if it has only one. A finding is a warning if this
- * machine signs with another key. It reads no earlier revisions. Rejects with `StoreError`.
+ * machine signs with another key. It reads no earlier revisions. A further finding says why a key's service does not
+ * sign. Rejects with `StoreError`.
  */
 export async function signingKeyFindings(fleet: Fleet): Promise<readonly HealthFinding[]> {
-  const { project, signer } = fleet;
-  if (project.publicKeys.length < 2) return [];
+  const { project, signer, signerFault } = fleet;
+  // This is no warning, because a role that only reads is meant to be denied.
+  const ofSigner: readonly HealthFinding[] = signerFault
+    ? [{ check: CHECK, result: 'ok', message: `this machine cannot sign: ${signerFault.message}` }]
+    : [];
+  if (project.publicKeys.length < 2) return ofSigner;
 
   const uses = await keyUses(fleet, project.publicKeys, await readSignedDocuments(fleet, false));
 
-  return uses.map((use): HealthFinding => {
+  const ofKeys = uses.map((use): HealthFinding => {
     const needs = needsText(use);
     if (needs === '') {
       const message = `nothing needs ${use.key}, unless an earlier revision does: \`postern keys\` checks those too`;
@@ -29,4 +34,5 @@ export async function signingKeyFindings(fleet: Fleet): Promise<readonly HealthF
     if (!signer || signer.publicKey === use.key) return { check: CHECK, result: 'ok', message };
     return { check: CHECK, result: 'ok', message: `${message}. ${releaseAdvice(use)}`, warning: true };
   });
+  return [...ofSigner, ...ofKeys];
 }

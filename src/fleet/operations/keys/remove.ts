@@ -2,6 +2,7 @@
 
 import { InputError } from '#engine/diagnostics';
 import { KEY_CHANGE_GUIDE } from '#fleet/project';
+import { digestKeyOf } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
 import { type KeyReport, type KeyUse, needsText, readKeyReport } from './report.ts';
 
@@ -24,6 +25,10 @@ export async function planKeyRemoval(fleet: Fleet, key: string, isLeaked: boolea
   if (fleet.signer?.publicKey === key)
     throw refuse(`this machine still signs with ${key}. First make another trusted key the signing key`);
 
+  // A key that was imported into a service is trusted under two names, and has leaked under both.
+  if (isLeaked && fleet.signer && digestKeyOf(fleet.signer.publicKey) === digestKeyOf(key))
+    throw refuse(`the signing key ${fleet.signer.publicKey} is the same key. First sign with a new one`);
+
   const report = await readKeyReport(fleet, [key]);
   // INVARIANT: the report has each key that it was asked for
   const use = report.keys.find((listed) => listed.key === key) as KeyReport['keys'][number];
@@ -40,7 +45,7 @@ export async function planKeyRemoval(fleet: Fleet, key: string, isLeaked: boolea
 export function releaseAdvice({ documents, revisions, reserve }: KeyUse): string {
   const steps = [
     ...(documents.length + revisions.length > 0 ? ['run `postern keys resign` with the new key'] : []),
-    ...(reserve ? ['make a new reserve with `postern reserve`'] : []),
+    ...(reserve ? ['make a new reserve (docs/operate/function.md#a-start-without-the-store)'] : []),
   ];
   return `Before you remove that key, ${steps.join(', and then ')}`;
 }

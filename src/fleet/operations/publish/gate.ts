@@ -5,11 +5,12 @@
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
 import { KEY_CHANGE_GUIDE } from '#fleet/project';
-import { channelKey, readHeadId, StoreError, signersOf } from '#runtime/bundle';
+import { channelKey, FIRST_FORMAT, isDigestKey, readHeadId, StoreError, signersOf } from '#runtime/bundle';
 import { askFunction, type FunctionAnswer } from '../documents/deployed.ts';
 import { withLease } from '../documents/lease.ts';
 import { type Fleet, IN_PARALLEL, requireSigner } from '../fleet.ts';
 import { SETTLE_MS } from '../observe/probe.ts';
+import { olderPodsText, podsWithoutDigestKeys, refuseOlderPods } from './digest-keys.ts';
 import { guardStops, runGuard, type Way } from './guards.ts';
 
 export interface SignedWrite {
@@ -18,6 +19,8 @@ export interface SignedWrite {
   readonly command: string;
   /** The keys in the store of the documents that it may replace. */
   readonly replaces: readonly string[];
+  /** The clusters whose Pods it gives the project's `image`. */
+  readonly upgrades?: readonly string[];
   /** A dry run takes no lease, and needs no signing key. With one, it stops where the real run would. */
   readonly isDryRun?: boolean | undefined;
   /** Takes each warning. By default, they are printed at once. */
@@ -27,11 +30,13 @@ export interface SignedWrite {
 /** Runs `work`, which writes signed documents, between the guards of its way. Throws `InputError`. */
 export async function throughGate<Result>(
   fleet: Fleet,
-  { way, command, replaces, isDryRun, warn = (text) => fleet.notify(`warning: ${text}`) }: SignedWrite,
+  write: SignedWrite,
   work: (fleet: Fleet) => Promise<Result>,
 ): Promise<Result> {
+  const { way, command, replaces, isDryRun, warn = (text) => fleet.notify(`warning: ${text}`) } = write;
   if (!isDryRun) requireSigner(fleet);
   for (const warning of await checkKey(fleet, way, replaces)) warn(warning);
+  for (const warning of await checkPods(fleet, write)) warn(warning);
   if (isDryRun) return work(fleet);
 
   const result = await (guardStops('lease', way) ? withLease(fleet, command, work) : work(fleet));
@@ -56,15 +61,41 @@ export async function checkKey(
   const { signer } = fleet;
   if (!signer || !guardStops('trustedKey', way)) return [];
 
-  const hasSameKey = await pMap(replaces, (key) => fleet.hasPresentSignature(key), IN_PARALLEL);
-  if (hasSameKey.every(Boolean)) return [];
+  if (!(await replacesOtherKey(fleet, replaces))) return [];
 
   const answer = await ask();
   if (distrustsKey(fleet, answer) && !(await readsOtherStore(fleet)))
     throw new InputError(
-      `nothing was written, because ${distrustText(fleet)}. ${trustFix(fleet)}, and run this again (${KEY_CHANGE_GUIDE})`,
+      `nothing was written, because ${distrustText(fleet)}. ${trustFix(fleet, answer)}, and run this again (${KEY_CHANGE_GUIDE})`,
     );
   return answer.keys ? [] : [unconfirmedKeyText(fleet, answer)];
+}
+
+async function replacesOtherKey(fleet: Fleet, replaces: readonly string[]): Promise<boolean> {
+  return (await pMap(replaces, (key) => fleet.hasPresentSignature(key), IN_PARALLEL)).includes(false);
+}
+
+/**
+ * Throws `InputError` if a key in a service would replace documents that a reporting Pod can still verify, and that Pod
+ * is too old for such a key. A write that upgrades the Pod only gets a warning, and one that ends a cluster's access
+ * never waits. Nor do rollbacks and suspensions, which do not come here.
+ */
+async function checkPods(fleet: Fleet, { way, replaces, upgrades = [] }: SignedWrite): Promise<readonly string[]> {
+  const key = fleet.project.publicKeys.find(isDigestKey);
+  if (key === undefined || way === 'revoke') return [];
+
+  const losesReaders = isDigestKey(fleet.signer?.publicKey ?? '') && (await replacesOtherKey(fleet, replaces));
+  if (!losesReaders && upgrades.length === 0) return [];
+
+  const pods = await podsWithoutDigestKeys(fleet);
+  const notUpgraded = pods.filter(({ cluster }) => !upgrades.includes(cluster));
+  if (losesReaders) refuseOlderPods(notUpgraded, key);
+
+  const upgraded = pods.filter((pod) => !notUpgraded.includes(pod));
+  if (upgraded.length === 0) return [];
+  return [
+    `${olderPodsText(upgraded, key)}. Make sure that ${fleet.project.image} is of this version, and that the clusters apply this sync soon`,
+  ];
 }
 
 /**
@@ -126,7 +157,7 @@ export async function checkAfterWrite(
 
   if (distrustsKey(fleet, answer))
     return {
-      unseen: `${distrustText(fleet)}, so each new instance answers 503. ${trustFix(fleet)}`,
+      unseen: `${distrustText(fleet)}, so each new instance answers 503. ${trustFix(fleet, answer)}`,
       guard: 'trustedKey',
     };
 
@@ -163,7 +194,10 @@ async function readsOtherStore(fleet: Fleet, given?: FunctionAnswer): Promise<bo
   }
 }
 
-function trustFix({ project, signer }: Fleet): string {
+function trustFix({ project, signer }: Fleet, answer: FunctionAnswer): string {
+  if (isTooOldFor(signer?.publicKey ?? '', answer))
+    return 'It is too old for a key in a service, and would not start with that key in its settings. Run `postern init --upgrade .`, add the key to POSTERN_PUBLIC_KEYS, deploy the newer function';
+
   // Only `facts` signs with a key that the project lacks. A sender's former key must not get the right to sign policies.
   const isProjectKey = project.publicKeys.some((key) => key === signer?.publicKey);
   return isProjectKey
@@ -171,8 +205,13 @@ function trustFix({ project, signer }: Fleet): string {
     : "Use the project's signing key, or the present key of the cluster's sender";
 }
 
-function distrustsKey({ signer }: Fleet, { keys }: FunctionAnswer): boolean {
-  return signer !== undefined && keys !== undefined && !keys.includes(signer.publicKey);
+function distrustsKey({ signer }: Fleet, answer: FunctionAnswer): boolean {
+  if (!signer) return false;
+  return isTooOldFor(signer.publicKey, answer) || answer.keys?.includes(signer.publicKey) === false;
+}
+
+function isTooOldFor(key: string, { format }: FunctionAnswer): boolean {
+  return isDigestKey(key) && format !== undefined && format < FIRST_FORMAT.digestKeys;
 }
 
 function unconfirmedKeyText({ signer }: Fleet, { failure = 'it is too old to tell' }: FunctionAnswer): string {

@@ -60,7 +60,10 @@ const LACKS_RIGHTS = `this account lacks rights that the sync needs, so nothing 
 export function syncFleet(fleet: Fleet, { out, ...request }: SyncRequest): Promise<SyncResult> {
   const job = { ...request, delivery: deliveryTo(out) };
   const write = { way: syncWayOf(job), command: 'sync', replaces: syncedDocuments(fleet), isDryRun: job.isDryRun };
-  return throughGate(fleet, write, (leasedFleet) => sync(leasedFleet, job));
+  // Without an image, a sync deploys no Pod. One for some clusters can still sign the channel of the others.
+  const upgradesAll = fleet.project.image !== undefined && !job.selector && !job.only;
+  const upgrades = upgradesAll ? Object.keys(fleet.project.clusters) : [];
+  return throughGate(fleet, { ...write, upgrades }, (leasedFleet) => sync(leasedFleet, job));
 }
 
 /** Returns the keys in the store of the documents that a sync may replace: the declared clusters and their channels. */

@@ -159,7 +159,7 @@ describe('remove', () => {
     await expect(planKeyRemoval(fleet(), old, false)).rejects.toThrow(/1 revision, the reserve of.*keys resign/);
 
     await resignStore(fleet());
-    await expect(planKeyRemoval(fleet(), old, false)).rejects.toThrow(/needed for the reserve of.*postern reserve/);
+    await expect(planKeyRemoval(fleet(), old, false)).rejects.toThrow(/needed for the reserve of.*make a new reserve/);
 
     await makeReserve();
     expect((await planKeyRemoval(fleet(), old, false)).report.derived).toEqual(['prod']);

@@ -76,12 +76,12 @@ it.each([
     says: { facts: `${REFUSAL}; down` },
   },
   { name: 'it does not ask for the format', hasAttestors: true, says: {} },
-  { name: 'it asks for the format', text: review({ name: PROBE_FORMAT }), says: { format: 10 } },
+  { name: 'it asks for the format', text: review({ name: PROBE_FORMAT }), says: { format: 11 } },
   {
     name: 'it asks, and there are attestors',
     text: review({ name: PROBE_FORMAT }),
     hasAttestors: true,
-    says: { format: 10, attestors: true },
+    says: { format: 11, attestors: true },
   },
 ])('a probe is admitted with its report, if $name', async ({ name: _, says, ...task }) => {
   expect(await reportOf(task)).toEqual({ ...REPORT, ...says });
