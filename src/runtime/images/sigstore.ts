@@ -28,8 +28,15 @@ export interface Signed {
 
 /** Fulcio: fulcio/docs/oid-info.md. */
 const SOURCE_REPOSITORY = '1.3.6.1.4.1.57264.1.12';
-/** The library takes SHA-256 for every curve, as cosign 2 does. cosign 3 takes these. */
-const HASHES: Readonly<Record<string, string>> = { secp384r1: 'sha384', secp521r1: 'sha512' };
+/**
+ * The hashes to try besides the library's SHA-256, by the key's curve or type. cosign 3 takes these for the curves. An
+ * RSA key in a KMS can sign with either, which cosign verifies with `--signature-digest-algorithm`.
+ */
+const HASHES: Readonly<Record<string, readonly string[]>> = {
+  secp384r1: ['sha384'],
+  secp521r1: ['sha512'],
+  rsa: ['sha384', 'sha512'],
+};
 
 const materials = new WeakMap<object, TrustMaterial>();
 
@@ -45,8 +52,8 @@ export function verifyBundle(json: unknown, artifact: Uint8Array | undefined, tr
   const { signature } = entity;
   const byLibrary = signature.verifySignature.bind(signature);
   signature.verifySignature = (key) => {
-    const hash = HASHES[key.asymmetricKeyDetails?.namedCurve ?? ''];
-    return (hash !== undefined && crypto.verify(message, key, signature.signature, hash)) || byLibrary(key);
+    const hashes = HASHES[key.asymmetricKeyDetails?.namedCurve ?? key.asymmetricKeyType ?? ''] ?? [];
+    return hashes.some((hash) => crypto.verify(message, key, signature.signature, hash)) || byLibrary(key);
   };
   const material = materials.get(trust.trustedRoot) ?? toTrustMaterial(TrustedRoot.fromJSON(trust.trustedRoot));
   materials.set(trust.trustedRoot, material);

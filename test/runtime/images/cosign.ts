@@ -74,13 +74,14 @@ export async function openCosign(version = '3.0.4') {
       const flags = ['--key=cosign.key', '--trusted-root=root.json', '--oidc-disable-ambient-providers'];
       await run('attest', '-y', ...flags, ...formats.bundle, `--type=${type}`, '--predicate=predicate.json', image);
     },
-    verify: (image) =>
+    verify: (image, ...flags) =>
       run(
         'verify',
         '--key=cosign.pub',
         '--trusted-root=root.json',
         '--insecure-ignore-tlog',
         `--rekor-url=${url}`,
+        ...flags,
         image,
       ),
     close: () => Promise.all([sink.close(), rm(home, { recursive: true })]),

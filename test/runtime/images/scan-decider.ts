@@ -6,12 +6,12 @@ import { attestorOf, compiledOf, reviewOf } from '../../support/images/documents
 import { stopHedging } from '../../support/images/hedging.ts';
 import { startRegistry } from '../../support/images/registry.ts';
 
-export async function startScanDecider(options, { pem, policies }) {
+export async function startScanDecider(options, { pem, policies, attestor = 'scans' }) {
   const registry = await startRegistry(options);
   onTestFinished(registry.close);
   stopHedging();
   const spec = { images: [`${registry.host}/shop/*`], key: pem, transparencyLog: false, onUnavailable: 'Allow' };
-  const { bytes, digest } = await encodeBundle({ compiled: compiledOf([...policies, attestorOf(spec, 'scans')]) });
+  const { bytes, digest } = await encodeBundle({ compiled: compiledOf([...policies, attestorOf(spec, attestor)]) });
   let ahead = 0;
   const decider = createDecider({ now: () => Date.now() + ahead });
   await decider.loadBundle(digest, bytes);
