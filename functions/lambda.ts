@@ -59,7 +59,8 @@ function configure(): (waitMs?: number) => Promise<Pick<App, 'fetch' | 'warm'>> 
       return createApp({ store, decider, platform: LAMBDA, tracer: OPEN_TELEMETRY, ...settings, log });
     });
   } catch (error) {
-    const app = misconfiguredApp(error, '`provider.environment` in serverless.yml', withMetrics(writeRecord, metrics));
+    const log = withMetrics(writeRecord, metrics);
+    const app = misconfiguredApp(error, '`provider.environment` in serverless.yml', log, OPEN_TELEMETRY);
     return async () => app;
   }
 }

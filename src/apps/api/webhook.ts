@@ -1,6 +1,7 @@
 /** The function inside somebody else's Node process: a server, a Lambda function, or a service on Cloud Run. */
 import { cloudWatchSink, createApp, createDecider, withMetrics } from '#runtime/serve';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
+import { OPEN_TELEMETRY } from '#runtime/serve/telemetry/review-tracer.ts';
 import { type NodeEntry, readNodeSettings } from '#runtime/settings/node-settings.ts';
 import { readVariableText } from '#runtime/settings/variables.ts';
 import type * as Api from './api.d.ts';
@@ -18,6 +19,9 @@ const LIBRARY: NodeEntry = {
 };
 
 export const createWebhook: typeof Api.createWebhook = async (variables) => {
+  // A Lambda function calls this during its first review. If a setting is wrong, that review never reaches the app.
+  OPEN_TELEMETRY.hideToken();
+
   const { app: options, credentials, unsealingKey, openStore } = readNodeSettings(variables, LIBRARY);
   const { limits, takesOneRequest } = options.platform;
 

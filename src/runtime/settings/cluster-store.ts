@@ -11,6 +11,7 @@ import {
   type Signer,
 } from '#runtime/bundle';
 import { fetchTrusting } from '#runtime/http-client/send-request.ts';
+import { withoutMisplacedSecret } from '#runtime/logins/misplaced-secrets.ts';
 import { functionStore } from '#runtime/store/function.ts';
 import { readVariableText } from './variables.ts';
 
@@ -26,7 +27,9 @@ export async function readClusterKeys(path: string): Promise<readonly [Signer, .
       throw new Error(`${file} is not an Ed25519 key in PEM form`);
     });
   const newest = await read(path).catch((error: Error) => {
-    throw new Error(`POSTERN_CLUSTER_KEY cannot be used: ${error.message}. \`postern join\` makes the key`);
+    throw new Error(
+      `POSTERN_CLUSTER_KEY cannot be used: ${withoutMisplacedSecret(error)}. \`postern join\` makes the key`,
+    );
   });
   const previous = await read(join(dirname(path), CLUSTER_KEY_FILES.previous)).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error;

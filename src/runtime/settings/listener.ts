@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
+import { withoutMisplacedSecret } from '#runtime/logins/misplaced-secrets.ts';
 import type { Tls } from '#runtime/serve/node';
 import { readVariableText } from './variables.ts';
 
@@ -69,7 +70,7 @@ function readTls(certPath: string, keyPath: string): Tls {
     createSecureContext(tls);
     return tls;
   } catch (error) {
-    throw new Error(`POSTERN_TLS_CERT and POSTERN_TLS_KEY cannot be used: ${(error as Error).message}`, {
+    throw new Error(`POSTERN_TLS_CERT and POSTERN_TLS_KEY cannot be used: ${withoutMisplacedSecret(error)}`, {
       cause: error,
     });
   }

@@ -62,6 +62,11 @@ it.each([
   { setting: 'no endpoint', variables: { [ENDPOINT]: '' }, warnings: [] },
   { setting: 'a disabled SDK', variables: { OTEL_SDK_DISABLED: 'True' }, warnings: [] },
   { setting: 'no exporter', variables: { OTEL_TRACES_EXPORTER: 'none' }, warnings: [] },
+  {
+    setting: 'another exporter',
+    variables: { OTEL_TRACES_EXPORTER: 'console' },
+    warnings: ['OTEL_TRACES_EXPORTER names'],
+  },
   { setting: 'gRPC', variables: { [PROTOCOL]: 'grpc' }, warnings: [`Set ${PROTOCOL} to http/protobuf`] },
   { setting: 'an endpoint without a scheme', variables: { [ENDPOINT]: 'localhost:4318' }, warnings: ['must be a URL'] },
   { setting: 'an endpoint without a host', variables: { [ENDPOINT]: 'http://' }, warnings: ['must be a URL'] },
@@ -71,6 +76,29 @@ it.each([
     isOn: false,
     warnings: warnings.map((text) => expect.stringContaining(text)),
   });
+});
+
+it.each([
+  { name: PROTOCOL, value: 'http/json' },
+  { name: 'OTEL_TRACES_EXPORTER', value: 'zipkin, otlp' },
+])('with $name=$value, spans are sent, and a warning names the variable alone', async ({ name, value }) => {
+  const { url, has } = await startOtlpListener();
+  const { warnings } = await exportWith({ [ENDPOINT]: url, [name]: value });
+
+  expect(warnings).toEqual([expect.stringContaining(name)]);
+  expect(warnings[0]).not.toMatch(/json|zipkin/);
+  await expect.poll(() => has('first')).toBe(true);
+});
+
+it('a header with a colon costs the spans, and its password stays out of the warning', async () => {
+  const { url } = await startOtlpListener();
+  const { warnings } = await exportWith({
+    [ENDPOINT]: url,
+    OTEL_EXPORTER_OTLP_HEADERS: 'Authorization: Basic c2VjcmV0=a',
+  });
+
+  await expect.poll(() => warnings).toEqual([expect.stringContaining('name=value')]);
+  expect(warnings[0]).not.toContain('c2VjcmV0');
 });
 
 it('an SDK that the process has already is left alone', async () => {

@@ -6,6 +6,7 @@ import { TLSSocket } from 'node:tls';
 import type { Http2Bindings, HttpBindings } from '@hono/node-server';
 import { reject, rejectionResponse } from '#runtime/review';
 import type { App } from '../app.ts';
+import { OPEN_TELEMETRY } from '../telemetry/review-tracer.ts';
 
 /** Commands recognize this refusal by its status and the variable's name (`fleet/operations/observe/probe.ts`). */
 const NO_CERTIFICATE = reject(403, 'reviews need a client certificate that POSTERN_TLS_CLIENT_CA has signed');
@@ -26,8 +27,11 @@ export function requireClientCertificate(
     return verified.has(socket);
   };
 
-  return (request, bindings) =>
-    UNCERTIFIED_METHODS.includes(request.method) || isVerified(bindings.incoming.socket)
-      ? fetch(request, bindings)
-      : rejectionResponse(NO_CERTIFICATE);
+  return (request, bindings) => {
+    if (UNCERTIFIED_METHODS.includes(request.method) || isVerified(bindings.incoming.socket))
+      return fetch(request, bindings);
+
+    OPEN_TELEMETRY.hideToken(request.url);
+    return rejectionResponse(NO_CERTIFICATE);
+  };
 }

@@ -6,12 +6,13 @@
  * through an earlier one, as by the Lambda layers of OpenTelemetry and AWS.
  */
 import { type Attributes, context, isSpanContextValid, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
+import { redactSpans } from './hide-token.ts';
 import type { ReviewLogRecord, TraceIds } from './log.ts';
 import type { TraceParent } from './trace-parent.ts';
 
 export interface ReviewTracer {
-  /** Replaces the token in the URL that the host's instrumentation has put on the active span. */
-  hideToken(url: string): void;
+  /** Replaces the token in the URL that the host's instrumentation has put on its spans. */
+  hideToken(url?: string): void;
   /** Makes the span of an answered review, and returns its ids; `undefined` without an SDK. */
   addSpan(record: ReviewLogRecord, arrivedAt: number, parent: TraceParent | undefined): TraceIds | undefined;
 }
@@ -20,20 +21,14 @@ export const OPEN_TELEMETRY: ReviewTracer = { hideToken, addSpan };
 
 /** Where `@opentelemetry/api` 1.x keeps the SDK that any of its copies has registered. */
 const REGISTRATIONS = Symbol.for('opentelemetry.js.api.1');
-const TOKEN_IN_PATH = /(\/v1\/clusters\/[^/]*\/)[^/?]+/;
 
 /** Whether the process has an SDK for traces. Without one the API does nothing, but takes microseconds for that. */
 export function hasTracingSdk(): boolean {
   return Reflect.get(globalThis, REGISTRATIONS)?.trace !== undefined;
 }
 
-function hideToken(url: string): void {
-  const span = hasTracingSdk() && trace.getActiveSpan();
-  if (!span || !TOKEN_IN_PATH.test(url)) return;
-
-  // The semantic conventions have a present and an older name for each.
-  const { href, pathname } = new URL(url.replace(TOKEN_IN_PATH, '$1REDACTED'));
-  span.setAttributes({ 'url.full': href, 'url.path': pathname, 'http.url': href, 'http.target': pathname });
+function hideToken(url?: string): void {
+  if (hasTracingSdk()) redactSpans(url);
 }
 
 function addSpan(record: ReviewLogRecord, arrivedAt: number, parent: TraceParent | undefined): TraceIds | undefined {

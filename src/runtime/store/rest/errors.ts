@@ -1,5 +1,6 @@
 /** The errors of a REST store: what failed, how to fix it, and whether a retry can help. */
 import { StoreError } from '#runtime/bundle';
+import { withoutMisplacedSecret } from '#runtime/logins/misplaced-secrets.ts';
 import { isBrokenConnection, RETRIES, retryForStatus } from '#runtime/retry';
 import { StoreUnavailable } from '../retrying.ts';
 import type { StoreProtocol } from './protocol.ts';
@@ -48,6 +49,6 @@ export function loginError({ service, loginAdvice }: StoreProtocol, call: StoreC
 }
 
 function describe({ operation, key }: StoreCall, reason: string, cause: unknown): string {
-  const detail = (cause instanceof Error ? cause.message : String(cause)).slice(0, MAX_DETAIL_LENGTH);
+  const detail = withoutMisplacedSecret(cause).slice(0, MAX_DETAIL_LENGTH);
   return `${operation} \`${key}\`: ${reason}; ${detail.replace(/\s+/g, ' ').trim()}`;
 }

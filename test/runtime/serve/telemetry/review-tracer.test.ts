@@ -1,8 +1,10 @@
 /** The spans that OpenTelemetry's own SDK gets, and the ids in the log. */
 import { context, ProxyTracerProvider, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { OPEN_TELEMETRY } from '#runtime/serve/telemetry/review-tracer.ts';
+import { misconfiguredApp } from '#runtime/settings/misconfigured.ts';
+import { SettingError } from '#runtime/settings/variables.ts';
 import {
   MUTATE,
   outcome,
@@ -122,6 +124,37 @@ it.each([
 
   expect(Object.values(attributes)).toEqual(Array(4).fill(expect.stringContaining('/v1/clusters/prod/REDACTED/')));
   expect(JSON.stringify(attributes)).not.toContain(TOKEN);
+});
+
+it("inside a framework, the token is also replaced in the server's span, whose path keeps its prefix", async () => {
+  startSdk();
+  const server = trace.getTracer('host').startSpan('POST', { attributes: { 'url.path': `/admission${VALIDATE}` } });
+  startHostSpan();
+  const withServer = context
+    .active()
+    .setValue(Symbol.for('OpenTelemetry SDK Context Key RPC_METADATA'), { span: server });
+  vi.spyOn(context, 'active').mockReturnValue(withServer);
+  onTestFinished(() => void vi.restoreAllMocks());
+  await ask();
+
+  expect(server.attributes['url.path']).toBe('/admission/v1/clusters/prod/REDACTED/validate');
+});
+
+it('a function with a wrong setting replaces the token too', () => {
+  startSdk();
+  const { attributes } = startHostSpan({ 'url.path': VALIDATE });
+  const app = misconfiguredApp(new SettingError('wrong'), 'its settings', () => undefined, OPEN_TELEMETRY);
+
+  expect(app.fetch(new Request(`https://postern.test${VALIDATE}`)).status).toBe(503);
+  expect(JSON.stringify(attributes)).not.toContain(TOKEN);
+});
+
+it('without the request, a recorded token is replaced', () => {
+  startSdk();
+  const { attributes } = startHostSpan({ 'own.url': VALIDATE, count: 1 });
+  OPEN_TELEMETRY.hideToken();
+
+  expect(attributes).toEqual({ 'own.url': '/v1/clusters/prod/REDACTED/validate', count: 1 });
 });
 
 it("the host's span of any other path stays as it is", async () => {
