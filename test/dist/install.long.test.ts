@@ -144,6 +144,11 @@ describe.each(HONO_AND_NODE)("the library's examples with Hono %s", SLOW, (hono,
   }
 
   it('compile strictly, and print on Node what their comments say', async () => {
+    // Options can be a row of a program's own table, with its own words for the operation.
+    await writeFile(
+      join(project, 'own-row.ts'),
+      "import { compile } from 'postern';\nconst row = { operation: 'update', oldObject: {} };\nawait compile('').decide({}, row);\n",
+    );
     await shell(
       '"$ROOT"/node_modules/.bin/tsc --strict --skipLibCheck --module nodenext --types node --outDir built *.ts',
     );

@@ -20,6 +20,9 @@ export interface DecideOptions {
   readonly user?: { readonly username: string; readonly groups?: readonly string[] };
 }
 
+/** Options from a program's own data, whose `operation` is another value. It must not contradict the request. */
+export type OwnOperation = Omit<DecideOptions, 'operation'> & { readonly operation?: unknown };
+
 export interface Decision {
   readonly allowed: boolean;
   /** Why it is denied, in the API server's words. */
@@ -96,7 +99,7 @@ export type Answer<Body> = unknown extends Body
 export interface Policies {
   readonly warnings: readonly string[];
   /** Decides one manifest: defaults, mutations, validations. A namespace that the sources lack is assumed to have no labels. */
-  decide(manifest: object, options?: DecideOptions): Promise<Decision>;
+  decide(manifest: object, options?: DecideOptions | OwnOperation): Promise<Decision>;
   /**
    * Answers one phase of an AdmissionReview, which is JSON text or parsed. Only text keeps integers above 2^53 exact.
    * A namespace that the sources lack is a missing fact.

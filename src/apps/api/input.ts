@@ -3,20 +3,34 @@
 import { addImpliedGroups } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
 import { isObject, type Json, type JsonObject, parseJson, stringAt, valueAt } from '#engine/values';
-import type { DecideOptions } from './api.d.ts';
+import type { DecideOptions, OwnOperation } from './api.d.ts';
+
+/**
+ * The operation that a caller's own word stands for, in upper case. `decide` refuses a word that contradicts its
+ * arguments, because the verdict would be that of another request. It ignores any other value.
+ */
+const MEANINGS: ReadonlyMap<string, string> = new Map([
+  ['CREATE', 'CREATE'],
+  ['UPDATE', 'UPDATE'],
+  ['PATCH', 'UPDATE'],
+  ['DELETE', 'DELETE'],
+  ['REMOVE', 'DELETE'],
+  ['CONNECT', 'CONNECT'],
+]);
 
 /** Returns the arguments of `decide` in the form that `submit` takes. Throws `InputError`. */
-export function readDecideInput(manifest: object, options: DecideOptions): JsonObject {
-  const { subResource, user } = options;
+export function readDecideInput(manifest: object, options: DecideOptions | OwnOperation): JsonObject {
+  const { operation, subResource, user } = options;
   // k8s: a deletion has its object as `oldObject`.
-  const isDeletion = options.operation === 'DELETE';
+  const isDeletion = operation === 'DELETE';
   const object = isDeletion ? undefined : manifest;
   const oldObject = isDeletion ? (options.oldObject ?? manifest) : options.oldObject;
 
   if (!object && !oldObject) throw new InputError('`decide` needs a manifest');
 
   const implied = object ? (oldObject ? 'UPDATE' : 'CREATE') : 'DELETE';
-  if ((options.operation ?? implied) !== implied)
+  const meant = typeof operation === 'string' ? MEANINGS.get(operation.toUpperCase()) : undefined;
+  if ((meant ?? implied) !== implied)
     throw new InputError('`operation` must be `DELETE`, `CREATE` without `oldObject`, or `UPDATE` with it');
   if (subResource && subResource !== 'status')
     throw new InputError('`subResource` must be `status`: for another one, pass an AdmissionReview to `review`');

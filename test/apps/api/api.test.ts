@@ -54,7 +54,9 @@ it('decides a deletion, whose policies get the manifest as `oldObject`', async (
   expect(await decide(bad, { operation: 'DELETE' })).toMatchObject({ allowed: false });
   expect(await decide(good, { operation: 'DELETE' })).toMatchObject({ allowed: true });
   expect(await decide(bad, { operation: 'CREATE' })).toMatchObject({ allowed: true });
-  for (const operation of ['delete', 'UPDATE'])
+  for (const operation of ['update', 'Patch', 'apply', 3])
+    expect(await decide(good, { operation, oldObject: good })).toMatchObject({ allowed: true });
+  for (const operation of ['delete', 'Remove', 'UPDATE', 'update', 'CONNECT'])
     await expect(decide(bad, { operation })).rejects.toThrow('`operation` must be');
 });
 
