@@ -1,6 +1,7 @@
 /** `postern lint`: finds mistakes in policies and in webhook configurations, also in those of other tools. */
 
 import { readManifests } from '#authoring/files';
+import { fromRepositoryRoot } from '#authoring/files/repository-place.ts';
 import { correct, dropRefusedFixes, type FilteringCluster, type Linted, lintAll } from '#authoring/lint';
 import {
   annotation,
@@ -102,6 +103,6 @@ function annotationOf({ severity: level, code: title, message, help, span }: Dia
     level,
     title,
     text: help === undefined ? message : `${message}\n${help}`,
-    place: span && spanToFilePosition(span),
+    place: fromRepositoryRoot(span && spanToFilePosition(span)),
   });
 }

@@ -1,4 +1,5 @@
 /** The results of tests in the formats of other tools. */
+import { fromRepositoryRoot } from '#authoring/files/repository-place.ts';
 import { annotation, junitText } from '#authoring/output';
 import { countText, type SuiteResult } from './test-suite.ts';
 
@@ -18,7 +19,9 @@ export const TEST_REPORTS: Readonly<Record<'json' | 'junit' | 'github', (suite: 
   github: ({ results, failed }) =>
     [
       ...results.flatMap(({ file, line, name, differences }) =>
-        differences.map((text) => annotation({ level: 'error', title: name, text, place: { file, line } })),
+        differences.map((text) =>
+          annotation({ level: 'error', title: name, text, place: fromRepositoryRoot({ file, line }) }),
+        ),
       ),
       countText(results.length, failed),
     ].join(''),

@@ -8,6 +8,7 @@
 
 import { createHash, randomUUID } from 'node:crypto';
 import { sep } from 'node:path';
+import { fromRepositoryRoot } from '#authoring/files/repository-place.ts';
 import { annotation, type Io, type JunitCase, junitText, uriOfPath, version } from '#authoring/output';
 import {
   type FileLine,
@@ -35,8 +36,13 @@ export const REPORTS: Readonly<
   github: (results) =>
     results
       .flatMap(resultMessages)
-      .map(({ rule, level, ...rest }) =>
-        annotation({ ...rest, level: level === 'note' ? 'notice' : level, title: rule || 'postern' }),
+      .map(({ rule, level, text, place }) =>
+        annotation({
+          level: level === 'note' ? 'notice' : level,
+          title: rule || 'postern',
+          text,
+          place: fromRepositoryRoot(place),
+        }),
       )
       .join(''),
   codequality: codeQuality,
@@ -88,9 +94,13 @@ export function skippedRow({ name, place, result, severity, reason }: SkippedInp
 
 function junitCase(result: ObjectResult): JunitCase {
   const { name } = result;
-  if (isSkipped(result)) return { group: 'skipped', name, place: result.place, failures: [], skipped: result.reason };
-  const failures = result.findings.filter(isFailure).map(formatFinding);
-  return { group: name.split(' ')[0] ?? '', name, place: result.subject.place, failures };
+  const place = isSkipped(result) ? result.place : result.subject.place;
+  const where = { name, place, origin: place?.kustomization };
+  if (isSkipped(result))
+    return { group: 'skipped', ...where, failures: [], skipped: result.reason + renderedBy(place) };
+
+  const failures = result.findings.filter(isFailure).map((finding) => formatFinding(finding) + renderedBy(place));
+  return { group: name.split(' ')[0] ?? '', ...where, failures };
 }
 
 /** One finding or skip, in the form that the formats `github`, `codequality` and `sarif` share. */
