@@ -173,6 +173,11 @@ export function resourceOfObject(object: JsonObject, kinds: Kinds): Place {
   return resourceOf(object, '', '', kinds);
 }
 
+/** A subresource has the scope of its resource, whatever its own kind is: `nodes/proxy` has no namespace. */
+function builtinRowOf({ group, resource }: Place['resource']): Pick<Place, 'namespaced'> | undefined {
+  return BUILTIN_RESOURCES.find((row) => row.group === group && row.resource === resource);
+}
+
 function resourceOf(object: JsonObject, named: string, subResource: string, kinds: Kinds): Place {
   const kind = kindOf(object);
   const hasNamespace = stringAt(object, 'metadata', 'namespace') !== '';
@@ -186,7 +191,8 @@ function resourceOf(object: JsonObject, named: string, subResource: string, kind
       ({ resource }) => named === '' || resource === named,
     );
     const [target, ...others] = targets.filter(({ resource }) => !known || named !== '' || resource === known.resource);
-    if (target && others.length === 0) return { resource: target, namespaced: known?.namespaced ?? true };
+    if (target && others.length === 0)
+      return { resource: target, namespaced: (builtinRowOf(target) ?? known)?.namespaced ?? true };
     if (target) {
       const names = [target, ...others].map(({ resource }) => resource).join(', ');
       throw new RequestError(

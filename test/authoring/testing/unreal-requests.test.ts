@@ -65,6 +65,7 @@ it.each([
   ['an update of the status', { subResource: 'status', object: POD, oldObject: POD }],
   ['a deletion with options', { oldObject: POD, options: { gracePeriodSeconds: 0 } }],
   ['the deletion of a collection', { request: request(null, { operation: 'DELETE', oldObject: POD, name: '' }) }],
+  ['a proxy of a Node', { resource: 'nodes', subResource: 'proxy', object: named('NodeProxyOptions', 'a') }],
   ['an exec', { subResource: 'exec', object: EXEC }],
   ['an eviction', { subResource: 'eviction', object: named('Eviction', 'web', 'policy/v1') }],
   ['a Namespace', { object: NAMESPACE }],

@@ -8,10 +8,13 @@ import {
   type CelType,
   types as celTypes,
   checkExpression,
+  children,
   displayIssues,
   type Env,
+  type Expr,
   type Issue,
   type ParsedExpr,
+  partsOf,
 } from '#engine/cel';
 import { type Diagnostic, spanAt } from '#engine/diagnostics';
 import {
@@ -27,7 +30,7 @@ import { variableType } from '../expressions/declared-types.ts';
 import { explain } from '../expressions/explain.ts';
 import { parseExpression } from '../expressions/parse-expression.ts';
 import type { WrittenExpression } from '../expressions/policy-expressions.ts';
-import { queryExpressions } from '../expressions/queries.ts';
+import { queryExpressions, readPath } from '../expressions/queries.ts';
 import type { ObjectTypes } from '../kinds/object-types.ts';
 import type { FormattedType } from '../kinds/string-formats.ts';
 import type { PolicyDocument } from '../policy-document.ts';
@@ -77,7 +80,7 @@ export function typeWarnings(policy: TypeCheck, types: ObjectTypes): readonly Di
     }
   }
   const warnings = [...findings.values()]
-    .filter((finding) => isCertain(finding, policy))
+    .filter((finding) => isCertain(finding, policy) && !isTypeTested(finding, expressions))
     .map((finding) => diagnostic(finding, policy, types));
   // an expression that reads a field twice gets one warning
   return [...new Map(warnings.toReversed().map((one) => [`${one.field} ${one.message}`, one])).values()].toReversed();
@@ -213,6 +216,29 @@ function isCertain({ expression, issue, kinds }: Finding, policy: TypeCheck): bo
   return (
     !asksForField && !queryExpressions(policy.expressions).selects('kind', 'resource', 'requestKind', 'requestResource')
   );
+}
+
+/**
+ * Whether the policy asks for the type of an operand of the failing call, as in `type(x) == int ? x > 4 : …`. It then
+ * most likely makes the call only for a type that fits.
+ */
+function isTypeTested({ expression: { parsed }, issue }: Finding, expressions: readonly Parsed[]): boolean {
+  if (issue.code !== 'no-overload') return false;
+
+  const tested = queryExpressions(expressions).nodes.flatMap((node) =>
+    node.kind === 'call' && node.name === 'type' ? node.args.map(operandText) : [],
+  );
+  const calls = partsOf(parsed.expr).filter(
+    ({ kind, id }) => kind === 'call' && parsed.offsets.get(id) === issue.offset,
+  );
+  return calls.flatMap(children).some((operand) => tested.includes(operandText(operand)));
+}
+
+/** Equal for two operands that read the same, also with a computed key, as in `limits[name]`. */
+function operandText(node: Expr): string {
+  const withoutIds = (key: string, value: unknown): unknown =>
+    key === 'id' ? undefined : typeof value === 'bigint' ? String(value) : value;
+  return readPath(node) ?? JSON.stringify(node, withoutIds);
 }
 
 function diagnostic(finding: Finding, { document, kinds }: TypeCheck, types: ObjectTypes): Diagnostic {

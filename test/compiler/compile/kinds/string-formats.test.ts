@@ -28,6 +28,12 @@ it.each([
   ['the time of a namespace', 'pods', `namespaceObject.metadata.creationTimestamp < ${NEW_YEAR}`, '`timestamp(…)`'],
   ['a time in an annotation', 'pods', `object.metadata.annotations.until < ${NEW_YEAR}`, '`timestamp(…)`'],
   ['a quantity and a number', 'pods', 'object.spec.overhead.cpu <= 2', '`quantity(…)'],
+  [
+    "a quantity beside a test of another's type",
+    'pods',
+    'type(object.spec.overhead.memory) != int || object.spec.overhead.cpu <= 2',
+    '`quantity(…)',
+  ],
   ['a method of a quantity', 'pods', "object.spec.overhead.cpu.isLessThan(quantity('2'))", '`quantity(…)'],
   ['bytes', 'secrets', "object.data.key != b'a'", 'base64'],
   ['the present time', 'pods', `now() < ${NEW_YEAR}`, 'policies have no clock'],
@@ -41,6 +47,12 @@ it.each([
   ['a time in a message', 'pods', "'since ' + object.metadata.creationTimestamp != ''"],
   ['the converted time of a namespace', 'pods', `timestamp(namespaceObject.metadata.creationTimestamp) < ${NEW_YEAR}`],
   ['an unchanged quantity', 'pods', 'object.spec.overhead.cpu == oldObject.spec.overhead.cpu'],
+  ['a quantity whose type is tested', 'pods', 'type(object.spec.overhead.cpu) != int || object.spec.overhead.cpu <= 2'],
+  [
+    'the same with a computed key',
+    'pods',
+    'object.spec.overhead.all(k, type(object.spec.overhead[k]) != int || object.spec.overhead[k] <= 2)',
+  ],
   ['the size of bytes', 'secrets', 'size(object.data.key) > 0'],
 ])('%s gets no warning', (_, resource, expression) => {
   expect(adviceOn(resource, expression)).toEqual([]);
