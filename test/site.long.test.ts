@@ -125,7 +125,8 @@ describe.skipIf(!browserPath)('the site', () => {
       ['self-signed', 'Certificates'],
       ['alarms', 'Monitoring'],
       ['new policy', 'Write policies'],
-      ['rotate key', 'Rotate the'],
+      ['rotate key', 'Rotate the signing key'],
+      ['KMS', 'Rotate the signing key'],
       ['signing key lost', 'The signing key is lost'],
     ]) {
       await page.getByRole('searchbox').fill(words);
