@@ -57,7 +57,7 @@ export async function servedProject(variables = {}, folders = []) {
     /** Starts a new instance of the function, which trusts the keys that postern.yaml has now. */
     async deploy() {
       await project.stop();
-      server = spawn('postern', ['serve'], { cwd: folder, env, stdio: 'ignore' });
+      server = spawn(join(home, 'postern'), ['serve'], { cwd: folder, env, stdio: 'ignore' });
       await expect.poll(async () => (await call(`${url}/healthz`)).status, { timeout: 30_000 }).toBe(200);
     },
     /** Sends a ConfigMap to the webhook that the cluster got from the first sync. */
