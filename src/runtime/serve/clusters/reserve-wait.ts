@@ -13,16 +13,18 @@ const LONGEST_WAIT_MS = 2_000;
 const SHORTEST_WAIT_MS = 500;
 /** After a read has failed, each further one still gets the time of an ordinary round trip. */
 const ROUND_TRIP_MS = 100;
+/** What a review that has waited for others keeps for those round trips, and for a second of loading and deciding. */
+const DECISION_MS = 1_200;
 
 /**
  * How long a read may take while a review has `leftMs`. The other half is for loading the policies and deciding.
  *
- * `waitedMs`, its wait for other requests' reads, does not count while time remains. Otherwise the last review of a
- * burst would fall back on the reserve where the first one gets its answer from a slow store.
+ * `waitedMs`, its wait for other requests' reads, does not count while `DECISION_MS` remain. Otherwise the last
+ * review of a burst would fall back on the reserve where the first one gets its answer from a slow store.
  */
 function reserveWaitMs(leftMs: number, waitedMs: number): number {
-  const halfMs = Math.min((leftMs + waitedMs) / 2, leftMs - SHORTEST_WAIT_MS);
-  return Math.min(LONGEST_WAIT_MS, Math.max(SHORTEST_WAIT_MS, halfMs));
+  const asIfFirstMs = Math.min((leftMs + waitedMs) / 2, leftMs - DECISION_MS);
+  return Math.min(LONGEST_WAIT_MS, Math.max(SHORTEST_WAIT_MS, leftMs / 2, asIfFirstMs));
 }
 
 /**
