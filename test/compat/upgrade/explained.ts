@@ -4,6 +4,22 @@ import { VERSION } from './release.ts';
 
 /** Each is `[differences, words of their entry]`. */
 const EXPLANATIONS = [
+  // From 0.13.0.
+  [/^policies[\w-]*\.yml: on\.workflow_dispatch\.inputs\.action\.options\["resign"\]: none/, 'the action `resign`'],
+  [
+    /^git(?:hub|lab)\.yaml: (?:Parameters\.SigningKeyArn|Conditions\.HasSigningKey|Resources\.Signing)\..*: none -> /,
+    'the optional parameter `SigningKeyArn`',
+  ],
+  [/^(?:variables\.tf: variable "signing_key_arn"|main\.tf: locals \{ SigningKeyArn )/, '`signing_key_arn`'],
+  [
+    /^policies\.yaml\.tftpl: (?:signing:|- "kms:(?:Sign|GetPublicKey)"|Resource: "\$\{SigningKeyArn\}"): none/,
+    '`signing_key_arn`',
+  ],
+  [
+    /^roles\.tf: resource "aws_iam_policy" "this" \{ (?:.*local\.policies\.(?:rights\[each\.key\]|signing).*|Statement = concat\(|[})]+): /,
+    '`signing_key_arn`',
+  ],
+
   // From 0.12.0.
   [/^wrangler\.toml: \[observability\.traces\] (?:\S+|enabled = false): none -> written$/, '`[observability.traces]`'],
 
