@@ -3,13 +3,13 @@ import { type ClusterReader, hasCode } from '#cluster-client';
 import { policyText } from '#compiler/compile/warnings/certain-failures.ts';
 import { findRefusedResources } from '#compiler/compile/warnings/refused-resources.ts';
 import { InputError } from '#engine/diagnostics';
-import { hasGoTypes, type NamedRule, splitResource } from '#engine/kubernetes';
 import { allPolicies, type CompiledPolicies, type CompiledPolicy } from '#engine/policy';
 import { groupBy } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 import { isSecret, type ParamScope, paramScopeOf } from '#runtime/facts';
-import { isServed, paramQuery } from '#snapshots';
+import { paramQuery } from '#snapshots';
 import { reasonOf } from '../publish/failing-policies.ts';
+import { type Reach, reachesFurther, selectsNothing, servesRequests } from './reach.ts';
 
 /** What decides whether a cluster refuses a request. */
 export interface Enforcement {
@@ -25,25 +25,47 @@ export interface Refusal {
   readonly isCertain: boolean;
 }
 
-/** Lists the policies that refuse all requests for a resource in `after`, and in none of `before`. */
-export function findNewErrors(before: readonly Enforcement[], after: Enforcement): readonly Refusal[] {
-  return allPolicies(after.view).flatMap((policy) => {
-    const refused = refusedBy(policy, after);
-    if (refused.length === 0) return [];
+/**
+ * Lists the policies that refuse all requests for a resource in `after`, and in none of `before`. `cluster` is absent if
+ * it cannot be read, and then counts as serving each resource.
+ */
+export async function findNewErrors(
+  before: readonly Enforcement[],
+  after: Enforcement,
+  cluster: ClusterReader | undefined,
+): Promise<readonly Refusal[]> {
+  const refusals: Refusal[] = [];
 
-    const known = before.flatMap((state) =>
-      allPolicies(state.view)
-        .filter((other) => policyText(other) === policyText(policy))
-        .flatMap((other) => refusedBy(other, state).map(({ resource }) => resource)),
-    );
-    const added = refused.filter(({ resource }) => !known.includes(resource));
+  for (const policy of allPolicies(after.view)) {
+    for (const [reason, group] of groupBy(newlyRefusedBy(policy, before, after), reasonOf)) {
+      const resources = [...new Set(group.map(({ resource }) => resource))];
+      const rules = (policy.matchConstraints?.resourceRules ?? []).map((rule) => ({
+        ...rule,
+        resources: resources.filter((resource) => rule.resources?.includes(resource)),
+      }));
+      if (cluster && !(await servesRequests(cluster, rules))) continue;
 
-    return [...groupBy(added, reasonOf)].map(([reason, group]) => {
-      const resources = [...new Set(group.map(({ resource }) => resource))].join(', ');
-      const text = `${policyText(policy)} would refuse every request for ${resources} that it applies to, because ${reason}`;
-      return { text, isCertain: true };
-    });
-  });
+      const text = `${policyText(policy)} would refuse every request for ${resources.join(', ')} that it applies to, because ${reason}`;
+      refusals.push({ text, isCertain: true });
+    }
+  }
+  return refusals;
+}
+
+function newlyRefusedBy(
+  policy: CompiledPolicy,
+  before: readonly Enforcement[],
+  after: Enforcement,
+): ReturnType<typeof findRefusedResources> {
+  const refused = refusedBy(policy, after);
+  if (refused.length === 0) return [];
+
+  const known = before.flatMap((state) =>
+    allPolicies(state.view)
+      .filter((other) => policyText(other) === policyText(policy))
+      .flatMap((other) => refusedBy(other, state).map(({ resource }) => resource)),
+  );
+  return refused.filter(({ resource }) => !known.includes(resource));
 }
 
 function refusedBy(policy: CompiledPolicy, { view, failClosed }: Enforcement): ReturnType<typeof findRefusedResources> {
@@ -55,12 +77,12 @@ interface RequiredParam {
   readonly policy: string;
   readonly binding: string;
   readonly param: ParamScope;
-  readonly rules: readonly NamedRule[];
+  readonly reach: Reach;
 }
 
 /**
  * Lists the bindings that lack their param in `after`, and in none of `before`. It asks the cluster only for a param
- * that a binding did not need from it before. `cluster` is absent if it cannot be read.
+ * that a binding did not need from it before, or now needs for other requests. `cluster` is absent if it cannot be read.
  */
 export async function findLostParams(
   before: readonly Enforcement[],
@@ -70,15 +92,16 @@ export async function findLostParams(
   const requiredBefore = before.flatMap(({ view }) => listRequiredParams(view));
   const refusals: Refusal[] = [];
 
-  for (const { policy, binding, param, rules } of listRequiredParams(after.view)) {
+  for (const { policy, binding, param, reach } of listRequiredParams(after.view)) {
     const former = requiredBefore.filter((other) => other.policy === policy && other.binding === binding);
-    if (former.some((other) => canonicalJson(other.param) === canonicalJson(param))) continue;
+    const withSameParam = former.filter((other) => canonicalJson(other.param) === canonicalJson(param));
+    if (withSameParam.some((other) => canonicalJson(other.reach) === canonicalJson(reach))) continue;
 
     const presence = await lookFor(param, cluster);
-    if (presence === 'present' || (cluster && !(await servesRequests(cluster, rules)))) continue;
+    if (presence === 'present' || (presence === 'unknown' && withSameParam.length > 0)) continue;
+    if (cluster && !(await servesRequests(cluster, reach.rules))) continue;
 
-    const formerPresences = await Promise.all(former.map((other) => lookFor(other.param, cluster)));
-    const isCertain = presence === 'absent' && !formerPresences.includes('absent');
+    const isCertain = cluster !== undefined && presence === 'absent' && (await harmsMore(cluster, former, reach));
     const cause =
       presence === 'absent'
         ? `because neither the cluster nor the files that its labels select have ${paramText(param)}; check its labels and \`postern/clusters\`, or create the param`
@@ -86,6 +109,17 @@ export async function findLostParams(
     refusals.push({ text: `binding ${binding} would refuse every request that it applies to, ${cause}`, isCertain });
   }
   return refusals;
+}
+
+/** Whether a binding without its param gets requests of the cluster that none of its `former` states has refused. */
+async function harmsMore(cluster: ClusterReader, former: readonly RequiredParam[], reach: Reach): Promise<boolean> {
+  if (await selectsNothing(cluster, reach)) return false;
+
+  for (const other of former) {
+    const hasRefused = (await lookFor(other.param, cluster)) === 'absent';
+    if (hasRefused && !(await reachesFurther(cluster, other.reach, reach))) return false;
+  }
+  return true;
 }
 
 /**
@@ -96,12 +130,13 @@ function listRequiredParams(view: CompiledPolicies): readonly RequiredParam[] {
   return allPolicies(view)
     .filter(({ failurePolicy }) => failurePolicy !== 'Ignore')
     .flatMap((policy) =>
-      policy.bindings.flatMap(({ name, paramRef }) => {
+      policy.bindings.flatMap(({ name, paramRef, matchResources }) => {
         const param = paramRef?.parameterNotFoundAction === 'Deny' && paramScopeOf(view, policy.paramKind, paramRef);
         if (!param || (param.namespaced && param.namespace === undefined)) return [];
-        return [
-          { policy: policyText(policy), binding: name, param, rules: policy.matchConstraints?.resourceRules ?? [] },
-        ];
+
+        const rules = policy.matchConstraints?.resourceRules ?? [];
+        const selectors = [policy.matchConstraints, matchResources].flatMap((match) => match?.namespaceSelector ?? []);
+        return [{ policy: policyText(policy), binding: name, param, reach: { rules, selectors } }];
       }),
     );
 }
@@ -119,20 +154,6 @@ async function lookFor(
     if (!(error instanceof InputError)) throw error;
     return hasCode(error, 'not-served') ? 'absent' : 'unknown';
   }
-}
-
-/** False if the rules name only custom resources that the cluster lacks, as for an operator that it does not run. */
-async function servesRequests(cluster: ClusterReader, rules: readonly NamedRule[]): Promise<boolean> {
-  const named = rules.flatMap(({ apiGroups = [], resources = [] }) =>
-    apiGroups.flatMap((group) => resources.map((entry) => ({ group, resource: splitResource(entry).resource }))),
-  );
-
-  for (const { group, resource } of named) {
-    if (group === '*' || resource === '*' || hasGoTypes(group)) return true;
-    // `isServed` asks for any version.
-    if (await isServed(cluster, { apiVersion: `${group}/v1`, resource })) return true;
-  }
-  return false;
 }
 
 /** Formats a param, as in "the ConfigMap `shop/limits`". */

@@ -103,7 +103,7 @@ async function findRefusals(fleet: Fleet, { delivery }: SyncJob, change: Cluster
   const reader = settings && hasAccess(delivery) ? fleet.cluster(settings.context ?? name) : undefined;
   const lostParams = await findLostParams(before, after, reader);
   return [
-    ...findNewErrors(before, after),
+    ...(await findNewErrors(before, after, reader)),
     // The params of a new cluster often arrive after postern does.
     ...lostParams.map((refusal) => (cluster ? refusal : { ...refusal, isCertain: false })),
   ];

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ClusterError } from '#cluster-client';
-import { NOT_BAD, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { inEnv, NOT_BAD, namespace, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
 import { mergingPools } from '../../../support/fixtures/pools.ts';
 import { createWorld } from '../world.ts';
 
@@ -113,6 +113,37 @@ it('a param is not missed for a custom resource that the cluster does not serve'
 
   client.list = list;
   await expect(world.sync([MAPS, forPools])).rejects.toThrow(REFUSES);
+});
+
+it('a mutation without its definition does not stop a sync for a cluster that does not serve its resource', async () => {
+  const world = await worldWith([MAPS], { failClosed: true });
+  const { client } = world.cluster('prod');
+  const { list } = client;
+  client.list = (query) =>
+    query.resource === 'pools.example.com' ? Promise.reject(new ClusterError('not-served', 'no pools')) : list(query);
+
+  expect(refusalsOf(await world.sync([MAPS, UNMERGED], { isDryRun: true }))).toEqual([]);
+});
+
+const SECRETS_TOO = {
+  spec: { matchConstraints: policy('both', '', { resources: ['configmaps', 'secrets'] })[0].spec.matchConstraints },
+};
+
+it.each([
+  { change: 'is new, and selects no namespace yet', after: inEnv('trial'), stops: false },
+  { change: 'is new, and selects one', after: inEnv('dev'), stops: true },
+  { change: 'begins to select a namespace', before: inEnv('trial'), after: inEnv('dev'), stops: true },
+  { change: 'loses its selector', before: inEnv('dev'), after: {}, stops: true },
+  { change: 'gets a selector', before: {}, after: inEnv('dev'), stops: false },
+  { change: 'gets another resource', before: {}, after: SECRETS_TOO, stops: true },
+  { change: 'loses a resource', before: SECRETS_TOO, after: {}, stops: false },
+])('a binding without its param that $change stops a sync: $stops', async ({ before, after, stops }) => {
+  const world = await worldWith([MAPS, ...(before ? [needing(LIMITS, before)] : [])], {}, { allowFailing: true });
+  for (const env of ['dev', 'live']) world.cluster('prod').put(namespace(env, { env }));
+
+  const syncing = world.sync([MAPS, needing(LIMITS, after)], { isDryRun: true, forgets: true });
+  if (stops) await expect(syncing).rejects.toThrow(REFUSES);
+  else expect(refusalsOf(await syncing)).toHaveLength(1);
 });
 
 it('an export gets a warning', async () => {
