@@ -21,6 +21,11 @@ it.each([
     'has(object.metadata.labels) && "example.com/team" in object.metadata.labels',
   ],
   [
+    "object.metadata.labels['in'] == 'a'",
+    'object.metadata.?labels[?"in"]',
+    'has(object.metadata.labels) && "in" in object.metadata.labels',
+  ],
+  [
     "object.spec.securityContext.seccompProfile.type == 'a'",
     'object.spec.securityContext.?seccompProfile.type',
     'has(object.spec.securityContext.seccompProfile)',

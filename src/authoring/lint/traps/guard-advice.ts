@@ -4,6 +4,9 @@ import { mayBeAbsent } from './field-presence.ts';
 import type { ParsedExpression } from './readings.ts';
 import type { TrapPolicy } from './trap.ts';
 
+/** CEL reads these as operators or literals, also after a dot. */
+const NOT_FIELD_NAMES: readonly string[] = ['in', 'true', 'false', 'null'];
+
 /**
  * Says how to guard the field at `steps`, and each field below it that the expression goes on to. A guard of `labels`
  * alone would leave `labels.team` to fail.
@@ -27,7 +30,7 @@ export function guardAdvice(
   for (const [index, step] of whole.entries()) {
     if (index < start) continue;
 
-    const isName = /^[A-Za-z_]\w*$/.test(step);
+    const isName = /^[A-Za-z_]\w*$/.test(step) && !NOT_FIELD_NAMES.includes(step);
     const key = JSON.stringify(step);
     const needsGuard = mayBeAbsent(whole.slice(0, index + 1), policy);
     const mark = needsGuard ? '?' : '';
