@@ -47,6 +47,21 @@ it('a client certificate holds for all requests of its connection, and for no ot
   expect([await post(known), await post(known), await post(new TlsAgent())]).toEqual([200, 200, 403]);
 });
 
+it.each([
+  { body: 'the rest of a large body', length: 600_000, sent: 100_000, connection: 'close' },
+  { body: 'the rest of a small body', length: 2_000, sent: 1_000, connection: 'keep-alive' },
+  { body: 'nothing', length: 100_000, sent: 100_000, connection: 'keep-alive' },
+])('a response that leaves $body unread says `Connection: $connection`', async ({ length, sent, connection }) => {
+  const { port } = await serve(
+    async (request) => new Response(sent === length ? `${(await request.text()).length}` : ''),
+  );
+  const socket = connect(port, '127.0.0.1');
+  onTestFinished(() => void socket.destroy());
+  socket.write(`POST / HTTP/1.1\r\nhost: a\r\ncontent-length: ${length}\r\n\r\n${'a'.repeat(sent)}`);
+
+  expect(String(await once(socket, 'data')).toLowerCase()).toContain(`connection: ${connection}`);
+});
+
 it('the limit of connections spares one with a request', async () => {
   const events = new EventEmitter();
   const fetch = vi.fn(() => once(events, 'answer').then(() => new Response('ok')));

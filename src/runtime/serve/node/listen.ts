@@ -12,6 +12,7 @@ import type { ServerType } from '@hono/node-server';
 import type { App } from '../app.ts';
 import { requireClientCertificate } from './client-certificate.ts';
 import { clientErrorListener } from './client-errors.ts';
+import { closingAfterUnreadBody } from './unread-body.ts';
 
 export interface ListenOptions {
   /** Empty for all addresses of this machine: those of IPv4 alone where the kernel has no IPv6. */
@@ -143,7 +144,7 @@ export async function listen(app: Pick<App, 'fetch'>, options: ListenOptions): P
   // This package loads Node's `fetch`. At the top of the file, it would slow the start of commands that serve nothing.
   const { createAdaptorServer } = await import('@hono/node-server');
   const server = createAdaptorServer({
-    fetch: clients.requestCert ? requireClientCertificate(app.fetch) : app.fetch,
+    fetch: closingAfterUnreadBody(clients.requestCert ? requireClientCertificate(app.fetch) : app.fetch),
     ...(tls
       ? { createServer: createTlsServer, serverOptions: { ...tls, ...TLS, ...clients, ...limits } }
       : { createServer, serverOptions: limits }),

@@ -19,6 +19,8 @@ import type { WebhookCall } from './webhook-call.ts';
 const DEFAULT_BODY_BYTES = 32 * 1024 * 1024;
 /** The review of a Pod has 3 to 20 kB, and twice that for an update. */
 const ORDINARY_BYTES = 64 * 1024;
+/** The share of its time in which a large body must arrive beside others: three of a webhook's five seconds. */
+const CROWDED_SHARE = 2 / 3;
 
 function maxBodyBytesOf({ maxBodyBytes, platform }: Instance): number {
   return maxBodyBytes ?? platform.limits?.maxBodyBytes ?? DEFAULT_BODY_BYTES;
@@ -38,20 +40,21 @@ export function isLargeBody(bytes: number): boolean {
 }
 
 /**
- * Returns the body, or the answer to a body that cannot be read or exceeds a limit. A large body that has not come by
- * the deadline is a `LateBody`: others can be using the link.
+ * Returns the body, or the answer to a body that cannot be read or exceeds a limit. A large body that has not come in
+ * time is a `LateBody`. `isCrowded` says whether other large reviews are under way.
  */
 export async function readReviewText(
   instance: Instance,
   review: WebhookCall,
+  isCrowded: () => boolean,
 ): Promise<string | LateBody | ReviewAnswer> {
   const { platform, now } = instance;
 
   // On a platform that takes one request at a time, the whole body has come before the function is called.
   const canBeLate = isLargeBody(bodyBytesOf(instance, review)) && !platform.takesOneRequest;
-  const signal = canBeLate ? after(decisionBudgetMs(review.deadline, now())) : undefined;
+  const limit = canBeLate ? startTimeLimit(decisionBudgetMs(review.deadline, now()), isCrowded) : undefined;
 
-  const body = await readBody(review.request, maxBodyBytesOf(instance), signal);
+  const body = await readBody(review.request, maxBodyBytesOf(instance), limit?.signal).finally(limit?.clear);
   if (typeof body !== 'string') {
     if (body.kind === 'late body') return body;
     return body.kind === 'rejection' ? errorAnswer(body) : denyAsExcessive(headOf(body.head), body.rejection);
@@ -68,11 +71,27 @@ export async function readReviewText(
 }
 
 /**
+ * Starts a signal that aborts after `leftMs`, or earlier if large reviews crowd the link. On a full link, the call has
+ * reached the function late, and its response is slow too.
+ */
+function startTimeLimit(leftMs: number, isCrowded: () => boolean): { signal: AbortSignal; clear: () => void } {
+  const late = new AbortController();
+  const early = setTimeout(() => isCrowded() && late.abort(), leftMs * CROWDED_SHARE);
+  const last = setTimeout(() => late.abort(), leftMs);
+
+  const clear = (): void => {
+    clearTimeout(early);
+    clearTimeout(last);
+  };
+  return { signal: late.signal, clear };
+}
+
+/**
  * Reads only the beginning of a body, which needs no reservation of memory. The rest is dropped as it comes, because a
- * client that is still writing may not see the response. That ends after half of the time that is left.
+ * client that is still writing may not see the response. That ends after a third of the time that is left.
  */
 export async function readBeginning({ now }: Instance, review: WebhookCall): Promise<string | ReviewAnswer> {
-  const body = await readBody(review.request, 0, after(decisionBudgetMs(review.deadline, now()) / 2));
+  const body = await readBody(review.request, 0, after(decisionBudgetMs(review.deadline, now()) / 3));
   if (typeof body === 'string') return body;
   return body.kind === 'rejection' ? errorAnswer(body) : body.head;
 }

@@ -52,12 +52,23 @@ interface Revision {
 /** The result of steps 1 and 2. */
 type Found = Revision | (HttpError & { readonly served?: Served });
 
+/** What steps 3 to 6 take from the earlier ones, and from the instance's other reviews. */
+interface BodyContext {
+  readonly held: Revision | undefined;
+  readonly finding: Promise<Found>;
+  readonly inBackground: InBackground;
+  readonly isCrowded: () => boolean;
+}
+
 /** Creates the function that answers reviews. Call it once for an instance: all reviews share its memory budget. */
 export function reviewSteps(instance: Instance): ReviewSteps {
   const { clusters, decider, now } = instance;
   const authenticator = createAuthenticator(instance);
   const memory = createMemoryBudget(sharesOf(decider.memoryBytes).bodies, now);
   const failed = (error: unknown): HttpError => errorAnswer(rejectionOf(instance, error));
+  /** The number of large reviews that wait for memory, are read or are decided. */
+  let largeReviews = 0;
+  const isCrowded = (): boolean => largeReviews > 1;
 
   const answer: ReviewSteps = async (review, inBackground) => {
     const { cluster, deadline } = review;
@@ -75,7 +86,7 @@ export function reviewSteps(instance: Instance): ReviewSteps {
     const bytes = bodyBytesOf(instance, review);
     const account = isLargeBody(bytes) ? `${cluster} large` : cluster;
     const decided = await memory.reserve(account, bytes, (now() + deadline) / 2, () =>
-      decideBody(instance, review, held, finding, inBackground),
+      decideBody(instance, review, { held, finding, inBackground, isCrowded }),
     );
     const result = decided ?? (await readBeginning(instance, review));
 
@@ -87,7 +98,14 @@ export function reviewSteps(instance: Instance): ReviewSteps {
     return { served, ...(await shedReview(decider, taskOf(review, state, served, now()), result)) };
   };
 
-  return (review, inBackground) => answer(review, inBackground).catch(failed);
+  return (review, inBackground) => {
+    if (!isLargeBody(bodyBytesOf(instance, review))) return answer(review, inBackground).catch(failed);
+
+    largeReviews += 1;
+    return answer(review, inBackground)
+      .catch(failed)
+      .finally(() => largeReviews--);
+  };
 }
 
 /** Authenticates the caller, and finds the revision that answers the webhooks which made the call. */
@@ -130,13 +148,11 @@ async function revisionForHeadStart(
 async function decideBody(
   instance: Instance,
   review: WebhookCall,
-  held: Revision | undefined,
-  finding: Promise<Found>,
-  inBackground: InBackground,
+  { held, finding, inBackground, isCrowded }: BodyContext,
 ): Promise<ReviewAnswer | string> {
   const { decider, now } = instance;
 
-  const text = await readReviewText(instance, review);
+  const text = await readReviewText(instance, review, isCrowded);
   if (typeof text !== 'string') return text.kind === 'late body' ? text.head : text;
 
   let images: ReviewTask['images'];

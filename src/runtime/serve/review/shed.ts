@@ -1,5 +1,5 @@
 /**
- * Answers a review that the instance cannot take now, because too many large ones are under way.
+ * Answers a review that the instance cannot take now, because too many large ones are under way or its link is slow.
  *
  * On an HTTP error, a webhook that fails open admits the request, so a user could get a violator in by sending many
  * large objects at once. The review is denied with code 429 instead. The API server passes that on to its client with
@@ -10,7 +10,7 @@ import { errorAnswer, type ReviewAnswer } from '../decide/answer.ts';
 import { denyAsExcessive } from '../decide/answer-review.ts';
 import type { Decider, ReviewTask } from '../decide/decider.ts';
 
-const TOO_MANY = reject(429, 'too many large reviews at the same time', 1);
+const TOO_MANY = reject(429, 'too many large reviews at the same time, or this one arrives too slowly', 1);
 
 /**
  * Builds the denial from `beginning`, the first characters of the review. A probe gets an HTTP 429 instead, and so does

@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { publish, toBytes } from '#runtime/bundle';
 import { reject } from '#runtime/review';
 import { createDecider } from '#runtime/serve';
@@ -77,6 +77,24 @@ it.each([
 it('a large review that has its memory, but whose body is late, is denied', async () => {
   const { send } = await startApp(policy('names'));
   expect(await resultOf(send(`${VALIDATE}?timeout=1s`, LARGE, 3_000))).toBe('denied 429');
+});
+
+it('beside another large review, a body gets two thirds of its time, and alone all of it', async () => {
+  const { send } = await startApp(policy('names'));
+  const order = [];
+  const late = (seconds) => send(`${VALIDATE}?timeout=${seconds}s`, LARGE, 3_000).then(() => order.push(seconds));
+
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const first = late(2);
+  await vi.waitFor(() => expect(vi.getTimerCount()).toBe(2), { interval: 0, timeout: 60_000 });
+  void late(30);
+  await vi.waitFor(() => expect(vi.getTimerCount()).toBe(4), { interval: 0, timeout: 60_000 });
+
+  await vi.advanceTimersByTimeAsync(1_100);
+  await first;
+  await vi.advanceTimersByTimeAsync(25_000);
+  expect(order).toEqual([2]);
 });
 
 it.each([
