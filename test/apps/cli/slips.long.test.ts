@@ -238,6 +238,7 @@ const DOCUMENTS = {
       certificate: 'tls.crt',
       image: 'postern:1',
       publicKeys: [],
+      leakedKeys: [],
       sealingKey: 'key',
       signingKey: 'key.pem',
       prefilter: true,
