@@ -4,13 +4,19 @@ import { join, relative } from 'node:path';
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { openFleet, refuseOlderReaders } from '#fleet/operations';
-import { isAddable, isKeyAddress, KEY_CHANGE_GUIDE, type Project } from '#fleet/project';
+import { isAddable, KEY_CHANGE_GUIDE, type Project } from '#fleet/project';
 import { changeTrustedKeys, writeSigningKey } from '#fleet/scaffold';
 import { digestKeyOf, isDigestKey } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
 import { readChosenProject } from '../project-flag.ts';
 import { existingKey, type NewKey } from './existing-key.ts';
 import { changedFiles, deployStep, numberedSteps } from './steps.ts';
+
+const LAST_STEP = 'run `postern keys resign`, and then `postern keys remove <old key>`';
+const LAST_STEP_IN_SERVICE =
+  'run `postern keys resign`. Keep one key file trusted and offline, for a rollback while the service is down';
+const OFFLINE_STEP =
+  'keep the new key offline. To sign with it in place of the key in a service, put it into POSTERN_SIGNING_KEY';
 
 /** Trusts the key that is `given`, or else a new one. Throws `InputError`. */
 export async function addKey(
@@ -31,17 +37,21 @@ export async function addKey(
     await refuseOlderReaders(fleet, publicKey);
   }
 
+  // A new key file beside a key in a service is most likely the one for that service's outages.
+  const isOfflineKey = given === undefined && project.publicKeys.some(isDigestKey);
+
   const changed = await changeTrustedKeys(project, { added: publicKey });
   io.out(`added ${publicKey} to ${changedFiles(changed)}\n`);
   io.out(
     numberedSteps([
       deployStep(changed),
       "if clusters have postern's Pods, sync with the old key, which gives them the new list",
-      switchStep,
-      'run `postern keys resign`, and then `postern keys remove <old key>`',
+      ...(isOfflineKey ? [OFFLINE_STEP] : [switchStep, isDigestKey(publicKey) ? LAST_STEP_IN_SERVICE : LAST_STEP]),
     ]),
   );
-  io.out(`After a leak, leave out steps 2 and 4, and follow ${KEY_CHANGE_GUIDE}#after-a-leak\n`);
+  io.out(
+    `After a leak, follow ${KEY_CHANGE_GUIDE}#after-a-leak instead, because a sync keeps parts of the stored documents\n`,
+  );
   return 0;
 }
 
@@ -51,8 +61,6 @@ async function makeKey(project: Project, io: Io): Promise<NewKey> {
   io.out(`made the private key ${path}\n`);
   if (await isAddable(path, io)) io.err(`warning: Git does not ignore ${path}. Add its folder to .gitignore\n`);
 
-  const switchStep = isKeyAddress(project.signingKey)
-    ? `keep the new key offline, and stop here. To sign with it instead of ${project.signingKey}, put it into POSTERN_SIGNING_KEY`
-    : `sign with the new key: move it to ${relative('.', project.signingKey)}, and give it to your workflow as POSTERN_SIGNING_KEY`;
+  const switchStep = `sign with the new key: move it to ${relative('.', project.signingKey)}, and give it to your workflow as POSTERN_SIGNING_KEY`;
   return { publicKey, switchStep };
 }

@@ -13,7 +13,8 @@ import { changedFiles, deployStep, derivedLine, numberedSteps, uncheckedLines } 
 /** The function is deployed after these, because until then it serves what the leaked key has signed. */
 const STEPS_AFTER_LEAK: readonly string[] = [
   'for each channel that gets its policies by promotion, check out the policies that it should have, and run `postern publish --channel <name>`',
-  'run `postern sync`, and `postern connect` for each cluster that postern.yaml does not declare',
+  'run `postern sync`, or `postern publish` if postern.yaml declares no cluster',
+  'for each cluster that postern.yaml does not declare, run `postern connect` with --channel and all its original flags',
 ];
 
 /** Stops trusting a key. Throws `InputError`. */

@@ -30,5 +30,5 @@ export function uncheckedLines(readers: KeyReport['readers']): string {
 /** Names the clusters whose credentials outlive a signing key. Empty if there is none. */
 export function derivedLine({ derived }: KeyReport): string {
   if (derived.length === 0) return '';
-  return `not joined: ${someOf(derived, 'clusters')}. A signing key can derive the token and the sender's key of such a cluster, even after its removal. After a leak, run \`postern sync --rotate\`\n`;
+  return `not joined: ${someOf(derived, 'clusters')}. A signing key can derive the token and the sender's key of such a cluster, even after its removal. After a leak, run \`postern sync --rotate\`, and \`postern rotate <cluster>\` for each that postern.yaml does not declare\n`;
 }

@@ -1,7 +1,7 @@
 /** What a user does to one cluster by hand: connect it, or rotate its token. The user applies the webhooks. */
 
 import { InputError } from '#engine/diagnostics';
-import { credentialsModeOf, type DeclaredCluster, modeOf } from '#fleet/project';
+import { credentialsModeOf, type DeclaredCluster, isLeaked, modeOf } from '#fleet/project';
 import { type Cluster, channelKey, clusterKey, readChannel } from '#runtime/bundle';
 import { type LoadedView, unlessLost } from '../bundles/archive.ts';
 import { type Preparation, prepareFunction } from '../deliver/prepare.ts';
@@ -61,6 +61,8 @@ async function connect(
     );
 
   const present = declaredIn(fleet.project, name) ?? (before && declarationOf(fleet.project, name, before));
+  if (!present && changes.channel === undefined) await refuseLostSettings(fleet, name);
+
   const wanted = { ...present, ...changes };
   const settings = before ? await withReadableChannel(fleet, name, before, wanted) : wanted;
 
@@ -82,6 +84,19 @@ async function connect(
   // If another command has taken the lease meanwhile, these webhooks may be out of date already.
   await fleet.requireLease();
   return connected;
+}
+
+/**
+ * Throws `InputError` if the cluster's only settings were in a document that a leaked key has signed. With the
+ * defaults, it would move to the project's channel and fail open.
+ */
+async function refuseLostSettings({ store, project: { leakedKeys = [] } }: Fleet, name: string): Promise<void> {
+  const got = leakedKeys.length > 0 ? await store.get(clusterKey(name), { isUnverified: true }) : undefined;
+  if (got?.kind !== 'object' || !(await isLeaked(clusterKey(name), got.bytes, leakedKeys))) return;
+
+  throw new InputError(
+    `the stored settings of ${name} were given up with a leaked key. Give --channel, and repeat the other flags with which you connected it, such as --fail-closed`,
+  );
 }
 
 /** Publishes a revision if postern.yaml gives the cluster other labels than its channel does. */

@@ -1,4 +1,4 @@
-import { readFileSync, statSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runPostern } from '../../../support/run-postern.ts';
@@ -25,6 +25,17 @@ it.each([
   expect(statSync(join(folder, '.postern/signing-key-3.pem')).mode & 0o777).toBe(0o600);
   expect(keysIn(read('postern.yaml'))).toHaveLength(3);
   expect(keysIn(read(settings))).toEqual(keysIn(read('postern.yaml')));
+});
+
+it('beside a key in a service, `keys add` advises to keep the new key offline', async () => {
+  const folder = temporaryFolder('keys');
+  await runPostern(['init', folder]);
+  const file = join(folder, 'postern.yaml');
+  writeFileSync(file, readFileSync(file, 'utf8').replace('- ed25519:', '- ed25519-sha256:'));
+
+  const { out } = await runPostern(['keys', 'add', '-C', folder]);
+  expect(out).toContain('keep the new key offline');
+  expect(out).not.toMatch(/give it to your workflow|keys remove/);
 });
 
 it.each([

@@ -204,6 +204,16 @@ describe('after a leak', () => {
     await expect(makeMove(fleet(), { kind: 'rollback', channel: 'stable' })).rejects.toThrow('has no revision 2');
   });
 
+  it('`connect` gives an undeclared cluster no default settings in place of those that were given up', async () => {
+    world.project.clusters = {};
+    await makeMove(fleet(), { kind: 'publish', channel: 'stable', ...(await build([MAPS])) });
+
+    await expect(connectCluster(fleet(), 'prod', {})).rejects.toThrow('Give --channel');
+    await connectCluster(fleet(), 'prod', { channel: 'stable' });
+    await connectCluster(fleet(), 'prod', {});
+    expect(await readCluster(fleet().store, 'prod')).toMatchObject({ channel: 'stable' });
+  });
+
   it('a sync writes nothing until the function trusts the new key', async () => {
     deploy(world, [old]);
 
