@@ -147,7 +147,13 @@ describe.each(HONO_AND_NODE)("the library's examples with Hono %s", SLOW, (hono,
     // Options can be a row of a program's own table, with its own words for the operation.
     await writeFile(
       join(project, 'own-row.ts'),
-      "import { compile } from 'postern';\nconst row = { operation: 'update', oldObject: {} };\nawait compile('').decide({}, row);\n",
+      `import { compile, type DecideOptions, type Policies } from 'postern';
+const [real, row] = [compile(''), { operation: 'update', oldObject: {} }];
+await real.decide({}, row);
+const audit = (options?: DecideOptions) => options;
+export const wrapped: Policies = { ...real, decide: (manifest, options) => real.decide(manifest, audit(options)) };
+export const operationOf = (...args: Parameters<Policies['decide']>): DecideOptions['operation'] => args[1]?.operation;
+`,
     );
     await shell(
       '"$ROOT"/node_modules/.bin/tsc --strict --skipLibCheck --module nodenext --types node --outDir built *.ts',

@@ -21,7 +21,8 @@ export interface DecideOptions {
 }
 
 /** Options from a program's own data, whose `operation` is another value. It must not contradict the request. */
-export type OwnOperation = Omit<DecideOptions, 'operation'> & { readonly operation?: unknown };
+// biome-ignore lint/suspicious/noExplicitAny: with `unknown`, a wrapper of `decide` could not pass its options on as `DecideOptions`
+export type OwnOperation = Omit<DecideOptions, 'operation'> & { readonly operation?: any };
 
 export interface Decision {
   readonly allowed: boolean;

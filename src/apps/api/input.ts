@@ -9,14 +9,12 @@ import type { DecideOptions, OwnOperation } from './api.d.ts';
  * The operation that a caller's own word stands for, in upper case. `decide` refuses a word that contradicts its
  * arguments, because the verdict would be that of another request. It ignores any other value.
  */
-const MEANINGS: ReadonlyMap<string, string> = new Map([
-  ['CREATE', 'CREATE'],
-  ['UPDATE', 'UPDATE'],
-  ['PATCH', 'UPDATE'],
-  ['DELETE', 'DELETE'],
-  ['REMOVE', 'DELETE'],
-  ['CONNECT', 'CONNECT'],
-]);
+const MEANINGS: readonly (readonly [words: RegExp, operation: string])[] = [
+  [/^DEL$|DELET|REMOV|DESTROY|DROP|PURGE|ERASE/, 'DELETE'],
+  [/CONNECT/, 'CONNECT'],
+  [/^(CREATED?|ADDED)$/, 'CREATE'],
+  [/^(UPDATED?|PATCH|MODIFIED)$/, 'UPDATE'],
+];
 
 /** Returns the arguments of `decide` in the form that `submit` takes. Throws `InputError`. */
 export function readDecideInput(manifest: object, options: DecideOptions | OwnOperation): JsonObject {
@@ -29,8 +27,9 @@ export function readDecideInput(manifest: object, options: DecideOptions | OwnOp
   if (!object && !oldObject) throw new InputError('`decide` needs a manifest');
 
   const implied = object ? (oldObject ? 'UPDATE' : 'CREATE') : 'DELETE';
-  const meant = typeof operation === 'string' ? MEANINGS.get(operation.toUpperCase()) : undefined;
-  if ((meant ?? implied) !== implied)
+  const word = typeof operation === 'string' ? operation.trim().toUpperCase() : '';
+  const [, meant = implied] = MEANINGS.find(([words]) => words.test(word)) ?? [];
+  if (meant !== implied)
     throw new InputError('`operation` must be `DELETE`, `CREATE` without `oldObject`, or `UPDATE` with it');
   if (subResource && subResource !== 'status')
     throw new InputError('`subResource` must be `status`: for another one, pass an AdmissionReview to `review`');

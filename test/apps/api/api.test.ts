@@ -56,7 +56,17 @@ it('decides a deletion, whose policies get the manifest as `oldObject`', async (
   expect(await decide(bad, { operation: 'CREATE' })).toMatchObject({ allowed: true });
   for (const operation of ['update', 'Patch', 'apply', 3])
     expect(await decide(good, { operation, oldObject: good })).toMatchObject({ allowed: true });
-  for (const operation of ['delete', 'Remove', 'UPDATE', 'update', 'CONNECT'])
+  for (const operation of [
+    'delete',
+    'DELETED',
+    'deletecollection',
+    'DELETE ',
+    'destroy',
+    'Remove',
+    'UPDATE',
+    'update',
+    'CONNECT',
+  ])
     await expect(decide(bad, { operation })).rejects.toThrow('`operation` must be');
 });
 
