@@ -1,5 +1,6 @@
 /** What went wrong with a file, in words. */
 import { InputError } from '#engine/diagnostics';
+import { withoutMisplacedSecret } from '#runtime/logins/misplaced-secrets.ts';
 
 const REASONS: Readonly<Record<string, string>> = {
   ENOENT: 'the file or folder does not exist',
@@ -20,5 +21,7 @@ export function reasonOf(error: unknown): string | undefined {
 }
 
 export function unreadable(path: string, error: unknown): InputError {
-  return new InputError(`cannot read \`${path}\`: ${reasonOf(error) ?? String(error)}`, { cause: error });
+  return new InputError(`cannot read \`${withoutMisplacedSecret(path)}\`: ${reasonOf(error) ?? String(error)}`, {
+    cause: error,
+  });
 }

@@ -1,6 +1,7 @@
 /** Turns an error of the AWS SDK into a `StoreError`, which says whether to retry. */
 import { S3ServiceException } from '@aws-sdk/client-s3';
 import { StoreError } from '#runtime/bundle';
+import { withoutMisplacedSecret } from '#runtime/logins/misplaced-secrets.ts';
 import { isBrokenConnection, RETRIES, type Retry, retryForStatus } from '#runtime/retry';
 import { StoreUnavailable } from './retrying.ts';
 import { explainS3Failure, type S3Call } from './s3-explanations.ts';
@@ -10,7 +11,7 @@ export function storeErrorOf(call: S3Call, error: unknown): StoreError {
 
   const status = statusOf(error);
   const name = nameOf(error);
-  const [message = ''] = error instanceof Error ? error.message.split('\n') : [];
+  const [message = ''] = error instanceof Error ? withoutMisplacedSecret(error).split('\n') : [];
   const meaning = explainS3Failure({ ...call, name, message });
   const why = `${meaning}${status === undefined ? '' : ` (${status} ${name})`}; ${message}`;
 
