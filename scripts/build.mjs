@@ -11,6 +11,10 @@ import { importSource, root } from './bundle-module.mjs';
 
 const { lazySdkExtras, nodeZlib, requiredBuiltins, SDK_EXTRAS_SOURCE } = await importSource('scripts/build/lambda.ts');
 
+// npm skips the native part of Rolldown on these versions of Node, and Rolldown's own error blames npm.
+if (/^(21\.|22\.(\d|1[01])\.)/.test(process.versions.node))
+  throw new Error(`postern cannot be built on Node ${process.versions.node}: use Node 20.19, or 22.12 or later`);
+
 /** A file of its own beside a function: `postern reserve` fills it. */
 const RESERVE = './reserve.mjs';
 

@@ -32,13 +32,6 @@ export async function buildCommand(options: CommandOptions): Promise<{ readonly 
   await build({
     ...options,
     banner: { js: `#!/usr/bin/env node\nconst COMMAND_MODULES = ${JSON.stringify(digests, null, 2)};` },
-    plugins: [
-      {
-        name: 'start-module',
-        setup: ({ onResolve }) =>
-          onResolve({ filter: /^\.\/main\.ts$/ }, () => ({ path: `./${FOLDER}/${START}.mjs`, external: true })),
-      },
-    ],
   });
   return { metafile: metafileOf(root, chunks, graph) };
 }

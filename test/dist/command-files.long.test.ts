@@ -1,6 +1,15 @@
 /** The files of the built command, and what a copy of them does when one is wrong. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { appendFileSync, cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { NODE } from '../support/short-lived-node.ts';
@@ -42,6 +51,12 @@ it.each([
   const { status, stdout, stderr } = run(join(folder, 'postern.mjs'), '--version');
   expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
   expect(stderr).toMatch(new RegExp(`${message}.*Reinstall`));
+});
+
+it('a link to the command runs, even if Node does not resolve it', () => {
+  const link = join(temporaryFolder('link'), 'postern.mjs');
+  symlinkSync(resolve('dist/postern.mjs'), link);
+  expect(run('--preserve-symlinks-main', link, '--version').status).toBe(0);
 });
 
 it('a copy with the line ends of Windows runs', () => {

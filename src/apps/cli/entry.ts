@@ -4,8 +4,8 @@
  *
  * This file is built alone, and may import only Node's modules.
  */
-import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { closeSync, existsSync, fstatSync, openSync, readSync, realpathSync } from 'node:fs';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
 /** The digest in the last line of each module, by the module's path. `scripts/build/command.ts` fills this in. */
 declare const COMMAND_MODULES: Readonly<Record<string, string>>;
@@ -13,7 +13,8 @@ declare const COMMAND_MODULES: Readonly<Record<string, string>>;
 /** Enough for a module's last line, also with the line ends of Windows. */
 const TAIL_BYTES = 120;
 
-const built = new URL('./', import.meta.url);
+// npm installs the command as a link, which Node does not resolve under `--preserve-symlinks-main`.
+const built = new URL('./', pathToFileURL(realpathSync(fileURLToPath(import.meta.url))));
 
 /** Says what is wrong with a module, or returns `undefined`. It reads only the end, to keep the start fast. */
 function faultOf(path: string, digest: string): string | undefined {
@@ -44,6 +45,6 @@ if (faults.length > 0) {
   process.stderr.write(explain(faults));
   process.exitCode = 2;
 } else {
-  const { main } = await import('./main.ts');
+  const { main }: typeof import('./main.ts') = await import(new URL('command/start.mjs', built).href);
   await main(built);
 }
