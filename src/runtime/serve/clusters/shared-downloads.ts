@@ -77,6 +77,10 @@ export function createSharedDownloads({ now, sleep }: Clock): SharedDownloads {
   return {
     through: (store) => ({
       ...store,
+      // A spread copies no methods of a class, and a program's own store may be one.
+      list: (prefix) => store.list(prefix),
+      putIfAbsent: (key, bytes) => store.putIfAbsent(key, bytes),
+      putIfMatch: (key, bytes, etag) => store.putIfMatch(key, bytes, etag),
       get(key, options) {
         const isShared = SHARED_FOLDERS.some((folder) => key.startsWith(folder));
         return store.get(key, isShared ? { aroundAttempt, ...options } : options);

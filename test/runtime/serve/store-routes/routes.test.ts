@@ -398,3 +398,14 @@ it.each([200, 204, 304, 404, 412, 502])('a %i of a proxy is no answer of the sto
   await expect(client.get(SNAPSHOT)).rejects.toBeInstanceOf(StoreError);
   await expect(client.putIfAbsent(SNAPSHOT, BATCH)).rejects.toBeInstanceOf(StoreError);
 });
+
+it('a sender can write to a store whose methods belong to a class', async () => {
+  const inherited = Object.create(bucket);
+  app = await testApp({ store: signedStore(inherited, { trusted: [ci.publicKey] }), now: () => time });
+
+  const created = await send(SNAPSHOT, { body: await bodyFor(SNAPSHOT), headers: CREATE });
+  time += 60_000;
+  const replaced = await send(SNAPSHOT, { body: await bodyFor(SNAPSHOT), headers: await replacing(SNAPSHOT) });
+
+  expect([created.ok, replaced.ok]).toEqual([true, true]);
+});
