@@ -3,7 +3,7 @@
 import { type ExitCode, type Io, someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type KeyReport, needsText, openFleet, readKeyReport } from '#fleet/operations';
-import { KEY_CHANGE_GUIDE } from '#fleet/project';
+import { KEY_CHANGE_GUIDE, type Project } from '#fleet/project';
 import type { Arguments } from '../arguments.ts';
 import { readChosenProject } from '../project-flag.ts';
 import { derivedLine, uncheckedLines } from './steps.ts';
@@ -16,13 +16,13 @@ export async function listKeys(args: Arguments<'project' | 'output'>, io: Io): P
   if (fleet.signerFault) io.err(`this machine cannot sign: ${fleet.signerFault.message}\n`);
 
   const report = await readKeyReport(fleet);
-  io.out(args.text('output') === 'json' ? `${JSON.stringify(report, null, 2)}\n` : reportText(report));
+  io.out(args.text('output') === 'json' ? `${JSON.stringify(report, null, 2)}\n` : reportText(project, report));
   return report.untrusted.some(({ isLeaked }) => !isLeaked) ? 1 : 0;
 }
 
-function reportText(report: KeyReport): string {
+function reportText(project: Project, report: KeyReport): string {
   const keys = report.keys.map((key) => keyText(key, report)).join('');
-  return `${keys}${uncheckedLines(report.readers)}${untrustedLines(report)}${derivedLine(report)}`;
+  return `${keys}${uncheckedLines(report.readers)}${untrustedLines(report)}${derivedLine(project, report)}`;
 }
 
 function keyText(use: KeyReport['keys'][number], { readers }: KeyReport): string {

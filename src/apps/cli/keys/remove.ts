@@ -2,8 +2,8 @@
 
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { needsText, openFleet, planKeyRemoval } from '#fleet/operations';
-import { KEY_CHANGE_GUIDE } from '#fleet/project';
+import { needsText, openFleet, planKeyRemoval, publishCommand } from '#fleet/operations';
+import { KEY_CHANGE_GUIDE, type Project } from '#fleet/project';
 import { changeTrustedKeys } from '#fleet/scaffold';
 import { digestKeyOf, isDigestKey, isPublicKey } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
@@ -11,11 +11,13 @@ import { readChosenProject } from '../project-flag.ts';
 import { changedFiles, deployStep, derivedLine, numberedSteps, uncheckedLines } from './steps.ts';
 
 /** The function is deployed after these, because until then it serves what the leaked key has signed. */
-const STEPS_AFTER_LEAK: readonly string[] = [
-  'for each channel that gets its policies by promotion, check out the policies that it should have, and run `postern publish --channel <name>`',
-  'run `postern sync`, or `postern publish` if postern.yaml declares no cluster',
-  'for each cluster that postern.yaml does not declare, run `postern connect` with --channel and all its original flags',
-];
+function stepsAfterLeak(project: Project): readonly string[] {
+  return [
+    'for each channel that gets its policies by promotion, check out the policies that it should have, and run `postern publish --channel <name>`',
+    `run ${publishCommand(project)}`,
+    'for each cluster that postern.yaml does not declare, run `postern connect` with --channel and all its original flags',
+  ];
+}
 
 /** Stops trusting a key. Throws `InputError`. */
 export async function removeKey(
@@ -33,7 +35,7 @@ export async function removeKey(
   const changed = await changeTrustedKeys(project, { removed: key, isLeaked });
   io.out(`removed ${key} from ${changedFiles(changed)}\n`);
   if (needsText(use) !== '') io.out(`given up: ${needsText(use)}\n`);
-  io.out(`${uncheckedLines(report.readers)}${derivedLine(report)}`);
+  io.out(`${uncheckedLines(report.readers)}${derivedLine(project, report)}`);
 
   if (!isLeaked) {
     io.out(
@@ -46,7 +48,7 @@ export async function removeKey(
   if (otherName) io.err(`warning: ${otherName} is the same key: remove it too, with --leaked\n`);
 
   const reserveStep = use.reserve ? ['make a new reserve (docs/operate/function.md#a-start-without-the-store)'] : [];
-  io.out(numberedSteps([...STEPS_AFTER_LEAK, ...reserveStep, deployStep(changed)]));
+  io.out(numberedSteps([...stepsAfterLeak(project), ...reserveStep, deployStep(changed)]));
   io.out(`Keep this order, or new instances answer 503 until the sync (${KEY_CHANGE_GUIDE}#after-a-leak)\n`);
   return 0;
 }

@@ -1,8 +1,8 @@
 /** The texts that the actions of `postern keys` share. */
 
 import { someOf } from '#authoring/output';
-import type { KeyReport } from '#fleet/operations';
-import { PROJECT_FILE } from '#fleet/project';
+import { type KeyReport, syncCommand } from '#fleet/operations';
+import { deliveryTo, PROJECT_FILE, type Project } from '#fleet/project';
 import type { ChangedKeys } from '#fleet/scaffold';
 
 export function numberedSteps(steps: readonly string[]): string {
@@ -28,7 +28,9 @@ export function uncheckedLines(readers: KeyReport['readers']): string {
 }
 
 /** Names the clusters whose credentials outlive a signing key. Empty if there is none. */
-export function derivedLine({ derived }: KeyReport): string {
+export function derivedLine(project: Project, { derived }: KeyReport): string {
   if (derived.length === 0) return '';
-  return `not joined: ${someOf(derived, 'clusters')}. A signing key can derive the token and the sender's key of such a cluster, even after its removal. After a leak, run \`postern sync --rotate\`, and \`postern rotate <cluster>\` for each that postern.yaml does not declare\n`;
+
+  const rotation = syncCommand(project, deliveryTo(project.out), '--rotate');
+  return `not joined: ${someOf(derived, 'clusters')}. A signing key can derive the token and the sender's key of such a cluster, even after its removal. After a leak, run ${rotation}, and \`postern rotate <cluster>\` for each that postern.yaml does not declare\n`;
 }
