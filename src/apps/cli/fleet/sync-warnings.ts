@@ -4,7 +4,8 @@ import { groupBy, groupsOf } from '#engine/values';
 import { leavingFix, type SyncResult } from '#fleet/operations';
 
 /** A warning that many clusters or policies have stands once. */
-export function listWarnings({ clusters, undeclared, moves, warnings, out, adopt }: SyncResult): readonly string[] {
+export function listWarnings(result: SyncResult): readonly string[] {
+  const { clusters, undeclared, moves, warnings, out, adopt } = result;
   const ofDeclared = clusters.flatMap(({ name, diagnostics }) =>
     diagnostics.map((diagnostic) => ({ name, text: formatShortWarning(diagnostic) })),
   );
@@ -17,7 +18,17 @@ export function listWarnings({ clusters, undeclared, moves, warnings, out, adopt
     const names = some.map(({ name }) => name);
     return `${someOf(names, 'clusters')}: ${text}`;
   });
-  return joinByPolicy([...warnings, ...shared], new Set(moves.flatMap(({ policyNames }) => policyNames)));
+  return joinByPolicy(
+    [...warnings, ...otherKeyWarnings(result), ...shared],
+    new Set(moves.flatMap(({ policyNames }) => policyNames)),
+  );
+}
+
+function otherKeyWarnings({ signedByOtherKey }: SyncResult): readonly string[] {
+  if (signedByOtherKey.length === 0) return [];
+  return [
+    `${someOf(signedByOtherKey, 'channels')}: this sync leaves the signature of another key on the channel. Run \`postern keys resign\` before you remove that key`,
+  ];
 }
 
 /** A word that can be the name of an object. */

@@ -39,6 +39,8 @@ export interface SyncResult {
   /** Clusters of the store that postern.yaml lacks. They follow their channel, and are not touched. */
   readonly undeclared: readonly string[];
   readonly warnings: readonly string[];
+  /** Channels that the sync does not write, and that keep the signature of another key than the present one. */
+  readonly signedByOtherKey: readonly string[];
   /** The exceptions that end within two weeks, or have ended. */
   readonly exceptions: readonly EndingException[];
   /** The command that declares the undeclared clusters, in backticks. */
@@ -89,11 +91,11 @@ async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = fa
   const publication = await planPublication(fleet, request, selection, commit);
   const { moves, withheld, channels, gains, transitions } = publication;
 
-  const keyWarnings = await checkUnwrittenChannels(fleet, request, selection, moves);
-  const warnings = [...heldWarnings, ...keyWarnings, ...(await fleetWarnings(fleet, request, selection, publication))];
+  const signedByOtherKey = await checkUnwrittenChannels(fleet, request, selection, moves);
+  const warnings = [...heldWarnings, ...(await fleetWarnings(fleet, request, selection, publication))];
   const exceptions = await endingExceptions(fleet, channels);
   const adopt = await adoptCommand(fleet, delivery);
-  const common = { undeclared: selection.undeclared, adopt, exceptions, transitions };
+  const common = { undeclared: selection.undeclared, adopt, exceptions, transitions, signedByOtherKey };
 
   // Plan the clusters. If this account could not change one of them, nothing is written.
   const { removed, kept, newNames } = await planRemovals(fleet, request, selection.stored);

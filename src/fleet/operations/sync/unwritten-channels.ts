@@ -1,6 +1,5 @@
 /** Checks the signatures of the channels that a sync leaves as they are, such as one that gets its policies by promotion. */
 
-import { someOf } from '#authoring/output';
 import { channelKey } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
 import { checkChannelKey } from '../publish/gate.ts';
@@ -9,8 +8,8 @@ import { type SyncJob, syncWayOf } from './plan-channels.ts';
 import type { ClusterSelection } from './select-clusters.ts';
 
 /**
- * Returns a warning if such a channel keeps the signature of another key than the present one. Throws `InputError` if a
- * cluster would move to a channel whose signature the function distrusts.
+ * Returns the names of those channels that keep the signature of another key than the present one. Throws `InputError`
+ * if a cluster would move to a channel whose signature the function distrusts.
  */
 export async function checkUnwrittenChannels(
   fleet: Fleet,
@@ -30,8 +29,5 @@ export async function checkUnwrittenChannels(
     if (!(await fleet.hasPresentSignature(channelKey(channel)))) withOtherKey.push(channel);
   }
 
-  if (withOtherKey.length === 0) return [];
-  return [
-    `${someOf(withOtherKey, 'channels')}: this sync leaves the signature of another key on the channel. Run \`postern keys resign\` before you remove that key`,
-  ];
+  return withOtherKey;
 }

@@ -15,6 +15,7 @@ import { readCluster } from '#fleet/operations/documents/clusters.ts';
 import { podReaders } from '#fleet/operations/keys/readers.ts';
 import { gzip, readChannel, toBytes } from '#runtime/bundle';
 import { sendProbe } from '#sender';
+import { listWarnings } from '../../../../src/apps/cli/fleet/sync-warnings.ts';
 import { build, policy } from '../../../support/fixtures/manifests.ts';
 import { answeringFormats, documentsIn, readingOtherStore } from '../publish/machines.ts';
 import { createWorld } from '../world.ts';
@@ -258,9 +259,10 @@ describe('the gate', () => {
   });
 
   it('a sync names a channel that keeps the old signature', async () => {
-    const { warnings } = await syncFleet(fleet(), { ...(await build([MAPS])), keepsChannels: true });
+    const result = await syncFleet(fleet(), { ...(await build([MAPS])), keepsChannels: true });
 
-    expect(warnings).toContainEqual(expect.stringMatching(/^stable: .*postern keys resign/));
+    expect(result.signedByOtherKey).toEqual(['stable']);
+    expect(listWarnings(result)).toContainEqual(expect.stringMatching(/^stable: .*postern keys resign/));
   });
 
   it.each(['publish', 'rollback'])('a %s only warns of a function with other keys and another store', async (kind) => {
