@@ -19,7 +19,7 @@ import type { WebhookCall } from './webhook-call.ts';
 const DEFAULT_BODY_BYTES = 32 * 1024 * 1024;
 /** The review of a Pod has 3 to 20 kB, and twice that for an update. */
 const ORDINARY_BYTES = 64 * 1024;
-/** The share of its time in which a large body must arrive beside others: three of a webhook's five seconds. */
+/** The share of its time in which a large body must arrive in a crowd: three of a webhook's five seconds. */
 const CROWDED_SHARE = 2 / 3;
 
 function maxBodyBytesOf({ maxBodyBytes, platform }: Instance): number {
@@ -41,7 +41,7 @@ export function isLargeBody(bytes: number): boolean {
 
 /**
  * Returns the body, or the answer to a body that cannot be read or exceeds a limit. A large body that has not come in
- * time is a `LateBody`. `isCrowded` says whether other large reviews are under way.
+ * time is a `LateBody`. `isCrowded` says whether many large reviews are under way.
  */
 export async function readReviewText(
   instance: Instance,

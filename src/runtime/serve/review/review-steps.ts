@@ -60,6 +60,12 @@ interface BodyContext {
   readonly isCrowded: () => boolean;
 }
 
+/**
+ * The API server calls all validating webhooks of a request at once, and several of them can be postern's. Up to this
+ * many large reviews are therefore no crowd.
+ */
+const CALLS_OF_ONE_REQUEST = 4;
+
 /** Creates the function that answers reviews. Call it once for an instance: all reviews share its memory budget. */
 export function reviewSteps(instance: Instance): ReviewSteps {
   const { clusters, decider, now } = instance;
@@ -68,7 +74,7 @@ export function reviewSteps(instance: Instance): ReviewSteps {
   const failed = (error: unknown): HttpError => errorAnswer(rejectionOf(instance, error));
   /** The number of large reviews that wait for memory, are read or are decided. */
   let largeReviews = 0;
-  const isCrowded = (): boolean => largeReviews > 1;
+  const isCrowded = (): boolean => largeReviews > CALLS_OF_ONE_REQUEST;
 
   const answer: ReviewSteps = async (review, inBackground) => {
     const { cluster, deadline } = review;

@@ -79,22 +79,32 @@ it('a large review that has its memory, but whose body is late, is denied', asyn
   expect(await resultOf(send(`${VALIDATE}?timeout=1s`, LARGE, 3_000))).toBe('denied 429');
 });
 
-it('beside another large review, a body gets two thirds of its time, and alone all of it', async () => {
+it.each([
+  { others: 3, share: 'all', answeredAfterMs: 1_600 },
+  { others: 4, share: 'two thirds', answeredAfterMs: 1_100 },
+])('beside $others other large reviews, a body gets $share of its time', async ({ others, answeredAfterMs }) => {
   const { send } = await startApp(policy('names'));
-  const order = [];
-  const late = (seconds) => send(`${VALIDATE}?timeout=${seconds}s`, LARGE, 3_000).then(() => order.push(seconds));
-
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
-  const first = late(2);
-  await vi.waitFor(() => expect(vi.getTimerCount()).toBe(2), { interval: 0, timeout: 60_000 });
-  void late(30);
-  await vi.waitFor(() => expect(vi.getTimerCount()).toBe(4), { interval: 0, timeout: 60_000 });
 
-  await vi.advanceTimersByTimeAsync(1_100);
-  await first;
-  await vi.advanceTimersByTimeAsync(25_000);
-  expect(order).toEqual([2]);
+  /** Resolves when the review waits for its body or for memory, which sets a timer. */
+  async function start(seconds, onAnswer) {
+    const timers = vi.getTimerCount();
+    void send(`${VALIDATE}?timeout=${seconds}s`, LARGE, 3_000).then(onAnswer);
+    await vi.waitUntil(() => vi.getTimerCount() > timers, { interval: 0, timeout: 60_000 });
+  }
+
+  const onAnswer = vi.fn();
+  await start(2, onAnswer);
+  for (let sent = 0; sent < others; sent++) await start(30);
+
+  await vi.advanceTimersByTimeAsync(answeredAfterMs - 500);
+  // A further call has made its way through the function, so an early answer would have come too.
+  await send(VALIDATE.replace(TOKEN, 'wrong'), LARGE, 3_000);
+  expect(onAnswer).not.toHaveBeenCalled();
+
+  await vi.advanceTimersByTimeAsync(500);
+  await vi.waitUntil(() => onAnswer.mock.calls.length > 0, { interval: 0, timeout: 60_000 });
 });
 
 it.each([
