@@ -62,6 +62,19 @@ it.each([
   expect(String(await once(socket, 'data')).toLowerCase()).toContain(`connection: ${connection}`);
 });
 
+it('a caller that gets a 404 cannot keep its connection by sending more of a large body', async () => {
+  const { port } = await serve(() => new Response('', { status: 404 }));
+  const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true }).resume();
+  const sending = setInterval(() => socket.write('a'), 20);
+  onTestFinished(() => clearInterval(sending));
+  socket.write('POST / HTTP/1.1\r\nhost: a\r\ncontent-length: 600000\r\n\r\n');
+
+  const [head] = await once(socket, 'data');
+  await once(socket, 'error');
+
+  expect(String(head).toLowerCase()).not.toContain('connection: close');
+});
+
 it('the limit of connections spares one with a request', async () => {
   const events = new EventEmitter();
   const fetch = vi.fn(() => once(events, 'answer').then(() => new Response('ok')));

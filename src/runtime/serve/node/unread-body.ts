@@ -16,7 +16,8 @@ export function closingAfterUnreadBody(fetch: NodeFetch): NodeFetch {
   const fetchLarge: NodeFetch = async (request, bindings) => {
     const { incoming, outgoing } = bindings;
     const response = await fetch(request, bindings);
-    if (incoming.complete) return response;
+    // A caller without a valid token gets a 404, and must not be able to keep its connection.
+    if (incoming.complete || response.status === 404) return response;
 
     // Leave it to the client to close. If the server did while bytes still come, the reset could overtake the response.
     outgoing.setHeader('connection', 'close');
