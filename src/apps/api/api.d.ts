@@ -20,7 +20,7 @@ export interface DecideOptions {
   readonly user?: { readonly username: string; readonly groups?: readonly string[] };
 }
 
-/** Options from a program's own data, whose `operation` is another value. It must not contradict the request. */
+/** Options from a program's own data, whose `operation` is a word such as `update` or `apply`. It must fit the request. */
 // biome-ignore lint/suspicious/noExplicitAny: with `unknown`, a wrapper of `decide` could not pass its options on as `DecideOptions`
 export type OwnOperation = Omit<DecideOptions, 'operation'> & { readonly operation?: any };
 

@@ -6,15 +6,20 @@ import { isObject, type Json, type JsonObject, parseJson, stringAt, valueAt } fr
 import type { DecideOptions, OwnOperation } from './api.d.ts';
 
 /**
- * The operation that a caller's own word stands for, in upper case. `decide` refuses a word that contradicts its
- * arguments, because the verdict would be that of another request. It ignores any other value.
+ * A caller's own words for an operation, in upper case. `decide` refuses any other word: `prune` or `evict` would be
+ * judged as a creation, and a forbidden deletion would be allowed.
  */
-const MEANINGS: readonly (readonly [words: RegExp, operation: string])[] = [
-  [/^DEL$|DELET|REMOV|DESTROY|DROP|PURGE|ERASE/, 'DELETE'],
-  [/CONNECT/, 'CONNECT'],
-  [/^(CREATED?|ADDED)$/, 'CREATE'],
-  [/^(UPDATED?|PATCH|MODIFIED)$/, 'UPDATE'],
-];
+const WRITE_WORDS = /^(APPLY|UPSERT|PUT|SAVE|WRITE|DEPLOY|SYNC|CHECK|VALIDATE)?$/;
+const OWN_WORDS = {
+  CREATE: /^(CREATED?|ADD(ED)?|NEW|INSERT|INSTALL|POST)$/,
+  UPDATE: /^((UPDATE|REPLACE|CHANGE|UPGRADE|SCALE)D?|(PATCH|EDIT)(ED)?|MODIF(Y|IED))$/,
+} as const;
+
+/** Whether the `operation` of a caller's options names the request that its other arguments describe. */
+function namesOperation(given: unknown, operation: keyof typeof OWN_WORDS): boolean {
+  const word = typeof given === 'string' ? given.trim().toUpperCase() : (given ?? '');
+  return typeof word === 'string' && (WRITE_WORDS.test(word) || OWN_WORDS[operation].test(word));
+}
 
 /** Returns the arguments of `decide` in the form that `submit` takes. Throws `InputError`. */
 export function readDecideInput(manifest: object, options: DecideOptions | OwnOperation): JsonObject {
@@ -26,10 +31,8 @@ export function readDecideInput(manifest: object, options: DecideOptions | OwnOp
 
   if (!object && !oldObject) throw new InputError('`decide` needs a manifest');
 
-  const implied = object ? (oldObject ? 'UPDATE' : 'CREATE') : 'DELETE';
-  const word = typeof operation === 'string' ? operation.trim().toUpperCase() : '';
-  const [, meant = implied] = MEANINGS.find(([words]) => words.test(word)) ?? [];
-  if (meant !== implied)
+  const isNamedRight = object ? namesOperation(operation, oldObject ? 'UPDATE' : 'CREATE') : isDeletion || !operation;
+  if (!isNamedRight)
     throw new InputError('`operation` must be `DELETE`, `CREATE` without `oldObject`, or `UPDATE` with it');
   if (subResource && subResource !== 'status')
     throw new InputError('`subResource` must be `status`: for another one, pass an AdmissionReview to `review`');

@@ -54,7 +54,7 @@ it('decides a deletion, whose policies get the manifest as `oldObject`', async (
   expect(await decide(bad, { operation: 'DELETE' })).toMatchObject({ allowed: false });
   expect(await decide(good, { operation: 'DELETE' })).toMatchObject({ allowed: true });
   expect(await decide(bad, { operation: 'CREATE' })).toMatchObject({ allowed: true });
-  for (const operation of ['update', 'Patch', 'apply', 3])
+  for (const operation of ['update', 'Patch', 'apply', null, ''])
     expect(await decide(good, { operation, oldObject: good })).toMatchObject({ allowed: true });
   for (const operation of [
     'delete',
@@ -63,6 +63,9 @@ it('decides a deletion, whose policies get the manifest as `oldObject`', async (
     'DELETE ',
     'destroy',
     'Remove',
+    'prune',
+    'uninstall',
+    3,
     'UPDATE',
     'update',
     'CONNECT',
