@@ -9,7 +9,7 @@ import { canonicalJson } from '#runtime/bundle';
 import { isSecret, type ParamScope, paramScopeOf } from '#runtime/facts';
 import { paramQuery } from '#snapshots';
 import { reasonOf } from '../publish/failing-policies.ts';
-import { type Reach, reachesFurther, selectsNothing, servesRequests } from './reach.ts';
+import { type Reach, selectsMore, selectsNothing, servesRequests } from './reach.ts';
 
 /** What decides whether a cluster refuses a request. */
 export interface Enforcement {
@@ -111,13 +111,13 @@ export async function findLostParams(
   return refusals;
 }
 
-/** Whether a binding without its param gets requests of the cluster that none of its `former` states has refused. */
+/** Whether a binding without its param selects a namespace of the cluster in which no `former` state has refused. */
 async function harmsMore(cluster: ClusterReader, former: readonly RequiredParam[], reach: Reach): Promise<boolean> {
   if (await selectsNothing(cluster, reach)) return false;
 
   for (const other of former) {
     const hasRefused = (await lookFor(other.param, cluster)) === 'absent';
-    if (hasRefused && !(await reachesFurther(cluster, other.reach, reach))) return false;
+    if (hasRefused && !(await selectsMore(cluster, other.reach, reach))) return false;
   }
   return true;
 }

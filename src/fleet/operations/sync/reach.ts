@@ -40,13 +40,8 @@ export async function selectsNothing(cluster: ClusterReader, { selectors }: Reac
   return selectors.some(hasRequirement) && (await selectedNamespaces(cluster, selectors))?.length === 0;
 }
 
-/** Whether `after` has a resource, or selects a namespace of the cluster, that `before` does not. */
-export async function reachesFurther(cluster: ClusterReader, before: Reach, after: Reach): Promise<boolean> {
-  const resourcesOf = ({ rules }: Reach): readonly string[] => rules.flatMap(({ resources = [] }) => resources);
-  const formerResources = resourcesOf(before);
-  const hadAll = formerResources.some((entry) => entry.includes('*'));
-  if (!hadAll && resourcesOf(after).some((entry) => !formerResources.includes(entry))) return true;
-
+/** Whether `after` selects a namespace of the cluster that `before` does not. */
+export async function selectsMore(cluster: ClusterReader, before: Reach, after: Reach): Promise<boolean> {
   const formerNamespaces = new Set(await selectedNamespaces(cluster, before.selectors));
   const namespaces = (await selectedNamespaces(cluster, after.selectors)) ?? [];
   return namespaces.some((name) => !formerNamespaces.has(name));

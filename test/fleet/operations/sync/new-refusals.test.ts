@@ -135,7 +135,7 @@ it.each([
   { change: 'begins to select a namespace', before: inEnv('trial'), after: inEnv('dev'), stops: true },
   { change: 'loses its selector', before: inEnv('dev'), after: {}, stops: true },
   { change: 'gets a selector', before: {}, after: inEnv('dev'), stops: false },
-  { change: 'gets another resource', before: {}, after: SECRETS_TOO, stops: true },
+  { change: 'gets another resource', before: {}, after: SECRETS_TOO, stops: false },
   { change: 'loses a resource', before: SECRETS_TOO, after: {}, stops: false },
 ])('a binding without its param that $change stops a sync: $stops', async ({ before, after, stops }) => {
   const world = await worldWith([MAPS, ...(before ? [needing(LIMITS, before)] : [])], {}, { allowFailing: true });
