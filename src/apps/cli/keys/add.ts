@@ -15,8 +15,7 @@ import { changedFiles, deployStep, numberedSteps } from './steps.ts';
 const LAST_STEP = 'run `postern keys resign`, and then `postern keys remove <old key>`';
 const LAST_STEP_IN_SERVICE =
   'run `postern keys resign`. Keep one key file trusted and offline, for a rollback while the service is down';
-const OFFLINE_STEP =
-  'keep the new key offline. To sign with it in place of the key in a service, put it into POSTERN_SIGNING_KEY';
+const OFFLINE_STEP = `keep the new key offline. To sign with it in place of the key in a service, put it into POSTERN_SIGNING_KEY. If it is to replace a key file, follow ${KEY_CHANGE_GUIDE}`;
 
 /** Trusts the key that is `given`, or else a new one. Throws `InputError`. */
 export async function addKey(

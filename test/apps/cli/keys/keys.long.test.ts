@@ -34,7 +34,7 @@ it('beside a key in a service, `keys add` advises to keep the new key offline', 
   writeFileSync(file, readFileSync(file, 'utf8').replace('- ed25519:', '- ed25519-sha256:'));
 
   const { out } = await runPostern(['keys', 'add', '-C', folder]);
-  expect(out).toContain('keep the new key offline');
+  expect(out).toMatch(/keep the new key offline.*If it is to replace a key file/);
   expect(out).not.toMatch(/give it to your workflow|keys remove/);
 });
 
