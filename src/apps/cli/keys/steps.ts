@@ -32,5 +32,5 @@ export function derivedLine(project: Project, { derived }: KeyReport): string {
   if (derived.length === 0) return '';
 
   const rotation = syncCommand(project, deliveryTo(project.out), '--rotate');
-  return `not joined: ${someOf(derived, 'clusters')}. A signing key can derive the token and the sender's key of such a cluster, even after its removal. After a leak, run ${rotation}, and \`postern rotate <cluster>\` for each that postern.yaml does not declare\n`;
+  return `not joined: ${someOf(derived, 'clusters')}. A signing key can derive the token and the sender's key of such a cluster, even after its removal. After a leak, run ${rotation} if postern.yaml declares any of them, and \`postern rotate <cluster>\` for each other one\n`;
 }
