@@ -76,9 +76,7 @@ export async function readReviewText(
  */
 function startTimeLimit(leftMs: number, isCrowded: () => boolean): { signal: AbortSignal; clear: () => void } {
   const late = new AbortController();
-  // The last bodies of a crowd count too, although the first ones have been given up by then.
-  const wasCrowded = isCrowded();
-  const early = setTimeout(() => (wasCrowded || isCrowded()) && late.abort(), leftMs * CROWDED_SHARE);
+  const early = setTimeout(() => isCrowded() && late.abort(), leftMs * CROWDED_SHARE);
   const last = setTimeout(() => late.abort(), leftMs);
 
   const clear = (): void => {

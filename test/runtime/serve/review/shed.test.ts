@@ -107,26 +107,6 @@ it.each([
   await vi.waitUntil(() => onAnswer.mock.calls.length > 0, { interval: 0, timeout: 60_000 });
 });
 
-it('the last body of a crowd gets two thirds of its time, also when the others have gone', async () => {
-  const { send } = await startApp(policy('names'), { memoryBytes: 10 * MEMORY_BYTES });
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-  onTestFinished(() => void vi.useRealTimers());
-
-  const answers = [];
-  for (const seconds of [2, 2, 2, 2, 5]) {
-    const timers = vi.getTimerCount();
-    answers.push(send(`${VALIDATE}?timeout=${seconds}s`, LARGE, 3_000));
-    await vi.waitUntil(() => vi.getTimerCount() > timers, { interval: 0, timeout: 60_000 });
-  }
-
-  await vi.advanceTimersByTimeAsync(1_600);
-  await Promise.all(answers.slice(0, 4));
-  await vi.advanceTimersByTimeAsync(1_500);
-
-  expect(vi.getTimerCount()).toBe(0);
-  expect(await resultOf(answers[4])).toBe('denied 429');
-});
-
 it.each([
   { size: 'large', text: LARGE, code: 429, result: 'denied 429' },
   { size: 'large', text: LARGE, code: 504, result: 'denied 429' },
