@@ -37,18 +37,20 @@ const HEAD_LENGTH = 1_000;
 
 /**
  * Reads a review's body as text. Returns a 415 for another type than JSON, `BROKEN_BODY` if the caller gives up, a
- * `LargeBody` beyond `maxBytes`, and a `LateBody` at the signal. Rejects only if the body was read before.
+ * `LargeBody` beyond `maxBytes`, and a `LateBody` at the signal. Rejects only if the body was read before. With a signal,
+ * `onHead` gets the first characters as they come.
  */
 export async function readBody(
   request: ReviewHttpRequest,
   maxBytes: number,
   signal?: AbortSignal,
+  onHead?: (head: string) => void,
 ): Promise<string | Rejection | LargeBody | LateBody> {
   const type = request.headers.get('content-type') ?? '';
   if (!/^application\/json *(;|$)/i.test(type)) return reject(415, 'the content type must be application/json');
 
   try {
-    return await readText(request, maxBytes, signal);
+    return await readText(request, maxBytes, signal, onHead);
   } catch (error) {
     if (isUsedBodyError(error)) throw error;
     return BROKEN_BODY;
@@ -59,6 +61,7 @@ async function readText(
   request: ReviewHttpRequest,
   maxBytes: number,
   signal: AbortSignal | undefined,
+  onHead: ((head: string) => void) | undefined,
 ): Promise<string | LargeBody | LateBody> {
   const tooLarge = (text: string): LargeBody => {
     const rejection = reject(413, `the review has more than the ${maxBytes} bytes allowed`);
@@ -94,8 +97,10 @@ async function readText(
     if (done) return isTooLarge() ? tooLarge(text) : text + decoder.decode();
 
     size += value.byteLength;
-    if (!isTooLarge() || text.length < HEAD_LENGTH) {
+    const isInHead = text.length < HEAD_LENGTH;
+    if (!isTooLarge() || isInHead) {
       text += decoder.decode(value, { stream: true });
+      if (isInHead) onHead?.(text.slice(0, HEAD_LENGTH));
     } else if (Number.isNaN(declaredBytes) || size > MAX_DRAINED_BYTES) {
       reader.cancel().catch(() => undefined);
       return tooLarge(text);

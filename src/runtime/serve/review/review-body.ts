@@ -52,9 +52,16 @@ export async function readReviewText(
 
   // On a platform that takes one request at a time, the whole body has come before the function is called.
   const canBeLate = isLargeBody(bodyBytesOf(instance, review)) && !platform.takesOneRequest;
-  const limit = canBeLate ? startTimeLimit(decisionBudgetMs(review.deadline, now()), isCrowded) : undefined;
 
-  const body = await readBody(review.request, maxBodyBytesOf(instance), limit?.signal).finally(limit?.clear);
+  // A denial needs the uid. Without it, giving up early would be an HTTP error, which admits if the webhook fails open.
+  let head = '';
+  const onHead = (text: string): void => {
+    head = text;
+  };
+  const givesUpEarly = (): boolean => isCrowded() && headOf(head) !== undefined;
+  const limit = canBeLate ? startTimeLimit(decisionBudgetMs(review.deadline, now()), givesUpEarly) : undefined;
+
+  const body = await readBody(review.request, maxBodyBytesOf(instance), limit?.signal, onHead).finally(limit?.clear);
   if (typeof body !== 'string') {
     if (body.kind === 'late body') return body;
     return body.kind === 'rejection' ? errorAnswer(body) : denyAsExcessive(headOf(body.head), body.rejection);
@@ -74,9 +81,9 @@ export async function readReviewText(
  * Starts a signal that aborts after `leftMs`, or earlier if large reviews crowd the link. On a full link, the call has
  * reached the function late, and its response is slow too.
  */
-function startTimeLimit(leftMs: number, isCrowded: () => boolean): { signal: AbortSignal; clear: () => void } {
+function startTimeLimit(leftMs: number, givesUpEarly: () => boolean): { signal: AbortSignal; clear: () => void } {
   const late = new AbortController();
-  const early = setTimeout(() => isCrowded() && late.abort(), leftMs * CROWDED_SHARE);
+  const early = setTimeout(() => givesUpEarly() && late.abort(), leftMs * CROWDED_SHARE);
   const last = setTimeout(() => late.abort(), leftMs);
 
   const clear = (): void => {

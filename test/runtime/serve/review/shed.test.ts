@@ -80,22 +80,24 @@ it('a large review that has its memory, but whose body is late, is denied', asyn
 });
 
 it.each([
-  { others: 3, share: 'all', answeredAfterMs: 1_600 },
-  { others: 4, share: 'two thirds', answeredAfterMs: 1_100 },
-])('beside $others other large reviews, a body gets $share of its time', async ({ others, answeredAfterMs }) => {
+  { others: 3, body: 'with a uid', share: 'all', answeredAfterMs: 1_600 },
+  { others: 4, body: 'with a uid', share: 'two thirds', answeredAfterMs: 1_100 },
+  { others: 4, body: 'without a uid', share: 'all', answeredAfterMs: 1_600 },
+])('beside $others other large reviews, a body $body gets $share of its time', async (row) => {
+  const { others, body, answeredAfterMs } = row;
   const { send } = await startApp(policy('names'));
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
 
   /** Resolves when the review waits for its body or for memory, which sets a timer. */
-  async function start(seconds, onAnswer) {
+  async function start(seconds, onAnswer, text = LARGE) {
     const timers = vi.getTimerCount();
-    void send(`${VALIDATE}?timeout=${seconds}s`, LARGE, 3_000).then(onAnswer);
+    void send(`${VALIDATE}?timeout=${seconds}s`, text, 3_000).then(onAnswer);
     await vi.waitUntil(() => vi.getTimerCount() > timers, { interval: 0, timeout: 60_000 });
   }
 
   const onAnswer = vi.fn();
-  await start(2, onAnswer);
+  await start(2, onAnswer, body === 'with a uid' ? LARGE : `${' '.repeat(3_000)}${LARGE}`);
   for (let sent = 0; sent < others; sent++) await start(30);
 
   await vi.advanceTimersByTimeAsync(answeredAfterMs - 500);
