@@ -24,7 +24,7 @@ export function listWarnings(result: SyncResult): readonly string[] {
   );
 }
 
-function otherKeyWarnings({ signedByOtherKey }: SyncResult): readonly string[] {
+function otherKeyWarnings({ signedByOtherKey = [] }: SyncResult): readonly string[] {
   if (signedByOtherKey.length === 0) return [];
   return [
     `${someOf(signedByOtherKey, 'channels')}: this sync leaves the signature of another key on the channel. Run \`postern keys resign\` before you remove that key`,

@@ -40,7 +40,7 @@ export interface SyncResult {
   readonly undeclared: readonly string[];
   readonly warnings: readonly string[];
   /** Channels that the sync does not write, and that keep the signature of another key than the present one. */
-  readonly signedByOtherKey: readonly string[];
+  readonly signedByOtherKey?: readonly string[];
   /** The exceptions that end within two weeks, or have ended. */
   readonly exceptions: readonly EndingException[];
   /** The command that declares the undeclared clusters, in backticks. */
