@@ -81,7 +81,7 @@ async function bundleModules(
   return { chunks: output.filter((file) => file.type === 'chunk'), graph };
 }
 
-/** Node's own modules and the bundler's helpers have ids that are no paths. */
+/** Node's own modules and the bundler's helpers have ids that are not file paths. */
 function isFile(id: string): boolean {
   return /^(\/|[A-Za-z]:)/.test(id);
 }

@@ -9,7 +9,7 @@ interface Place {
 
 /**
  * Returns `place` with its path from the root of the repository that has `folder`, such as `admission/policies/a.yaml`
- * for `policies/a.yaml`. A place that is no file of that repository stays as it is.
+ * for `policies/a.yaml`. Any other place, such as a file outside that repository, is not changed.
  */
 export function fromRepositoryRoot(place: Place | undefined, folder = process.cwd()): Place | undefined {
   const root = place && findRepositoryRoot(folder);

@@ -1,4 +1,4 @@
-/** Says what depends on which signing key, so that nobody removes a key that is still needed. */
+/** Reports what still needs each signing key, so that users do not remove a key too early. */
 
 import type { Fleet } from '../fleet.ts';
 import { readSignedDocuments } from '../keys/documents.ts';
