@@ -5,6 +5,7 @@ import { Agent as TlsAgent } from 'node:https';
 import { connect, Server } from 'node:net';
 import { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { selfSigned } from '#fleet/project/self-signed.ts';
@@ -62,17 +63,27 @@ it.each([
   expect(String(await once(socket, 'data')).toLowerCase()).toContain(`connection: ${connection}`);
 });
 
-it('a caller that gets a 404 cannot keep its connection by sending more of a large body', async () => {
-  const { port } = await serve(() => new Response('', { status: 404 }));
-  const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true }).resume();
-  const sending = setInterval(() => socket.write('a'), 20);
-  onTestFinished(() => clearInterval(sending));
-  socket.write('POST / HTTP/1.1\r\nhost: a\r\ncontent-length: 600000\r\n\r\n');
-
+it.each([
+  { method: 'POST', status: 404, mayFinish: false },
+  { method: 'POST', status: 429, mayFinish: false },
+  { method: 'POST', status: 503, mayFinish: false },
+  { method: 'GET', status: 200, mayFinish: false },
+  { method: 'POST', status: 200, mayFinish: true },
+])('after an early $status, a $method may finish its large body: $mayFinish', async ({ method, status, mayFinish }) => {
+  const { port } = await serve(() => new Response('', { status }));
+  const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true }).on('error', () => undefined);
+  onTestFinished(() => void socket.destroy());
+  socket.write(`${method} / HTTP/1.1\r\nhost: a\r\ncontent-length: 100000\r\n\r\n`);
   const [head] = await once(socket, 'data');
-  await once(socket, 'error');
 
-  expect(String(head).toLowerCase()).not.toContain('connection: close');
+  // The server runs in this process, so its timer of half a second comes before the last of these, however busy the machine is.
+  for (let sent = 0; sent < 100 && !socket.destroyed; sent++) {
+    socket.write('a'.repeat(1_000));
+    await sleep(10);
+  }
+
+  expect(String(head)).toContain(`HTTP/1.1 ${status}`);
+  expect(!socket.destroyed).toBe(mayFinish);
 });
 
 it('the limit of connections spares one with a request', async () => {

@@ -10,18 +10,25 @@ type NodeFetch = (request: Request, bindings: HttpBindings | Http2Bindings) => R
 
 /** The rest of a smaller body arrives within that half second, and its connection stays usable. */
 const SMALL_BYTES = 64 * 1024;
+/** The time for a client to read an error before its connection is cut, as in `@hono/node-server`. */
+const LINGER_MS = 500;
 
 /** Wraps `fetch`, so that a response before the end of a large body says `Connection: close`. */
 export function closingAfterUnreadBody(fetch: NodeFetch): NodeFetch {
   const fetchLarge: NodeFetch = async (request, bindings) => {
     const { incoming, outgoing } = bindings;
     const response = await fetch(request, bindings);
-    // A caller without a valid token gets a 404, and must not be able to keep its connection.
-    if (incoming.complete || response.status === 404) return response;
+    if (incoming.complete) return response;
 
-    // Leave it to the client to close. If the server did while bytes still come, the reset could overtake the response.
+    // After a verdict, the client closes: if the server did while bytes still come, the reset could overtake a denial.
+    // Any other response may be for a caller without a token, who must not be able to keep the connection.
+    const { socket } = incoming;
+    const isVerdict = request.method === 'POST' && response.status === 200;
     outgoing.setHeader('connection', 'close');
-    incoming.socket.destroySoon = () => void incoming.socket.end();
+    socket.destroySoon = () => {
+      socket.end();
+      if (!isVerdict) setTimeout(() => socket.destroy(), LINGER_MS).unref();
+    };
     return response;
   };
 
