@@ -14,9 +14,9 @@ const RULE = '{apiGroups: [example.com], apiVersions: [v1], operations: [CREATE]
 /** The policy admits a Widget without a size only through the default of the definition. */
 async function projectWith(expectation, more = {}) {
   const root = temporaryFolder('definitions');
-  await runPostern(['init', root]);
 
   const files = {
+    'postern.yaml': 'store: store\n',
     'policies/crds/widgets.yaml': widgets('size: {type: integer, default: 1}'),
     'policies/size/policy.yaml': validating({ rule: RULE, spec: validation('has(object.spec.size)') }),
     'policies/size/tests.yaml': JSON.stringify([{ name: 'no size', object: WIDGET, expect: expectation }]),
