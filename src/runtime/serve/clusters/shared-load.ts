@@ -12,11 +12,13 @@ import { pause } from '../deadline.ts';
 
 /** The time limit for work on the store that no review's deadline bounds. */
 export const CHECK_TIMEOUT_MS = 10_000;
-/**
- * A load that is older keeps no other from beginning, so a load that hangs costs other reviews this much. The time
- * doubles with each further load under way, so a store that hangs gets few reads, however many reviews wait.
- */
+/** A load that is older keeps no other from beginning, so a load that hangs costs other reviews this much. */
 const HEDGE_AFTER_MS = 200;
+/**
+ * The same while several loads are under way, so that a store that hangs gets fewer reads. It grows no further: a store
+ * that recovers after three seconds must still get a read before the waiting reviews fall back on old facts.
+ */
+const HEDGE_AGAIN_AFTER_MS = 400;
 /** A request stops waiting when so many loads that began after it have failed. Its own would most likely fail too. */
 const MAX_FAILED_LOADS = 3;
 const POLL_MS = 10;
@@ -86,7 +88,7 @@ export function createSharedLoads({ now, sleep = pause, shareReads }: SharedLoad
     for (let polls = 0; !own?.hasEnded; polls++) {
       signal.throwIfAborted();
       const others = polls < MAX_POLLS ? underWay(id).filter((other) => other !== own) : [];
-      const hedgeAfterMs = HEDGE_AFTER_MS * 2 ** (others.length - 1);
+      const hedgeAfterMs = others.length > 1 ? HEDGE_AGAIN_AFTER_MS : HEDGE_AFTER_MS;
       if (others.every((other) => ageOf(other) >= hedgeAfterMs)) own ??= begin(id, signal, load);
       if (own && others.length === 0) break;
 

@@ -82,9 +82,9 @@ describe.each([
       ended: ['timed out at 2000', 'done at 1100', 'down at 650', 'down at 700', 'down at 750'],
     },
     {
-      rule: 'the pause before a further load doubles with each that hangs',
+      rule: 'the pause before a further load doubles once, so that a store that recovers is found in time',
       requests: Array(6).fill(HANGS),
-      began: [0, 200, 600, 1400],
+      began: [0, 200, 600, 1000, 1400, 1800],
       ended: Array(6).fill('timed out at 2000'),
     },
     {
