@@ -3,7 +3,7 @@
  * this for a review that the instance has no memory to read.
  *
  * It compares only the operation and the resource's name. So it can say yes for a request that no policy matches, but
- * never no for one that a policy denies or patches.
+ * never no for one that violates a `Deny` binding or needs a patch. A `Warn` binding that lacks its param does not count.
  */
 import { type MatchResources, splitResource } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';

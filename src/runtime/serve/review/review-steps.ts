@@ -76,8 +76,21 @@ export function reviewSteps(instance: Instance): ReviewSteps {
   let largeReviews = 0;
   const isCrowded = (): boolean => largeReviews > CALLS_OF_ONE_REQUEST;
 
+  /**
+   * Runs `work` once there is memory for a review's body, or resolves to `undefined`. It waits for half of the time: the
+   * body needs the rest to arrive, whether it is then decided or shed. Outside a crowd the link has room, so a large
+   * review waits for half of that rest too.
+   */
+  const withMemory = async <T>(review: WebhookCall, work: () => Promise<T>): Promise<T | undefined> => {
+    const bytes = bodyBytesOf(instance, review);
+    const account = isLargeBody(bytes) ? `${review.cluster} large` : review.cluster;
+    const reserve = () => memory.reserve(account, bytes, (now() + review.deadline) / 2, work);
+
+    return (await reserve()) ?? (isLargeBody(bytes) && !isCrowded() ? reserve() : undefined);
+  };
+
   const answer: ReviewSteps = async (review, inBackground) => {
-    const { cluster, deadline } = review;
+    const { cluster } = review;
 
     // Who calls, and which revision answers? With a head start, the next steps do not wait for that.
     const held = clusters.isDue(cluster) ? await revisionForHeadStart(instance, authenticator, review) : undefined;
@@ -87,11 +100,8 @@ export function reviewSteps(instance: Instance): ReviewSteps {
       if ('rejection' in found) return found;
     }
 
-    // Read the body when there is memory for it, and decide. Wait for half of the time at most: the body needs the
-    // rest to arrive, whether it is then decided or shed.
-    const bytes = bodyBytesOf(instance, review);
-    const account = isLargeBody(bytes) ? `${cluster} large` : cluster;
-    const decided = await memory.reserve(account, bytes, (now() + deadline) / 2, () =>
+    // Read the body when there is memory for it, and decide.
+    const decided = await withMemory(review, () =>
       decideBody(instance, review, { held, finding, inBackground, isCrowded }),
     );
     const result = decided ?? (await readBeginning(instance, review));

@@ -110,6 +110,27 @@ it.each([
 });
 
 it.each([
+  { holders: 2, bytes: 240_000, seconds: 3, result: 'admitted' },
+  { holders: 4, bytes: 124_000, seconds: 5, result: 'denied 429' },
+])('behind $holders large reviews that take more than half of its time, a review is $result', async (row) => {
+  const { holders, bytes, seconds, result } = row;
+  const { send } = await startApp(policy('names'));
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const text = reviewOf('good', bytes);
+
+  // These keep their memory for 2.5 seconds, or in a crowd for 3. The review has 4.5.
+  for (let sent = 0; sent < holders; sent++)
+    await new Promise((onRead) => void send(`${VALIDATE}?timeout=${seconds}s`, text, 3_000, onRead));
+  const timers = vi.getTimerCount();
+  const answering = resultOf(send(`${VALIDATE}?timeout=5s`, text));
+  await vi.waitUntil(() => vi.getTimerCount() > timers, { interval: 0, timeout: 60_000 });
+
+  await vi.advanceTimersByTimeAsync(3_300);
+  expect(await answering).toBe(result);
+});
+
+it.each([
   { size: 'large', text: LARGE, code: 429, result: 'denied 429' },
   { size: 'large', text: LARGE, code: 504, result: 'denied 429' },
   { size: 'large', text: LARGE, code: 400, result: 'HTTP 400' },
