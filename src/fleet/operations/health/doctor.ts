@@ -10,9 +10,10 @@ import { once, plural } from '#engine/values';
 import { type Channel, type Cluster, digestFor } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { existingChannel } from '../documents/channels.ts';
-import { existingCluster, readClusters } from '../documents/clusters.ts';
+import { existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import { formatOfFunction } from '../documents/deployed.ts';
+import { readClustersWithLeaked } from '../documents/leaked-clusters.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { NO_ACCESS_FIX, removedText } from '../hints.ts';
 import { findOriginals, type OriginalSource } from '../objects/originals.ts';
@@ -59,7 +60,7 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
   if (name !== undefined && !declaredIn(project, name) && !project.broken?.has(name))
     await existingCluster(store, name);
 
-  const stored = await readClusters(store);
+  const stored = await readClustersWithLeaked(fleet);
   const all = new Set([
     ...stored.clusters.keys(),
     ...stored.unreadable.keys(),

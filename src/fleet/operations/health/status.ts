@@ -13,10 +13,11 @@ import { allPolicies, viewOf } from '#engine/policy';
 import { once } from '#engine/values';
 import { type Channel, type Cluster, isCanary, isInEffect, type PolicySuspension, readChannel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
-import { readClusters, relevantChannelNames } from '../documents/clusters.ts';
+import { relevantChannelNames } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import { type ConnectionSummary, connectionSummary } from '../documents/connection-summary.ts';
 import { formatOfFunction } from '../documents/deployed.ts';
+import { readClustersWithLeaked } from '../documents/leaked-clusters.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { isExportSuspended } from '../gitops/suspend.ts';
 import { deliveryFor, mayHaveHandWritten, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
@@ -89,7 +90,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
   // Read what all clusters share.
   const channels = await readChannelsOrProblems(fleet);
   const [stored, instance, outage] = await Promise.all([
-    readClusters(store),
+    readClustersWithLeaked(fleet),
     readFunctionStatus(fleet),
     functionOutage(fleet),
   ]);

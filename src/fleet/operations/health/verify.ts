@@ -10,6 +10,7 @@ import { fetchBundle, isLostObject } from '../bundles/bundles.ts';
 import { existingChannel, isExpired, iso } from '../documents/channels.ts';
 import { clusterNames, readCluster, relevantChannelNames } from '../documents/clusters.ts';
 import { connectionOf, hasLeft, isAudited } from '../documents/connection.ts';
+import { leakProblem } from '../documents/leaked-clusters.ts';
 import type { Fleet } from '../fleet.ts';
 import { fixFor, publishCommand, restoreBundleFix } from '../hints.ts';
 import { observeSnapshot } from '../observe/snapshot.ts';
@@ -48,7 +49,10 @@ export async function verifyStore(fleet: Fleet): Promise<readonly HealthFinding[
 
   const checkCluster = async (name: string): Promise<string> => {
     const cluster = await readCluster(store, name);
+    const problem = cluster ? undefined : await leakProblem(fleet, name);
+    if (problem !== undefined) throw new Error(problem);
     if (!cluster || hasLeft(project, name, cluster)) return 'removed';
+
     const channel = channels.get(cluster.channel);
     if (!channel) throw new Error(`the channel \`${cluster.channel}\` is missing or cannot be used`);
 

@@ -1,7 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
   connectCluster,
+  diagnose,
   disconnectCluster,
+  fleetStatus,
   makeMove,
   noteReserve,
   planKeyRemoval,
@@ -10,6 +12,7 @@ import {
   resignStore,
   suspendPolicy,
   syncFleet,
+  verifyStore,
 } from '#fleet/operations';
 import { readCluster } from '#fleet/operations/documents/clusters.ts';
 import { podReaders } from '#fleet/operations/keys/readers.ts';
@@ -213,6 +216,28 @@ describe('after a leak', () => {
     await connectCluster(fleet(), 'prod', { channel: 'stable' });
     await connectCluster(fleet(), 'prod', {});
     expect(await readCluster(fleet().store, 'prod')).toMatchObject({ channel: 'stable' });
+  });
+
+  it.each([
+    { cluster: 'connected', result: 'failed', rows: [{ name: 'prod', state: 'failing' }] },
+    { cluster: 'disconnected', result: 'ok', rows: [] },
+  ])('an undeclared cluster that was $cluster, and is not written anew: $result', async ({ cluster, result, rows }) => {
+    world.project.clusters = {};
+    if (cluster === 'disconnected') await disconnectCluster(world.fleet(), 'prod', undefined, true);
+    await makeMove(fleet(), { kind: 'publish', channel: 'stable', ...(await build([MAPS])) });
+
+    expect(await fleetStatus(fleet(), false)).toMatchObject({ healthy: result === 'ok', clusters: rows });
+    expect(await verifyStore(fleet())).toContainEqual(expect.objectContaining({ check: 'cluster prod', result }));
+  });
+
+  it('`doctor` names a cluster that is not written anew, until it is', async () => {
+    const findings = async () => JSON.stringify(await diagnose(fleet()));
+    world.project.clusters = {};
+    await makeMove(fleet(), { kind: 'publish', channel: 'stable', ...(await build([MAPS])) });
+    expect(await findings()).toContain('given up with a leaked key');
+
+    await connectCluster(fleet(), 'prod', { channel: 'stable' });
+    expect(await findings()).not.toContain('given up with a leaked key');
   });
 
   it('a sync writes nothing until the function trusts the new key', async () => {
