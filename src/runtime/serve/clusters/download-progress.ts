@@ -26,11 +26,11 @@ const SLOWEST_MS = 3_500;
 /**
  * Whether one of the downloads is worth waiting for: it neither stalls nor crawls.
  *
- * The limits double with each further download. If two are slow, the cause is most likely the link that they share,
- * and a third would only slow them down.
+ * After a second download has begun, each may take twice as long: if both are slow, the cause is most likely the link
+ * that they share, and a third would only slow them down. One that is silent takes nothing of the link, so its limit stays.
  */
 export function isArriving(downloads: readonly Download[], now: number): boolean {
-  const tolerance = 2 ** (downloads.length - 1);
+  const tolerance = downloads.length > 1 ? 2 : 1;
 
   return downloads.some(({ startedAt, progressAt, part, hasEnded }) => {
     if (hasEnded) return false;
@@ -39,7 +39,7 @@ export function isArriving(downloads: readonly Download[], now: number): boolean
     if (part === undefined) return silentMs < tolerance * UNREPORTED_MS;
 
     const allowedAgeMs = STALLED_MS + part * SLOWEST_MS;
-    return silentMs < tolerance * STALLED_MS && timeSince(startedAt, now) < tolerance * allowedAgeMs;
+    return silentMs < STALLED_MS && timeSince(startedAt, now) < tolerance * allowedAgeMs;
   });
 }
 
