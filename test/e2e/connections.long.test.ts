@@ -1,17 +1,20 @@
 /** The connections of the Node server: those to the API of a cluster, those of its clients, and that of its log. */
 import { EventEmitter, once } from 'node:events';
-import { Agent, get } from 'node:http';
+import { Agent, createServer, get } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { connect, Server } from 'node:net';
 import { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
+import { getRequestListener } from '@hono/node-server';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { createWebhook } from '#apps/api/webhook.ts';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { createSealingKey, seal } from '#runtime/bundle';
 import { createLog, listen, sendRequest } from '#runtime/serve/node';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const timeoutMs = 60_000;
 const tls = await selfSigned(['127.0.0.1'], Date.now());
@@ -61,6 +64,27 @@ it.each([
   socket.write(`POST / HTTP/1.1\r\nhost: a\r\ncontent-length: ${length}\r\n\r\n${'a'.repeat(sent)}`);
 
   expect(String(await once(socket, 'data')).toLowerCase()).toContain(`connection: ${connection}`);
+});
+
+it('a response that leaves a body in chunks unread says `Connection: close`', async () => {
+  const { port } = await serve(() => new Response(''));
+  const socket = connect(port, '127.0.0.1');
+  onTestFinished(() => void socket.destroy());
+  socket.write('POST / HTTP/1.1\r\nhost: a\r\ntransfer-encoding: chunked\r\n\r\n1\r\na\r\n');
+
+  expect(String(await once(socket, 'data')).toLowerCase()).toContain('connection: close');
+});
+
+it("the library says so too in a program's own server", async () => {
+  const { fetch } = await createWebhook({ POSTERN_STORE: temporaryFolder('store') });
+  const server = createServer(getRequestListener(fetch, { overrideGlobalObjects: false })).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const socket = connect(server.address().port, '127.0.0.1');
+  onTestFinished(() => void socket.destroy());
+  onTestFinished(() => void server.close());
+  socket.write('POST / HTTP/1.1\r\nhost: a\r\ncontent-length: 600000\r\n\r\n');
+
+  expect(String(await once(socket, 'data')).toLowerCase()).toContain('connection: close');
 });
 
 it.each([

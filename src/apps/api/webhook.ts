@@ -1,6 +1,7 @@
 /** The function inside somebody else's Node process: a server, a Lambda function, or a service on Cloud Run. */
 import { cloudWatchSink, createApp, createDecider, withMetrics } from '#runtime/serve';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
+import { closingAfterUnreadBody } from '#runtime/serve/node/unread-body.ts';
 import { OPEN_TELEMETRY } from '#runtime/serve/telemetry/review-tracer.ts';
 import { type NodeEntry, readNodeSettings } from '#runtime/settings/node-settings.ts';
 import { readVariableText } from '#runtime/settings/variables.ts';
@@ -38,5 +39,6 @@ export const createWebhook: typeof Api.createWebhook = async (variables) => {
   const app = createApp({ ...options, log: withMetrics(options.log, metrics), store: await openStore(), decider });
 
   await app.warm();
-  return { fetch: async (request, env) => app.fetch(request, env), flush: app.flush };
+  const fetch = closingAfterUnreadBody((request, env: object | undefined) => app.fetch(request, env));
+  return { fetch: async (request, env) => fetch(request, env), flush: app.flush };
 };
