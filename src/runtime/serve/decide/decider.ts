@@ -91,7 +91,7 @@ export interface Decider {
   /** Forgets all bundles and snapshots but these. */
   retain(ids: ReadonlySet<string>): void;
   readonly onCacheMiss?: ObjectCache['onMiss'] | undefined;
-  /** Whether a `Deny` binding or a mutation could apply to the review that begins with this text. */
+  /** Whether a policy could deny or patch the review that begins with this text. */
   mayEnforce(task: EngineChoice & Pick<ReviewTask, 'digest'>, beginning: string): Promise<boolean>;
   /** Answers one review or probe. Calls `onWait` when it begins to wait for the API of the cluster. */
   decide(task: ReviewTask, onWait?: () => void): Promise<ReviewAnswer>;

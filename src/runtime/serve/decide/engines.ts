@@ -44,7 +44,7 @@ export interface EntryEngine extends Engine {
   readonly carriedAccess: ReturnType<typeof carriedAccess>;
   /** Whether a binding denies what it cannot decide, where a user can cause that. */
   isStrict(binding: Skipped): boolean;
-  /** Whether a `Deny` binding or a mutation could apply to the review that begins with this text. */
+  /** Whether a policy could deny or patch the review that begins with this text. */
   mayEnforce(beginning: string): boolean;
 }
 

@@ -1,12 +1,12 @@
 /**
- * Tells from the beginning of a review whether a `Deny` binding or a mutation could apply to it. `review/shed.ts` asks
- * this for a review that the instance has no memory to read.
+ * Tells from the beginning of a review whether a policy could deny or patch it. `review/shed.ts` asks this
+ * for a review that the instance has no memory to read.
  *
  * It compares only the operation and the resource's name. So it can say yes for a request that no policy matches, but
- * never no for one that violates a `Deny` binding or needs a patch. A `Warn` binding that lacks its param does not count.
+ * never no for one that a policy denies or patches.
  */
 import { type MatchResources, splitResource } from '#engine/kubernetes';
-import type { CompiledPolicies, Phase } from '#engine/policy';
+import { type CompiledPolicies, canDeny, type Phase } from '#engine/policy';
 
 /** What the beginning of a review says. A field is `undefined` if it was not found there. */
 interface RequestOutline {
@@ -23,9 +23,9 @@ export function mayEnforce({ validating, mutating }: CompiledPolicies, phase: Ph
     resource: /"resource":"([^"]+)"/.exec(request)?.[1],
   };
 
-  const denying = validating.map(({ matchConstraints, bindings }) => ({
-    matchConstraints,
-    bindings: bindings.filter(({ validationActions }) => validationActions.includes('Deny')),
+  const denying = validating.map((policy) => ({
+    matchConstraints: policy.matchConstraints,
+    bindings: policy.bindings.filter((binding) => canDeny(policy, binding)),
   }));
 
   return (phase === 'validate' ? denying : mutating).some(

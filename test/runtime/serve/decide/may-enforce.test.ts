@@ -8,6 +8,17 @@ const PODS = rules(['pods']);
 it.each([
   { name: 'a Deny binding for Pods', result: true },
   { name: 'a Warn binding', binding: { validationActions: ['Warn', 'Audit'] }, result: false },
+  {
+    name: 'an Audit binding whose annotation can fail',
+    binding: { validationActions: ['Audit'] },
+    auditAnnotations: [{ key: 'owner' }],
+    result: true,
+  },
+  {
+    name: 'a Warn binding that needs its param',
+    binding: { validationActions: ['Warn'], paramRef: { parameterNotFoundAction: 'Deny' } },
+    result: true,
+  },
   { name: 'a policy for ConfigMaps', matchConstraints: rules(['configmaps']), result: false },
   { name: 'a policy for deletions', matchConstraints: rules(['pods'], ['DELETE']), result: false },
   { name: 'a policy for everything', matchConstraints: rules(['*/*'], ['*']), result: true },
@@ -28,8 +39,15 @@ it.each([
   },
   { name: 'a name that imitates an operation', text: review({ name: '","operation":"DELETE' }), result: true },
 ])("a Pod's creation can be denied or patched under $name: $result", (row) => {
-  const { matchConstraints = PODS, binding, mutating = [], phase = 'validate', text = review() } = row;
-  const validating = [{ matchConstraints, bindings: [{ validationActions: ['Deny'], ...binding }] }];
+  const {
+    matchConstraints = PODS,
+    binding,
+    auditAnnotations = [],
+    mutating = [],
+    phase = 'validate',
+    text = review(),
+  } = row;
+  const validating = [{ matchConstraints, auditAnnotations, bindings: [{ validationActions: ['Deny'], ...binding }] }];
 
   expect(mayEnforce({ validating, mutating }, phase, text)).toBe(row.result);
 });
