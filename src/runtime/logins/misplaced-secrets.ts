@@ -3,9 +3,23 @@
  * the clouds' libraries quote a path that they cannot open.
  */
 
-/** A key in PEM, also in base64, a quoted JWT, or the JSON of a credentials file. The rest of the message can be part of it. */
-const SECRET_TEXT =
-  /(?:-----BEGIN [A-Z ]*PRIVATE KEY|LS0tLS1CRUdJT|(?<=['`])eyJ|\{(?=.*"(?:private_key|client_secret|refresh_token)"\s*:)).*/s;
+/** How each kind of secret begins. */
+const SECRET_STARTS: Readonly<Record<string, RegExp>> = {
+  'a key in PEM': /-----BEGIN [A-Z ]*PRIVATE KEY/,
+  'an Ed25519 key without its header, by the prefix of RFC 8410': /MC4CAQAwBQYDK2Vw/,
+  'a file in PEM, in base64': /LS0tLS1CRUdJT/,
+  'a quoted JWT, or JSON in base64': /(?<=['`])eyJ/,
+  'a credentials file': /\{(?=.*"(?:private_key|client_secret|refresh_token)"\s*:)/,
+  'two lines of base64, as of a key without its header': /(?:[A-Za-z0-9+/]{64}\s*){2}/,
+};
+
+/** The rest of the message can be part of the secret. */
+const SECRET_TEXT = new RegExp(
+  `(?:${Object.values(SECRET_STARTS)
+    .map(({ source }) => source)
+    .join('|')}).*`,
+  's',
+);
 
 /** Returns an error's message up to a quoted key or credentials file. */
 export function withoutMisplacedSecret(error: unknown): string {

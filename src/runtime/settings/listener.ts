@@ -56,7 +56,7 @@ export function withClientCa(tls: Tls | undefined, variables: object): Tls | und
     new X509Certificate(ca);
     return { ...tls, ca };
   } catch (error) {
-    throw new Error(`POSTERN_TLS_CLIENT_CA must be a file with certificates in PEM: ${(error as Error).message}`, {
+    throw new Error(`POSTERN_TLS_CLIENT_CA must be a file with certificates in PEM: ${withoutMisplacedSecret(error)}`, {
       cause: error,
     });
   }

@@ -2,6 +2,7 @@
 import { Agent } from 'node:https';
 import { trustingAlso } from '#runtime/http-client/ca-bundle.ts';
 import { proxyAgent } from '#runtime/http-client/proxy.ts';
+import { withoutMisplacedSecret } from '#runtime/logins/misplaced-secrets.ts';
 
 /** The options of the SDK's own agents. */
 export const AGENT_OPTIONS = { keepAlive: true, maxSockets: 50 };
@@ -40,7 +41,7 @@ function agentTrusting(caBundle: string): Agent | undefined {
     const secureContext = trustingAlso(caBundle);
     return proxyAgent(secureContext) ?? new Agent({ ...AGENT_OPTIONS, secureContext });
   } catch (error) {
-    console.error(`warning: AWS_CA_BUNDLE must name a PEM file, and is ignored: ${(error as Error).message}`);
+    console.error(`warning: AWS_CA_BUNDLE must name a PEM file, and is ignored: ${withoutMisplacedSecret(error)}`);
     return undefined;
   }
 }
