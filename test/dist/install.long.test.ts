@@ -153,6 +153,7 @@ await real.decide({}, row);
 const audit = (options?: DecideOptions) => options;
 export const wrapped: Policies = { ...real, decide: (manifest, options) => real.decide(manifest, audit(options)) };
 export const operationOf = (...args: Parameters<Policies['decide']>): DecideOptions['operation'] => args[1]?.operation;
+export interface TeamOptions extends NonNullable<Parameters<Policies['decide']>[1]> { team: string }
 `,
     );
     await shell(

@@ -99,8 +99,10 @@ export type Answer<Body> = unknown extends Body
 /** Compiled policies that decide requests. Both methods reject with `InputError` or `UndecidedError`. */
 export interface Policies {
   readonly warnings: readonly string[];
+  /** Decides one manifest, with a program's own word for the operation. */
+  decide(manifest: object, options: OwnOperation): Promise<Decision>;
   /** Decides one manifest: defaults, mutations, validations. A namespace that the sources lack is assumed to have no labels. */
-  decide(manifest: object, options?: DecideOptions | OwnOperation): Promise<Decision>;
+  decide(manifest: object, options?: DecideOptions): Promise<Decision>;
   /**
    * Answers one phase of an AdmissionReview, which is JSON text or parsed. Only text keeps integers above 2^53 exact.
    * A namespace that the sources lack is a missing fact.
