@@ -56,6 +56,29 @@ it('a Pod with many volumes gets a label or a new image without a call', () => {
   expect([pod({ a: 'b' }), pod({}, '1')].map(callsFor)).toEqual([[], []]);
 });
 
+it.each([
+  { operator: 'Equal', value: 'gpu', effect: 'NoSchedule' },
+  { operator: 'Exists', effect: 'NoSchedule' },
+  { operator: 'Equal', value: 'gpu' },
+  { operator: 'Equal', value: 'cpu', effect: 'NoSchedule' },
+])('namespace-scheduling does not call for a new label on a Pod that tolerates %j', (toleration) => {
+  const judge = judgeOf(compilePolicies(shippedDocuments(['namespace-scheduling'])).compiled);
+  const pod = (labels) => ({
+    ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web', namespace: 'shop', labels } },
+    spec: {
+      containers: [{ name: 'a' }],
+      nodeSelector: { 'node-pool': 'gpu' },
+      tolerations: [{ key: 'node-pool', ...toleration }],
+    },
+  });
+  const request = buildRequest(
+    { operation: 'UPDATE', object: pod({ a: 'b' }), oldObject: pod({}) },
+    clusterKindsFor({}),
+  );
+
+  expect(judge.sent(request, 'mutate')).toEqual({ calls: [], errors: [] });
+});
+
 it('all policies on Deny fit into one configuration, with room for the shards that keep the stall short', () => {
   const { compiled } = compilePolicies(SHIPPED_NAMES.flatMap(documentsOf));
   const { obstacles, diagnostics } = judgeOf(compiled, {
