@@ -10,6 +10,7 @@ const PRIORITY = 'object.spec.priority > 1';
 const BOTH = { resources: ['pods', 'secrets'] };
 const FOR_PODS = { apiGroups: [''], resources: ['pods'] };
 const ONLY_PODS = { resourceRules: [{ ...FOR_PODS, apiVersions: ['v1'], operations: ['*'] }] };
+const PODS_BY_SCOPE = { resources: ['pods', 'nodes'], scope: 'Namespaced' };
 
 function refusedIn(manifests) {
   const compiled = compile(manifests);
@@ -51,6 +52,12 @@ it.each([
   [
     'selects objects by a label',
     policy('p', PRIORITY, { ...BOTH, binding: { matchResources: { objectSelector: { matchLabels: { a: 'b' } } } } }),
+  ],
+  [
+    'leaves a resource out by its scope',
+    policy('p', PRIORITY, {
+      spec: { matchConstraints: { resourceRules: [{ ...ONLY_PODS.resourceRules[0], ...PODS_BY_SCOPE }] } },
+    }),
   ],
   ['has its definition', [poolDefinition(), mergingPools(WEIGHT)]],
   ['merges only metadata', mergingPools("Object{metadata: Object.metadata{labels: {'a': 'b'}}}")],

@@ -2,12 +2,12 @@
  * Finds the resources for which a policy refuses every request, through an error. Unlike certain-failures.ts, it also
  * finds a policy that works for its other resources, and a mutation that the function cannot merge.
  */
-import { hasGoTypes, type MatchResources, type NamedRule, splitResource } from '#engine/kubernetes';
+import { BUILTIN_RESOURCES, hasGoTypes, type MatchResources, type NamedRule, splitResource } from '#engine/kubernetes';
 import { lookup } from '#engine/merge';
 import type { CompiledMutatingPolicy, CompiledPolicies, CompiledPolicy } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { syntaxOf } from '../expressions/parse-expression.ts';
-import { BUILTIN_GROUPS, OWN_KIND } from '../kinds/matched-kinds.ts';
+import { BUILTIN_GROUPS, includes, OWN_KIND } from '../kinds/matched-kinds.ts';
 import { mutatedKinds } from '../kinds/mutated-kinds.ts';
 import { type Cause, findCertainFailure, isSwitchedOff, mergeSchemaOf } from './certain-failures.ts';
 import { findCertainFault } from './configuration-warnings.ts';
@@ -58,7 +58,18 @@ function splitByResource(policy: CompiledPolicy): readonly CompiledPolicy[] {
   if (isNarrowed) return [policy];
 
   const rules = rulesOf(policy).flatMap((rule) => (rule.resources ?? []).map((one) => ({ ...rule, resources: [one] })));
-  return rules.map((rule) => ({ ...policy, matchConstraints: { ...matchConstraints, resourceRules: [rule] } }));
+  return rules
+    .filter((rule) => !isOutOfScope(rule))
+    .map((rule) => ({ ...policy, matchConstraints: { ...matchConstraints, resourceRules: [rule] } }));
+}
+
+/** Whether a rule's `scope` keeps it from matching its built-in resource, as `Namespaced` does for `nodes`. */
+function isOutOfScope({ apiGroups = [], resources = [], scope }: NamedRule): boolean {
+  const names = resources.map((entry) => splitResource(entry).resource);
+  const rows = BUILTIN_RESOURCES.filter(
+    ({ group, resource }) => includes(apiGroups, group) && names.includes(resource),
+  );
+  return rows.length > 0 && rows.every(({ namespaced }) => scope === (namespaced ? 'Cluster' : 'Namespaced'));
 }
 
 function isFailingMutation(policy: CompiledPolicy): policy is CompiledMutatingPolicy {

@@ -9,7 +9,7 @@ import { canonicalJson } from '#runtime/bundle';
 import { isSecret, type ParamScope, paramScopeOf } from '#runtime/facts';
 import { paramQuery } from '#snapshots';
 import { reasonOf } from '../publish/failing-policies.ts';
-import { type Reach, selectsMore, selectsNothing, servesRequests } from './reach.ts';
+import { needsObjectLabel, type Reach, selectsMore, selectsNothing, servesRequests } from './reach.ts';
 
 /** What decides whether a cluster refuses a request. */
 export interface Enforcement {
@@ -78,21 +78,25 @@ interface RequiredParam {
   readonly binding: string;
   readonly param: ParamScope;
   readonly reach: Reach;
+  /** It applies only to objects with a label. */
+  readonly isOptIn: boolean;
 }
 
 /**
  * Lists the bindings that lack their param in `after`, and in none of `before`. It asks the cluster only for a param
  * that a binding did not need from it before, or now needs for other requests. `cluster` is absent if it cannot be read.
+ * `excluded` are the namespaces that its webhooks leave out.
  */
 export async function findLostParams(
   before: readonly Enforcement[],
   after: Enforcement,
   cluster: ClusterReader | undefined,
+  excluded: readonly string[],
 ): Promise<readonly Refusal[]> {
   const requiredBefore = before.flatMap(({ view }) => listRequiredParams(view));
   const refusals: Refusal[] = [];
 
-  for (const { policy, binding, param, reach } of listRequiredParams(after.view)) {
+  for (const { policy, binding, param, reach, isOptIn } of listRequiredParams(after.view)) {
     const former = requiredBefore.filter((other) => other.policy === policy && other.binding === binding);
     const withSameParam = former.filter((other) => canonicalJson(other.param) === canonicalJson(param));
     if (withSameParam.some((other) => canonicalJson(other.reach) === canonicalJson(reach))) continue;
@@ -101,7 +105,14 @@ export async function findLostParams(
     if (presence === 'present' || (presence === 'unknown' && withSameParam.length > 0)) continue;
     if (cluster && !(await servesRequests(cluster, reach.rules))) continue;
 
-    const isCertain = cluster !== undefined && presence === 'absent' && (await harmsMore(cluster, former, reach));
+    // The param of a new opt-in can come with the first object that has the label.
+    const isNewOptIn = isOptIn && !before.some(({ view }) => hasBinding(view, policy, binding));
+    const isCertain =
+      cluster !== undefined &&
+      presence === 'absent' &&
+      !isNewOptIn &&
+      !(await selectsNothing(cluster, reach, excluded)) &&
+      (await harmsMore(cluster, former, reach));
     const cause =
       presence === 'absent'
         ? `because neither the cluster nor the files that its labels select have ${paramText(param)}; check its labels and \`postern/clusters\`, or create the param`
@@ -111,10 +122,14 @@ export async function findLostParams(
   return refusals;
 }
 
+function hasBinding(view: CompiledPolicies, policy: string, binding: string): boolean {
+  return allPolicies(view).some(
+    (one) => policyText(one) === policy && one.bindings.some(({ name }) => name === binding),
+  );
+}
+
 /** Whether a binding without its param selects a namespace of the cluster in which no `former` state has refused. */
 async function harmsMore(cluster: ClusterReader, former: readonly RequiredParam[], reach: Reach): Promise<boolean> {
-  if (await selectsNothing(cluster, reach)) return false;
-
   for (const other of former) {
     const hasRefused = (await lookFor(other.param, cluster)) === 'absent';
     if (hasRefused && !(await selectsMore(cluster, other.reach, reach))) return false;
@@ -135,8 +150,9 @@ function listRequiredParams(view: CompiledPolicies): readonly RequiredParam[] {
         if (!param || (param.namespaced && param.namespace === undefined)) return [];
 
         const rules = policy.matchConstraints?.resourceRules ?? [];
-        const selectors = [policy.matchConstraints, matchResources].flatMap((match) => match?.namespaceSelector ?? []);
-        return [{ policy: policyText(policy), binding: name, param, reach: { rules, selectors } }];
+        const matches = [policy.matchConstraints, matchResources];
+        const reach = { rules, selectors: matches.flatMap((match) => match?.namespaceSelector ?? []) };
+        return [{ policy: policyText(policy), binding: name, param, reach, isOptIn: needsObjectLabel(matches) }];
       }),
     );
 }

@@ -2,15 +2,19 @@
  * The guard `failingPolicy` for each cluster of a sync. It compares what a cluster enforces with what it will, so it
  * also sees the harm of a new label, another channel or `failClosed`.
  */
+import { join } from 'node:path';
 import pMap from 'p-map';
 import { someOf } from '#authoring/output';
+import type { ClusterReader } from '#cluster-client';
 import { viewOf } from '#engine/policy';
 import { groupBy } from '#engine/values';
-import { type DeclaredCluster, hasAccess } from '#fleet/project';
+import { type DeclaredCluster, hasAccess, type SyncDelivery } from '#fleet/project';
 import { type Channel, type Cluster, readChannel } from '#runtime/bundle';
 import { unlessLost, type View } from '../bundles/archive.ts';
-import { connectionOf } from '../documents/connection.ts';
+import { connectionOf, namespacesWithoutPolicies } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
+import { WEBHOOKS } from '../gitops/folder.ts';
+import { installedIn } from '../objects/installed.ts';
 import { failureError } from '../publish/failing-policies.ts';
 import { guardStops } from '../publish/guards.ts';
 import { presentPins } from '../rollout/pins.ts';
@@ -44,13 +48,25 @@ export async function guardNewRefusals(
   if (request.allowFailing || !guardStops('failingPolicy', syncWayOf(request))) return [];
 
   const findIn = async (change: ClusterChange) =>
-    (await findRefusals(fleet, request, change)).map((refusal) => ({ ...refusal, name: change.name }));
+    (await findRefusals(fleet, request, change)).map(({ text, isCertain }) => ({
+      name: change.name,
+      text: `${text}${promotionAdvice(fleet, change)}`,
+      isCertain,
+    }));
   const refusals = (await pMap(await listChanges(fleet, selection, channels), findIn, IN_PARALLEL)).flat();
 
   const isWithheld = plans.some(({ withheld }) => withheld) && plans.every(({ move }) => move?.isUnchanged ?? true);
   const certain = refusals.filter(({ isCertain }) => isCertain);
   if (certain.length > 0 && !request.keepsChannels && !isWithheld) throw failureError(refusalLines(certain));
   return refusalLines(refusals);
+}
+
+/** A correction in Git does not reach a channel that gets its policies by promotion, so the way out is a rollback. */
+function promotionAdvice({ project }: Fleet, { cluster, present, next }: ClusterChange): string {
+  const staysOnChannel = present?.revision === next.revision && present.digest === next.digest;
+  if (!cluster || cluster.channel === project.channel || !staysOnChannel) return '';
+
+  return `. If a promotion has brought this to the channel \`${cluster.channel}\`, run \`postern rollback ${cluster.channel}\``;
 }
 
 /** Formats one line for each text, with its clusters. */
@@ -84,7 +100,7 @@ async function listChanges(
 async function findRefusals(fleet: Fleet, { delivery }: SyncJob, change: ClusterChange): Promise<readonly Refusal[]> {
   const { name, cluster, settings, next } = change;
   const wasClosed = cluster !== undefined && connectionOf(name, cluster).failClosed === true;
-  const failClosed = settings ? settings.failClosed === true : wasClosed;
+  const failClosed = settings ? settings.failClosed === true && !lacksProof(delivery, change) : wasClosed;
 
   const first = cluster ? firstLabels(name, cluster) : (settings?.labels ?? {});
   const nextView = wantedView(next, name, first);
@@ -101,12 +117,38 @@ async function findRefusals(fleet: Fleet, { delivery }: SyncJob, change: Cluster
   if (!before || !after) return [];
 
   const reader = settings && hasAccess(delivery) ? fleet.cluster(settings.context ?? name) : undefined;
-  const lostParams = await findLostParams(before, after, reader);
-  return [
-    ...(await findNewErrors(before, after, reader)),
-    // The params of a new cluster often arrive after postern does.
-    ...lostParams.map((refusal) => (cluster ? refusal : { ...refusal, isCertain: false })),
-  ];
+  const excluded = settings ? namespacesWithoutPolicies(fleet.project, settings) : [];
+  const lostParams = await findLostParams(before, after, reader, excluded);
+  const errors = await findNewErrors(before, after, reader);
+  if (cluster) return [...errors, ...lostParams];
+
+  // The params of a new cluster often arrive after postern does. If the store has only lost the cluster, nobody can
+  // tell what it ran, and it is without enforcement until this sync ends.
+  const inDoubt = (refusal: Refusal): Refusal => ({ ...refusal, isCertain: false });
+  const isLost = errors.length > 0 && (await hasWebhooks(fleet, delivery, name, reader));
+  return [...(isLost ? errors.map(inDoubt) : errors), ...lostParams.map(inDoubt)];
+}
+
+/** Whether `failClosed` has no effect on an exported cluster, because no sender can prove that it reaches the function. */
+function lacksProof(delivery: SyncDelivery, { name, cluster, settings }: ClusterChange): boolean {
+  if (!cluster || hasAccess(delivery) || settings?.sender || settings?.failClosedWithoutProof) return false;
+
+  const { failClosed, record } = connectionOf(name, cluster);
+  return !failClosed && !record.mayFailClosed && !record.hasSender;
+}
+
+/** Whether a cluster, or its exported folder, has webhooks that call postern in its name. */
+async function hasWebhooks(
+  fleet: Fleet,
+  delivery: SyncDelivery,
+  name: string,
+  reader: ClusterReader | undefined,
+): Promise<boolean> {
+  if (delivery.kind === 'export') return (await fleet.readFile(join(delivery.folder, name, WEBHOOKS))) !== undefined;
+
+  // The plan of the cluster reports it if the cluster cannot be read.
+  const installed = reader && (await installedIn(reader, name).catch(() => undefined));
+  return Boolean(installed?.configurations.length);
 }
 
 /**

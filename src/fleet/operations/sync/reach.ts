@@ -5,12 +5,14 @@ import {
   hasGoTypes,
   type LabelSelector,
   labelsOf,
+  type MatchResources,
   type NamedRule,
   parseSelector,
   selectorMatches,
   splitResource,
 } from '#engine/kubernetes';
 import { stringAt } from '#engine/values';
+import { isExcluded } from '#engine/webhook';
 import { isServed } from '#snapshots';
 
 /** The rules of a policy, and the namespace selectors of it and of one binding. */
@@ -33,11 +35,28 @@ export async function servesRequests(cluster: ClusterReader, rules: readonly Nam
   return false;
 }
 
-/** Whether a binding selects none of the cluster's namespaces yet, as during an opt-in. False if that is not known. */
-export async function selectsNothing(cluster: ClusterReader, { selectors }: Reach): Promise<boolean> {
+/**
+ * Whether a binding selects none of the cluster's namespaces yet, as during an opt-in, or only `excluded` ones. False if
+ * that is not known.
+ */
+export async function selectsNothing(
+  cluster: ClusterReader,
+  { selectors }: Reach,
+  excluded: readonly string[],
+): Promise<boolean> {
   const hasRequirement = ({ matchLabels = {}, matchExpressions = [] }: LabelSelector): boolean =>
     Object.keys(matchLabels).length + matchExpressions.length > 0;
-  return selectors.some(hasRequirement) && (await selectedNamespaces(cluster, selectors))?.length === 0;
+  if (!selectors.some(hasRequirement)) return false;
+
+  return (await selectedNamespaces(cluster, selectors))?.every((name) => isExcluded(excluded, name)) ?? false;
+}
+
+/** Whether objects must have a label to be matched. No sync lists objects, so it cannot tell whether any has. */
+export function needsObjectLabel(matches: readonly (MatchResources | undefined)[]): boolean {
+  return matches.some((match) => {
+    const selector = parseSelector(match?.objectSelector ?? {});
+    return !('error' in selector) && !selectorMatches(selector, {});
+  });
 }
 
 /** Whether `after` selects a namespace of the cluster that `before` does not. */

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ClusterError } from '#cluster-client';
+import { memoryStore } from '#runtime/store/memory.ts';
 import { inEnv, NOT_BAD, namespace, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
 import { mergingPools } from '../../../support/fixtures/pools.ts';
 import { createWorld } from '../world.ts';
@@ -129,7 +130,14 @@ const SECRETS_TOO = {
   spec: { matchConstraints: policy('both', '', { resources: ['configmaps', 'secrets'] })[0].spec.matchConstraints },
 };
 
+const forObjects = (objectSelector) => ({ binding: { matchResources: { objectSelector } } });
+const OPT_IN = forObjects({ matchLabels: { limits: 'on' } });
+const OPT_OUT = forObjects({ matchExpressions: [{ key: 'limits', operator: 'DoesNotExist' }] });
+
 it.each([
+  { change: 'is new, and needs a label on objects', after: OPT_IN, stops: false },
+  { change: 'is new, and spares objects with a label', after: OPT_OUT, stops: true },
+  { change: 'selects only an excluded namespace', after: inEnv('system'), stops: false },
   { change: 'is new, and selects no namespace yet', after: inEnv('trial'), stops: false },
   { change: 'is new, and selects one', after: inEnv('dev'), stops: true },
   { change: 'begins to select a namespace', before: inEnv('trial'), after: inEnv('dev'), stops: true },
@@ -140,22 +148,61 @@ it.each([
 ])('a binding without its param that $change stops a sync: $stops', async ({ before, after, stops }) => {
   const world = await worldWith([MAPS, ...(before ? [needing(LIMITS, before)] : [])], {}, { allowFailing: true });
   for (const env of ['dev', 'live']) world.cluster('prod').put(namespace(env, { env }));
+  world.cluster('prod').put(namespace('kube-system', { env: 'system' }));
 
   const syncing = world.sync([MAPS, needing(LIMITS, after)], { isDryRun: true, forgets: true });
   if (stops) await expect(syncing).rejects.toThrow(REFUSES);
   else expect(refusalsOf(await syncing)).toHaveLength(1);
 });
 
-it('an export gets a warning', async () => {
-  const out = await mkdtemp(join(tmpdir(), 'postern-refusals-'));
-  onTestFinished(() => rm(out, { recursive: true }));
-  const world = await createWorld({ prod: { labels: { env: 'prod' } } });
-  world.project.folder = out;
-  await world.sync(BY_LABEL, { out: join(out, 'clusters') });
+it('an opt-in that was working stops a sync if it loses its param', async () => {
+  const manifests = [needing(LIMITS, OPT_IN), paramFor('env=prod')];
+  const world = await worldWith(manifests);
   mistypeLabel(world);
 
-  expect(refusalsOf(await world.sync(BY_LABEL, { out: join(out, 'clusters') }))).toHaveLength(1);
+  await expect(world.sync(manifests)).rejects.toThrow(REFUSES);
 });
+
+/** Returns a world that has not synced yet, and the flags for an export. */
+async function exportingWorld(settings) {
+  const folder = await mkdtemp(join(tmpdir(), 'postern-refusals-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const world = await createWorld({ prod: { labels: { env: 'prod' }, ...settings } });
+  world.project.folder = folder;
+  return { world, flags: { out: join(folder, 'clusters') } };
+}
+
+it('an export gets a warning', async () => {
+  const { world, flags } = await exportingWorld();
+  await world.sync(BY_LABEL, flags);
+  mistypeLabel(world);
+
+  expect(refusalsOf(await world.sync(BY_LABEL, flags))).toHaveLength(1);
+});
+
+it('`failClosed` stops no export while it has no effect', async () => {
+  const { world, flags } = await exportingWorld({ failClosed: true, context: 'none', kubernetes: '1.36' });
+  await world.sync([MAPS, UNMERGED], { ...flags, allowFailing: true });
+  expect(refusalsOf(await world.sync([MAPS, UNMERGED], flags))).toEqual([]);
+
+  world.project.clusters.prod.failClosedWithoutProof = true;
+  await expect(world.sync([MAPS, UNMERGED], flags)).rejects.toThrow(REFUSES);
+});
+
+it.each(['applies', 'exports'])(
+  'a first sync that %s stops, but not one after the bucket is lost',
+  async (delivery) => {
+    const { world, flags: exporting } = await exportingWorld();
+    const flags = delivery === 'exports' ? exporting : {};
+    const manifests = [policy('priority', 'object.spec.priority > 1', { resources: ['pods', 'secrets'] })];
+    await expect(world.sync(manifests, flags)).rejects.toThrow(REFUSES);
+
+    await world.sync(manifests, { ...flags, allowFailing: true });
+    Object.assign(world.bucket, memoryStore());
+
+    expect(refusalsOf(await world.sync(manifests, flags))).toHaveLength(1);
+  },
+);
 
 it.each([
   ['the project', {}],
@@ -166,6 +213,18 @@ it.each([
   mistypeLabel(world);
 
   await expect(world.sync(manifests)).rejects.toThrow(/in prod, .* typo would refuse every request for configmaps/);
+});
+
+it('a fault that was promoted names the rollback, after which the corrected sources can be synced', async () => {
+  const world = await worldWith(BY_LABEL, { channel: 'late' });
+  await world.publish([needing(LIMITS), paramFor('env=production')]);
+  await world.move({ kind: 'promote', from: 'stable', channel: 'late' });
+  await expect(world.sync(BY_LABEL)).rejects.toThrow(/would refuse.*`postern rollback late`/);
+
+  await world.move({ kind: 'rollback', channel: 'late' });
+  await world.sync(BY_LABEL);
+
+  expect(await world.verdict('prod', 'ConfigMap', 'good')).toBe('admitted');
 });
 
 it('a change of channel stops a sync, and only warns with --no-publish', async () => {
