@@ -4,6 +4,7 @@ import { InputError } from '#engine/diagnostics';
 import { KEY_CHANGE_GUIDE } from '#fleet/project';
 import { digestKeyOf } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
+import { readsOtherStore } from '../publish/gate.ts';
 import { type KeyReport, type KeyUse, needsText, readKeyReport } from './report.ts';
 
 export interface KeyRemoval {
@@ -13,7 +14,7 @@ export interface KeyRemoval {
 }
 
 /**
- * Throws `InputError` if `key` is unknown, is the one that signs, or is still needed. A key that `isLeaked` may go
+ * Throws `InputError` if `key` is unknown, is the one that signs, or may still be needed. A key that `isLeaked` may go
  * although it is needed, because what it has signed may be an attacker's. Rejects with `StoreError`.
  */
 export async function planKeyRemoval(fleet: Fleet, key: string, isLeaked: boolean): Promise<KeyRemoval> {
@@ -38,6 +39,12 @@ export async function planKeyRemoval(fleet: Fleet, key: string, isLeaked: boolea
 
   if (!isLeaked && needsText(use) !== '')
     throw refuse(`${key} is needed for ${needsText(use)}. ${releaseAdvice(use)}. After a leak, add --leaked instead`);
+
+  // The report is only about the project's store.
+  if (!isLeaked && (await readsOtherStore(fleet)))
+    throw refuse(
+      `the function reads another store than ${fleet.project.store}, which may still need the key. Correct \`store\` or \`url\` in postern.yaml`,
+    );
   return { use, report };
 }
 

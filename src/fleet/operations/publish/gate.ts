@@ -175,7 +175,7 @@ export async function checkAfterWrite(
  * after a write even a copy of the store has another one. False if either side cannot tell. `given` is an answer with
  * the head that the caller has already.
  */
-async function readsOtherStore(fleet: Fleet, given?: FunctionAnswer): Promise<boolean> {
+export async function readsOtherStore(fleet: Fleet, given?: FunctionAnswer): Promise<boolean> {
   const { store, sleep } = fleet;
   const first = given ?? (await askWithHead(fleet));
   if (first.head === undefined) return false;

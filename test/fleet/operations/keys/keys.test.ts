@@ -87,6 +87,14 @@ describe('the report', () => {
     ]);
   });
 
+  it('names a `facts watch` that a user runs as not checked', async () => {
+    const cluster = { ...(await readCluster(world.store, 'prod')), connection: {}, facts: { source: 'snapshot' } };
+
+    expect(await podReaders(fleet(), new Map([['prod', cluster]]))).toEqual([
+      { name: '`facts watch prod`', unchecked: 'restart it with the new key' },
+    ]);
+  });
+
   it('counts a reserve of an earlier release as needing every key', async () => {
     await world.bucket.putIfAbsent('notes/reserve.json', toBytes('{"note":3,"time":"then","known":[]}'));
 
@@ -175,6 +183,12 @@ describe('remove', () => {
     ['an unknown key', () => [fleet(), `ed25519:${'a'.repeat(43)}`], 'is not a trusted key'],
   ])('refuses %s, even after a leak', async (_, given, says) => {
     await expect(planKeyRemoval(...given(), true)).rejects.toThrow(says);
+  });
+
+  it('stops if the function reads another store, which may need the key', async () => {
+    await resignStore(fleet());
+
+    await expect(planKeyRemoval(fleet(readingOtherStore(world)), old, false)).rejects.toThrow('reads another store');
   });
 
   it('too early gives an error that names the repair', async () => {
