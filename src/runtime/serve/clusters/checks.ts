@@ -35,9 +35,7 @@ interface CheckParts {
 }
 
 /** What ends a check early, besides its signal. */
-type CheckLimits = Partial<
-  Pick<ReadContext, 'deadline' | 'waitedMs' | 'documentsSignal' | 'snapshotSignal' | 'isSuperseded'>
->;
+type CheckLimits = Partial<Pick<ReadContext, 'deadline' | 'documentsSignal' | 'snapshotSignal' | 'isSuperseded'>>;
 
 /** Checks a cluster. It does not reject: if the store fails, the cluster's state gets the `failure`. */
 export type ClusterCheck = (name: string, signal: AbortSignal, limits?: CheckLimits) => Promise<void>;

@@ -180,8 +180,7 @@ async function currentState(
   const read = (checkSignal: AbortSignal): Promise<void> => {
     // While this request has waited for its turn, another one can have brought a first state, from the reserve.
     const fallback = canAnswer ? held : latest();
-    const waitedMs = Math.max(0, now() - startedAt);
-    if (!mainServing(fallback)) return check(name, checkSignal, { deadline: startedAt + budgetMs, waitedMs });
+    if (!mainServing(fallback)) return check(name, checkSignal, { deadline: startedAt + budgetMs });
 
     const mayConfirm = ageSeconds === undefined;
     return renewState(parts, name, fallback, { startedAt, budgetMs }, mayConfirm);

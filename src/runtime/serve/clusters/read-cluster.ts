@@ -55,8 +55,6 @@ export interface ReadContext {
   readonly mayGuess: boolean;
   /** The deadline of the request that waits for the first bundle of the cluster, if one does. */
   readonly deadline?: number;
-  /** How long that request has already waited for the checks of others. */
-  readonly waitedMs?: number;
   /** Aborts the reads of the cluster's document and of the guessed channel. By default, the check's signal does. */
   readonly documentsSignal?: AbortSignal;
   /** Aborts the read of the snapshot. By default, the check's signal does. */
@@ -95,7 +93,7 @@ export async function readClusterState(
   // Only an instance that has nothing to serve may use the reserve.
   const source = mainServing(state)
     ? context.store
-    : readsWithReserve(context.store, now, deadline ?? Number.POSITIVE_INFINITY, context.waitedMs);
+    : readsWithReserve(context.store, now, deadline ?? Number.POSITIVE_INFINITY);
 
   // Note when a read is answered from the reserve. The state is then only as fresh as that, and counts as failing,
   // because `isFailing` asks whether `failure.at` is at or after `checkedAt`.

@@ -13,18 +13,10 @@ const LONGEST_WAIT_MS = 2_000;
 const SHORTEST_WAIT_MS = 500;
 /** After a read has failed, each further one still gets the time of an ordinary round trip. */
 const ROUND_TRIP_MS = 100;
-/** What a review that has waited for others keeps for those round trips, and for a second of loading and deciding. */
-const DECISION_MS = 1_200;
 
-/**
- * How long a read may take while a review has `leftMs`. The other half is for loading the policies and deciding.
- *
- * `waitedMs`, its wait for other requests' reads, does not count while `DECISION_MS` remain. Otherwise the last
- * review of a burst would fall back on the reserve where the first one gets its answer from a slow store.
- */
-function reserveWaitMs(leftMs: number, waitedMs: number): number {
-  const asIfFirstMs = Math.min((leftMs + waitedMs) / 2, leftMs - DECISION_MS);
-  return Math.min(LONGEST_WAIT_MS, Math.max(SHORTEST_WAIT_MS, leftMs / 2, asIfFirstMs));
+/** How long a read may take while a review has `leftMs`. The other half is for loading the policies and deciding. */
+function reserveWaitMs(leftMs: number): number {
+  return Math.min(LONGEST_WAIT_MS, Math.max(SHORTEST_WAIT_MS, leftMs / 2));
 }
 
 /**
@@ -37,14 +29,13 @@ export function readsWithReserve(
   store: Pick<BundleStore, 'get'>,
   now: () => number,
   deadline: number,
-  waitedMs = 0,
 ): Pick<BundleStore, 'get'> {
-  const waitEndsAt = now() + reserveWaitMs(deadline - now(), waitedMs);
+  const waitEndsAt = now() + reserveWaitMs(deadline - now());
   /** Whether a read of this check was answered from the reserve. */
   let hasFailed = false;
 
   const limitsOf = (key: string): GetOptions => {
-    if (!hasFailed) return { reserveAfterMs: reserveWaitMs(deadline - now(), waitedMs) };
+    if (!hasFailed) return { reserveAfterMs: reserveWaitMs(deadline - now()) };
     // Nothing can be decided without the bundle, so giving up on it gains nothing.
     if (key.startsWith(FOLDERS.bundles)) return {};
 

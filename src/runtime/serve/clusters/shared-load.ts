@@ -1,8 +1,8 @@
 /**
  * Decides who reads the store and who waits, when concurrent requests need the same thing. One request loads it, and
  * the others take the result. But none depends on that load: if it fails or is slow, the next request begins its own,
- * as in a hedged request, and the first result that is good enough ends the wait of all. Loads that
- * find the same version of a large object share its download (`shared-downloads.ts`).
+ * as in a hedged request, and the first result that is good enough ends the wait of all. Loads that find the same
+ * version of a large object share its download (`shared-downloads.ts`).
  *
  * A load returns no value. It must put its result where all callers find it, such as the cluster's state.
  */
@@ -12,13 +12,12 @@ import { pause } from '../deadline.ts';
 
 /** The time limit for work on the store that no review's deadline bounds. */
 export const CHECK_TIMEOUT_MS = 10_000;
-/** A load that is older keeps no other from beginning, so a load that hangs costs other reviews this much. */
-const HEDGE_AFTER_MS = 200;
 /**
- * The same while several loads are under way, so that a store that hangs gets fewer reads. It grows no further: a store
- * that recovers after three seconds must still get a read before the waiting reviews fall back on old facts.
+ * A load that is older keeps no other from beginning. So a load that hangs costs other reviews this much, and a store
+ * that hangs gets five loads of one thing in a second, however many reviews wait. The pause does not grow: a store that
+ * recovers after three seconds must get a read before the waiting reviews fall back on old facts.
  */
-const HEDGE_AGAIN_AFTER_MS = 400;
+const HEDGE_AFTER_MS = 200;
 /** A request stops waiting when so many loads that began after it have failed. Its own would most likely fail too. */
 const MAX_FAILED_LOADS = 3;
 const POLL_MS = 10;
@@ -88,8 +87,7 @@ export function createSharedLoads({ now, sleep = pause, shareReads }: SharedLoad
     for (let polls = 0; !own?.hasEnded; polls++) {
       signal.throwIfAborted();
       const others = polls < MAX_POLLS ? underWay(id).filter((other) => other !== own) : [];
-      const hedgeAfterMs = others.length > 1 ? HEDGE_AGAIN_AFTER_MS : HEDGE_AFTER_MS;
-      if (others.every((other) => ageOf(other) >= hedgeAfterMs)) own ??= begin(id, signal, load);
+      if (others.every((other) => ageOf(other) >= HEDGE_AFTER_MS)) own ??= begin(id, signal, load);
       if (own && others.length === 0) break;
 
       const awaitable = [...(own ? [own] : []), ...(shareReads ? others : [])];

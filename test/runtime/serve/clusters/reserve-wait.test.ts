@@ -5,10 +5,10 @@ const FROM_STORE = { kind: 'object' };
 const FROM_RESERVE = { kind: 'object', reserve: {} };
 
 /** Returns how long the read of `key` may take, if it begins `laterMs` after a first read that got `first`. */
-async function waitFor(key, { leftMs = 4_500, first = FROM_STORE, laterMs = 0, waitedMs = 0 }) {
+async function waitFor(key, { leftMs = 4_500, first = FROM_STORE, laterMs = 0 }) {
   let time = 100_000;
   const get = async (asked, options) => (asked === 'first' ? first : options);
-  const store = readsWithReserve({ get }, () => time, time + leftMs, waitedMs);
+  const store = readsWithReserve({ get }, () => time, time + leftMs);
 
   await store.get('first');
   time += laterMs;
@@ -19,9 +19,6 @@ it.each([
   { read: 'with plenty of time', leftMs: 9_500, waitMs: 2_000 },
   { read: 'with three seconds left', leftMs: 3_000, waitMs: 1_500 },
   { read: 'of a late review', leftMs: 100, waitMs: 500 },
-  { read: 'that has waited for other reads', leftMs: 3_000, waitedMs: 400, waitMs: 1_700 },
-  { read: 'that has waited for most of its time', leftMs: 1_500, waitedMs: 3_000, waitMs: 750 },
-  { read: 'that has waited for a third of it', leftMs: 3_000, waitedMs: 1_500, waitMs: 1_800 },
   { read: 'after a slow one', laterMs: 1_900, waitMs: 1_300 },
   { read: 'after a missing object', first: { kind: 'missing' }, laterMs: 1_900, waitMs: 1_300 },
   { read: 'after one that failed early', first: FROM_RESERVE, leftMs: 3_000, laterMs: 300, waitMs: 1_200 },

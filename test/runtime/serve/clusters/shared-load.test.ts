@@ -78,14 +78,8 @@ describe.each([
     {
       rule: 'a request that has its own load does not give up for the failures of others',
       requests: [HANGS, { takesMs: 900 }, ...Array(3).fill(failsAfter(49))],
-      began: [0, 200, 600, 650, 700],
-      ended: ['timed out at 2000', 'done at 1100', 'down at 650', 'down at 700', 'down at 750'],
-    },
-    {
-      rule: 'the pause before a further load doubles once, so that a store that recovers is found in time',
-      requests: Array(6).fill(HANGS),
-      began: [0, 200, 600, 1000, 1400, 1800],
-      ended: Array(6).fill('timed out at 2000'),
+      began: [0, 200, 400, 450, 500],
+      ended: ['timed out at 2000', 'done at 1100', 'down at 450', 'down at 500', 'down at 550'],
     },
     {
       rule: 'a request waits no longer than it may',

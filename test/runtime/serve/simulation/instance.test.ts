@@ -75,13 +75,6 @@ const STANDING_STORIES = {
     large: { keys: /^bundles/, downloadMs: 2_000 },
     reviews: [0, 0, 0, 100, 500].map((atMs) => callAt(atMs)),
   },
-  'a burst comes to a new instance with a reserve, and the store is slow': {
-    ...SETTLED,
-    earlierReviews: 0,
-    hasReserve: true,
-    latencyMs: 1_800,
-    reviews: Array(8).fill(callAt(0)),
-  },
   "the first review's download crawls": {
     ...SETTLED,
     idleMs: 3_000,
