@@ -22,24 +22,26 @@ const STALLED_MS = 750;
 const UNREPORTED_MS = 3_000;
 /** With `STALLED_MS` to gain speed, this is about the time that a review of five seconds has for a download. */
 const SLOWEST_MS = 3_500;
+/** On a slow link, a further download shares it for `STALLED_MS` until it is outrun. At this pace, that costs a quarter. */
+const NEXT_DOWNLOAD_MS = 1_500;
 
 /**
  * Whether one of the downloads is worth waiting for: it neither stalls nor crawls.
  *
- * After a second download has begun, each may take twice as long: if both are slow, the cause is most likely the link
- * that they share, and a third would only slow them down. One that is silent takes nothing of the link, so its limit stays.
+ * If two crawl, the cause may be the link that they share, and more would only slow them down. So after the second,
+ * crawling counts only `NEXT_DOWNLOAD_MS` after the newest began. A stalled download takes nothing of the link.
  */
 export function isArriving(downloads: readonly Download[], now: number): boolean {
-  const tolerance = downloads.length > 1 ? 2 : 1;
+  const mayCrawl = downloads.slice(1).some(({ startedAt }) => timeSince(startedAt, now) < NEXT_DOWNLOAD_MS);
 
   return downloads.some(({ startedAt, progressAt, part, hasEnded }) => {
     if (hasEnded) return false;
 
     const silentMs = timeSince(progressAt, now);
-    if (part === undefined) return silentMs < tolerance * UNREPORTED_MS;
+    if (part === undefined) return silentMs < downloads.length * UNREPORTED_MS;
 
-    const allowedAgeMs = STALLED_MS + part * SLOWEST_MS;
-    return silentMs < STALLED_MS && timeSince(startedAt, now) < tolerance * allowedAgeMs;
+    const isOnTime = timeSince(startedAt, now) < STALLED_MS + part * SLOWEST_MS;
+    return silentMs < STALLED_MS && (isOnTime || mayCrawl);
   });
 }
 

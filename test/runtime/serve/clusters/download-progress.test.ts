@@ -19,8 +19,15 @@ it.each([
   { name: 'from before the clock was set back', downloads: [download(-10, 0.5, -10)], result: false },
   { name: 'without reports, within three seconds', downloads: [download(2_999, undefined, 2_999)], result: true },
   { name: 'without reports, after those', downloads: [download(3_000, undefined, 3_000)], result: false },
-  { name: 'that is the second, and twice as slow', downloads: [ENDED, download(4_999, 0.5)], result: true },
-  { name: 'that is the third, and slower still', downloads: [ENDED, ENDED, download(5_000, 0.5)], result: false },
+  { name: 'that is the first, and crawls', downloads: [download(1_499, 0.1)], result: false },
+  { name: 'that is the second, and crawls', downloads: [ENDED, download(1_499, 0.1)], result: true },
+  {
+    name: 'that is the second, and has crawled for 1.5 seconds',
+    downloads: [ENDED, download(1_500, 0.1)],
+    result: false,
+  },
+  { name: 'that crawls, and has just outrun another', downloads: [download(3_000, 0.3), ENDED], result: true },
+  { name: 'that is the second without reports', downloads: [ENDED, download(5_999, undefined, 5_999)], result: true },
   { name: 'that is the second, and has stalled too', downloads: [ENDED, download(750, 0, 750)], result: false },
 ])('a download $name is arriving: $result', ({ downloads, result }) => {
   expect(isArriving(downloads, NOW)).toBe(result);

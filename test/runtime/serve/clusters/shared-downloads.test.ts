@@ -87,11 +87,11 @@ it.each([
     copies: 1.3,
   },
   {
-    rule: 'on a link that is slow for all, the second download gives way to the first',
+    rule: 'on a link that is slow for all, each further download gives way to the first',
     aloneMs: 7_000,
     reads: [PATIENT, { ...PATIENT, ...SOON }, { ...PATIENT, ...SOON }],
-    ended: Array(3).fill('one at 7.5'),
-    copies: 1.1,
+    ended: Array(3).fill('one at 9.1'),
+    copies: 1.3,
   },
   {
     rule: 'a download outlasts the request that began it while another waits',
