@@ -113,7 +113,7 @@ export interface Policies {
 export interface Webhook {
   /**
    * All routes of the function. On Node, `env` is that of Hono's adapter for Node or Lambda, and gives the caller's
-   * address. A Worker must pass its `context`. Hono's `mount` passes both.
+   * address and connection. A Worker must pass its `context`. Hono's `mount` passes both.
    */
   fetch(request: Request, env?: object, context?: { waitUntil(work: Promise<unknown>): void }): Promise<Response>;
   /** Writes the violations that are still in memory. Call it before the process ends. */

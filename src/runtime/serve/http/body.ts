@@ -90,8 +90,10 @@ async function readText(
     const chunk = await abortable(reader.read(), signal).catch((error: unknown) => {
       if (!signal?.aborted) throw error;
     });
-    // Do not cancel the stream here. On Node that closes the connection, which the response needs.
-    if (!chunk) return isTooLarge() ? tooLarge(text) : { kind: 'late body', head: text.slice(0, HEAD_LENGTH) };
+    if (!chunk) {
+      discardRest(reader).catch(() => undefined);
+      return isTooLarge() ? tooLarge(text) : { kind: 'late body', head: text.slice(0, HEAD_LENGTH) };
+    }
 
     const { done, value } = chunk;
     if (done) return isTooLarge() ? tooLarge(text) : text + decoder.decode();
@@ -106,6 +108,19 @@ async function readText(
       return tooLarge(text);
     }
   }
+}
+
+/**
+ * Drops the rest of a late body as it comes. On Node, to cancel the stream would close the connection that the response
+ * needs, and to leave it unread would hide the end of the body, and of the connection, from the server.
+ */
+async function discardRest(reader: ReadableStreamDefaultReader<Uint8Array>): Promise<void> {
+  for (let size = 0; size <= MAX_DRAINED_BYTES; ) {
+    const { done, value } = await reader.read();
+    if (done) return;
+    size += value.byteLength;
+  }
+  await reader.cancel();
 }
 
 /** The answer if a user's own server has read the body before it called the library. */

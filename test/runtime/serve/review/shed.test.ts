@@ -79,6 +79,19 @@ it('a large review that has its memory, but whose body is late, is denied', asyn
   expect(await resultOf(send(`${VALIDATE}?timeout=1s`, LARGE, 3_000))).toBe('denied 429');
 });
 
+it('the rest of a late body is read, so that the server sees it end', async () => {
+  const { post } = await startApp(policy('names'));
+  const { readable, writable } = new TransformStream();
+  const writer = writable.getWriter();
+  void writer.write(toBytes(LARGE.slice(0, 3_000)));
+  const headers = { 'content-type': 'application/json', 'content-length': `${LARGE.length}` };
+  expect(await resultOf(post(`${VALIDATE}?timeout=1s`, readable, headers))).toBe('denied 429');
+
+  // Each write ends only when its chunk has been read.
+  for (let at = 3_000; at < LARGE.length; at += 10_000) await writer.write(toBytes(LARGE.slice(at, at + 10_000)));
+  await expect(writer.close()).resolves.toBeUndefined();
+});
+
 it.each([
   { others: 3, body: 'with a uid', share: 'all', answeredAfterMs: 1_600 },
   { others: 4, body: 'with a uid', share: 'two thirds', answeredAfterMs: 1_100 },
