@@ -6,7 +6,7 @@
  * never no for one that a policy denies or patches.
  */
 import { type MatchResources, splitResource } from '#engine/kubernetes';
-import { type CompiledPolicies, canDeny, type Phase } from '#engine/policy';
+import { type CompiledPolicies, type CompiledPolicy, canDeny, type Phase } from '#engine/policy';
 
 /** What the beginning of a review says. A field is `undefined` if it was not found there. */
 interface RequestOutline {
@@ -25,13 +25,18 @@ export function mayEnforce({ validating, mutating }: CompiledPolicies, phase: Ph
 
   const denying = validating.map((policy) => ({
     matchConstraints: policy.matchConstraints,
-    bindings: policy.bindings.filter((binding) => canDeny(policy, binding)),
+    bindings: policy.bindings.filter((binding) => canDeny(policy, binding) || canFailByParams(policy)),
   }));
 
   return (phase === 'validate' ? denying : mutating).some(
     ({ matchConstraints, bindings }) =>
       mayMatch(matchConstraints, outline) && bindings.some(({ matchResources }) => mayMatch(matchResources, outline)),
   );
+}
+
+/** k8s: a wrong `paramKind` or `paramRef` denies, whatever the binding's actions and its `parameterNotFoundAction` are. */
+function canFailByParams({ paramKind, failurePolicy }: CompiledPolicy): boolean {
+  return paramKind !== undefined && failurePolicy !== 'Ignore';
 }
 
 function mayMatch(match: MatchResources | undefined, { operation, resource }: RequestOutline): boolean {

@@ -4,6 +4,7 @@ import { review } from '../../../support/fixtures/served.ts';
 
 const rules = (resources, operations = ['CREATE']) => ({ resourceRules: [{ resources, operations }] });
 const PODS = rules(['pods']);
+const WARN = { validationActions: ['Warn'] };
 
 it.each([
   { name: 'a Deny binding for Pods', result: true },
@@ -11,7 +12,7 @@ it.each([
   {
     name: 'an Audit binding whose annotation can fail',
     binding: { validationActions: ['Audit'] },
-    auditAnnotations: [{ key: 'owner' }],
+    spec: { auditAnnotations: [{ key: 'owner' }] },
     result: true,
   },
   {
@@ -19,6 +20,8 @@ it.each([
     binding: { validationActions: ['Warn'], paramRef: { parameterNotFoundAction: 'Deny' } },
     result: true,
   },
+  { name: 'a Warn binding of a policy with params', binding: WARN, spec: { paramKind: {} }, result: true },
+  { name: 'one that ignores failures', binding: WARN, spec: { paramKind: {}, failurePolicy: 'Ignore' }, result: false },
   { name: 'a policy for ConfigMaps', matchConstraints: rules(['configmaps']), result: false },
   { name: 'a policy for deletions', matchConstraints: rules(['pods'], ['DELETE']), result: false },
   { name: 'a policy for everything', matchConstraints: rules(['*/*'], ['*']), result: true },
@@ -39,15 +42,10 @@ it.each([
   },
   { name: 'a name that imitates an operation', text: review({ name: '","operation":"DELETE' }), result: true },
 ])("a Pod's creation can be denied or patched under $name: $result", (row) => {
-  const {
-    matchConstraints = PODS,
-    binding,
-    auditAnnotations = [],
-    mutating = [],
-    phase = 'validate',
-    text = review(),
-  } = row;
-  const validating = [{ matchConstraints, auditAnnotations, bindings: [{ validationActions: ['Deny'], ...binding }] }];
+  const { matchConstraints = PODS, binding, spec, mutating = [], phase = 'validate', text = review() } = row;
+  const validating = [
+    { matchConstraints, auditAnnotations: [], ...spec, bindings: [{ validationActions: ['Deny'], ...binding }] },
+  ];
 
   expect(mayEnforce({ validating, mutating }, phase, text)).toBe(row.result);
 });
