@@ -10,7 +10,7 @@ const SECRET_STARTS: Readonly<Record<string, RegExp>> = {
   'a file in PEM, in base64': /LS0tLS1CRUdJT/,
   'a quoted JWT, or JSON in base64': /(?<=['`])eyJ/,
   'a credentials file': /\{(?=.*"(?:private_key|client_secret|refresh_token)"\s*:)/,
-  'two lines of base64, as of a key without its header': /(?:[A-Za-z0-9+/]{64}\s*){2}/,
+  'two lines of base64, as of a key without its header': /(?:[A-Za-z0-9+/]{64}(?:\s|\\n)*){2}/,
 };
 
 /** The rest of the message can be part of the secret. */
@@ -21,7 +21,7 @@ const SECRET_TEXT = new RegExp(
   's',
 );
 
-/** Returns an error's message up to a quoted key or credentials file. */
+/** Returns an error's message up to a quoted key or credentials file. Do not keep the error as a `cause`: Node prints that. */
 export function withoutMisplacedSecret(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);
   return message.replace(SECRET_TEXT, '…: give the path of a file, not its content');

@@ -52,7 +52,7 @@ export async function openClusterStore(url: string, variables: object): Promise<
     caPath === ''
       ? undefined
       : readFile(caPath, 'utf8').catch((error: Error) => {
-          throw new Error(`POSTERN_STORE_CA cannot be read: ${withoutMisplacedSecret(error)}`, { cause: error });
+          throw new Error(`POSTERN_STORE_CA cannot be read: ${withoutMisplacedSecret(error)}`);
         });
   const signers = (): Promise<readonly Signer[]> => readClusterKeys(keyPath);
   await Promise.all([signers(), readCertificate()]);

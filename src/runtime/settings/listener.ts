@@ -56,9 +56,7 @@ export function withClientCa(tls: Tls | undefined, variables: object): Tls | und
     new X509Certificate(ca);
     return { ...tls, ca };
   } catch (error) {
-    throw new Error(`POSTERN_TLS_CLIENT_CA must be a file with certificates in PEM: ${withoutMisplacedSecret(error)}`, {
-      cause: error,
-    });
+    throw new Error(`POSTERN_TLS_CLIENT_CA must be a file with certificates in PEM: ${withoutMisplacedSecret(error)}`);
   }
 }
 
@@ -70,8 +68,6 @@ function readTls(certPath: string, keyPath: string): Tls {
     createSecureContext(tls);
     return tls;
   } catch (error) {
-    throw new Error(`POSTERN_TLS_CERT and POSTERN_TLS_KEY cannot be used: ${withoutMisplacedSecret(error)}`, {
-      cause: error,
-    });
+    throw new Error(`POSTERN_TLS_CERT and POSTERN_TLS_KEY cannot be used: ${withoutMisplacedSecret(error)}`);
   }
 }

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { inspect } from 'node:util';
 import { expect, it, vi } from 'vitest';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { createSigningKey } from '#runtime/bundle';
@@ -63,17 +64,18 @@ it.each([
         POSTERN_STORE_CA: PEM,
       }),
   },
-])('the error for a secret in $variable asks for a path, and does not quote it', async ({ use }) => {
-  const { message } = await use().catch((error) => error);
-  expect(message).toContain('the path of a file');
-  expect(message).not.toContain('SECRET');
+])('the error for a secret in $variable asks for a path, and does not quote it', async ({ variable, use }) => {
+  const error = await use().catch((thrown) => thrown);
+  expect(error.message).toContain('the path of a file');
+  expect(variable.startsWith('POSTERN') ? inspect(error) : error.message).not.toContain('SECRET');
 });
 
 it.each([
   ['an Ed25519 key', async () => createSigningKey()],
   ['the key of a certificate', async () => (await selfSigned(['127.0.0.1'], Date.now())).key],
+  ['such a key on one line', async () => (await selfSigned(['127.0.0.1'], Date.now())).key.replaceAll('\n', '\\n')],
 ])('%s is cut without its header too', async (_, makeKey) => {
-  const body = (await makeKey()).replace(/-----.*\n?/g, '');
+  const body = (await makeKey()).replace(/-----[A-Z ]+-----(?:\n|\\n)?/g, '');
   expect(withoutMisplacedSecret(new Error(`open '${body}'`))).toBe("open '…: give the path of a file, not its content");
 });
 
