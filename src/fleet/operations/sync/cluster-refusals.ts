@@ -9,7 +9,7 @@ import { canonicalJson } from '#runtime/bundle';
 import { isSecret, type ParamScope, paramScopeOf } from '#runtime/facts';
 import { paramQuery } from '#snapshots';
 import { reasonOf } from '../publish/failing-policies.ts';
-import { needsObjectLabel, type Reach, selectsMore, selectsNothing, servesRequests } from './reach.ts';
+import { optInOf, type Reach, selectsMore, selectsNothing, servesRequests } from './reach.ts';
 
 /** What decides whether a cluster refuses a request. */
 export interface Enforcement {
@@ -78,8 +78,8 @@ interface RequiredParam {
   readonly binding: string;
   readonly param: ParamScope;
   readonly reach: Reach;
-  /** It applies only to objects with a label. */
-  readonly isOptIn: boolean;
+  /** Present if it applies only to objects with a label. */
+  readonly optIn: string | undefined;
 }
 
 /**
@@ -96,7 +96,7 @@ export async function findLostParams(
   const requiredBefore = before.flatMap(({ view }) => listRequiredParams(view));
   const refusals: Refusal[] = [];
 
-  for (const { policy, binding, param, reach, isOptIn } of listRequiredParams(after.view)) {
+  for (const { policy, binding, param, reach, optIn } of listRequiredParams(after.view)) {
     const former = requiredBefore.filter((other) => other.policy === policy && other.binding === binding);
     const withSameParam = former.filter((other) => canonicalJson(other.param) === canonicalJson(param));
     if (withSameParam.some((other) => canonicalJson(other.reach) === canonicalJson(reach))) continue;
@@ -106,7 +106,7 @@ export async function findLostParams(
     if (cluster && !(await servesRequests(cluster, reach.rules))) continue;
 
     // The param of a new opt-in can come with the first object that has the label.
-    const isNewOptIn = isOptIn && !before.some(({ view }) => hasBinding(view, policy, binding));
+    const isNewOptIn = optIn !== undefined && !before.flatMap(({ view }) => listOptIns(view)).includes(optIn);
     const isCertain =
       cluster !== undefined &&
       presence === 'absent' &&
@@ -122,9 +122,10 @@ export async function findLostParams(
   return refusals;
 }
 
-function hasBinding(view: CompiledPolicies, policy: string, binding: string): boolean {
-  return allPolicies(view).some(
-    (one) => policyText(one) === policy && one.bindings.some(({ name }) => name === binding),
+/** Lists the opt-ins of all bindings. They have no names, so that a renamed binding does not count as new. */
+function listOptIns(view: CompiledPolicies): readonly string[] {
+  return allPolicies(view).flatMap(({ matchConstraints, bindings }) =>
+    bindings.flatMap(({ matchResources }) => optInOf([matchConstraints, matchResources]) ?? []),
   );
 }
 
@@ -152,7 +153,7 @@ function listRequiredParams(view: CompiledPolicies): readonly RequiredParam[] {
         const rules = policy.matchConstraints?.resourceRules ?? [];
         const matches = [policy.matchConstraints, matchResources];
         const reach = { rules, selectors: matches.flatMap((match) => match?.namespaceSelector ?? []) };
-        return [{ policy: policyText(policy), binding: name, param, reach, isOptIn: needsObjectLabel(matches) }];
+        return [{ policy: policyText(policy), binding: name, param, reach, optIn: optInOf(matches) }];
       }),
     );
 }

@@ -62,11 +62,11 @@ export async function guardNewRefusals(
 }
 
 /** A correction in Git does not reach a channel that gets its policies by promotion, so the way out is a rollback. */
-function promotionAdvice({ project }: Fleet, { cluster, present, next }: ClusterChange): string {
-  const staysOnChannel = present?.revision === next.revision && present.digest === next.digest;
-  if (!cluster || cluster.channel === project.channel || !staysOnChannel) return '';
+function promotionAdvice({ project }: Fleet, { settings }: ClusterChange): string {
+  const { channel = project.channel } = settings ?? {};
+  if (channel === project.channel) return '';
 
-  return `. If a promotion has brought this to the channel \`${cluster.channel}\`, run \`postern rollback ${cluster.channel}\``;
+  return `. If a promotion has just brought this to the channel \`${channel}\`, run \`postern rollback ${channel}\``;
 }
 
 /** Formats one line for each text, with its clusters. */
@@ -100,7 +100,9 @@ async function listChanges(
 async function findRefusals(fleet: Fleet, { delivery }: SyncJob, change: ClusterChange): Promise<readonly Refusal[]> {
   const { name, cluster, settings, next } = change;
   const wasClosed = cluster !== undefined && connectionOf(name, cluster).failClosed === true;
-  const failClosed = settings ? settings.failClosed === true && !lacksProof(delivery, change) : wasClosed;
+  const failClosed = settings
+    ? settings.failClosed === true && !(await lacksProof(fleet, delivery, change))
+    : wasClosed;
 
   const first = cluster ? firstLabels(name, cluster) : (settings?.labels ?? {});
   const nextView = wantedView(next, name, first);
@@ -125,20 +127,26 @@ async function findRefusals(fleet: Fleet, { delivery }: SyncJob, change: Cluster
   // The params of a new cluster often arrive after postern does. If the store has only lost the cluster, nobody can
   // tell what it ran, and it is without enforcement until this sync ends.
   const inDoubt = (refusal: Refusal): Refusal => ({ ...refusal, isCertain: false });
-  const isLost = errors.length > 0 && (await hasWebhooks(fleet, delivery, name, reader));
+  const isLost = errors.length > 0 && (await mayHaveWebhooks(fleet, delivery, name, reader));
   return [...(isLost ? errors.map(inDoubt) : errors), ...lostParams.map(inDoubt)];
 }
 
-/** Whether `failClosed` has no effect on an exported cluster, because no sender can prove that it reaches the function. */
-function lacksProof(delivery: SyncDelivery, { name, cluster, settings }: ClusterChange): boolean {
-  if (!cluster || hasAccess(delivery) || settings?.sender || settings?.failClosedWithoutProof) return false;
-
-  const { failClosed, record } = connectionOf(name, cluster);
-  return !failClosed && !record.mayFailClosed && !record.hasSender;
+/**
+ * Whether `failClosed` has no effect on an exported cluster, because neither a sender nor this machine can prove that it
+ * reaches the function.
+ */
+async function lacksProof(
+  fleet: Fleet,
+  delivery: SyncDelivery,
+  { name, cluster, settings }: ClusterChange,
+): Promise<boolean> {
+  const { record } = connectionOf(name, cluster);
+  const mayGetProof = settings?.sender || settings?.failClosedWithoutProof || record.hasSender || record.mayFailClosed;
+  return !hasAccess(delivery) && !mayGetProof && (await fleet.lacksContext(settings?.context ?? name));
 }
 
-/** Whether a cluster, or its exported folder, has webhooks that call postern in its name. */
-async function hasWebhooks(
+/** Whether a cluster, or its exported folder, has webhooks that call postern in its name. True if it cannot be read. */
+async function mayHaveWebhooks(
   fleet: Fleet,
   delivery: SyncDelivery,
   name: string,
@@ -146,9 +154,8 @@ async function hasWebhooks(
 ): Promise<boolean> {
   if (delivery.kind === 'export') return (await fleet.readFile(join(delivery.folder, name, WEBHOOKS))) !== undefined;
 
-  // The plan of the cluster reports it if the cluster cannot be read.
   const installed = reader && (await installedIn(reader, name).catch(() => undefined));
-  return Boolean(installed?.configurations.length);
+  return installed?.configurations.length !== 0;
 }
 
 /**

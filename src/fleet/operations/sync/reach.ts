@@ -13,6 +13,7 @@ import {
 } from '#engine/kubernetes';
 import { stringAt } from '#engine/values';
 import { isExcluded } from '#engine/webhook';
+import { canonicalJson } from '#runtime/bundle';
 import { isServed } from '#snapshots';
 
 /** The rules of a policy, and the namespace selectors of it and of one binding. */
@@ -51,12 +52,18 @@ export async function selectsNothing(
   return (await selectedNamespaces(cluster, selectors))?.every((name) => isExcluded(excluded, name)) ?? false;
 }
 
-/** Whether objects must have a label to be matched. No sync lists objects, so it cannot tell whether any has. */
-export function needsObjectLabel(matches: readonly (MatchResources | undefined)[]): boolean {
-  return matches.some((match) => {
-    const selector = parseSelector(match?.objectSelector ?? {});
-    return !('error' in selector) && !selectorMatches(selector, {});
-  });
+/**
+ * Returns those object selectors that demand a label, as JSON; `undefined` if none does. No sync lists objects, so it
+ * cannot tell whether any has that label.
+ */
+export function optInOf(matches: readonly (MatchResources | undefined)[]): string | undefined {
+  const demandsLabel = (selector: LabelSelector): boolean => {
+    const parsed = parseSelector(selector);
+    return !('error' in parsed) && !selectorMatches(parsed, {});
+  };
+
+  const selectors = matches.flatMap((match) => match?.objectSelector ?? []).filter(demandsLabel);
+  return selectors.length === 0 ? undefined : canonicalJson(selectors);
 }
 
 /** Whether `after` selects a namespace of the cluster that `before` does not. */

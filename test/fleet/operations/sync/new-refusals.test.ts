@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ClusterError } from '#cluster-client';
+import { syncFleet } from '#fleet/operations';
 import { memoryStore } from '#runtime/store/memory.ts';
-import { inEnv, NOT_BAD, namespace, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { build, inEnv, NOT_BAD, namespace, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
 import { mergingPools } from '../../../support/fixtures/pools.ts';
 import { createWorld } from '../world.ts';
 
@@ -43,6 +44,7 @@ it('a label that takes a param away stops a plan and a sync before any write, un
     await expect(world.sync(BY_LABEL, { isDryRun })).rejects.toThrow(
       /in prod, binding limit would refuse.*ConfigMap `default\/limits`.*\n.*--allow-failing/,
     );
+  await expect(world.sync(BY_LABEL)).rejects.not.toThrow('postern rollback');
   expect(world.writes).toEqual([]);
   expect(await world.verdict('prod', 'ConfigMap', 'good')).toBe('admitted');
 
@@ -155,12 +157,12 @@ it.each([
   else expect(refusalsOf(await syncing)).toHaveLength(1);
 });
 
-it('an opt-in that was working stops a sync if it loses its param', async () => {
-  const manifests = [needing(LIMITS, OPT_IN), paramFor('env=prod')];
-  const world = await worldWith(manifests);
-  mistypeLabel(world);
+it('an opt-in that was working stops a sync if it loses its param, also under a new name', async () => {
+  const [limit, binding] = needing(LIMITS, OPT_IN);
+  const world = await worldWith([MAPS, [limit, binding], paramFor('env=prod')]);
+  const renamed = { ...binding, metadata: { name: 'renamed' } };
 
-  await expect(world.sync(manifests)).rejects.toThrow(REFUSES);
+  await expect(world.sync([MAPS, [limit, renamed]], { allowRemoval: true })).rejects.toThrow(REFUSES);
 });
 
 /** Returns a world that has not synced yet, and the flags for an export. */
@@ -180,13 +182,18 @@ it('an export gets a warning', async () => {
   expect(refusalsOf(await world.sync(BY_LABEL, flags))).toHaveLength(1);
 });
 
-it('`failClosed` stops no export while it has no effect', async () => {
-  const { world, flags } = await exportingWorld({ failClosed: true, context: 'none', kubernetes: '1.36' });
-  await world.sync([MAPS, UNMERGED], { ...flags, allowFailing: true });
-  expect(refusalsOf(await world.sync([MAPS, UNMERGED], flags))).toEqual([]);
+it.each([
+  { prover: 'nothing', stops: false },
+  { prover: 'this machine', hasContext: true, stops: true },
+  { prover: 'a sender', settings: { sender: true }, stops: true },
+  { prover: 'a setting', settings: { failClosedWithoutProof: true }, stops: true },
+])('`failClosed` stops an export if $prover can turn it on: $stops', async ({ hasContext, settings, stops }) => {
+  const { world, flags } = await exportingWorld({ failClosed: true, kubernetes: '1.36', ...settings });
+  const fleet = world.fleet({ lacksContext: async () => !hasContext });
 
-  world.project.clusters.prod.failClosedWithoutProof = true;
-  await expect(world.sync([MAPS, UNMERGED], flags)).rejects.toThrow(REFUSES);
+  const syncing = syncFleet(fleet, { ...(await build([MAPS, UNMERGED])), ...flags });
+  if (stops) await expect(syncing).rejects.toThrow(REFUSES);
+  else expect(refusalsOf(await syncing)).toEqual([]);
 });
 
 it.each(['applies', 'exports'])(
@@ -203,6 +210,18 @@ it.each(['applies', 'exports'])(
     expect(refusalsOf(await world.sync(manifests, flags))).toHaveLength(1);
   },
 );
+
+it('a cluster that cannot be reached does not stop the sync after the bucket is lost', async () => {
+  const world = await createWorld({ prod: {}, edge: {} });
+  const manifests = [MAPS, policy('priority', 'object.spec.priority > 1', { resources: ['pods', 'secrets'] })];
+  await world.sync(manifests, { allowFailing: true });
+  Object.assign(world.bucket, memoryStore());
+  world.cluster('edge').client.list = () => Promise.reject(new ClusterError('other', 'connection refused'));
+
+  await world.sync(manifests);
+
+  expect(await world.verdict('prod', 'ConfigMap', 'bad')).toBe('denied');
+});
 
 it.each([
   ['the project', {}],
