@@ -9,7 +9,7 @@ import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { clusterNames, readClusters, type StoredClusters } from './clusters.ts';
 
 /**
- * Says what to do about a cluster that has no usable document, if a leaked key has signed the stored one. Resolves to
+ * Says what to do about a cluster whose stored document a leaked key has signed. Resolves to
  * `undefined` otherwise, and for a cluster that was disconnected. Rejects with `StoreError`.
  */
 export async function leakProblem({ store, project }: Fleet, name: string): Promise<string | undefined> {
@@ -23,7 +23,7 @@ export async function leakProblem({ store, project }: Fleet, name: string): Prom
     .catch(() => undefined);
   if (!document || 'removed' in document) return undefined;
 
-  return `its document was given up with a leaked key. Sync it or connect it again, or delete ${key} from the store if you have no such cluster (${KEY_CHANGE_GUIDE}#after-a-leak)`;
+  return `its document was given up with a leaked key. Follow ${KEY_CHANGE_GUIDE}#after-a-leak from step 4, or delete ${key} from the store if you have no such cluster`;
 }
 
 /** Reads all clusters like `readClusters`, and adds those that were given up to `unreadable`. */
@@ -32,8 +32,8 @@ export async function readClustersWithLeaked(fleet: Fleet): Promise<StoredCluste
   if (!fleet.project.leakedKeys?.length) return stored;
 
   const unreadable = new Map(stored.unreadable);
-  const hidden = (await clusterNames(fleet.store)).filter((name) => !stored.clusters.has(name));
-  const problems = await pMap(hidden, async (name) => [name, await leakProblem(fleet, name)] as const, IN_PARALLEL);
+  const names = await clusterNames(fleet.store);
+  const problems = await pMap(names, async (name) => [name, await leakProblem(fleet, name)] as const, IN_PARALLEL);
   for (const [name, problem] of problems) if (problem !== undefined) unreadable.set(name, problem);
 
   return { ...stored, unreadable };

@@ -13,7 +13,7 @@ import { existingChannel } from '../documents/channels.ts';
 import { existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import { formatOfFunction } from '../documents/deployed.ts';
-import { readClustersWithLeaked } from '../documents/leaked-clusters.ts';
+import { leakProblem, readClustersWithLeaked } from '../documents/leaked-clusters.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { NO_ACCESS_FIX, removedText } from '../hints.ts';
 import { findOriginals, type OriginalSource } from '../objects/originals.ts';
@@ -57,7 +57,12 @@ export interface Diagnosis {
 /** Checks the named cluster, or all that are connected or declared. Throws `InputError` if there is none. */
 export async function diagnose(fleet: Fleet, name?: string, context?: string): Promise<Diagnosis> {
   const { store, project, progress } = fleet;
-  if (name !== undefined && !declaredIn(project, name) && !project.broken?.has(name))
+  if (
+    name !== undefined &&
+    !declaredIn(project, name) &&
+    !project.broken?.has(name) &&
+    !(await leakProblem(fleet, name))
+  )
     await existingCluster(store, name);
 
   const stored = await readClustersWithLeaked(fleet);
@@ -77,7 +82,7 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
   const functionState = { functionOutage: outage, functionFormat: once(async () => outage ?? formatOfFunction(fleet)) };
 
   const examine = async (clusterName: string): Promise<Diagnosis['clusters'][number]> => {
-    const message = project.broken?.get(clusterName);
+    const message = project.broken?.get(clusterName) ?? (await leakProblem(fleet, clusterName));
     if (message !== undefined)
       return { name: clusterName, findings: [{ check: 'cluster', result: 'failed', message }] };
 

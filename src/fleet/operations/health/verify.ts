@@ -48,11 +48,11 @@ export async function verifyStore(fleet: Fleet): Promise<readonly HealthFinding[
   };
 
   const checkCluster = async (name: string): Promise<string> => {
-    const cluster = await readCluster(store, name);
-    const problem = cluster ? undefined : await leakProblem(fleet, name);
+    const problem = await leakProblem(fleet, name);
     if (problem !== undefined) throw new Error(problem);
-    if (!cluster || hasLeft(project, name, cluster)) return 'removed';
 
+    const cluster = await readCluster(store, name);
+    if (!cluster || hasLeft(project, name, cluster)) return 'removed';
     const channel = channels.get(cluster.channel);
     if (!channel) throw new Error(`the channel \`${cluster.channel}\` is missing or cannot be used`);
 

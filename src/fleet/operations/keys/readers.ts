@@ -51,7 +51,7 @@ async function readersIn({ store, now }: Fleet, name: string, cluster: Cluster):
 
   const readers = hasSender ? [readerOf('sender', sender?.time ?? proof?.time, sender?.trusted)] : [];
   if (!hasSender && cluster.facts?.source === 'snapshot')
-    readers.push({ name: `\`facts watch ${name}\``, unchecked: 'restart it with the new key' });
+    readers.push({ name: `\`facts watch ${name}\``, unchecked: 'restart it when you switch the signing key' });
   if (service === undefined) return readers;
 
   // If the webhooks call a Service, it is a server in the cluster that has answered the sender's probe.

@@ -91,8 +91,9 @@ describe('the report', () => {
     const cluster = { ...(await readCluster(world.store, 'prod')), connection: {}, facts: { source: 'snapshot' } };
 
     expect(await podReaders(fleet(), new Map([['prod', cluster]]))).toEqual([
-      { name: '`facts watch prod`', unchecked: 'restart it with the new key' },
+      { name: '`facts watch prod`', unchecked: 'restart it when you switch the signing key' },
     ]);
+    expect(await podReaders(fleet(), new Map([['prod', { ...cluster, facts: undefined }]]))).toEqual([]);
   });
 
   it('counts a reserve of an earlier release as needing every key', async () => {
@@ -248,7 +249,10 @@ describe('after a leak', () => {
     const findings = async () => JSON.stringify(await diagnose(fleet()));
     world.project.clusters = {};
     await makeMove(fleet(), { kind: 'publish', channel: 'stable', ...(await build([MAPS])) });
-    expect(await findings()).toContain('given up with a leaked key');
+    expect(await findings()).not.toContain('does not exist');
+    expect((await diagnose(fleet(), 'prod')).clusters[0].findings).toMatchObject([
+      { result: 'failed', message: expect.stringContaining('given up with a leaked key') },
+    ]);
 
     await connectCluster(fleet(), 'prod', { channel: 'stable' });
     expect(await findings()).not.toContain('given up with a leaked key');
