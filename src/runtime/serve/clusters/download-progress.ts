@@ -13,6 +13,8 @@ export interface Download {
   progressAt: number;
   /** The share that has come, from 0 to 1. `undefined` if the store cannot tell. */
   part: number | undefined;
+  /** How long after `progressAt` it is still on time. */
+  slackMs: number;
   hasEnded: boolean;
 }
 
@@ -25,6 +27,28 @@ const SLOWEST_MS = 3_500;
 /** On a slow link, a further download shares it for `STALLED_MS` until it is outrun. At this pace, that costs a quarter. */
 const NEXT_DOWNLOAD_MS = 1_500;
 
+/** Returns a download whose headers have just come. */
+export function startDownload(part: number | undefined, now: number): Download {
+  return { startedAt: now, progressAt: now, part, slackMs: STALLED_MS, hasEnded: false };
+}
+
+/**
+ * Records that more bytes have come. Time uses up a download's slack, and bytes earn it: a tenth of the object earns a
+ * tenth of `SLOWEST_MS`. The slack has a limit, so that a fast start cannot hide that the rest only trickles.
+ */
+export function recordProgress(download: Download, part: number | undefined, now: number): void {
+  const earnedMs = ((part ?? 0) - (download.part ?? 0)) * SLOWEST_MS;
+  const slackMs = download.slackMs - timeSince(download.progressAt, now) + earnedMs;
+
+  download.slackMs = Math.min(STALLED_MS, Math.max(0, slackMs));
+  download.progressAt = now;
+  download.part = part;
+}
+
+function isOnTime({ progressAt, slackMs }: Download, now: number): boolean {
+  return timeSince(progressAt, now) < slackMs;
+}
+
 /**
  * Whether one of the downloads is worth waiting for: it neither stalls nor crawls.
  *
@@ -34,14 +58,13 @@ const NEXT_DOWNLOAD_MS = 1_500;
 export function isArriving(downloads: readonly Download[], now: number): boolean {
   const mayCrawl = downloads.slice(1).some(({ startedAt }) => timeSince(startedAt, now) < NEXT_DOWNLOAD_MS);
 
-  return downloads.some(({ startedAt, progressAt, part, hasEnded }) => {
+  return downloads.some((download) => {
+    const { progressAt, part, hasEnded } = download;
     if (hasEnded) return false;
 
     const silentMs = timeSince(progressAt, now);
     if (part === undefined) return silentMs < downloads.length * UNREPORTED_MS;
-
-    const isOnTime = timeSince(startedAt, now) < STALLED_MS + part * SLOWEST_MS;
-    return silentMs < STALLED_MS && (isOnTime || mayCrawl);
+    return mayCrawl ? silentMs < STALLED_MS : isOnTime(download, now);
   });
 }
 
@@ -55,7 +78,10 @@ export function isOutrun(own: Download, downloads: readonly Download[], now: num
   const ownLeftMs = timeLeftMs(own, now);
   if (ownLeftMs === undefined) return false;
 
-  return downloads.some((other) => (timeLeftMs(other, now) ?? ownLeftMs) < ownLeftMs);
+  // The average rate flatters a download that has slowed down, so a fast one gives way only to one that is on time.
+  const isFast = timeSince(own.startedAt, now) + ownLeftMs <= SLOWEST_MS;
+  const rivals = isFast ? downloads.filter((other) => isOnTime(other, now)) : downloads;
+  return rivals.some((other) => (timeLeftMs(other, now) ?? ownLeftMs) < ownLeftMs);
 }
 
 /** Estimates a download's remaining time by its rate so far. `undefined` if it is too young to tell, or not moving. */

@@ -20,7 +20,7 @@ import {
   type GetResult,
   StoreError,
 } from '#runtime/bundle';
-import { type Download, isArriving, isOutrun } from './download-progress.ts';
+import { type Download, isArriving, isOutrun, recordProgress, startDownload } from './download-progress.ts';
 
 export interface SharedDownloads {
   /** Returns `store` with shared downloads. All stores that are passed must read the same bucket. */
@@ -166,13 +166,12 @@ async function download(
 
     if (!own) {
       if (isUnderWay(transfer, now())) throw new Superseded(transfer);
-      own = { startedAt: now(), progressAt: now(), part, hasEnded: false };
+      own = startDownload(part, now());
       transfer.downloads = [...transfer.downloads, own];
       return;
     }
 
-    own.progressAt = now();
-    own.part = part;
+    recordProgress(own, part, now());
     if (transfer.bytes || isOutrun(own, transfer.downloads, now())) throw new Superseded(transfer);
   };
 

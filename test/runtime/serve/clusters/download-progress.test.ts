@@ -1,13 +1,22 @@
 import { expect, it } from 'vitest';
-import { isArriving, isOutrun } from '#runtime/serve/clusters/download-progress.ts';
+import { isArriving, isOutrun, recordProgress, startDownload } from '#runtime/serve/clusters/download-progress.ts';
 
 const NOW = 100_000;
-const download = (ageMs, part, silentMs = 0) => ({
-  startedAt: NOW - ageMs,
-  progressAt: NOW - silentMs,
-  part,
-  hasEnded: false,
-});
+
+/** A download that has got its `part` at once, `silentMs` ago. */
+function download(ageMs, part, silentMs = 0) {
+  const started = startDownload(part && 0, NOW - ageMs);
+  if (silentMs !== ageMs) recordProgress(started, part, NOW - silentMs);
+  return started;
+}
+
+/** A download that got nine tenths at once, and has then got a byte now and then. */
+function trickling(ageMs) {
+  const started = startDownload(0, NOW - ageMs);
+  for (let atMs = 0; atMs <= ageMs; atMs += 50) recordProgress(started, 0.9 + atMs / 1e9, NOW - ageMs + atMs);
+  return started;
+}
+
 const ENDED = { ...download(100, 0.9), hasEnded: true };
 
 it.each([
@@ -15,6 +24,8 @@ it.each([
   { name: 'that is silent for 0.75 seconds', downloads: [download(1_000, 0.9, 750)], result: false },
   { name: 'that will take four seconds', downloads: [download(2_000, 0.5)], result: true },
   { name: 'that will take five', downloads: [download(2_500, 0.5)], result: false },
+  { name: 'that has trickled for a moment', downloads: [trickling(700)], result: true },
+  { name: 'that has trickled for longer, after a fast start', downloads: [trickling(800)], result: false },
   { name: 'that has ended', downloads: [ENDED], result: false },
   { name: 'from before the clock was set back', downloads: [download(-10, 0.5, -10)], result: false },
   { name: 'without reports, within three seconds', downloads: [download(2_999, undefined, 2_999)], result: true },
@@ -39,11 +50,17 @@ it.each([
   { name: 'is further, but slower', other: download(9_000, 0.8), result: false },
   { name: 'is too young to tell', other: download(749, 0.9), result: false },
   { name: 'has stalled', other: download(1_000, 0.9, 750), result: false },
+  { name: 'is further, but only trickles', other: trickling(2_000), result: false },
   { name: 'has ended', other: { ...download(1_000, 0.9), hasEnded: true }, result: false },
   { name: 'has no reports', other: download(1_000, undefined), result: false },
 ])('a download gives way to one that $name: $result', ({ other, result }) => {
   const own = download(1_000, 0.5);
   expect(isOutrun(own, [other, own], NOW)).toBe(result);
+});
+
+it('of two downloads on a slow link, the one that is behind gives way', () => {
+  const [first, second] = [download(3_000, 0.4), download(800, 0.06)];
+  expect([first, second].map((own) => isOutrun(own, [first, second], NOW))).toEqual([false, true]);
 });
 
 it('a young download does not give way', () => {
