@@ -106,7 +106,7 @@ export async function findLostParams(
     if (cluster && !(await servesRequests(cluster, reach.rules))) continue;
 
     // The param of a new opt-in can come with the first object that has the label.
-    const isNewOptIn = optIn !== undefined && !before.flatMap(({ view }) => listOptIns(view)).includes(optIn);
+    const isNewOptIn = optIn !== undefined && !before.some(({ view }) => hasBinding(view, binding, optIn));
     const isCertain =
       cluster !== undefined &&
       presence === 'absent' &&
@@ -122,10 +122,12 @@ export async function findLostParams(
   return refusals;
 }
 
-/** Lists the opt-ins of all bindings. They have no names, so that a renamed binding does not count as new. */
-function listOptIns(view: CompiledPolicies): readonly string[] {
-  return allPolicies(view).flatMap(({ matchConstraints, bindings }) =>
-    bindings.flatMap(({ matchResources }) => optInOf([matchConstraints, matchResources]) ?? []),
+/** Whether a view has a binding with this name, or with this opt-in under another name. */
+function hasBinding(view: CompiledPolicies, binding: string, optIn: string): boolean {
+  return allPolicies(view).some(({ matchConstraints, bindings }) =>
+    bindings.some(
+      ({ name, matchResources }) => name === binding || optInOf([matchConstraints, matchResources]) === optIn,
+    ),
   );
 }
 

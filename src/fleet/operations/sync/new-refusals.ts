@@ -142,7 +142,10 @@ async function lacksProof(
 ): Promise<boolean> {
   const { record } = connectionOf(name, cluster);
   const mayGetProof = settings?.sender || settings?.failClosedWithoutProof || record.hasSender || record.mayFailClosed;
-  return !hasAccess(delivery) && !mayGetProof && (await fleet.lacksContext(settings?.context ?? name));
+  if (hasAccess(delivery) || mayGetProof) return false;
+
+  const installed = await installedIn(fleet.cluster(settings?.context ?? name), name).catch(() => undefined);
+  return installed === undefined;
 }
 
 /** Whether a cluster, or its exported folder, has webhooks that call postern in its name. True if it cannot be read. */

@@ -4,9 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ClusterError } from '#cluster-client';
-import { syncFleet } from '#fleet/operations';
 import { memoryStore } from '#runtime/store/memory.ts';
-import { build, inEnv, NOT_BAD, namespace, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { inEnv, NOT_BAD, namespace, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
 import { mergingPools } from '../../../support/fixtures/pools.ts';
 import { createWorld } from '../world.ts';
 
@@ -157,12 +156,19 @@ it.each([
   else expect(refusalsOf(await syncing)).toHaveLength(1);
 });
 
-it('an opt-in that was working stops a sync if it loses its param, also under a new name', async () => {
-  const [limit, binding] = needing(LIMITS, OPT_IN);
-  const world = await worldWith([MAPS, [limit, binding], paramFor('env=prod')]);
-  const renamed = { ...binding, metadata: { name: 'renamed' } };
+it.each([
+  { change: 'name', name: 'renamed', selector: OPT_IN },
+  {
+    change: 'selector',
+    name: 'limit',
+    selector: forObjects({ matchExpressions: [{ key: 'limits', operator: 'Exists' }] }),
+  },
+])('an opt-in that was working stops a sync if it loses its param, also with a new $change', async (row) => {
+  const world = await worldWith([MAPS, needing(LIMITS, OPT_IN), paramFor('env=prod')]);
+  const [limit, binding] = needing(LIMITS, row.selector);
+  const changed = [limit, { ...binding, metadata: { name: row.name } }];
 
-  await expect(world.sync([MAPS, [limit, renamed]], { allowRemoval: true })).rejects.toThrow(REFUSES);
+  await expect(world.sync([MAPS, changed], { allowRemoval: true })).rejects.toThrow(REFUSES);
 });
 
 /** Returns a world that has not synced yet, and the flags for an export. */
@@ -189,9 +195,9 @@ it.each([
   { prover: 'a setting', settings: { failClosedWithoutProof: true }, stops: true },
 ])('`failClosed` stops an export if $prover can turn it on: $stops', async ({ hasContext, settings, stops }) => {
   const { world, flags } = await exportingWorld({ failClosed: true, kubernetes: '1.36', ...settings });
-  const fleet = world.fleet({ lacksContext: async () => !hasContext });
+  if (!hasContext) world.cluster('prod').client.list = () => Promise.reject(new ClusterError('other', 'no kubectl'));
 
-  const syncing = syncFleet(fleet, { ...(await build([MAPS, UNMERGED])), ...flags });
+  const syncing = world.sync([MAPS, UNMERGED], flags);
   if (stops) await expect(syncing).rejects.toThrow(REFUSES);
   else expect(refusalsOf(await syncing)).toEqual([]);
 });
