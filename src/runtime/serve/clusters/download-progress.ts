@@ -15,7 +15,16 @@ export interface Download {
   part: number | undefined;
   /** How long after `progressAt` it is still on time. */
   slackMs: number;
+  /** The share that came in each millisecond of its last whole interval. Absent during the first one. */
+  rate?: number;
+  /** When the present interval began, and the share that had come by then. An interval takes at least `STALLED_MS`. */
+  interval: { readonly startedAt: number; readonly part: number };
   hasEnded: boolean;
+}
+
+interface Pace {
+  readonly rate: number;
+  readonly leftMs: number;
 }
 
 /** A download without a byte for this long has stalled. It is above the pause for a lost TCP packet, 200 to 600 ms. */
@@ -29,7 +38,8 @@ const NEXT_DOWNLOAD_MS = 1_500;
 
 /** Returns a download whose headers have just come. */
 export function startDownload(part: number | undefined, now: number): Download {
-  return { startedAt: now, progressAt: now, part, slackMs: STALLED_MS, hasEnded: false };
+  const interval = { startedAt: now, part: 0 };
+  return { startedAt: now, progressAt: now, part, slackMs: STALLED_MS, interval, hasEnded: false };
 }
 
 /**
@@ -43,6 +53,12 @@ export function recordProgress(download: Download, part: number | undefined, now
   download.slackMs = Math.min(STALLED_MS, Math.max(0, slackMs));
   download.progressAt = now;
   download.part = part;
+
+  const intervalMs = timeSince(download.interval.startedAt, now);
+  if (part === undefined || intervalMs < STALLED_MS) return;
+
+  download.rate = (part - download.interval.part) / intervalMs;
+  download.interval = { startedAt: now, part };
 }
 
 function isOnTime({ progressAt, slackMs }: Download, now: number): boolean {
@@ -69,26 +85,24 @@ export function isArriving(downloads: readonly Download[], now: number): boolean
 }
 
 /**
- * Whether another download will end before `own`, so that `own` should leave the link to it.
+ * Whether `own` crawls and another download will end before it, so that it should leave the link to that one.
  *
  * If a connection crawls, the second download overtakes the first. If the whole link is slow, both get the same rate,
- * and the first keeps its lead.
+ * and the first keeps its lead. One that gets less than half of `own`'s rate is not held back by the link, so it would
+ * gain nothing.
  */
 export function isOutrun(own: Download, downloads: readonly Download[], now: number): boolean {
-  const ownLeftMs = timeLeftMs(own, now);
-  if (ownLeftMs === undefined) return false;
+  const ownPace = paceOf(own, now);
+  if (!ownPace || ownPace.rate >= 1 / SLOWEST_MS) return false;
 
-  // The average rate flatters a download that has slowed down, so a fast one gives way only to one that is on time.
-  const isFast = timeSince(own.startedAt, now) + ownLeftMs <= SLOWEST_MS;
-  const rivals = isFast ? downloads.filter((other) => isOnTime(other, now)) : downloads;
-  return rivals.some((other) => (timeLeftMs(other, now) ?? ownLeftMs) < ownLeftMs);
+  return downloads.some((other) => {
+    const pace = paceOf(other, now);
+    return pace !== undefined && pace.leftMs < ownPace.leftMs && pace.rate >= ownPace.rate / 2;
+  });
 }
 
-/** Estimates a download's remaining time by its rate so far. `undefined` if it is too young to tell, or not moving. */
-function timeLeftMs({ startedAt, progressAt, part, hasEnded }: Download, now: number): number | undefined {
-  const ageMs = timeSince(startedAt, now);
+/** Returns a download's recent rate, and its remaining time at that. `undefined` if it is too young, or not moving. */
+function paceOf({ progressAt, part = 0, rate, hasEnded }: Download, now: number): Pace | undefined {
   const isMoving = !hasEnded && timeSince(progressAt, now) < STALLED_MS;
-  if (!part || !isMoving || ageMs < STALLED_MS) return undefined;
-
-  return (ageMs * (1 - part)) / part;
+  return isMoving && rate !== undefined ? { rate, leftMs: (1 - part) / rate } : undefined;
 }

@@ -10,10 +10,10 @@ function download(ageMs, part, silentMs = 0) {
   return started;
 }
 
-/** A download that got nine tenths at once, and has then got a byte now and then. */
-function trickling(ageMs) {
+/** A download that got nine tenths at once, and then this share in each millisecond. */
+function trickling(ageMs, rate = 1e-9) {
   const started = startDownload(0, NOW - ageMs);
-  for (let atMs = 0; atMs <= ageMs; atMs += 50) recordProgress(started, 0.9 + atMs / 1e9, NOW - ageMs + atMs);
+  for (let atMs = 0; atMs <= ageMs; atMs += 50) recordProgress(started, 0.9 + atMs * rate, NOW - ageMs + atMs);
   return started;
 }
 
@@ -45,22 +45,32 @@ it.each([
 });
 
 it.each([
-  { name: 'will end sooner', other: download(1_000, 0.6), result: true },
-  { name: 'will end at the same time', other: download(1_000, 0.5), result: false },
-  { name: 'is further, but slower', other: download(9_000, 0.8), result: false },
+  { name: 'will end sooner', other: download(1_000, 0.3), result: true },
+  { name: 'will end at the same time', other: download(1_000, 0.2), result: false },
+  { name: 'is further, but slower', other: download(4_000, 0.45), result: false },
   { name: 'is too young to tell', other: download(749, 0.9), result: false },
   { name: 'has stalled', other: download(1_000, 0.9, 750), result: false },
   { name: 'is further, but only trickles', other: trickling(2_000), result: false },
   { name: 'has ended', other: { ...download(1_000, 0.9), hasEnded: true }, result: false },
   { name: 'has no reports', other: download(1_000, undefined), result: false },
 ])('a download gives way to one that $name: $result', ({ other, result }) => {
-  const own = download(1_000, 0.5);
+  const own = download(1_000, 0.2);
   expect(isOutrun(own, [other, own], NOW)).toBe(result);
 });
 
 it('of two downloads on a slow link, the one that is behind gives way', () => {
   const [first, second] = [download(3_000, 0.4), download(800, 0.06)];
   expect([first, second].map((own) => isOutrun(own, [first, second], NOW))).toEqual([false, true]);
+});
+
+it('a download that is still gaining speed does not give way to one that trickles towards its end', () => {
+  const [first, second] = [trickling(1_550, 0.00002), download(750, 0.11)];
+  expect(isOutrun(second, [first, second], NOW)).toBe(false);
+});
+
+it('a download that is fast enough does not give way, because the other may still slow down', () => {
+  const own = download(1_000, 0.3);
+  expect(isOutrun(own, [download(1_000, 0.9), own], NOW)).toBe(false);
 });
 
 it('a young download does not give way', () => {
