@@ -106,7 +106,7 @@ export async function findLostParams(
     if (cluster && !(await servesRequests(cluster, reach.rules))) continue;
 
     // The param of a new opt-in can come with the first object that has the label.
-    const isNewOptIn = optIn !== undefined && !before.some(({ view }) => hasBinding(view, binding, optIn));
+    const isNewOptIn = optIn !== undefined && !before.some(({ view }) => hasBinding(view, policy, binding, optIn));
     const isCertain =
       cluster !== undefined &&
       presence === 'absent' &&
@@ -122,12 +122,13 @@ export async function findLostParams(
   return refusals;
 }
 
-/** Whether a view has a binding with this name, or with this opt-in under another name. */
-function hasBinding(view: CompiledPolicies, binding: string, optIn: string): boolean {
-  return allPolicies(view).some(({ matchConstraints, bindings }) =>
-    bindings.some(
-      ({ name, matchResources }) => name === binding || optInOf([matchConstraints, matchResources]) === optIn,
-    ),
+/** Whether a view has this binding of a policy, or its opt-in under another name. */
+function hasBinding(view: CompiledPolicies, policy: string, binding: string, optIn: string): boolean {
+  return allPolicies(view).some((other) =>
+    other.bindings.some(({ name, matchResources }) => {
+      const hasSameName = policyText(other) === policy && name === binding;
+      return hasSameName || optInOf([other.matchConstraints, matchResources]) === optIn;
+    }),
   );
 }
 

@@ -15,6 +15,7 @@ import { connectionOf, namespacesWithoutPolicies } from '../documents/connection
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { WEBHOOKS } from '../gitops/folder.ts';
 import { installedIn } from '../objects/installed.ts';
+import { probeCluster } from '../observe/probe.ts';
 import { failureError } from '../publish/failing-policies.ts';
 import { guardStops } from '../publish/guards.ts';
 import { presentPins } from '../rollout/pins.ts';
@@ -100,9 +101,7 @@ async function listChanges(
 async function findRefusals(fleet: Fleet, { delivery }: SyncJob, change: ClusterChange): Promise<readonly Refusal[]> {
   const { name, cluster, settings, next } = change;
   const wasClosed = cluster !== undefined && connectionOf(name, cluster).failClosed === true;
-  const failClosed = settings
-    ? settings.failClosed === true && !(await lacksProof(fleet, delivery, change))
-    : wasClosed;
+  const failClosed = settings ? settings.failClosed === true : wasClosed;
 
   const first = cluster ? firstLabels(name, cluster) : (settings?.labels ?? {});
   const nextView = wantedView(next, name, first);
@@ -121,7 +120,11 @@ async function findRefusals(fleet: Fleet, { delivery }: SyncJob, change: Cluster
   const reader = settings && hasAccess(delivery) ? fleet.cluster(settings.context ?? name) : undefined;
   const excluded = settings ? namespacesWithoutPolicies(fleet.project, settings) : [];
   const lostParams = await findLostParams(before, after, reader, excluded);
-  const errors = await findNewErrors(before, after, reader);
+
+  // Look for a proof only if something is at stake, because a cluster that does not answer takes long.
+  let errors = await findNewErrors(before, after, reader);
+  if (errors.length > 0 && failClosed && (await lacksProof(fleet, delivery, change)))
+    errors = await findNewErrors(before, { ...after, failClosed: false }, reader);
   if (cluster) return [...errors, ...lostParams];
 
   // The params of a new cluster often arrive after postern does. If the store has only lost the cluster, nobody can
@@ -133,7 +136,7 @@ async function findRefusals(fleet: Fleet, { delivery }: SyncJob, change: Cluster
 
 /**
  * Whether `failClosed` has no effect on an exported cluster, because neither a sender nor this machine can prove that it
- * reaches the function.
+ * reaches the function. plan/observation.ts makes the same probe later.
  */
 async function lacksProof(
   fleet: Fleet,
@@ -144,8 +147,8 @@ async function lacksProof(
   const mayGetProof = settings?.sender || settings?.failClosedWithoutProof || record.hasSender || record.mayFailClosed;
   if (hasAccess(delivery) || mayGetProof) return false;
 
-  const installed = await installedIn(fleet.cluster(settings?.context ?? name), name).catch(() => undefined);
-  return installed === undefined;
+  const probed = cluster && (await probeCluster(fleet.cluster(settings?.context ?? name), 'installed'));
+  return probed?.kind !== 'answered';
 }
 
 /** Whether a cluster, or its exported folder, has webhooks that call postern in its name. True if it cannot be read. */

@@ -2,10 +2,11 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterError } from '#cluster-client';
+import { probeWarnings } from '#runtime/review/probe-report.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
-import { inEnv, NOT_BAD, namespace, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { inEnv, mutation, NOT_BAD, namespace, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
 import { mergingPools } from '../../../support/fixtures/pools.ts';
 import { createWorld } from '../world.ts';
 
@@ -171,6 +172,24 @@ it.each([
   await expect(world.sync([MAPS, changed], { allowRemoval: true })).rejects.toThrow(REFUSES);
 });
 
+it('a new opt-in is new even if a mutating binding has its name', async () => {
+  const world = await worldWith([MAPS, mutation('limit')]);
+
+  expect(
+    refusalsOf(await world.sync([MAPS, mutation('limit'), needing(LIMITS, OPT_IN)], { isDryRun: true })),
+  ).toHaveLength(1);
+});
+
+it('an export asks no cluster for a proof while nothing would be refused', async () => {
+  const { world, flags } = await exportingWorld({ failClosed: true, kubernetes: '1.36' });
+  const { client } = world.cluster('prod');
+  const [list, dryRun] = [vi.spyOn(client, 'list'), vi.spyOn(client, 'dryRun')];
+
+  await world.sync([MAPS], flags);
+
+  expect([list.mock.calls, dryRun.mock.calls]).toEqual([[], []]);
+});
+
 /** Returns a world that has not synced yet, and the flags for an export. */
 async function exportingWorld(settings) {
   const folder = await mkdtemp(join(tmpdir(), 'postern-refusals-'));
@@ -194,8 +213,12 @@ it.each([
   { prover: 'a sender', settings: { sender: true }, stops: true },
   { prover: 'a setting', settings: { failClosedWithoutProof: true }, stops: true },
 ])('`failClosed` stops an export if $prover can turn it on: $stops', async ({ hasContext, settings, stops }) => {
-  const { world, flags } = await exportingWorld({ failClosed: true, kubernetes: '1.36', ...settings });
-  if (!hasContext) world.cluster('prod').client.list = () => Promise.reject(new ClusterError('other', 'no kubectl'));
+  const { world, flags } = await exportingWorld({ kubernetes: '1.36' });
+  await world.sync([MAPS], flags);
+  Object.assign(world.project.clusters.prod, { failClosed: true, ...settings });
+
+  const report = probeWarnings({ cluster: 'prod', routing: 'a', revision: 1, digest: 'b' }).join('\n');
+  world.cluster('prod').client.dryRun = async () => ({ isAdmitted: false, text: hasContext ? report : 'no kubectl' });
 
   const syncing = world.sync([MAPS, UNMERGED], flags);
   if (stops) await expect(syncing).rejects.toThrow(REFUSES);
