@@ -148,7 +148,7 @@ async function lacksProof(
   if (hasAccess(delivery) || mayGetProof) return false;
 
   const probed = cluster && (await probeCluster(fleet.cluster(settings?.context ?? name), 'installed'));
-  return probed?.kind !== 'answered';
+  return probed?.kind !== 'answered' || probed.report.cluster !== name;
 }
 
 /** Whether a cluster, or its exported folder, has webhooks that call postern in its name. True if it cannot be read. */

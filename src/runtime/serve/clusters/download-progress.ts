@@ -23,6 +23,7 @@ export interface Download {
 }
 
 interface Pace {
+  readonly part: number;
   readonly rate: number;
   readonly leftMs: number;
 }
@@ -35,6 +36,8 @@ const UNREPORTED_MS = 3_000;
 const SLOWEST_MS = 3_500;
 /** On a slow link, a further download shares it for `STALLED_MS` until it is outrun. At this pace, that costs a quarter. */
 const NEXT_DOWNLOAD_MS = 1_500;
+/** The older download's rate can be from when it had the link alone, and the newer one's from when it gained speed. */
+const MAX_RATE_RATIO = 4;
 
 /** Returns a download whose headers have just come. */
 export function startDownload(part: number | undefined, now: number): Download {
@@ -85,11 +88,8 @@ export function isArriving(downloads: readonly Download[], now: number): boolean
 }
 
 /**
- * Whether `own` crawls and another download will end before it, so that it should leave the link to that one.
- *
- * If a connection crawls, the second download overtakes the first. If the whole link is slow, both get the same rate,
- * and the first keeps its lead. One that gets less than half of `own`'s rate is not held back by the link, so it would
- * gain nothing.
+ * Whether `own` should leave a slow link to another download. On such a link both crawl at a similar rate, and the one
+ * that is ahead ends first. In any other case `own` goes on, because it may be the only healthy one.
  */
 export function isOutrun(own: Download, downloads: readonly Download[], now: number): boolean {
   const ownPace = paceOf(own, now);
@@ -97,12 +97,15 @@ export function isOutrun(own: Download, downloads: readonly Download[], now: num
 
   return downloads.some((other) => {
     const pace = paceOf(other, now);
-    return pace !== undefined && pace.leftMs < ownPace.leftMs && pace.rate >= ownPace.rate / 2;
+    if (!pace) return false;
+
+    const hasSimilarRate = pace.rate >= ownPace.rate / 2 && pace.rate <= ownPace.rate * MAX_RATE_RATIO;
+    return hasSimilarRate && pace.part > ownPace.part && pace.leftMs < ownPace.leftMs;
   });
 }
 
 /** Returns a download's recent rate, and its remaining time at that. `undefined` if it is too young, or not moving. */
 function paceOf({ progressAt, part = 0, rate, hasEnded }: Download, now: number): Pace | undefined {
   const isMoving = !hasEnded && timeSince(progressAt, now) < STALLED_MS;
-  return isMoving && rate !== undefined ? { rate, leftMs: (1 - part) / rate } : undefined;
+  return isMoving && rate !== undefined ? { part, rate, leftMs: (1 - part) / rate } : undefined;
 }

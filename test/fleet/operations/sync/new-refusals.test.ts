@@ -209,16 +209,17 @@ it('an export gets a warning', async () => {
 
 it.each([
   { prover: 'nothing', stops: false },
-  { prover: 'this machine', hasContext: true, stops: true },
+  { prover: 'this machine', reaches: 'prod', stops: true },
+  { prover: "another cluster's context", reaches: 'lab', stops: false },
   { prover: 'a sender', settings: { sender: true }, stops: true },
   { prover: 'a setting', settings: { failClosedWithoutProof: true }, stops: true },
-])('`failClosed` stops an export if $prover can turn it on: $stops', async ({ hasContext, settings, stops }) => {
+])('`failClosed` stops an export if $prover can turn it on: $stops', async ({ reaches, settings, stops }) => {
   const { world, flags } = await exportingWorld({ kubernetes: '1.36' });
   await world.sync([MAPS], flags);
   Object.assign(world.project.clusters.prod, { failClosed: true, ...settings });
 
-  const report = probeWarnings({ cluster: 'prod', routing: 'a', revision: 1, digest: 'b' }).join('\n');
-  world.cluster('prod').client.dryRun = async () => ({ isAdmitted: false, text: hasContext ? report : 'no kubectl' });
+  const report = probeWarnings({ cluster: reaches, routing: 'a', revision: 1, digest: 'b' }).join('\n');
+  world.cluster('prod').client.dryRun = async () => ({ isAdmitted: false, text: reaches ? report : 'no kubectl' });
 
   const syncing = world.sync([MAPS, UNMERGED], flags);
   if (stops) await expect(syncing).rejects.toThrow(REFUSES);

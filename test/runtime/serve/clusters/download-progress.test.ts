@@ -48,10 +48,12 @@ it.each([
   { name: 'will end sooner', other: download(1_000, 0.3), result: true },
   { name: 'will end at the same time', other: download(1_000, 0.2), result: false },
   { name: 'is further, but slower', other: download(4_000, 0.45), result: false },
-  { name: 'is too young to tell', other: download(749, 0.9), result: false },
-  { name: 'has stalled', other: download(1_000, 0.9, 750), result: false },
+  { name: 'is too young to tell', other: download(749, 0.3), result: false },
+  { name: 'has stalled', other: download(1_500, 0.3, 750), result: false },
   { name: 'is further, but only trickles', other: trickling(2_000), result: false },
-  { name: 'has ended', other: { ...download(1_000, 0.9), hasEnded: true }, result: false },
+  { name: 'has had a burst', other: download(1_000, 0.9), result: false },
+  { name: 'is faster, but behind', other: download(750, 0.19), result: false },
+  { name: 'has ended', other: { ...download(1_000, 0.3), hasEnded: true }, result: false },
   { name: 'has no reports', other: download(1_000, undefined), result: false },
 ])('a download gives way to one that $name: $result', ({ other, result }) => {
   const own = download(1_000, 0.2);
@@ -74,6 +76,6 @@ it('a download that is fast enough does not give way, because the other may stil
 });
 
 it('a young download does not give way', () => {
-  const own = download(749, 0.01);
-  expect(isOutrun(own, [download(1_000, 0.9), own], NOW)).toBe(false);
+  const own = download(749, 0.1);
+  expect(isOutrun(own, [download(1_000, 0.3), own], NOW)).toBe(false);
 });

@@ -84,7 +84,7 @@ it.each([
     downloads: [{ ownMs: 7_000 }],
     reads: [{}, SOON, SOON],
     ended: Array(3).fill('one at 2.6'),
-    copies: 1.3,
+    copies: 1.4,
   },
   {
     rule: 'on a link that is slow for all, each further download gives way to the first',
