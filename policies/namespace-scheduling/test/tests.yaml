@@ -213,3 +213,27 @@ tests:
       containers: [{name: app, image: "app:1", resources: {}}]
   object: *whole
   expect: {allowed: true, unchanged: true}
+
+- name: a manifest that is applied again gets back the selector, but no toleration that the Pod lacks
+  raw: true
+  oldObject:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web, namespace: ml}
+    spec:
+      nodeSelector: {node-pool: gpu}
+      tolerations: [{key: node-pool, operator: Equal, value: gpu, effect: NoExecute}]
+      containers: [{name: app, image: "app:1"}]
+  object:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web, namespace: ml}
+    spec:
+      tolerations: [{key: node-pool, operator: Equal, value: gpu, effect: NoExecute}]
+      containers: [{name: app, image: "app:1"}]
+  expect:
+    allowed: true
+    patched:
+      spec:
+        nodeSelector: {node-pool: gpu}
+        tolerations: [{effect: NoExecute}]
