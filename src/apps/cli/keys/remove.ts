@@ -15,7 +15,7 @@ function stepsAfterLeak(project: Project): readonly string[] {
   return [
     'for each channel that gets its policies by promotion, check out the policies that it should have, and run `postern publish --channel <name>`',
     `run ${publishCommand(project)}`,
-    'for each cluster that postern.yaml does not declare, run `postern connect` with --channel and all its original flags. Give hand-written webhooks the URLs that it prints at once, because the token can change',
+    'for each cluster that postern.yaml does not declare, run `postern connect` with --channel and all its original flags. The token can change, so give hand-written webhooks their URLs at once: `-o json` prints them',
   ];
 }
 

@@ -18,12 +18,19 @@ export async function leakProblem({ store, project }: Fleet, name: string): Prom
   const got = leakedKeys.length > 0 ? await store.get(key, { isUnverified: true }) : undefined;
   if (got?.kind !== 'object') return undefined;
 
-  const document = await verifiedDocument(key, got.bytes, leakedKeys)
-    .then(decodeCluster)
-    .catch(() => undefined);
-  if (!document || 'removed' in document) return undefined;
+  const bytes = await verifiedDocument(key, got.bytes, leakedKeys).catch(() => undefined);
+  if (!bytes || saysRemoved(bytes)) return undefined;
 
   return `its document was given up with a leaked key. Follow ${KEY_CHANGE_GUIDE}#after-a-leak from step 4, or delete ${key} from the store if you have no such cluster`;
+}
+
+/** False for a document that cannot be decoded: whoever has the leaked key may have written it over a live cluster's. */
+function saysRemoved(bytes: Uint8Array): boolean {
+  try {
+    return 'removed' in decodeCluster(bytes);
+  } catch {
+    return false;
+  }
 }
 
 /** Reads all clusters like `readClusters`, and adds those that were given up to `unreadable`. */

@@ -235,9 +235,12 @@ describe('after a leak', () => {
 
   it.each([
     { cluster: 'connected', result: 'failed', rows: [{ name: 'prod', state: 'failing' }] },
+    { cluster: 'overwritten', result: 'failed', rows: [{ name: 'prod', state: 'failing' }] },
     { cluster: 'disconnected', result: 'ok', rows: [] },
   ])('an undeclared cluster that was $cluster, and is not written anew: $result', async ({ cluster, result, rows }) => {
     world.project.clusters = {};
+    const { etag } = await world.store.get('clusters/prod.json');
+    if (cluster === 'overwritten') await world.store.putIfMatch('clusters/prod.json', toBytes('{}'), etag);
     if (cluster === 'disconnected') await disconnectCluster(world.fleet(), 'prod', undefined, true);
     await makeMove(fleet(), { kind: 'publish', channel: 'stable', ...(await build([MAPS])) });
 
