@@ -12,6 +12,8 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { signed, startNode, startWorker, TRUST } from './platforms.ts';
 
 const DOWNLOAD_SECONDS = 2;
+/** Longer than a review usually has, and still well within the pace of a tenth a second. */
+const SLOW_DOWNLOAD_SECONDS = 6;
 const CLUSTER_KEY = await createSigningKey();
 const TENANTS = Array.from({ length: 5_000 }, (_, index) =>
   namespace(`tenant-${index}`, { id: randomBytes(30).toString('hex') }),
@@ -67,7 +69,7 @@ async function localCopyOf(central, link, port) {
 }
 
 it.each([
-  ['the Worker behind the store Worker', () => workerOver('store worker')],
+  ['the Worker behind the store Worker', () => workerOver('store worker'), SLOW_DOWNLOAD_SECONDS],
   ['the Worker with a bucket', () => workerOver('bucket')],
   ['the Node server over S3', nodeOverS3],
   [
@@ -85,7 +87,7 @@ it.each([
       return localCopyOf(central, central.link, central.listening.port);
     },
   ],
-])('%s denies each violator, and downloads the snapshot about once', async (_, start) => {
+])('%s denies each violator, and downloads the snapshot about once', async (_, start, seconds = DOWNLOAD_SECONDS) => {
   const { send, store, link } = await start();
   const { bundle } = await build([policy('frozen', "namespaceObject.metadata.labels.env != 'frozen'")]);
   await publish(store, 'stable', bundle, new Date().toISOString());
@@ -108,7 +110,7 @@ it.each([
   await label('frozen');
   await new Promise((resolve) => setTimeout(resolve, 1_100));
   const size = (await store.get(factsKey('prod'))).bytes.length;
-  Object.assign(link, { bytesPerSecond: size / DOWNLOAD_SECONDS, sentBytes: 0 });
+  Object.assign(link, { bytesPerSecond: size / seconds, sentBytes: 0 });
 
   expect(await Promise.all(Array.from({ length: 20 }, ask))).toEqual(Array(20).fill(false));
   // A busy machine can delay the link so much that a second download is right.

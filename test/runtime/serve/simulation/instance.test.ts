@@ -79,7 +79,7 @@ const STANDING_STORIES = {
     ...SETTLED,
     idleMs: 3_000,
     large: { keys: /^facts\/prod/, downloadMs: 1_000 },
-    reviews: [callAt(0, { download: { ownMs: 7_000 } }), callAt(10), callAt(40)],
+    reviews: [callAt(0, { download: { ownMs: 12_000 } }), callAt(10), callAt(40)],
   },
   'each kind of URL calls a new instance with a reserve, while the store is down': {
     ...SETTLED,

@@ -11,6 +11,12 @@ const IDLE_MS = [3_000, 10_000, 16_000, 60_000, 60_000, 4_000_000];
  */
 const LATENCY_MS = [5, 30, 300, 1_800, 1_800];
 const FOLDERS = [/^facts/, /^facts/, /^bundles/, /^(clusters|channels)/, /^head/, /./, /./];
+/** Each misses the pace of a tenth a second. One that keeps it is never replaced, so others would fare better alone. */
+const FAULTY_DOWNLOADS = [
+  { stallsAt: 0.5 },
+  { ownMs: 12_000 },
+  { ownMs: 2_000, changes: [{ afterMs: 500, ownMs: 30_000 }] },
+];
 
 export function drawStory({ int, pick, chance }, platform) {
   const drawFault = () => ({ keys: pick(FOLDERS), failsAfterMs: pick([20, 150, 700, Number.POSITIVE_INFINITY]) });
@@ -55,7 +61,7 @@ export function drawStory({ int, pick, chance }, platform) {
 /** Makes one object take long, in a store that is near. The first review's own download can stall or crawl. */
 function withLargeObject(story, { pick, chance }) {
   const [first, ...others] = story.reviews;
-  const download = chance(0.4) && pick([{ stallsAt: 0.5 }, { ownMs: 7_000 }, { ownMs: 30_000 }]);
+  const download = chance(0.4) && pick(FAULTY_DOWNLOADS);
   const hasFault = download || story.start?.fault || story.storeFault || first.fault || first.abandonedAfterMs;
 
   return {
