@@ -49,3 +49,53 @@ it.each([
 
   expect(mayEnforce({ validating, mutating }, phase, text)).toBe(row.result);
 });
+
+const inGroup = (group, resource) => ({ group, version: 'v1', resource });
+const requestFor = (resource, requestResource = resource) => review({ resource, requestResource });
+const JOBS = requestFor(inGroup('batch', 'jobs'));
+const CONVERTED = requestFor(inGroup('new.test', 'toys'), inGroup('old.test', 'toys'));
+
+it.each([
+  { request: 'a Pod', groups: [''], result: true },
+  { request: 'a Pod', groups: ['autoscaling', 'batch'], result: false },
+  { request: 'a Pod', groups: ['*'], result: true },
+  { request: 'a Job', text: JOBS, groups: ['autoscaling', 'batch'], result: true },
+  { request: 'a Job', text: JOBS, groups: [''], result: false },
+  { request: 'a Job', text: JOBS, groups: ['*'], bindingGroups: ['apps'], result: false },
+  { request: 'a core Event', text: requestFor(inGroup('', 'events')), groups: ['events.k8s.io'], result: true },
+  { request: 'a new Event', text: requestFor(inGroup('events.k8s.io', 'events')), groups: [''], result: true },
+  { request: "somebody's own events", text: requestFor(inGroup('own.test', 'events')), groups: [''], result: false },
+  { request: 'an object converted from old.test', text: CONVERTED, groups: ['old.test'], result: true },
+  { request: 'an object converted to new.test', text: CONVERTED, groups: ['new.test'], result: true },
+  {
+    request: 'a review that is cut off before its second group',
+    text: CONVERTED.slice(0, CONVERTED.indexOf('"requestResource"')),
+    groups: ['old.test'],
+    result: true,
+  },
+  {
+    request: 'a review whose group cannot be read',
+    text: requestFor({ version: 'v1', resource: 'jobs', group: 'batch' }),
+    groups: ['apps'],
+    result: true,
+  },
+  {
+    request: 'a review whose second group cannot be read',
+    text: requestFor(inGroup('batch', 'jobs'), { version: 'v1', resource: 'jobs', group: 'apps' }),
+    groups: ['apps'],
+    result: true,
+  },
+  {
+    request: 'a Pod whose name imitates a group',
+    text: review({ name: '","resource":{"group":"apps' }),
+    groups: [''],
+    result: true,
+  },
+])('$request can be denied by a policy for all resources of $groups: $result', (row) => {
+  const { text = review(), groups, bindingGroups = ['*'] } = row;
+  const allOf = (apiGroups) => ({ resourceRules: [{ apiGroups, resources: ['*'], operations: ['*'] }] });
+  const binding = { validationActions: ['Deny'], matchResources: allOf(bindingGroups) };
+  const validating = [{ matchConstraints: allOf(groups), auditAnnotations: [], bindings: [binding] }];
+
+  expect(mayEnforce({ validating, mutating: [] }, 'validate', text)).toBe(row.result);
+});
