@@ -19,7 +19,7 @@ const ISOLATED = 'test/{chaos,compat,dist,e2e,hosts,stress,runtime/store,runtime
 const LONG = '**/*.long.test.ts';
 const ISOLATED_MEDIUM_FILES = MEDIUM_FILES.filter((pattern) => picomatch.isMatch(pattern, `${ISOLATED}/**`));
 /** These long tests of the runtime read files or start a server, which workerd cannot. */
-const NEEDS_NODE = ['test/runtime/serve/review/head-start.long.test.ts'];
+const NEEDS_NODE = ['test/runtime/serve/steps/head-start.long.test.ts'];
 /** This simulates the platforms, so workerd would add nothing. */
 const SIMULATION = 'test/runtime/serve/simulation/**';
 
@@ -93,7 +93,7 @@ export default defineConfig({
           // Starting workerd and loading the sources takes longer than most files' tests.
           isolate: false,
           setupFiles: ['test/support/restore.ts'],
-          include: ['test/runtime/{bundle,facts,review,serve}/**/*.test.ts'],
+          include: ['test/runtime/{bundle,facts,admission,serve}/**/*.test.ts'],
           // Each of these files runs in Node too, so the slower ones are repeated only on request.
           exclude: [SIMULATION, ...(RUNS_ALL ? NEEDS_NODE : [LONG, ...MEDIUM_FILES])],
         },

@@ -88,7 +88,7 @@ jobs:
       - run: npm ci
       - run: >-
           npm run mutate -- --sample 400 --seed "$GITHUB_RUN_NUMBER"
-          src/runtime/{serve,review,bundle} src/compiler/webhook src/fleet/operations/publish
+          src/runtime/{serve,admission,bundle} src/compiler/webhook src/fleet/operations/publish
 
   # Not in .ci/run, because its result changes with the day and not with the commit. It needs only the lockfile.
   audit:

@@ -5,7 +5,7 @@ import { neededBuild } from '../../test/support/needed-build.ts';
 import { filesBelow, UsageError } from './targets.ts';
 
 /** The tests of the whole function are in `test/runtime/serve`, and they run the sources of all these folders. */
-const FUNCTION_FOLDERS = ['bundle', 'facts', 'review', 'serve'].map((name) => `test/runtime/${name}`);
+const FUNCTION_FOLDERS = ['bundle', 'facts', 'admission', 'serve'].map((name) => `test/runtime/${name}`);
 
 /**
  * Returns the test files at `paths`, or by default those of the folders that mirror the sources. It leaves out long

@@ -6,9 +6,9 @@
 import type { ClusterClient } from '#cluster-client';
 import { MINUTE_MS, timeSince } from '#engine/values';
 import { iso, probeRegistries } from '#fleet/operations/for-sender.ts';
+import type { ProbeReport } from '#runtime/admission';
 import { REFUSED_PASSWORD } from '#runtime/images';
 import type { Proof } from '#runtime/report-schemas';
-import type { ProbeReport } from '#runtime/review';
 
 /** Each try logs in to each registry, and a fleet has many senders. docs/guides/images.md states this time. */
 const INTERVAL_MS = 5 * MINUTE_MS;

@@ -16,7 +16,7 @@ import type { Provider } from '#compiler/webhook';
 import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import { type AuditReader, readSurroundings } from '#fleet/operations/for-sender.ts';
-import type { Engine } from '#runtime/review';
+import type { Engine } from '#runtime/admission';
 
 export interface TextRedactor {
   /** Judges an object, and notes what that reads of it, of its namespace and of params. */

@@ -26,9 +26,9 @@ import {
   seesFreshSidecars,
   tokenDigest,
 } from '#fleet/operations/for-sender.ts';
+import { PROBE_FORMAT } from '#runtime/admission';
 import { type Cluster, DOCUMENT_FORMAT, probeKey } from '#runtime/bundle';
 import { type Proof, type SenderReport, type SenderStatus, senderReportText } from '#runtime/report-schemas';
-import { PROBE_FORMAT } from '#runtime/review';
 import { OtherCluster, requireOwnCluster, storeCopyNotice } from './identity.ts';
 import type { FindLostRevision } from './lost-revisions.ts';
 import { tryRegistries } from './probe-registries.ts';

@@ -3,7 +3,7 @@
  * running sender knows from its earlier turns:
  *
  * - `delayMs`: how soon a change of the cluster reaches the store. A review that a fact denies waits about that long
- *   for a newer snapshot (`runtime/serve/review/fresh-facts.ts`).
+ *   for a newer snapshot (`runtime/serve/steps/fresh-facts.ts`).
  * - `isPastGrace`: whether lists have failed for `GRACE_MS`. Until then, a failure that may pass stores nothing. After
  *   that, the snapshot is stored with those sources marked as old. With mirrors it is always set, because they wait
  *   by themselves.

@@ -3,7 +3,7 @@
  *
  * A source, such as "ConfigMap params (v1)", can consist of several `Content`s: one for each entry of the scope. Its
  * state goes into the sender's note, whose schema is in `runtime/facts/sender-note.ts`. The function reads it in
- * `runtime/serve/decide/old-facts.ts`, and the next writer in `last-state.ts`.
+ * `runtime/serve/decider/old-facts.ts`, and the next writer in `last-state.ts`.
  *
  * An error is "lasting" if a retry would fail in the same way, as for a missing right or a list that is too large
  * (`isLasting`).

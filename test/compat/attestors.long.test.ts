@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { assumedCluster, decideThroughPhases } from '#authoring/simulate';
+import { loadEngine } from '#runtime/admission';
 import { decodeBundle } from '#runtime/bundle';
-import { loadEngine } from '#runtime/review';
 import { reviewOf } from '../support/images/documents.ts';
 import { PROVENANCE } from '../support/images/signing.ts';
 

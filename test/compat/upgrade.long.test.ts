@@ -3,8 +3,8 @@ import { beforeEach, expect, it } from 'vitest';
 import { webhookConfigurations } from '#compiler/webhook';
 import { changeCluster, fleetStatus, undeclaredClusters } from '#fleet/operations';
 import { tokenDigest } from '#fleet/operations/tokens.ts';
+import { NOT_FOUND, rejectionResponse } from '#runtime/admission';
 import { channelKey, publish } from '#runtime/bundle';
-import { NOT_FOUND, rejectionResponse } from '#runtime/review';
 import { createWorld } from '../fleet/operations/world.ts';
 import { build, exception, inEnv, NOT_BAD, namespace, policy } from '../support/fixtures/manifests.ts';
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { gzip, publish, StoreError } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
-import { createObjectCache } from '#runtime/serve/decide/object-cache.ts';
+import { createObjectCache } from '#runtime/serve/decider/object-cache.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { build, namespace, object, policy, requestOf } from '../support/fixtures/manifests.ts';
 import { putCluster, putFacts, review, TOKEN, testApp } from '../support/fixtures/served.ts';

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { createPool } from '#runtime/serve/node';
 import { overloadDetector } from '#runtime/serve/node/overload.ts';
-import { compareShadow } from '#runtime/serve/review/shadow.ts';
+import { compareShadow } from '#runtime/serve/steps/shadow.ts';
 import { build, exception, object, policy, requestOf } from '../support/fixtures/manifests.ts';
 import { review } from '../support/fixtures/served.ts';
 

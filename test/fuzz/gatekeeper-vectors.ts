@@ -8,7 +8,7 @@ import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, objectAt, stringifyJson } from '#engine/values';
 import { policyDocumentsOf } from '#importer/native.ts';
 import { translate } from '#importer/translate.ts';
-import { loadEngine } from '#runtime/review';
+import { loadEngine } from '#runtime/admission';
 import { compile } from '../compiler/prefilter/judge.ts';
 import { NAMESPACES, type Request } from './gatekeeper-setups.ts';
 

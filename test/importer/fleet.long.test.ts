@@ -12,7 +12,7 @@ import { differencesText } from '#importer/fleet/differences.ts';
 import { mergeClusters } from '#importer/fleet/merge-clusters.ts';
 import { translate } from '#importer/translate.ts';
 import { policyFiles } from '#importer/write.ts';
-import { loadEngine } from '#runtime/review';
+import { loadEngine } from '#runtime/admission';
 import { object, policy, withParam } from '../support/fixtures/manifests.ts';
 import { random } from '../support/random.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';

@@ -5,7 +5,7 @@ import { assumedCluster, decideThroughPhases, simulate, submit } from '#authorin
 import { compilePolicies } from '#compiler/compile';
 import { loadManifests } from '#compiler/manifest';
 import { viewOf } from '#engine/policy';
-import { loadEngine } from '#runtime/review';
+import { loadEngine } from '#runtime/admission';
 
 export const VALIDATING = SHIPPED_NAMES.filter((name) => existsSync(`policies/${name}/deny.yaml.off`));
 

@@ -5,7 +5,7 @@ import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
 import { admitAndCheckPatch } from '#authoring/check';
 import { assumedCluster, buildRequest, simulate } from '#authoring/simulate';
 import { once } from '#engine/values';
-import { loadEngine } from '#runtime/review';
+import { loadEngine } from '#runtime/admission';
 import { compile, policy, rule } from '../compiler/prefilter/judge.ts';
 import {
   compliantIngress,

@@ -13,7 +13,7 @@ import { readTestCase, type TestCase } from '#authoring/testing/test-file.ts';
 import { runTest } from '#authoring/testing/test-run.ts';
 import type { TestResult } from '#authoring/testing/test-suite.ts';
 import type { Outcome } from '#engine/policy';
-import type { Engine } from '#runtime/review';
+import type { Engine } from '#runtime/admission';
 import { testIo } from '../support/fake-io.ts';
 import { runPostern } from '../support/run-postern.ts';
 import { load } from './load.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { compileSources } from '#authoring/files/compile-sources.ts';
 import { readDocument } from '#authoring/files/read-document.ts';
 import { readTestFile } from '#authoring/testing/test-file.ts';
-import { loadEngine } from '#runtime/review';
+import { loadEngine } from '#runtime/admission';
 
 /** The tests of a folder, and an engine with some of its files. Params are among them, unless the tests have their own. */
 export async function load(folder: string, names: readonly string[]) {

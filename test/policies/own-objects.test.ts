@@ -6,8 +6,8 @@ import { referenceOf, referenceText } from '#cluster-client';
 import { viewOf } from '#engine/policy';
 import { installedObjects, installedSecrets } from '#fleet/operations/installation/installation.ts';
 import { namespaceObjectsFor } from '#fleet/operations/objects/objects.ts';
+import { loadEngine } from '#runtime/admission';
 import { scopeOf } from '#runtime/facts';
-import { loadEngine } from '#runtime/review';
 import { compile } from '../support/fixtures/manifests.ts';
 import { shippedDocuments } from '../support/fixtures/shipped.ts';
 

@@ -5,7 +5,7 @@ import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import { stringifyJson } from '#engine/values';
 import { gzip, toBytes } from '#runtime/bundle';
-import { snapshotKind } from '#runtime/serve/decide/object-kinds.ts';
+import { snapshotKind } from '#runtime/serve/decider/object-kinds.ts';
 
 const PODS = { apiVersion: 'v1', kind: 'Pod', resource: 'pods', namespaced: true, verb: 'list', fields: [] };
 const pods = Array.from({ length: 500 }, (_, index) => ({ metadata: { name: 'web', namespace: `n${1000 + index}` } }));

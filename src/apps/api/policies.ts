@@ -17,8 +17,8 @@ import { InputError, renderDiagnostic } from '#engine/diagnostics';
 import { SUPPORTED_VERSIONS } from '#engine/kubernetes';
 import { type CompiledPolicies, viewExpiresAt } from '#engine/policy';
 import { type JsonObject, stringifyJson } from '#engine/values';
+import { decide, decodeReview, type Engine, encodeReview, loadEngine, offlineImages } from '#runtime/admission';
 import { answerFrom, FactError, type FactSource, type Snapshot } from '#runtime/facts';
-import { decide, decodeReview, type Engine, encodeReview, loadEngine, offlineImages } from '#runtime/review';
 import type * as Api from './api.d.ts';
 import { encodeJson, readDecideInput, refuseUnknownField } from './input.ts';
 

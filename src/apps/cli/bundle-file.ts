@@ -6,6 +6,7 @@ import { shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import type { OpenBundle } from '#fleet/operations';
+import { type Engine, loadEngine } from '#runtime/admission';
 import {
   BundleError,
   bundleFormatOf,
@@ -16,7 +17,6 @@ import {
   statedFormat,
   unpackedSize,
 } from '#runtime/bundle';
-import { type Engine, loadEngine } from '#runtime/review';
 import { decidingLike } from './kubernetes-version.ts';
 
 /** Opens a bundle in a file. Throws `InputError`. */

@@ -4,7 +4,7 @@ import { findTests } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { runSuite } from '#authoring/testing';
 import type { Manifest } from '#compiler/manifest';
-import { type Engine, loadEngine } from '#runtime/review';
+import { type Engine, loadEngine } from '#runtime/admission';
 
 /** The highest cost by `costKey`, as the API server counts it. Empty when the folder has no tests that run. */
 export async function costsIn(

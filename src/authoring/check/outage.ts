@@ -12,7 +12,7 @@ import {
 } from '#compiler/webhook';
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { groupsOf, once } from '#engine/values';
-import { type Engine, loadEngine } from '#runtime/review';
+import { type Engine, loadEngine } from '#runtime/admission';
 import { failuresText, type InCluster } from './fleet-check.ts';
 import { type JudgePolicies, judgeFor, setupFor } from './judge/judge.ts';
 import {

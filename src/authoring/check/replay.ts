@@ -7,7 +7,7 @@ import { oneLine } from '#authoring/output';
 import type { Admission } from '#authoring/simulate';
 import type { Outcome } from '#engine/policy';
 import { stringAt } from '#engine/values';
-import { policyPatches } from '#runtime/review';
+import { policyPatches } from '#runtime/admission';
 import type { LoggedReview } from './log-line.ts';
 import type { ObjectToJudge } from './results.ts';
 

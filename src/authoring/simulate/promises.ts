@@ -7,8 +7,8 @@ import { NEEDS_PATCH } from '#compiler/prefilter';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
 import { once } from '#engine/values';
+import { decide, loadEngine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
-import { decide, loadEngine } from '#runtime/review';
 
 export interface BrokenPromise {
   readonly policy: string;

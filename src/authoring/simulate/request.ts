@@ -24,7 +24,7 @@ import {
   withBareNumbers,
   withMember,
 } from '#engine/values';
-import { decodeReview } from '#runtime/review';
+import { decodeReview } from '#runtime/admission';
 import type { Kinds } from './kinds.ts';
 import { optionalResource } from './resource-names.ts';
 

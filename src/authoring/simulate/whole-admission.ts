@@ -3,8 +3,8 @@
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { Outcome, Phase, Undecided } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
+import { decide, type Engine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
-import { decide, type Engine } from '#runtime/review';
 
 export interface Admission {
   readonly kind: 'admission';

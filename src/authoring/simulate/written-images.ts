@@ -3,9 +3,9 @@ import * as v from 'valibot';
 import { type ImageAnswer, type ImageNeed, parseImage } from '#engine/policy';
 import { described, type Read } from '#engine/schema';
 import { type Json, parseJson, stringifyJson } from '#engine/values';
+import { OFFLINE_IMAGES } from '#runtime/admission';
 import type { ImageSource } from '#runtime/facts';
 import { missingTimeText, timeOfStatement } from '#runtime/images/statement-time.ts';
-import { OFFLINE_IMAGES } from '#runtime/review';
 
 export const WRITTEN_IMAGES = v.array(
   v.strictObject({

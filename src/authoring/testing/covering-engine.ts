@@ -4,7 +4,7 @@ import { explainerOf } from '#authoring/simulate';
 import { type CoveredExpression, createCoverage } from '#compiler/explain';
 import type { Manifest } from '#compiler/manifest';
 import type { CompiledPolicies } from '#engine/policy';
-import type { Engine } from '#runtime/review';
+import type { Engine } from '#runtime/admission';
 import type { CoveredPolicies } from './covered-files.ts';
 
 export interface CoveringEngine extends Engine {

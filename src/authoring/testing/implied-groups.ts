@@ -4,7 +4,7 @@
  */
 import { addImpliedGroups } from '#authoring/simulate';
 import type { Json } from '#engine/values';
-import type { Engine } from '#runtime/review';
+import type { Engine } from '#runtime/admission';
 import type { TestCase } from './test-file.ts';
 import { summarizeResult } from './test-run.ts';
 

@@ -5,7 +5,7 @@ import { type Admission, assumedCluster, combinePhases, type PromiseCheck } from
 import { InputError } from '#engine/diagnostics';
 import type { Outcome, Undecided } from '#engine/policy';
 import { isObject, type Json, type JsonObject, own, stringifyJson } from '#engine/values';
-import type { Engine } from '#runtime/review';
+import type { Engine } from '#runtime/admission';
 import { listViolationMessages } from './observed.ts';
 import type { Expectation } from './schema.ts';
 import type { TestCase } from './test-file.ts';

@@ -36,7 +36,7 @@ import { type Manifest, readYaml } from '#compiler/manifest';
 import { type Diagnostic, INVISIBLE_CHARACTER, InputError, renderDiagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies, Outcome } from '#engine/policy';
 import { once, stringAt } from '#engine/values';
-import { type Engine, loadEngine } from '#runtime/review';
+import { type Engine, loadEngine } from '#runtime/admission';
 import { checkImpliedGroups } from './implied-groups.ts';
 import { readTestCase, readTestFile, type TestFile } from './test-file.ts';
 import { testNodes } from './test-nodes.ts';

@@ -4,7 +4,7 @@
  */
 import type { Kinds } from '#authoring/simulate';
 import { type AdmissionRequest, BUILTIN_RESOURCES } from '#engine/kubernetes';
-import type { Engine } from '#runtime/review';
+import type { Engine } from '#runtime/admission';
 import { findRequestFaults } from './request-faults.ts';
 import type { TestCase } from './test-file.ts';
 import { summarizeResult } from './test-run.ts';

@@ -6,7 +6,7 @@ import type { Io } from '#authoring/output';
 import { RequestError } from '#authoring/simulate';
 import { readYamlValues } from '#compiler/manifest';
 import { isList, isObject, type Json, type JsonObject, listAt, own } from '#engine/values';
-import type { Engine } from '#runtime/review';
+import type { Engine } from '#runtime/admission';
 import { editExpectation } from './edit-expectation.ts';
 import { observed, observedMembers } from './observed.ts';
 import { readTestCase, type TestCase, type TestFile } from './test-file.ts';

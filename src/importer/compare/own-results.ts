@@ -7,8 +7,8 @@ import { decideThroughPhases, type Kinds, submit } from '#authoring/simulate';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { type CompiledPolicies, notedExceptions, type Outcome, type Phase } from '#engine/policy';
 import { type JsonObject, orNew } from '#engine/values';
+import { type Engine, loadEngine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
-import { type Engine, loadEngine } from '#runtime/review';
 
 export interface OwnResult {
   /**

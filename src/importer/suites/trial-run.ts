@@ -6,7 +6,7 @@ import { compilePolicies } from '#compiler/compile';
 import { type Manifest, manifestOf } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectAt, stringAt, valueAt } from '#engine/values';
-import { loadEngine } from '#runtime/review';
+import { loadEngine } from '#runtime/admission';
 import type { ImportEntry } from '../entry.ts';
 import type { NoteDifference } from '../input.ts';
 import { isMutatingPolicy } from '../native.ts';

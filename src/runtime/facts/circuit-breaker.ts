@@ -1,6 +1,6 @@
 /**
  * Fails calls to a cluster's API at once if their resource has stopped answering. Live facts use one breaker for each
- * cluster (`serve/decide/fact-sources.ts`).
+ * cluster (`serve/decider/fact-sources.ts`).
  *
  * A resource whose conversion webhook or aggregated API hangs answers no call. Reviews that wait for it would take all
  * connections and turns of their cluster, so that those which need other facts fail too.

@@ -5,8 +5,8 @@
  * `packTables` returns plain data, and `openTables` makes a snapshot of that without ever seeing the whole one. So no
  * closure can keep the whole snapshot in memory.
  *
- * The function's cache does this after it had to evict a snapshot (`serve/decide/object-kinds.ts`). `shards.ts` has the
- * storage, and `sharded-lists.ts` answers look-ups from it. A new large member of `Snapshot` must be handled in
+ * The function's cache does this after it had to evict a snapshot (`serve/decider/object-kinds.ts`). `shards.ts` has
+ * the storage, and `sharded-lists.ts` answers look-ups from it. A new large member of `Snapshot` must be handled in
  * `Tables`, `tableTexts`, `packTables`, `openTables` and `withoutTables`.
  */
 import { groupBy, type Json, type JsonObject, stringAt, stringifyJson } from '#engine/values';

@@ -2,8 +2,8 @@
  * The interface through which a decision gets facts, with its error and some helpers.
  *
  * A fact is something that a policy reads besides the request: a namespace, a param, looked-up objects, or a user's
- * right. The engine does no I/O. It returns the `Needs` that it lacks, `runtime/review/decide.ts` asks a `FactSource`
- * for them, and the engine runs again. Each such repetition is a round. A source answers from a snapshot
+ * right. The engine does no I/O. It returns the `Needs` that it lacks, `runtime/admission/decide.ts` asks a
+ * `FactSource` for them, and the engine runs again. Each such repetition is a round. A source answers from a snapshot
  * (`snapshot.ts`) or from the cluster's API (`live.ts`).
  */
 import type { AdmissionRequest } from '#engine/kubernetes';

@@ -7,7 +7,7 @@
  *
  * A string of the result keeps at most its own piece in memory.
  *
- * The function parses a snapshot like this if it is large, or is to be compacted (`serve/decide/object-kinds.ts`).
+ * The function parses a snapshot like this if it is large, or is to be compacted (`serve/decider/object-kinds.ts`).
  */
 import { isList, type Json, JsonError, parseJson, replaceValues } from '#engine/values';
 

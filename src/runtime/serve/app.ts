@@ -2,15 +2,15 @@
  * Builds the function's HTTP application, which is the same on all platforms. Each entry point in `functions/` passes
  * it a store, a decider (the part that runs the policies), a clock and a log. It has three groups of routes:
  *
- * - Reviews, which API servers post: `http/review-route.ts`, and from there `review/review-steps.ts`.
+ * - Reviews, which API servers post: `http/review-route.ts`, and from there `steps/review-steps.ts`.
  * - The store routes, by which a cluster reads and writes its own objects in the store: `store-routes/routes.ts`.
  * - Health, status and metrics: `http/operator-routes.ts`.
  *
  * docs/reference/glossary.md defines the terms, and docs/maintainers/architecture.md follows a review step by step.
  */
 import { Hono } from 'hono/tiny';
+import { NOT_FOUND, reject, rejectionResponse } from '#runtime/admission';
 import { STORE_PATH } from '#runtime/bundle';
-import { NOT_FOUND, reject, rejectionResponse } from '#runtime/review';
 import { addOperatorRoutes, loadExpectedClusters } from './http/operator-routes.ts';
 import { catchUpOnViolations, createReviewRoute } from './http/review-route.ts';
 import { createInstance } from './instance.ts';

@@ -1,6 +1,6 @@
 /** The options of `createApp`. Those that users can set come from the environment, through `runtime/settings`. */
 import type { BundleStore } from '#runtime/bundle';
-import type { Decider } from './decide/decider.ts';
+import type { Decider } from './decider/decider.ts';
 import type { Platform } from './platform.ts';
 import type { LogRecord } from './telemetry/log.ts';
 import type { ReviewTracer } from './telemetry/review-tracer.ts';
@@ -8,7 +8,7 @@ import type { ReviewTracer } from './telemetry/review-tracer.ts';
 export interface AppOptions {
   /** Has the published policies, the clusters' documents and their snapshots. */
   readonly store: BundleStore;
-  /** Runs the policies: in this thread (`decide/decider.ts`), or with worker threads (`node/pool.ts`). */
+  /** Runs the policies: in this thread (`decider/decider.ts`), or with worker threads (`node/pool.ts`). */
   readonly decider: Decider;
   readonly log: (record: LogRecord) => void;
   /** Makes a span of each review. Without it, a review's line still has the caller's trace id. */

@@ -31,7 +31,7 @@ export interface Platform {
 }
 
 export interface PlatformLimits {
-  /** The memory budget for bundles, snapshots and request bodies (`decide/memory.ts`). */
+  /** The memory budget for bundles, snapshots and request bodies (`decider/memory.ts`). */
   readonly memoryBytes?: number;
   /** Snapshots with more bytes of JSON are refused before they are unpacked. */
   readonly maxFactsBytes?: number;

@@ -1,5 +1,5 @@
 /** What a deployed function answers while a setting is missing or wrong. A crash would tell its caller nothing. */
-import { reject, rejectionResponse } from '#runtime/review';
+import { reject, rejectionResponse } from '#runtime/admission';
 import type { App, AppOptions, Log } from '#runtime/serve';
 import { SettingError } from './variables.ts';
 

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { openListeners } from '#apps/cli/serve/listeners.ts';
 import { factsDocument } from '#authoring/simulate/facts-document.ts';
 import { readSnapshot } from '#runtime/facts';
-import { snapshotSource } from '#runtime/serve/decide/snapshot-source.ts';
+import { snapshotSource } from '#runtime/serve/decider/snapshot-source.ts';
 import { freePort } from '../../cluster/harness/cluster.ts';
 import { policies, validating, validation } from '../../support/fixtures/policies.ts';
 

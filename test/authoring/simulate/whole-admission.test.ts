@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { decideThroughPhases } from '#authoring/simulate/whole-admission.ts';
-import { loadEngine } from '#runtime/review';
+import { loadEngine } from '#runtime/admission';
 import { compile, mutation, object, policy, requestOf } from '../../support/fixtures/manifests.ts';
 
 it('validating policies get the object as the mutating ones left it', async () => {

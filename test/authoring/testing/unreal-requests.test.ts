@@ -5,7 +5,7 @@ import { readTestCase, readTestFile } from '#authoring/testing/test-file.ts';
 import { checkRequestIsReal } from '#authoring/testing/unreal-requests.ts';
 import { compilePolicies } from '#compiler/compile';
 import { loadManifests } from '#compiler/manifest';
-import { loadEngine } from '#runtime/review';
+import { loadEngine } from '#runtime/admission';
 import { POD, request, validating, validation } from '../../support/fixtures/policies.ts';
 
 async function warningFor(test, expression = 'true') {

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { assumedCluster, decideThroughPhases, simulate, submit } from '#authoring/simulate';
 import { findCertainFailures } from '#compiler/compile/warnings/certain-failures.ts';
-import { loadEngine } from '#runtime/review';
+import { loadEngine } from '#runtime/admission';
 import { add, compilation, patching } from '../../support/fixtures/manifests.ts';
 
 const POD = '/spec/template/spec';

@@ -5,7 +5,7 @@ import { parseAllDocuments } from 'yaml';
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
 import { decideThroughPhases } from '#authoring/simulate';
 import { formatFieldPath, repairableFields } from '#compiler/compile';
-import { loadEngine } from '#runtime/review';
+import { loadEngine } from '#runtime/admission';
 import { add, compile, patching, policy, requestOf } from '../../support/fixtures/manifests.ts';
 
 const rules = (apiGroups, resources) => ({

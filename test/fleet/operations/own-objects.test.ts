@@ -9,8 +9,8 @@ import { connectionOf } from '#fleet/operations/documents/connection.ts';
 import { installedReferences } from '#fleet/operations/installation/installation.ts';
 import { ownObjectsOf } from '#fleet/operations/installation/own-objects.ts';
 import { isCurrent } from '#fleet/operations/objects/objects.ts';
+import { decide, loadEngine } from '#runtime/admission';
 import { scopeOf } from '#runtime/facts';
-import { decide, loadEngine } from '#runtime/review';
 import { compile, inEnv, NATIVE, policy, requestOf, resourceOf, withParam } from '../../support/fixtures/manifests.ts';
 
 const ownObjectsFor = (record) => ownObjectsOf({ ...connectionOf('prod', undefined), record });

@@ -1,6 +1,6 @@
 /** The expected results. The engine evaluates each policy alone; groups, exceptions and their sum are computed here. */
 import { factSourceOf } from '#authoring/files';
-import { decide, loadEngine } from '#runtime/review';
+import { decide, loadEngine } from '#runtime/admission';
 import { compile, requestOf } from '../../support/fixtures/manifests.ts';
 import { manifestsOfOne, REQUESTS, STORED } from '../operations/model-steps.ts';
 import { paramOf } from './commits.ts';

@@ -13,7 +13,7 @@ import { loadManifests, manifestOf } from '#compiler/manifest';
 import { viewOf } from '#engine/policy';
 import { importedPolicies, leftToDo, openFolder, readSavedOriginals, runFleetImport } from '#importer';
 import { rollbackWarning } from '#importer/originals/rolled-back.ts';
-import { loadEngine } from '#runtime/review';
+import { loadEngine } from '#runtime/admission';
 import { testIo } from '../../support/fake-io.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 

@@ -5,9 +5,9 @@ import { gzip, toBytes } from '#runtime/bundle';
 import { answerFrom, readChanges, readSnapshot, snapshotWithChanges } from '#runtime/facts';
 import { openTables, packTables } from '#runtime/facts/compact.ts';
 import { DEFLATE } from '#runtime/facts/shard-codec.ts';
-import { sharesOf } from '#runtime/serve/decide/memory.ts';
-import { createObjectCache } from '#runtime/serve/decide/object-cache.ts';
-import { snapshotKind } from '#runtime/serve/decide/object-kinds.ts';
+import { sharesOf } from '#runtime/serve/decider/memory.ts';
+import { createObjectCache } from '#runtime/serve/decider/object-cache.ts';
+import { snapshotKind } from '#runtime/serve/decider/object-kinds.ts';
 
 const NAMES = [...Array.from({ length: 150 }, (_, index) => `team-${index}`), 'team', 'large'].sort();
 const MAPS = { apiVersion: 'v1', kind: 'ConfigMap', resource: 'configmaps', name: 'rules' };

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Needs, ParamNeed } from '#engine/policy';
 import { type ApiCall, createLiveCache, liveSource } from '#runtime/facts';
-import { liveSources } from '#runtime/serve/decide/fact-sources.ts';
+import { liveSources } from '#runtime/serve/decider/fact-sources.ts';
 
 const needs = (some: Partial<Needs>): Needs => ({ kind: 'needs', namespaces: [], params: [], access: [], ...some });
 const param = (need: Partial<ParamNeed>): Needs =>

@@ -15,7 +15,7 @@ import {
 } from '#runtime/bundle';
 import { createDecider, decodeSnapshot } from '#runtime/serve';
 import { createClusters } from '#runtime/serve/clusters/clusters.ts';
-import { answerProbe } from '#runtime/serve/decide/probe.ts';
+import { answerProbe } from '#runtime/serve/decider/probe.ts';
 import { withMetrics } from '#runtime/serve/telemetry/platform-metrics.ts';
 import { withReserve } from '#runtime/store/reserve.ts';
 import { build, policy } from '../../support/fixtures/manifests.ts';

@@ -1,7 +1,7 @@
 /** What keeps a review cheap in a large fleet, by counts. `npm run bench -- runtime fleet` has the times. */
 import { expect, it, vi } from 'vitest';
+import { loadEngine } from '#runtime/admission';
 import { publish } from '#runtime/bundle';
-import { loadEngine } from '#runtime/review';
 import { createDecider } from '#runtime/serve';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { build, exception, namespace, object, policy, requestOf, withParam } from '../../support/fixtures/manifests.ts';

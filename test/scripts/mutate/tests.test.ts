@@ -11,7 +11,7 @@ const root = projectWith({
   'test/e2e/built-worker.test.ts': '',
   'test/runtime/bundle/bundle.test.ts': '1',
   'test/runtime/facts/rbac.test.ts': '12',
-  'test/runtime/review/decide.test.ts': '123',
+  'test/runtime/admission/decide.test.ts': '123',
   'test/runtime/serve/app.test.ts': '1234',
   'test/runtime/store/s3.test.ts': '',
 });

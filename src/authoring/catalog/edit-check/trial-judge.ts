@@ -4,7 +4,7 @@ import { type AssumedCluster, assumedCluster, decideThroughPhases, type Submissi
 import { type Labels, NAMESPACE_NAME } from '#engine/kubernetes';
 import { type CompiledPolicies, type Decision, type EvaluatedCode, notedExceptions, viewOf } from '#engine/policy';
 import { groupBy, type JsonObject, memoFor, stringAt } from '#engine/values';
-import { type Engine, loadEngine } from '#runtime/review';
+import { type Engine, loadEngine } from '#runtime/admission';
 import type { TrialSituation } from './situations.ts';
 import type { Met } from './unmet.ts';
 

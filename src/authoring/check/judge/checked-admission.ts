@@ -6,8 +6,8 @@
 import { type Admission, type AdmissionOptions, decideThroughPhases as decide } from '#authoring/simulate';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { Undecided } from '#engine/policy';
+import type { Engine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
-import type { Engine } from '#runtime/review';
 import { checkPatch } from './check-patch.ts';
 
 /** Admits a request. Throws if its patch does not lead to the mutated object, which is a bug of postern. */

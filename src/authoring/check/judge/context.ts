@@ -5,8 +5,8 @@
 import type { Admission, Kinds, PromiseCheck } from '#authoring/simulate';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies, Undecided } from '#engine/policy';
+import type { Engine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
-import type { Engine } from '#runtime/review';
 import type { Targets } from '../targets.ts';
 import type { FindExcepted } from './imported-exceptions.ts';
 import type { MissingFacts } from './missing-facts.ts';

@@ -1,6 +1,6 @@
 /** The texts of errors where they are stored or published. They must quote no value of an object. */
 import type { Decision } from '#engine/policy';
-import { PATCH_CAUSE } from '#runtime/review/patch-cause.ts';
+import { PATCH_CAUSE } from '#runtime/admission/patch-cause.ts';
 
 /** The message for an object that cannot be decoded. It replaces the API server's, which would quote the object. */
 export const NOT_DECODED = 'the object cannot be read as its kind; `postern check` says why';

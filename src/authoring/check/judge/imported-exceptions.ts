@@ -7,8 +7,8 @@ import { importedExceptionsOf, withoutImportedExceptions } from '#compiler/compi
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { CompiledPolicies, CompiledValidatingPolicy } from '#engine/policy';
 import { memo } from '#engine/values';
+import type { Engine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
-import type { Engine } from '#runtime/review';
 import type { ObjectFinding } from '../results.ts';
 import { publishedMessage } from './error-texts.ts';
 

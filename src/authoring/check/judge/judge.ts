@@ -21,8 +21,8 @@ import {
 import type { PolicyDocument } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
 import { editAt, type JsonObject, stringAt } from '#engine/values';
+import { type Engine, loadEngine } from '#runtime/admission';
 import type { FactSource, Snapshot } from '#runtime/facts';
-import { type Engine, loadEngine } from '#runtime/review';
 import {
   formatObjectName,
   isSkipped,

@@ -9,7 +9,7 @@
 import { InputError } from '#engine/diagnostics';
 import { admit, CannotDecide, type CompiledPolicies, loadPolicies } from '#engine/policy';
 import { isList, isObject } from '#engine/values';
-import type { Engine } from '#runtime/review';
+import type { Engine } from '#runtime/admission';
 import { isLeftOut } from './left-out.ts';
 
 /** An expression has read a value that the inventory leaves out. */

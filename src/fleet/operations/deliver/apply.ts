@@ -11,8 +11,8 @@
 import { type ObjectReference, referenceOf } from '#cluster-client';
 import { isParamWatch, mayDenyFirstConfiguration } from '#compiler/native';
 import { hasRange } from '#engine/webhook';
+import { PROBE_FORMAT } from '#runtime/admission';
 import { type Cluster, FIRST_FORMAT } from '#runtime/bundle';
-import { PROBE_FORMAT } from '#runtime/review';
 import { changeLines } from '../diff/diff.ts';
 import { RENEW_CREDENTIALS } from '../diff/settings.ts';
 import { isExpired } from '../documents/channels.ts';

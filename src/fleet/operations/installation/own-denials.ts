@@ -6,8 +6,8 @@ import { apiGroupOf, type NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, memoFor } from '#engine/values';
 import { commonRule, isExcluded } from '#engine/webhook';
+import { type Engine, loadEngine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
-import { type Engine, loadEngine } from '#runtime/review';
 import { resourceOf } from '../facts/rights.ts';
 
 /** The creation of an object, or with `oldObject` its update. */

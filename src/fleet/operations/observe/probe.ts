@@ -11,8 +11,8 @@ import { NOT_PROBE } from '#compiler/native';
 import { PROBE_WEBHOOK, type ProbeKind, probeObject } from '#compiler/webhook';
 import { isList, parseJson, stringAt, valueAt } from '#engine/values';
 import { callerText, PROBE } from '#engine/webhook';
+import { PROBE_REGISTRIES, type ProbeReport, parseProbeReport, parseRegistryReports } from '#runtime/admission';
 import type { RegistryReport } from '#runtime/images';
-import { PROBE_REGISTRIES, type ProbeReport, parseProbeReport, parseRegistryReports } from '#runtime/review';
 import type { Fleet } from '../fleet.ts';
 import { poll } from '../retry.ts';
 import { describeCallFailure } from './call-failure.ts';
@@ -127,7 +127,7 @@ export async function probeFunction(
     const body = text.startsWith('{') ? parseJson(text) : null;
 
     // A platform that has lost the function answers 404 too. Only the function's own messages begin with `postern`
-    // (`runtime/review/rejection.ts`).
+    // (`runtime/admission/rejection.ts`).
     if (status === 404 && stringAt(body, 'message').startsWith('postern'))
       return failed('does not know the cluster or the token: does it read the same store?', { code: 'not-found' });
     // The message in `runtime/serve/node/client-certificate.ts` names this variable.

@@ -3,7 +3,7 @@
  * print the result.
  */
 
-import type { ProbeReport } from '#runtime/review';
+import type { ProbeReport } from '#runtime/admission';
 import { isExpired } from '../documents/channels.ts';
 import { declaredIn } from '../documents/connection.ts';
 import { usesOnlyHandWritten } from '../objects/hand-written.ts';

@@ -6,8 +6,8 @@
 import { type ClusterClient, hasCode, referenceOf } from '#cluster-client';
 import { webhooksOf } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
+import { PROBE_FORMAT } from '#runtime/admission';
 import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
-import { PROBE_FORMAT } from '#runtime/review';
 import { readRetired } from '#runtime/serve';
 import { connectionOf, declaredIn, lastDeliveryOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';

@@ -21,7 +21,7 @@ export function sourceReadersOf(view: CompiledPolicies): SourceReaders {
 
 /**
  * Formats the policies that read the sources which a text names in quotes: ` (read by a, b)`. Empty if none is known.
- * The function's messages have the name of a source in double quotes (`runtime/serve/decide/probe.ts`).
+ * The function's messages have the name of a source in double quotes (`runtime/serve/decider/probe.ts`).
  */
 export function readersText(text: string, readers: SourceReaders | undefined): string {
   const named = [...(readers ?? [])].filter(([source]) => text.includes(`"${source}"`));

@@ -3,8 +3,8 @@
 import { oneLine, shellCommand } from '#authoring/output';
 import { referenceText } from '#cluster-client';
 import { PROBE_WEBHOOK } from '#compiler/webhook';
+import type { ProbeReport } from '#runtime/admission';
 import { isInEffect, pinFor } from '#runtime/bundle';
-import type { ProbeReport } from '#runtime/review';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
 import { CHECK_FILES, connectCommand } from '../hints.ts';
 import { hasEarlyException } from '../installation/early-exceptions.ts';

@@ -3,10 +3,10 @@
  * `clusters.ts` has one such cache for all clusters.
  *
  * This file only tracks ids. The objects themselves, and their eviction for lack of memory, are in
- * `decide/object-cache.ts`.
+ * `decider/object-cache.ts`.
  */
 import { BundleError, type BundleStore, bundleKey, MAX_BUNDLE_BYTES } from '#runtime/bundle';
-import type { Decider } from '../decide/decider.ts';
+import type { Decider } from '../decider/decider.ts';
 import type { SharedLoads } from './shared-load.ts';
 
 export interface Cache {

@@ -17,7 +17,7 @@
 import { timeSince } from '#engine/values';
 import { abortable, type BundleStore, type Served, servedFor } from '#runtime/bundle';
 import { after, withDeadline } from '../deadline.ts';
-import type { Decider } from '../decide/decider.ts';
+import type { Decider } from '../decider/decider.ts';
 import { type Cache, createCache } from './cache.ts';
 import { type CheckEvent, type ClusterCheck, createCheck } from './checks.ts';
 import { createHeadWatch, type HeadWatch } from './head-watch.ts';

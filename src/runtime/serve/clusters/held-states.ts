@@ -5,7 +5,7 @@
  * and that of a partial refresh (`refresh.ts`, `prefetch.ts`). Those overlap and end in any order, so `keep` is what
  * stops a slow read from bringing back an older token, revision or snapshot.
  */
-import { refusalText } from '../decide/old-facts.ts';
+import { refusalText } from '../decider/old-facts.ts';
 import type { Cache } from './cache.ts';
 import { newerFacts } from './newer-facts.ts';
 import { type ClusterState, type FactsState, objectIdsOf } from './state.ts';

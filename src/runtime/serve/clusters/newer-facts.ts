@@ -8,7 +8,7 @@
  * `read-facts.ts` does not download a `refused` snapshot again, so a refusal is not reconsidered as time passes.
  */
 import { timeSince } from '#engine/values';
-import type { KeptSource } from '../decide/fact-sources.ts';
+import type { KeptSource } from '../decider/fact-sources.ts';
 import type { FactsState } from './state.ts';
 
 /**

@@ -79,7 +79,7 @@ export async function loadClusterFacts(
     if (got.kind === 'missing')
       return { ...held, ...ageLimit, failure: "the store has no snapshot of the cluster's facts" };
 
-    // An id must begin with the cluster's name and a space (`clusterOfId` in `decide/object-cache.ts`).
+    // An id must begin with the cluster's name and a space (`clusterOfId` in `decider/object-cache.ts`).
     const id = `${name} ${got.etag}`;
     const size = unpackedSize(got.bytes);
     const { time, base, behind } = await cache.loadFacts(id, got.bytes);

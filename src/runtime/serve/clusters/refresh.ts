@@ -2,7 +2,7 @@
  * The two ways to keep a cluster's state fresh that are cheaper than a full check (`read-cluster.ts`):
  *
  * - `confirm` reads the head of the store, which shows whether any document has changed (`head-watch.ts`).
- * - `recentFacts` reads only the snapshot, for a review that depends on it (`review/fresh-facts.ts`).
+ * - `recentFacts` reads only the snapshot, for a review that depends on it (`steps/fresh-facts.ts`).
  *
  * Other requests can replace a state during any `await`. So each step calls `peek` again before it calls `keep`.
  */

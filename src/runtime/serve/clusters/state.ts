@@ -6,7 +6,7 @@
  * another one. All times are in milliseconds since the epoch.
  */
 import type { Channel, Cluster, RemovedCluster, Served } from '#runtime/bundle';
-import { type FactsReference, snapshotIdsOf } from '../decide/fact-sources.ts';
+import { type FactsReference, snapshotIdsOf } from '../decider/fact-sources.ts';
 
 /** The id of a routing, which is one version of a cluster's webhook configurations. `undefined` if a URL has none. */
 export type RoutingId = string | undefined;

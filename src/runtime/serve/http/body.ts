@@ -1,9 +1,10 @@
 /**
- * Reads request bodies without holding more than a limit in memory: a review as text (`review/review-body.ts`), and an
+ * Reads request bodies without holding more than a limit in memory: a review as text (`steps/review-body.ts`), and an
  * upload as bytes (`store-routes/routes.ts`).
  */
+
+import { type Rejection, reject } from '#runtime/admission';
 import { abortable } from '#runtime/bundle';
-import { type Rejection, reject } from '#runtime/review';
 
 /**
  * A body that is too large is still read and dropped, if its declared length is at most this. A client that is still

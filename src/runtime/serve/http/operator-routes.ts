@@ -9,8 +9,8 @@
 
 import type { Context, Hono } from 'hono';
 import { NEWEST_VERSION } from '#engine/kubernetes';
+import { jsonResponse, NOT_FOUND, rejectionResponse } from '#runtime/admission';
 import { DOCUMENT_FORMAT } from '#runtime/bundle';
-import { jsonResponse, NOT_FOUND, rejectionResponse } from '#runtime/review';
 import { mainServing } from '../clusters/state.ts';
 import type { Instance } from '../instance.ts';
 import { gaugesOf, statusDocument } from '../telemetry/status-report.ts';

@@ -1,5 +1,5 @@
 /**
- * The HTTP route that the API server calls. It turns the request into a `WebhookCall`, has `review/review-steps.ts`
+ * The HTTP route that the API server calls. It turns the request into a `WebhookCall`, has `steps/review-steps.ts`
  * answer that, records the result, and builds the response.
  *
  * On a platform without `waitUntil`, nothing runs after the response. There, the response waits for the shadow's
@@ -7,13 +7,13 @@
  */
 import type { Context, MiddlewareHandler } from 'hono';
 import { parseCaller } from '#engine/webhook';
+import { rejectionResponse } from '#runtime/admission';
 import { orAfter } from '#runtime/facts';
-import { rejectionResponse } from '#runtime/review';
 import { deadlineOf } from '../deadline.ts';
-import { isHttpError } from '../decide/answer.ts';
+import { isHttpError } from '../decider/answer.ts';
 import type { Instance } from '../instance.ts';
-import { reviewSteps } from '../review/review-steps.ts';
-import { type InBackground, isProbe, type ReviewResult, type WebhookCall } from '../review/webhook-call.ts';
+import { reviewSteps } from '../steps/review-steps.ts';
+import { type InBackground, isProbe, type ReviewResult, type WebhookCall } from '../steps/webhook-call.ts';
 import { recordPostponed, recordReview } from '../telemetry/record-review.ts';
 import { Waits } from '../telemetry/waits.ts';
 
@@ -42,7 +42,7 @@ export function createReviewRoute(instance: Instance): (context: Context) => Pro
     const downloading = platform.sharesReads ? undefined : waitUntil && downloads.settled();
     if (downloading) inBackground(downloading);
 
-    // The API server will repeat a postponed call (`review/repeat-call.ts`), and only that repetition is a review.
+    // The API server will repeat a postponed call (`steps/repeat-call.ts`), and only that repetition is a review.
     if (result.kind === 'postponed') {
       recordPostponed(instance, review, result);
       await storeViolations(instance, review, inBackground, overdueWrites);

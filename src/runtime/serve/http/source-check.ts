@@ -1,5 +1,5 @@
 /**
- * Checks a caller's IP address, after `review/authenticate.ts` has accepted its token. A cluster's document can limit
+ * Checks a caller's IP address, after `steps/authenticate.ts` has accepted its token. A cluster's document can limit
  * its tokens to some address ranges (`sources`), so that a leaked token is useless elsewhere.
  */
 

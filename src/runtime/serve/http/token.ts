@@ -1,5 +1,5 @@
 /**
- * Checks secret tokens: the one in a cluster's webhook URLs (`review/authenticate.ts`), and the bearer tokens for
+ * Checks secret tokens: the one in a cluster's webhook URLs (`steps/authenticate.ts`), and the bearer tokens for
  * probes and for `/status`. The function is given only their SHA-256 digests.
  *
  * Comparisons must not return early, or the time of a response would tell how much of a guess was right.

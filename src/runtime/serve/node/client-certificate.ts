@@ -4,7 +4,7 @@
  */
 import { TLSSocket } from 'node:tls';
 import type { Http2Bindings, HttpBindings } from '@hono/node-server';
-import { reject, rejectionResponse } from '#runtime/review';
+import { reject, rejectionResponse } from '#runtime/admission';
 import type { App } from '../app.ts';
 import { OPEN_TELEMETRY } from '../telemetry/review-tracer.ts';
 

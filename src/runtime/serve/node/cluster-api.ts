@@ -5,7 +5,7 @@
 import { Agent } from 'node:https';
 import { unseal } from '#runtime/bundle';
 import { sendRequest } from '#runtime/http-client/send-request.ts';
-import type { ConnectApi } from '../decide/fact-sources.ts';
+import type { ConnectApi } from '../decider/fact-sources.ts';
 
 /** For each client. The main thread and each worker thread have their own clients. */
 const MAX_CONNECTIONS = 16;

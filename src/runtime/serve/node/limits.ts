@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { join } from 'node:path';
-import { DEFAULT_MEMORY_BYTES } from '../decide/memory.ts';
+import { DEFAULT_MEMORY_BYTES } from '../decider/memory.ts';
 
 export interface MachineLimits {
   /** The number of cores, which can be a fraction. */

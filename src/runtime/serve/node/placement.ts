@@ -7,8 +7,8 @@
  * thread did not answer in time. `pool.ts` makes HTTP errors of those.
  */
 import { orAfter } from '#runtime/facts';
-import type { PoolTask } from '../decide/decider.ts';
-import type { AnswerOrDeferral } from '../decide/deferred-facts.ts';
+import type { PoolTask } from '../decider/decider.ts';
+import type { AnswerOrDeferral } from '../decider/deferred-facts.ts';
 import type { QueueTicket } from './fair-queue.ts';
 import type { UnfinishedReason } from './threads.ts';
 

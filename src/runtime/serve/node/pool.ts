@@ -4,13 +4,13 @@
  * that computes for long delays neither the server nor other clusters.
  */
 
+import { reject } from '#runtime/admission';
 import { registryFetch } from '#runtime/http-client/registry-fetch.ts';
 import type { RegistryCredentials } from '#runtime/images';
-import { reject } from '#runtime/review';
-import { errorAnswer, type ReviewAnswer } from '../decide/answer.ts';
-import { createDecider, type Decider, type LocalDecider, type PoolTask, type ReviewTask } from '../decide/decider.ts';
-import { type AnswerOrDeferral, FETCH_SHARE, withDeferredFacts } from '../decide/deferred-facts.ts';
-import { liveSources, snapshotIdsOf } from '../decide/fact-sources.ts';
+import { errorAnswer, type ReviewAnswer } from '../decider/answer.ts';
+import { createDecider, type Decider, type LocalDecider, type PoolTask, type ReviewTask } from '../decider/decider.ts';
+import { type AnswerOrDeferral, FETCH_SHARE, withDeferredFacts } from '../decider/deferred-facts.ts';
+import { liveSources, snapshotIdsOf } from '../decider/fact-sources.ts';
 import { clusterApi } from './cluster-api.ts';
 import type { QueueTicket } from './fair-queue.ts';
 import { readLimits, sizeFor } from './limits.ts';

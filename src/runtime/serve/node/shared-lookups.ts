@@ -9,9 +9,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Fact, ObjectNeed } from '#engine/policy';
 import { stringifyJson } from '#engine/values';
 import { type FactSource, LONG_LISTING_BYTES, listingKey, orAfter, tooSlow, unknownFact } from '#runtime/facts';
-import type { ReviewTask } from '../decide/decider.ts';
-import type { Fetchers } from '../decide/deferred-facts.ts';
-import type { LiveSources } from '../decide/fact-sources.ts';
+import type { ReviewTask } from '../decider/decider.ts';
+import type { Fetchers } from '../decider/deferred-facts.ts';
+import type { LiveSources } from '../decider/fact-sources.ts';
 
 /** A listing begins when no review has joined it for `PAUSE_MS`, or at the latest after `MOST_PAUSES` such pauses. */
 const PAUSE_MS = 50;

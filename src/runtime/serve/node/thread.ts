@@ -7,7 +7,7 @@
 import { setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 import { BundleError } from '#runtime/bundle';
-import { createDecider } from '../decide/decider.ts';
+import { createDecider } from '../decider/decider.ts';
 import { clusterApi } from './cluster-api.ts';
 
 export interface DeciderCall {

@@ -7,6 +7,7 @@
  */
 
 import { type JsonObject, MINUTE_MS } from '#engine/values';
+import { type Rejection, reject } from '#runtime/admission';
 import {
   BundleError,
   type BundleStore,
@@ -34,7 +35,6 @@ import {
   SNAPSHOT_BEGINNING,
 } from '#runtime/facts';
 import { auditIn, copyNoticeIn, inventoryIn, senderReportIn } from '#runtime/report-schemas';
-import { type Rejection, reject } from '#runtime/review';
 import { gunzipStart, MAX_STEP_OUTPUT } from './gunzip-start.ts';
 
 /**

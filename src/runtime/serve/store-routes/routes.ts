@@ -9,6 +9,8 @@
  * The client is `runtime/store/function.ts`, in Pods of any release, so the statuses must keep their meanings. It takes
  * a 404 to mean that its key is not accepted, which is why a missing object is a 204.
  */
+
+import { NOT_FOUND, type Rejection, reject, rejectionResponse } from '#runtime/admission';
 import {
   ANSWER_HEADER,
   BundleError,
@@ -26,7 +28,6 @@ import {
   toEntityTag,
   verifyRequest,
 } from '#runtime/bundle';
-import { NOT_FOUND, type Rejection, reject, rejectionResponse } from '#runtime/review';
 import { CHECK_TIMEOUT_MS } from '../clusters/shared-load.ts';
 import { TooManyUnknownNames } from '../clusters/unknown-names.ts';
 import { after } from '../deadline.ts';

@@ -7,7 +7,7 @@
  */
 import { allPolicies, type CompiledPolicies, type Decision, keepingNote } from '#engine/policy';
 import { memo } from '#engine/values';
-import { PATCH_CAUSE } from '#runtime/review/patch-cause.ts';
+import { PATCH_CAUSE } from '#runtime/admission/patch-cause.ts';
 
 /** Gives the words in the expressions of a policy. */
 export type PolicyWords = (policy: string) => ReadonlySet<string>;

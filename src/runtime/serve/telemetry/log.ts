@@ -5,7 +5,7 @@
  * Users read these fields (docs/reference/interfaces.md), and `platform-metrics.ts` derives metrics from the events.
  */
 import { type Decision, type ExceptedMutation, keepingNote } from '#engine/policy';
-import type { PolicyPatch } from '#runtime/review';
+import type { PolicyPatch } from '#runtime/admission';
 import type { Waited } from './waits.ts';
 
 export type LogRecord =

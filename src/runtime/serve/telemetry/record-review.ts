@@ -3,10 +3,10 @@
  * `http/review-route.ts` calls this for each review but a probe. It does not wait for the store: the route has the
  * violations written afterwards.
  */
-import { NOT_FOUND } from '#runtime/review';
-import { type AnswerDetails, type HttpError, rejectionIn } from '../decide/answer.ts';
+import { NOT_FOUND } from '#runtime/admission';
+import { type AnswerDetails, type HttpError, rejectionIn } from '../decider/answer.ts';
 import type { Instance } from '../instance.ts';
-import type { ReviewResult, WebhookCall } from '../review/webhook-call.ts';
+import type { ReviewResult, WebhookCall } from '../steps/webhook-call.ts';
 import { type ReviewLogRecord, requestIn, stackOf, type TraceIds } from './log.ts';
 import type { MetricResult } from './metrics.ts';
 import { parseTraceParent } from './trace-parent.ts';
@@ -64,7 +64,7 @@ function traceReview({ tracer, log }: Instance, review: WebhookCall, line: Revie
   return parent && { trace_id: parent.traceId };
 }
 
-/** Counts and logs a call that the API server is asked to repeat (`review/repeat-call.ts`). It is not a review yet. */
+/** Counts and logs a call that the API server is asked to repeat (`steps/repeat-call.ts`). It is not a review yet. */
 export function recordPostponed(
   { metrics, log }: Instance,
   { cluster, phase, waits, request }: WebhookCall,

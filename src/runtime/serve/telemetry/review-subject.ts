@@ -1,12 +1,12 @@
 /**
- * Builds the `ReviewSubject`, which is what the log says of a request and its outcome, for `decide/answer-review.ts`.
+ * Builds the `ReviewSubject`, which is what the log says of a request and its outcome, for `decider/answer-review.ts`.
  * Long texts are cut here already, because on Node the result can be copied from thread to thread.
  */
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { type Decision, keepingNote, type Outcome } from '#engine/policy';
 import { stringAt } from '#engine/values';
-import { policyPatches } from '#runtime/review';
-import type { Findings } from '../decide/answer.ts';
+import { policyPatches } from '#runtime/admission';
+import type { Findings } from '../decider/answer.ts';
 import { messageWithCause, type PolicyWords } from './error-cause.ts';
 import { cutText, type ReviewSubject } from './log.ts';
 import { workloadIn } from './workload.ts';

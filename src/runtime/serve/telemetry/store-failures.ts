@@ -3,8 +3,8 @@
  * (`storeRejection`). Both work also in an instance that knows no cluster yet.
  */
 import { timeSince } from '#engine/values';
+import { type Rejection, reject } from '#runtime/admission';
 import type { BundleStore } from '#runtime/bundle';
-import { type Rejection, reject } from '#runtime/review';
 import { CHECK_TIMEOUT_MS } from '../clusters/shared-load.ts';
 import type { AppOptions } from '../options.ts';
 import { createThrottledCounter } from './throttled-counter.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterError } from '#cluster-client';
-import { probeWarnings } from '#runtime/review/probe-report.ts';
+import { probeWarnings } from '#runtime/admission/probe-report.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { inEnv, mutation, NOT_BAD, namespace, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
 import { mergingPools } from '../../../support/fixtures/pools.ts';

@@ -1,9 +1,9 @@
 /** A patch names its policies: in the log, in an audit annotation and in the records. */
 import { describe, expect, it, vi } from 'vitest';
+import { policyPatches } from '#runtime/admission';
 import { decodeViolations, encodeBundle, publish } from '#runtime/bundle';
-import { policyPatches } from '#runtime/review';
 import { createDecider } from '#runtime/serve';
-import { compareShadow } from '#runtime/serve/review/shadow.ts';
+import { compareShadow } from '#runtime/serve/steps/shadow.ts';
 import { createViolationLog } from '#runtime/serve/telemetry/violation-log.ts';
 import { withoutUsername } from '#runtime/serve/telemetry/without-username.ts';
 import { memoryStore } from '#runtime/store/memory.ts';

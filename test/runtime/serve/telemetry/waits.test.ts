@@ -3,9 +3,9 @@ import { describe, expect, it, vi } from 'vitest';
 import { NO_FACTS } from '#engine/policy';
 import { unbounded } from '#engine/values';
 import { analyticsSink, withMetrics } from '#runtime/serve';
-import { answerReview } from '#runtime/serve/decide/answer-review.ts';
-import { withDeferredFacts } from '#runtime/serve/decide/deferred-facts.ts';
-import { withTimedSources } from '#runtime/serve/decide/timed-sources.ts';
+import { answerReview } from '#runtime/serve/decider/answer-review.ts';
+import { withDeferredFacts } from '#runtime/serve/decider/deferred-facts.ts';
+import { withTimedSources } from '#runtime/serve/decider/timed-sources.ts';
 import { Waits } from '#runtime/serve/telemetry/waits.ts';
 import { policy } from '../../../support/fixtures/manifests.ts';
 import {
