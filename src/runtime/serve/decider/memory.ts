@@ -2,7 +2,7 @@
  * Divides an instance's memory budget between request bodies and the caches. The budget should be half of the
  * platform's limit: code and garbage need the rest.
  *
- * Each share is enforced where it is used: `bodies` in `steps/review-steps.ts`, `images` by the image verifier, and
+ * Each share is enforced where it is used: `bodies` in `steps/body-memory.ts`, `images` by the image verifier, and
  * the others in `object-cache.ts`.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Limits the bytes that concurrent work holds in memory, so that a few users with very large objects cannot crash the
- * server. A review reserves the size of its body before it reads that (`steps/review-steps.ts`). A cluster's
+ * server. A review reserves the size of its body before it reads that (`steps/body-memory.ts`). A cluster's
  * large reviews reserve under a name of their own, so they leave room for its ordinary ones. A second budget limits
  * what is decoded at once (`decider/object-cache.ts`), with an object's id in place of a cluster's name.
  */

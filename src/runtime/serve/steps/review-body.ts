@@ -8,9 +8,16 @@ import { headOf, reject } from '#runtime/admission';
 import { after, decisionBudgetMs } from '../deadline.ts';
 import { errorAnswer, type ReviewAnswer } from '../decider/answer.ts';
 import { denyAsExcessive } from '../decider/answer-review.ts';
-import { hasMoreContainers, type LateBody, readBody } from '../http/body.ts';
+import { hasMoreContainers, readBody } from '../http/body.ts';
 import type { Instance } from '../instance.ts';
+import type { Unfinished } from './shed.ts';
 import type { WebhookCall } from './webhook-call.ts';
+
+/** A body that has come whole, and is within the limits. */
+interface BodyText {
+  readonly kind: 'text';
+  readonly text: string;
+}
 
 /**
  * The default limit for a body. An object has up to 3 MiB and a stored one half of that, but Go's JSON writes six
@@ -41,13 +48,13 @@ export function isLargeBody(bytes: number): boolean {
 
 /**
  * Returns the body, or the answer to a body that cannot be read or exceeds a limit. A large body that has not come in
- * time is a `LateBody`. `isCrowded` says whether many large reviews are under way.
+ * time is `Unfinished`. `isCrowded` says whether many large reviews are under way.
  */
-export async function readReviewText(
+export async function readReviewBody(
   instance: Instance,
   review: WebhookCall,
   isCrowded: () => boolean,
-): Promise<string | LateBody | ReviewAnswer> {
+): Promise<BodyText | Unfinished | ReviewAnswer> {
   const { platform, now } = instance;
 
   // On a platform that takes one request at a time, the whole body has come before the function is called.
@@ -63,7 +70,7 @@ export async function readReviewText(
 
   const body = await readBody(review.request, maxBodyBytesOf(instance), limit?.signal, onHead).finally(limit?.clear);
   if (typeof body !== 'string') {
-    if (body.kind === 'late body') return body;
+    if (body.kind === 'late body') return { kind: 'unfinished', beginning: body.head };
     return body.kind === 'rejection' ? errorAnswer(body) : denyAsExcessive(headOf(body.head), body.rejection);
   }
 
@@ -74,7 +81,7 @@ export async function readReviewText(
       reject(413, `the review has more than ${maxJsonCollections} objects and arrays`),
     );
 
-  return body;
+  return { kind: 'text', text: body };
 }
 
 /**
@@ -97,8 +104,8 @@ function startTimeLimit(leftMs: number, givesUpEarly: () => boolean): { signal: 
  * Reads only the beginning of a body, which needs no reservation of memory. The rest is dropped as it comes, because a
  * client that is still writing may not see the response. That ends after a third of the time that is left.
  */
-export async function readBeginning({ now }: Instance, review: WebhookCall): Promise<string | ReviewAnswer> {
+export async function readBeginning({ now }: Instance, review: WebhookCall): Promise<Unfinished | ReviewAnswer> {
   const body = await readBody(review.request, 0, after(decisionBudgetMs(review.deadline, now()) / 3));
-  if (typeof body === 'string') return body;
-  return body.kind === 'rejection' ? errorAnswer(body) : body.head;
+  if (typeof body === 'string') return { kind: 'unfinished', beginning: body };
+  return body.kind === 'rejection' ? errorAnswer(body) : { kind: 'unfinished', beginning: body.head };
 }

@@ -7,8 +7,11 @@ import { clusterVersion } from '#engine/kubernetes';
 import { DAY_MS } from '#engine/values';
 import { isInEffect, type Served, urlRoutingOf } from '#runtime/bundle';
 import { type ClusterState, clusterOf, isFailing } from '../clusters/state.ts';
+import { decisionBudgetMs } from '../deadline.ts';
 import type { ReviewTask } from '../decider/decider.ts';
 import type { ProbeTask } from '../decider/probe.ts';
+import type { Instance } from '../instance.ts';
+import type { Revision } from './find-revision.ts';
 import { isProbe, type WebhookCall } from './webhook-call.ts';
 
 /**
@@ -16,6 +19,32 @@ import { isProbe, type WebhookCall } from './webhook-call.ts';
  * the store that is deployed with the function.
  */
 const RESERVE_NOTE_MS = DAY_MS;
+
+/**
+ * Builds the whole task for a review whose body is `text`. `earlierImages` are those of an earlier task for the same
+ * review, so that no registry is asked twice.
+ */
+export function taskWithBody(
+  { decider, now, store, violations }: Instance,
+  review: WebhookCall,
+  { state, served }: Revision,
+  text: string,
+  earlierImages?: ReviewTask['images'],
+): ReviewTask {
+  let images = earlierImages;
+  if (decider.verifiesImages?.(served.digest))
+    images ??= { answers: new Map(), lateAfter: (review.arrivedAt + review.deadline) / 2 };
+
+  // The spread comes last. If a literal begins with one and then adds fields, Node 20 makes a new hidden class for
+  // each object, which slows all code that reads it. Four such places took a quarter of a review's time.
+  return {
+    text,
+    budgetMs: decisionBudgetMs(review.deadline, now()),
+    listsMatches: violations !== undefined,
+    images,
+    ...taskOf(review, state, served, now(), store.trusted),
+  };
+}
 
 /**
  * Copies what the decider needs from a review and from its cluster's state. Only suspensions in effect are included.

@@ -6,7 +6,27 @@ import { plural } from '#engine/values';
 import { PATCHES_ANNOTATION } from '#runtime/admission';
 import { isHttpError, type ReviewAnswer, rejectionIn } from '../decider/answer.ts';
 import type { Decider, ReviewTask } from '../decider/decider.ts';
-import { type LogRecord, type ReviewSubject, requestIn } from '../telemetry/log.ts';
+import type { Instance } from '../instance.ts';
+import { type LogRecord, type ReviewSubject, requestIn, stackOf } from '../telemetry/log.ts';
+
+/** The time limit for the shadow. Where nothing can run after a response, the response waits for it. */
+const LONGEST_SHADOW_MS = 1_000;
+
+/** Logs where the bundle whose digest is `shadow` decides a task otherwise, within `leftMs`. Never rejects. */
+export async function logShadow(
+  { decider, log }: Instance,
+  { task, answer }: { readonly task: ReviewTask; readonly answer: ReviewAnswer },
+  shadow: string,
+  leftMs: number,
+): Promise<void> {
+  try {
+    const budgetMs = Math.min(LONGEST_SHADOW_MS, leftMs);
+    const difference = await compareShadow(decider, { ...task, budgetMs }, shadow, answer);
+    if (difference) log(difference);
+  } catch (error) {
+    log({ event: 'error', message: stackOf(error) });
+  }
+}
 
 /**
  * Decides a review again with the bundle whose digest is `shadow`, and returns a log record if that differs from the

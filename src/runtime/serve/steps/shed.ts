@@ -8,7 +8,17 @@
 import { headOf, reject } from '#runtime/admission';
 import { errorAnswer, type ReviewAnswer } from '../decider/answer.ts';
 import { denyAsExcessive } from '../decider/answer-review.ts';
-import type { Decider, ReviewTask } from '../decider/decider.ts';
+import type { Instance } from '../instance.ts';
+import type { Revision } from './find-revision.ts';
+import { taskOf } from './review-task.ts';
+import type { WebhookCall } from './webhook-call.ts';
+
+/** A review that has found no memory, or no time on the link or in a thread. */
+export interface Unfinished {
+  readonly kind: 'unfinished';
+  /** The first characters of its body, or all of them. */
+  readonly beginning: string;
+}
 
 /** It names both causes: a review cannot know what else uses its link, such as the calls to other instances. */
 const MESSAGE =
@@ -18,14 +28,19 @@ const MESSAGE =
 const LONGEST_RETRY_SECONDS = 10;
 
 /**
- * Builds the denial from `beginning`, the first characters of the review. A probe gets an HTTP 429 instead, and so does
- * a request that nothing could deny or patch: its admission does no harm.
+ * Returns the denial of an unfinished review, and any other outcome as it is. A probe gets an HTTP 429 instead, and so
+ * does a request that nothing could deny or patch: its admission does no harm.
  */
-export async function shedReview(
-  decider: Decider,
-  task: Omit<ReviewTask, 'text' | 'budgetMs'>,
-  beginning: string,
+export async function shedIfUnfinished(
+  { decider, now }: Instance,
+  review: WebhookCall,
+  { state, served }: Revision,
+  outcome: ReviewAnswer | Unfinished,
 ): Promise<ReviewAnswer> {
+  if (outcome.kind !== 'unfinished') return outcome;
+
+  const { beginning } = outcome;
+  const task = taskOf(review, state, served, now());
   const mustDeny = !task.probe && (await decider.mayEnforce(task, beginning));
   if (!mustDeny) return errorAnswer(reject(429, MESSAGE, 1));
 
