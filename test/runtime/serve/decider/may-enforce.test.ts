@@ -23,6 +23,11 @@ it.each([
   { name: 'a Warn binding of a policy with params', binding: WARN, spec: { paramKind: {} }, result: true },
   { name: 'one that ignores failures', binding: WARN, spec: { paramKind: {}, failurePolicy: 'Ignore' }, result: false },
   { name: 'a policy for ConfigMaps', matchConstraints: rules(['configmaps']), result: false },
+  {
+    name: 'a policy whose second rule is for Pods',
+    matchConstraints: { resourceRules: [...rules(['configmaps']).resourceRules, ...PODS.resourceRules] },
+    result: true,
+  },
   { name: 'a policy for deletions', matchConstraints: rules(['pods'], ['DELETE']), result: false },
   { name: 'a policy for everything', matchConstraints: rules(['*/*'], ['*']), result: true },
   { name: 'a policy for a subresource', matchConstraints: rules(['secrets', 'pods/*']), result: true },
@@ -83,6 +88,12 @@ it.each([
     request: 'a review whose second group cannot be read',
     text: requestFor(inGroup('batch', 'jobs'), { version: 'v1', resource: 'jobs', group: 'apps' }),
     groups: ['apps'],
+    result: true,
+  },
+  {
+    request: 'a review whose resource cannot be read, and so may be an Event',
+    text: requestFor({ group: '', version: 'v1' }),
+    groups: ['events.k8s.io'],
     result: true,
   },
   {
