@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { runSuite } from '#authoring/testing';
+import { readPage } from './support/documentation.ts';
 import { testIo } from './support/fake-io.ts';
 import { exception, policy } from './support/fixtures/manifests.ts';
 import { shippedDenying } from './support/fixtures/workloads.ts';
@@ -14,7 +15,7 @@ import { temporaryFolder } from './support/temporary-folder.ts';
 
 /** The documents of the YAML blocks of a page that have this text. */
 function example(page, text) {
-  const blocks = readFileSync(`docs/${page}.md`, 'utf8').match(/(?<=```yaml\n).*?(?=```)/gs);
+  const blocks = readPage(`docs/${page}.md`).match(/(?<=```yaml\n).*?(?=```)/gs);
   return blocks.filter((one) => one.includes(text)).flatMap((one) => parseAllDocuments(one).map((each) => each.toJS()));
 }
 

@@ -91,6 +91,37 @@ it.each(PAGES)('the commands of docs/%s.md work, one after the other', async (pa
   expect(await runExamples(`docs/${page}.md`, project)).toBeGreaterThan(0);
 });
 
+it.each([
+  ['restored', 'cp -a ../backup/. store && rm store/head.json'],
+  ['lost', 'true'],
+])('after the steps for a bucket that was %s, each channel has its policies again', async (_, restore) => {
+  const { run, declare } = await openProject(clusters);
+  const commit = 'git add policies && git -c user.name=a -c user.email=a@example.com commit --quiet --message change';
+  const bundles = async () => {
+    const { channels } = JSON.parse(await run('postern status -o json'));
+    return [channels.late.digest, channels.stable.digest];
+  };
+
+  await declare({ dev: {}, prod: { channel: 'late' } });
+  await run(`git init --quiet && ${commit} && postern sync && cp -a store ../backup`);
+  await run(`postern add privileged-containers --deny && ${commit} && git tag late`);
+  await run('postern publish && postern promote stable late');
+  await run(`postern add external-ips --deny && ${commit} && git tag stable && postern publish`);
+  await run('postern add latest-tag --enforce && postern sync --shadow');
+  const before = await bundles();
+
+  await run(`rm -r store/* && ${restore}`);
+  const [[, ...publish], [sync]] = commandBlocks('docs/operate/recovery.md').map(({ lines }) => lines);
+  for (const channel of ['late', 'stable']) await run([`CHANNEL=${channel} COMMIT=${channel}`, ...publish].join('\n'));
+  await run(sync);
+
+  expect(await bundles()).toEqual(before);
+  expect(await run('kubectl --context prod run web --image=app:1 --privileged --dry-run=server', 1)).toContain(
+    'denied',
+  );
+  await run('kubectl --context dev run web --image=app:latest --dry-run=server');
+});
+
 /** `postern console` runs until it is interrupted. */
 const FIRST_LINE_OF_CONSOLE = 'exec 3< <(exec postern console); head -n 1 <&3; kill $!';
 

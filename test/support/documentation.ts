@@ -9,9 +9,18 @@ export interface CommandBlock {
   readonly lines: readonly string[];
 }
 
+/** A code block that is indented, as under a numbered step. The group is its indentation. */
+const NESTED_BLOCK = /^( +)```.*\n(?:.*\n)*?\1```$/gm;
+
+/** The text of a page, by its path in the repository, with each code block moved to the left margin. */
+export function readPage(page: string): string {
+  const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
+  return text.replace(NESTED_BLOCK, (block, indent: string) => block.replace(new RegExp(`^${indent}`, 'gm'), ''));
+}
+
 /** The shell commands of a page, block by block. */
 export function commandBlocks(page: string): readonly CommandBlock[] {
-  const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
+  const text = readPage(page);
   return [...text.matchAll(/^```sh( cloud)?\n([\s\S]*?)^```$/gm)].map(([, cloud, body = '']) => ({
     isCloud: cloud !== undefined,
     lines: body
@@ -47,7 +56,7 @@ const BLOCKS = /^```(yaml|sh)\n(.*?)^```\n(?:\n```text\n(.*?)\n```)?/gms;
  * - A `text` block right after a `sh` block must be in its output.
  */
 export async function runExamples(page: string, { run, write }: ExampleShell): Promise<number> {
-  const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
+  const text = readPage(page);
   let scripts = 0;
   for (const [, language, body = '', shown] of text.matchAll(BLOCKS)) {
     if (language === 'sh' && !body.startsWith('#!')) {

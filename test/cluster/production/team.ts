@@ -3,6 +3,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
+import { readPage } from '../../support/documentation.ts';
 import { soon } from '../harness/soon.ts';
 import { callApi } from './api.ts';
 import { mustBash } from './shell.ts';
@@ -25,7 +26,7 @@ const OWN_OBJECTS = [
 
 /** The code blocks below a heading of the manual. */
 export async function manual(heading, path = 'docs/start/production.md') {
-  const page = await readFile(path, 'utf8');
+  const page = readPage(path);
   const [section] = page.split(`\n## ${heading}\n`)[1].split('\n## ');
   return [...section.matchAll(/^```.*\n([^`]*)^```/gm)].map(([, body]) => body);
 }
