@@ -222,7 +222,7 @@ describe.skipIf(tools.includes(undefined))('--render', { timeout: 60_000 }, () =
   it('judges the output of overlays and charts in place of their files', async () => {
     const { out } = await check({ ...CHART, ...OVERLAY }, NO_HOST, '--render', '-n', 'shop');
     expect(out).toMatch(/Pod shop\/a .*chart\/templates\/tests.yaml:3\n[^$]*Pod prod\/a .*base\/pod.yaml:1/);
-    expect(out).toContain('2 objects: 2 denied; 3 skipped\n');
+    expect(out).toContain('2 objects: 2 denied\n');
   });
 
   it('renders a chart with the given values and release, and names its template', async () => {

@@ -30,7 +30,7 @@ const PART = { chart: 'part of a Helm chart', kustomization: 'a patch or other i
 const ONLY_AS_PART = 'judged only as a part of the kustomization that includes it; check it alone to judge it as it is';
 
 /**
- * Reads, renders or skips one file. Returns `undefined` if the output of another package covers it. With `deliveries`
+ * Reads, renders or skips one file. Returns `undefined` if the output of a package covers it. With `deliveries`
  * the file is applied by itself, even if a kustomization includes it too.
  */
 export async function readInput(
@@ -48,10 +48,12 @@ export async function readInput(
 
   try {
     // A template, a patch or a values file is not a manifest by itself. If its package is among the checked files, the
-    // result for that package covers it.
+    // result for that package covers it. So the file is no skip if that package is rendered.
     if (owner && !present.includes(owner)) return unrenderedSkip(owner, file, `${PART[owner.kind]}: run`);
-    if (owner) return harmlessSkip(PART[owner.kind], file);
-    if (valuesFiles.has(resolve(file))) return harmlessSkip(PART.chart, file);
+    if (owner)
+      return roots.includes(owner) || included.has(owner.file) ? undefined : harmlessSkip(PART[owner.kind], file);
+    if (valuesFiles.has(resolve(file)))
+      return roots.some(({ kind }) => kind === 'chart') ? undefined : harmlessSkip(PART.chart, file);
 
     // A package is rendered if `--render` has chosen it (`renderPlan`), or if Flux or Argo CD deploys it.
     if (definedPackage && (roots.includes(definedPackage) || (delivery && !definedPackage.isLibrary))) {
