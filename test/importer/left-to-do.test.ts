@@ -79,6 +79,18 @@ it('mutations that run twice come first, and the uninstall last', () => {
   expect(warnings({ now: [QUOTA] })).toEqual(['keep ClusterPolicy quota: the import leaves it out (generate)']);
 });
 
+it.each([[['Service']], [['Service', 'ConfigMap']], [['NetworkPolicy']]])(
+  'an import of %j from files covers its original, although it matches all groups',
+  (kinds) => {
+    const before = [named('team', `${NEEDS_TEAM}, match: {any: [{resources: {kinds: [${kinds}]}}]}`)];
+
+    expect(warnings({ before })[0]).toContain('postern takes over all of it');
+    expect(warnings({ before, edit: replacing('"apiGroups":["*"]', '"apiGroups":["apps"]') })[0]).toContain(
+      '`matchConstraints`',
+    );
+  },
+);
+
 it('a plan warns of a mutation that will run twice, and removes nothing yet', () => {
   expect(warnings({ before: [TEAM, LABEL], isPlanned: true })).toEqual([
     expect.stringMatching(/^after this sync, postern and Kyverno both run the mutation of ClusterPolicy z-label/),

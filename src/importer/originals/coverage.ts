@@ -4,7 +4,7 @@
  */
 
 import { exceptionOfCondition, withoutScopeComment } from '#compiler/compile';
-import { type LabelSelector, type MatchResources, NAMESPACE_NAME } from '#engine/kubernetes';
+import { type LabelSelector, type MatchResources, NAMESPACE_NAME, type NamedRule } from '#engine/kubernetes';
 import type {
   CompiledBinding,
   CompiledException,
@@ -139,14 +139,30 @@ function matchesAll(served: MatchResources = {}, wanted: MatchResources = {}): b
     some.every((item) => all.includes(item));
 
   // Without rules, a binding matches all that its policy does.
-  const [servedRules, wantedRules] = [texts(served.resourceRules), texts(wanted.resourceRules)];
+  const [servedRules, wantedRules] = [served.resourceRules ?? [], wanted.resourceRules ?? []];
   return (
-    (servedRules.length === 0 || (wantedRules.length > 0 && isSubset(wantedRules, servedRules))) &&
+    (servedRules.length === 0 || (wantedRules.length > 0 && coversRules(servedRules, wantedRules))) &&
     (served.matchPolicy !== 'Exact' || wanted.matchPolicy === 'Exact') &&
     isSubset(texts(served.excludeResourceRules), texts(wanted.excludeResourceRules)) &&
     isSubset(requirementTextsOf(served.namespaceSelector), requirementTextsOf(wanted.namespaceSelector)) &&
     isSubset(requirementTextsOf(served.objectSelector), requirementTextsOf(wanted.objectSelector))
   );
+}
+
+/**
+ * Whether `served` has each resource of `wanted`, in its group or in all groups. An import from files gives
+ * `kinds: [Service]` the group `*`, where an import from a cluster knows the groups (kyverno/match.ts).
+ */
+function coversRules(served: readonly NamedRule[], wanted: readonly NamedRule[]): boolean {
+  const servedTexts = new Set(served.flatMap(splitByResource).map(canonicalJson));
+
+  return wanted
+    .flatMap(splitByResource)
+    .every((rule) => [rule, { ...rule, apiGroups: ['*'] }].some((form) => servedTexts.has(canonicalJson(form))));
+}
+
+function splitByResource(rule: NamedRule): readonly NamedRule[] {
+  return (rule.resources ?? []).map((resource) => ({ ...rule, resources: [resource] }));
 }
 
 /**

@@ -3,7 +3,8 @@
  * differ only in the `Enforcement` that they pass: that of the import's files, or that of the store.
  */
 
-import { type CompiledPolicies, isAlwaysBundled } from '#engine/policy';
+import { NAMESPACE_NAME } from '#engine/kubernetes';
+import { type CompiledPolicies, type CompiledPolicy, isAlwaysBundled } from '#engine/policy';
 import { stringAt } from '#engine/values';
 import type { ImportEntry, ImportInventory } from '../entry.ts';
 import { NO_CHOICES, type ParamChoices } from '../errors/param-or-look-up.ts';
@@ -81,9 +82,9 @@ export function whyNotEnforced(
       .sort((first, second) => Number(second.name === native.name) - Number(first.name === native.name));
     if (!wanted || candidates.length === 0) return NOT_ENFORCED;
 
+    const sent = { policy: withoutNamespaces(wanted, excluded), set: compiled };
     const reasons = candidates.map(
-      (copy) =>
-        enforcement.obstacleTo(copy) ?? compare({ policy: copy.policy, set: view }, { policy: wanted, set: compiled }),
+      (copy) => enforcement.obstacleTo(copy) ?? compare({ policy: copy.policy, set: view }, sent),
     );
     const copy = candidates[reasons.indexOf(undefined)];
     if (!copy) return `postern's policy ${reasons[0]}`;
@@ -99,6 +100,22 @@ export function whyNotEnforced(
     return !copy || enforcement.failsOpen(copy);
   };
   return unsentRequests(entry, inventory, { excluded, failsOpen });
+}
+
+/**
+ * Narrows a policy to the namespaces that the webhooks send. A served policy loses nothing if it skips the others too,
+ * as an import of `kinds: [NetworkPolicy]` from files does with kube-system. unsent.ts judges those namespaces.
+ */
+function withoutNamespaces(policy: CompiledPolicy, excluded: readonly string[]): CompiledPolicy {
+  const { matchConstraints = {} } = policy;
+  const { namespaceSelector = {} } = matchConstraints;
+  const exclusion = { key: NAMESPACE_NAME, operator: 'NotIn', values: excluded };
+  const matchExpressions = [...(namespaceSelector.matchExpressions ?? []), exclusion];
+
+  return {
+    ...policy,
+    matchConstraints: { ...matchConstraints, namespaceSelector: { ...namespaceSelector, matchExpressions } },
+  };
 }
 
 /** An object that a policy reads in the cluster. A part that depends on the request is absent. */
