@@ -46,3 +46,9 @@ it('begins after an item of a list', () => {
     '`….?securityContext.?privileged.orValue(…)`',
   );
 });
+
+it('a ReplicationController has a template, like the other workloads', () => {
+  expect(helpFor('object.spec.template.spec.hostNetwork == false', ['replicationcontrollers'])).toContain(
+    'object.spec.template.spec.?hostNetwork',
+  );
+});

@@ -108,6 +108,7 @@ const ALWAYS_SET: Readonly<Record<string, string>> = {
     'spec.preemptionPolicy spec.priority spec.serviceAccount spec.serviceAccountName spec.tolerations spec.volumes spec.containers.volumeMounts spec.initContainers.volumeMounts',
   'v1.PodSpec': 'enableServiceLinks',
   'v1.ReplicaSetSpec': 'template',
+  'v1.ReplicationControllerSpec': 'template',
   'v1.RollingUpdateDaemonSet': 'maxSurge maxUnavailable',
   'v1.RollingUpdateDeployment': 'maxSurge maxUnavailable',
   'v1.ServicePort': 'targetPort',
