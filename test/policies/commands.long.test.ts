@@ -26,6 +26,10 @@ describe('postern catalog', () => {
     expect(JSON.parse(out)).toMatchObject([{ name: 'external-ips', severity: 'high', kubernetes: '1.30' }]);
   });
 
+  it('searches the values of fields, and not their names', async () => {
+    expect(await run('catalog', 'severity')).toMatchObject({ code: 2 });
+  });
+
   it('says when no policy fits', async () => {
     expect(await run('catalog', 'xyzzy')).toMatchObject({ code: 2, err: 'postern: no policy has `xyzzy`\n' });
   });

@@ -3,7 +3,7 @@ export { type ControlCoverage, coverageOf, type PoliciesOfProject, policiesFor }
 export { enforcePolicies } from './enforce.ts';
 export { recordCopy } from './origin.ts';
 export { policiesPage } from './page.ts';
-export { byCategory, readShippedPolicies, shippedPolicy } from './shipped.ts';
+export { byCategory, readShippedPolicies, type ShippedPolicy, shippedPolicy } from './shipped.ts';
 export {
   CHECK_CONTROLS_ANNOTATION,
   CONTROLS_ANNOTATION,

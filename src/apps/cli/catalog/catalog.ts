@@ -1,6 +1,13 @@
 /** `postern catalog`: lists the policies that ship with postern. */
 
-import { byCategory, policiesPage, readShippedPolicies, STANDARDS, standardNamed } from '#authoring/catalog';
+import {
+  byCategory,
+  policiesPage,
+  readShippedPolicies,
+  type ShippedPolicy,
+  STANDARDS,
+  standardNamed,
+} from '#authoring/catalog';
 import { COLUMNS, type ExitCode, paint, wrap } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { CLUSTER_FLAG } from '../cluster-flag.ts';
@@ -38,7 +45,7 @@ export const catalog: Verb = defineVerb({
     if (args.text('cluster') !== undefined) throw new InputError('--cluster needs --standard');
     const words = args.paths.map((word) => word.toLowerCase());
     const policies = (await readShippedPolicies(io)).filter((policy) => {
-      const text = JSON.stringify({ ...policy, controls: undefined }).toLowerCase();
+      const text = searchedText(policy);
       return words.every((word) => text.includes(word));
     });
     if (policies.length === 0) throw new InputError(`no policy has \`${args.paths.join(' ')}\``);
@@ -59,6 +66,11 @@ export const catalog: Verb = defineVerb({
     return 0;
   },
 });
+
+/** Joins the values of a policy's fields, in lower case. `standards` has its `controls` in words. */
+function searchedText({ controls: _, readme, ...fields }: ShippedPolicy): string {
+  return [...Object.values(fields), ...Object.values(readme)].join('\n').toLowerCase();
+}
 
 /** Markdown without links and marks. */
 function plain(markdown: string): string {
