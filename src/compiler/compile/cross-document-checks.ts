@@ -87,7 +87,7 @@ export function findRepeatedObjects(documents: readonly PolicyDocument[]): reado
         code: 'duplicate-object',
         message: `${document.kind} \`${document.name}\` is defined twice`,
         span: document.span(['metadata', 'name']),
-        help: `the other one is in ${placeText(first.span(['metadata', 'name']))}`,
+        help: `the other one is in ${placeText(first.span(['metadata', 'name']))}${overrideAdvice(document, first)}`,
       },
     ];
   });
@@ -96,8 +96,21 @@ export function findRepeatedObjects(documents: readonly PolicyDocument[]): reado
 /** Params may share a name if each has its own selector. Whether two selectors meet depends on the fleet: see `paramConflicts`. */
 function areForOtherClusters(one: PolicyDocument, other: PolicyDocument): boolean {
   const [first, second] = [clusterSelectorOf(one.object), clusterSelectorOf(other.object)];
-  const isParam = !/AdmissionPolicyBinding$|^Exception$/.test(one.kind);
-  return isParam && first !== undefined && second !== undefined && first !== second;
+  return isParam(one) && first !== undefined && second !== undefined && first !== second;
+}
+
+function isParam({ kind }: PolicyDocument): boolean {
+  return !/AdmissionPolicyBinding$|^Exception$/.test(kind);
+}
+
+/** Continues the help for two params of which only one has a selector, as a default and its override. Otherwise empty. */
+function overrideAdvice(document: PolicyDocument, other: PolicyDocument): string {
+  const [selector, second] = [document, other].flatMap(({ object }) => clusterSelectorOf(object) ?? []);
+  if (!isParam(document) || selector === undefined || second !== undefined) return '';
+
+  const [, key, value] = /^\s*([\w./-]+)\s*==?\s*([\w.-]+)\s*$/.exec(selector) ?? [];
+  const example = key === undefined ? '' : `, such as \`${key}!=${value}\``;
+  return `. The one without \`postern/clusters\` is for all clusters, and nothing overrides it: give it a selector for the remaining clusters${example}`;
 }
 
 function placeText({ source, start }: Span): string {

@@ -325,6 +325,18 @@ test('two objects with the same name are an error, also where one names a namesp
   expect(diagnose(POLICY, BINDING, inNamespace).map(({ code }) => code)).toEqual(['duplicate-object']);
 });
 
+test.each([
+  ['env=prod', /for the remaining clusters, such as `env!=prod`$/],
+  ['env in (prod, dev)', /for the remaining clusters$/],
+])('a default param beside one for %s is told to get a selector too', (selector, help) => {
+  const param = (more) => `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: b, ${more}}\n`;
+  const reading = POLICY.replace('spec:', 'spec:\n  paramKind: {apiVersion: v1, kind: ConfigMap}');
+  const binding = `${BINDING}  paramRef: {name: a, namespace: b, parameterNotFoundAction: Deny}\n`;
+  const found = diagnose(reading, binding, param(''), param(`annotations: {postern/clusters: "${selector}"}`));
+
+  expect(found.find(({ code }) => code === 'duplicate-object')?.help).toMatch(help);
+});
+
 test('a fault in a block scalar has its place in the file', () => {
   const text = POLICY.replace(
     'expression: "true"',
