@@ -10,7 +10,9 @@ const SECRET_STARTS: Readonly<Record<string, RegExp>> = {
   'a file in PEM, in base64': /LS0tLS1CRUdJT/,
   'a quoted JWT, or JSON in base64': /(?<=['`])eyJ/,
   'a credentials file': /\{(?=.*"(?:private_key|client_secret|refresh_token)"\s*:)/,
-  'two lines of base64, as of a key without its header': /(?:[A-Za-z0-9+/]{64}(?:\s|\\n)*){2}/,
+  // A long path can have only these characters too. But it has few of the capitals G to Z, which are a third of a key.
+  'two lines of base64, as of a key without its header':
+    /(?=(?:[a-zA-F0-9+/\s\\]{0,63}[G-Z]){16})(?:[A-Za-z0-9+/]{64}(?:\s|\\n)*){2}/,
 };
 
 /** The rest of the message can be part of the secret. */

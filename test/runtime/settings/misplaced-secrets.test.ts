@@ -79,6 +79,11 @@ it.each([
   expect(withoutMisplacedSecret(new Error(`open '${body}'`))).toBe("open '…: give the path of a file, not its content");
 });
 
+it('a long path of only letters, digits and slashes stays', () => {
+  const message = `open 'volumes/${'0123456789abcdef'.repeat(4)}/Data/builds/company/platform/admission/policies/workloads/replicas.yaml'`;
+  expect(withoutMisplacedSecret(new Error(message))).toBe(message);
+});
+
 it('a warning about AWS_CA_BUNDLE does not quote a key', () => {
   vi.stubEnv('AWS_CA_BUNDLE', PEM);
   const printed = vi.spyOn(console, 'error').mockImplementation(() => undefined);
