@@ -195,6 +195,7 @@ describe('groups', () => {
       'exception e: there is no cluster `prd`',
       expect.stringContaining('prod: its labels select no param `p`'),
       expect.stringMatching(/^in prod, binding \S+ would refuse every request/),
+      expect.stringContaining('Exception e turns off maps for all objects'),
     ]);
   });
 

@@ -70,7 +70,14 @@ function planText(result: SyncResult, format: string, isDryRun: boolean, io: Io)
     [...moves.flatMap((move) => move.changesByPolicy), ...rows.flatMap((row) => row.lines), ...warnings],
     'postern sync --dry-run -o json',
   );
-  return `${[...lines, ...hint, isDryRun ? `${sum}; dry run: nothing was changed` : sum].join('\n')}\n`;
+  const lastLine = [
+    sum,
+    ...(withheld === undefined
+      ? []
+      : [isDryRun ? 'the policies would not be published' : 'the policies were not published']),
+    ...(isDryRun ? ['dry run: nothing was changed'] : []),
+  ].join('; ');
+  return `${[...lines, ...hint, lastLine].join('\n')}\n`;
 }
 
 /** What a reviewer of a plan must not miss. */

@@ -1,14 +1,25 @@
 /** Finds the policies that are known to refuse compliant requests too. */
-import { type Cause, findCertainFailures } from '#compiler/compile/warnings/certain-failures.ts';
+import {
+  type Cause,
+  findCertainFailure,
+  findCertainFailures,
+  policyText,
+} from '#compiler/compile/warnings/certain-failures.ts';
 import { InputError } from '#engine/diagnostics';
 import type { Labels } from '#engine/kubernetes';
-import { type CompiledPolicies, viewOf } from '#engine/policy';
+import { allPolicies, type CompiledPolicies, viewOf } from '#engine/policy';
+import { canonicalJson } from '#runtime/bundle';
 import type { Objection } from './guards.ts';
+import { isBuiltIn, listMatchedRequests } from './matched-requests.ts';
 
 export interface FailingPolicy {
   readonly policy: string;
   /** The cause, and the fix if one is known. */
   readonly reason: string;
+  /** Its cause and its rules as a text, which a rename leaves as it is. */
+  readonly fault: string;
+  /** False if it is only for custom resources, which a cluster can lack. */
+  readonly hasBuiltInResource: boolean;
 }
 
 /**
@@ -19,18 +30,39 @@ export function findFailures(compiled: CompiledPolicies, labelSets: readonly Lab
   // Most bundles have no such policy, and then need no views.
   if (findCertainFailures(compiled).size === 0) return [];
 
-  const failures = findCertainFailures(keepBindingsFor(labelSets.length > 0 ? labelSets : [{}], compiled));
-  return [...failures].map(([policy, cause]) => ({ policy, reason: reasonOf(cause) }));
+  const selected = keepBindingsFor(labelSets.length > 0 ? labelSets : [{}], compiled);
+  return allPolicies(selected).flatMap((policy) => {
+    const cause = findCertainFailure(policy, selected);
+    const requests = cause ? listMatchedRequests(policy, policy.bindings) : [];
+    if (!cause || requests.length === 0) return [];
+
+    return {
+      policy: policyText(policy),
+      reason: reasonOf(cause),
+      fault: canonicalJson([cause.message, policy.matchConstraints?.resourceRules ?? []]),
+      hasBuiltInResource: requests.some(isBuiltIn),
+    };
+  });
 }
 
-/** Objects to those of `failures` that are not `known`. */
-export function failureObjection(
+/** Returns those of `failures` that are not `known`, by the same name or by one that is gone. */
+export function newFailures(
   failures: readonly FailingPolicy[],
   known: readonly FailingPolicy[],
-): Objection | undefined {
-  const lines = failures
-    .filter(({ policy }) => !known.some((other) => other.policy === policy))
-    .map(({ policy, reason }) => `${policy} would refuse every request that it applies to, because ${reason}`);
+): readonly FailingPolicy[] {
+  const gone = known.filter(({ policy }) => !failures.some((failure) => failure.policy === policy));
+
+  return failures.filter(
+    ({ policy, fault }) =>
+      !known.some((other) => other.policy === policy) && !gone.some((other) => other.fault === fault),
+  );
+}
+
+/** Objects to `failures`, unless there is none. */
+export function failureObjection(failures: readonly FailingPolicy[]): Objection | undefined {
+  const lines = failures.map(
+    ({ policy, reason }) => `${policy} would refuse every request that it applies to, because ${reason}`,
+  );
   return lines.length === 0 ? undefined : { warning: lines.join('\n'), error: failureError(lines) };
 }
 

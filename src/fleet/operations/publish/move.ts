@@ -42,7 +42,6 @@ import { holdClusters, type OlderReader, readersToHold } from './older-readers.t
 import { guardPolicies, guardSecrets } from './policy-guards.ts';
 import { commitOfBundle } from './restored-commit.ts';
 import { rollbackFields } from './rolled-back.ts';
-import { withoutUndoneRollbacks } from './undone-rollbacks.ts';
 
 export interface MovePlan extends MoveTarget, Effects {
   readonly intent: Intent;
@@ -152,10 +151,6 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   const neededFormat = Math.max(changesLabels ? FIRST_FORMAT.labels : 1, bundleFormatOf(compiled));
   const asksFunction = guardStops('readableFormat', way);
   const format = await formatFor(fleet, target.found, stored, neededFormat, asksFunction);
-  const remembered = await rollbackFields(store, intent, target);
-  const rollbacks =
-    remembered.rollbacks &&
-    (await withoutUndoneRollbacks(fleet, intent.channel, remembered.rollbacks, content, members));
   const next: Channel = {
     revision: await nextRevision(store, intent.channel, current),
     createdAt: iso(fleet.now()),
@@ -165,8 +160,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
     ...(await revisionOrigin(fleet, intent, target, comparedSide.digest)),
     // A rollback copies `relabels` from the revision that it restores, because a further rollback goes on from there.
     ...((target.restored ? target.restored.relabels : relabels) && { relabels: true }),
-    ...remembered,
-    ...(rollbacks && { rollbacks }),
+    ...(await rollbackFields(store, intent, target)),
   };
 
   // Add its pins, and choose the oldest format that holds it.

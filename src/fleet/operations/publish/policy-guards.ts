@@ -17,13 +17,14 @@ import type { Fleet } from '../fleet.ts';
 import { type BundleChange, refuseLoss } from '../rollout/changes.ts';
 import { lostDenials, refuseLostDenials } from '../rollout/gains.ts';
 import { wantedView } from '../rollout/views.ts';
-import { failureObjection, findFailures } from './failing-policies.ts';
+import { failureObjection, findFailures, newFailures } from './failing-policies.ts';
 import { guardStops, type Objection, runGuard, type Way } from './guards.ts';
 import { bindingNamesFor, findIdleBindings, listBindings } from './idle-bindings.ts';
 import { type Intent, type MoveTarget, wayOf } from './intent.ts';
 import type { ChannelMember } from './members.ts';
 import { requireCelFunctions } from './newer-functions.ts';
 import { rolledBackIn, UndoesRollback } from './rolled-back.ts';
+import { wideExceptionWarnings } from './wide-exceptions.ts';
 
 /** A move as the guards see it. */
 export interface GuardedMove extends MoveTarget {
@@ -58,10 +59,11 @@ export async function guardPolicies(fleet: Fleet, given: GuardedMove): Promise<r
 
   // This comes first, because a sync goes on after it. It then gives the clusters the webhooks for the rollback.
   if (isEnforced && !republishes)
-    warnings.push(...(await runGuard('undoneRollback', way, () => checkRollbacks(fleet, move))));
+    warnings.push(...(await runGuard('undoneRollback', way, () => checkRollbacks(fleet, move, way))));
   if (bringsBundle && isEnforced && !allowFailing) warnings.push(...(await guardFailures(fleet, move, way)));
   if (bringsBundle && isEnforced)
     warnings.push(...(await runGuard('replacedFile', way, () => checkReplacedFile(fleet, move))));
+  if (bringsBundle) warnings.push(...wideExceptionWarnings(differences, compiled, fleet.now()));
 
   if (guardStops('readableFormat', way)) await requireCelFunctions(fleet, compiled, before);
   if (guardStops('removal', way) && bringsBundle && !allowRemoval) refuseLoss(differences, compiled, allowDeletion);
@@ -99,7 +101,7 @@ export async function guardNewView(
 
   const checkFailures = (): Objection | undefined => {
     const known = before ? findFailures(before.compiled, [before.labels ?? {}]) : [];
-    return failureObjection(findFailures(after.compiled, [after.labels ?? {}]), known);
+    return failureObjection(newFailures(findFailures(after.compiled, [after.labels ?? {}]), known));
   };
 
   return [
@@ -168,6 +170,7 @@ async function guardFailures(fleet: Fleet, move: GuardedMove, way: Way): Promise
   const labelSets = isSync ? labelsOfFleet(fleet, move) : (content.labels ?? []).map(({ labels }) => labels);
   const failures = findFailures(compiled, labelSets);
   if (failures.length === 0) return [];
+
   const active = (isSync ? await readChannel(store, project.channel) : found)?.channel;
 
   const failuresIn = async (side: { readonly digest: string } | undefined) => {
@@ -179,24 +182,30 @@ async function guardFailures(fleet: Fleet, move: GuardedMove, way: Way): Promise
   const inChannel = await failuresIn(active);
   const inCanary = await failuresIn(active?.candidate?.shadow ? undefined : active?.candidate);
 
-  const fromCanary = failures.filter(({ policy }) => inCanary.some((known) => known.policy === policy));
-  // A sync knows which clusters the canary has left out: see sync/new-refusals.ts.
+  const added = newFailures(failures, [...inChannel, ...inCanary]);
+  const fromCanary = newFailures(failures, inChannel).filter((failure) => !added.includes(failure));
+
+  // A sync knows which clusters serve a custom resource, and which the canary has left out: see sync/new-refusals.ts.
+  const certain = isSync ? added.filter(({ hasBuiltInResource }) => hasBuiltInResource) : added;
   const reachesAll = next === content && !isSync;
   return [
-    ...(await runGuard('failingPolicy', way, () => failureObjection(failures, [...inChannel, ...inCanary]))),
-    ...(reachesAll ? await runGuard('failingCanary', way, () => failureObjection(fromCanary, inChannel)) : []),
+    ...(await runGuard('failingPolicy', way, () => failureObjection(certain))),
+    ...(reachesAll ? await runGuard('failingCanary', way, () => failureObjection(fromCanary)) : []),
   ];
 }
 
 async function checkRollbacks(
   fleet: Fleet,
   { intent: { channel }, found, members, next }: GuardedMove,
+  way: Way,
 ): Promise<Objection | undefined> {
   if (!found) return undefined;
 
   // A canary's labels count only for its own clusters.
   const reached = members.filter(({ name }) => next.clusters?.includes(name) ?? true);
-  const objects = await rolledBackIn(fleet, channel, found.channel, next, reached);
+  // Only a sync clears the list of rollbacks, so in a channel that gets none, a warning would otherwise never end.
+  const isFirstOnly = !guardStops('undoneRollback', way);
+  const objects = await rolledBackIn(fleet, channel, found.channel, next, reached, isFirstOnly);
   if (objects.length === 0) return undefined;
 
   const problem = `${channel} has rolled back ${someOf(objects, 'objects')}`;

@@ -22,7 +22,8 @@ const MOST_KEPT = 16;
 /**
  * Names the objects and labels with which `next` would undo a rollback of the channel. For example, if a rollback took
  * back a change of the policy `a`, and `next` still has that change, the result has `ValidatingAdmissionPolicy a`. A
- * corrected `a` does not count.
+ * corrected `a` does not count. With `isFirstOnly`, neither does a change that the channel has had again since that
+ * rollback.
  */
 export async function rolledBackIn(
   { store, archive }: Fleet,
@@ -30,6 +31,7 @@ export async function rolledBackIn(
   channel: Channel,
   next: Side,
   members: readonly ChannelMember[],
+  isFirstOnly: boolean,
 ): Promise<readonly string[]> {
   const rollbacks = await rollbacksOf(store, name, channel);
   if (rollbacks.length === 0) return [];
@@ -52,6 +54,15 @@ export async function rolledBackIn(
     (key) => present?.get(key) !== wanted?.get(key),
   );
 
+  const withoutRepeated = async (keys: readonly string[], rollback: number): Promise<readonly string[]> => {
+    let remaining = keys;
+    for (let revision = rollback + 1; revision < channel.revision && remaining.length > 0; revision++) {
+      const content = await contentOf(await revisionIfKept(store, name, revision));
+      if (content) remaining = remaining.filter((key) => content.get(key) !== wanted?.get(key));
+    }
+    return remaining;
+  };
+
   // Keep the changes that bring back what a rollback took away.
   const found = new Set<string>();
   for (const revision of rollbacks) {
@@ -67,7 +78,8 @@ export async function rolledBackIn(
         const text = wanted?.get(key);
         return text === withdrawn.get(key) && text !== restored?.get(key);
       };
-      for (const key of changed.filter(bringsBack)) found.add(key);
+      const keys = changed.filter(bringsBack);
+      for (const key of isFirstOnly ? await withoutRepeated(keys, revision) : keys) found.add(key);
     }
   }
   return [...found].sort();

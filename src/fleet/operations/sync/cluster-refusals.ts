@@ -1,7 +1,7 @@
 /** Finds the requests that a change makes one cluster refuse although they comply. */
 import { type ClusterReader, hasCode } from '#cluster-client';
 import { policyText } from '#compiler/compile/warnings/certain-failures.ts';
-import { findRefusedResources } from '#compiler/compile/warnings/refused-resources.ts';
+import { findRefusedResources, type RefusedResource } from '#compiler/compile/warnings/refused-resources.ts';
 import { InputError } from '#engine/diagnostics';
 import { allPolicies, type CompiledPolicies, type CompiledPolicy } from '#engine/policy';
 import { groupBy } from '#engine/values';
@@ -9,6 +9,7 @@ import { canonicalJson } from '#runtime/bundle';
 import { isSecret, type ParamScope, paramScopeOf } from '#runtime/facts';
 import { paramQuery } from '#snapshots';
 import { reasonOf } from '../publish/failing-policies.ts';
+import { listMatchedRequests } from '../publish/matched-requests.ts';
 import { optInOf, type Reach, selectsMore, selectsNothing, servesRequests } from './reach.ts';
 
 /** What decides whether a cluster refuses a request. */
@@ -37,14 +38,8 @@ export async function findNewErrors(
   const refusals: Refusal[] = [];
 
   for (const policy of allPolicies(after.view)) {
-    for (const [reason, group] of groupBy(newlyRefusedBy(policy, before, after), reasonOf)) {
+    for (const [reason, group] of groupBy(await newlyRefusedBy(policy, before, after, cluster), reasonOf)) {
       const resources = [...new Set(group.map(({ resource }) => resource))];
-      const rules = (policy.matchConstraints?.resourceRules ?? []).map((rule) => ({
-        ...rule,
-        resources: resources.filter((resource) => rule.resources?.includes(resource)),
-      }));
-      if (cluster && !(await servesRequests(cluster, rules))) continue;
-
       const text = `${policyText(policy)} would refuse every request for ${resources.join(', ')} that it applies to, because ${reason}`;
       refusals.push({ text, isCertain: true });
     }
@@ -52,24 +47,48 @@ export async function findNewErrors(
   return refusals;
 }
 
-function newlyRefusedBy(
+/** Leaves out what the policy has refused before. A policy that is gone and had the same error is its former name. */
+async function newlyRefusedBy(
   policy: CompiledPolicy,
   before: readonly Enforcement[],
   after: Enforcement,
-): ReturnType<typeof findRefusedResources> {
-  const refused = refusedBy(policy, after);
+  cluster: ClusterReader | undefined,
+): Promise<readonly RefusedResource[]> {
+  let refused = refusedBy(policy, after);
   if (refused.length === 0) return [];
 
-  const known = before.flatMap((state) =>
-    allPolicies(state.view)
-      .filter((other) => policyText(other) === policyText(policy))
-      .flatMap((other) => refusedBy(other, state).map(({ resource }) => resource)),
-  );
-  return refused.filter(({ resource }) => !known.includes(resource));
+  const names = new Set(allPolicies(after.view).map(policyText));
+  for (const state of before) {
+    for (const former of allPolicies(state.view)) {
+      const hasSameName = policyText(former) === policyText(policy);
+      if (!hasSameName && names.has(policyText(former))) continue;
+
+      const isSame = (known: RefusedResource, { resource, message }: RefusedResource): boolean =>
+        known.resource === resource && (hasSameName || known.message === message);
+      const known = await keepServed(refusedBy(former, state), former, cluster);
+      refused = refused.filter((refusal) => !known.some((other) => isSame(other, refusal)));
+    }
+  }
+  return keepServed(refused, policy, cluster);
 }
 
-function refusedBy(policy: CompiledPolicy, { view, failClosed }: Enforcement): ReturnType<typeof findRefusedResources> {
+function refusedBy(policy: CompiledPolicy, { view, failClosed }: Enforcement): readonly RefusedResource[] {
   return findRefusedResources(policy, view).filter(({ isUndecided }) => failClosed || !isUndecided);
+}
+
+/** Keeps the resources for which the cluster can send a request to `policy`. */
+async function keepServed(
+  refused: readonly RefusedResource[],
+  policy: CompiledPolicy,
+  cluster: ClusterReader | undefined,
+): Promise<readonly RefusedResource[]> {
+  const served: RefusedResource[] = [];
+
+  for (const refusal of refused) {
+    const requests = listMatchedRequests(policy, policy.bindings).filter(({ entry }) => entry === refusal.resource);
+    if (await servesRequests(cluster, requests)) served.push(refusal);
+  }
+  return served;
 }
 
 /** A param that the cluster must have, or else a binding refuses every request. */
@@ -94,16 +113,22 @@ export async function findLostParams(
   excluded: readonly string[],
 ): Promise<readonly Refusal[]> {
   const requiredBefore = before.flatMap(({ view }) => listRequiredParams(view));
+  const requiredAfter = listRequiredParams(after.view);
+  const gone = requiredBefore.filter((old) => !requiredAfter.some((required) => hasSameNames(old, required)));
   const refusals: Refusal[] = [];
 
-  for (const { policy, binding, param, reach, optIn } of listRequiredParams(after.view)) {
-    const former = requiredBefore.filter((other) => other.policy === policy && other.binding === binding);
+  for (const required of requiredAfter) {
+    const { policy, binding, param, reach, optIn } = required;
+    const former = [
+      ...requiredBefore.filter((old) => hasSameNames(old, required)),
+      ...gone.filter((old) => isRenamed(old, required)),
+    ];
     const withSameParam = former.filter((other) => canonicalJson(other.param) === canonicalJson(param));
     if (withSameParam.some((other) => canonicalJson(other.reach) === canonicalJson(reach))) continue;
 
     const presence = await lookFor(param, cluster);
     if (presence === 'present' || (presence === 'unknown' && withSameParam.length > 0)) continue;
-    if (cluster && !(await servesRequests(cluster, reach.rules))) continue;
+    if (!(await servesRequests(cluster, reach.requests))) continue;
 
     // The param of a new opt-in can come with the first object that has the label.
     const isNewOptIn = optIn !== undefined && !before.some(({ view }) => hasBinding(view, policy, binding, optIn));
@@ -122,6 +147,15 @@ export async function findLostParams(
   return refusals;
 }
 
+function hasSameNames(old: RequiredParam, required: RequiredParam): boolean {
+  return old.policy === required.policy && old.binding === required.binding;
+}
+
+/** Whether a binding that is gone applied to the same objects, whatever it, its policy and its param were called. */
+function isRenamed(old: RequiredParam, required: RequiredParam): boolean {
+  return old.optIn === required.optIn && canonicalJson(old.reach) === canonicalJson(required.reach);
+}
+
 /** Whether a view has this binding of a policy, or its opt-in under another name. */
 function hasBinding(view: CompiledPolicies, policy: string, binding: string, optIn: string): boolean {
   return allPolicies(view).some((other) =>
@@ -135,7 +169,8 @@ function hasBinding(view: CompiledPolicies, policy: string, binding: string, opt
 /** Whether a binding without its param selects a namespace of the cluster in which no `former` state has refused. */
 async function harmsMore(cluster: ClusterReader, former: readonly RequiredParam[], reach: Reach): Promise<boolean> {
   for (const other of former) {
-    const hasRefused = (await lookFor(other.param, cluster)) === 'absent';
+    const hasRefused =
+      (await lookFor(other.param, cluster)) === 'absent' && (await servesRequests(cluster, other.reach.requests));
     if (hasRefused && !(await selectsMore(cluster, other.reach, reach))) return false;
   }
   return true;
@@ -149,13 +184,14 @@ function listRequiredParams(view: CompiledPolicies): readonly RequiredParam[] {
   return allPolicies(view)
     .filter(({ failurePolicy }) => failurePolicy !== 'Ignore')
     .flatMap((policy) =>
-      policy.bindings.flatMap(({ name, paramRef, matchResources }) => {
+      policy.bindings.flatMap((binding) => {
+        const { name, paramRef, matchResources } = binding;
         const param = paramRef?.parameterNotFoundAction === 'Deny' && paramScopeOf(view, policy.paramKind, paramRef);
         if (!param || (param.namespaced && param.namespace === undefined)) return [];
 
-        const rules = policy.matchConstraints?.resourceRules ?? [];
+        const requests = listMatchedRequests(policy, [binding]);
         const matches = [policy.matchConstraints, matchResources];
-        const reach = { rules, selectors: matches.flatMap((match) => match?.namespaceSelector ?? []) };
+        const reach = { requests, selectors: matches.flatMap((match) => match?.namespaceSelector ?? []) };
         return [{ policy: policyText(policy), binding: name, param, reach, optIn: optInOf(matches) }];
       }),
     );

@@ -1,39 +1,51 @@
 /** Asks a cluster which of its requests a binding would get. A binding that gets none cannot refuse any. */
-import type { ClusterReader } from '#cluster-client';
+import { type ClusterReader, hasCode } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import {
-  hasGoTypes,
-  type LabelSelector,
-  labelsOf,
-  type MatchResources,
-  type NamedRule,
-  parseSelector,
-  selectorMatches,
-  splitResource,
-} from '#engine/kubernetes';
+import { type LabelSelector, labelsOf, type MatchResources, parseSelector, selectorMatches } from '#engine/kubernetes';
 import { stringAt } from '#engine/values';
 import { isExcluded } from '#engine/webhook';
 import { canonicalJson } from '#runtime/bundle';
 import { isServed } from '#snapshots';
+import { isBuiltIn, type RequestPattern } from '../publish/matched-requests.ts';
 
-/** The rules of a policy, and the namespace selectors of it and of one binding. */
+/** The requests that a policy and one binding match, and the namespace selectors of both. */
 export interface Reach {
-  readonly rules: readonly NamedRule[];
+  readonly requests: readonly RequestPattern[];
   readonly selectors: readonly LabelSelector[];
 }
 
-/** False if the rules name only custom resources that the cluster lacks, as for an operator that it does not run. */
-export async function servesRequests(cluster: ClusterReader, rules: readonly NamedRule[]): Promise<boolean> {
-  const named = rules.flatMap(({ apiGroups = [], resources = [] }) =>
-    apiGroups.flatMap((group) => resources.map((entry) => ({ group, resource: splitResource(entry).resource }))),
-  );
+/**
+ * Whether a cluster serves the resource of one of `requests`. It does not for an operator that it does not run. A
+ * `cluster` that is absent, or does not answer, counts as serving each resource.
+ */
+export async function servesRequests(
+  cluster: ClusterReader | undefined,
+  requests: readonly RequestPattern[],
+): Promise<boolean> {
+  const byResource = new Map(requests.map((request) => [`${request.group}/${request.resource}`, request]));
 
-  for (const { group, resource } of named) {
-    if (group === '*' || resource === '*' || hasGoTypes(group)) return true;
-    // `isServed` asks for any version.
-    if (await isServed(cluster, { apiVersion: `${group}/v1`, resource })) return true;
-  }
+  for (const request of byResource.values()) if (!cluster || (await servesResource(cluster, request))) return true;
   return false;
+}
+
+async function servesResource(cluster: ClusterReader, request: RequestPattern): Promise<boolean> {
+  const { group, resource } = request;
+  if (resource === '*') return isBuiltIn(request) || servesGroup(cluster, group);
+  // `isServed` asks for any version.
+  if (group !== '*') return isServed(cluster, { apiVersion: `${group}/v1`, resource });
+  if (isBuiltIn(request)) return true;
+
+  // Without a group, the client finds the resource in any. The name keeps the answer short.
+  return cluster.list({ resource, name: 'postern-probe' }).then(
+    () => true,
+    (error: unknown) => !hasCode(error, 'not-served'),
+  );
+}
+
+/** k8s: each served group has an APIService, also that of a custom resource. So an empty list is no answer. */
+async function servesGroup(cluster: ClusterReader, group: string): Promise<boolean> {
+  const services = await cluster.list({ resource: 'apiservices.apiregistration.k8s.io' }).catch(() => []);
+  return services.length === 0 || services.some((service) => stringAt(service, 'spec', 'group') === group);
 }
 
 /**

@@ -1,4 +1,4 @@
-/** A channel forgets a rollback once a revision has brought back all that it took away. */
+/** After a publication has brought a rolled-back change back, only a sync still objects to that change. */
 import { beforeEach, expect, it } from 'vitest';
 import { policy } from '../../../support/fixtures/manifests.ts';
 import { createWorld } from '../world.ts';
@@ -21,8 +21,35 @@ it('a change that was published again is no longer called rolled back', async ()
   expect((await world.publish([SECOND, OTHER])).warnings).toEqual([]);
 });
 
-it('a rollback of the rollback leaves only its own entry', async () => {
-  expect((await world.move({ kind: 'rollback', to: 2 })).channel.rollbacks).toEqual([4]);
+it('a promotion warns only the first time too, and again after a second rollback', async () => {
+  const promote = async (manifests) => {
+    await world.publish(manifests, { channel: 'lab' });
+    return (await world.move({ kind: 'promote', from: 'lab', channel: 'stable' })).warnings.length;
+  };
+  expect([await promote([SECOND]), await promote([THIRD]), await promote([SECOND])]).toEqual([1, 0, 0]);
+
+  await world.move({ kind: 'rollback' });
+  expect(await promote([SECOND])).toBe(1);
+});
+
+it('each part of a change gets its own first warning', async () => {
+  await world.publish([SECOND]);
+  await world.publish([THIRD]);
+
+  expect((await world.publish([SECOND, OTHER])).warnings).toEqual([
+    expect.stringMatching(
+      /has rolled back ValidatingAdmissionPolicy other, ValidatingAdmissionPolicyBinding other, and/,
+    ),
+  ]);
+});
+
+it('a sync holds a change back that was published and reverted by hand, until a sync has published without it', async () => {
+  await world.publish([SECOND, OTHER]);
+  await world.publish([FIRST], { allowRemoval: true });
+  expect((await world.sync([SECOND, OTHER])).withheld).toContain('has rolled back');
+
+  await world.sync([THIRD]);
+  expect((await world.sync([SECOND, OTHER])).withheld).toBeUndefined();
 });
 
 it.each([

@@ -318,3 +318,93 @@ it('the sync after the rollback of a failing policy holds it back, and goes on',
   expect(withheld).toContain('has rolled back');
   expect(clusters).toMatchObject([{ enforcing: 3 }]);
 });
+
+const rule = (group, resources, operations = ['CREATE']) => ({
+  apiGroups: [group],
+  apiVersions: ['*'],
+  operations,
+  resources,
+});
+const matching = (...resourceRules) => ({ matchConstraints: { resourceRules } });
+const renamed = ([limit, binding], policyName, name) => [
+  { ...limit, metadata: { name: policyName } },
+  { ...binding, metadata: { name }, spec: { ...binding.spec, policyName } },
+];
+
+it.each([
+  ['a binding without its param', needing(LIMITS), 'limit'],
+  ['an opt-in without its param', needing(LIMITS, OPT_IN), 'limit'],
+  ['a policy without its param', needing(LIMITS), 'other'],
+  ['a policy with an error', failingIn(undefined), 'other'],
+  [
+    'a policy with an error for one resource',
+    policy('p', 'object.spec.priority > 1', { resources: ['pods', 'secrets'] }),
+    'other',
+  ],
+])('a rename of %s does not stop a sync', async (_, manifests, policyName) => {
+  const world = await worldWith([MAPS, manifests], {}, { allowFailing: true });
+
+  const result = await world.sync([MAPS, renamed(manifests, policyName, 'other')], { allowRemoval: true });
+
+  expect([result.moves[0].isUnchanged, refusalsOf(result)]).toEqual([false, []]);
+});
+
+it.each([
+  ['an opt-in', needing(LIMITS, OPT_IN), needing(LIMITS)],
+  [
+    'a policy for another resource',
+    policy('p', 'object.dta.owner != ""', { resources: ['secrets'] }),
+    failingIn(undefined),
+  ],
+])('what takes the place of %s that was failing is new', async (_, before, after) => {
+  const world = await worldWith([MAPS, before], {}, { allowFailing: true });
+
+  await expect(world.sync([MAPS, renamed(after, 'other', 'other')], { allowRemoval: true })).rejects.toThrow(REFUSES);
+});
+
+it.each([
+  ['also names its subresources', ['pods', 'pods/exec']],
+  ['names nothing else', ['pods']],
+])('CONNECT for `pods` is no request, if the rule %s', async (_, resources) => {
+  const world = await worldWith([MAPS]);
+  const shell = policy('shell', "object.container != 'vault'", { spec: matching(rule('', resources, ['CONNECT'])) });
+
+  expect(refusalsOf(await world.sync([MAPS, shell], { isDryRun: true }))).toEqual([]);
+});
+
+const narrowedTo = (...resourceRules) => ({
+  spec: matching(rule('*', ['*'])),
+  binding: { matchResources: { resourceRules } },
+});
+const UNKNOWN_KIND = withParam(LIMITS, 'Allowance');
+
+it.each([
+  ['a binding for its resource', needing(LIMITS, narrowedTo(rule('example.com', ['pools'])))],
+  ['a binding for its resource in any group', needing(LIMITS, narrowedTo(rule('*', ['pools'])))],
+  ['a binding for its whole group', needing(LIMITS, narrowedTo(rule('example.com', ['*'])))],
+  [
+    'a policy with an error',
+    policy('p', NOT_BAD, {
+      ...UNKNOWN_KIND,
+      spec: { ...UNKNOWN_KIND.spec, ...matching(rule('example.com', ['pools'])) },
+    }),
+  ],
+])('%s stops a sync only if the cluster has the operator, or does not say', async (_, manifests) => {
+  const world = await worldWith([MAPS]);
+  const { client } = world.cluster('prod');
+  const { list } = client;
+  const syncIf = (code, group) => {
+    client.list = async (query) => {
+      const isAsked = /^(pools|apiservices)/.test(query.resource);
+      if (isAsked && code === 'forbidden') throw new ClusterError(code, 'forbidden');
+      if (query.resource.startsWith('apiservices')) return [{ spec: { group } }];
+      if (isAsked && code) throw new ClusterError(code, 'no pools');
+      return list(query);
+    };
+    return world.sync([MAPS, manifests], { isDryRun: true });
+  };
+
+  expect(refusalsOf(await syncIf('not-served', 'apps'))).toEqual([]);
+  await expect(syncIf(undefined, 'example.com')).rejects.toThrow(REFUSES);
+  await expect(syncIf('forbidden', 'apps')).rejects.toThrow(REFUSES);
+});
