@@ -4,6 +4,8 @@
  * - A cluster that postern.yaml lacks gets its webhooks from `connect`, and its user may have written them by hand. A
  *   project with only such clusters cannot sync, and uses `publish`.
  * - A cluster that gets its manifests through Git may need `sync --out`, and a commit.
+ * - With `branch`, only the workflow has the exported files. A sync without them delivers nothing, and if the store has
+ *   lost a cluster, it ends that cluster's token.
  * - A plain `postern sync` would replace a canary, a shadow, or a bundle that was published as a file.
  *
  * test/fleet/printed-steps/ follows these commands in each set-up.
@@ -21,6 +23,14 @@ type ClusterEntries = Iterable<readonly [name: string, cluster: Cluster]>;
 
 /** With `branch` in postern.yaml, only the CI workflow has the signing key and may write that branch. */
 const WORKFLOW_FIX = 'start the workflow with the action `sync`';
+
+/** What takes the place of a sync with these flags in such a project. deploy/ci/actions.sh has the actions. */
+const WORKFLOW_SYNCS: ReadonlyMap<string, string> = new Map([
+  ['', "the workflow's action `sync`"],
+  ['--no-publish', "the workflow's action `sync` with the input `no-publish`"],
+  ['--republish', "the workflow's action `sync` with the input `republish`"],
+  ['--shadow --impact', "the workflow's action `shadow`"],
+]);
 
 /** What to tell the user when a cluster does not answer. */
 export const NO_ACCESS_FIX =
@@ -159,11 +169,12 @@ export function deliveryFor(project: Project, clusters: ClusterEntries): SyncDel
 
 /**
  * Formats the `postern sync` command for a delivery, in backticks. It has `--out` only for a folder that postern.yaml
- * does not name.
+ * does not name. In a project with `branch`, it names the workflow's action instead, if there is one for the `flags`.
  */
 export function syncCommand(project: Project, delivery: SyncDelivery, ...flags: readonly string[]): string {
   const folder = delivery.kind === 'export' && delivery.folder !== project.out ? ['--out', delivery.folder] : [];
-  return `\`${shellCommand(['postern', 'sync', ...folder, ...flags])}\``;
+  const inWorkflow = project.branch === undefined ? undefined : WORKFLOW_SYNCS.get(flags.join(' '));
+  return inWorkflow ?? `\`${shellCommand(['postern', 'sync', ...folder, ...flags])}\``;
 }
 
 /**
@@ -209,7 +220,7 @@ export async function syncFix(
 
   if (project.branch !== undefined && !keepsChannel) return WORKFLOW_FIX;
   const command = syncCommand(project, delivery, ...(keepsChannel ? ['--no-publish'] : []));
-  return `run ${command}${AFTER_SYNC[delivery.kind]}`;
+  return `run ${command}${project.branch === undefined ? AFTER_SYNC[delivery.kind] : ''}`;
 }
 
 /**

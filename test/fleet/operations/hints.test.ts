@@ -2,7 +2,14 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { connectCluster, fleetStatus, verifyStore } from '#fleet/operations';
 import { requireSigner } from '#fleet/operations/fleet.ts';
-import { deliverFix, firstClusterFix, previewFix, publishFix } from '#fleet/operations/hints.ts';
+import {
+  deliverFix,
+  firstClusterFix,
+  previewFix,
+  publishCommand,
+  publishFix,
+  syncFix,
+} from '#fleet/operations/hints.ts';
 import { bundleKey } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { NOT_BAD, policy } from '../../support/fixtures/manifests.ts';
@@ -50,6 +57,17 @@ it.each([
   expect(previewFix(project, 'that')).toContain(preview);
   expect(deliverFix(project)).toBe(deliver);
   expect(await firstClusterFix({ project: { channel: 'stable', ...project }, store: memoryStore() })).toBe(first);
+});
+
+it('a project with `branch` is sent to its workflow, which has the exported files', async () => {
+  const project = { ...DECLARED, channel: 'stable', out: 'clusters', branch: 'manifests' };
+  const fleet = { project, store: memoryStore() };
+
+  expect(await firstClusterFix(fleet)).toBe("the workflow's action `sync` adds those of postern.yaml");
+  expect(await syncFix(fleet, [], { isRolledBack: true })).toBe(
+    "run the workflow's action `sync` with the input `no-publish`",
+  );
+  expect(publishCommand(project, '--dry-run')).toBe('`postern sync --dry-run`');
 });
 
 describe('while the channel has a bundle that was published as a file', () => {
