@@ -40,6 +40,6 @@ export {
 } from './project.ts';
 export { IMAGE_FILE, NO_IMAGE, releasedImage } from './released-image.ts';
 export { identifyKey, isKeyAddress, openKeyService, remoteKeyOf } from './remote-signer.ts';
-export { isFleetDocument, isLeaked, KEY_CHANGE_GUIDE } from './removed-keys.ts';
+export { isFleetDocument, isLeaked, isLeakedKey, KEY_CHANGE_GUIDE } from './removed-keys.ts';
 export { CONNECTION_FIELDS, DECLARED_CLUSTER, type DeclaredCluster, SERVICE } from './schema.ts';
 export { projectOfStore } from './store-project.ts';

@@ -1,6 +1,14 @@
 /** What commands make of a document that only a removed key has signed. */
 import pMap from 'p-map';
-import { type BundleStore, isChannelKey, isUnsigned, prefixesFor, StoreError, signersOf } from '#runtime/bundle';
+import {
+  type BundleStore,
+  digestKeyOf,
+  isChannelKey,
+  isUnsigned,
+  prefixesFor,
+  StoreError,
+  signersOf,
+} from '#runtime/bundle';
 
 /** Where the manual has the steps that change the signing key. */
 export const KEY_CHANGE_GUIDE = 'docs/operate/keys.md';
@@ -10,6 +18,14 @@ const REPAIR = `If you removed its key too early, add that key again with \`post
 /** Whether only commands write a signed document. The others are from clusters, which have their own keys. */
 export function isFleetDocument(key: string): boolean {
   return !prefixesFor('create').some((prefix) => key.startsWith(prefix));
+}
+
+/** Whether `leakedKeys` has a public key. One that was imported into a service has two names, and leaks under both. */
+export function isLeakedKey(
+  { leakedKeys = [] }: { readonly leakedKeys?: readonly string[] | undefined },
+  publicKey: string,
+): boolean {
+  return leakedKeys.map(digestKeyOf).includes(digestKeyOf(publicKey));
 }
 
 /** Whether one of `leakedKeys` has signed a document. `bytes` are as stored, with the signatures. */

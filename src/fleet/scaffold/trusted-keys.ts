@@ -21,8 +21,6 @@ export interface ChangedKeys {
   readonly publicKeys: readonly string[];
   /** The files with the function's list of keys, by their paths from the project. */
   readonly settings: readonly string[];
-  /** The commands that deploy those files. */
-  readonly commands: readonly string[];
 }
 
 const CHART_VALUES = 'values.yaml';
@@ -73,9 +71,7 @@ export async function changeTrustedKeys(project: Project, change: KeyChange): Pr
   // This comes last, so that a run which was killed finds the same keys in postern.yaml again.
   await writeWhole(projectFile, projectText);
 
-  const platforms = PLATFORMS.filter(({ files }) => Object.keys(files).some((file) => settings.has(file)));
-  const commands = platforms.flatMap(({ deployment }) => deployment?.commands ?? []);
-  return { publicKeys, settings: [...settings.keys()], commands };
+  return { publicKeys, settings: [...settings.keys()] };
 }
 
 /** Returns the edited text of each file of a platform that has a list of the project's keys. */

@@ -1,7 +1,9 @@
 import { generateKeyPairSync } from 'node:crypto';
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { openRemoteSigner, remoteKeyOf } from '#fleet/project/remote-signer.ts';
 import { digestKeyOf, toBytes } from '#runtime/bundle';
@@ -48,7 +50,7 @@ describe('a key in AWS KMS', () => {
   const open = (address = ADDRESS, keys = [publicKey]) => openRemoteSigner({ address }, keys, {});
 
   it.each([
-    ['AccessDeniedException', 'kms:Sign'],
+    ['AccessDeniedException', 'Only if this identity is meant to sign, allow it kms:Sign'],
     ['NotFoundException', 'sought in eu-north-1'],
     ['DisabledException', 'aws kms enable-key'],
     ['InvalidKeyUsageException', 'ECC_NIST_EDWARDS25519'],
@@ -65,6 +67,42 @@ describe('a key in AWS KMS', () => {
     await expect(open()).rejects.toMatchObject({
       code: 'unavailable',
       message: expect.stringContaining('POSTERN_SIGNING_KEY'),
+    });
+  });
+
+  describe('with a login by a token file', () => {
+    const useTokenFile = (path) => {
+      const folder = temporaryFolder('login');
+      writeFileSync(join(folder, 'token'), 'token');
+      for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_PROFILE']) vi.stubEnv(name, undefined);
+      for (const name of ['AWS_CONFIG_FILE', 'AWS_SHARED_CREDENTIALS_FILE']) vi.stubEnv(name, join(folder, 'none'));
+      vi.stubEnv('AWS_ENDPOINT_URL_STS', kms.env.AWS_ENDPOINT_URL_KMS);
+      vi.stubEnv('AWS_ROLE_ARN', 'arn:aws:iam::111122223333:role/write');
+      vi.stubEnv('AWS_WEB_IDENTITY_TOKEN_FILE', join(folder, path));
+    };
+
+    it('a missing file is named, and is no outage', async () => {
+      useTokenFile('absent');
+
+      await expect(open()).rejects.toThrow(/login to AWS has failed.*absent.*AWS_WEB_IDENTITY_TOKEN_FILE$/);
+    });
+
+    it('a login that hangs ends with the limit of the call', async () => {
+      useTokenFile('token');
+      const limit = new AbortController();
+      const silent = createServer(() => limit.abort(new DOMException('late', 'TimeoutError')));
+      await once(silent.listen(0, '127.0.0.1'), 'listening');
+      vi.stubEnv('AWS_ENDPOINT_URL_STS', `http://127.0.0.1:${silent.address().port}`);
+      const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(limit.signal);
+      onTestFinished(() => {
+        timeout.mockRestore();
+        silent.close().closeAllConnections();
+      });
+
+      await expect(open()).rejects.toMatchObject({
+        code: 'unavailable',
+        message: expect.stringContaining('the login to AWS has failed (no answer within 10 seconds)'),
+      });
     });
   });
 

@@ -5,14 +5,13 @@ import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { identifyKey, isKeyAddress, type KeyService, openKeyService, publicKeyOf } from '#fleet/project';
 import { digestKeyOf, isDigestKey, isPublicKey } from '#runtime/bundle';
+import { GUIDES } from './steps.ts';
 
 export interface NewKey {
   readonly publicKey: string;
-  /** The step that makes it the signing key. */
-  readonly switchStep: string;
+  /** Where the manual goes on for such a key. */
+  readonly nextStep: string;
 }
-
-const DROP_SECRET = 'and delete the secret POSTERN_SIGNING_KEY of your workflow';
 
 /**
  * `given` is the address of a key in AWS KMS, a public key, or a file with the public key of POSTERN_SIGNING_COMMAND.
@@ -21,12 +20,15 @@ const DROP_SECRET = 'and delete the secret POSTERN_SIGNING_KEY of your workflow'
 export async function existingKey(given: string, { env }: Io): Promise<NewKey> {
   // Its private half need not be at hand, as for a key that was removed too early.
   if (isPublicKey(given) || isDigestKey(given))
-    return { publicKey: given, switchStep: 'sign with the key that is to stay, here and in your workflow' };
+    return {
+      publicKey: given,
+      nextStep: `follow ${GUIDES.removedTooEarly} from step 3, or for a new key ${GUIDES.rotation} from step 2`,
+    };
 
   if (isKeyAddress(given)) {
     const service = await openKeyService({ address: given }, env);
     const publicKey = await checkedKey(service, (await service.publicKey?.()) ?? '');
-    return { publicKey, switchStep: `set \`signingKey: ${given}\` in postern.yaml, ${DROP_SECRET}` };
+    return { publicKey, nextStep: `follow ${GUIDES.kms} from step 3, which deploys the function` };
   }
 
   // The argument is not quoted, because it could be a private key.
@@ -40,7 +42,7 @@ export async function existingKey(given: string, { env }: Io): Promise<NewKey> {
   if (!command) throw new InputError(`set POSTERN_SIGNING_COMMAND to the command that signs with the key of ${given}`);
 
   const publicKey = await checkedKey(await openKeyService({ command }, env), digestKeyOf(inFile));
-  return { publicKey, switchStep: `set POSTERN_SIGNING_COMMAND wherever you sign, ${DROP_SECRET}` };
+  return { publicKey, nextStep: `follow ${GUIDES.command} from step 4, which deploys the function` };
 }
 
 /** Reads a public key in PEM, or as its 32 bytes in base64, which is how Vault prints it. */

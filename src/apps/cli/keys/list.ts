@@ -3,10 +3,9 @@
 import { type ExitCode, type Io, someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type KeyReport, needsText, openFleet, readKeyReport } from '#fleet/operations';
-import { KEY_CHANGE_GUIDE, type Project } from '#fleet/project';
 import type { Arguments } from '../arguments.ts';
 import { readChosenProject } from '../project-flag.ts';
-import { derivedLine, uncheckedLines } from './steps.ts';
+import { derivedLine, GUIDES, uncheckedLines } from './steps.ts';
 
 export async function listKeys(args: Arguments<'project' | 'output'>, io: Io): Promise<ExitCode> {
   const project = await readChosenProject(args);
@@ -16,13 +15,13 @@ export async function listKeys(args: Arguments<'project' | 'output'>, io: Io): P
   if (fleet.signerFault) io.err(`this machine cannot sign: ${fleet.signerFault.message}\n`);
 
   const report = await readKeyReport(fleet);
-  io.out(args.text('output') === 'json' ? `${JSON.stringify(report, null, 2)}\n` : reportText(project, report));
+  io.out(args.text('output') === 'json' ? `${JSON.stringify(report, null, 2)}\n` : reportText(report));
   return report.untrusted.some(({ isLeaked }) => !isLeaked) ? 1 : 0;
 }
 
-function reportText(project: Project, report: KeyReport): string {
+function reportText(report: KeyReport): string {
   const keys = report.keys.map((key) => keyText(key, report)).join('');
-  return `${keys}${uncheckedLines(report.readers)}${untrustedLines(report)}${derivedLine(project, report)}`;
+  return `${keys}${uncheckedLines(report.readers)}${untrustedLines(report)}${derivedLine(report)}`;
 }
 
 function keyText(use: KeyReport['keys'][number], { readers }: KeyReport): string {
@@ -31,6 +30,7 @@ function keyText(use: KeyReport['keys'][number], { readers }: KeyReport): string
 
   return [
     `${use.key}${use.signsHere ? ' (this machine signs with it)' : ''}`,
+    ...(use.isLeaked ? [`  leaked:          nothing should trust it any more (${GUIDES.leak})`] : []),
     `  trusted by:      ${someOf(use.trustedBy, 'Pods')}`,
     ...(distrusting.length > 0 ? [`  not trusted by:  ${someOf(distrusting, 'Pods')}`] : []),
     `  needed for:      ${needsText(use) || 'nothing'}`,
@@ -46,7 +46,7 @@ function untrustedLines({ untrusted }: KeyReport): string {
     );
   const [leaked, others] = [pathsOf(true), pathsOf(false)];
 
-  const repair = `If you removed their key too early, add it again with \`postern keys add <public key>\`, and run \`postern keys resign\` (${KEY_CHANGE_GUIDE}#a-key-was-removed-too-early)`;
+  const repair = `If you removed their key too early, add it again with \`postern keys add <public key>\`, and run \`postern keys resign\` (${GUIDES.removedTooEarly})`;
   return [
     leaked && `given up with a leaked key, and not written anew: ${leaked}\n`,
     others && `no trusted key has signed ${others}. ${repair}\n`,

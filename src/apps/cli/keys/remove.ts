@@ -2,22 +2,12 @@
 
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { needsText, openFleet, planKeyRemoval, publishCommand } from '#fleet/operations';
-import { KEY_CHANGE_GUIDE, type Project } from '#fleet/project';
+import { needsText, openFleet, planKeyRemoval } from '#fleet/operations';
 import { changeTrustedKeys } from '#fleet/scaffold';
 import { digestKeyOf, isDigestKey, isPublicKey } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
 import { readChosenProject } from '../project-flag.ts';
-import { changedFiles, deployStep, derivedLine, numberedSteps, uncheckedLines } from './steps.ts';
-
-/** The function is deployed after these, because until then it serves what the leaked key has signed. */
-function stepsAfterLeak(project: Project): readonly string[] {
-  return [
-    'for each channel that gets its policies by promotion, check out the policies that it should have, and run `postern publish --channel <name>`',
-    `run ${publishCommand(project)}`,
-    'for each cluster that postern.yaml does not declare, run `postern connect` with --channel and all its original flags. The token can change, so give hand-written webhooks their URLs at once: `-o json` prints them',
-  ];
-}
+import { changedFiles, derivedLine, GUIDES, newListLines, uncheckedLines } from './steps.ts';
 
 /** Stops trusting a key. Throws `InputError`. */
 export async function removeKey(
@@ -35,20 +25,17 @@ export async function removeKey(
   const changed = await changeTrustedKeys(project, { removed: key, isLeaked });
   io.out(`removed ${key} from ${changedFiles(changed)}\n`);
   if (needsText(use) !== '') io.out(`given up: ${needsText(use)}\n`);
-  io.out(`${uncheckedLines(report.readers)}${derivedLine(project, report)}`);
+  io.out(`${uncheckedLines(report.readers)}${derivedLine(report)}${newListLines(changed)}`);
 
   if (!isLeaked) {
-    io.out(
-      numberedSteps([deployStep(changed), "if clusters have postern's Pods, sync, which gives them the new list"]),
-    );
+    io.out(`Next: follow ${GUIDES.rotation} from step 7, which deploys the function\n`);
     return 0;
   }
 
   const otherName = changed.publicKeys.find((trusted) => digestKeyOf(trusted) === digestKeyOf(key));
   if (otherName) io.err(`warning: ${otherName} is the same key: remove it too, with --leaked\n`);
 
-  const reserveStep = use.reserve ? ['make a new reserve (docs/operate/function.md#a-start-without-the-store)'] : [];
-  io.out(numberedSteps([...stepsAfterLeak(project), ...reserveStep, deployStep(changed)]));
-  io.out(`Keep this order, or new instances answer 503 until the sync (${KEY_CHANGE_GUIDE}#after-a-leak)\n`);
+  io.out(`Next: follow ${GUIDES.leak} from step 4, which writes the documents anew\n`);
+  io.out('Do not deploy the function before that step, or its new instances answer 503\n');
   return 0;
 }

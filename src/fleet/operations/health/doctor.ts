@@ -38,7 +38,7 @@ import { orderChecks } from './order-checks.ts';
 import { registryChecks, reportedRegistryChecks, rootChecks } from './registry-checks.ts';
 import { functionOutage } from './running.ts';
 import { reportedSenderChecks, senderChecks } from './sender-checks.ts';
-import { signingKeyFindings } from './signing-keys.ts';
+import { leakedKeyFindings, signingKeyFindings } from './signing-keys.ts';
 import { snapshotChecks } from './snapshot-checks.ts';
 import { verifyStore } from './verify.ts';
 
@@ -107,7 +107,7 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
   const channels = new Set(names.flatMap((cluster) => stored.clusters.get(cluster)?.channel ?? []));
 
   return {
-    function: await runChecks(checks, progress),
+    function: [...(await runChecks(checks, progress)), ...(await leakedKeyFindings(fleet))],
     ...(name === undefined && { store: await storeFindings(fleet) }),
     exceptions: await runChecks(await exceptionChecks(fleet, channels), progress),
     clusters,

@@ -1,7 +1,9 @@
-/** Reports what still needs each signing key, so that users do not remove a key too early. */
+/** Reports what still needs each signing key, so that users remove a key neither too early nor too late. */
 
+import { isLeakedKey, KEY_CHANGE_GUIDE } from '#fleet/project';
 import type { Fleet } from '../fleet.ts';
 import { readSignedDocuments } from '../keys/documents.ts';
+import { functionReader } from '../keys/readers.ts';
 import { releaseAdvice } from '../keys/remove.ts';
 import { keyUses, needsText } from '../keys/report.ts';
 import type { HealthFinding } from './checks.ts';
@@ -35,4 +37,24 @@ export async function signingKeyFindings(fleet: Fleet): Promise<readonly HealthF
     return { check: CHECK, result: 'ok', message: `${message}. ${releaseAdvice(use)}`, warning: true };
   });
   return [...ofSigner, ...ofKeys];
+}
+
+/** Returns a failure for each of `leakedKeys` that the function trusts, or a skip if it does not say. Never rejects. */
+export async function leakedKeyFindings(fleet: Fleet): Promise<readonly HealthFinding[]> {
+  const { project } = fleet;
+  if (!project.leakedKeys?.length) return [];
+
+  const { keys, unchecked } = await functionReader(fleet);
+  if (!keys) {
+    const message = `not checked whether the function trusts one of \`leakedKeys\`: ${unchecked}`;
+    return [{ check: CHECK, result: 'skipped', message }];
+  }
+
+  return keys
+    .filter((key) => isLeakedKey(project, key))
+    .map((key) => ({
+      check: CHECK,
+      result: 'failed',
+      message: `the function still trusts the leaked key ${key}. Once the documents are written anew, deploy it with POSTERN_PUBLIC_KEYS=${project.publicKeys.join(',')} (${KEY_CHANGE_GUIDE}#after-a-leak)`,
+    }));
 }

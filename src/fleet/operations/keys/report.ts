@@ -1,7 +1,7 @@
 /** Says who trusts each signing key, and what still needs it, so that nobody removes a key too early. */
 
 import { plural } from '#engine/values';
-import { isFleetDocument } from '#fleet/project';
+import { isFleetDocument, isLeakedKey } from '#fleet/project';
 import { readClusters } from '../documents/clusters.ts';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
@@ -22,7 +22,11 @@ export interface KeyUse {
 /** The output of `keys -o json`. */
 export interface KeyReport {
   /** The keys that postern.yaml or a reader trusts. */
-  readonly keys: readonly (KeyUse & { readonly signsHere: boolean; readonly trustedBy: readonly string[] })[];
+  readonly keys: readonly (KeyUse & {
+    readonly signsHere: boolean;
+    readonly isLeaked: boolean;
+    readonly trustedBy: readonly string[];
+  })[];
   readonly readers: readonly KeyReader[];
   /** The channels, clusters and retired routings that no key of postern.yaml has signed. */
   readonly untrusted: readonly (SignedDocument & { readonly isLeaked: boolean })[];
@@ -76,6 +80,7 @@ export async function readKeyReport(fleet: Fleet, further: readonly string[] = [
   const keys = (await keyUses(fleet, allKeys, documents)).map((use) => ({
     ...use,
     signsHere: use.key === fleet.signer?.publicKey,
+    isLeaked: isLeakedKey(fleet.project, use.key),
     trustedBy: lists.filter((list) => list.keys?.includes(use.key)).map(({ name }) => name),
   }));
 

@@ -6,16 +6,31 @@
 import pMap from 'p-map';
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { FIRST_FORMAT } from '#runtime/bundle';
+import { FIRST_FORMAT, StoreError } from '#runtime/bundle';
 import { readClusters } from '../documents/clusters.ts';
 import { requireDeployed } from '../documents/deployed.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { type OlderReader, olderReaderIn } from './older-readers.ts';
 
-/** Throws `InputError` while the function or a reporting Pod is too old for `key`. Rejects with `StoreError`. */
+/**
+ * Throws `InputError` while the function or a reporting Pod is too old for `key`. Rejects with `StoreError`, except in a
+ * new project: that takes the key first, so that its setup script uploads no private key.
+ */
 export async function refuseOlderReaders(fleet: Fleet, key: string): Promise<void> {
-  await requireDeployed(fleet, FIRST_FORMAT.digestKeys);
-  refuseOlderPods(await podsWithoutDigestKeys(fleet), key);
+  try {
+    await requireDeployed(fleet, FIRST_FORMAT.digestKeys);
+    refuseOlderPods(await podsWithoutDigestKeys(fleet), key);
+  } catch (error) {
+    if (!(error instanceof StoreError && isBeforeSetup(fleet, error))) throw error;
+    fleet.notify(
+      `not checked whether a function or a Pod is too old for this key, which does not matter in a new project: ${error.message}`,
+    );
+  }
+}
+
+/** A project gets its `url` with the first deployment, unless it has a domain of its own. */
+function isBeforeSetup({ project }: Fleet, { cause }: StoreError): boolean {
+  return project.url === undefined || (cause instanceof Error && cause.name === 'NoSuchBucket');
 }
 
 /** Finds the Pods that are too old for such a key, and still report. Rejects with `StoreError`. */

@@ -1,8 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { diagnose } from '#fleet/operations';
-import { signingKeyFindings } from '#fleet/operations/health/signing-keys.ts';
+import { diagnose, readKeyReport } from '#fleet/operations';
+import { leakedKeyFindings, signingKeyFindings } from '#fleet/operations/health/signing-keys.ts';
 import { StoreError } from '#runtime/bundle';
 import { policy } from '../../../support/fixtures/manifests.ts';
+import { deploy, fleetWith, newSigner } from '../keys/machine.ts';
 import { withNewKey } from '../publish/machines.ts';
 import { createWorld } from '../world.ts';
 
@@ -79,5 +80,35 @@ describe('during a change of the key', () => {
     const { store } = await diagnose(world.fleet({ ...machine, store: { ...machine.store, get } }));
 
     expect(store.at(-1)).toEqual({ check: 'signing key', result: 'failed', message: 'no answer' });
+  });
+});
+
+describe('after a leak', () => {
+  const afterLeak = async (changes = {}) => {
+    const signer = await newSigner();
+    return fleetWith(world, { signer, publicKeys: [signer.publicKey], leakedKeys: world.project.publicKeys }, changes);
+  };
+
+  it('`doctor` fails, and `keys` marks the key, until the function distrusts it', async () => {
+    const fleet = await afterLeak();
+    const [leaked] = world.project.publicKeys;
+    deploy(world, [leaked, ...fleet.project.publicKeys]);
+
+    expect((await diagnose(fleet)).function.at(-1)).toMatchObject({
+      result: 'failed',
+      message: expect.stringContaining(`leaked key ${leaked}`),
+    });
+    expect((await readKeyReport(fleet)).keys).toMatchObject([{ isLeaked: false }, { key: leaked, isLeaked: true }]);
+
+    deploy(world, fleet.project.publicKeys);
+    expect(await leakedKeyFindings(fleet)).toEqual([]);
+  });
+
+  it('a function that does not answer is not checked', async () => {
+    const fleet = await afterLeak({ call: () => Promise.reject(new Error('no route')) });
+
+    expect(await leakedKeyFindings(fleet)).toMatchObject([
+      { result: 'skipped', message: expect.stringMatching(/^not checked.*no route/) },
+    ]);
   });
 });

@@ -9,7 +9,7 @@ import {
   suspendPolicy,
   syncFleet,
 } from '#fleet/operations';
-import { digestKeyOf } from '#runtime/bundle';
+import { digestKeyOf, StoreError } from '#runtime/bundle';
 import { build, policy } from '../../../support/fixtures/manifests.ts';
 import { exportedFleet } from '../exported-fleet.ts';
 import { NO_ACCESS } from '../fake-cluster.ts';
@@ -86,4 +86,21 @@ it.each([
   ['publish', publish],
 ])('an older function stops %s, even if it lists no keys', async (_, run) => {
   await expect(run(fleet(answeringFormats(exported.world, { documents: 10 })))).rejects.toThrow('init --upgrade');
+});
+
+it.each([
+  { project: 'has no `url` yet', url: undefined, fault: 'CredentialsProviderError', isTaken: true },
+  { project: 'has no bucket yet', url: 'https://postern.example.com', fault: 'NoSuchBucket', isTaken: true },
+  { project: 'cannot read its bucket', url: 'https://postern.example.com', fault: 'AccessDenied', isTaken: false },
+])('a project that $project takes the key: $isTaken', async ({ url, fault, isTaken }) => {
+  const { project, store } = fleet();
+  const error = new StoreError('unavailable', 'no list', Object.assign(new Error(fault), { name: fault }));
+  const notes = [];
+  const changes = { project: { ...project, url }, store: { ...store, list: () => Promise.reject(error) } };
+
+  const result = await refuseOlderReaders(fleet({ ...changes, notify: (text) => notes.push(text) }), KEY).catch(
+    (thrown) => thrown,
+  );
+
+  expect([result, notes]).toEqual(isTaken ? [undefined, [expect.stringMatching(/^not checked/)]] : [error, []]);
 });
