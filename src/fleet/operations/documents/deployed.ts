@@ -23,8 +23,9 @@ export function formatForSettings(project: Project, { prefilter = project.prefil
  * function's own answer decides. Without one, `--deployed` allows it, and so does a store that has the format already.
  */
 export async function reasonToDeploy(fleet: Fleet, needed: number): Promise<string | undefined> {
-  const format = await formatOfFunction(fleet);
-  if (typeof format === 'number') return format >= needed ? undefined : olderFunctionText(fleet.project, format);
+  const answer = await askFunction(fleet);
+  if (answer.kind === 'answered')
+    return answer.format >= needed ? undefined : olderFunctionText(fleet.project, answer.format);
   if (fleet.isDeployed) return undefined;
 
   const clusters = [...(await readClusters(fleet.store)).clusters.values()];
@@ -36,7 +37,7 @@ export async function reasonToDeploy(fleet: Fleet, needed: number): Promise<stri
     // A channel that was written in this format shows the same, but only from format 3 on.
     if (found && channelFormatOf(found.channel) >= Math.max(needed, FIRST_FORMAT.labels)) return undefined;
   }
-  return `deploy first: the store is of an older postern, and the function cannot be asked for its version (${format}). ${STEPS}; add --deployed if this machine cannot reach it`;
+  return `deploy first: the store is of an older postern, and the function cannot be asked for its version (${answer.failure}). ${STEPS}; add --deployed if this machine cannot reach it`;
 }
 
 /** Throws `InputError` unless the format `needed` may be written. `reasonToDeploy` decides that. */
@@ -47,28 +48,33 @@ export async function requireDeployed(fleet: Fleet, needed: number): Promise<voi
 
 /** Unlike `requireDeployed`, this passes if the function does not answer, so that a change can arrive in an outage. */
 export async function refuseOlderFunction(fleet: Fleet, needed: number): Promise<void> {
-  const format = await formatOfFunction(fleet);
-  if (typeof format === 'number' && format < needed) throw new InputError(olderFunctionText(fleet.project, format));
+  const answer = await askFunction(fleet);
+  if (answer.kind === 'answered' && answer.format < needed)
+    throw new InputError(olderFunctionText(fleet.project, answer.format));
 }
 
 /** Words the stop for a function that reads only up to `format`. Format 1 is inferred from a 404, which has two causes. */
-export function olderFunctionText({ url }: Project, format?: number | string): string {
+export function olderFunctionText({ url }: Project, format?: number): string {
   if (format === 1)
     return `deploy first, or correct \`url\`: the function at ${url} answers 404 for /formats. Either the path of that address is wrong, or the function is very old. If the path is right: ${STEPS}`;
   return `deploy first: the function at ${url} is older than this command. ${STEPS}`;
 }
 
-/** Asks the function for the newest store format that it reads. A string is the reason why it did not say. */
-export async function formatOfFunction(fleet: Fleet): Promise<number | string> {
-  const answer = await askFunction(fleet);
-  return answer.failure ?? answer.format;
+/** A call to the function that has given no usable answer. */
+export interface FailedCall {
+  readonly kind: 'failed';
+  /** The reason, for messages. */
+  readonly failure: string;
 }
 
-/** What the function says at `/formats`, or why it does not say. An older function lacks `keys` and `head`. */
+/**
+ * What the function says at `/formats`, or why it does not say. `format` is the newest store format that it reads. An
+ * older function lacks `keys` and `head`.
+ */
 export type FunctionAnswer = Pick<StoreReport, 'keys' | 'head'> &
   (
-    | { readonly format: number; readonly failure?: undefined }
-    | { readonly format?: undefined; readonly failure: string }
+    | { readonly kind: 'answered'; readonly format: number; readonly failure?: undefined }
+    | (FailedCall & { readonly format?: undefined })
   );
 
 interface AskOptions {
@@ -87,13 +93,13 @@ export async function askFunction(fleet: Fleet, { withHead, ...options }: AskOpt
     if (typeof format === 'number') {
       const keys = isList(valueAt(body, 'keys')) ? stringsAt(body, 'keys') : undefined;
       const head = valueAt(body, 'head');
-      return { format, keys, head: typeof head === 'string' ? head : undefined };
+      return { kind: 'answered', format, keys, head: typeof head === 'string' ? head : undefined };
     }
 
     // A function of store format 1 has no `/formats`. Its own message tells its 404 from that of a platform or a proxy.
-    if (status === 404 && stringAt(body, 'message') === 'postern: not found') return { format: 1 };
-    return { failure: `it answers ${status}` };
+    if (status === 404 && stringAt(body, 'message') === 'postern: not found') return { kind: 'answered', format: 1 };
+    return { kind: 'failed', failure: `it answers ${status}` };
   } catch (error) {
-    return { failure: error instanceof Error ? error.message : String(error) };
+    return { kind: 'failed', failure: error instanceof Error ? error.message : String(error) };
   }
 }

@@ -12,7 +12,7 @@ import { unlessLost } from '../bundles/archive.ts';
 import { existingChannel } from '../documents/channels.ts';
 import { existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
-import { formatOfFunction } from '../documents/deployed.ts';
+import { askFunction } from '../documents/deployed.ts';
 import { leakProblem, readClustersWithLeaked } from '../documents/leaked-clusters.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { NO_ACCESS_FIX, removedText } from '../hints.ts';
@@ -79,7 +79,10 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
     connectionOf(cluster, stored.clusters.get(cluster)).service === undefined;
   const callsUrl = names.some(usesUrl);
   const outage = callsUrl ? await functionOutage(fleet) : undefined;
-  const functionState = { functionOutage: outage, functionFormat: once(async () => outage ?? formatOfFunction(fleet)) };
+  const functionState = {
+    functionOutage: outage?.failure,
+    functionFormat: once(async () => outage ?? askFunction(fleet)),
+  };
 
   const examine = async (clusterName: string): Promise<Diagnosis['clusters'][number]> => {
     const message = project.broken?.get(clusterName) ?? (await leakProblem(fleet, clusterName));

@@ -142,7 +142,7 @@ async function measureLatency(fleet: Fleet): Promise<string> {
 
   // A platform that is down answers quickly too, with an error.
   const outage = await functionOutage(fleet);
-  if (outage !== undefined) throw new Error(outage);
+  if (outage !== undefined) throw new Error(outage.failure);
 
   times.sort((left, right) => left - right);
   const median = times[Math.floor(CALLS / 2)] ?? 0;

@@ -2,6 +2,7 @@
 
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectAt, parseJson, stringAt, valueAt } from '#engine/values';
+import type { FailedCall } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
 import { describeCallFailure } from '../observe/call-failure.ts';
 
@@ -19,42 +20,47 @@ export interface RunningCluster {
   readonly failure?: string;
 }
 
-/**
- * Asks the function's `/status` what it runs for each cluster, by name. A string is the reason why it could not be
- * asked.
- */
-export async function readFunctionStatus({
-  project,
-  statusToken: token,
-  call,
-}: Fleet): Promise<ReadonlyMap<string, RunningCluster> | string> {
-  if (project.url === undefined) return 'postern.yaml has no `url`';
-  if (token === '') return 'there is no status token: set POSTERN_STATUS_TOKEN';
+/** What the function runs for each cluster, by name, or why it does not say. */
+export type FunctionStatus =
+  | { readonly kind: 'answered'; readonly clusters: ReadonlyMap<string, RunningCluster> }
+  | FailedCall;
+
+/** Calls the function's `/status`. Never rejects. */
+export async function readFunctionStatus({ project, statusToken: token, call }: Fleet): Promise<FunctionStatus> {
+  if (project.url === undefined) return failed('postern.yaml has no `url`');
+  if (token === '') return failed('there is no status token: set POSTERN_STATUS_TOKEN');
+
   try {
     const headers = { authorization: `Bearer ${token}` };
     const { status, text } = await call('/status', { headers });
     // The function answers a wrong token with 404, as it does an unknown path, and never with 401 or 403
     // (`runtime/serve/http/operator-routes.ts`).
-    if (status !== 200) return `${project.url}/status answers ${status}; is the status token right?`;
+    if (status !== 200) return failed(`${project.url}/status answers ${status}; is the status token right?`);
+
     const clusters = objectAt(parseJson(text), 'clusters') ?? {};
-    return new Map(Object.keys(clusters).map((name) => [name, readRunning(objectAt(clusters, name) ?? {})]));
+    const rows = Object.keys(clusters).map((name) => [name, readRunning(objectAt(clusters, name) ?? {})] as const);
+    return { kind: 'answered', clusters: new Map(rows) };
   } catch (error) {
-    return `${project.url} does not answer: ${describeCallFailure(error)}`;
+    return failed(`${project.url} does not answer: ${describeCallFailure(error)}`);
   }
 }
 
 /** Why the function does not answer; `undefined` when it does, and when this machine cannot ask. It needs no token. */
-export async function functionOutage({ project, call }: Fleet): Promise<string | undefined> {
+export async function functionOutage({ project, call }: Fleet): Promise<FailedCall | undefined> {
   try {
     const { status } = await call('/healthz');
     // The front end of Cloud Run answers that path itself, with 404. Functions of store format 1 have only that one.
     if (status === 200 || (status === 404 && (await call('/formats')).status === 200)) return undefined;
-    return `${project.url}/healthz answers ${status}`;
+    return failed(`${project.url}/healthz answers ${status}`);
   } catch (error) {
     // This machine could not even try, for example because the project has no `url`.
     if (error instanceof InputError) return undefined;
-    return `${project.url} does not answer: ${describeCallFailure(error)}`;
+    return failed(`${project.url} does not answer: ${describeCallFailure(error)}`);
   }
+}
+
+function failed(failure: string): FailedCall {
+  return { kind: 'failed', failure };
 }
 
 function readRunning(cluster: JsonObject): RunningCluster {

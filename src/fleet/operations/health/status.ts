@@ -16,7 +16,7 @@ import { unlessLost } from '../bundles/archive.ts';
 import { relevantChannelNames } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import { type ConnectionSummary, connectionSummary } from '../documents/connection-summary.ts';
-import { formatOfFunction } from '../documents/deployed.ts';
+import { askFunction, type FunctionAnswer } from '../documents/deployed.ts';
 import { readClustersWithLeaked } from '../documents/leaked-clusters.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { isExportSuspended } from '../gitops/suspend.ts';
@@ -94,7 +94,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     readFunctionStatus(fleet),
     functionOutage(fleet),
   ]);
-  const functionFormat = once(async () => outage ?? formatOfFunction(fleet));
+  const functionFormat = once(async () => outage ?? askFunction(fleet));
   const survey = { probes, channels, instance, outage, functionFormat };
 
   // Examine each usable cluster. The others get a row too.
@@ -126,7 +126,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     exceptions: await endingExceptions(fleet, readable),
     fix,
     warnings: await reserveWarnings(store),
-    ...(typeof instance === 'string' ? { function: instance } : {}),
+    ...(instance.kind === 'failed' ? { function: instance.failure } : {}),
     healthy: hasNoFailure && !isUndecided,
     ...(isUndecided && { undecided: true }),
   };
@@ -159,7 +159,7 @@ interface FleetSurvey {
   readonly channels: ChannelsOrProblems;
   readonly instance: Awaited<ReturnType<typeof readFunctionStatus>>;
   readonly outage: Awaited<ReturnType<typeof functionOutage>>;
-  readonly functionFormat: () => Promise<number | string>;
+  readonly functionFormat: () => Promise<FunctionAnswer>;
 }
 
 /** Builds the status of one cluster that has a usable document. */
@@ -189,12 +189,12 @@ async function examineCluster(
   const context = contextOf(project, name, cluster);
   // A sender's report replaces kubectl's error, so do not start kubectl for each such cluster just to see it fail.
   const client = probes && !(sender && (await fleet.lacksContext(context))) ? fleet.cluster(context) : undefined;
-  const running = typeof instance === 'string' ? undefined : instance.get(name);
+  const running = instance.kind === 'answered' ? instance.clusters.get(name) : undefined;
   const request = {
     name,
     cluster,
     client,
-    functionOutage: outage,
+    functionOutage: outage?.failure,
     functionFailure: running?.failure,
     functionFormat,
   };

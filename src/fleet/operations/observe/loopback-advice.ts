@@ -5,7 +5,7 @@
 import type { Cluster } from '#runtime/bundle';
 import { isLoopback, withoutBrackets } from '#runtime/http-client/proxy-settings.ts';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
-import { formatOfFunction } from '../documents/deployed.ts';
+import { askFunction } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
 
 /** What to set `url` to, if its loopback address can be why a probe has failed for `reason`. Never rejects. */
@@ -26,7 +26,7 @@ export async function loopbackAdvice(
   const { hostname, port } = new URL(url);
   if (!isLoopback(withoutBrackets(hostname))) return undefined;
 
-  const answersHere = typeof (await formatOfFunction(fleet)) === 'number';
+  const answersHere = (await askFunction(fleet)).kind === 'answered';
   // The address has worked before, so the function is simply down.
   if (!answersHere && !isFirstContact) return undefined;
 

@@ -62,11 +62,10 @@ export async function suspendPolicy(
   const bundles = await bundlesOf(fleet, clusters);
   const policy = policyNamed(bundles, typedName);
   const nameWarnings = checkPolicyName(bundles, policy);
-  // A string is the reason why the function did not answer. That must not stop a suspension.
+  // A function that does not answer must not stop a suspension.
   const answer = await askFunction(fleet);
-  const format = answer.failure ?? answer.format;
   const functionWarnings = [
-    ...checkFunction(fleet, format),
+    ...checkFunction(fleet, answer),
     ...(await checkKeyFor(fleet, clusters, async () => answer)),
   ];
 
@@ -87,12 +86,12 @@ export async function suspendPolicy(
     ...nameWarnings,
     ...extentWarnings(bundles, policy, typedName),
     ...functionWarnings,
-    ...(typeof format === 'string' ? localCopyWarnings(clusters, 'suspension') : []),
+    ...(answer.kind === 'failed' ? localCopyWarnings(clusters, 'suspension') : []),
     ...(await suspensionGaps(fleet, clusters, policy)),
   ];
   const result = { policy, until: suspension.until, clusters: results, warnings };
   // A function that has just failed to answer would only make the user wait again.
-  return typeof format === 'string' ? { ...result, isUnconfirmed: true } : withWriteCheck(fleet, result);
+  return answer.kind === 'failed' ? { ...result, isUnconfirmed: true } : withWriteCheck(fleet, result);
 }
 
 /** Ends a suspension early, also that of a policy which was removed since. Throws `InputError` before any change. */
@@ -199,10 +198,11 @@ async function bundlesOf({ store, archive }: Fleet, clusters: ClustersByName): P
  * Throws `InputError` if the function is too old for suspensions, which it would ignore. If it has not told its format,
  * this only returns a warning.
  */
-function checkFunction(fleet: Fleet, format: number | string): readonly string[] {
-  if (typeof format === 'string')
-    return [`the function did not tell its version (${format}). Before 0.8.0 it ignores a suspension`];
+function checkFunction(fleet: Fleet, answer: FunctionAnswer): readonly string[] {
+  if (answer.kind === 'failed')
+    return [`the function did not tell its version (${answer.failure}). Before 0.8.0 it ignores a suspension`];
 
+  const { format } = answer;
   if (format < FIRST_FORMAT.suspensions && guardStops('readableFormat', 'suspend'))
     throw new InputError(`${olderFunctionText(fleet.project, format)}. Until then, use \`postern rollback\``);
   return [];

@@ -7,6 +7,7 @@ import { type Cluster, FIRST_FORMAT, FIRST_RELEASE, isInEffect } from '#runtime/
 import { unlessLost } from '../bundles/archive.ts';
 import { type EntryFeature, newestFeatureOf } from '../bundles/entry-formats.ts';
 import { connectionOf } from '../documents/connection.ts';
+import type { FunctionAnswer } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Observation } from '../observe/observation.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
@@ -17,11 +18,8 @@ export interface FormatQuestion {
   readonly observed: Observation;
   /** The ids of the routings that the cluster has. */
   readonly routings: readonly string[];
-  /**
-   * Asks the function at the project's `url` for the newest store format that it reads. A string is the reason why it
-   * did not answer.
-   */
-  readonly functionFormat: () => Promise<number | string>;
+  /** Asks the function at the project's `url` for the newest store format that it reads. */
+  readonly functionFormat: () => Promise<FunctionAnswer>;
 }
 
 type FormatNeed = Omit<EntryFeature, 'isUsedBy'>;
@@ -36,8 +34,8 @@ export async function olderFunctionProblem(fleet: Fleet, question: FormatQuestio
   if (needs.length === 0) return undefined;
 
   const { service } = connectionOf(name, cluster);
-  const format = service === undefined ? await question.functionFormat() : serverFormat(observed);
-  const unmet = needs.filter((need) => typeof format === 'number' && format < need.format);
+  const format = service === undefined ? (await question.functionFormat()).format : serverFormat(observed);
+  const unmet = needs.filter((need) => format !== undefined && format < need.format);
   const [newest] = unmet.toSorted((a, b) => b.format - a.format);
   if (!newest) return undefined;
 

@@ -4,7 +4,7 @@ import { deliveryTo, hasAccess, modeOf } from '#fleet/project';
 import { type Channel, channelKey, clusterKey, FIRST_FORMAT, readChannel } from '#runtime/bundle';
 import type { Transition } from '../audit/audit-views.ts';
 import { readClusters } from '../documents/clusters.ts';
-import { formatForSettings, formatOfFunction, requireDeployed } from '../documents/deployed.ts';
+import { askFunction, formatForSettings, requireDeployed } from '../documents/deployed.ts';
 import { Overtaken } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
 import { adoptCommand, rolesCommand } from '../hints.ts';
@@ -187,12 +187,7 @@ async function clusterRequests(
   { selected }: ClusterSelection,
   skippedNames: readonly string[],
 ): Promise<readonly ClusterRequest[]> {
-  // If the function does not answer, its format is a text with the reason. That becomes `NaN`, and so counts as too
-  // old.
-  const hasStoreRoutes =
-    hasAccess(delivery) &&
-    fleet.project.image !== undefined &&
-    Number(await formatOfFunction(fleet)) >= FIRST_FORMAT.clusterKeys;
+  const hasStoreRoutes = hasAccess(delivery) && fleet.project.image !== undefined && (await offersStoreRoutes(fleet));
 
   return selected
     .filter(([name]) => !skippedNames.includes(name))
@@ -205,6 +200,12 @@ async function clusterRequests(
       takesOver,
       hasStoreRoutes,
     }));
+}
+
+/** Whether clusters can reach the store through the function. One that does not answer counts as too old for that. */
+async function offersStoreRoutes(fleet: Fleet): Promise<boolean> {
+  const answer = await askFunction(fleet);
+  return answer.kind === 'answered' && answer.format >= FIRST_FORMAT.clusterKeys;
 }
 
 /** Throws `Overtaken` if the lease is lost or a channel has moved, because then the probes prove nothing. */
