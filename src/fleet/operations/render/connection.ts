@@ -19,29 +19,32 @@ type StoredSettings = Pick<DeclaredCluster, keyof typeof CONNECTION_FIELDS>;
 /**
  * Builds the `connection` of the cluster's next document. It lacks `failClosed` and `mutateFirst` while those must
  * wait.
+ *
+ * If the API server cannot reach the function, webhooks that fail closed refuse every request. So the setting needs a
+ * proof that it can, and three values take part:
+ *
+ * - `failClosed` in postern.yaml is what the user asks for.
+ * - `record.mayFailClosed` remembers the proof, so that it is needed only once.
+ * - `failClosed` of the stored connection is what the webhooks do: it is set if it is asked for and has a proof.
  */
 export function nextConnection(input: RenderInput, { isRotating }: AcceptedCredentials): Connection {
-  const { request, project, published, observed, given } = input;
-  const { name, settings, delivery } = request;
+  const { request, project, published, observed } = input;
+  const { name, settings } = request;
   const last = connectionOf(name, published.last);
   const known = { ...last, provider: observed.provider ?? last.provider };
   const declared = declaredConnection(project, name, settings, known, published.wanted.labels);
 
-  const failsClosed = declared.failClosed === true && mayFailClosed(input);
-
-  // Decide whether to record `mayFailClosed` now. With `connect`, the user has asked for webhooks that can refuse
-  // requests. An export records it once it fails closed. A sync that applies the objects records it later,
-  // after its probe.
-  const isAllowedToClose =
-    delivery.kind === 'by-hand' ? declared.failClosed || declared.prefilter : failsClosed && given.isExport;
   const ordered = waitsForNativeCopies(input) ? without(declared, 'mutateFirst') : declared;
+  const effective = failsClosedNow(input, declared)
+    ? without(ordered, 'record')
+    : without(ordered, 'record', 'failClosed');
 
   return {
-    ...(failsClosed ? without(ordered, 'record') : without(ordered, 'record', 'failClosed')),
+    ...effective,
     ...(isRotating && { isRotating }),
     record: {
       ...nextRecord(input, known.record),
-      ...(isAllowedToClose && { mayFailClosed: true }),
+      ...(recordsProof(input, declared) && { mayFailClosed: true }),
       ...(isSwitchingOrder(input, declared) && { hasSwitchedOrder: true }),
     },
   };
@@ -86,18 +89,28 @@ export function declaredConnection(
   };
 }
 
-/**
- * Whether `failClosed` may take effect. If the API server cannot reach the function, `failClosed` refuses every
- * request. So a probe through that API server must pass first. A prefilter needs no such proof, because it refuses only
- * violators.
- */
-function mayFailClosed({ request, published: { before, last }, given }: RenderInput): boolean {
+/** Whether the declared `failClosed` takes effect. A prefilter needs no proof, because it refuses only violators. */
+function failsClosedNow(input: RenderInput, declared: Connection): boolean {
+  const isWaived = input.request.settings.failClosedWithoutProof === true;
+  return declared.failClosed === true && (isWaived || hasProof(input));
+}
+
+/** Whether the API server is known to reach the function: by a probe of this command, or of an earlier one. */
+function hasProof({ request, published: { before, last }, given }: RenderInput): boolean {
   const known = connectionOf(request.name, last);
-  // Store format 1 has no record. Such a cluster fails closed already.
-  const wasClosedWithoutRecord = before !== undefined && !before.routings && known.failClosed;
-  return Boolean(
-    given.isProved || known.record.mayFailClosed || wasClosedWithoutRecord || request.settings.failClosedWithoutProof,
-  );
+  if (given.isProved || known.record.mayFailClosed) return true;
+
+  // Store format 1, which has no routings, has no record either. A cluster that fails closed there goes on doing so.
+  return before !== undefined && !before.routings && known.failClosed === true;
+}
+
+/** Whether the next record gets `mayFailClosed` now. A record that has it keeps it in any case. */
+function recordsProof(input: RenderInput, declared: Connection): boolean {
+  // With `connect`, the user has asked for webhooks that can refuse requests, and applies them.
+  if (input.request.delivery.kind === 'by-hand') return Boolean(declared.failClosed || declared.prefilter);
+
+  // A sync that applies the objects records the proof later, after its probe (deliver/apply.ts).
+  return input.given.isExport && failsClosedNow(input, declared);
 }
 
 /** Builds the cluster's next record, except for what depends on the routing. `render` adds that. */
