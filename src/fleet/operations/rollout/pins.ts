@@ -25,9 +25,19 @@ export async function presentPins(
     });
 
   // A hand-written document has no connection. Its webhooks are hand-written too, and follow the channel without a pin.
-  if (!channel || !cluster.connection) return [];
+  return channel && cluster.connection ? pinsWithoutRoutings(archive, channel, name, cluster) : [];
+}
 
-  // A document without routings gets one pin, for webhook URLs that name no routing.
+/**
+ * Returns the one pin of a cluster whose document has no routings, as in store format 1. It is for webhook URLs that
+ * name no routing. Empty if the channel has no such pin, and its bundle is lost.
+ */
+export async function pinsWithoutRoutings(
+  archive: Archive,
+  channel: Channel,
+  name: string,
+  cluster: Cluster,
+): Promise<readonly Pin[]> {
   const known = pinFor(channel, name, cluster, undefined);
   if (known) return [normalizePin(known)];
   const digest = digestFor(channel, name);
