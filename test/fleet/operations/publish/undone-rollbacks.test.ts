@@ -1,5 +1,7 @@
 /** After a publication has brought a rolled-back change back, only a sync still objects to that change. */
 import { beforeEach, expect, it } from 'vitest';
+import { syncReport } from '#apps/cli/fleet/sync-report.ts';
+import { testIo } from '../../../support/fake-io.ts';
 import { policy } from '../../../support/fixtures/manifests.ts';
 import { createWorld } from '../world.ts';
 
@@ -59,4 +61,13 @@ it.each([
   await world.publish(manifests, flags);
 
   expect((await world.sync([SECOND, OTHER])).withheld).toContain('has rolled back');
+});
+
+it.each([
+  [false, /0 failed; the policies were not published\n$/],
+  [true, /0 failed; the policies would not be published; dry run: nothing was changed\n$/],
+])('the last line of a sync says that it holds the change back (dry run: %s)', async (isDryRun, lastLine) => {
+  const result = await world.sync([SECOND, OTHER], { isDryRun });
+
+  expect(syncReport(result, 'text', isDryRun, testIo())).toMatch(lastLine);
 });
