@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import { compile, judgeOf, policy } from '../../compiler/prefilter/judge.ts';
+import { compile, judgeOf, policy, rule } from '../../compiler/prefilter/judge.ts';
 import { runPostern } from '../../support/run-postern.ts';
 
 async function lint(expression, ...flags) {
@@ -41,4 +41,14 @@ it.each([
   );
   expect(line.slice(indent.length, indent.length + carets.length)).toBe(word);
   expect(await lint(expression)).not.toContain('is not filtered');
+});
+
+it.each([
+  ['size(object.spec.a + object.spec.b + object.spec.c) > 0', /types are not known, as when it joins three lists/],
+  ['double(object.spec.a) * double(object.spec.b) * double(object.spec.c) > 0.0', /doubles that can be infinite/],
+])('for a custom resource, the reason of %s is true', (expression, reason) => {
+  const matchConstraints = { resourceRules: [rule(['widgets'], ['example.com'])] };
+  expect(judgeOf(compile(policy('p', expression, { matchConstraints }))).obstacles).toEqual([
+    expect.stringMatching(reason),
+  ]);
 });

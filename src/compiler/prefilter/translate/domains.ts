@@ -135,7 +135,14 @@ const neverNaN: Domain = (args) => {
   const isHarmless = ({ node: { value } }: ComputedValue): boolean =>
     value !== undefined && (value instanceof Double ? value.value : value) !== 0;
   if (args.some(isHarmless) || !args.some(({ shape }) => shape.mayBeInfinite)) return TRUE;
-  return unknown('it computes with doubles that can be infinite');
+
+  // Without a schema, the lists in `a + b + c` could be doubles too, but their author did not think of numbers.
+  const isUntyped = args.every(({ shape }) => shape.types.includes('list'));
+  return unknown(
+    isUntyped
+      ? 'it has an operator on values whose types are not known, as when it joins three lists of a custom resource'
+      : 'it computes with doubles that can be infinite',
+  );
 };
 
 /** The domain of `int(double)`. cel-go: common/types/overflow.go excludes both ends. */
