@@ -23,6 +23,11 @@ const SIDECAR = rule(
   'sidecar',
   'mutate: {patchesJson6902: "- {op: add, path: /spec/containers/-, value: {name: s, image: s}}"}',
 );
+const ADDS_LABEL = 'mutate: {patchStrategicMerge: {metadata: {labels: {team: a}}}}';
+const withAutogen = (kinds, rules = [TEAM]) => ({
+  ...policy(rules),
+  metadata: { name: 'p', annotations: { 'pod-policies.kyverno.io/autogen-controllers': kinds } },
+});
 const QUOTA = rule('quota', 'generate: {kind: ConfigMap, name: a, data: {}}');
 const SIGNED = rule('signed', 'verifyImages: [{type: Notary, imageReferences: ["registry.example.com/*"]}]');
 const config = (namespaces, process) =>
@@ -53,6 +58,16 @@ it.each([
   ['a translated policy', [policy([TEAM, SIDECAR])], {}, 'delete', 'all of it'],
   ['one that also generates', [policy([TEAM, QUOTA])], {}, 'replace', 'the rule quota must stay'],
   ['one with a signature check', [policy([TEAM, SIGNED])], {}, 'replace', 'the rule signed must stay'],
+  [
+    'custom controllers of autogen',
+    [withAutogen('Deployment, Rollout,CloneSet')],
+    {},
+    'keep',
+    'to Rollout, CloneSet, and',
+  ],
+  ['only a custom controller', [withAutogen('Rollout', [rule('label', ADDS_LABEL)])], {}, 'keep', 'to Rollout, and'],
+  ['built-in controllers', [withAutogen('Deployment,Job')], {}, 'delete', ''],
+  ['a custom controller that a JSON Patch turns off', [withAutogen('Rollout', [TEAM, SIDECAR])], {}, 'delete', ''],
   ['only a signature check', [policy([SIGNED])], {}, 'keep', 'signatures'],
   ['a trial', [policy([TEAM, QUOTA])], { warn: true }, 'keep', 'does not deny'],
   [

@@ -23,7 +23,7 @@ import { freeName, printCel } from '../ir/print.ts';
 import { DYN, type IrExpr } from '../ir/types.ts';
 import { alwaysPresent, optionalFieldOf, valueOrElse } from '../ir/value.ts';
 import { type Matched, resourcesFor } from '../kinds.ts';
-import type { Logic, NamedCondition } from '../native.ts';
+import type { KnownDifference, Logic, NamedCondition } from '../native.ts';
 import { kindIsOneOf, type MatchedRequest } from '../request.ts';
 import { builtinType } from '../schemas.ts';
 import { filtersOf, type MatchFilter } from './match.ts';
@@ -52,17 +52,9 @@ function hasPod({ kinds }: MatchFilter): boolean {
  * turn autogen off for all, and the annotation can limit its kinds.
  */
 export function autogenKindsOf(policy: Input, rule: Input, note: NoteDifference): readonly string[] {
+  if (!getsAutogen(policy, rule)) return [];
+
   const match = filtersOf(rule.at('match')).filters;
-  const exclude = filtersOf(rule.at('exclude')).filters;
-  const excludesOthers = exclude.some(({ kinds }) => !kinds.isEmpty) && !exclude.some(hasPod);
-  const rules = policy.at('spec', 'rules').items();
-  if (!match.some(hasPod) || excludesOthers || rules.some(preventsAutogen)) return [];
-
-  const kinds = rules
-    .flatMap((other) => filtersOf(other.at('match')).filters)
-    .flatMap((filter) => filter.kinds.strings());
-  if (!kinds.some((kind) => kind === 'Pod' || WORKLOADS.includes(kind))) return [];
-
   const wanted = policy.at('metadata', 'annotations', AUTOGEN_ANNOTATION);
   const workloads = WORKLOADS.filter(
     (kind) => !wanted.isGiven || wanted.value === 'all' || wanted.string().split(',').includes(kind),
@@ -71,6 +63,38 @@ export function autogenKindsOf(policy: Input, rule: Input, note: NoteDifference)
 
   note('it applies to the Pods of workloads, but not to their templates: for that, give Pods a rule of their own');
   return [];
+}
+
+/** Names the custom controllers in the annotation, such as `Rollout`, if autogen applies the rule to them. */
+export function customControllersOf(policy: Input, rule: Input): readonly KnownDifference[] {
+  const wanted = policy.at('metadata', 'annotations', AUTOGEN_ANNOTATION);
+  if (!wanted.isGiven || !getsAutogen(policy, rule)) return [];
+
+  const named = wanted
+    .string()
+    .split(',')
+    .map((kind) => kind.trim());
+  return differencesForControllers(named.filter((kind) => !['', 'all', 'none', 'Pod', ...WORKLOADS].includes(kind)));
+}
+
+/** The imported policy does not match custom controllers, so the original must stay for them. */
+export function differencesForControllers(controllers: readonly string[]): readonly KnownDifference[] {
+  const text = `Kyverno's autogen may also apply it to ${controllers.join(', ')}, and postern only to their Pods`;
+  return controllers.length > 0 ? [{ text }] : [];
+}
+
+/** Whether the rule is for Pods, and no rule of its policy turns autogen off. */
+function getsAutogen(policy: Input, rule: Input): boolean {
+  const match = filtersOf(rule.at('match')).filters;
+  const exclude = filtersOf(rule.at('exclude')).filters;
+  const excludesOthers = exclude.some(({ kinds }) => !kinds.isEmpty) && !exclude.some(hasPod);
+  const rules = policy.at('spec', 'rules').items();
+  if (!match.some(hasPod) || excludesOthers || rules.some(preventsAutogen)) return false;
+
+  const kinds = rules
+    .flatMap((other) => filtersOf(other.at('match')).filters)
+    .flatMap((filter) => filter.kinds.strings());
+  return kinds.some((kind) => kind === 'Pod' || WORKLOADS.includes(kind));
 }
 
 /**

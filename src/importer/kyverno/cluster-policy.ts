@@ -17,6 +17,7 @@ import { and, implies, not } from '../ir/logic.ts';
 import { assuming } from '../ir/simplify.ts';
 import { noteUnresolved, resourceRules, unique } from '../kinds.ts';
 import { type NamedCondition, type PolicyDraft, withoutEmptyFields } from '../native.ts';
+import { customControllersOf } from './autogen.ts';
 import { listEarlierRules } from './earlier-rules.ts';
 import { exceptionConditions } from './exceptions/exceptions.ts';
 import { withExemptions } from './exceptions/exemptions.ts';
@@ -45,11 +46,14 @@ export function fromClusterPolicy(policy: Input, inventory: ImportInventory): re
   return rules.map((input) => ({
     rule: stringAt(input.value, 'name'),
     ...entryOf(input, (note) => {
-      const exempt = (draft: PolicyDraft): PolicyDraft => withExemptions(draft, inventory, note);
+      const finish = (draft: PolicyDraft): PolicyDraft => {
+        const differences = [...(draft.differences ?? []), ...customControllersOf(policy, input)];
+        return withExemptions({ ...draft, differences }, inventory, note);
+      };
       const read = readRule(policy, inventory.looksUpConfigMaps ? withParamLookedUp(input) : input, inventory, note);
       const prefix = [...namespacesOf(policy), policy.manifest.name];
       if (!read.fields.verifyImages.isEmpty)
-        return fromVerifyImages(read, [...prefix, read.fields.name.string()].join('-')).map(exempt);
+        return fromVerifyImages(read, [...prefix, read.fields.name.string()].join('-')).map(finish);
 
       const rule = withoutIdleOperations(read);
       const peers = rules.filter((other) => isMutatingRule(other) === isMutatingRule(input));
@@ -65,7 +69,7 @@ export function fromClusterPolicy(policy: Input, inventory: ImportInventory): re
       if (isOrdered && position > 0)
         note('its name is numbered to keep the order of the rules; Kubernetes promises no order between policies');
       const number = isOrdered ? [String(position + 1).padStart(String(peers.length).length, '0')] : [];
-      return draftsOf(rule, [...prefix, ...number, rule.fields.name.string()].join('-'), earlier).map(exempt);
+      return draftsOf(rule, [...prefix, ...number, rule.fields.name.string()].join('-'), earlier).map(finish);
     }),
   }));
 }

@@ -12,7 +12,7 @@ import { withMutatingErrors, withValidatingErrors } from '../../errors/kyverno-e
 import type { Input, NoteDifference } from '../../input.ts';
 import { type Matched, resourceRules } from '../../kinds.ts';
 import { type KnownDifference, type PolicyDraft, withoutEmptyFields } from '../../native.ts';
-import { celLogic, WORKLOADS, workloadResources } from '../autogen.ts';
+import { celLogic, differencesForControllers, WORKLOADS, workloadResources } from '../autogen.ts';
 import { celExceptionConditions, exceptionLists } from '../exceptions/exceptions.ts';
 import { celReinvocation } from '../mutate/reinvocation.ts';
 import { annotationsOf, bindingMatch, namespacesOf, STAYS } from '../policy-metadata.ts';
@@ -152,8 +152,7 @@ export function baseDraft(policy: Input, spec: Shared): PolicyDraft {
 function customControllers({ autogen }: Shared): readonly KnownDifference[] {
   const known = ['none', ...WORKLOAD_KINDS.map(({ resource }) => resource)];
   const controllers = autogen.at('podControllers', 'controllers').strings();
-  const unknown = controllers.filter((name) => !known.includes(name)).join(', ');
-  return unknown ? [{ text: `Kyverno's autogen may also apply it to ${unknown}, and postern only to their Pods` }] : [];
+  return differencesForControllers(controllers.filter((name) => !known.includes(name)));
 }
 
 /**

@@ -4,7 +4,7 @@
  * newer fields, whatever their own schema says. `npm run data -- --merge-keys` writes the table.
  */
 
-import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
+import { apiVersionOf, BUILTIN_RESOURCES, hasGoTypes } from '#engine/kubernetes';
 import { literal, TRUE } from '../../ir/expr.ts';
 import { concat, isIn } from '../../ir/logic.ts';
 import { globMatches } from '../../ir/strings.ts';
@@ -63,6 +63,11 @@ function kindsMatchedBy(resource: Resource): readonly Kind[] {
     (['group', 'version', 'kind'] as const).every((part) => globMatches(resource[part], candidate[part])),
   );
   return builtin.length === 0 || resource.kind === '*' ? [...builtin, resource] : builtin;
+}
+
+/** Whether a resource is, or can also be, a custom one. */
+export function isCustom(resource: Resource): boolean {
+  return kindsMatchedBy(resource).includes(resource) && !hasGoTypes(resource.group);
 }
 
 function hasField(type: Type | undefined, [name, ...rest]: readonly string[]): boolean {

@@ -30,7 +30,7 @@ import { anchorOf, hasAnchor, matched, patternOutcome } from '../validate/patter
 import type { VariableScope } from '../variables/scope.ts';
 import { substituted, substitutedIn } from '../variables/variables.ts';
 import { type MergedItem, movesToFront } from './item-order.ts';
-import { type ListMerge, listMergeOf, type MergeKeys } from './merge-keys.ts';
+import { isCustom, type ListMerge, listMergeOf, type MergeKeys } from './merge-keys.ts';
 
 /** Returns the steps that merge a patch into `root`, which is the object or its Pod template. */
 export function mergeSteps(patch: Input, root: PatchTarget, scope: VariableScope): readonly PatchStep[] {
@@ -162,10 +162,9 @@ function valueSteps(patch: Input, target: PatchTarget, scope: VariableScope): re
 /** How the list at this place of a patch is merged; `undefined` if it is replaced, or no list. */
 function listMergeAt({ path }: Input, scope: VariableScope): ListMerge | undefined {
   const fields = path.slice(path.indexOf('patchStrategicMerge') + 1).filter((step) => typeof step === 'string');
-  return listMergeOf(
-    fields.map((field) => anchorOf(field).name),
-    scope,
-  );
+  const names = fields.map((field) => anchorOf(field).name);
+  const merge = listMergeOf(names, scope);
+  return merge && scope.mergesInAllKinds ? { ...merge, applies: TRUE } : merge;
 }
 
 /** Merges the items into a list, or replaces it, as Kyverno does for the kind of the request. */
@@ -177,14 +176,25 @@ function listSteps(patch: Input, list: PatchTarget, scope: VariableScope): reado
   if (hasAnchors && merge?.keys[0] !== 'name') refuse('anchors are only translated in lists that merge by `name`');
   if (isOfAnyKind) refuse('how this list merges depends on the kind');
 
-  const replacement = (): PatchStep => patchStep('add', list.pointer, freshValue(patch, scope));
+  const field = patch.path.at(-1);
+  const replacement = (): PatchStep => {
+    if (items.some(({ value }) => isObject(value)) && scope.resources.some(isCustom))
+      scope.note(
+        `it replaces \`${field}\` in a custom resource, as Kyverno does, so the object loses its own items there`,
+      );
+    return patchStep('add', list.pointer, freshValue(patch, scope));
+  };
   if (!merge) return [replacement()];
+  if (merge.applies.value === true) return mergedItemSteps(items, merge.keys, list, scope);
 
-  const merged = mergedItemSteps(items, merge.keys, list, scope);
-  if (merge.applies.value === true) return merged;
-  if (!hasAnchors) return [...guardSteps(merge.applies, merged), ...guardSteps(not(merge.applies), [replacement()])];
+  if (!hasAnchors) {
+    const merged = mergedItemSteps(items, merge.keys, list, scope);
+    return [...guardSteps(merge.applies, merged), ...guardSteps(not(merge.applies), [replacement()])];
+  }
 
-  scope.note(`it merges \`${patch.path.at(-1)}\` in all its kinds; Kyverno replaces that list in a custom resource`);
+  // The lists inside the items must be merged too, or a container of a custom resource would lose its own `env`.
+  const merged = mergedItemSteps(items, merge.keys, list, { ...scope, mergesInAllKinds: true });
+  scope.note(`it merges \`${field}\` in all its kinds; Kyverno replaces that list in a custom resource`);
   return merged;
 }
 

@@ -30,6 +30,8 @@ export interface VariableScope extends RuleView {
   /** The CustomResourceDefinitions that were given. */
   readonly definitions: readonly JsonObject[];
   readonly note: NoteDifference;
+  /** Set inside an item of a list that a patch merges in custom resources too, unlike Kyverno. */
+  readonly mergesInAllKinds?: true;
 }
 
 export function builtinNames(view: RuleView): VariableScope['names'] {
