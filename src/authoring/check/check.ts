@@ -13,7 +13,7 @@ import { createErrorNote } from './reports/error-note.ts';
 import { inputAdvice } from './reports/input-advice.ts';
 import { policyClasses } from './reports/policy-classes.ts';
 import { isFormat, printSeriousSkips, REPORTS } from './reports/reports.ts';
-import { type Reporter, textReporter } from './reports/text-report.ts';
+import { notesText, type Reporter, textReporter } from './reports/text-report.ts';
 import {
   exitCodeFor,
   failsCheck,
@@ -71,6 +71,7 @@ function reporterFor(format: string, policies: JudgePolicies, io: Io): Reporter 
     add: (batch) => void results.push(...batch.map((result) => reportCopy(result, policies))),
     end() {
       io.out(REPORTS[format](results, new Date(io.now()).toISOString(), policyClasses(policies)));
+      io.err(notesText(results, { colours: io.errorColours }));
       printSeriousSkips(results, io);
     },
   };

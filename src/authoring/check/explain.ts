@@ -13,8 +13,9 @@ import { json, patchFields, skippedRow } from './reports/reports.ts';
 import { formatTitle } from './reports/text-report.ts';
 import {
   exitCodeFor,
+  formatFinding,
   isSkipped,
-  type ObjectFinding,
+  type Judged,
   type ObjectResult,
   type ResultStatus,
   reportCopy,
@@ -103,9 +104,15 @@ export async function explainObjects(
   return exitCodeFor(statuses);
 }
 
-/** Whether no policy's story shows this finding, so that it must be printed as a note. */
-function isOutsideOfStories({ policy, action }: ObjectFinding): boolean {
-  return policy === '' || action === 'NotChecked';
+/** Lists what no policy's story shows. A story about an operator's Pod says neither its template nor that it is a guess. */
+function notesOutsideOfStories({ findings, notes = [] }: Judged): readonly string[] {
+  const ofFindings = findings.flatMap((finding) => {
+    const { policy, action, message, template } = finding;
+    if (template) return [formatFinding(finding)];
+    if (policy === '') return [message];
+    return action === 'NotChecked' ? [`${policy}: ${message}`] : [];
+  });
+  return [...ofFindings, ...notes];
 }
 
 function explanationLines(
@@ -114,11 +121,7 @@ function explanationLines(
   isWhole: boolean,
   io: Io,
 ): readonly string[] {
-  const notes = isSkipped(result)
-    ? [result.reason]
-    : result.findings
-        .filter(isOutsideOfStories)
-        .map(({ policy, message }) => (policy ? `${policy}: ${message}` : message));
+  const notes = isSkipped(result) ? [result.reason] : notesOutsideOfStories(result);
   const lines = [formatTitle(separateExcepted(result), io), ...notes.map((note) => `  ${oneLine(note)}`)];
 
   const sections = stories.flatMap(({ dependent, isRestart, applications, admission }) => {
@@ -148,7 +151,7 @@ function explanationRow(result: ObjectResult, stories: readonly Story[]): object
   return {
     ...(isSkipped(result)
       ? skippedRow(result)
-      : { object: result.name, result: result.result, ...patchFields(result) }),
+      : { object: result.name, result: result.result, notes: result.notes, ...patchFields(result) }),
     stories: stories.map(({ dependent, isRestart, applications }) => ({
       isAboutPods: dependent === 'Pod',
       dependent,

@@ -52,6 +52,8 @@ export interface ObjectToJudge {
   readonly role?: UndeployedRole;
   /** Where it is written; absent for objects of a cluster. */
   readonly place?: FileLine;
+  /** For a custom workload, the line of each Pod template in the file of `place`, by the template's path. */
+  readonly templateLines?: Readonly<Record<string, number>>;
   /** The resource that listed the object, if it is from a cluster. */
   readonly resource?: string;
   /** The namespace from `--namespace`, Flux or Argo CD. With `isRequired`, an object that names another is refused. */
@@ -80,6 +82,8 @@ export interface Judged {
   readonly assumedNamespace?: string;
   /** Its namespace, if no file has that Namespace and the verdict can depend on its labels. */
   readonly assumedUnlabelled?: string;
+  /** A line for each reason why Pods of a custom workload were not checked. They do not change `result`. */
+  readonly notes?: readonly string[];
   /**
    * A line for each param or looked-up object that was assumed not to exist, and for each warning that the API server
    * would drop.
@@ -137,6 +141,15 @@ export interface ObjectFinding extends Partial<Pick<Decision, 'binding' | 'check
   readonly isAboutPods: boolean;
   /** Set if it is about objects that a controller would create. It is their kind, such as `Pod` or `Job`. */
   readonly dependent?: string;
+  /** Set if it is about the Pods that an operator would probably make. Such a finding is never a failure. */
+  readonly template?: PodTemplatePlace;
+}
+
+export interface PodTemplatePlace {
+  /** Such as `spec.workerGroupSpecs[0].template`. */
+  readonly path: string;
+  /** In the object's file. Absent if a mutation has added the template. */
+  readonly line?: number;
 }
 
 /** An object, a document, a file or a folder that was not judged. */
@@ -239,9 +252,13 @@ export function isFailure({ action, ignored }: ObjectFinding): boolean {
   return !ignored && (action === 'Deny' || action === 'Error' || action === 'Undecided');
 }
 
-/** Formats a finding: `latest-tag: images without a fixed version`. One about Pods begins with `its Pods: `. */
-export function formatFinding({ policy, message, dependent }: ObjectFinding): string {
-  return `${dependent ? `its ${dependent}s: ` : ''}${policy === '' ? '' : `${policy}: `}${message}`;
+/**
+ * Formats a finding: `latest-tag: images without a fixed version`. One about Pods begins with `its Pods: `, or with
+ * `its Pods from spec.template: `. It has no line number, because reports make fingerprints of it.
+ */
+export function formatFinding({ policy, message, dependent, template }: ObjectFinding): string {
+  const source = template ? ` from ${template.path}` : '';
+  return `${dependent ? `its ${dependent}s${source}: ` : ''}${policy === '' ? '' : `${policy}: `}${message}`;
 }
 
 /** Formats an object's kind and name: `Deployment shop/web`. Without a name, it shows `generateName` and a `*`. */

@@ -15,6 +15,7 @@ import { editAt, type JsonObject, once, stringAt } from '#engine/values';
 import { type FactSource, type FactsScope, type ImageSource, scopeOf } from '#runtime/facts';
 import { appliedUpdate } from './judge/applied-update.ts';
 import type { MissingFacts } from './judge/missing-facts.ts';
+import { REFERABLE_TYPES, ROLLOUT_TYPE, workloadRefOf } from './judge/workload-refs.ts';
 import { type ManifestRepository, openRepository } from './repository/repository.ts';
 import type { RepositoryOptions } from './repository/survey.ts';
 import { failsCheck, isSkipped, type ObjectToJudge, type Previous, type SkippedInput, skipped } from './results.ts';
@@ -35,6 +36,8 @@ export interface TargetOptions extends RepositoryOptions {
   /** Files with objects of the cluster, which policies read. They are not judged. */
   readonly clusterObjects?: readonly string[];
   readonly missingFacts?: MissingFacts | undefined;
+  /** Whether the Pods of custom workloads in the files are judged too. It has no effect with a `cluster`. */
+  readonly withCustomWorkloads?: boolean;
   readonly user: string | undefined;
   readonly groups: readonly string[];
 }
@@ -67,6 +70,8 @@ export interface CheckSurroundings {
   readonly images?: ImageSource;
   /** The objects are those of an inventory, which leaves out values. */
   readonly isInventory?: boolean | undefined;
+  /** Set if the Pods of custom workloads are judged. It has the objects that Rollouts name in `workloadRef`. */
+  readonly customWorkloads?: { readonly referencedWorkloads: readonly ObjectToJudge[] } | undefined;
 }
 
 /** The objects to judge, and what is known of the cluster around them. */
@@ -172,7 +177,13 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
       if (!cluster) {
         const lost = clusterDocuments.flatMap(({ lostNamespaces = [] }) => lostNamespaces);
         const objects = [...lost, ...clusterObjects, ...contextIn(repository, needed).map(afterApply)];
-        return { objects, clusterObjects, missingFacts: options.missingFacts };
+        const surroundings = { objects, clusterObjects, missingFacts: options.missingFacts };
+        if (!options.withCustomWorkloads) return surroundings;
+
+        const referencedWorkloads = referencedIn(repository, clusterDocuments, (subject) =>
+          withPreviousState(subject, false),
+        );
+        return { ...surroundings, customWorkloads: { referencedWorkloads } };
       }
 
       return {
@@ -238,6 +249,37 @@ function contextIn(
     objects.push(structuredClone(inItsNamespace(document)));
   }
   return objects;
+}
+
+/**
+ * Finds the objects whose names a Rollout of the files has in its `workloadRef`: first those of `clusterDocuments`, and
+ * then those of the files, each as `withPreviousState` makes it.
+ */
+function referencedIn(
+  repository: ManifestRepository,
+  clusterDocuments: readonly ObjectToJudge[],
+  withPreviousState: (subject: ObjectToJudge) => ObjectToJudge,
+): readonly ObjectToJudge[] {
+  const names = new Set<string>();
+  for (const document of repository([ROLLOUT_TYPE])) {
+    const reference = isSkipped(document) ? undefined : workloadRefOf(document.object);
+    if (reference) names.add(reference.name);
+  }
+  if (names.size === 0) return [];
+
+  const isReferenced = ({ object, role }: ObjectToJudge): boolean =>
+    !role && REFERABLE_TYPES.includes(typeOf(object)) && names.has(stringAt(object, 'metadata', 'name'));
+
+  // An object of the cluster is not applied, so it counts as an update that changes nothing.
+  const found = clusterDocuments.filter(isReferenced).map((document): ObjectToJudge => {
+    const object = inItsNamespace(document);
+    return { object, oldObject: object };
+  });
+  for (const document of repository(REFERABLE_TYPES)) {
+    if (isSkipped(document) || !isReferenced(document)) continue;
+    found.push(structuredClone({ ...withPreviousState(document), object: inItsNamespace(document) }));
+  }
+  return found;
 }
 
 /**

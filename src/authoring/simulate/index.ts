@@ -1,6 +1,7 @@
 export { type AssumedCluster, assumedCluster } from './assumed-cluster.ts';
 export { clusterView, parseCluster, type ViewRequest, withoutNamespaces } from './cluster-view.ts';
 export { controllerUser, createsAnew, dependentsOf, podOf, WORKLOAD_RESOURCES } from './controllers.ts';
+export { CUSTOM_WORKLOAD_KINDS, customPodTemplates } from './custom-workloads.ts';
 export { describeDrops, warnOfDrops } from './dropped-objects.ts';
 export { explainerOf, storyOf } from './explained.ts';
 export { addImpliedGroups, impersonate, type User } from './impersonate.ts';

@@ -99,13 +99,13 @@ function invisibleIn({ source, start, end }: Span, code: string): readonly Diagn
 
 function placesOf(root: YamlNode, spanOf: (node: YamlNode) => Span): Places {
   return {
-    span: (path) => spanOf(find(root, path).node),
+    span: (path) => spanOf(findNode(root, path).node),
     keySpan: (path) => {
-      const { key, node } = find(root, path);
+      const { key, node } = findNode(root, path);
       return spanOf(key ?? node);
     },
     text: (path) => {
-      const { node, isWhole } = find(root, path);
+      const { node, isWhole } = findNode(root, path);
       if (!isWhole || typeof node.value !== 'string') return undefined;
       const { source, start, end } = spanOf(node);
       const offset = scalarOffsets(node.value, source.text.slice(start, end), start);
@@ -115,7 +115,7 @@ function placesOf(root: YamlNode, spanOf: (node: YamlNode) => Span): Places {
 }
 
 /** The node at a path, or the nearest one around it. */
-function find(
+export function findNode(
   root: YamlNode,
   path: FieldPath,
 ): { readonly node: YamlNode; readonly key: YamlNode | undefined; readonly isWhole: boolean } {

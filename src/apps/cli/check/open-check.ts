@@ -19,7 +19,7 @@ import { withInstalled } from './installed-webhooks.ts';
 import type { JudgingCluster } from './judging-cluster.ts';
 import { isOutputPublic, type TARGET_FLAGS, targetOptions } from './targets.ts';
 
-export type CheckFlag = keyof typeof TARGET_FLAGS | 'output' | 'owner' | 'project' | 'verify-images';
+export type CheckFlag = keyof typeof TARGET_FLAGS | 'outage' | 'output' | 'owner' | 'project' | 'verify-images';
 
 export interface OpenedCheck {
   readonly targets: Targets;
@@ -41,8 +41,9 @@ export async function openCheck(
   ofFiles: FileOptions = {},
 ): Promise<OpenedCheck> {
   const policies = { ...all, compiled: enforced(all.compiled), withoutDetails: isOutputPublic(args, cluster) };
+  const withCustomWorkloads = !args.given('outage');
   const targets = await openTargets(
-    { ...targetOptions(args, args.paths, io), ...ofFiles, cluster, kubernetes },
+    { ...targetOptions(args, args.paths, io), ...ofFiles, cluster, kubernetes, withCustomWorkloads },
     [policies.compiled],
     io,
   );

@@ -19,6 +19,12 @@ const GENERATED = /[-.][bcdfghjklmnpqrstvwxz2456789]{5}(?:$|-)/;
 const TIME_SUFFIX = /-\d{8,}$/;
 /** A hash or a time. Tekton's `affinity-assistant-3f9a1c07be` is a StatefulSet for one run. */
 const HASH_SUFFIX = /-[\da-f]{8,}$/;
+/**
+ * Names with a part that changes, for which no pattern is known: a hash in the middle, as in Spark's executor
+ * `etl-3fa1c28d9e0b4a17-exec-1` and the ReplicaSet `api-6d4f8b9c7-2-0-canary` of an Experiment; or the revision of a
+ * Knative Service or a DeploymentConfig. It is tested against `<kind> <name>`.
+ */
+const CHANGING_PART = /-[\da-f]{8,}-|^Deployment .*-\d{5}-deployment$|^ReplicationController .*-\d+$/;
 /** Custom kinds that stand for one run, such as TaskRun, Workflow, PyTorchJob and EphemeralRunner. */
 const RUN_KIND = /(?:Run|Runner|Workflow|\wJob|Build|Backup|SparkApplication)$/;
 /** Kinds that `RUN_KIND` matches, but that start runs and keep their name, such as CronJob and ScaledJob. */
@@ -43,7 +49,8 @@ export async function forNextRuns(
     const mayChange = !isPattern(name) && (isRun || GENERATED.test(name));
 
     const lasting = mayChange ? await lastingName(workload, targets, MAX_OWNERS) : name;
-    if (lasting === undefined || (isRun && !isPattern(lasting)))
+    const looksGenerated = isRun || CHANGING_PART.test(`${kind} ${name}`);
+    if (lasting === undefined || (looksGenerated && !isPattern(lasting)))
       note(`if this name is generated, write a pattern, or the next run is refused: ${workloadText(workload)}`);
     named.push(...ofWorkload.map((violator) => ({ ...violator, name: lasting ?? name })));
   }

@@ -7,7 +7,7 @@ import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies, Undecided } from '#engine/policy';
 import type { Engine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
-import type { Targets } from '../targets.ts';
+import type { CheckSurroundings, Targets } from '../targets.ts';
 import type { FindExcepted } from './imported-exceptions.ts';
 import type { MissingFacts } from './missing-facts.ts';
 import type { AdmitPartly } from './not-checked.ts';
@@ -48,6 +48,7 @@ export interface JudgeContext extends JudgeOptions {
   /** Absent if `JudgeOptions` has replaced the engine: such a caller wants only that engine's answers. */
   readonly findExcepted: FindExcepted | undefined;
   readonly compiled: CompiledPolicies;
+  readonly customWorkloads: CheckSurroundings['customWorkloads'];
   /** Whether exceptions are being drafted. Results then get `violators`. */
   readonly isDraft: boolean;
   /** Leaves out the texts of errors that can quote an object, for messages that are stored or published. */

@@ -127,6 +127,7 @@ export function judgeFor(setup: Setup, note: (text: string) => void, options: Ju
     brokenPromises: promiseCheck(compiled),
     findExcepted: options.engine ? undefined : exceptedFinder(compiled, load),
     compiled,
+    customWorkloads: setup.customWorkloads,
     isDraft,
   };
 

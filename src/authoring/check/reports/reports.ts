@@ -78,8 +78,17 @@ export function json(value: unknown): string {
 
 export function jsonRow(judged: ObjectResult): object {
   if (isSkipped(judged)) return skippedRow(judged);
-  const { name, subject, result, findings, excepted, assumedNamespace } = judged;
-  return { object: name, ...subject.place, result, findings, excepted, assumedNamespace, ...patchFields(judged) };
+  const { name, subject, result, findings, excepted, notes, assumedNamespace } = judged;
+  return {
+    object: name,
+    ...subject.place,
+    result,
+    findings,
+    excepted,
+    notes,
+    assumedNamespace,
+    ...patchFields(judged),
+  };
 }
 
 /** What mutations change, in JSON output. An object without changes has neither field. */
@@ -129,12 +138,14 @@ function resultMessages(result: ObjectResult): readonly Message[] {
       },
     ];
   }
+
+  const { place } = result.subject;
   return result.findings.map((finding) => ({
     name,
     rule: finding.policy,
     level: findingLevel(finding),
-    text: `${name}: ${formatFinding(finding)}${renderedBy(result.subject.place)}`,
-    place: result.subject.place,
+    text: `${name}: ${formatFinding(finding)}${renderedBy(place)}`,
+    place: place && { ...place, line: finding.template?.line ?? place.line },
   }));
 }
 

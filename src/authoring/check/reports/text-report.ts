@@ -49,6 +49,7 @@ export function textReporter(io: Io, { showsChanges = false } = {}): Reporter {
   const skips: SkippedInput[] = [];
   const noteCounts = new Map<string, number>();
   const changed: Judged[] = [];
+  const noted: Judged[] = [];
   let count = 0;
 
   return {
@@ -63,6 +64,7 @@ export function textReporter(io: Io, { showsChanges = false } = {}): Reporter {
         countFindings(result, policyCounts);
         const isChanged = result.patch?.length || result.dependentPatches;
         if (showsChanges && isChanged && changed.length <= MAX_CHANGED_OBJECTS) changed.push(result);
+        if (result.notes) noted.push(structuredClone({ ...result, findings: [], patch: [] }));
         for (const note of summaryNotes(result)) noteCounts.set(note, (noteCounts.get(note) ?? 0) + 1);
       }
 
@@ -70,7 +72,7 @@ export function textReporter(io: Io, { showsChanges = false } = {}): Reporter {
       if (text !== '') io.out(text);
     },
     end() {
-      io.out(formatChanges(changed, io) + skippedText(skips, io));
+      io.out(formatChanges(changed, io) + notesText(noted, io) + skippedText(skips, io));
 
       const rows = [...policyCounts.keys()]
         .sort()
@@ -117,7 +119,8 @@ function summaryNotes({ patch = [], dependentPatches = [], excepted }: Judged): 
 export function findingsText(result: Judged, io: Io): string {
   const lines = findingsAndExcepted(result).flatMap((finding) => {
     const check = finding.check ? ` [${finding.check}]` : '';
-    return wrap(oneLine(`${formatFinding(finding)}${check}${markOf(finding, result)}`), 88);
+    const line = finding.template?.line ? ` (line ${finding.template.line})` : '';
+    return wrap(oneLine(`${formatFinding(finding)}${line}${check}${markOf(finding, result)}`), 88);
   });
   if (lines.length > 0 && result.assumedNamespace)
     lines.push(paint(io, 'dim', `(assumed namespace: ${result.assumedNamespace})`));
@@ -196,6 +199,21 @@ export function skippedText(skips: readonly SkippedInput[], io: Pick<Io, 'colour
     ...warnings.map((skip) => marked(skip, paint(io, 'yellow', 'warning, not checked:'))),
     ...skips.filter(failsCheck).map((skip) => marked(skip, paint(io, 'red', 'fails the check:'))),
   ].join('');
+}
+
+/** Formats the notes about Pods that were not checked. Objects with the same note share one block. */
+export function notesText(results: readonly ObjectResult[], io: Pick<Io, 'colours'>): string {
+  const all = results.flatMap((result) =>
+    isSkipped(result) ? [] : (result.notes ?? []).map((note) => ({ note, result })),
+  );
+  const blocks = [...groupBy(all, ({ note }) => note)].map(([note, group]) => {
+    const names = someOf(
+      group.map(({ result }) => nameWithPlace(result)),
+      'objects',
+    );
+    return `${paint(io, 'yellow', 'note'.padEnd(9))}  ${names}\n${INDENT}${oneLine(note)}\n`;
+  });
+  return blocks.join('');
 }
 
 /** The end of a summary: `; 3 skipped (1 invalid)`. */

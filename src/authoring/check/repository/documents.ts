@@ -18,6 +18,7 @@ import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { isList, isObject, type Json, type JsonObject, objectAt, once, stringAt } from '#engine/values';
 import { type FileLine, isSkipped, type ObjectToJudge, type SkippedInput, skipped } from '../results.ts';
 import { CANNOT_RENDER, isToolSettings, isToolTemplate, YTT_VALUE } from './other-tools.ts';
+import { lineInSource, withTemplateLines } from './pod-template-lines.ts';
 
 /** Where a rendered object is written. `document` is its text, and `object` is null if that cannot be read. */
 export type PlaceFinder = (document: string, object: Json) => FileLine | undefined;
@@ -69,9 +70,7 @@ export function* readManifestDocuments(
         const value = read.kind === 'value' ? read.value : null;
         const place = placeOf?.(document.text, value) ?? { file, line: origin === 'rendered' ? 1 : read.line };
         const found =
-          read.kind === 'value'
-            ? classifyDocument(value, place, input)
-            : skipOfUnparsable(read, document, input, place);
+          read.kind === 'value' ? readDocument(read, place, input) : skipOfUnparsable(read, document, input, place);
         const carriesLoss = hasLoss && index === 0 && !isSkipped(found);
         yield carriesLoss ? { ...found, lostNamespaces: guessNamespaces(document.text) } : found;
         if (isToolTemplate(value, file)) yield skipped('warning', CANNOT_RENDER, place);
@@ -139,6 +138,17 @@ function looksLikeValues(document: JsonObject, file: string): boolean {
 
   const hasSettings = Object.keys(document).some((field) => !['kind', 'metadata'].includes(field));
   return basename(file).includes('values') || (hasSettings && !Object.hasOwn(document, 'apiVersion'));
+}
+
+/** Classifies a document that could be parsed. A custom workload also gets the lines of its Pod templates. */
+function readDocument(
+  { value, lineOf }: Extract<ReadValue, { kind: 'value' }>,
+  place: FileLine,
+  input: TextInput,
+): ObjectToJudge | SkippedInput {
+  const found = classifyDocument(value, place, input);
+  if (isSkipped(found)) return found;
+  return withTemplateLines(found, input.origin === 'rendered' ? (path) => lineInSource(place, path) : lineOf);
 }
 
 /** Decides whether a document is an object to judge, an invalid one, or not meant for Kubernetes at all. */
