@@ -15,6 +15,8 @@ import { InputError } from '#engine/diagnostics';
 import { isList, isObject, type Json, valueAt, withMember } from '#engine/values';
 import { type AddOptions, requireShipped } from './add.ts';
 import { BINDING, type CopyFiles, DENY_OFF, OLD_DENY, POLICY, readCopyFiles } from './copy-files.ts';
+import { keepingKindBindings, kindNotes, withoutKindBindings } from './kinds/kind-bindings.ts';
+import { readPolicyKinds } from './kinds/kind-rule.ts';
 import { checkedCopies, type PlannedCopy } from './planned-copies.ts';
 import { shippedFolder } from './shipped.ts';
 import {
@@ -42,7 +44,7 @@ export async function enforcePolicies(options: Omit<AddOptions, 'deny'>, io: Io)
   for (const name of new Set(names)) {
     const folder = join(to, name);
     const [present, shipped] = [await readCopyFiles(folder), await readCopyFiles(join(shippedFolder(io), name))];
-    const { text, outcome } = planSwitch(name, folder, present, shipped);
+    const { text, outcome } = planSwitchWithKinds(name, folder, present, shipped);
     const files = text === undefined ? present : new Map(present).set(BINDING, text);
     planned.push({ name, folder, shipped, files, present, outcome });
   }
@@ -55,10 +57,25 @@ export async function enforcePolicies(options: Omit<AddOptions, 'deny'>, io: Io)
     if (changed.includes(BINDING)) await rm(join(folder, DENY_OFF), { force: true });
   }
 
-  return copies.map(({ folder, files, outcome, isExtended, caveat }) => {
+  return copies.map(({ name, folder, files, outcome, isExtended, caveat }) => {
     const text = isExtended ? outcome.replace(/^denies \w+/, 'denies now, workloads too') : outcome;
-    return `${folder} ${text}${workloads ? caveat : workloadNote(files.get(BINDING) ?? '')}`;
+    const bindings = files.get(BINDING) ?? '';
+    const ofKinds = kindNotes(bindings, readPolicyKinds(name, files.get(POLICY) ?? ''));
+    return `${folder} ${text}${workloads ? caveat : workloadNote(bindings)}${ofKinds}`;
   });
+}
+
+/** Plans the switch as if `--kind` had added nothing, and then lets the bindings of the added kinds follow. */
+function planSwitchWithKinds(name: string, folder: string, copy: CopyFiles, shippedFiles: CopyFiles): Switch {
+  const policy = readPolicyKinds(name, copy.get(POLICY) ?? '');
+  const plain = [...copy].map(
+    ([file, text]) => [file, [BINDING, DENY_OFF].includes(file) ? withoutKindBindings(text, policy) : text] as const,
+  );
+
+  const { text, outcome } = planSwitch(name, folder, new Map(plain), shippedFiles);
+  return text === undefined
+    ? { outcome }
+    : { text: keepingKindBindings(copy.get(BINDING) ?? '', text, policy), outcome };
 }
 
 function planSwitch(name: string, folder: string, copy: CopyFiles, shippedFiles: CopyFiles): Switch {

@@ -1,6 +1,8 @@
-export { addPolicies } from './add.ts';
+export { addPolicies, requireShipped } from './add.ts';
 export { type ControlCoverage, coverageOf, type PoliciesOfProject, policiesFor } from './coverage.ts';
 export { enforcePolicies } from './enforce.ts';
+export { addKinds, type KindOptions, takesKinds } from './kinds/add-kinds.ts';
+export { kindCaveats, requireCustomKind } from './kinds/custom-kind.ts';
 export { recordCopy } from './origin.ts';
 export { policiesPage } from './page.ts';
 export { byCategory, readShippedPolicies, type ShippedPolicy, shippedPolicy } from './shipped.ts';

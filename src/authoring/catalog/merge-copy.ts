@@ -8,6 +8,8 @@ import { readYaml, readYamlValues } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { BINDING, type CopyFiles, DENY_OFF, POLICY, SETTINGS } from './copy-files.ts';
 import { isDenying, withNewBindings } from './enforce.ts';
+import { keepingKindBindings, withoutKindBindings } from './kinds/kind-bindings.ts';
+import { readPolicyKinds } from './kinds/kind-rule.ts';
 import { withoutRepeatedKeys } from './repeated-keys.ts';
 import { withTouchingEdits } from './touching-edits.ts';
 
@@ -26,7 +28,8 @@ export interface OutdatedFile {
 
 /** A file that the team has deleted stays so, and its settings are its own. */
 export function outdatedFiles(policy: string, { copy, origin, shipped }: Versions): readonly OutdatedFile[] {
-  const denies = shipped.has(DENY_OFF) && isDenying(policy, copy.get(BINDING) ?? '');
+  const added = readPolicyKinds(policy, copy.get(POLICY) ?? '');
+  const denies = shipped.has(DENY_OFF) && isDenying(policy, withoutKindBindings(copy.get(BINDING) ?? '', added));
 
   return [...shipped.keys()]
     .map((name) => ({ name, source: name === BINDING && denies ? DENY_OFF : name }))
@@ -37,7 +40,23 @@ export function outdatedFiles(policy: string, { copy, origin, shipped }: Version
 }
 
 /** Merges a release's version of a file into the team's copy. Rejects with `InputError` if Git is needed and fails. */
-export async function mergeFile(
+export async function mergeFile(policy: string, file: OutdatedFile, versions: Versions, io: Io): Promise<MergedText> {
+  const added = readPolicyKinds(policy, versions.copy.get(POLICY) ?? '');
+  const yours = versions.copy.get(file.name);
+  if (added.kinds.length === 0 || yours === undefined || ![BINDING, DENY_OFF].includes(file.name))
+    return mergeEdits(policy, file, versions, io);
+
+  // What `--kind` has written is no edit of the team, and must follow the release's bindings.
+  const copy = new Map(versions.copy).set(file.name, withoutKindBindings(yours, added));
+  const merged = await mergeEdits(policy, file, { ...versions, copy }, io);
+  if (!merged.hasConflict) return { ...merged, text: keepingKindBindings(yours, merged.text, added) };
+
+  // Whoever resolves the conflict must see the kinds, or would lose them.
+  const whole = await mergeEdits(policy, file, versions, io);
+  return whole.hasConflict ? whole : { ...whole, text: keepingKindBindings(yours, whole.text, added) };
+}
+
+async function mergeEdits(
   policy: string,
   { name, source }: OutdatedFile,
   versions: Versions,

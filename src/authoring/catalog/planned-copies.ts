@@ -4,6 +4,8 @@ import { type Io, spanToFilePosition } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { BINDING, type CopyFiles, copyManifests, DENY_OFF, POLICY } from './copy-files.ts';
 import { checkWorkloadEdit, requireNoNewError } from './edit-check/check-edit.ts';
+import { editBesideKinds } from './kinds/kind-bindings.ts';
+import { readPolicyKinds } from './kinds/kind-rule.ts';
 import { isBinding, loadFiles, type ProjectFiles, readPolicyFolders, withEdits } from './project-files.ts';
 import { allowingScaling, denyingWorkloads } from './workload-bindings.ts';
 
@@ -85,7 +87,9 @@ function withWorkloads<Copy extends PlannedCopy>(copy: Copy, project: ProjectFil
     .map(({ object }) => object);
 
   const present = files.get(BINDING) ?? '';
-  const bindings = denyingWorkloads(present, shipped.get(DENY_OFF) ?? '', others);
+  const bindings = editBesideKinds(present, readPolicyKinds(name, files.get(POLICY) ?? ''), (plain) =>
+    denyingWorkloads(plain, shipped.get(DENY_OFF) ?? '', others),
+  );
   if (bindings === present) return copy;
 
   const policy = allowingScaling(name, files.get(POLICY) ?? '');

@@ -5,15 +5,12 @@
  */
 import type { PolicyDocument } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
-import type { LabelSelector, LabelSelectorRequirement, NamedRule } from '#engine/kubernetes';
+import { type LabelSelector, type LabelSelectorRequirement, type NamedRule, WORKLOAD_KINDS } from '#engine/kubernetes';
 import { CLUSTERS_ANNOTATION } from '#engine/policy';
 import { groupsOf, type JsonObject, objectAt, objectsAt, stringAt, stringsAt } from '#engine/values';
 import { requirementsOf } from '#engine/webhook';
 
-const WORKLOAD_RESOURCES: readonly string[] = [
-  ...['deployments', 'statefulsets', 'daemonsets', 'replicasets', 'replicationcontrollers'],
-  ...['jobs', 'cronjobs', 'podtemplates'],
-];
+const WORKLOAD_RESOURCES: readonly string[] = [...WORKLOAD_KINDS.map(({ resource }) => resource), 'podtemplates'];
 
 /** Some shipped policies split the updates of workloads once more, by this label. */
 const HELM_LABEL = 'app.kubernetes.io/managed-by';

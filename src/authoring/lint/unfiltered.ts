@@ -1,7 +1,7 @@
 /** Points at what keeps a binding from being filtered. It compiles the prefilter as `sync` does, so the room counts too. */
 
 import { offsetToRange, type PolicyDocument } from '#compiler/compile';
-import { NO_ROOM } from '#compiler/prefilter';
+import { FOR_ADDED_KINDS, NO_ROOM } from '#compiler/prefilter';
 import { filterIn, PREFILTER_SINCE, planRouting, type RoutingOptions, subjectsOf } from '#compiler/webhook';
 import { type Diagnostic, spanAt } from '#engine/diagnostics';
 import { fieldText, minorOf } from '#engine/kubernetes';
@@ -59,7 +59,8 @@ function unfilteredIn(
       const text = offset === undefined ? undefined : document.text(path);
       const { start, end } = offsetToRange(text?.text ?? '', offset);
       const hasOtherChecks = ('mutations' in policy ? policy.mutations : policy.validations).length > 1;
-      const advice = obstacle && hasOtherChecks ? '; move this check into a policy of its own' : '';
+      const isOfOneCheck = obstacle && hasOtherChecks && reason !== FOR_ADDED_KINDS;
+      const advice = isOfOneCheck ? '; move this check into a policy of its own' : '';
       return [
         {
           severity: 'warning',

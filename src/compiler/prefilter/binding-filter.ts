@@ -11,6 +11,7 @@
 
 import { DEFAULT_VERSION, KNOWN_VERSIONS, minorOf } from '#engine/kubernetes';
 import { memo, OutOfWork } from '#engine/values';
+import { FOR_ADDED_KINDS } from './added-kinds.ts';
 import type { Case } from './cases.ts';
 import { type ConstantEvaluator, constantEvaluatorFor } from './constants.ts';
 import { CLAUSE_PASSES, runPasses } from './passes/index.ts';
@@ -94,6 +95,8 @@ export function evaluatorIn(cluster: string | undefined, fallback: string = DEFA
 
 /** Translates the policy for each case and param. A filter that grows too large is replaced by `unfiltered`. */
 function compileFilter(subject: BindingSubject, evaluator: ConstantEvaluator): BindingFilter {
+  if (subject.obstacle?.name === FOR_ADDED_KINDS) return unfiltered(subject, subject.obstacle);
+
   try {
     const treesByParam = subject.params.map((param) => ({
       ...policyTrees(subject, param, evaluator),

@@ -28,6 +28,8 @@
  * Its text must depend only on the input, since it is part of the routing's digest. ../webhook/prefilter.ts is the main
  * caller.
  */
+
+export { addedKindCondition, areOnlyForKinds, FOR_ADDED_KINDS, listAddedKinds } from './added-kinds.ts';
 export { bindingFilter, NEEDS_PATCH, readsObject } from './binding-filter.ts';
 export { casesOf, isWildcardRule } from './cases.ts';
 export { compileTime } from './cost/compile-time.ts';

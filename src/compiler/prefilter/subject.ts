@@ -20,6 +20,7 @@ import {
 import { bundledParams, exposedParam } from '#engine/policy/matching/params.ts';
 import { encodeUtf8, type Json, type JsonObject, memo, memoFor, stringifyJson } from '#engine/values';
 import { entryChecksOf, type Rule } from '#engine/webhook';
+import { areOnlyForKinds, FOR_ADDED_KINDS, listAddedKinds } from './added-kinds.ts';
 import { type Node, unknown } from './tree/node.ts';
 
 /** The requests of a rule for which some CEL holds. That CEL never fails. */
@@ -86,8 +87,12 @@ function newSubject(inputs: SubjectInputs): BindingSubject {
 }
 
 /** Finds `BindingSubject.obstacle`. Its text goes into the digest, so it must not be reworded. */
-function bindingObstacle({ policy, binding, params }: SubjectInputs): Node | undefined {
+function bindingObstacle({ policy, binding, params, selectors }: SubjectInputs): Node | undefined {
   if (params.length === 0) return unknown('its params are not in the bundle', { path: ['spec', 'paramKind'] });
+
+  const addedKinds = listAddedKinds(policy.matchConditions.map(({ name }) => name));
+  const rules = selectors.map(({ rule }) => rule);
+  if (areOnlyForKinds(rules, addedKinds)) return unknown(FOR_ADDED_KINDS, { path: ['spec', 'matchConstraints'] });
 
   // The caller has removed the namespace selectors that the webhook matches. A condition cannot test those left.
   const needsNamespaceLabels = entryChecksOf(policy, binding).namespace.length > 0;

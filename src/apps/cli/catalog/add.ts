@@ -9,6 +9,7 @@ import {
   misplacedCopies,
   policiesFor,
   readShippedPolicies,
+  requireCustomKind,
   STANDARDS,
   standardNamed,
   updatePolicies,
@@ -18,6 +19,7 @@ import { InputError } from '#engine/diagnostics';
 import { previewFix, publishFix } from '#fleet/operations/hints.ts';
 import { loadProject, type Project } from '#fleet/project';
 import { defineVerb, type Verb } from '../verb.ts';
+import { addKindsToCopies, policiesTakingKinds, printKindCaveats } from './add-kinds.ts';
 
 /** `add` works without the store, so it cannot tell what the channel has. */
 const REPLACES_FILE = 'That publishes all your sources, and replaces any bundle that was published as a file.';
@@ -30,13 +32,18 @@ export const addVerb: Verb = defineVerb({
     'Validating policies only warn and write into the audit log, unless --deny is given. Nothing is overwritten: for a',
     'policy that you have already, it prints the diff from your copy to this release, and ends with exit code 2.',
     '--update merges that into your copies instead, and says what it changes in your project. Exit code 1: a copy is left as it was,',
-    'as when your edits conflict, or an exception needs an edit.',
+    'as when your edits conflict, or an exception needs an edit. With --kind it means that a policy cannot take the kind.',
   ].join(' '),
   flags: {
     to: { value: 'folder', help: 'where the folders of policies are; by default `policies`' },
     deny: { help: 'deny from the start' },
     enforce: { help: 'copy nothing, but switch your copies from Warn to Deny; your edits stay' },
     workloads: { help: 'with --deny or --enforce: deny Deployments and the like too, not only their Pods' },
+    kind: {
+      value: 'name',
+      many: true,
+      help: 'also judge this custom workload, such as rollouts.argoproj.io for Argo Rollouts; for new and existing copies',
+    },
     update: { help: 'merge this release into your copies, or into those named; edits, params and Deny stay' },
     standard: {
       value: 'name',
@@ -52,6 +59,7 @@ export const addVerb: Verb = defineVerb({
     ['postern add external-ips ingress-snippets --deny', 'two policies that deny'],
     ['postern add --standard cis', 'warn of all that breaks section 5 of the CIS benchmark'],
     ['postern add --standard cis --enforce', 'later, deny it'],
+    ['postern add latest-tag --kind rollouts.argoproj.io', 'judge a Rollout when it is applied, as a Deployment is'],
     ['postern add --update', 'after an upgrade, get the fixes for all my copies'],
   ],
   async run(args, io): Promise<ExitCode> {
@@ -60,10 +68,13 @@ export const addVerb: Verb = defineVerb({
     if (workloads && !args.given('deny') && !args.given('enforce'))
       throw new InputError('--workloads needs --deny or --enforce');
 
-    const other = (['deny', 'enforce', 'trusted-root'] as const).find((flag) => args.given(flag));
+    const other = (['deny', 'enforce', 'kind', 'trusted-root'] as const).find((flag) => args.given(flag));
     if (args.given('update') && other)
       throw new InputError(`--update and --${other} are two steps: run one after the other`);
     if (args.given('update')) return update(args.paths, standard, to, io);
+
+    const kinds = [...new Set(args.texts('kind'))];
+    kinds.forEach(requireCustomKind);
 
     const root = args.text('trusted-root');
     if (root !== undefined) {
@@ -72,36 +83,58 @@ export const addVerb: Verb = defineVerb({
     }
     if (args.paths.length === 0 && standard === undefined)
       throw new InputError('no policy is given; `postern catalog` lists them');
-    if (args.given('enforce')) return enforce(args.paths, standard, to, workloads, io);
 
-    if (args.given('deny') && (standard !== undefined || args.paths.some((name) => existsSync(join(to, name)))))
-      io.err('--deny is for new copies. To switch those that you have, use --enforce\n');
-    const names = [...args.paths, ...(standard === undefined ? [] : await missingFor(standard, to, io))];
-    if (names.length === 0) return 0;
-    const options = { names, to, deny: args.given('deny'), workloads, projectPaths: await projectPaths(to) };
-    const { added, existing } = await addPolicies(options, io);
-    for (const { folder, patch } of existing) {
-      io.out(patch);
-      const state =
-        patch === '' ? 'up to date' : 'differs from this release; to merge that and keep your edits, use --update';
-      io.err(`postern: \`${folder}\` is there already, and ${state}\n`);
-    }
-    if (existing.length > 0) return 2;
-    for (const { folder, note } of added) io.out(`added ${folder}${note}\n`);
-    const project = await findOwnProject();
-    const publishStep = project ? ` If that passes, ${publishFix(project)}.\n${REPLACES_FILE}` : '';
-    io.out(`\nREADME.md in each folder says what to set. Then run \`postern test\`.${publishStep}\n`);
-    return 0;
+    const request = { named: args.paths, standard, to, workloads, kinds };
+    return args.given('enforce') ? enforce(request, io) : copy(request, args.given('deny'), io);
   },
 });
 
-async function enforce(
-  named: readonly string[],
-  standard: string | undefined,
-  to: string,
-  workloads: boolean,
-  io: Io,
-): Promise<ExitCode> {
+interface AddRequest {
+  /** The policies that the command line names. */
+  readonly named: readonly string[];
+  readonly standard: string | undefined;
+  readonly to: string;
+  readonly workloads: boolean;
+  readonly kinds: readonly string[];
+}
+
+async function copy(request: AddRequest, deny: boolean, io: Io): Promise<ExitCode> {
+  const { named, standard, to, workloads, kinds } = request;
+  const isThere = (name: string): boolean => existsSync(join(to, name));
+  if (deny && (standard !== undefined || named.some(isThere)))
+    io.err('--deny is for new copies. To switch those that you have, use --enforce\n');
+
+  // With --kind, an existing copy is extended, and a named policy that cannot take a kind is not copied.
+  const ofStandard = standard === undefined ? [] : await missingFor(standard, to, io);
+  const forKinds = await chooseForKinds(request, ofStandard, io);
+  const wanted = kinds.length === 0 ? named : named.filter((name) => forKinds.includes(name) && !isThere(name));
+  const names = [...wanted, ...ofStandard];
+  if (names.length + forKinds.length === 0) return kindsExitCode(request, forKinds, []);
+
+  const options = { names, to, deny, workloads, projectPaths: await projectPaths(to) };
+  const { added, existing } = await addPolicies(options, io);
+  for (const { folder, patch } of existing) {
+    io.out(patch);
+    const state =
+      patch === '' ? 'up to date' : 'differs from this release; to merge that and keep your edits, use --update';
+    io.err(`postern: \`${folder}\` is there already, and ${state}\n`);
+  }
+  if (existing.length > 0) return 2;
+  for (const { folder, note } of added) io.out(`added ${folder}${note}\n`);
+
+  const extended = await addKindsToCopies(forKinds, { ...options, kinds, showsActions: true }, io);
+  if (extended.length > 0) printKindCaveats(kinds, io);
+
+  const project = await findOwnProject();
+  if (added.length > 0) {
+    const publishStep = project ? ` If that passes, ${publishFix(project)}.\n${REPLACES_FILE}` : '';
+    io.out(`\nREADME.md in each folder says what to set. Then run \`postern test\`.${publishStep}\n`);
+  } else if (project && extended.length > 0) io.out(`\n${previewFix(project, 'that')}.\n`);
+  return kindsExitCode(request, forKinds, extended);
+}
+
+async function enforce(request: AddRequest, io: Io): Promise<ExitCode> {
+  const { named, standard, to, workloads, kinds } = request;
   const { names = [], needAttestor = [] } =
     standard === undefined ? {} : policiesFor(standardNamed(standard), await readShippedPolicies(io));
   const copied = [...names, ...needAttestor].filter((name) => existsSync(join(to, name)));
@@ -113,11 +146,40 @@ async function enforce(
   const missing = names.filter((name) => !copied.includes(name));
   if (missing.length > 0) io.err(`not in \`${to}\`, and so not enforced: ${missing.join(', ')}\n`);
 
-  const options = { names: [...named, ...copied], to, workloads, projectPaths: await projectPaths(to) };
-  for (const line of await enforcePolicies(options, io)) io.out(`${line}\n`);
+  const options = { to, workloads, projectPaths: await projectPaths(to) };
+  const forKinds = await chooseForKinds(request, [], io);
+  const extended = await addKindsToCopies(forKinds, { ...options, kinds, showsActions: false }, io);
+
+  // A copy that should take the kinds, and cannot, is left as it is.
+  const isLeft = (name: string): boolean =>
+    kinds.length > 0 && !extended.includes(name) && (named.includes(name) || forKinds.includes(name));
+  const switching = [...named, ...copied].filter((name) => !isLeft(name));
+  for (const line of await enforcePolicies({ ...options, names: switching }, io)) io.out(`${line}\n`);
+  if (extended.length > 0) printKindCaveats(kinds, io);
+
   const project = await findOwnProject();
-  if (project) io.out(`\n${previewFix(project, 'that')}.\n`);
-  return 0;
+  if (project && switching.length > 0) io.out(`\n${previewFix(project, 'that')}.\n`);
+  return kindsExitCode(request, forKinds, extended);
+}
+
+/** The policies that get the kinds: of those that are named or belong to the standard, each that can take one. */
+async function chooseForKinds(
+  { named, standard, to, kinds }: AddRequest,
+  newOfStandard: readonly string[],
+  io: Io,
+): Promise<readonly string[]> {
+  if (kinds.length === 0) return [];
+  const ofStandard = standard === undefined ? [] : await copiedFor(standard, to, io);
+  return policiesTakingKinds([...new Set([...named, ...ofStandard, ...newOfStandard])], io);
+}
+
+/** It is 1 if a policy lacks the kinds, unless it only came with a standard and reads no Pod template. */
+function kindsExitCode(
+  { named, kinds }: AddRequest,
+  forKinds: readonly string[],
+  extended: readonly string[],
+): ExitCode {
+  return kinds.length > 0 && [...named, ...forKinds].some((name) => !extended.includes(name)) ? 1 : 0;
 }
 
 async function update(named: readonly string[], standard: string | undefined, to: string, io: Io): Promise<ExitCode> {

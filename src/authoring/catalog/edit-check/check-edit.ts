@@ -48,29 +48,14 @@ export async function checkWorkloadEdit(
   io: Io,
 ): Promise<string> {
   io.progress(`checking ${policy}`);
-  // A file with a syntax error has no documents, so its bindings and exceptions would be missed.
-  const unreadable = loadFiles(after.filter(({ text }) => text.includes(policy))).diagnostics.find(isError);
-  if (unreadable) throw mustCompile(policy, errorText(unreadable));
-
-  const shippedDocuments = (name: string): readonly Manifest[] =>
-    loadFiles([{ name, text: shipped.get(name) ?? '' }]).documents;
-  // The team's attestor is for other images than those of the tests, so it would let them all pass.
-  const attestors = shippedDocuments(TEST_ATTESTOR);
-  const isReplaced = ({ kind, name }: Manifest): boolean =>
-    attestors.some((attestor) => attestor.kind === kind && attestor.name === name);
-  const documentsIn = (project: ProjectFiles): readonly Manifest[] => [
-    ...documentsFor([policy], loadFiles(project).documents).filter((document) => !isReplaced(document)),
-    ...attestors,
-  ];
-
-  const documents = documentsIn(after);
-  const present = compileAlone(policy, documentsIn(before));
+  const { compiled, documents } = compileForTrial(policy, after, shipped);
+  const present = compileForTrial(policy, before, shipped).compiled;
   const { mismatch, guessed, met, hasViolator } = await findMismatch({
     before: present,
-    after: compileAlone(policy, documents),
+    after: compiled,
     documents,
     tests: [shipped, copy].flatMap((files) => files.get(TESTS) ?? []),
-    defaultParams: shippedDocuments(PARAMS).map(({ object }) => object),
+    defaultParams: shippedDocuments(shipped, PARAMS).map(({ object }) => object),
     now: io.now(),
   });
   if (mismatch && isUnchanged) return `\nwarning: ${policy} ${explainMismatch(mismatch, documents)}`;
@@ -91,6 +76,30 @@ export async function checkWorkloadEdit(
     ...warnOfPatches(policy, after),
   ];
   return notes.map((note) => `\n  ${oneLine(note)}`).join('');
+}
+
+/** Compiles one policy of a project with its bindings, params and exceptions, for samples. Throws `InputError`. */
+export function compileForTrial(
+  policy: string,
+  project: ProjectFiles,
+  shipped: CopyFiles,
+): { readonly compiled: CompiledPolicies; readonly documents: readonly Manifest[] } {
+  // A file with a syntax error has no documents, so its bindings and exceptions would be missed.
+  const unreadable = loadFiles(project.filter(({ text }) => text.includes(policy))).diagnostics.find(isError);
+  if (unreadable) throw mustCompile(policy, errorText(unreadable));
+
+  // The team's attestor is for other images than those of the tests, so it would let them all pass.
+  const attestors = shippedDocuments(shipped, TEST_ATTESTOR);
+  const isReplaced = ({ kind, name }: Manifest): boolean =>
+    attestors.some((attestor) => attestor.kind === kind && attestor.name === name);
+
+  const own = documentsFor([policy], loadFiles(project).documents).filter((document) => !isReplaced(document));
+  const documents = [...own, ...attestors];
+  return { compiled: compileAlone(policy, documents), documents };
+}
+
+export function shippedDocuments(shipped: CopyFiles, name: string): readonly Manifest[] {
+  return loadFiles([{ name, text: shipped.get(name) ?? '' }]).documents;
 }
 
 /** Lists the match conditions of the shipped policy, with the one that `--workloads` adds. */

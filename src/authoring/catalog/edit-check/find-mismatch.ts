@@ -120,7 +120,7 @@ function trialsOf({ before, after, defaultParams, now }: ProjectEdit, met: Met, 
 }
 
 /** The policy for every cluster, namespace and object, without exceptions. It shows which objects violate it at all. */
-function unrestricted({ exceptions: _, ...compiled }: CompiledPolicies): CompiledPolicies {
+export function unrestricted({ exceptions: _, ...compiled }: CompiledPolicies): CompiledPolicies {
   const validating = compiled.validating.map((policy) => ({
     ...policy,
     matchConstraints: { ...policy.matchConstraints, namespaceSelector: {}, objectSelector: {} },
@@ -244,7 +244,8 @@ async function tryTest(
   const [object, oldObject] = [objectAt(test, 'object'), objectAt(test, 'oldObject')];
   if (!object) return undefined;
 
-  const isWorkload = object['kind'] === 'PodTemplate' || WORKLOAD_KINDS.some(({ kind }) => kind === object['kind']);
+  // Any kind with a template counts, because `--kind` can have added a custom one.
+  const isWorkload = object['kind'] !== 'Pod' && workloadTemplate(object) !== undefined;
   const keepsTemplate =
     oldObject && goJson(workloadTemplate(object) ?? null) === goJson(workloadTemplate(oldObject) ?? null);
   const mayChange = isWorkload && !test['subResource'] && !(keepsTemplate && trials.reference === 'Pods');

@@ -1,5 +1,6 @@
 /** Finds the exceptions and conditions that no sample has met. The samples say nothing about what those exempt. */
 import { queryExpressions } from '#compiler/compile';
+import { listAddedKinds } from '#compiler/prefilter';
 import type { CompiledExpression, CompiledPolicies } from '#engine/policy';
 import { ALLOW_CONDITION } from '#engine/policy/matching/allowed-lists.ts';
 
@@ -29,6 +30,7 @@ export function listUnmet(
 
   const conditions = validating
     .flatMap(({ matchConditions }) => matchConditions)
+    .filter(({ name }) => listAddedKinds([name]).length === 0)
     .filter((condition) => !shipped.includes(condition.expression.source) && isOpen(condition));
   // The engine does not show whether an exception's condition was ever false, so one about the `spec` stays open.
   const unmet = exceptions

@@ -1,0 +1,276 @@
+/** `postern add --kind` on copies that teams have edited, and the commands that follow it. */
+import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, it } from 'vitest';
+import { stringify } from 'yaml';
+import { judgeFolder } from '../../../policies/judge-folder.ts';
+import { runPostern } from '../../../support/run-postern.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
+
+const KIND = '--kind rollouts.argoproj.io';
+
+let folder = '';
+beforeEach(() => {
+  folder = temporaryFolder('kinds');
+});
+
+async function add(flags, name = 'host-namespaces') {
+  const args = ['add', name, ...flags.split(' ').filter(Boolean), '--to', folder];
+  const { code, out, err } = await runPostern(args, { env: { PATH: process.env.PATH } });
+  return { code, text: out + err };
+}
+
+const pathOf = (file) => join(folder, 'host-namespaces', file);
+const read = (file) => readFileSync(pathOf(file), 'utf8');
+function edit(file, from, to) {
+  expect(read(file)).toMatch(from);
+  writeFileSync(pathOf(file), read(file).replace(from, to));
+}
+const snapshot = () =>
+  readdirSync(folder, { recursive: true })
+    .filter((name) => /\.(?:yaml|off|json)$/.test(name))
+    .map((name) => [name, readFileSync(join(folder, name), 'utf8')]);
+
+const TYPES = {
+  Rollout: 'argoproj.io/v1alpha1',
+  CloneSet: 'apps.kruise.io/v1beta1',
+  Deployment: 'apps/v1',
+  Widget: 'example.com/v1',
+};
+const POD = { spec: { hostPID: true, containers: [{ name: 'app', image: 'app:1' }] } };
+
+/** Lists `<action> <binding>` for a new object itself, without its Pods. */
+async function actionsOn(kind, { spec = { template: POD }, namespace = 'shop', name = 'web' } = {}) {
+  const object = { apiVersion: TYPES[kind], kind, metadata: { name, namespace }, spec };
+  const judge = await judgeFolder(folder);
+  return (await judge(object)).map(({ action, binding }) => `${action} ${binding}`);
+}
+
+const WARNED = ['Warn host-namespaces-rollouts'];
+const DENIED = ['Deny host-namespaces-rollouts'];
+
+it.each([
+  [[KIND], WARNED],
+  [[`--deny ${KIND}`], WARNED],
+  [[`--deny --workloads ${KIND}`], DENIED],
+  [['--deny --workloads', KIND], DENIED],
+  [[KIND, '--enforce'], WARNED],
+  [[KIND, '--enforce --workloads'], DENIED],
+  [[KIND, '--enforce', '--enforce --workloads', '--update', '--enforce'], DENIED],
+  [['', `--enforce --workloads ${KIND}`], DENIED],
+])('after %j a violating Rollout gets %j, as the last message says', async (steps, actions) => {
+  const results = [];
+  for (const flags of steps) results.push(await add(flags));
+
+  expect(results.map(({ code }) => code)).toEqual(steps.map(() => 0));
+  expect(await actionsOn('Rollout')).toEqual(actions);
+  const said = actions === DENIED ? 'are denied' : 'only get a warning';
+  expect(results.at(-1).text.match(/rollouts.argoproj.io (?:are|only).*/g)).toEqual([`rollouts.argoproj.io ${said}`]);
+  expect(results.map(({ text }) => text).join()).not.toMatch(/not checked|with your edits/);
+});
+
+it('can be repeated, says what an outage does, and adds a second kind', async () => {
+  await add(KIND);
+  const before = snapshot();
+  expect(await add(KIND)).toEqual({
+    code: 0,
+    text: expect.stringMatching(/already judges[\s\S]*outage[\s\S]*failClosed/),
+  });
+  expect(snapshot()).toEqual(before);
+
+  expect((await add('--kind clonesets.apps.kruise.io --kind rollouts.example.com')).code).toBe(0);
+  expect([await actionsOn('Rollout'), await actionsOn('CloneSet')]).toEqual([
+    WARNED,
+    ['Warn host-namespaces-clonesets'],
+  ]);
+  expect(read('binding.yaml')).toContain('name: host-namespaces-rollouts.example.com');
+});
+
+it('a run that was killed before it wrote the policy can be repeated', async () => {
+  await add('');
+  const policy = read('policy.yaml');
+  await add(KIND);
+  const whole = snapshot();
+
+  writeFileSync(pathOf('policy.yaml'), policy);
+  expect([await actionsOn('Rollout'), await actionsOn('Deployment')]).toEqual([[], ['Warn host-namespaces']]);
+  await add(KIND);
+  expect(snapshot()).toEqual(whole);
+});
+
+it.each([
+  ['a reference', { workloadRef: { kind: 'Deployment', name: 'web' } }],
+  ['a null template', { template: null }],
+  ['no containers', { template: { spec: { hostPID: true, containers: [] } } }],
+  ['no spec', null],
+])('a Rollout with %s passes', async (_, spec) => {
+  await add(`--deny --workloads ${KIND}`);
+  expect(await actionsOn('Rollout', { spec })).toEqual([]);
+});
+
+it('deny.yaml.off can still replace the bindings', async () => {
+  await add(KIND);
+  renameSync(pathOf('deny.yaml.off'), pathOf('binding.yaml'));
+  expect([await actionsOn('Rollout'), await actionsOn('Deployment')]).toEqual([
+    WARNED,
+    ['Warn host-namespaces-workloads'],
+  ]);
+});
+
+const strict = (matchResources) => ({
+  apiVersion: 'admissionregistration.k8s.io/v1',
+  kind: 'ValidatingAdmissionPolicyBinding',
+  metadata: { name: 'strict' },
+  spec: { policyName: 'host-namespaces', validationActions: ['Deny'], matchResources },
+});
+const EVERYTHING = { apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*'] };
+const NEIGHBOUR =
+  '# Stays as it is.\r\napiVersion:   v1\r\nkind: ConfigMap\r\nmetadata: { name: a, namespace: b }\r\n---\r\n';
+
+it.each([
+  ['without rules', 'own.yaml', stringify(strict())],
+  ['with null in place of rules', 'own.yaml', stringify(strict(null))],
+  ['with a wildcard', 'own.yaml', stringify(strict({ resourceRules: [EVERYTHING] }))],
+  ['in JSON', 'own.json', JSON.stringify(strict())],
+  [
+    'from Windows, after another document',
+    'own.yaml',
+    `\uFEFF${NEIGHBOUR}${stringify(strict()).replaceAll('\n', '\r\n')}`,
+  ],
+])('a binding %s in another file keeps what it matched', async (_, file, text) => {
+  await add('');
+  writeFileSync(join(folder, file), text);
+
+  expect((await add(KIND)).text).toContain(`edited ${join(folder, file)}`);
+  expect([await actionsOn('Rollout'), await actionsOn('Deployment')]).toEqual([
+    WARNED,
+    expect.arrayContaining(['Deny strict']),
+  ]);
+  const edited = readFileSync(join(folder, file), 'utf8');
+  expect([edited.includes(NEIGHBOUR), /[^\r]\n/.test(edited)]).toEqual([
+    text.includes(NEIGHBOUR),
+    !text.includes('\r'),
+  ]);
+});
+
+const ruleFor = (group, resource) =>
+  `    - {apiGroups: [${group}], apiVersions: ["*"], operations: [CREATE], resources: [${resource}]}\n  matchConditions:`;
+
+it('a kind that the team has added by hand keeps its binding, also for an object without a template', async () => {
+  await add('');
+  edit('policy.yaml', '  matchConditions:', ruleFor('example.com', 'widgets'));
+  await add(KIND);
+
+  expect(await actionsOn('Widget', { spec: POD.spec })).toEqual(['Warn host-namespaces']);
+  expect(await actionsOn('Rollout')).toEqual(WARNED);
+});
+
+it("the kind's binding gets the team's selectors and exempt names, also through a switch to Deny", async () => {
+  await add('');
+  const exempt =
+    '{apiGroups: [apps], apiVersions: [v1], operations: ["*"], resources: [deployments], resourceNames: [old]}';
+  const match = `namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: shop}}\n    excludeResourceRules:\n    - ${exempt}`;
+  edit('binding.yaml', /$/, `  matchResources:\n    ${match}\n`);
+  const outcomes = async () => [
+    await actionsOn('Rollout'),
+    await actionsOn('Rollout', { namespace: 'lab' }),
+    await actionsOn('Rollout', { name: 'old' }),
+  ];
+
+  await add(KIND);
+  expect(await outcomes()).toEqual([WARNED, [], []]);
+  await add('--enforce');
+  expect(await outcomes()).toEqual([WARNED, [], []]);
+});
+
+it('where only Pods have a binding, the kind gets one that warns', async () => {
+  await add('--deny');
+  edit('binding.yaml', /---[\s\S]*/, '');
+  await add(KIND);
+  expect(await actionsOn('Rollout')).toEqual(WARNED);
+});
+
+it('a binding for the kind that the team has changed stays as it is, and the message says so', async () => {
+  await add(KIND);
+  edit('binding.yaml', /$/, '    objectSelector: {matchExpressions: [{key: trial, operator: DoesNotExist}]}\n');
+
+  expect((await add('--enforce --workloads')).text).toMatch(
+    /only get a warning. Their bindings differ .* delete host-namespaces-rollouts/,
+  );
+  expect([await actionsOn('Rollout'), await actionsOn('Deployment')]).toEqual([
+    WARNED,
+    ['Deny host-namespaces-workloads'],
+  ]);
+  expect(read('binding.yaml')).toContain('key: trial');
+});
+
+it('an update that splits the denying binding takes the kind along', async () => {
+  await add('--deny');
+  const single = read('binding.yaml').replace(/ {2}matchResources:[\s\S]*/, '');
+  const origin = JSON.parse(read('.origin'));
+  writeFileSync(pathOf('binding.yaml'), single);
+  writeFileSync(pathOf('.origin'), JSON.stringify({ ...origin, files: { ...origin.files, 'deny.yaml.off': single } }));
+  await add(KIND);
+  expect(await actionsOn('Rollout')).toEqual(DENIED);
+
+  expect(await add('--update')).toEqual({ code: 0, text: expect.stringMatching(/no longer denies CREATE rollouts/) });
+  expect([await actionsOn('Rollout'), await actionsOn('Deployment')]).toEqual([
+    WARNED,
+    ['Warn host-namespaces-workloads'],
+  ]);
+});
+
+it.each([
+  [
+    'the same kind by hand',
+    () => edit('policy.yaml', '  matchConditions:', ruleFor('argoproj.io', 'rollouts')),
+    'a rule of your own',
+  ],
+  ['no Deployments', () => edit('policy.yaml', '"deployments", ', ''), 'does not match Deployments'],
+  [
+    'a check that knows its kinds',
+    () =>
+      edit(
+        'policy.yaml',
+        /expression: object.spec.\?template.*/,
+        'expression: "object.kind == \'Deployment\' ? object.spec.template.spec : object.spec"',
+      ),
+    'another verdict',
+  ],
+  ['no binding', () => writeFileSync(pathOf('binding.yaml'), '# None.\n'), 'no binding'],
+  [
+    'a binding in a List',
+    () => writeFileSync(join(folder, 'own.yaml'), stringify({ apiVersion: 'v1', kind: 'List', items: [strict()] })),
+    'the binding strict in',
+  ],
+])('a copy with %s is named, and left as it is', async (_, change, reason) => {
+  await add('');
+  change();
+  const before = snapshot();
+
+  for (const flags of [KIND, `--enforce ${KIND}`]) {
+    const { code, text } = await add(flags);
+    expect([code, text]).toEqual([1, expect.stringMatching(new RegExp(`host-namespaces cannot take .*${reason}`))]);
+    expect(snapshot()).toEqual(before);
+  }
+});
+
+it('a policy that reads no Pod template is named, and not copied', async () => {
+  expect(await add(`latest-tag ${KIND}`, 'replicas')).toEqual({
+    code: 1,
+    text: expect.stringContaining('leaves out replicas'),
+  });
+  expect(['replicas', 'latest-tag'].map((name) => existsSync(join(folder, name)))).toEqual([false, true]);
+});
+
+it.each([
+  ['rollouts.argoproj.io', 0, /^(?![\s\S]*untested)/],
+  ['widgets.example.com', 0, /at spec.template. That is untested, so let them warn first.\nThe prefilter/],
+  ['rayclusters.ray.io', 0, /warning: a RayCluster has none there/],
+  ['Rollout.argoproj.io', 2, /write `rollouts.argoproj.io`/],
+  ['rollouts', 2, /not the name of a CustomResourceDefinition/],
+  ["a'b.example.com", 2, /not the name of a CustomResourceDefinition/],
+  ['deployments.apps', 2, /built in/],
+])('--kind %s ends with %d', async (kind, code, text) => {
+  expect(await add(`--kind ${kind}`)).toEqual({ code, text: expect.stringMatching(text) });
+});
