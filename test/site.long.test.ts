@@ -145,6 +145,7 @@ describe.skipIf(!browserPath)('the site', () => {
 
     for (const [words, section] of [
       ['clientConfig url', 'guides/hand-written-webhooks.html#write-the-webhooks-clientconfigurl'],
+      ['Argo Rollouts', 'guides/custom-workloads.html#argo-rollouts-and-other-custom-workloads'],
       ['caBundle', 'guides/hand-written-webhooks.html#cabundle'],
       ['deploy lambda', 'deploy/aws.html#deploy-to-aws-lambda'],
       ['policy not matching', 'operate/troubleshooting.html#1-is-the-policy-not-matching-the-object'],
