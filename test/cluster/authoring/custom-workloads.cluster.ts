@@ -71,7 +71,7 @@ it('the guide works word for word, and an outage does what its table says', asyn
   expect(await Promise.all(objects.map(verdictOf))).toEqual(['refused', 'admitted', 'admitted', 'admitted']);
 
   const stopAgain = await shell.start('postern serve');
-  await shell.run("echo 'failClosed: true' >> postern.yaml && postern sync");
+  await shell.run("echo 'clusterDefaults: {failClosed: true}' >> postern.yaml && postern sync");
   await stopAgain();
   await eventually(rollout(withTemplate(false))).toBe('refused');
   expect(await verdictOf(pod(false))).toBe('admitted');
